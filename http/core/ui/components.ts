@@ -54,6 +54,11 @@ export function table(name: string, heads: Cells, rows: readonly Cells[], foot: 
   </div>`
 }
 
+/** Renders an unordered list with the CSS class `name`. */
+export function itemList(items: readonly (Content | Cells)[], name = ''): Html {
+  return html`<ul${name && html` class="${name}"`}>${items.map((item) => html`<li>${item}</li>`)}</ul>`
+}
+
 /** A term of a description list, and its description. */
 export type Fact = readonly [name: Content, value: Content]
 

@@ -1,18 +1,14 @@
 import { z } from '@hono/zod-openapi'
-import type { Context } from 'hono'
 import type { ProductChange, ProductOutcome, Product } from '../../../node/shop/catalog/product.ts'
-import type { ProductQuery } from '../../../node/shop/search/product-query.ts'
+import type { ProductQuery, ProductPage } from '../../../node/shop/search/product-query.ts'
 import { SoukError } from '../../../node/util/errors.ts'
 import { omitUndefined } from '../../../node/util/id-schemas.ts'
 import type { CommandId, Handle } from '../../../node/util/ids.ts'
 import type { AppContext } from '../../core/context.ts'
-import { pathHandle, productsQuery } from './schemas.ts'
-
-/** The outcome of a product change, with the catalog version after it. */
-export type AppliedChange = ProductOutcome & { readonly version: number }
+import { productsQuery } from './schemas.ts'
 
 /**
- * Commits one product change. A retry with the same command `id` returns the first attempt's result.
+ * Commits one product change, and adds the new catalog version to its outcome. A retry with the same command `id` returns the first attempt's result.
  * @throws the code of the rejection, such as `precondition-failed` or `conflict`
  */
 export async function commitProductChange(
@@ -20,7 +16,7 @@ export async function commitProductChange(
   change: ProductChange,
   by: string,
   id?: CommandId,
-): Promise<AppliedChange> {
+): Promise<ProductOutcome & { readonly version: number }> {
   const { outcomes, version } = await shop.node.catalog.change([change], by, id)
   const outcome = outcomes[0]
   if (outcome === undefined) throw new Error('a change has no outcome')
@@ -31,7 +27,7 @@ export async function commitProductChange(
 /** Converts the parameters of a product list request to a catalog query. */
 export function toProductQuery(
   { facets: _facets, q, sort = 'relevance', ...filters }: z.output<typeof productsQuery>,
-  status: ProductQuery['status'],
+  status?: ProductQuery['status'],
 ): ProductQuery {
   const words = q?.trim() ?? ''
   return {
@@ -42,10 +38,10 @@ export function toProductQuery(
   }
 }
 
-/** Returns the active product named in the path. @throws `not-found` */
-export function activeProduct(shop: AppContext, context: Context): Product {
-  const product = shop.node.catalog.product(pathHandle(context))
-  if (product?.status !== 'active') throw new SoukError('not-found', 'there is no such product')
+/** Returns the product with this handle, if shoppers may see it. @throws `not-found` */
+export function requireActiveProduct(shop: AppContext, handle: Handle): Product {
+  const product = requireProduct(shop, handle)
+  if (product.status !== 'active') throw new SoukError('not-found', 'there is no such product')
   return product
 }
 
@@ -54,4 +50,9 @@ export function requireProduct(shop: AppContext, handle: Handle): Product {
   const product = shop.node.catalog.product(handle)
   if (product === null) throw new SoukError('not-found', 'there is no such product')
   return product
+}
+
+/** Returns the products on a page of a list. */
+export function parseProducts({ items }: ProductPage): Product[] {
+  return items.map((text) => JSON.parse(text) as Product)
 }

@@ -9,7 +9,7 @@ import { administrator, type AdminRequest } from '../../core/routes/endpoint.ts'
 import { computeCommandId, idempotencyKey, requireSameAsPath } from '../../core/routes/input.ts'
 import { changeHeaders, dryRunQuery, pageQuery } from '../../core/routes/request-schemas.ts'
 import { createListSchema } from '../../core/routes/response-schemas.ts'
-import { type AppliedChange, commitProductChange } from './actions.ts'
+import { commitProductChange, toProductQuery, requireProduct } from './actions.ts'
 import { bulkResponse, bulkBody, applyBulkChange } from './bulk.ts'
 import { toProductFields, toProductPatch } from './product-input.ts'
 import { productResponse, productListResponse, catalogHistoryResponse } from './response-schemas.ts'
@@ -47,16 +47,18 @@ function parsePrecondition({ shop, context }: AdminRequest, handle: Handle): Pic
   return { ifMatch: versions.find((version) => version !== null && version === local) ?? versions[0] ?? 0 }
 }
 
-async function commit({ shop, context, staff }: AdminRequest, change: ProductChange): Promise<AppliedChange> {
+async function commit({ shop, context, staff }: AdminRequest, change: ProductChange) {
   const key = idempotencyKey(context)
   const id = key === undefined ? undefined : computeCommandId('product', [key, context.req.method, change])
   return await commitProductChange(shop, change, staff.name, id)
 }
 
-/** Responds with the product as it was at catalog `version`, even if it has been changed again since. */
-function changedProductResponse({ shop, context }: AdminRequest, handle: Handle, version: number): Response {
+/** Commits a change. Responds with the product that it made, even if that has been changed again since. */
+async function write(request: AdminRequest, change: ProductChange): Promise<Response> {
+  const { shop, context } = request
+  const { version } = await commit(request, change)
   const { catalog } = shop.node
-  const product = catalog.productAt(handle, version) ?? catalog.product(handle)
+  const product = catalog.productAt(change.handle, version) ?? catalog.product(change.handle)
   if (product === null || catalog.version() < version)
     throw new SoukError(
       'outcome-unknown',
@@ -87,17 +89,14 @@ export const productRoutes = [
     query: adminProductsQuery,
     responses: { 200: productListResponse },
     handler: ({ shop, query }) =>
-      shop.responses.jsonText(serializeProductList(shop.node, query, query.status)),
+      shop.responses.jsonText(serializeProductList(shop.node, query, toProductQuery(query, query.status))),
   }),
   administrator('catalog:read').get('/api/admin/products/{handle}', {
     summary: 'Get a product of any status',
     cacheControl: 'no-cache',
     responses: { 200: productResponse, 304: 'Not modified' },
-    handler: ({ shop, context }) => {
-      const product = shop.node.catalog.product(pathHandle(context))
-      if (product === null) throw productNotFound()
-      return toProductResponse(shop, context, product)
-    },
+    handler: ({ shop, context }) =>
+      toProductResponse(shop, context, requireProduct(shop, pathHandle(context))),
   }),
   administrator('catalog:write').put('/api/admin/products/{handle}', {
     ...changeEndpoint,
@@ -107,9 +106,7 @@ export const productRoutes = [
       const handle = parseHandle(request.context.req.param('handle'))
       requireSameAsPath('handle', handle, request.body.handle)
       const fields = toProductFields(request.body, request.shop.node.catalog.currency())
-      const change = { op: 'replace', handle, fields, ...parsePrecondition(request, handle) } as const
-      const { version } = await commit(request, change)
-      return changedProductResponse(request, handle, version)
+      return await write(request, { op: 'replace', handle, fields, ...parsePrecondition(request, handle) })
     },
   }),
   administrator('catalog:write').patch('/api/admin/products/{handle}', {
@@ -123,13 +120,12 @@ export const productRoutes = [
       const given = parsePrecondition(request, handle)
       const fields = toProductPatch(request.body, request.shop.node.catalog.currency())
       const change = { op: 'merge', handle, fields, ifMatch: '*', ...given } as const
-      const { version } = await commit(request, change).catch((error: unknown) => {
+      return await write(request, change).catch((error: unknown) => {
         // If the client sent no precondition, the default `ifMatch: '*'` failed, so the product does not exist.
         const isMissing =
           given.ifMatch === undefined && isSoukError(error) && error.code === 'precondition-failed'
         throw isMissing ? productNotFound(error) : error
       })
-      return changedProductResponse(request, handle, version)
     },
   }),
   administrator('catalog:write').delete('/api/admin/products/{handle}', {
@@ -138,11 +134,8 @@ export const productRoutes = [
     responses: { 204: 'Deleted' },
     handler: async (request) => {
       const handle = pathHandle(request.context)
-      const { outcome } = await commit(request, {
-        op: 'delete',
-        handle,
-        ...parsePrecondition(request, handle),
-      })
+      const change = { op: 'delete', handle, ...parsePrecondition(request, handle) } as const
+      const { outcome } = await commit(request, change)
       if (outcome === 'absent') throw productNotFound()
     },
   }),
@@ -156,8 +149,7 @@ export const productRoutes = [
     responses: { 200: bulkResponse },
     problems: ['no-primary', 'outcome-unknown', 'overloaded', 'disk-full'],
     handler: async ({ shop, context, staff, query, body }) => {
-      const dryRun = query.dryRun === true
-      const options = { dryRun, key: idempotencyKey(context), by: staff.name }
+      const options = { dryRun: query.dryRun === true, key: idempotencyKey(context), by: staff.name }
       return await applyBulkChange(shop, body, options)
     },
   }),
@@ -173,9 +165,7 @@ export const productRoutes = [
     query: pageQuery,
     responses: { 200: createListSchema(catalogHistoryResponse) },
     problems: ['not-found', 'no-primary'],
-    handler: async ({ shop, context, query }) => {
-      const wanted = { ...omitUndefined(query), handle: pathHandle(context) }
-      return await shop.node.catalog.history(wanted)
-    },
+    handler: ({ shop, context, query }) =>
+      shop.node.catalog.history({ ...omitUndefined(query), handle: pathHandle(context) }),
   }),
 ]

@@ -1,6 +1,6 @@
 /** Bulk product changes. They skip products newer than the request's `catalogVersion`, so retries are safe. */
 
-import { createHash, randomUUID } from 'node:crypto'
+import { randomUUID, hash } from 'node:crypto'
 import { setImmediate } from 'node:timers/promises'
 import { z } from '@hono/zod-openapi'
 import { productStatusSchema, type Product, type ProductChange } from '../../../node/shop/catalog/product.ts'
@@ -11,11 +11,13 @@ import type { Handle } from '../../../node/util/ids.ts'
 import { priceAmountMax } from '../../../node/util/money.ts'
 import type { AppContext } from '../../core/context.ts'
 import { listLimitMax } from '../../core/limits.ts'
+import { priceBody } from '../../core/routes/money.ts'
 import { requireVersion } from '../../core/routes/versions.ts'
 import { ImportTally, sendAll } from '../imports/batches.ts'
 import { importProductsMax } from '../imports/limits.ts'
 import { importResponse } from '../imports/schemas.ts'
-import { toProductQuery } from './actions.ts'
+import { toProductQuery, parseProducts } from './actions.ts'
+import { findFormerPrice } from './prices.ts'
 import { handleField, filterText, filterName, taxClassField } from './schemas.ts'
 
 /** The response schema of a bulk edit. */
@@ -47,8 +49,8 @@ export const bulkBody = z
         category: filterName,
         tag: filterName,
         vendor: filterName,
-        minPrice: z.int().min(0).max(priceAmountMax).optional(),
-        maxPrice: z.int().min(0).max(priceAmountMax).optional(),
+        minPrice: priceBody.shape.amount.optional(),
+        maxPrice: priceBody.shape.amount.optional(),
         status: productStatusSchema.optional(),
       })
       .optional()
@@ -61,7 +63,7 @@ export const bulkBody = z
         percent: percent.describe('Applied to every variant’s price, rounded half up to a minor unit'),
       }),
       z.strictObject({ kind: z.literal('price-add'), amount: signedAmount.describe('Minor units') }),
-      z.strictObject({ kind: z.literal('price-set'), amount: z.int().min(0).max(priceAmountMax) }),
+      z.strictObject({ kind: z.literal('price-set'), amount: priceBody.shape.amount }),
       z.strictObject({
         kind: z.literal('sale-start'),
         percent: percent
@@ -107,8 +109,9 @@ function computeAmount(amount: number, change: PriceChange): number {
 }
 
 /** Returns a variant's new prices, or null if they are out of range. A second sale replaces the first one's discount. */
-function changePrices({ price, compareAtPrice }: Variant, change: VariantChange) {
-  const regular = compareAtPrice !== null && compareAtPrice.amount > price.amount ? compareAtPrice : price
+function changePrices(variant: Variant, change: VariantChange) {
+  const { price } = variant
+  const regular = findFormerPrice(variant) ?? price
   if (change.kind === 'sale-end') return { price: regular, compareAtPrice: null }
   if (change.kind === 'sale-start') {
     const amount = computeAmount(regular.amount, { kind: 'price-percent', percent: -change.percent })
@@ -142,16 +145,17 @@ function toProductChange(
 async function matchedHandles(shop: AppContext, { handles: listed, filter = {} }: BulkBody) {
   if (listed !== undefined) return [...new Set(listed)]
   const handles = new Set<Handle>()
-  let page: { items: string[]; next: string | null } = { items: [], next: null }
+  let cursor: string | undefined
   do {
-    const query = { ...filter, sort: 'title' as const, limit: listLimitMax, cursor: page.next ?? undefined }
     await shop.node.search.preparingLists(filter.q)
-    page = shop.node.search.products(toProductQuery(query, filter.status))
-    for (const text of page.items) handles.add((JSON.parse(text) as Product).handle)
+    const query = toProductQuery({ ...filter, sort: 'title', limit: listLimitMax, cursor }, filter.status)
+    const page = shop.node.search.products(query)
+    for (const { handle } of parseProducts(page)) handles.add(handle)
     if (handles.size > importProductsMax)
       throw new SoukError('too-large', `one request changes at most ${importProductsMax} products`)
+    cursor = page.next ?? undefined
     await setImmediate()
-  } while (page.next !== null)
+  } while (cursor !== undefined)
   return [...handles]
 }
 
@@ -184,8 +188,7 @@ export async function applyBulkChange(
       else yield JSON.stringify([line, changed])
     }
   }
-  const name = JSON.stringify([options.key ?? randomUUID(), body])
-  const keyHash = createHash('sha256').update(name).digest('hex')
+  const keyHash = hash('sha256', JSON.stringify([options.key ?? randomUUID(), body]))
   await sendAll(shop, lines(), { ...options, keyHash }, tally)
   const report = tally.toReport(options.dryRun)
   const rejected = report.rejected.map(({ line, reason }) => ({ handle: handles[line] ?? '', reason }))

@@ -4,7 +4,6 @@ import { appendTo } from '../../core/ui/assets/sources.ts'
 import { productRoutes } from './admin-api.ts'
 import { bulkPages } from './admin/bulk-page.ts'
 import { productPages, productFormScript } from './admin/editor/page.ts'
-import { previewPages } from './admin/editor/preview.ts'
 import { historyPages } from './admin/history.ts'
 import { productListPages } from './admin/list.ts'
 import { feedPages } from './feed/admin.ts'
@@ -24,7 +23,6 @@ export const catalogFeature = defineFeature({
     searchEngineFiles,
     productFeed,
     productListPages,
-    previewPages,
     productPages,
     bulkPages,
     historyPages,

@@ -1,10 +1,12 @@
+import { html } from 'hono/html'
 import type { Product } from '../../../node/shop/catalog/product.ts'
 import type { Variant } from '../../../node/shop/catalog/variant.ts'
 import { toQueryString } from '../../core/ui/format.ts'
+import type { Html } from '../../core/ui/layouts/layout.ts'
 
-/** Returns the path of a product's page in the storefront. */
-export function productPath(handle: string): string {
-  return `/products/${encodeURIComponent(handle)}`
+/** Returns the path of a product's page in the storefront, with the variant of this id selected. */
+export function productPath(handle: string, variant?: string): string {
+  return `/products/${encodeURIComponent(handle)}${variant === undefined ? '' : toQueryString({ variant })}`
 }
 
 /** Returns the path of a product's admin page. */
@@ -14,5 +16,10 @@ export function productHref(handle: string): string {
 
 /** Returns the path of the product's page with this variant selected. */
 export function variantPath({ handle, variants }: Product, { id }: Variant): string {
-  return productPath(handle) + (variants.length === 1 ? '' : toQueryString({ variant: id }))
+  return productPath(handle, variants.length === 1 ? undefined : id)
+}
+
+/** Renders a link to a product's admin page. */
+export function productLink(handle: string, text = handle): Html {
+  return html`<a href="${productHref(handle)}">${text}</a>`
 }

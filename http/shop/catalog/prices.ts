@@ -5,12 +5,9 @@ import type { Money } from '../../../node/util/money.ts'
 import type { I18n } from '../../core/ui/i18n/messages.ts'
 import type { Html } from '../../core/ui/layouts/layout.ts'
 
-/** Returns the price of the cheapest variant, and whether other variants cost more. */
-export function findLowestPrice({ variants }: Pick<Product, 'variants'>): ProductPrice {
-  const amounts = variants.map(({ price }) => price.amount)
-  const amount = Math.min(...amounts)
-  const currency = variants[0]?.price.currency ?? 'USD'
-  return { price: { amount, currency }, hasOtherPrices: amounts.some((other) => other !== amount) }
+/** Returns whether the variants of a product differ in price. */
+export function hasOtherPrices({ variants }: Product): boolean {
+  return variants.some(({ price }) => price.amount !== variants[0]?.price.amount)
 }
 
 /** Returns the first of the cheapest variants. Lists show its unit price and its terms. */
@@ -18,13 +15,11 @@ export function findCheapestVariant({ variants }: Pick<Product, 'variants'>): Va
   return variants.reduce((cheapest, one) => (one.price.amount < cheapest.price.amount ? one : cheapest))
 }
 
-/** The lowest price of a product's variants. */
-export type ProductPrice = { readonly price: Money; readonly hasOtherPrices: boolean }
-
 /** Formats a list price, as "from X" if the variants differ in price. */
-export function formatListPrice(i18n: I18n, { price, hasOtherPrices }: ProductPrice): string {
+export function formatListPrice(i18n: I18n, product: Product): string {
+  const { price } = findCheapestVariant(product)
   const money = i18n.money(price.amount, price.currency)
-  return hasOtherPrices ? i18n.t('catalog.over', { price: money }) : money
+  return hasOtherPrices(product) ? i18n.t('catalog.over', { price: money }) : money
 }
 
 /** Returns a variant's compare-at price if its price is lower, or null. */
@@ -48,8 +43,8 @@ export function variantPrice(i18n: I18n, variant: Variant): Html | string {
 
 /** Renders a product's lowest price, and the former one if a variant at that price is reduced. */
 export function cardPrice(i18n: I18n, product: Product): Html | string {
-  const lowest = findLowestPrice(product)
+  const lowest = findCheapestVariant(product)
   const cheapest = product.variants.filter(({ price }) => price.amount === lowest.price.amount)
   const former = cheapest.map(findFormerPrice).find((price) => price !== null)
-  return withFormerPrice(i18n, formatListPrice(i18n, lowest), former ?? null)
+  return withFormerPrice(i18n, formatListPrice(i18n, product), former ?? null)
 }

@@ -138,8 +138,6 @@ export const productBody = requestObject('ProductBody', {
   catalogVersion: readOnlyField,
   updatedAt: readOnlyField,
 })
-/** A validated `productBody`. */
-export type ProductBody = z.output<typeof productBody>
 
 /** The body that patches a product (JSON Merge Patch, RFC 7396). `null` resets a field that has a default. */
 export const productPatchBody = requestObject('ProductPatch', {
@@ -163,8 +161,6 @@ export const productPatchBody = requestObject('ProductPatch', {
   catalogVersion: readOnlyField,
   updatedAt: readOnlyField,
 })
-/** A validated `productPatchBody`. */
-export type ProductPatchBody = z.output<typeof productPatchBody>
 
 /** Returns the product handle in the path. @throws `not-found` if it is malformed. */
 export function pathHandle(context: Context): Handle {

@@ -5,7 +5,6 @@ import type { NodeApi } from '../../../node/api.ts'
 import { expandProductJson } from '../../../node/shop/catalog/canonical.ts'
 import type { Product } from '../../../node/shop/catalog/product.ts'
 import type { Measurement } from '../../../node/shop/catalog/unit-price.ts'
-import type { ProductQuery } from '../../../node/shop/search/product-query.ts'
 import type { Currency } from '../../../node/util/currencies.ts'
 import type { VariantId } from '../../../node/util/ids.ts'
 import type { AppContext } from '../../core/context.ts'
@@ -43,19 +42,15 @@ function addPricesPerUnit(json: string, currency: Currency): string {
   })
 }
 
-/** Returns whether a variant is sold out. Null stands for a shop in which none is. */
-export type SoldOutTest = ((variant: VariantId) => boolean) | null
-
-/** Returns this node's test for sold-out variants. */
-export function getSoldOutTest({ stock }: AppContext['node']): SoldOutTest {
-  return stock.availabilityIndex() === 0 ? null : (variant) => stock.isSoldOut(variant)
-}
-
 /**
  * Adds `digits` (the currency's decimal places) to each price in product JSON, and `available` and `pricePerUnit` to each variant.
  * Storing them would change the catalog's digest. A regex is used, because parsing the JSON would dominate the cost of a product list.
  */
-export function serializeProduct(json: string, currency: Currency, isSoldOut: SoldOutTest): string {
+function addDerivedFields(
+  json: string,
+  currency: Currency,
+  isSoldOut: ((id: VariantId) => boolean) | null,
+): string {
   const marked =
     isSoldOut === null
       ? json.replaceAll(',"options":{', ',"available":true,"options":{')
@@ -66,38 +61,43 @@ export function serializeProduct(json: string, currency: Currency, isSoldOut: So
   return addPricesPerUnit(marked.replace(pricePattern, `$&,"digits":${currency.digits}`), currency)
 }
 
+/** Returns the JSON of one or more products as the API shows it, with this node's currency and stock. */
+export function toApiJson({ catalog, stock }: NodeApi, json: string): string {
+  const isNoneSoldOut = stock.availabilityIndex() === 0
+  return addDerivedFields(json, catalog.currency(), isNoneSoldOut ? null : (id) => stock.isSoldOut(id))
+}
+
 /** Returns a page of products as JSON. Facets are opt-in, because they cost more than the page itself. */
 export function serializeProductList(
   node: NodeApi,
   query: z.output<typeof productsQuery>,
-  status: ProductQuery['status'],
-  wanted = toProductQuery(query, status),
+  wanted = toProductQuery(query, 'active'),
 ): string {
-  const { catalog } = node
   const { items, next, total, nearest: found, matchedVariants } = node.search.products(wanted)
   const facets = query.facets === true ? `,"facets":${JSON.stringify(node.search.facets(wanted))}` : ''
   const nearest = query.nearest === true ? `,"nearest":${JSON.stringify(found)}` : ''
   const variants = wanted.q === undefined ? '' : `,"matchedVariants":${JSON.stringify(matchedVariants)}`
-  const products = serializeProduct(items.join(','), catalog.currency(), getSoldOutTest(node))
-  return `{"items":[${products}],"next":${JSON.stringify(next)},"total":${total},"catalogVersion":${catalog.version()}${facets}${nearest}${variants}}`
+  const products = toApiJson(node, items.join(','))
+  return `{"items":[${products}],"next":${JSON.stringify(next)},"total":${total},"catalogVersion":${node.catalog.version()}${facets}${nearest}${variants}}`
 }
 
 /** Returns a product's ETag: the catalog version that last changed it and, if variants are sold out, a hash of their ids. */
-export function formatProductEtag({ stock }: NodeApi, { catalogVersion, variants }: Product): string {
+function formatProductEtag({ stock }: NodeApi, { catalogVersion, variants }: Product): string {
   const soldOut = variants.map(({ id }) => id).filter((id) => stock.isSoldOut(id))
   if (soldOut.length === 0) return `"${catalogVersion}"`
   return `"${catalogVersion}-${hash('sha256', JSON.stringify(soldOut)).slice(0, 12)}"`
+}
+
+/** Returns a product's JSON with its ETag. */
+export function serializeProduct(node: NodeApi, product: Product, etag = formatProductEtag(node, product)) {
+  return { text: toApiJson(node, JSON.stringify(product)), etag }
 }
 
 /** Responds with the product and its ETag, or with 304 if the client's copy is current. */
 export function toProductResponse(shop: AppContext, context: Context, product: Product): Response {
   const headers = { ETag: formatProductEtag(shop.node, product) }
   if (isUnchanged(context, headers.ETag)) return shop.responses.empty(304, headers)
-  return shop.responses.jsonText(
-    serializeProduct(JSON.stringify(product), shop.node.catalog.currency(), getSoldOutTest(shop.node)),
-    200,
-    headers,
-  )
+  return shop.responses.jsonText(serializeProduct(shop.node, product, headers.ETag).text, 200, headers)
 }
 
 /** The `data` of the `product.*` events. */
@@ -111,7 +111,7 @@ export const productEvents: EventFormat = {
   },
   serialize: ({ subject, product, soldOut }, currency) => {
     const ids = new Set(soldOut)
-    const json = product && serializeProduct(expandProductJson(product), currency, (id) => ids.has(id))
+    const json = product && addDerivedFields(expandProductJson(product), currency, (id) => ids.has(id))
     return { product: { handle: subject, now: JSON.parse(json ?? 'null') as unknown } }
   },
 }

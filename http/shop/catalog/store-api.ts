@@ -5,17 +5,13 @@ import { anybody } from '../../core/routes/endpoint.ts'
 import { checkQuery } from '../../core/routes/input.ts'
 import { responseObject } from '../../core/routes/response-schemas.ts'
 import { costs } from '../../core/server/rate-limits/costs.ts'
-import { activeProduct } from './actions.ts'
+import { requireActiveProduct } from './actions.ts'
 import { productResponse, facetSchema, productListResponse } from './response-schemas.ts'
-import { productsQuery } from './schemas.ts'
-import {
-  serializeProductList,
-  toProductResponse,
-  serializeProduct,
-  getSoldOutTest,
-  formatProductEtag,
-} from './serializers.ts'
+import { productsQuery, pathHandle } from './schemas.ts'
+import { serializeProductList, toProductResponse, serializeProduct } from './serializers.ts'
 
+/** The response cache bypasses the router, which would reject unknown parameters. */
+const cachedQuery = productsQuery.strict()
 const categoriesResponse = responseObject('Categories', { items: facetSchema })
 
 /** The public endpoints for products and categories. */
@@ -28,24 +24,19 @@ export const catalogRoutes = [
     query: productsQuery,
     responses: { 200: productListResponse },
     cached: ({ node }, _parameter, query) => {
-      const isKnown = Object.keys(query).every((name) => Object.hasOwn(productsQuery.shape, name))
-      if (!isKnown || node.search.preparingLists(query['q']) !== null) return null
-      return { text: serializeProductList(node, checkQuery(query, productsQuery), 'active') }
+      if (node.search.preparingLists(query['q']) !== null) return null
+      return { text: serializeProductList(node, checkQuery(query, cachedQuery)) }
     },
-    handler: ({ shop, query }) => shop.responses.jsonText(serializeProductList(shop.node, query, 'active')),
+    handler: ({ shop, query }) => shop.responses.jsonText(serializeProductList(shop.node, query)),
   }),
   anybody.get('/api/products/{handle}', {
     summary: 'Get an active product',
     cost: costs.local,
     cacheControl: 'no-cache',
     responses: { 200: productResponse, 304: 'Not modified since the ETag in If-None-Match' },
-    cached: ({ node }, handle) => {
-      const product = node.catalog.product(parseHandle(handle))
-      if (product?.status !== 'active') return null
-      const text = serializeProduct(JSON.stringify(product), node.catalog.currency(), getSoldOutTest(node))
-      return { text, etag: formatProductEtag(node, product) }
-    },
-    handler: ({ shop, context }) => toProductResponse(shop, context, activeProduct(shop, context)),
+    cached: (shop, handle) => serializeProduct(shop.node, requireActiveProduct(shop, parseHandle(handle))),
+    handler: ({ shop, context }) =>
+      toProductResponse(shop, context, requireActiveProduct(shop, pathHandle(context))),
   }),
   anybody.get('/api/categories', {
     summary: 'List the categories of active products, with their counts',

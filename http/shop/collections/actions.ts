@@ -1,6 +1,11 @@
 import { z } from '@hono/zod-openapi'
-import { type Collection, toCollectionQuery } from '../../../node/shop/collections/collection.ts'
+import {
+  type Collection,
+  toCollectionQuery,
+  type HomePage,
+} from '../../../node/shop/collections/collection.ts'
 import type { ProductQuery } from '../../../node/shop/search/product-query.ts'
+import { getRevision } from '../../../node/util/revisions.ts'
 import { toProductQuery } from '../catalog/actions.ts'
 import { productsQuery } from '../catalog/schemas.ts'
 
@@ -8,14 +13,14 @@ import { productsQuery } from '../catalog/schemas.ts'
 export function toScopedQuery(collection: Collection, query: z.output<typeof productsQuery>): ProductQuery {
   const wanted = toProductQuery(query, 'active')
   const hasOrder = wanted.q !== undefined || (query.sort ?? 'relevance') !== 'relevance'
-  return {
-    ...toCollectionQuery(collection, query.limit),
-    ...wanted,
-    ...(hasOrder ? {} : { sort: collection.sort }),
-  }
+  const sort = hasOrder ? wanted.sort : collection.sort
+  return { ...toCollectionQuery(collection, query.limit), ...wanted, sort }
 }
 
 /** Returns the storefront path of a collection. */
 export function collectionPath({ handle }: Pick<Collection, 'handle'>): string {
   return `/collections/${encodeURIComponent(handle)}`
 }
+
+/** Returns the home page with the revision that a change of it must name. */
+export const withRevision = (value: HomePage) => ({ value, revision: getRevision(value) })

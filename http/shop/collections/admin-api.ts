@@ -6,7 +6,6 @@ import {
   collectionSorts,
   collectionsMax,
   type Collection,
-  type HomePage,
 } from '../../../node/shop/collections/collection.ts'
 import { SoukError } from '../../../node/util/errors.ts'
 import { getRevision, requireRevision } from '../../../node/util/revisions.ts'
@@ -15,6 +14,7 @@ import { administrator, JsonResult, type AdminRequest } from '../../core/routes/
 import { check, requireSameAsPath } from '../../core/routes/input.ts'
 import { singletonEndpoints } from '../../core/routes/setting-endpoints.ts'
 import { ifMatchHeader, readIfMatch, replaceSpec, toEtagHeader } from '../../core/routes/versions.ts'
+import { withRevision } from './actions.ts'
 import { homeResponse } from './store-api.ts'
 
 const listPath = '/api/admin/collections'
@@ -41,17 +41,12 @@ function toResult(shop: AppContext, collection: Collection): JsonResult {
   return new JsonResult(serializeCollection(shop, collection), toEtagHeader(getRevision(collection)))
 }
 
-const withRevision = (value: HomePage) => ({ value, revision: getRevision(value) })
-
 async function put({ shop, context, body }: AdminRequest<typeof collectionBody>) {
   const path = z.object({ handle: collectionHandleSchema })
   const { handle } = check(path, { handle: context.req.param('handle') }, 'path')
   requireSameAsPath('handle', handle, body.handle)
-  const next = collectionSchema.parse({
-    ...body,
-    handle,
-    sort: body.sort ?? (body.filter === null ? 'manual' : 'title'),
-  })
+  const { sort = body.filter === null ? 'manual' : 'title' } = body
+  const next = collectionSchema.parse({ ...body, handle, sort })
   const change = (current: Collection | null): Collection => {
     if (current === null && context.req.header('if-match') !== undefined)
       throw new SoukError('precondition-failed', 'there is no such collection')

@@ -32,10 +32,8 @@ export const collectionRoutes = [
     cost: costs.local,
     cacheControl: 'no-cache',
     responses: { 200: collectionResponse },
-    handler: ({ shop, context }) => {
-      const collection = shop.node.collections.requirePublished(context.req.param('handle'))
-      return serializeCollection(collection)
-    },
+    handler: ({ shop, context }) =>
+      serializeCollection(shop.node.collections.requirePublished(context.req.param('handle'))),
   }),
   anybody.get('/api/collections/{handle}/products', {
     summary:
@@ -47,7 +45,7 @@ export const collectionRoutes = [
     responses: { 200: productListResponse },
     handler: ({ shop, context, query }) => {
       const wanted = toScopedQuery(shop.node.collections.requirePublished(context.req.param('handle')), query)
-      return shop.responses.jsonText(serializeProductList(shop.node, query, 'active', wanted))
+      return shop.responses.jsonText(serializeProductList(shop.node, query, wanted))
     },
   }),
   anybody.get('/api/home', {
@@ -56,10 +54,8 @@ export const collectionRoutes = [
     cacheControl: 'no-cache',
     responses: { 200: homeResponse },
     handler: ({ shop }) => {
-      const { collections } = shop.node
-      const { home } = collections
-      const handles = home.collections.filter((handle) => collections.find(handle)?.published === true)
-      return { ...home, collections: handles }
+      const { home, featured } = shop.node.collections
+      return { ...home, collections: featured.map(({ handle }) => handle) }
     },
   }),
 ]

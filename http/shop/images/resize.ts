@@ -1,4 +1,3 @@
-import type { OutputInfo } from 'sharp'
 import { imageWidths, type ImageSize } from '../../../node/shop/images/image.ts'
 import { SoukError } from '../../../node/util/errors.ts'
 import { Semaphore } from '../../../node/util/semaphore.ts'
@@ -43,12 +42,15 @@ function toDecodeError(cause: unknown): SoukError {
   return new SoukError('invalid-request', message, {}, { cause })
 }
 
-/** Decodes to raw sRGB pixels, rotated by the EXIF orientation and scaled down to the largest size needed. */
-async function decode(sharp: Sharp, bytes: Uint8Array): Promise<{ data: Buffer; info: OutputInfo }> {
+/** Decodes to raw sRGB pixels, rotated by the EXIF orientation and scaled down to the largest size needed. `edit` starts a pipeline. */
+async function decode(bytes: Uint8Array) {
+  const sharp = await getSharp()
   const inside = { width: sideMax, height: sideMax, fit: 'inside', withoutEnlargement: true } as const
   try {
     const image = sharp(bytes, { limitInputPixels: imagePixelsMax, failOn: 'error' })
-    return await image.autoOrient().resize(inside).raw().toBuffer({ resolveWithObject: true })
+    const { data, info } = await image.autoOrient().resize(inside).raw().toBuffer({ resolveWithObject: true })
+    const { width, height, channels } = info
+    return { width, edit: () => sharp(data, { raw: { width, height, channels } }) }
   } catch (error) {
     throw toDecodeError(error)
   }
@@ -60,22 +62,18 @@ async function decode(sharp: Sharp, bytes: Uint8Array): Promise<{ data: Buffer; 
  * @throws `invalid-request`, `too-large`, `overloaded` if sharp cannot be loaded
  */
 export async function resizeImage(bytes: Uint8Array): Promise<ImageSize[]> {
-  return await resizing.run(() => encodeSizes(bytes))
-}
-
-async function encodeSizes(bytes: Uint8Array): Promise<ImageSize[]> {
-  const sharp = await getSharp()
-  const { data, info } = await decode(sharp, bytes)
-  const { width, height, channels } = info
-  const sizes: ImageSize[] = []
-  for (const each of [...imageWidths.filter((one) => one < width), width]) {
-    const resized = await sharp(data, { raw: { width, height, channels } })
-      .resize({ width: each })
-      .webp({ quality, alphaQuality: quality })
-      .toBuffer({ resolveWithObject: true })
-    sizes.push({ width: each, height: resized.info.height, bytes: resized.data })
-  }
-  return sizes
+  return await resizing.run(async () => {
+    const { width, edit } = await decode(bytes)
+    const sizes: ImageSize[] = []
+    for (const each of [...imageWidths.filter((one) => one < width), width]) {
+      const resized = await edit()
+        .resize({ width: each })
+        .webp({ quality, alphaQuality: quality })
+        .toBuffer({ resolveWithObject: true })
+      sizes.push({ width: each, height: resized.info.height, bytes: resized.data })
+    }
+    return sizes
+  })
 }
 
 /**
@@ -85,10 +83,8 @@ async function encodeSizes(bytes: Uint8Array): Promise<ImageSize[]> {
  */
 export async function flattenLogo(bytes: Uint8Array, background: string): Promise<ImageSize> {
   return await resizing.run(async () => {
-    const sharp = await getSharp()
-    const { data, info } = await decode(sharp, bytes)
-    const { width, height, channels } = info
-    const logo = await sharp(data, { raw: { width, height, channels } })
+    const { edit } = await decode(bytes)
+    const logo = await edit()
       .resize({ width: 480, height: 96, fit: 'inside' })
       .flatten({ background })
       .extend({ top: 12, right: 12, bottom: 12, left: 12, background })

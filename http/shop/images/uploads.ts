@@ -1,8 +1,12 @@
+import { z } from '@hono/zod-openapi'
+import type { Context } from 'hono'
 import type { NodeApi } from '../../../node/api.ts'
 import { formatImageUrl, type ImageSize } from '../../../node/shop/images/image.ts'
 import { SoukError } from '../../../node/util/errors.ts'
 import { defineService } from '../../core/context.ts'
 import { productFormSizeBytesMax } from '../../core/limits.ts'
+import { requireBody, requireType, readUpload } from '../../core/routes/input.ts'
+import { responseObject } from '../../core/routes/response-schemas.ts'
 import { resizeImage } from './resize.ts'
 
 /** The media types accepted for upload. SVG is excluded because it can contain scripts. */
@@ -10,20 +14,24 @@ export const imageTypes = ['image/jpeg', 'image/png', 'image/webp', 'image/avif'
 
 /** The size limit of one uploaded image. The largest phone photos take about 20 MB. */
 export const imageUploadSizeBytesMax = 20 * 1024 * 1024
-/** The size limit of a form with several images, which browsers send only without JavaScript. It is held in memory. */
-const imageFormSizeBytesMax = 64 * 1024 * 1024
 
 /** The limit of concurrent image uploads. Each is held in memory. */
 const uploadsMax = 8
 
-/** A stored image. `src` is its URL. `acks` counts the replicas that stored it, and `wanted` is the target count. */
-export type UploadedImage = {
-  readonly src: string
-  readonly width: number
-  readonly height: number
-  readonly acks: number
-  readonly wanted: number
-}
+/** The response schema of a stored image. */
+export const uploadedImageSchema = responseObject('Picture', {
+  src: z
+    .string()
+    .describe(
+      'The URL for a product’s `images`, relative to the shop. Replace its last segment with `WIDTH.webp` for that width or the next larger one',
+    ),
+  width: z.int(),
+  height: z.int(),
+  acks: z.int().describe('Replicas that have stored the image'),
+  wanted: z.int().describe('Replicas that should store it before the response'),
+})
+/** A stored image. */
+export type UploadedImage = z.output<typeof uploadedImageSchema>
 
 /** Resizes and stores uploaded images, with a limit on concurrent uploads. */
 class ImageUploader {
@@ -38,7 +46,7 @@ class ImageUploader {
    * Resizes and stores an image. Calls `read` only if the limit of concurrent uploads allows, which bounds memory use.
    * @throws `invalid-request`, `too-large`, `overloaded`, `disk-full`
    */
-  async add(read: () => Promise<Uint8Array>): Promise<UploadedImage> {
+  async #add(read: () => Promise<Uint8Array>): Promise<UploadedImage> {
     if (this.#count >= uploadsMax)
       throw new SoukError('overloaded', 'too many concurrent uploads', {}, { retryAfterSeconds: 2 })
     this.#count += 1
@@ -53,10 +61,17 @@ class ImageUploader {
     }
   }
 
-  /** Like `add`, for a file from a form. */
+  /** Stores the body of a request. */
+  async addBody(context: Context): Promise<UploadedImage> {
+    await requireBody(context)
+    requireType(context, imageTypes)
+    return await this.#add(() => readUpload(context))
+  }
+
+  /** Stores a file from a form. */
   async addFile(file: File): Promise<UploadedImage> {
     if (file.size > imageUploadSizeBytesMax) throw new SoukError('too-large', 'an image can be at most 20 MB')
-    return await this.add(() => file.bytes())
+    return await this.#add(() => file.bytes())
   }
 }
 
@@ -66,5 +81,6 @@ export const getUploader = defineService(({ node }) => new ImageUploader(node.im
 /** The limits of an admin form that may have images attached. */
 export const imageFormLimits = {
   bodySizeBytesMax: productFormSizeBytesMax,
-  uploadSizeBytesMax: imageFormSizeBytesMax,
+  // Browsers send several images at once only without JavaScript. The form is held in memory.
+  uploadSizeBytesMax: 64 * 1024 * 1024,
 }

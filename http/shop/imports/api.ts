@@ -39,25 +39,12 @@ export const importRoutes = [
     handler: async ({ shop, context, staff, query }) => {
       await requireBody(context)
       const type = requireType(context, importTypes)
-      const {
-        dryRun = false,
-        deleteVariants: deletesVariants = false,
-        copyImages: copiesImages = true,
-      } = query
-      const options = {
-        type,
-        key: idempotencyKey(context),
-        dryRun,
-        deletesVariants,
-        copiesImages,
-        by: staff.name,
-      }
-      const { id, ended } = await getImportJobs(shop).start(() =>
-        receiveImport(shop, streamUpload(context), options),
-      )
+      const options = { ...query, type, key: idempotencyKey(context), by: staff.name }
+      const jobs = getImportJobs(shop)
+      const { id, ended } = await jobs.start(() => receiveImport(shop, streamUpload(context), options))
       if (!wantsAsync(context)) return await ended
       const headers = { Location: `/api/admin/imports/${id}`, 'Preference-Applied': 'respond-async' }
-      return shop.responses.json(await getImportJobs(shop).get(id), 202, headers)
+      return shop.responses.json(await jobs.get(id), 202, headers)
     },
   }),
   administrator('catalog:read').get('/api/admin/imports', {
@@ -91,6 +78,6 @@ export const importRoutes = [
     summary: 'Export the catalog',
     query: exportQuery,
     responses: { 200: { 'text/csv': z.string(), 'application/jsonl': z.string() } },
-    handler: ({ shop, context, query }) => exportCatalog(shop, context, query.format),
+    handler: (request) => exportCatalog(request, request.query.format),
   }),
 ]

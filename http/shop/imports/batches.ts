@@ -63,16 +63,17 @@ class BoundedList<T> {
   }
 }
 
+/** The counts of an import that has not begun. */
+export const initialCounts = { done: 0, created: 0, updated: 0, unchanged: 0, rejectedLines: 0 }
+
 /** Accumulates the outcome of an import: counts, rejected lines, what was not kept, and the dry-run diff. */
 export class ImportTally {
-  readonly counts = { done: 0, created: 0, updated: 0, unchanged: 0, rejectedLines: 0 }
+  readonly counts = { ...initialCounts }
   catalogVersion: number
   /** The number of values that were not kept, by the title of their CSV column. */
   readonly ignoredValues = new Map<string, number>()
   readonly warnings = new Warnings()
-  #variantsKept = 0
-  #variantsDeleted = 0
-  #stockUpdated = 0
+  readonly #variantCounts = { variantsKept: 0, variantsDeleted: 0, stockUpdated: 0 }
   readonly #rejected = new BoundedList<RejectedLine>(rejectedLinesMax)
   readonly #differences = new BoundedList<Difference>(importDiffMax)
   /** The highest catalog version among the results so far. */
@@ -111,11 +112,9 @@ export class ImportTally {
 
   #count({ line }: LineChange, result: Result['outcomes'][number] | undefined): void {
     this.counts.done += 1
-    this.#variantsKept += result?.variantsKept ?? 0
-    this.#variantsDeleted += result?.variantsDeleted ?? 0
-    const stockUpdated = result?.stockUpdated ?? 0
-    this.#stockUpdated += stockUpdated
-    const outcome = result?.outcome === 'unchanged' && stockUpdated > 0 ? 'updated' : result?.outcome
+    for (const name of ['variantsKept', 'variantsDeleted', 'stockUpdated'] as const)
+      this.#variantCounts[name] += result?.[name] ?? 0
+    const outcome = result?.outcome === 'unchanged' && result.stockUpdated ? 'updated' : result?.outcome
     if (outcome === 'rejected') this.reject({ line, reason: result?.reason ?? 'rejected' })
     else if (outcome === 'created' || outcome === 'updated') this.counts[outcome] += 1
     else this.counts.unchanged += 1
@@ -133,9 +132,7 @@ export class ImportTally {
       unchanged,
       rejected,
       catalogVersion,
-      ...(this.#variantsKept > 0 && { variantsKept: this.#variantsKept }),
-      ...(this.#variantsDeleted > 0 && { variantsDeleted: this.#variantsDeleted }),
-      ...(this.#stockUpdated > 0 && { stockUpdated: this.#stockUpdated }),
+      ...Object.fromEntries(Object.entries(this.#variantCounts).filter(([, count]) => count > 0)),
       ...(ignoredValues.size > 0 && {
         ignoredColumns: [...ignoredValues.keys()],
         ignoredValues: Object.fromEntries(ignoredValues),
@@ -174,7 +171,8 @@ async function* splitIntoBatches(lines: AsyncIterable<string>): AsyncGenerator<L
 /** Sends one batch. `isFirst` means that the import has not changed anything yet. */
 type Send = (batch: readonly LineChange[], isFirst: boolean) => Promise<Result>
 
-type SendOptions = { readonly by: string; readonly keyHash: string; readonly copiesImages?: boolean }
+/** Who sends the changes, and how. Command ids derive from `keyHash`. */
+export type SendOptions = Readonly<{ by: string; dryRun: boolean; keyHash: string; copiesImages?: boolean }>
 
 /** Errors after which a batch can be retried with the same command id. */
 const retryableCodes = new Set(['no-primary', 'overloaded', 'outcome-unknown', 'behind'])
@@ -220,19 +218,12 @@ function createLogSender(shop: AppContext, { keyHash, by, copiesImages = false }
 export async function sendAll(
   shop: AppContext,
   lines: AsyncIterable<string>,
-  { dryRun, ...options }: SendOptions & { readonly dryRun: boolean },
+  options: SendOptions,
   tally: ImportTally,
   onProgress: () => void = () => undefined,
 ): Promise<void> {
-  const preview: Send = async (batch) => await previewBatch(shop, batch)
-  const send = dryRun ? preview : createLogSender(shop, options)
+  const send: Send = options.dryRun ? (batch) => previewBatch(shop, batch) : createLogSender(shop, options)
   const inFlight: { readonly batch: readonly LineChange[]; readonly result: Promise<Result> }[] = []
-  const begin = (batch: readonly LineChange[], isFirst = false): void => {
-    const result = send(batch, isFirst)
-    // Avoids an unhandled rejection; `finish` awaits the result later.
-    result.catch(() => undefined)
-    inFlight.push({ batch, result })
-  }
   const finish = async (): Promise<void> => {
     const oldest = inFlight.shift()
     if (oldest === undefined) return
@@ -243,7 +234,10 @@ export async function sendAll(
   let isFirst = true
   try {
     for await (const batch of splitIntoBatches(lines)) {
-      begin(batch, isFirst)
+      const result = send(batch, isFirst)
+      // Avoids an unhandled rejection; `finish` awaits the result later.
+      result.catch(() => undefined)
+      inFlight.push({ batch, result })
       if (isFirst || inFlight.length >= importBatchesInFlightMax) await finish()
       isFirst = false
     }
@@ -251,5 +245,5 @@ export async function sendAll(
   } finally {
     await Promise.allSettled(inFlight.map(({ result }) => result))
   }
-  if (!dryRun) await shop.node.catalog.waitForVersion(tally.catalogVersion)
+  if (!options.dryRun) await shop.node.catalog.waitForVersion(tally.catalogVersion)
 }

@@ -1,13 +1,13 @@
 import { setImmediate } from 'node:timers/promises'
-import type { Context } from 'hono'
+import type { NodeApi } from '../../../node/api.ts'
 import type { Product } from '../../../node/shop/catalog/product.ts'
 import type { StockLevel } from '../../../node/shop/stock/stock.ts'
 import { isSoukError } from '../../../node/util/errors.ts'
 import type { VariantId } from '../../../node/util/ids.ts'
-import type { AppContext } from '../../core/context.ts'
+import type { AdminVisit } from '../../core/routes/admin-page.ts'
 import { staleHeaders } from '../../core/routes/response-schemas.ts'
 import type { FileFormat } from '../../core/routes/responses.ts'
-import { getSoldOutTest, serializeProduct } from '../catalog/serializers.ts'
+import { toApiJson } from '../catalog/serializers.ts'
 import { formatCsvHeader, formatCsvProduct } from './csv/export.ts'
 import { optionColumnsMin } from './formats/shopify-columns.ts'
 
@@ -19,7 +19,7 @@ const stockTimeoutMs = 2_000
 /** Whether any variant is tracked. It is `unknown` without a quorum. */
 type Tracking = 'some' | 'none' | 'unknown'
 
-async function readTracking({ node }: AppContext): Promise<Tracking> {
+async function readTracking(node: NodeApi): Promise<Tracking> {
   try {
     const found = await node.stock.listTracked('tracked', '', 1, { timeoutMs: stockTimeoutMs })
     return found.length === 0 ? 'none' : 'some'
@@ -29,7 +29,7 @@ async function readTracking({ node }: AppContext): Promise<Tracking> {
   }
 }
 
-async function* readProducts({ node }: AppContext): AsyncGenerator<Product[]> {
+async function* readProducts(node: NodeApi): AsyncGenerator<Product[]> {
   const products: Product[] = []
   for (const product of node.catalog.allProducts()) {
     if (products.push(product) < productsPerTick) continue
@@ -39,53 +39,40 @@ async function* readProducts({ node }: AppContext): AsyncGenerator<Product[]> {
   yield products
 }
 
-async function readLevels(
-  { node }: AppContext,
-  products: readonly Product[],
-  tracking: Tracking,
-): Promise<Map<VariantId, StockLevel | null>> {
+/** The stock by variant. A variant whose stock is unknown is absent. */
+type Levels = ReadonlyMap<VariantId, StockLevel | null>
+
+async function readLevels({ stock }: NodeApi, products: Product[], tracking: Tracking): Promise<Levels> {
   const ids = tracking === 'unknown' ? [] : products.flatMap(({ variants }) => variants.map(({ id }) => id))
   if (tracking !== 'some') return new Map(ids.map((id) => [id, null]))
-  return new Map((await node.stock.getLevels(ids)).map(({ variant, level }) => [variant, level]))
+  return new Map((await stock.getLevels(ids)).map(({ variant, level }) => [variant, level]))
 }
 
-function formatJsonLine(
-  { node }: AppContext,
-  product: Product,
-  levels: ReadonlyMap<VariantId, StockLevel | null>,
-): string {
+function formatJsonLine(node: NodeApi, product: Product, levels: Levels): string {
   const variants = product.variants.map((variant) => ({ ...variant, stock: levels.get(variant.id) }))
-  return `${serializeProduct(JSON.stringify({ ...product, variants }), node.catalog.currency(), getSoldOutTest(node))}\n`
+  return `${toApiJson(node, JSON.stringify({ ...product, variants }))}\n`
 }
 
-async function* exportChunks(
-  shop: AppContext,
-  format: FileFormat,
-  tracking: Tracking,
-): AsyncGenerator<string> {
-  const { digits } = shop.node.catalog.currency()
+async function* exportChunks(node: NodeApi, format: FileFormat, tracking: Tracking): AsyncGenerator<string> {
+  const { digits } = node.catalog.currency()
   let columns = optionColumnsMin
   if (format === 'csv') {
-    for await (const products of readProducts(shop))
+    for await (const products of readProducts(node))
       columns = Math.max(columns, ...products.map(({ options }) => options.length))
     yield formatCsvHeader(columns)
   }
-  for await (const products of readProducts(shop)) {
-    const levels = await readLevels(shop, products, tracking)
+  for await (const products of readProducts(node)) {
+    const levels = await readLevels(node, products, tracking)
     for (const product of products)
       yield format === 'csv'
         ? formatCsvProduct(product, columns, digits, levels)
-        : formatJsonLine(shop, product, levels)
+        : formatJsonLine(node, product, levels)
   }
 }
 
 /** Streams the whole catalog as a CSV or JSON Lines download. Without a quorum it has no stock, and is marked as stale. */
-export async function exportCatalog(
-  shop: AppContext,
-  context: Context,
-  format: FileFormat,
-): Promise<Response> {
-  const tracking = await readTracking(shop)
+export async function exportCatalog({ shop, context }: AdminVisit, format: FileFormat): Promise<Response> {
+  const tracking = await readTracking(shop.node)
   const headers = staleHeaders({ stale: tracking === 'unknown' })
-  return shop.responses.file(context, 'catalog', format, exportChunks(shop, format, tracking), headers)
+  return shop.responses.file(context, 'catalog', format, exportChunks(shop.node, format, tracking), headers)
 }

@@ -1,9 +1,11 @@
 import { randomUUID } from 'node:crypto'
+import { EventEmitter } from 'node:events'
 import type { NodeApi } from '../../../node/api.ts'
 import type { Logger } from '../../../node/util/clock.ts'
 import { ignoreExpected, SoukError } from '../../../node/util/errors.ts'
-import { defineService } from '../../core/context.ts'
+import { defineService, type Services } from '../../core/context.ts'
 import { toProblemOrInternal } from '../../core/routes/problems.ts'
+import { initialCounts } from './batches.ts'
 import { PreviewFiles } from './preview-files.ts'
 import type { ImportResponse, ImportJob } from './schemas.ts'
 
@@ -13,10 +15,7 @@ const concurrentImportsMax = 2
 const retainedImportJobsMax = 20
 
 /** The progress counters of an import. `products` is 0 until the whole file has been read. */
-type Progress = Pick<
-  ImportJob,
-  'state' | 'read' | 'products' | 'done' | 'created' | 'updated' | 'unchanged' | 'rejectedLines'
->
+type Progress = Pick<ImportJob, 'state' | 'read' | 'products'> & typeof initialCounts
 /** An uploaded file that is ready to be imported. */
 export type ImportTask = Pick<ImportJob, 'type' | 'dryRun' | 'by'> & {
   readonly run: (onProgress: (progress: Progress) => void) => Promise<ImportResponse>
@@ -29,15 +28,7 @@ export type ImportTask = Pick<ImportJob, 'type' | 'dryRun' | 'by'> & {
 type PreviewFile = Required<Pick<ImportTask, 'importFor' | 'drop'>>
 type Started = { readonly id: string; readonly ended: Promise<ImportResponse> }
 
-const initialProgress = {
-  read: 0,
-  products: 0,
-  done: 0,
-  created: 0,
-  updated: 0,
-  unchanged: 0,
-  rejectedLines: 0,
-}
+const initialProgress: Progress = { state: 'reading', read: 0, products: 0, ...initialCounts }
 /** How often to poll an import that runs on another node. */
 const pollIntervalMs = 1_000
 
@@ -61,15 +52,16 @@ class ImportJobs {
   readonly #now: () => number
   /** This node's import jobs by id, oldest first. */
   readonly #jobs = new Map<string, ImportJob>()
-  readonly #listeners = new Map<string, Set<(job: ImportJob) => void>>()
+  /** Emits each job under its id. The limit of event streams bounds the listeners. */
+  readonly #changes = new EventEmitter().setMaxListeners(0)
   readonly #files = new PreviewFiles<PreviewFile>()
   #running = 0
 
-  constructor(clusterImports: NodeApi['imports'], logger: Logger, now: () => number) {
-    this.#clusterImports = clusterImports
+  constructor({ node, logger, now }: Services) {
+    this.#clusterImports = node.imports
     this.#logger = logger
     this.#now = now
-    clusterImports.register((id) => {
+    node.imports.register((id) => {
       if (id === null) return [...this.#jobs.values()].map(withoutDetails)
       const job = this.#jobs.get(id)
       return job === undefined ? [] : [job]
@@ -126,7 +118,10 @@ class ImportJobs {
 
   /** Calls `listener` when the job changes, polling if it runs on another node. Returns the unsubscribe function. */
   subscribe(id: string, listener: (job: ImportJob) => void): () => void {
-    if (this.#jobs.has(id)) return this.#onChange(id, listener)
+    if (this.#jobs.has(id)) {
+      this.#changes.on(id, listener)
+      return () => this.#changes.off(id, listener)
+    }
     let lastText = ''
     const poll = async (): Promise<void> => {
       const [job] = await this.#find(id)
@@ -143,14 +138,6 @@ class ImportJobs {
     return () => clearInterval(timer)
   }
 
-  #onChange(id: string, listener: (job: ImportJob) => void): () => void {
-    const listeners = this.#listeners.getOrInsert(id, new Set()).add(listener)
-    return () => {
-      listeners.delete(listener)
-      if (listeners.size === 0) this.#listeners.delete(id)
-    }
-  }
-
   /**
    * Starts an import. Resolves once the upload is received; `ended` settles when the import finishes.
    * @throws `overloaded` if too many imports are running
@@ -164,7 +151,7 @@ class ImportJobs {
       const { type, dryRun, by } = task
       const id = randomUUID()
       const startedAt = new Date(this.#now()).toISOString()
-      const job = { id, state: 'reading', ...initialProgress, type, dryRun, by, startedAt } as const
+      const job = { id, ...initialProgress, type, dryRun, by, startedAt }
       this.#set({ ...job, endedAt: null, answer: null, problem: null })
       const ended = this.#run(id, task)
       // Avoids an unhandled rejection. The job records the error for clients that poll.
@@ -204,11 +191,9 @@ class ImportJobs {
     const finished = [...this.#jobs.values()].filter(({ endedAt }) => endedAt !== null)
     for (const { id } of finished.slice(0, Math.max(0, this.#jobs.size - retainedImportJobsMax)))
       this.#jobs.delete(id)
-    for (const listener of this.#listeners.get(job.id) ?? []) listener(job)
+    this.#changes.emit(job.id, job)
   }
 }
 
 /** Returns the node's import jobs. */
-export const getImportJobs = defineService(
-  ({ node, logger, now }) => new ImportJobs(node.imports, logger, now),
-)
+export const getImportJobs = defineService((shop) => new ImportJobs(shop))

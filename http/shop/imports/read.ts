@@ -2,7 +2,11 @@
 
 import { setImmediate } from 'node:timers/promises'
 import { z } from 'zod'
-import { listTaxClasses, productChangeSchema } from '../../../node/shop/catalog/product.ts'
+import {
+  listTaxClasses,
+  productChangeSchema,
+  type ProductChange,
+} from '../../../node/shop/catalog/product.ts'
 import { variantsMax } from '../../../node/shop/catalog/variant.ts'
 import type { Currency } from '../../../node/util/currencies.ts'
 import { SoukError, isSoukError } from '../../../node/util/errors.ts'
@@ -21,9 +25,10 @@ import { importProductsMax } from './limits.ts'
 import type { ImportJob } from './schemas.ts'
 import { Spool, readLines } from './spool.ts'
 import { stockField } from './stock.ts'
-import { quote } from './warnings.ts'
+import { quote, type Warn } from './warnings.ts'
 
-type Source = { readonly type: ImportJob['type']; readonly file: Spool; readonly deletesVariants: boolean }
+/** An uploaded file. `deletesVariants` deletes the variants that it omits, of products for which it names some. */
+export type ImportSource = Readonly<{ type: ImportJob['type']; file: Spool; deletesVariants: boolean }>
 
 /** Yield to the event loop after this many products. */
 const productsPerTick = 100
@@ -43,7 +48,7 @@ export const productLine = productPatchBody.extend({
 /** Yields the changes in file order. @throws `invalid-request` for a malformed file */
 async function* readChanges(
   shop: AppContext,
-  { type, file, deletesVariants }: Source,
+  { type, file, deletesVariants }: ImportSource,
   tally: ImportTally,
 ): AsyncGenerator<LineChange> {
   const currency = shop.node.catalog.currency()
@@ -51,13 +56,9 @@ async function* readChanges(
     return yield* readJsonLines(readLines(file.chunks(), 'the file', lineLengthMax), currency, tally)
   const current: ProductLookup = (handle) => shop.node.catalog.product(handle)
   const findBySku = (sku: Sku) => shop.node.catalog.variantsBySku(sku, 2).map(({ handle }) => handle)
-  const rows = await Spool.open()
-  try {
-    const options = { currency, current, findBySku, deletesVariants, nowMs: shop.now() }
-    yield* readCsvProducts(() => file.chunks(), rows, options, tally)
-  } finally {
-    await rows.close()
-  }
+  await using rows = await Spool.open()
+  const options = { currency, current, findBySku, deletesVariants, nowMs: shop.now() }
+  yield* readCsvProducts(() => file.chunks(), rows, options, tally)
 }
 
 async function* readJsonLines(
@@ -90,10 +91,8 @@ function parseJsonChange(text: string, currency: Currency): Omit<LineChange, 'li
     const parsed = compiled(productLine).safeParse(parseJson(text, 'the line'))
     if (!parsed.success) return issueText(parsed.error)
     const { handle, variants, ...patch } = parsed.data
-    const fields = toProductPatch(
-      { ...patch, variants: variants?.map(({ stock: _stock, ...variant }) => variant) },
-      currency,
-    )
+    const withoutStock = variants?.map(({ stock: _stock, ...variant }) => variant)
+    const fields = toProductPatch({ ...patch, variants: withoutStock }, currency)
     const stocks = variants?.map(({ stock }) => (stock === null ? 'untracked' : (stock ?? null)))
     return { change: { op: 'merge', handle, fields }, stock: stocks }
   } catch (error) {
@@ -107,29 +106,21 @@ function issueText(error: z.ZodError): string {
   return path === '' ? message : `${path}: ${message}`
 }
 
-function warnOfMarkup({ line, change }: LineChange, tally: ImportTally): void {
+/** Warns of what a product keeps, but what has no effect. */
+function warnOfUnused(change: ProductChange, taxClasses: ReadonlySet<string>, warn: Warn): void {
   if (change.op === 'delete') return
-  for (const name of findUnsupportedMarkup(change.fields.description ?? '')) {
-    const message = `Descriptions have markup that is kept, but that pages don't show: ${name}.`
-    tally.warnings.add('markup', message, { handle: change.handle, line })
-  }
-}
-
-function warnOfTaxClasses(
-  { line, change }: LineChange,
-  known: ReadonlySet<string>,
-  tally: ImportTally,
-): void {
-  for (const name of new Set(listTaxClasses(change)).difference(known)) {
+  for (const name of findUnsupportedMarkup(change.fields.description ?? ''))
+    warn('markup', `Descriptions have markup that is kept, but that pages don't show: ${name}.`)
+  for (const name of new Set(listTaxClasses(change)).difference(taxClasses)) {
     const message = `The tax class ${quote(name)} was kept. The standard rate applies until a tax rate has this class.`
-    tally.warnings.add('assumption', message, { handle: change.handle, line })
+    warn('assumption', message)
   }
 }
 
 /** Writes the valid changes to `changes` as `[line, change, stock?]`, and reports their running count to `onProgress`. */
 export async function spoolChanges(
   shop: AppContext,
-  source: Source,
+  source: ImportSource,
   changes: Spool,
   tally: ImportTally,
   onProgress: (count: number) => void,
@@ -145,8 +136,8 @@ export async function spoolChanges(
     else if (Buffer.byteLength(text) > changeSizeBytesMax)
       tally.reject({ line, reason: 'the product is too large' })
     else {
-      warnOfMarkup({ line, change }, tally)
-      warnOfTaxClasses({ line, change }, taxClasses, tally)
+      const subject = { handle: change.handle, line }
+      warnOfUnused(change, taxClasses, (code, message) => tally.warnings.add(code, message, subject))
       await changes.appendLine(text)
       count += 1
       if (count % productsPerTick !== 0) continue

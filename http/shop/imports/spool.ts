@@ -1,15 +1,15 @@
 /** Temporary files and streaming text decoding for imports that do not fit in memory. */
 
-import { mkdtemp, open, rm, type FileHandle } from 'node:fs/promises'
+import { mkdtempDisposable, open, type FileHandle } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { SoukError } from '../../../node/util/errors.ts'
 
 const chunkSizeBytes = 128 * 1024
 
-function mapDiskFull(error: unknown): unknown {
-  if (!(error instanceof Error) || !('code' in error) || error.code !== 'ENOSPC') return error
-  return new SoukError('disk-full', 'not enough disk space for the file', {}, { cause: error })
+function rethrowDiskFull(error: NodeJS.ErrnoException): never {
+  if (error.code !== 'ENOSPC') throw error
+  throw new SoukError('disk-full', 'not enough disk space for the file', {}, { cause: error })
 }
 
 /** An append-only temporary file that can be read repeatedly. It is unlinked on creation, so a crash cannot leak it. */
@@ -23,17 +23,9 @@ export class Spool {
   }
 
   static async open(): Promise<Spool> {
-    try {
-      const directory = await mkdtemp(join(tmpdir(), 'souk-import-'))
-      try {
-        return new Spool(await open(join(directory, 'spool'), 'wx+', 0o600))
-      } finally {
-        // Unlink the temporary file at once. On POSIX, it stays usable until its handle is closed.
-        await rm(directory, { recursive: true, force: true })
-      }
-    } catch (error) {
-      throw mapDiskFull(error)
-    }
+    // The file is unlinked on return. On POSIX, it stays usable until its handle is closed.
+    await using directory = await mkdtempDisposable(join(tmpdir(), 'souk-import-')).catch(rethrowDiskFull)
+    return new Spool(await open(join(directory.path, 'spool'), 'wx+', 0o600).catch(rethrowDiskFull))
   }
 
   async append(bytes: Uint8Array): Promise<void> {
@@ -50,11 +42,7 @@ export class Spool {
     const bytes = Buffer.concat(this.#buffered, this.#bufferedSizeBytes)
     this.#buffered = []
     this.#bufferedSizeBytes = 0
-    try {
-      await this.#handle.appendFile(bytes)
-    } catch (error) {
-      throw mapDiskFull(error)
-    }
+    await this.#handle.appendFile(bytes).catch(rethrowDiskFull)
   }
 
   async *chunks(): AsyncGenerator<Buffer> {
@@ -74,6 +62,8 @@ export class Spool {
   async close(): Promise<void> {
     await this.#handle.close()
   }
+
+  readonly [Symbol.asyncDispose] = (): Promise<void> => this.close()
 }
 
 /**

@@ -1,31 +1,27 @@
 /** Stock in imports. */
 
 import { z } from '@hono/zod-openapi'
-import {
-  fieldChangesMax,
-  type CatalogChangeResult,
-  type CatalogHistoryEntry,
-  type FieldChange,
+import { limitChanges } from '../../../node/shop/catalog/diff.ts'
+import type {
+  CatalogChangeResult,
+  CatalogHistoryEntry,
+  FieldChange,
 } from '../../../node/shop/catalog/product.ts'
 import { matchVariants } from '../../../node/shop/catalog/variant-matching.ts'
 import { describeVariant } from '../../../node/shop/catalog/variant.ts'
 import {
   applyImportedStock,
   isSameLevel,
-  stockQuantityMax,
   type ImportedProduct,
   type StockLevel,
+  stockQuantitySchema,
 } from '../../../node/shop/stock/stock.ts'
 import type { AppContext } from '../../core/context.ts'
 
 /** The stock of a variant in JSON Lines. Null means that it is not tracked. */
 export const stockField = z
-  .strictObject({
-    quantity: z.int().min(-stockQuantityMax).max(stockQuantityMax),
-    allowsOversell: z.boolean().optional(),
-  })
-  .nullable()
-  .optional()
+  .strictObject({ quantity: stockQuantitySchema, allowsOversell: z.boolean().optional() })
+  .nullish()
 
 /** The result of a batch. A dry run also has the differences of each product. */
 export type BatchResult = CatalogChangeResult & {
@@ -76,11 +72,7 @@ export async function previewBatch(
     history: products.flatMap(({ change: { handle } }, at) => {
       const [entry, stock = []] = [entries.get(handle), differences[at]]
       if (entry === undefined && stock.length === 0) return []
-      const all = [...(entry?.fields ?? []), ...stock]
-      const fields =
-        all.length > fieldChangesMax
-          ? [...all.slice(0, fieldChangesMax - 1), { field: '…', before: null, after: null }]
-          : all
+      const fields = limitChanges([...(entry?.fields ?? []), ...stock])
       return [{ handle, change: entry?.change ?? 'updated', fields }]
     }),
   }

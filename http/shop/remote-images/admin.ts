@@ -13,20 +13,23 @@ import type { Content } from '../../core/ui/forms/fields.ts'
 import { buttonForm } from '../../core/ui/forms/form-page.ts'
 import { attempt } from '../../core/ui/forms/submission.ts'
 import type { Html, View } from '../../core/ui/layouts/layout.ts'
+import { productLink } from '../catalog/paths.ts'
 import { failuresQuery } from './schemas.ts'
 
 const path = '/admin/images'
 const progressPath = `${path}/progress`
 
+const loadsProgress = html`hx-get="${progressPath}" hx-target="this" hx-swap="outerHTML"`
+const pageLink = html`<a href="${path}">Images from other hosts</a>`
+
 /** A link to the Images page, which htmx replaces with the progress of copying. */
-export const imageCopyProgress = html`<p
-  hx-get="${progressPath}"
-  hx-trigger="load"
-  hx-target="this"
-  hx-swap="outerHTML"
->
-  <a href="${path}">Images from other hosts</a>
-</p>`
+export const imageCopyProgress = html`<p ${loadsProgress} hx-trigger="load">${pageLink}</p>`
+
+/** Renders the link that stands in for polling in a browser without JavaScript. */
+export function refreshLink(href: string): Html {
+  const link = html`<a href="${href}">Refresh</a>`
+  return html`<noscript><p>${link}</p></noscript>`
+}
 
 function isRunning({ state }: CopyStatus): boolean {
   return state !== 'idle'
@@ -51,19 +54,15 @@ function progressBar(status: CopyStatus): Html | '' {
 
 function progressLine(status: CopyStatus): Html {
   const text = describeProgress(status)
-  const polling = `hx-get="${progressPath}" hx-trigger="every 2s" hx-target="this" hx-swap="outerHTML"`
   if (text === '') return html`<div hidden></div>`
-  return html`<div ${raw(isRunning(status) ? polling : '')}>
-    <p><a href="${path}">Images from other hosts</a>: ${text}</p>
+  return html`<div ${isRunning(status) ? html`${loadsProgress} hx-trigger="every 2s"` : ''}>
+    <p>${pageLink}: ${text}</p>
     ${progressBar(status)}
   </div>`
 }
 
 function failureRow({ url, products, reason, willRetry }: CopyFailure): Html[] {
-  const links = products.map(
-    (handle, index) =>
-      html`${index === 0 ? '' : ', '}<a href="/admin/products/${encodeURIComponent(handle)}">${handle}</a>`,
-  )
+  const links = products.map((handle, index) => html`${index === 0 ? '' : ', '}${productLink(handle)}`)
   const badge = willRetry
     ? html`<span class="badge">retrying</span>`
     : html`<span class="badge dead">failed</span>`
@@ -93,15 +92,7 @@ function imagesView(status: CopyStatus, cursor?: string, message: Content = ''):
     ${message}
     <section id="copies" data-state="${status.state}" ${isRunning(status) ? polling : ''}>
       <p class="counts">${describeProgress(status) || 'No images are waiting to be copied.'}</p>
-      ${progressBar(status)}
-      ${
-        isRunning(status)
-          ? html`<noscript
-              ><p><a href="${href}">Refresh</a></p></noscript
-            >`
-          : ''
-      }
-      ${failuresHtml(status)}
+      ${progressBar(status)} ${isRunning(status) ? refreshLink(href) : ''} ${failuresHtml(status)}
     </section>`
   return { title: 'Images', body }
 }

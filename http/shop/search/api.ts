@@ -1,4 +1,5 @@
 import { z } from '@hono/zod-openapi'
+import type { NodeApi } from '../../../node/api.ts'
 import {
   synonymGroupsMax,
   synonymLengthMax,
@@ -7,12 +8,14 @@ import {
 } from '../../../node/shop/search/synonyms.ts'
 import { productSizeBytesMax } from '../../core/limits.ts'
 import { anybody } from '../../core/routes/endpoint.ts'
-import { moneyResponse } from '../../core/routes/money.ts'
+import { moneyResponse, serializeMoney } from '../../core/routes/money.ts'
 import { responseObject } from '../../core/routes/response-schemas.ts'
 import { settingEndpoints } from '../../core/routes/setting-endpoints.ts'
 import { costs } from '../../core/server/rate-limits/costs.ts'
+import { findCheapestVariant, hasOtherPrices } from '../catalog/prices.ts'
 import { pricePerUnitField, facetSchema, nearestSchema } from '../catalog/response-schemas.ts'
-import { suggestionsQuery, suggest } from './actions.ts'
+import { serializePricePerUnit } from '../catalog/unit-price.ts'
+import { suggestionsQuery, suggest, type ListedProduct } from './actions.ts'
 
 const groupsField = z
   .array(z.array(z.string().trim().min(1).max(synonymLengthMax)).min(2).max(synonymsPerGroupMax))
@@ -52,6 +55,19 @@ const suggestionsSchema = responseObject('Suggestions', {
   nearest: nearestSchema.nullable(),
 })
 
+function serializeSuggestion({ catalog, stock }: NodeApi, { product, ...shown }: ListedProduct) {
+  const { price, unitPriceMeasurement } = findCheapestVariant(product)
+  return {
+    handle: product.handle,
+    title: product.title,
+    ...shown,
+    price: serializeMoney(price.amount, catalog.currency()),
+    pricePerUnit: serializePricePerUnit(price.amount, unitPriceMeasurement, catalog.currency()),
+    hasOtherPrices: hasOtherPrices(product),
+    available: product.variants.some(({ id }) => !stock.isSoldOut(id)),
+  }
+}
+
 /** The public endpoint for search suggestions. */
 export const suggestionsRoute = anybody.get('/api/suggestions', {
   summary: 'Suggest products and categories for a partial query',
@@ -60,5 +76,8 @@ export const suggestionsRoute = anybody.get('/api/suggestions', {
   cacheControl: 'no-cache',
   query: suggestionsQuery,
   responses: { 200: suggestionsSchema },
-  handler: ({ shop, query }) => suggest(shop.node, query.q),
+  handler: ({ shop, query }) => {
+    const found = suggest(shop.node, query.q)
+    return { ...found, products: found.products.map((one) => serializeSuggestion(shop.node, one)) }
+  },
 })

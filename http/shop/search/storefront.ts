@@ -1,67 +1,63 @@
 import { html } from 'hono/html'
-import type { Handle } from '../../../node/util/ids.ts'
+import type { SearchFallback } from '../../../node/shop/search/product-query.ts'
 import type { AppContext } from '../../core/context.ts'
 import { readQuery } from '../../core/routes/input.ts'
 import { type Visit, visitors } from '../../core/routes/page.ts'
 import { costs } from '../../core/server/rate-limits/costs.ts'
 import { toQueryString } from '../../core/ui/format.ts'
+import type { Content } from '../../core/ui/forms/fields.ts'
 import type { I18n } from '../../core/ui/i18n/messages.ts'
 import { productImage } from '../../core/ui/image.ts'
 import type { Html } from '../../core/ui/layouts/layout.ts'
 import { productPath } from '../catalog/paths.ts'
 import { formatListPrice } from '../catalog/prices.ts'
 import { listNotes } from '../catalog/storefront/price-notes.ts'
-import { suggest, type Suggestions, suggestionsQuery } from './actions.ts'
+import { suggest, suggestionsQuery } from './actions.ts'
 
 /** How long the browser caches search suggestions, so that deleting a typed letter needs no new request. */
 const maxAgeSeconds = 60
 
 /** Returns a notice that the search results are partial or for a corrected query, and otherwise an empty string. */
-export function describeCorrection(i18n: I18n, q: string, nearest: Suggestions['nearest']): string {
+export function describeCorrection(i18n: I18n, q: string, nearest: SearchFallback | null): string {
   if (nearest === null) return ''
   if (nearest.fits === 'partial') return i18n.t('catalog.partial')
   return i18n.t(nearest.fits === 'all' ? 'catalog.spelled' : 'catalog.some', { q, other: nearest.q })
 }
 
 /** Renders one search suggestion. It is not a tab stop, because the focus stays in the search box (ARIA combobox). */
-function option(href: string, content: Html): Html {
+function option(href: string, ...content: Content[]): Html {
   return html`<a role="option" aria-selected="false" tabindex="-1" href="${href}">${content}</a>`
 }
 
-function notes(shop: AppContext, handle: Handle): Html | '' {
-  const product = shop.node.catalog.product(handle)
-  return product === null ? '' : listNotes(shop, product)
-}
-
-function list(shop: AppContext, q: string, found: Suggestions): Html {
+function list(shop: AppContext, q: string, found: ReturnType<typeof suggest>): Html {
   const { i18n } = shop
-  const { products, categories, total, nearest } = found
-  const searched = nearest?.q ?? q
+  const { total, nearest } = found
+  const products = found.products.map(({ product, variant, image }) => {
+    const name = html`<span>${product.title} ${listNotes(shop, product)}</span>`
+    const price = html`<strong>${formatListPrice(i18n, product)}</strong>`
+    return option(
+      productPath(product.handle, variant),
+      productImage(image, '', 'thumbnail'),
+      name,
+      ' ',
+      price,
+    )
+  })
+  const categories = found.categories.map(({ name, count }) => {
+    const filter = { q: nearest?.q ?? q, category: name }
+    const text = html`<span>${i18n.t('suggestions.in', filter)}</span><small>${count}</small>`
+    return option(`/products${toQueryString(filter)}`, text)
+  })
+  const all = html`<span>${i18n.t('suggestions.all', { count: total })}</span>`
   const note = describeCorrection(i18n, q, nearest)
   return html`<p class="note">${total === 0 && nearest === null ? i18n.t('suggestions.none') : note}</p>
     <div role="listbox" id="suggestions-list" aria-label="${i18n.t('suggestions.title')}">
-      ${products.map((product) =>
-        option(
-          productPath(product.handle) + toQueryString({ variant: product.variant }),
-          html`${productImage(product.image, '', 'thumbnail')}<span
-              >${product.title} ${notes(shop, product.handle)}</span
-            >
-            <strong>${formatListPrice(i18n, product)}</strong>`,
-        ),
-      )}
-      ${categories.map(({ name, count }) =>
-        option(
-          `/products${toQueryString({ q: searched, category: name })}`,
-          html`<span>${i18n.t('suggestions.in', { q: searched, category: name })}</span
-            ><small>${count}</small>`,
-        ),
-      )}
-      ${total === 0 ? '' : option(`/products${toQueryString({ q })}`, html`<span>${i18n.t('suggestions.all', { count: total })}</span>`)}
+      ${products} ${categories} ${total === 0 ? '' : option(`/products${toQueryString({ q })}`, all)}
     </div>`
 }
 
 /** Responds with the suggestions as an HTML fragment. */
-async function suggestionsList({ shop, context }: Visit): Promise<Response> {
+async function respond({ shop, context }: Visit): Promise<Response> {
   const { q } = readQuery(context, suggestionsQuery)
   const found = suggest(shop.node, q)
   const text = await list(shop, q.trim(), found)
@@ -73,5 +69,5 @@ async function suggestionsList({ shop, context }: Visit): Promise<Response> {
 export const suggestionsPage = visitors.get(
   '/suggestions',
   { cost: costs.search, search: 'nearest' },
-  suggestionsList,
+  respond,
 )

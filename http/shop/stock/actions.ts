@@ -16,9 +16,10 @@ import {
 } from '../../../node/shop/stock/stock.ts'
 import { isSoukError } from '../../../node/util/errors.ts'
 import { invalidField } from '../../../node/util/field-errors.ts'
-import { omitUndefined } from '../../../node/util/id-schemas.ts'
+import type { VariantId } from '../../../node/util/ids.ts'
 import type { AppContext } from '../../core/context.ts'
 import { pageQuery } from '../../core/routes/request-schemas.ts'
+import { toProductQuery, parseProducts } from '../catalog/actions.ts'
 import { filterText, handleField, skuField } from '../catalog/schemas.ts'
 
 /** The query of the stock list. */
@@ -109,15 +110,13 @@ async function listByProduct(
 ): Promise<StockPage> {
   const { search } = shop.node
   const [skipped = 0, start] = parseCursor(cursor, /^p\.(\d{1,4})\.([\w-]+)?$/)
-  const list = { q: q.trim(), sort: q.trim() === '' ? 'title' : 'relevance' } as const
   const items: StockItem[] = []
   let [skip, after] = [Number(skipped), start]
   for (let step = 0; step < stepsMax; step += 1) {
     await search.preparingLists(q)
-    const readPage = (count: number) =>
-      search.products(omitUndefined({ ...list, limit: count, cursor: after }))
+    const readPage = (count: number) => search.products(toProductQuery({ q, limit: count, cursor: after }))
     const page = readPage(productsPerStep)
-    const variants = page.items.map((text) => listVariants(JSON.parse(text) as Product))
+    const variants = parseProducts(page).map(listVariants)
     const places = variants.flatMap((own, product) => own.map((_, at) => ({ product, at }))).slice(skip)
     const wanted = variants.flat().slice(skip, state === undefined ? skip + limit + 1 : undefined)
     for (const [index, item] of (await readLevels(shop, wanted)).entries()) {
@@ -149,8 +148,8 @@ export async function listStock(shop: AppContext, query: StockQuery): Promise<St
   return await listTracked(shop, state, query)
 }
 
-/** Returns the conflicts of a stock update that failed its preconditions. Rethrows any other error. */
-export function readConflicts(error: unknown): StockConflict[] {
+/** Returns the current quantity of each variant whose precondition failed in a stock update. Rethrows any other error. */
+export function readConflicts(error: unknown): Map<VariantId, number | null> {
   if (!isSoukError(error) || error.code !== 'precondition-failed') throw error
-  return error.data['conflicts'] as StockConflict[]
+  return new Map((error.data['conflicts'] as StockConflict[]).map((one) => [one.variant, one.quantity]))
 }

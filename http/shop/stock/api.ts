@@ -9,7 +9,6 @@ import {
   stockQuantityMax,
   toStockItem,
   type StockChange,
-  type StockConflict,
   type StockItem,
 } from '../../../node/shop/stock/stock.ts'
 import { SoukError, isSoukError } from '../../../node/util/errors.ts'
@@ -132,21 +131,17 @@ async function findCurrent<Found>({ node }: AppContext, find: () => Found): Prom
 
 function findInPath(shop: AppContext, context: Context): Promise<VariantInfo> {
   const name = pathId(context, 'variant', parseSku, 'variant')
-  return findCurrent(
-    shop,
-    () => shop.node.catalog.variant(name as string as VariantId) ?? findBySku(shop, name, 'variant'),
-  )
+  const id = name as string as VariantId
+  return findCurrent(shop, () => shop.node.catalog.variant(id) ?? findBySku(shop, name, 'variant'))
 }
 
-function findInBatch(
-  shop: AppContext,
-  { variant, sku }: z.output<typeof batchBody>['changes'][number],
-  path: string,
-): VariantInfo {
-  if (variant === undefined) return findBySku(shop, sku!, `${path}sku`)
-  const info = shop.node.catalog.variant(variant)
-  if (info === null) throw fieldError('not-found', `${path}variant`, `no variant has the id ${variant}`)
-  return info
+function findInBatch(shop: AppContext, { changes }: z.output<typeof batchBody>): Requested[] {
+  return changes.map(({ variant, sku, ...fields }, at) => {
+    const path = `changes.${at}.`
+    const info = sku === undefined ? shop.node.catalog.variant(variant!) : findBySku(shop, sku, `${path}sku`)
+    if (info === null) throw fieldError('not-found', `${path}variant`, `no variant has the id ${variant}`)
+    return { info, fields, path }
+  })
 }
 
 /** One change of a request. `path` is the prefix of its fields in errors. */
@@ -166,24 +161,19 @@ function toChange({ info, fields }: Requested): StockChange {
   })
 }
 
-function toConflictError(requested: readonly Requested[], found: readonly StockConflict[]): SoukError {
-  const quantities = new Map(found.map(({ variant, quantity }) => [variant, quantity]))
-  const failed = requested.filter(({ info }) => quantities.has(info.id))
-  const conflicts = failed.map(({ info: { id, sku } }) => ({
-    variant: id,
-    sku,
-    quantity: quantities.get(id),
-  }))
-  const errors = failed.map(({ info, path }) => {
+function toConflictError(requested: readonly Requested[], error: unknown): SoukError {
+  const quantities = readConflicts(error)
+  const conflicts = []
+  const errors = []
+  for (const { info, path } of requested) {
     const quantity = quantities.get(info.id)
-    return quantity === null
-      ? { path: `${path}tracked`, message: 'the variant is not tracked' }
-      : { path: `${path}expectedQuantity`, message: `the quantity is now ${quantity}` }
-  })
-  return new SoukError('precondition-failed', `${errors[0]?.message}; nothing was changed`, {
-    conflicts,
-    errors,
-  })
+    if (quantity === undefined) continue
+    conflicts.push({ variant: info.id, sku: info.sku, quantity })
+    if (quantity === null) errors.push({ path: `${path}tracked`, message: 'the variant is not tracked' })
+    else errors.push({ path: `${path}expectedQuantity`, message: `the quantity is now ${quantity}` })
+  }
+  const message = `${errors[0]?.message}; nothing was changed`
+  return new SoukError('precondition-failed', message, { conflicts, errors })
 }
 
 async function update({ shop, context }: AdminRequest, requested: readonly Requested[]): Promise<object[]> {
@@ -198,7 +188,7 @@ async function update({ shop, context }: AdminRequest, requested: readonly Reque
   const changes = requested.map(toChange)
   const id = key === undefined ? undefined : computeCommandId('stock', [key, changes])
   const levels = await shop.node.stock.update(changes, id).catch((error: unknown) => {
-    throw toConflictError(requested, readConflicts(error))
+    throw toConflictError(requested, error)
   })
   return requested.map(({ info }, at) => serializeStock(toStockItem(info, levels[at] ?? null)))
 }
@@ -223,13 +213,7 @@ export const stockRoutes = [
     responses: { 200: z.object({ items: z.array(stockResponse) }) },
     problems: catalogWriteProblems,
     handler: async (request) => {
-      const { shop, body } = request
-      const requested = await findCurrent(shop, () =>
-        body.changes.map((fields, at) => {
-          const path = `changes.${at}.`
-          return { info: findInBatch(shop, fields, path), fields, path }
-        }),
-      )
+      const requested = await findCurrent(request.shop, () => findInBatch(request.shop, request.body))
       return { items: await update(request, requested) }
     },
   }),

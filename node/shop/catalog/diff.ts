@@ -100,9 +100,13 @@ function* changes(before: ProductFields, after: ProductFields): Generator<FieldC
   yield* variantChanges(before, after)
 }
 
-/** Lists the changed fields of two canonical products, up to `fieldChangesMax`. A final field `…` marks truncation. */
+/** Cuts a list of changes to `fieldChangesMax`. A final field `…` marks truncation. */
+export function limitChanges(all: FieldChange[]): FieldChange[] {
+  if (all.length <= fieldChangesMax) return all
+  return [...all.slice(0, fieldChangesMax - 1), { field: '…', before: null, after: null }]
+}
+
+/** Lists the first changed fields of two canonical products. */
 export function diffProducts(before: ProductFields, after: ProductFields): FieldChange[] {
-  const found = [...changes(before, after).take(fieldChangesMax + 1)]
-  if (found.length <= fieldChangesMax) return found
-  return [...found.slice(0, fieldChangesMax - 1), { field: '…', before: null, after: null }]
+  return limitChanges([...changes(before, after).take(fieldChangesMax + 1)])
 }

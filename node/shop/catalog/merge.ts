@@ -6,6 +6,7 @@ import { invalid, type Rejection } from './validation.ts'
 import { matchVariants } from './variant-matching.ts'
 import { describeVariant, variantDefaults, type Variant, type VariantPatch, variantTitle } from './variant.ts'
 
+type Options = ProductFields['options']
 type Upsert = Exclude<ProductChange, { op: 'delete' }>
 
 /** A product's new variants. `others` are its earlier variants that the change did not name. */
@@ -27,25 +28,18 @@ export function keepsOtherVariants(change: ProductChange): boolean {
   return change.op === 'merge' && change.keepsOtherVariants === true
 }
 
-/** Adds to `options` any option names and values that the variants use. */
-function addMissingOptions(
-  options: readonly ProductFields['options'][number][],
-  variants: readonly Variant[],
-): ProductFields['options'] {
-  const values = new Map(options.map((option) => [option.name, new Set(option.values)]))
-  for (const variant of variants)
-    for (const [name, value] of Object.entries(variant.options))
-      values.getOrInsert(name, new Set()).add(value)
+/** Returns `existing`, followed by the other option names and values of the variants, in order of first use. */
+export function deriveOptions(variants: readonly VariantPatch[], existing: Readonly<Options> = []): Options {
+  const values = new Map(existing.map((option) => [option.name, new Set(option.values)]))
+  for (const { options = {} } of variants)
+    for (const [name, value] of Object.entries(options)) values.getOrInsert(name, new Set()).add(value)
   return [...values].map(([name, known]) => ({ name, values: [...known] }))
 }
 
 /** Returns the options that `variants` use, with names and values in the order of `options`. */
-function selectUsedOptions(
-  options: ProductFields['options'],
-  variants: readonly Variant[],
-): ProductFields['options'] {
-  const used = new Map(addMissingOptions([], variants).map(({ name, values }) => [name, new Set(values)]))
-  return addMissingOptions(options, variants)
+function selectUsedOptions(options: Options, variants: readonly Variant[]): Options {
+  const used = new Map(deriveOptions(variants).map(({ name, values }) => [name, new Set(values)]))
+  return deriveOptions(variants, options)
     .map(({ name, values }) => ({ name, values: values.filter((value) => used.get(name)?.has(value)) }))
     .filter(({ values }) => values.length > 0)
 }
@@ -157,7 +151,7 @@ export function mergeFields(
   const options =
     isDerived && others.length > 0
       ? selectUsedOptions([...base.options], variants)
-      : (patch.options ?? addMissingOptions(base.options, variants))
+      : (patch.options ?? deriveOptions(variants, base.options))
   const fields = {
     title,
     description: patch.description ?? base.description,

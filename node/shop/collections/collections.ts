@@ -38,6 +38,11 @@ export class CollectionService {
     return this.#settings.read(showcaseSetting).value.home
   }
 
+  /** The published collections of the home page, in its order. */
+  get featured(): readonly Collection[] {
+    return this.home.collections.flatMap((handle) => this.find(handle) ?? []).filter((one) => one.published)
+  }
+
   find(handle: string | undefined): Collection | null {
     return this.all.find((collection) => collection.handle === handle) ?? null
   }

@@ -12,7 +12,8 @@ export const stockChangesMax = 500
 /** Stock is low at this quantity and below, and only then are shoppers told the number. The index `stock_low` has the same number. */
 export const lowQuantityMax = 5
 
-const quantitySchema = z.int().min(-stockQuantityMax).max(stockQuantityMax)
+/** Schema of a quantity that staff set, add or subtract. */
+export const stockQuantitySchema = z.int().min(-stockQuantityMax).max(stockQuantityMax)
 
 /** Schema of the stock of a tracked variant. */
 export const stockLevelSchema = z.object({
@@ -29,9 +30,9 @@ export const stockChangeSchema = z.object({
   variant: variantIdSchema,
   /** False stops tracking. Any other change starts it, with a quantity of 0 and without overselling. */
   isTracked: z.boolean().optional(),
-  quantity: quantitySchema.optional(),
+  quantity: stockQuantitySchema.optional(),
   /** Is added to the quantity, so concurrent orders are not lost. */
-  delta: quantitySchema.optional(),
+  delta: stockQuantitySchema.optional(),
   allowsOversell: z.boolean().optional(),
   /** Precondition (compare-and-set): the current quantity, or null for a variant that is not tracked. */
   expectedQuantity: z.int().nullable().optional(),
@@ -77,7 +78,7 @@ export const importedStockSchema = z.union([
   /** The variant can be ordered, but the file has no quantity. Tracking stops only if the variant is sold out. */
   z.literal('available'),
   /** Only a `quantity` starts tracking. */
-  z.object({ quantity: quantitySchema.optional(), allowsOversell: z.boolean().optional() }),
+  z.object({ quantity: stockQuantitySchema.optional(), allowsOversell: z.boolean().optional() }),
 ])
 /** What a file says about the stock of one variant. */
 export type ImportedStock = z.infer<typeof importedStockSchema>

@@ -13,7 +13,7 @@ import { check } from '../../../core/routes/input.ts'
 import { readForm } from '../../../core/routes/page.ts'
 import { describeError } from '../../../core/ui/admin-components.ts'
 import { selectedIds } from '../../../core/ui/admin-lists.ts'
-import { alert, hidden, select } from '../../../core/ui/components.ts'
+import { alert, hidden, select, itemList } from '../../../core/ui/components.ts'
 import { toQueryString } from '../../../core/ui/format.ts'
 import type { FormValues } from '../../../core/ui/forms/fields.ts'
 import { buttonForm } from '../../../core/ui/forms/form-page.ts'
@@ -21,7 +21,7 @@ import { formatDecimal, getAmountFormat, readAmount, readPercent } from '../../.
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
 import { previewRowsMax, differenceTable } from '../../imports/admin/report.ts'
 import { type BulkResponse, applyBulkChange, bulkBody } from '../bulk.ts'
-import { productHref } from '../paths.ts'
+import { productLink } from '../paths.ts'
 import { listTaxClassChoices, parseTaxClassChoice } from './tax-classes.ts'
 
 const actions = [
@@ -131,11 +131,9 @@ function skippedHtml({ rejected }: BulkResponse): Html | '' {
   if (rejected.length === 0) return ''
   const items = rejected
     .slice(0, previewRowsMax)
-    .map(({ handle, reason }) => html`<li><a href="${productHref(handle)}">${handle}</a>: ${reason}</li>`)
+    .map(({ handle, reason }) => [productLink(handle), ': ', reason])
   return html`<h2>Skipped</h2>
-    <ul>
-      ${items}
-    </ul>`
+    ${itemList(items)}`
 }
 
 async function bulkView({ shop, context, staff }: AdminVisit): Promise<View> {

@@ -2,38 +2,18 @@
 
 import { html } from 'hono/html'
 import sanitizeHtml from 'sanitize-html'
-import type { CatalogHistoryEntry, FieldChange } from '../../../../node/shop/catalog/product.ts'
+import type { CatalogHistoryEntry, FieldChange, Product } from '../../../../node/shop/catalog/product.ts'
 import { singleVariantTitle } from '../../../../node/shop/catalog/variant.ts'
 import { formatCount } from '../../../../node/util/format-count.ts'
 import { tryParseJson } from '../../../../node/util/json.ts'
 import { capitalize } from '../../../core/ui/admin-components.ts'
+import { itemList } from '../../../core/ui/components.ts'
 import type { I18n } from '../../../core/ui/i18n/messages.ts'
-import type { Html } from '../../../core/ui/layouts/layout.ts'
 
 const none = '(none)'
-const variantLabels: { readonly [field: string]: string } = {
-  title: 'Name',
-  options: 'Options',
-  price: 'Price',
-  sku: 'SKU',
-  compareAtPrice: 'Compare-at price',
-  image: 'Image',
-  barcode: 'Barcode',
-  weightGrams: 'Weight',
-  taxable: 'Taxable',
-  requiresShipping: 'Requires shipping',
-  stock: 'Stock',
-  taxClass: 'Tax class',
-  unitPriceMeasurement: 'Total quantity',
-}
-const productLabels: { readonly [field: string]: string } = {
-  seoTitle: 'SEO title',
-  seoDescription: 'SEO description',
-}
-const variantField = new RegExp(`^variants\\.(.+?)(?:\\.(${Object.keys(variantLabels).join('|')}))?$`)
 const pricePattern = /^(\d+) ([A-Z]{3})$/
 
-function formatMoney(i18n: I18n, text: string): string {
+function formatMoney(text: string, i18n: I18n): string {
   const [, amount, currency] = pricePattern.exec(text) ?? []
   return amount === undefined || currency === undefined ? text : i18n.money(Number(amount), currency)
 }
@@ -50,70 +30,70 @@ function formatOptions(text: string): string {
 }
 
 /** Formats a variant that was added or removed. */
-function formatVariant(i18n: I18n, text: string): string {
+function formatVariant(text: string, i18n: I18n): string {
   const variant = tryParseJson(text) as { title?: string; options?: string; price?: string } | undefined
   if (variant?.price === undefined) return listStrings(text)[0] ?? text
   const title = variant.title === singleVariantTitle ? '' : variant.title
-  return [title, formatMoney(i18n, variant.price)].filter(Boolean).join(', ')
+  return [title, formatMoney(variant.price, i18n)].filter(Boolean).join(', ')
 }
 
 function formatList(text: string): string {
   return listStrings(text).join(', ')
 }
 
-/** Display formatters by product field. They must accept invalid JSON, because the history truncates long values. */
-const formatters: { readonly [field: string]: (text: string) => string } = {
-  description: (text) =>
-    sanitizeHtml(text, { allowedTags: [], disallowedTagsMode: 'discard', parser: { decodeEntities: true } })
-      .replaceAll('&amp;', '&')
-      .replace(/\s+/g, ' '),
-  tags: formatList,
-  images: (text) => {
-    const images = tryParseJson(text)
-    return Array.isArray(images) ? formatCount(images.length, 'image') : 'different images'
-  },
-  options: (text) => {
-    const options = tryParseJson(text)
-    if (!Array.isArray(options)) return formatList(text)
-    return (options as { name: string; values: string[] }[])
-      .map(({ name, values }) => `${name}: ${values.join(', ')}`)
-      .join('; ')
-  },
+/** How a field is shown. `format` must accept invalid JSON, because the history truncates long values. */
+type FieldFormat = { label: string; format?: (text: string, i18n: I18n) => string; absent?: string }
+
+function formatDescription(text: string): string {
+  const plain = sanitizeHtml(text, { allowedTags: [] })
+  return plain.replaceAll('&amp;', '&').replace(/\s+/g, ' ')
 }
 
-function formatFlag(text: string): string {
-  return text === 'true' ? 'yes' : 'no'
+function formatImages(text: string): string {
+  const images = tryParseJson(text)
+  return Array.isArray(images) ? formatCount(images.length, 'image') : 'different images'
 }
 
-const variantFormatters: { readonly [field: string]: (text: string, i18n: I18n) => string } = {
-  options: formatOptions,
-  price: (text, i18n) => formatMoney(i18n, text),
-  compareAtPrice: (text, i18n) => formatMoney(i18n, text),
-  weightGrams: (text) => `${Number(text).toLocaleString('en')} g`,
-  taxable: formatFlag,
-  requiresShipping: formatFlag,
+function formatProductOptions(text: string): string {
+  const options = tryParseJson(text) as Product['options'] | undefined
+  return options?.map(({ name, values }) => `${name}: ${values.join(', ')}`).join('; ') ?? formatList(text)
 }
 
-type FieldFormat = {
-  readonly label: string
-  readonly format: (text: string) => string
-  readonly absent?: string
-}
+const formatFlag = (text: string): string => (text === 'true' ? 'yes' : 'no')
 
-function getFieldFormat(i18n: I18n, field: string): FieldFormat {
-  const [, name, part] = variantField.exec(field) ?? []
-  if (field === 'variants') return { label: 'Variant order', format: formatList }
-  if (name === undefined)
-    return { label: productLabels[field] ?? capitalize(field), format: formatters[field] ?? String }
+const productFields: { readonly [field: string]: FieldFormat } = {
+  description: { label: 'Description', format: formatDescription },
+  tags: { label: 'Tags', format: formatList },
+  images: { label: 'Images', format: formatImages },
+  options: { label: 'Options', format: formatProductOptions },
+  variants: { label: 'Variant order', format: formatList },
+  seoTitle: { label: 'SEO title' },
+  seoDescription: { label: 'SEO description' },
+}
+const variantFields: { readonly [field: string]: FieldFormat } = {
+  title: { label: 'Name' },
+  options: { label: 'Options', format: formatOptions },
+  price: { label: 'Price', format: formatMoney },
+  sku: { label: 'SKU' },
+  compareAtPrice: { label: 'Compare-at price', format: formatMoney },
+  image: { label: 'Image' },
+  barcode: { label: 'Barcode' },
+  weightGrams: { label: 'Weight', format: (text) => `${Number(text).toLocaleString('en')} g` },
+  taxable: { label: 'Taxable', format: formatFlag },
+  requiresShipping: { label: 'Requires shipping', format: formatFlag },
+  stock: { label: 'Stock' },
+  taxClass: { label: 'Tax class', absent: 'Standard' },
+  unitPriceMeasurement: { label: 'Total quantity' },
+}
+const variantPattern = new RegExp(`^variants\\.(.+?)(?:\\.(${Object.keys(variantFields).join('|')}))?$`)
+
+function getFieldFormat(field: string): FieldFormat {
+  const [, name, part = ''] = variantPattern.exec(field) ?? []
+  if (name === undefined) return productFields[field] ?? { label: capitalize(field) }
   const isOnly = name === singleVariantTitle
-  if (part === undefined)
-    return { label: isOnly ? 'Variant' : `Variant ${name}`, format: (text) => formatVariant(i18n, text) }
-  const label = `${variantLabels[part]}${isOnly ? '' : ` of ${name}`}`
-  return {
-    label,
-    format: (text) => variantFormatters[part]?.(text, i18n) ?? text,
-    absent: part === 'taxClass' ? 'Standard' : none,
-  }
+  const known = variantFields[part]
+  if (known === undefined) return { label: isOnly ? 'Variant' : `Variant ${name}`, format: formatVariant }
+  return isOnly ? known : { ...known, label: `${known.label} of ${name}` }
 }
 
 /** Returns whether a change is only that of a variant's name along with its option values. */
@@ -129,23 +109,17 @@ export function describeChanges(i18n: I18n, fields: readonly FieldChange[]): [st
     .filter((change) => !followsOptions(change, fields))
     .map(({ field, before, after }) => {
       if (before === null && after === null) return ['and more', '', '']
-      const { label, format, absent = none } = getFieldFormat(i18n, field)
-      const text = (value: string | null): string => (value === null ? absent : format(value) || none)
+      const { label, format = String, absent = none } = getFieldFormat(field)
+      const text = (value: string | null): string => (value === null ? absent : format(value, i18n) || none)
       return [label, text(before), text(after)]
     })
 }
 
 /** Renders a product change as a list of `field: before → after`. */
-export function changeHtml(
-  i18n: I18n,
-  change: CatalogHistoryEntry['change'],
-  fields: readonly FieldChange[],
-): Html {
-  if (fields.length === 0) return html`${change}`
+export function changeHtml(i18n: I18n, { change, fields }: Pick<CatalogHistoryEntry, 'change' | 'fields'>) {
+  if (fields.length === 0) return change
   const items = describeChanges(i18n, fields).map(([label, before, after]) =>
-    before === '' ? html`<li>${label}</li>` : html`<li><strong>${label}</strong>: ${before} → ${after}</li>`,
+    before === '' ? label : html`<strong>${label}</strong>: ${before} → ${after}`,
   )
-  return html`<ul class="field-changes">
-    ${change === 'created' ? html`<li>created</li>` : ''} ${items}
-  </ul>`
+  return itemList(change === 'created' ? [change, ...items] : items, 'field-changes')
 }

@@ -3,7 +3,7 @@
 import { randomUUID } from 'node:crypto'
 import { setImmediate } from 'node:timers/promises'
 import { html } from 'hono/html'
-import type { CatalogHistoryEntry, Product } from '../../../../node/shop/catalog/product.ts'
+import type { CatalogHistoryEntry } from '../../../../node/shop/catalog/product.ts'
 import { isSoukError } from '../../../../node/util/errors.ts'
 import { omitUndefined } from '../../../../node/util/id-schemas.ts'
 import type { Handle } from '../../../../node/util/ids.ts'
@@ -15,7 +15,7 @@ import { listTable, pageHead } from '../../../core/ui/admin-lists.ts'
 import { hidden, nextPageLink } from '../../../core/ui/components.ts'
 import { buttonForm } from '../../../core/ui/forms/form-page.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
-import { productHref } from '../paths.ts'
+import { productHref, productLink } from '../paths.ts'
 import { historyQuery } from '../schemas.ts'
 import { changeHtml } from './changes.ts'
 
@@ -29,57 +29,47 @@ function authorHtml(shop: AppContext, { by, at }: CatalogHistoryEntry): Html {
 function historyTable(shop: AppContext, items: readonly CatalogHistoryEntry[]): Html {
   const rows = items.map((entry) => [
     authorHtml(shop, entry),
-    html`<a href="${productHref(entry.handle)}">${entry.handle}</a>`,
-    changeHtml(shop.i18n, entry.change, entry.fields),
+    productLink(entry.handle),
+    changeHtml(shop.i18n, entry),
   ])
   return listTable('list history', ['Changed by', 'Product', 'Change'], rows, 'No changes recorded.')
-}
-
-/** Returns the product as of a catalog version, or null if that is unavailable. Nodes retain about 2,000 versions. */
-export function findProductVersion(shop: AppContext, handle: Handle, version: number): Product | null {
-  return shop.node.catalog.productAt(handle, version)
 }
 
 /** Renders the button that restores the product to this entry's version. `current` is null for a deleted product. */
 function restoreForm(shop: AppContext, entry: CatalogHistoryEntry, current: number | null): Html | '' {
   const { handle, version } = entry
-  if (version === current || findProductVersion(shop, handle, version) === null) return ''
+  if (version === current) return html`<small>Current version</small>`
+  // Nodes retain about 2,000 versions.
+  if (shop.node.catalog.productAt(handle, version) === null) return ''
   const fields = hidden({ key: randomUUID(), to: String(version), version: current?.toString() })
   return buttonForm(`${productHref(handle)}/back`, 'Restore this version', 'secondary outline', fields)
+}
+
+function historySection(content: Html): Html {
+  return html`<section id="history">
+    <h2>History</h2>
+    ${content}
+  </section>`
 }
 
 /**
  * Renders a product's recent history. Only voters store it, so without a reachable voter this shows a notice instead of
  * failing the page.
  */
-export async function productHistory(
-  shop: AppContext,
-  handle: Handle,
-  current: number | null,
-): Promise<Html> {
+export async function productHistory(shop: AppContext, handle: Handle, current: number | null) {
   try {
     const { items, next } = await shop.node.catalog.history({ handle, limit: recentEntriesMax })
     const rows = []
     for (const entry of items) {
       // Each restore button reads a version of up to 2 MB.
       await setImmediate()
-      rows.push([
-        authorHtml(shop, entry),
-        changeHtml(shop.i18n, entry.change, entry.fields),
-        entry.version === current ? html`<small>Current version</small>` : restoreForm(shop, entry, current),
-      ])
+      rows.push([authorHtml(shop, entry), changeHtml(shop.i18n, entry), restoreForm(shop, entry, current)])
     }
-    return html`<section id="history">
-      <h2>History</h2>
-      ${listTable('list history', [], rows, 'No changes recorded.')}
-      ${nextPageLink('/admin/history', { handle }, next)}
-    </section>`
+    const more = nextPageLink('/admin/history', { handle }, next)
+    return historySection(html`${listTable('list history', [], rows, 'No changes recorded.')} ${more}`)
   } catch (error) {
     if (!isSoukError(error) || error.code !== 'no-primary') throw error
-    return html`<section id="history">
-      <h2>History</h2>
-      <p>The history is temporarily unavailable.</p>
-    </section>`
+    return historySection(html`<p>The history is temporarily unavailable.</p>`)
   }
 }
 

@@ -14,22 +14,23 @@ import {
 } from '../../../core/ui/admin-lists.ts'
 import { hidden, nextPageLink, table } from '../../../core/ui/components.ts'
 import { toQueryString } from '../../../core/ui/format.ts'
+import type { FormValues } from '../../../core/ui/forms/fields.ts'
+import { formatMoney } from '../../../core/ui/forms/numbers.ts'
 import { productImage } from '../../../core/ui/image.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
-import { toProductQuery } from '../actions.ts'
+import { toProductQuery, parseProducts } from '../actions.ts'
 import { productHref } from '../paths.ts'
+import { findFormerPrice } from '../prices.ts'
 import { adminProductsQuery } from '../schemas.ts'
-import { activeFilters, facetPanel, parseFilterParams, toFilter, type Filter } from '../storefront/filters.ts'
+import { activeFilters, facetPanel, parseFilterParams, toFilter } from '../storefront/filters.ts'
 import { bulkActions } from './bulk-page.ts'
 
 const pageLength = 50
 
-function priceRange({ i18n }: AppContext, { variants }: Product): string {
+function priceRange(shop: AppContext, { variants }: Product): string {
   const amounts = variants.map(({ price }) => price.amount)
-  const currency = variants[0]?.price.currency ?? 'USD'
-  const [lowest, highest] = [Math.min(...amounts), Math.max(...amounts)]
-  const money = (amount: number): string => i18n.money(amount, currency)
-  return lowest === highest ? money(lowest) : `${money(lowest)} – ${money(highest)}`
+  const bounds = new Set([Math.min(...amounts), Math.max(...amounts)])
+  return Array.from(bounds, (amount) => formatMoney(shop, amount)).join(' – ')
 }
 
 /** Returns the table cells that summarize a product in admin lists. */
@@ -37,7 +38,7 @@ export function productRow(shop: AppContext, product: Product): Html[] {
   const { handle, title, status, category, variants, images, updatedAt } = product
   const skus = variants.length === 1 ? (variants[0]?.sku ?? '') : `${variants.length} variants`
   const image = images[0]?.src ?? variants.find((variant) => variant.image !== null)?.image
-  const isOnSale = variants.some(({ price, compareAtPrice }) => (compareAtPrice?.amount ?? 0) > price.amount)
+  const isOnSale = variants.some((variant) => findFormerPrice(variant) !== null)
   return [
     html`<span class="thumb">${productImage(image, '')}</span>`,
     html`<a href="${productHref(handle)}">${title}</a><small>${skus}</small>`,
@@ -49,7 +50,7 @@ export function productRow(shop: AppContext, product: Product): Html[] {
 }
 
 /** Renders the link that makes a collection of the active filters. A collection has no search text. */
-function saveFilterLink({ q, category, tag, vendor, minPrice, maxPrice }: Filter): Html | '' {
+function saveFilterLink({ q, category, tag, vendor, minPrice, maxPrice }: FormValues): Html | '' {
   const query = toQueryString({ category, tag, vendor, minPrice, maxPrice })
   if (query === '' || q !== undefined) return ''
   return html`<p class="needs-write">
@@ -68,10 +69,14 @@ function productsView({ shop, context }: AdminVisit): View {
   const path = '/admin/products'
   const panel = { path, filter, currency, i18n: shop.branding.english, locale: shop.i18n.locale }
   const statuses = productStatusSchema.options.map((status) => [status, capitalize(status)] as const)
-  const rows = found.items.map((text) => {
-    const product = JSON.parse(text) as Product
-    return [rowCheckbox(product.handle, product.title), ...productRow(shop, product)]
-  })
+  const rows = parseProducts(found).map((one) => [
+    rowCheckbox(one.handle, one.title),
+    ...productRow(shop, one),
+  ])
+  const form = html`<form method="post" action="/admin/bulk" class="selectable">
+    ${bulkActions(filter, found.total, shop)}
+    ${table('list products amounts', [selectAllCheckbox, '', 'Product', 'Status', 'Category', 'Updated', 'Price'], rows)}
+  </form>`
   const { q: _q, ...others } = filter
   const body = html`<header class="page-head">
       <h1>Products <small>${found.total.toLocaleString('en')}</small></h1>
@@ -91,15 +96,7 @@ function productsView({ shop, context }: AdminVisit): View {
       <div class="facets">${facetPanel(panel, search.facets(wanted))}</div>
     </details>
     ${activeFilters(panel)} ${saveFilterLink(filter)}
-    ${
-      rows.length === 0
-        ? emptyState('No products found.')
-        : html`<form method="post" action="/admin/bulk" class="selectable">
-            ${bulkActions(filter, found.total, shop)}
-            ${table('list products amounts', [selectAllCheckbox, '', 'Product', 'Status', 'Category', 'Updated', 'Price'], rows)}
-          </form>`
-    }
-    ${nextPageLink(path, filter, found.next)}`
+    ${rows.length === 0 ? emptyState('No products found.') : form} ${nextPageLink(path, filter, found.next)}`
   return { title: 'Products', body }
 }
 

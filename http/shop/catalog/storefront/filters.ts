@@ -5,20 +5,20 @@ import { html, raw } from 'hono/html'
 import type { FacetCount, ProductFacets } from '../../../../node/shop/search/product-query.ts'
 import type { Currency } from '../../../../node/util/currencies.ts'
 import { invalidField } from '../../../../node/util/field-errors.ts'
-import { hidden } from '../../../core/ui/components.ts'
+import { hidden, itemList } from '../../../core/ui/components.ts'
 import { toQueryString } from '../../../core/ui/format.ts'
+import type { FormValues } from '../../../core/ui/forms/fields.ts'
+import { formatAmount } from '../../../core/ui/forms/numbers.ts'
 import { toPlainText } from '../../../core/ui/forms/typed-text.ts'
 import type { I18n } from '../../../core/ui/i18n/messages.ts'
-import { formatPrice, getSeparators, parsePrice } from '../../../core/ui/i18n/price.ts'
+import { parsePrice } from '../../../core/ui/i18n/price.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
 import type { productsQuery } from '../schemas.ts'
 
-/** The active filters, as URL query parameters. */
-export type Filter = { readonly [name: string]: string }
 /** What the facet menus need to render their links. */
 export type FacetPanel = {
   readonly path: string
-  readonly filter: Filter
+  readonly filter: FormValues
   readonly currency: Currency
   readonly i18n: I18n
   /** The locale of the price inputs, if it is not that of `i18n`. */
@@ -27,7 +27,7 @@ export type FacetPanel = {
 type Facet = 'category' | 'vendor' | 'tag'
 
 /** Returns the filters of a query, without pagination, for use in links. */
-export function toFilter(query: z.output<typeof productsQuery>): Filter {
+export function toFilter(query: z.output<typeof productsQuery>): FormValues {
   const { limit: _limit, cursor: _cursor, facets: _facets, nearest: _nearest, ...filters } = query
   const given = Object.entries(filters).filter(([, value]) => value !== undefined)
   return Object.fromEntries(given.map(([name, value]) => [name, String(value)]))
@@ -55,41 +55,32 @@ function parseMinorUnits(name: string, text: string, { digits }: Currency): stri
 }
 
 /** Renders a link that toggles a filter value. */
-function filterLink({ path, filter }: FacetPanel, change: Filter, label: string, count: number | null): Html {
+function filterLink({ path, filter }: FacetPanel, change: FormValues, label: string, count?: number): Html {
   const isCurrent = Object.entries(change).every(([name, value]) => (filter[name] ?? '') === value)
   const none = Object.fromEntries(Object.keys(change).map((name) => [name, '']))
-  return html`<li>
-    <a
-      href="${path}${toQueryString({ ...filter, ...(isCurrent ? none : change) })}"
-      ${isCurrent ? raw('aria-current="true"') : ''}
-    >
-      <span>${label}</span>${count === null ? '' : html`<small>${count}</small>`}
-    </a>
-  </li>`
+  const href = path + toQueryString({ ...filter, ...(isCurrent ? none : change) })
+  return html`<a href="${href}" ${isCurrent ? raw('aria-current="true"') : ''}>
+    <span>${label}</span>${count === undefined ? '' : html`<small>${count}</small>`}
+  </a>`
 }
 
 /** Renders a collapsed filter menu, which keyboard users can skip. All menus share a `name`, so only one is open. */
-function menu(title: string, choices: Html): Html {
+function menu(title: string, links: readonly Html[], form: Html | '' = ''): Html {
   return html`<details class="facet" name="facet">
     <summary>${title}</summary>
-    <div class="choices">${choices}</div>
+    <div class="choices">${itemList(links)} ${form}</div>
   </details>`
 }
 
 function facetMenu(panel: FacetPanel, name: Facet, counts: readonly FacetCount[]): Html | '' {
   if (counts.length === 0) return ''
-  const { i18n } = panel
-  return menu(
-    i18n.t(`catalog.${name}`),
-    html`<ul>
-      ${filterLink(panel, { [name]: '' }, i18n.t('catalog.any'), null)}
-      ${counts.map(({ name: value, count }) => filterLink(panel, { [name]: value }, value, count))}
-    </ul>`,
-  )
+  const any = filterLink(panel, { [name]: '' }, panel.i18n.t('catalog.any'))
+  const links = counts.map(({ name: value, count }) => filterLink(panel, { [name]: value }, value, count))
+  return menu(panel.i18n.t(`catalog.${name}`), [any, ...links])
 }
 
 function priceMenu(panel: FacetPanel, price: ProductFacets['price']): Html | '' {
-  const { path, currency, i18n } = panel
+  const { path, currency, i18n, locale = i18n.locale } = panel
   const { minPrice, maxPrice, ...others } = panel.filter
   if (price === null && minPrice === undefined && maxPrice === undefined) return ''
   const bands = (price?.bands ?? []).map(({ count, ...band }) => {
@@ -97,26 +88,20 @@ function priceMenu(panel: FacetPanel, price: ProductFacets['price']): Html | '' 
     const range = { minPrice: String(band.minPrice), maxPrice: String(band.maxPrice) }
     return filterLink(panel, range, from === to ? from : `${from} – ${to}`, count)
   })
-  const { decimal } = getSeparators(panel.locale ?? i18n.locale)
   const field = (name: string, label: string, placeholder: string, amount: string | undefined): Html =>
     html`<input
       name="${name}"
       inputmode="decimal"
       placeholder="${placeholder}"
       aria-label="${label}"
-      value="${amount === undefined ? '' : formatPrice(Number(amount), currency.digits).replace('.', decimal)}"
+      value="${amount === undefined ? '' : formatAmount(Number(amount), locale, currency.digits)}"
     />`
-  return menu(
-    i18n.t('catalog.price'),
-    html`<ul>
-        ${bands}
-      </ul>
-      <form class="price-range" method="get" action="${path}">
-        ${hidden(others)} ${field('from', i18n.t('catalog.priceFrom'), i18n.t('catalog.from'), minPrice)}
-        ${field('to', i18n.t('catalog.priceTo'), i18n.t('catalog.to'), maxPrice)}
-        <button class="secondary outline">${i18n.t('catalog.go')}</button>
-      </form>`,
-  )
+  const form = html`<form class="price-range" method="get" action="${path}">
+    ${hidden(others)} ${field('from', i18n.t('catalog.priceFrom'), i18n.t('catalog.from'), minPrice)}
+    ${field('to', i18n.t('catalog.priceTo'), i18n.t('catalog.to'), maxPrice)}
+    <button class="secondary outline">${i18n.t('catalog.go')}</button>
+  </form>`
+  return menu(i18n.t('catalog.price'), bands, form)
 }
 
 /** Renders the category, price, vendor and tag menus. */
@@ -138,16 +123,13 @@ export function activeFilters(panel: FacetPanel): Html | '' {
   const { path, filter, i18n } = panel
   const { category, vendor, tag } = filter
   const active = Object.entries({ category, vendor, tag, price: priceRange(panel) })
-  if (active.every(([, text]) => text === undefined)) return ''
-  return html`<p class="active-filters">
-    ${active.map(([name, text]) => {
-      if (text === undefined) return ''
-      const none = name === 'price' ? { minPrice: '', maxPrice: '' } : { [name]: '' }
-      return html`<a
-        href="${path}${toQueryString({ ...filter, ...none })}"
-        aria-label="${i18n.t('catalog.without', { choice: text })}"
-        >${text} ×</a
-      > `
-    })}
-  </p>`
+  const links = active.flatMap(([name, text]) => {
+    if (text === undefined) return []
+    const none = name === 'price' ? { minPrice: '', maxPrice: '' } : { [name]: '' }
+    const label = i18n.t('catalog.without', { choice: text })
+    return [
+      html`<a href="${path}${toQueryString({ ...filter, ...none })}" aria-label="${label}">${text} ×</a> `,
+    ]
+  })
+  return links.length === 0 ? '' : html`<p class="active-filters">${links}</p>`
 }

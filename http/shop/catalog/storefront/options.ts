@@ -10,12 +10,13 @@ type IsSoldOut = (variant: Variant) => boolean
 /** A value of an option. A sold-out one can still be chosen, to see its price and photo. */
 export type OptionValue = {
   readonly value: string
+  readonly label?: string
   readonly isChosen: boolean
   readonly isAvailable: boolean
   readonly isSoldOut: boolean
 }
 /** A product option as a form control: its name, its form field and its values. */
-type OptionChoice = {
+export type OptionChoice = {
   readonly name: string
   readonly field: string
   readonly values: readonly OptionValue[]
@@ -36,11 +37,8 @@ const optionFieldName = (index: number): string => `option${index + 1}`
 function hasUniqueOptions({ options, variants }: Product): boolean {
   const combinations = variants.map((variant) => options.map(({ name }) => variant.options[name]))
   const isComplete = combinations.every((values) => values.every((value) => value !== undefined))
-  return (
-    options.length > 0 &&
-    isComplete &&
-    new Set(combinations.map((values) => JSON.stringify(values))).size === variants.length
-  )
+  const distinct = new Set(combinations.map((values) => JSON.stringify(values)))
+  return options.length > 0 && isComplete && distinct.size === variants.length
 }
 
 /**
@@ -55,17 +53,15 @@ function choose(
   let remaining: readonly Variant[] = variants
   let isExact = true
   const choices = options.map(({ name, values }, index): OptionChoice => {
-    const available = new Set(remaining.map((variant) => variant.options[name]))
-    const inStock = new Set(
-      remaining.filter((variant) => !isSoldOut(variant)).map((variant) => variant.options[name]),
-    )
+    const collect = (some: readonly Variant[]) => new Set(some.map((variant) => variant.options[name]))
+    const [used, available] = [collect(variants), collect(remaining)]
+    const inStock = collect(remaining.filter((variant) => !isSoldOut(variant)))
     const requested = wanted[index]
     const chosen =
       requested !== undefined && available.has(requested)
         ? requested
         : (values.find((value) => inStock.has(value)) ?? values.find((value) => available.has(value)))
     if (requested !== undefined && requested !== chosen) isExact = false
-    const used = new Set(variants.map((variant) => variant.options[name]))
     const shown = values.filter((value) => used.has(value))
     remaining = remaining.filter((variant) => variant.options[name] === chosen)
     return {

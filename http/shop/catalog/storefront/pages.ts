@@ -1,7 +1,6 @@
 /** The storefront's product list and search, served from the local replica of the catalog. */
 
 import { html } from 'hono/html'
-import type { Product } from '../../../../node/shop/catalog/product.ts'
 import type { Collection } from '../../../../node/shop/collections/collection.ts'
 import type {
   FacetCount,
@@ -15,17 +14,17 @@ import { listLimitDefault, listLimitMax } from '../../../core/limits.ts'
 import { checkQuery } from '../../../core/routes/input.ts'
 import { visitors, type Visit } from '../../../core/routes/page.ts'
 import { costs } from '../../../core/server/rate-limits/costs.ts'
-import { hidden, select } from '../../../core/ui/components.ts'
+import { notice, hidden, select, itemList } from '../../../core/ui/components.ts'
 import { toQueryString } from '../../../core/ui/format.ts'
 import { productImage } from '../../../core/ui/image.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
 import { collectionPath, toScopedQuery } from '../../collections/actions.ts'
-import { findShownVariant } from '../../search/actions.ts'
+import { type ListedProduct, listShownProducts } from '../../search/actions.ts'
 import { describeCorrection } from '../../search/storefront.ts'
-import { toProductQuery } from '../actions.ts'
+import { toProductQuery, requireActiveProduct } from '../actions.ts'
 import { productPath } from '../paths.ts'
 import { cardPrice } from '../prices.ts'
-import { productsQuery } from '../schemas.ts'
+import { productsQuery, pathHandle } from '../schemas.ts'
 import { activeFilters, facetPanel, parseFilterParams, toFilter, type FacetPanel } from './filters.ts'
 import { listNotes, listShippingLink } from './price-notes.ts'
 import { productPage } from './product-page.ts'
@@ -33,11 +32,10 @@ import { productPage } from './product-page.ts'
 const suggestedCategoriesMax = 12
 
 /** Renders a product of a list. */
-export function card(shop: AppContext, page: ProductPage, product: Product): Html {
+export function card(shop: AppContext, { product, variant, image }: ListedProduct): Html {
   const { i18n, node } = shop
-  const { variant, image } = findShownVariant(page, product)
   const isSoldOut = product.variants.every(({ id }) => node.stock.isSoldOut(id))
-  return html`<a class="card" href="${productPath(product.handle)}${toQueryString({ variant })}">
+  return html`<a class="card" href="${productPath(product.handle, variant)}">
     ${productImage(image, '')}
     <span class="card-text">
       <span class="card-title">${product.title}</span>
@@ -60,6 +58,7 @@ function sortForm({ i18n, path, filter }: FacetPanel, chosen: ProductSort, isMan
     ['-price', i18n.t('catalog.dearest')],
     ['newest', i18n.t('catalog.newest')],
   ] as const
+  const label = i18n.t('catalog.sort')
   const offered = isSearch || isManual ? sorts : sorts.slice(1)
   return html`<form
     class="sort"
@@ -73,10 +72,7 @@ function sortForm({ i18n, path, filter }: FacetPanel, chosen: ProductSort, isMan
     hx-push-url="true"
   >
     ${hidden(rest)}
-    <label
-      ><span>${i18n.t('catalog.sort')}</span>
-      ${select('sort', i18n.t('catalog.sort'), offered, chosen)}</label
-    >
+    <label><span>${label}</span> ${select('sort', label, offered, chosen)}</label>
     <noscript><button>${i18n.t('catalog.go')}</button></noscript>
   </form>`
 }
@@ -85,11 +81,7 @@ function sortForm({ i18n, path, filter }: FacetPanel, chosen: ProductSort, isMan
  * Renders the "Show more" link. It reloads the product list with a higher `limit`, so that the Back button restores the
  * scroll position. At the maximum `limit`, the link leads to the next page by cursor instead.
  */
-function pagination(
-  { i18n, path, filter }: FacetPanel,
-  shown: ProductPage,
-  query: { limit: number; cursor?: string | undefined },
-): Html {
+function pagination({ i18n, path, filter }: FacetPanel, shown: ProductPage, query: ProductQuery): Html {
   const { next, total, items } = shown
   const { limit, cursor } = query
   const first =
@@ -114,14 +106,9 @@ function pagination(
 /** Renders links to the largest categories. */
 export function categoryLinks(categories: readonly FacetCount[]): Html {
   const most = [...categories].sort((a, b) => b.count - a.count).slice(0, suggestedCategoriesMax)
-  return html`<ul class="suggested">
-    ${most.map(
-      ({ name, count }) =>
-        html`<li>
-          <a href="/products${toQueryString({ category: name })}">${name} <small>${count}</small></a>
-        </li>`,
-    )}
-  </ul>`
+  const link = ({ name, count }: FacetCount): Html =>
+    html`<a href="/products${toQueryString({ category: name })}">${name} <small>${count}</small></a>`
+  return itemList(most.map(link), 'suggested')
 }
 
 /** Renders the empty state: a link to the search without filters, and suggested categories. */
@@ -132,26 +119,14 @@ function noResults(shop: AppContext, query: ProductQuery, { i18n, path, filter }
     omitUndefined({ q, scope, nearest: true, status: 'active', sort, limit } as const),
   )
   const isTooNarrow = total > 0 && Object.keys(filter).some((name) => name !== 'q' && name !== 'sort')
-  const message = isTooNarrow
-    ? i18n.t('catalog.noneFiltered')
-    : q === undefined
-      ? i18n.t('catalog.empty')
-      : i18n.t('catalog.none', { q })
-  const clearFilters = html`<p>
-    <a role="button" href="${path}${toQueryString({ q })}"
-      >${i18n.t('catalog.everywhere', { count: total })}</a
-    >
-  </p>`
+  const message = q === undefined ? i18n.t('catalog.empty') : i18n.t('catalog.none', { q })
+  const everywhere = i18n.t('catalog.everywhere', { count: total })
+  const clearFilters = html`<p><a role="button" href="${path}${toQueryString({ q })}">${everywhere}</a></p>`
   const categories = search.categories()
   return html`<div class="empty-state">
-    <p>${message}</p>
+    <p>${isTooNarrow ? i18n.t('catalog.noneFiltered') : message}</p>
     ${isTooNarrow ? clearFilters : ''}
-    ${
-      categories.length === 0
-        ? ''
-        : html`<p>${i18n.t('catalog.tips')}</p>
-            ${categoryLinks(categories)}`
-    }
+    ${categories.length === 0 ? '' : [html`<p>${i18n.t('catalog.tips')}</p>`, categoryLinks(categories)]}
   </div>`
 }
 
@@ -173,7 +148,7 @@ export function productList({ shop, context }: Visit, collection: Collection | n
   const named = collection?.title ?? query.category ?? query.tag ?? query.vendor
   const title = q === '' ? (named ?? i18n.t('catalog.title')) : i18n.t('catalog.quoted', { q })
   const correction = describeCorrection(i18n, q, found.nearest)
-  const products = found.items.map((text) => JSON.parse(text) as Product)
+  const products = listShownProducts(found)
   const heading = html`<div class="results-head">
     <h1>
       ${q === '' ? html`<span class="name">${title}</span>` : title}
@@ -184,13 +159,12 @@ export function productList({ shop, context }: Visit, collection: Collection | n
       ${facetPanel(panel, search.facets(wanted))}
       ${found.total === 0 ? '' : sortForm(panel, wanted.sort, collection?.sort === 'manual')}
     </section>
-    ${activeFilters(panel)}
-    ${correction === '' ? '' : html`<p class="notice" role="status">${correction}</p>`}
+    ${activeFilters(panel)} ${correction === '' ? '' : notice(correction)}
     ${found.total === 0 && found.nearest?.fits !== 'partial' ? noResults(shop, wanted, panel) : ''}
     <ul class="grid-cards">
-      ${products.map((product, index) => html`<li id="product-${index}">${card(shop, found, product)}</li>`)}
+      ${products.map((product, index) => html`<li id="product-${index}">${card(shop, product)}</li>`)}
     </ul>
-    ${found.total === 0 ? '' : [pagination(panel, found, query), listShippingLink(shop)]}`
+    ${found.total === 0 ? '' : [pagination(panel, found, wanted), listShippingLink(shop)]}`
   // Only whole lists and categories are indexed by search engines, not searches or other filters.
   const isIndexable =
     Object.keys(filter).every((name) => name === 'category' && collection === null) &&
@@ -206,8 +180,10 @@ export function browse(visit: Visit): View {
   return { ...view, body: html`<section id="results">${heading} ${results}</section>` }
 }
 
-/** The product list, product and search suggestion pages. */
+/** The product list and the page of a product. */
 export const catalogPages = [
   visitors.get('/products', { cost: costs.search, search: 'nearest' }, browse),
-  visitors.get('/products/:handle', { cost: costs.local }, productPage),
+  visitors.get('/products/:handle', { cost: costs.local }, (visit) =>
+    productPage(visit, requireActiveProduct(visit.shop, pathHandle(visit.context))),
+  ),
 ]

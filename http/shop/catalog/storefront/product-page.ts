@@ -4,7 +4,6 @@ import { randomUUID } from 'node:crypto'
 import { html, raw } from 'hono/html'
 import type { Product } from '../../../../node/shop/catalog/product.ts'
 import { singleVariantTitle, type Variant } from '../../../../node/shop/catalog/variant.ts'
-import { SoukError } from '../../../../node/util/errors.ts'
 import { parseHandle } from '../../../../node/util/ids.ts'
 import type { AppContext } from '../../../core/context.ts'
 import type { Visit } from '../../../core/routes/page.ts'
@@ -12,32 +11,35 @@ import { alert, hidden } from '../../../core/ui/components.ts'
 import { plainText } from '../../../core/ui/description/plain-text.ts'
 import { safeDescription } from '../../../core/ui/description/sanitize.ts'
 import { toQueryString } from '../../../core/ui/format.ts'
+import type { FormValues } from '../../../core/ui/forms/fields.ts'
 import type { I18n } from '../../../core/ui/i18n/messages.ts'
 import { fullImageUrl } from '../../../core/ui/image.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
-import { activeProduct } from '../actions.ts'
+import { requireActiveProduct } from '../actions.ts'
 import { productPath, variantPath } from '../paths.ts'
 import { variantPrice } from '../prices.ts'
 import { gallery, listPhotos, zoomDialog, galleryScript, galleryStyles } from './gallery.ts'
-import { selectVariant, formatSelection, type OptionValue, type VariantSelection } from './options.ts'
+import {
+  selectVariant,
+  formatSelection,
+  type OptionValue,
+  type VariantSelection,
+  type OptionChoice,
+} from './options.ts'
 import { productNotes } from './price-notes.ts'
 import { toStructuredData } from './structured-data.ts'
-
-type Fields = { [name: string]: string }
-
-type Choice = OptionValue & { readonly label?: string }
 
 /** An option with more values is a menu, because its buttons would push "Add to cart" off the screen. */
 const buttonsMax = 16
 
 /** Returns why a choice can't be bought, or null. */
-function describeObstacle(i18n: I18n, { isAvailable, isSoldOut }: Choice): string | null {
+function describeObstacle(i18n: I18n, { isAvailable, isSoldOut }: OptionValue): string | null {
   if (!isAvailable) return i18n.t('product.missing')
   return isSoldOut ? i18n.t('product.soldOut') : null
 }
 
-function buttons(i18n: I18n, name: string, field: string, choices: readonly Choice[]): Html {
-  const button = (choice: Choice): Html => {
+function buttons(i18n: I18n, { name, field, values }: OptionChoice): Html {
+  const button = (choice: OptionValue): Html => {
     const { value, label = value, isChosen, isAvailable } = choice
     const obstacle = describeObstacle(i18n, choice)
     const state = raw(`${isChosen ? 'checked' : ''} ${isAvailable ? '' : 'disabled'}`)
@@ -48,12 +50,12 @@ function buttons(i18n: I18n, name: string, field: string, choices: readonly Choi
   }
   return html`<fieldset class="option">
     <legend>${name}</legend>
-    ${choices.map(button)}
+    ${values.map(button)}
   </fieldset>`
 }
 
-function menu(i18n: I18n, name: string, field: string, choices: readonly Choice[]): Html {
-  const item = (choice: Choice): Html => {
+function menu(i18n: I18n, { name, field, values }: OptionChoice): Html {
+  const item = (choice: OptionValue): Html => {
     const { value, label = value, isChosen, isAvailable } = choice
     const obstacle = describeObstacle(i18n, choice)
     const state = isChosen ? 'selected' : isAvailable ? '' : 'disabled'
@@ -64,13 +66,9 @@ function menu(i18n: I18n, name: string, field: string, choices: readonly Choice[
   return html`<div class="option-menu">
     <label for="${field}">${name}</label>
     <select id="${field}" name="${field}">
-      ${choices.map(item)}
+      ${values.map(item)}
     </select>
   </div>`
-}
-
-function chooser(i18n: I18n, name: string, field: string, choices: readonly Choice[]): Html {
-  return (choices.length > buttonsMax ? menu : buttons)(i18n, name, field, choices)
 }
 
 /** Returns the name that shoppers see, which is never the variant's id. */
@@ -79,23 +77,18 @@ function nameVariant(product: Product, { title, options, sku }: Variant): string
   return Object.values(options).join(' / ') || (sku ?? product.title)
 }
 
-function variantChoice(
-  { i18n, node }: AppContext,
-  product: Product,
-  { variant, options }: VariantSelection,
-): Html {
-  if (product.variants.length === 1) return html`${hidden({ variant: variant.id })}`
-  if (options !== null)
-    return html`${hidden({ product: product.handle })}
-    ${options.map(({ name, field, values }) => chooser(i18n, name, field, values))}`
-  const choices = product.variants.map((one) => ({
+function variantChoice({ i18n, node }: AppContext, product: Product, { variant, options }: VariantSelection) {
+  const chooser = (option: OptionChoice) => (option.values.length > buttonsMax ? menu : buttons)(i18n, option)
+  if (product.variants.length === 1) return hidden({ variant: variant.id })
+  if (options !== null) return [hidden({ product: product.handle }), options.map(chooser)]
+  const values = product.variants.map((one) => ({
     value: one.id,
     label: nameVariant(product, one),
     isChosen: one === variant,
     isAvailable: true,
     isSoldOut: node.stock.isSoldOut(one.id),
   }))
-  return chooser(i18n, i18n.t('product.choose'), 'variant', choices)
+  return chooser({ name: i18n.t('product.choose'), field: 'variant', values })
 }
 
 /**
@@ -144,33 +137,29 @@ function buyForm(shop: AppContext, product: Product, chosen: VariantSelection, q
     </form>`
 }
 
-function substitutionMessage(
-  i18n: I18n,
-  product: Product,
-  chosen: VariantSelection,
-  query: Fields,
-): string | null {
-  if (chosen.isExact) return null
+function describeSubstitute(i18n: I18n, product: Product, variant: Variant, query: FormValues): string {
   const wanted = formatSelection(product, query) || (query['sku'] ?? '')
-  const instead = nameVariant(product, chosen.variant)
+  const instead = nameVariant(product, variant)
   return wanted === ''
     ? i18n.t('product.replaced', { instead })
     : i18n.t('product.adjusted', { wanted, instead })
 }
 
-/** Renders a product with the variant that the query selects. @throws `not-found` */
-export function productPage({ shop, context }: Visit): View {
+/** Renders a product with the variant that the query selects. */
+export function productPage({ shop, context }: Visit, product: Product): View {
   const { i18n } = shop
-  const product = activeProduct(shop, context)
   const { handle, title, category, tags, vendor } = product
   const query = context.req.query()
   const chosen = selectVariant(product, query, ({ id }) => shop.node.stock.isSoldOut(id))
   const { variant } = chosen
   const photos = listPhotos(product, variant)
+  const filterLink = (name: string, value: string): Html =>
+    html`<a href="/products${toQueryString({ [name]: value })}">${value}</a>`
+  const tagLinks = tags.map((tag) => html`${filterLink('tag', tag)} `)
   const body = html`<nav class="breadcrumbs" aria-label="${i18n.t('product.crumbs')}">
       <ul>
         <li><a href="/">${i18n.t('catalog.home')}</a></li>
-        ${category === '' ? '' : html`<li><a href="/products${toQueryString({ category })}">${category}</a></li>`}
+        ${category === '' ? '' : html`<li>${filterLink('category', category)}</li>`}
       </ul>
     </nav>
     <article class="product" id="product">
@@ -178,19 +167,13 @@ export function productPage({ shop, context }: Visit): View {
       <div>
         <hgroup>
           <h1>${title}</h1>
-          ${vendor === '' ? '' : html`<p><a href="/products${toQueryString({ vendor })}">${vendor}</a></p>`}
+          ${vendor === '' ? '' : html`<p>${filterLink('vendor', vendor)}</p>`}
         </hgroup>
-        ${alert(substitutionMessage(i18n, product, chosen, query))}
+        ${chosen.isExact ? '' : alert(describeSubstitute(i18n, product, variant, query))}
         ${buyForm(shop, product, chosen, query['quantity'])}
         ${variant.sku === null ? '' : html`<p class="sku">${i18n.t('product.sku', { sku: variant.sku })}</p>`}
         <div class="description">${safeDescription(product.description)}</div>
-        ${
-          tags.length === 0
-            ? ''
-            : html`<nav class="tags" aria-label="${i18n.t('product.topics')}">
-                ${tags.map((tag) => html`<a href="/products${toQueryString({ tag })}">${tag}</a> `)}
-              </nav>`
-        }
+        ${tags.length === 0 ? '' : html`<nav class="tags" aria-label="${i18n.t('product.topics')}">${tagLinks}</nav>`}
       </div>
     </article>
     ${zoomDialog(i18n)}`
@@ -218,12 +201,11 @@ export function productPage({ shop, context }: Visit): View {
  */
 export function resolveVariant(
   shop: AppContext,
-  fields: Fields,
-): { readonly fields: Fields } | { readonly page: string } {
+  fields: FormValues,
+): { readonly fields: FormValues } | { readonly page: string } {
   const { product: name, ...others } = fields
   if (name === undefined) return { fields }
-  const product = shop.node.catalog.product(parseHandle(name))
-  if (product?.status !== 'active') throw new SoukError('not-found', 'there is no such product')
+  const product = requireActiveProduct(shop, parseHandle(name))
   const { variant, isExact } = selectVariant(product, fields)
   if (isExact && !shop.node.stock.isSoldOut(variant.id)) return { fields: { ...others, variant: variant.id } }
   const typed = Object.entries(others).filter(([field]) => /^(option\d+|quantity)$/.test(field))

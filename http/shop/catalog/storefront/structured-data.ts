@@ -15,6 +15,7 @@ import { toQueryString } from '../../../core/ui/format.ts'
 import { formatPrice } from '../../../core/ui/i18n/price.ts'
 import { fullImageUrl } from '../../../core/ui/image.ts'
 import { collectionPath } from '../../collections/actions.ts'
+import type { ListedProduct } from '../../search/actions.ts'
 import { productPath, variantPath } from '../paths.ts'
 import { findFormerPrice } from '../prices.ts'
 import { createPhotoFinder, listPhotos } from './gallery.ts'
@@ -108,17 +109,14 @@ const unitCodes: { readonly [unit in Unit]: string } = {
   item: 'C62',
 }
 
+function describeMeasure(value: number, unit: Unit): object {
+  return { '@type': 'QuantitativeValue', value, unitCode: unitCodes[unit] }
+}
+
 /** The quantity that the price buys, and within it the reference of the unit price. */
 function describeQuantity(measurement: Measurement): object {
-  const describe = (value: number, unit: Unit) => ({
-    '@type': 'QuantitativeValue',
-    value,
-    unitCode: unitCodes[unit],
-  })
-  return {
-    ...describe(measurement.quantityValue, measurement.quantityUnit),
-    valueReference: describe(measurement.referenceValue, measurement.referenceUnit),
-  }
+  const valueReference = describeMeasure(measurement.referenceValue, measurement.referenceUnit)
+  return { ...describeMeasure(measurement.quantityValue, measurement.quantityUnit), valueReference }
 }
 
 function describeOffer(shop: AppContext, variant: Variant, url: string): object {
@@ -150,7 +148,7 @@ function describeVariant(shop: AppContext, product: Product, variant: Variant): 
     // Google matches this with the feed's id. The merchant's own SKU is optional, may repeat, and may change.
     sku: toFeedId(id),
     gtin: toGtin(barcode),
-    weight: weightGrams ? { '@type': 'QuantitativeValue', value: weightGrams, unitCode: 'GRM' } : undefined,
+    weight: weightGrams ? describeMeasure(weightGrams, 'g') : undefined,
     offers: describeOffer(shop, variant, url),
   }
 }
@@ -184,49 +182,37 @@ function describeGroup(shop: AppContext, product: Product, chosen: Variant): obj
   }
 }
 
+function toListItems(items: readonly object[]): object[] {
+  return items.map((item, index) => ({ '@type': 'ListItem', position: index + 1, ...item }))
+}
+
 function describeBreadcrumbs(shop: AppContext, below: readonly { name: string; path: string }[]): object {
   const steps = [{ name: shop.branding.brand.name, path: '/' }, ...below]
-  return {
-    '@type': 'BreadcrumbList',
-    itemListElement: steps.map(({ name, path }, index) => ({
-      '@type': 'ListItem',
-      position: index + 1,
-      name,
-      item: toAbsolute(shop, path),
-    })),
-  }
+  const items = steps.map(({ name, path }) => ({ name, item: toAbsolute(shop, path) }))
+  return { '@type': 'BreadcrumbList', itemListElement: toListItems(items) }
 }
 
 /** Returns a `ProductGroup`, or a `Product` if there is only one variant, and the `BreadcrumbList`. */
 export function toStructuredData(shop: AppContext, product: Product, chosen: Variant): object[] {
-  const { title, description, seoDescription, vendor, variants } = product
+  const { handle, title, description, seoDescription, vendor, category, variants } = product
   const photos = listPhotos(product, chosen).map(({ src }) => src)
   const described = {
-    ...(variants.length === 1
-      ? describeVariant(shop, product, chosen)
-      : describeGroup(shop, product, chosen)),
+    ...(variants.length === 1 ? describeVariant : describeGroup)(shop, product, chosen),
     name: title,
     description: plainText(description, descriptionLengthMax) || seoDescription || undefined,
     image: (photos.length === 0 ? [undefined] : photos).map((src) => toAbsolute(shop, fullImageUrl(src))),
     brand: vendor === '' ? undefined : { '@type': 'Brand', name: vendor },
   }
-  const { category, handle } = product
   const categoryStep = { name: category, path: `/products${toQueryString({ category })}` }
   const steps = [...(category === '' ? [] : [categoryStep]), { name: title, path: productPath(handle) }]
   return [described, describeBreadcrumbs(shop, steps)]
 }
 
 /** Returns a `CollectionPage` that lists the shown products, and the `BreadcrumbList`. */
-export function toCollectionData(
-  shop: AppContext,
-  collection: Collection,
-  products: readonly Product[],
-): object[] {
+export function toCollectionData(shop: AppContext, collection: Collection, shown: ListedProduct[]): object[] {
   const { title, description, image } = collection
   const path = collectionPath(collection)
-  const itemListElement = products.map((product, index) => ({
-    '@type': 'ListItem',
-    position: index + 1,
+  const items = shown.map(({ product }) => ({
     name: product.title,
     url: toAbsolute(shop, productPath(product.handle)),
   }))
@@ -236,7 +222,7 @@ export function toCollectionData(
     url: toAbsolute(shop, path),
     description: plainText(description, descriptionLengthMax) || undefined,
     image: image === null ? undefined : toAbsolute(shop, fullImageUrl(image.src)),
-    mainEntity: { '@type': 'ItemList', itemListElement },
+    mainEntity: { '@type': 'ItemList', itemListElement: toListItems(items) },
   }
   return [page, describeBreadcrumbs(shop, [{ name: title, path }])]
 }

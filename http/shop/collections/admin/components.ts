@@ -3,6 +3,7 @@
 import { html } from 'hono/html'
 import type { Collection } from '../../../../node/shop/collections/collection.ts'
 import { breadcrumb, tabs } from '../../../core/ui/admin-components.ts'
+import { pageHead } from '../../../core/ui/admin-lists.ts'
 import { defineAsset } from '../../../core/ui/assets/sources.ts'
 import { settingsView, confirmButton } from '../../../core/ui/forms/form-page.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
@@ -31,20 +32,15 @@ export function toView(title: string, body: Html): View {
 
 /** Renders the heading and the tabs of a collection's pages. */
 export function collectionHead(collection: Collection, current: 'Details' | 'Products'): Html {
-  const href = editHref(collection)
-  const links = Object.entries({ Details: href, Products: `${href}/products` })
-  return html`${breadcrumb(listPath, 'Collections')}
-    <header class="page-head">
-      <h1>
-        ${collection.title} ${collection.published ? '' : html`<span class="badge draft">Unpublished</span>`}
-      </h1>
-      <div class="toolbar">
-        ${collection.published ? html`<a href="${collectionPath(collection)}">View in shop</a>` : ''}
-        ${confirmButton(`${href}/delete`, ['Delete', 'Yes, delete collection'], 'Its products stay. Links to it will stop working.')}
-      </div>
-    </header>
-    ${tabs(
-      'Collection',
-      links.map(([text, link]) => ({ href: link, text, isCurrent: text === current })),
-    )}`
+  const { title, published } = collection
+  const path = editHref(collection)
+  const pages = Object.entries({ Details: path, Products: `${path}/products` })
+  const links = pages.map(([text, href]) => ({ href, text, isCurrent: text === current }))
+  const heading = html`${title} ${published ? '' : html`<span class="badge draft">Unpublished</span>`}`
+  const actions = html`<div class="toolbar">
+    ${published ? html`<a href="${collectionPath(collection)}">View in shop</a>` : ''}
+    ${confirmButton(`${path}/delete`, ['Delete', 'Yes, delete collection'], 'Its products stay. Links to it will stop working.')}
+  </div>`
+  return html`${breadcrumb(listPath, 'Collections')} ${pageHead(heading, actions)}
+  ${tabs('Collection', links)}`
 }

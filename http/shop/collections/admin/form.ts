@@ -69,12 +69,8 @@ function conditionInput(label: string, known: readonly FacetCount[]): Input<stri
           aria-label="${label} ${index + 1}"
         />`
       const controls = html`<div>${Array.from({ length }, (_, index) => control(index))}</div>`
-      return fieldGroup(
-        form,
-        name,
-        label,
-        html`<div class="values">${controls} ${datalist(name, suggestions)}</div>`,
-      )
+      const content = html`<div class="values">${controls} ${datalist(name, suggestions)}</div>`
+      return fieldGroup(form, name, label, content)
     },
   })
 }
@@ -133,15 +129,9 @@ export const collectionFormPages = editPages({
   },
   initial: ({ context }) => {
     const { category, tag, vendor, minPrice, maxPrice } = checkQuery(context.req.query(), productsQuery)
-    const filter = {
-      categories: [category ?? ''],
-      tags: [tag ?? ''],
-      vendors: [vendor ?? ''],
-      minPrice,
-      maxPrice,
-    }
+    const conditions = { categories: [category ?? ''], tags: [tag ?? ''], vendors: [vendor ?? ''] }
     const type = (category ?? tag ?? vendor ?? minPrice ?? maxPrice) === undefined ? 'manual' : 'filter'
-    return { value: { type, filter, published: true, inMenu: true } }
+    return { value: { type, filter: { ...conditions, minPrice, maxPrice }, published: true, inMenu: true } }
   },
   inputs: (input, { shop, stored }) => ({
     title: input.text('Title', { lengthMax: lengthsMax.title, missing: 'Enter a title.' }),
@@ -157,11 +147,8 @@ export const collectionFormPages = editPages({
     inMenu: input.checkbox('Show in the header menu'),
   }),
   save: ({ type: _type, ...fields }, { shop, stored, revision }) => {
-    const next = check(
-      collectionSchema,
-      stored || !fields.filter ? fields : { ...fields, sort: 'title' },
-      'form',
-    )
+    const isNewFilter = stored === null && fields.filter !== null
+    const next = check(collectionSchema, isNewFilter ? { ...fields, sort: 'title' } : fields, 'form')
     return shop.node.collections.put(next.handle, (current) => {
       if (stored) requireRevision(current && toDetails(current), next, revision)
       // An identical collection is that of an earlier submission, whose response was lost.

@@ -6,7 +6,6 @@ import {
   featuredCollectionsMax,
   lengthsMax,
 } from '../../../../node/shop/collections/collection.ts'
-import { getRevision } from '../../../../node/util/revisions.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { check } from '../../../core/routes/input.ts'
 import { editPages } from '../../../core/ui/forms/editor.ts'
@@ -14,7 +13,7 @@ import { section, type Choice, asPair, pair } from '../../../core/ui/forms/field
 import { Invalid } from '../../../core/ui/forms/input.ts'
 import { InputTypes } from '../../../core/ui/forms/inputs.ts'
 import { imageFormLimits } from '../../images/uploads.ts'
-import { collectionPath } from '../actions.ts'
+import { collectionPath, withRevision } from '../actions.ts'
 import { addPath, adminCollectionStyles } from './components.ts'
 import { coverInput } from './cover.ts'
 
@@ -65,10 +64,7 @@ function featuredInput(input: InputTypes, { node }: AppContext) {
 export const homePagePages = editPages({
   route: { path: '/admin/home', read: 'catalog:read', write: 'catalog:write', limits: imageFormLimits },
   noun: 'home page',
-  load: ({ shop: { node } }) => ({
-    value: node.collections.home,
-    revision: getRevision(node.collections.home),
-  }),
+  load: ({ shop }) => withRevision(shop.node.collections.home),
   inputs: (input, { shop, stored }) => ({
     heading: input
       .text('Heading', { lengthMax: lengthsMax.title, hint: `By default: ${shop.branding.brand.name}` })

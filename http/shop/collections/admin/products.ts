@@ -6,7 +6,6 @@ import {
   chosenProductsMax,
   type Collection,
   requireFound,
-  toCollectionQuery,
 } from '../../../../node/shop/collections/collection.ts'
 import { invalidRequest } from '../../../../node/util/field-errors.ts'
 import { formatCount } from '../../../../node/util/format-count.ts'
@@ -16,7 +15,14 @@ import { productFormSizeBytesMax, queryTextLengthMax } from '../../../core/limit
 import { adminPage, type AdminVisit } from '../../../core/routes/admin-page.ts'
 import { checkQuery } from '../../../core/routes/input.ts'
 import { readForm, seeOther } from '../../../core/routes/page.ts'
-import { rowCheckbox, searchInput, selectedIds, emptyState } from '../../../core/ui/admin-lists.ts'
+import {
+  rowCheckbox,
+  searchInput,
+  selectedIds,
+  emptyState,
+  listTable,
+  searchForm,
+} from '../../../core/ui/admin-lists.ts'
 import { hidden, nextPageLink, table } from '../../../core/ui/components.ts'
 import { toQueryString } from '../../../core/ui/format.ts'
 import { type FormValues, section } from '../../../core/ui/forms/fields.ts'
@@ -24,24 +30,22 @@ import { doneNotice } from '../../../core/ui/forms/form-page.ts'
 import { attempt, assignErrors } from '../../../core/ui/forms/submission.ts'
 import { productImage } from '../../../core/ui/image.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
-import { toProductQuery } from '../../catalog/actions.ts'
-import { productHref } from '../../catalog/paths.ts'
+import { toProductQuery, parseProducts } from '../../catalog/actions.ts'
+import { productLink } from '../../catalog/paths.ts'
 import { productsQuery } from '../../catalog/schemas.ts'
+import { toScopedQuery } from '../actions.ts'
 import { collectionHead, editHref, listPath, toView } from './components.ts'
 import { describeMembers } from './list.ts'
 
+const path = `${listPath}/:handle/products`
 const pageLength = 50
 /** How many products the search for more shows at a time. */
 const foundPageLength = 20
 
 /** What the page shows: the search, the cursor of its results, and the page of the chosen products, from 1. */
-type Place = {
-  readonly q: string | undefined
-  readonly cursor: string | undefined
-  readonly page: string | undefined
-}
+type Place = ReturnType<typeof readPlace>
 
-function readPlace({ context }: AdminVisit): Place {
+function readPlace({ context }: AdminVisit) {
   const { q, cursor } = checkQuery(context.req.query(), productsQuery)
   return { q, cursor, page: /^[1-9]\d{0,2}$/.exec(context.req.query('page') ?? '')?.[0] }
 }
@@ -55,19 +59,14 @@ function productCells(product: Product | null, handle: string): Html[] {
   if (product === null) return [thumb, html`${handle} <span class="badge">deleted</span>`]
   const { title, status, category } = product
   const badge = status === 'active' ? '' : html`<span class="badge ${status}">${status}</span>`
-  return [
-    thumb,
-    html`<a href="${productHref(product.handle)}">${title}</a> ${badge}<small>${category}</small>`,
-  ]
+  return [thumb, html`${productLink(handle, title)} ${badge}<small>${category}</small>`]
 }
 
 function matchingProducts(shop: AppContext, collection: Collection, { cursor }: Place): Html {
-  const query = toCollectionQuery(collection, pageLength)
-  const { items, total, next } = shop.node.search.products(
-    cursor === undefined ? query : { ...query, cursor },
-  )
-  const rows = items.map((text) => JSON.parse(text) as Product).map((one) => productCells(one, one.handle))
-  const list = html`${total === 0 ? emptyState('No active product matches this filter.') : table('list members', ['', 'Product'], rows)}
+  const found = shop.node.search.products(toScopedQuery(collection, { cursor, limit: pageLength }))
+  const { total, next } = found
+  const rows = parseProducts(found).map((one) => productCells(one, one.handle))
+  const list = html`${listTable('list members', ['', 'Product'], rows, 'No active product matches this filter.')}
   ${nextPageLink(pageHref(collection), {}, next)}`
   return section(formatCount(total, 'product'), list, describeMembers(shop, collection))
 }
@@ -119,10 +118,9 @@ function chosenProducts(shop: AppContext, collection: Collection, place: Place, 
 
 function productPicker(shop: AppContext, collection: Collection, place: Place, typed: FormValues): Html {
   const { q, cursor, page } = place
-  const found = shop.node.search.products(toProductQuery({ q, cursor, limit: foundPageLength }, undefined))
+  const found = shop.node.search.products(toProductQuery({ q, cursor, limit: foundPageLength }))
   const chosen = new Set(collection.products)
-  const rows = found.items.map((text) => {
-    const product = JSON.parse(text) as Product
+  const rows = parseProducts(found).map((product) => {
     const { handle, title } = product
     const box = chosen.has(handle)
       ? html`<input type="checkbox" checked disabled aria-label="${title} is in the collection" />`
@@ -130,17 +128,14 @@ function productPicker(shop: AppContext, collection: Collection, place: Place, t
     return [box, ...productCells(product, handle)]
   })
   const more =
-    found.next === null
-      ? ''
-      : html`<a href="${pageHref(collection, { ...place, cursor: found.next })}#add">More results</a>`
+    found.next &&
+    html`<a href="${pageHref(collection, { ...place, cursor: found.next })}#add">More results</a>`
   const results = html`<form method="post" action="${pageHref(collection, place)}">
     ${table('list members', [], rows)}
     <div class="actions"><button>Add selected</button> ${more}</div>
   </form>`
-  const search = html`<form class="filters" method="get" action="${pageHref(collection)}#add">
-    ${hidden({ page })} ${searchInput(q, { placeholder: 'Search products', lengthMax: queryTextLengthMax })}
-    <button class="secondary">Search</button>
-  </form>`
+  const input = searchInput(q, { placeholder: 'Search products', lengthMax: queryTextLengthMax })
+  const search = searchForm(`${pageHref(collection)}#add`, 'Find products', [hidden({ page }), input])
   return html`<div id="add" class="needs-write">
     ${section('Add products', html`${search} ${rows.length === 0 ? emptyState('No products found.') : results}`)}
   </div>`
@@ -152,8 +147,7 @@ function productsView(visit: AdminVisit, message: Html | '', typed: FormValues =
   const place = readPlace(visit)
   const products =
     collection.filter === null
-      ? html`${chosenProducts(shop, collection, place, typed)}
-        ${productPicker(shop, collection, place, typed)}`
+      ? [chosenProducts(shop, collection, place, typed), productPicker(shop, collection, place, typed)]
       : matchingProducts(shop, collection, place)
   return toView(collection.title, html`${collectionHead(collection, 'Products')} ${message} ${products}`)
 }
@@ -192,12 +186,8 @@ async function save(visit: AdminVisit): Promise<View | Response> {
 
 /** The admin pages for the products of a collection. */
 export const collectionProductPages = [
-  adminPage('catalog:read').get(`${listPath}/:handle/products`, { search: 'exact' }, (visit) =>
+  adminPage('catalog:read').get(path, { search: 'exact' }, (visit) =>
     productsView(visit, doneNotice(visit, 'Collection')),
   ),
-  adminPage('catalog:write').post(
-    `${listPath}/:handle/products`,
-    { bodySizeBytesMax: productFormSizeBytesMax },
-    save,
-  ),
+  adminPage('catalog:write').post(path, { bodySizeBytesMax: productFormSizeBytesMax }, save),
 ]

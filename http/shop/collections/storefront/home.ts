@@ -1,12 +1,13 @@
 /** The home page: a welcome, and the merchant's chosen collections or else the newest products. */
 
 import { html } from 'hono/html'
-import type { Product } from '../../../../node/shop/catalog/product.ts'
 import { toCollectionQuery } from '../../../../node/shop/collections/collection.ts'
 import type { ProductPage } from '../../../../node/shop/search/product-query.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { visitors, type Visit } from '../../../core/routes/page.ts'
 import { costs } from '../../../core/server/rate-limits/costs.ts'
+import { emptyState } from '../../../core/ui/admin-lists.ts'
+import { itemList } from '../../../core/ui/components.ts'
 import { plainText } from '../../../core/ui/description/plain-text.ts'
 import { safeDescription } from '../../../core/ui/description/sanitize.ts'
 import { fullImageUrl, productImage } from '../../../core/ui/image.ts'
@@ -14,6 +15,7 @@ import type { Html, View } from '../../../core/ui/layouts/layout.ts'
 import { productsQuery } from '../../catalog/schemas.ts'
 import { browse, card, categoryLinks } from '../../catalog/storefront/pages.ts'
 import { toShopData } from '../../catalog/storefront/structured-data.ts'
+import { listShownProducts } from '../../search/actions.ts'
 import { collectionPath } from '../actions.ts'
 import { collectionStyles } from './menu.ts'
 import { collectionTiles, toTile } from './pages.ts'
@@ -37,47 +39,42 @@ function welcome({ node, branding, i18n }: AppContext): Html {
   </section>`
 }
 
-function productRow(shop: AppContext, title: string, href: string, found: ProductPage): Html {
+function featured(title: string, content: Html, link?: Html): Html {
   return html`<section class="featured">
     <header>
       <h2>${title}</h2>
-      <a href="${href}">${shop.i18n.t('catalog.viewAll')}<span class="visually-hidden">: ${title}</span></a>
+      ${link}
     </header>
-    <ul class="grid-cards">
-      ${found.items.map((text) => html`<li>${card(shop, found, JSON.parse(text) as Product)}</li>`)}
-    </ul>
+    ${content}
   </section>`
+}
+
+function productRow(shop: AppContext, title: string, href: string, found: ProductPage): Html {
+  const cards = listShownProducts(found).map((product) => card(shop, product))
+  const label = html`${shop.i18n.t('catalog.viewAll')}<span class="visually-hidden">: ${title}</span>`
+  return featured(title, itemList(cards, 'grid-cards'), html`<a href="${href}">${label}</a>`)
 }
 
 /** Renders the chosen collections that have products. Returns null if there are none. */
 function featuredCollections(shop: AppContext): Html | null {
   const { node } = shop
-  const chosen = node.collections.home.collections
-    .flatMap((handle) => node.collections.find(handle) ?? [])
-    .filter(({ published }) => published)
+  const chosen = node.collections.featured
   const limit = chosen.length === 1 ? singleRowLength : rowLength
   const rows = chosen
     .map((collection) => ({ collection, found: node.search.products(toCollectionQuery(collection, limit)) }))
     .filter(({ found }) => found.total > 0)
   if (rows.length === 0) return null
-  const tiles = html`<section class="featured">
-    <header><h2>${shop.i18n.t('catalog.collections')}</h2></header>
-    ${collectionTiles(rows.map(({ collection, found }) => toTile(collection, found)))}
-  </section>`
-  return html`${rows.length > 1 ? tiles : ''}
+  const tiles = collectionTiles(rows.map(({ collection, found }) => toTile(collection, found)))
+  return html`${rows.length > 1 ? featured(shop.i18n.t('catalog.collections'), tiles) : ''}
   ${rows.map(({ collection, found }) => productRow(shop, collection.title, collectionPath(collection), found))}`
 }
 
 function newestProducts(shop: AppContext): Html {
   const { i18n, node } = shop
   const found = node.search.products({ status: 'active', sort: 'newest', limit: singleRowLength })
-  if (found.total === 0) return html`<p class="empty-state">${i18n.t('catalog.empty')}</p>`
+  if (found.total === 0) return emptyState(i18n.t('catalog.empty'))
   const categories = node.search.categories()
-  const byCategory = html`<section class="featured">
-    <header><h2>${i18n.t('catalog.byCategory')}</h2></header>
-    ${categoryLinks(categories)}
-  </section>`
-  return html`${categories.length > 1 ? byCategory : ''}
+  return html`${categories.length > 1 ? featured(i18n.t('catalog.byCategory'), categoryLinks(categories)) : ''}
   ${productRow(shop, i18n.t('catalog.arrivals'), '/products?sort=newest', found)}`
 }
 

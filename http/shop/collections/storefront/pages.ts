@@ -2,14 +2,15 @@
 
 import { setImmediate } from 'node:timers/promises'
 import { html } from 'hono/html'
+import type { NodeApi } from '../../../../node/api.ts'
 import type { Product } from '../../../../node/shop/catalog/product.ts'
 import { type Collection, toCollectionQuery } from '../../../../node/shop/collections/collection.ts'
 import type { ProductPage } from '../../../../node/shop/search/product-query.ts'
 import { SoukError } from '../../../../node/util/errors.ts'
-import type { AppContext } from '../../../core/context.ts'
 import { listLimitDefault } from '../../../core/limits.ts'
 import { seeOther, visitors, type Visit } from '../../../core/routes/page.ts'
 import { costs } from '../../../core/server/rate-limits/costs.ts'
+import { itemList } from '../../../core/ui/components.ts'
 import { plainText } from '../../../core/ui/description/plain-text.ts'
 import { safeDescription } from '../../../core/ui/description/sanitize.ts'
 import { fullImageUrl, productImage } from '../../../core/ui/image.ts'
@@ -32,10 +33,7 @@ export function toTile(collection: Collection, products: ProductPage): Tile {
 const knownTiles = new WeakMap<Collection, Tile & { readonly generation: number }>()
 
 /** Returns the tiles of collections. Finding a first product scans the catalog, so each scan has its own turn. */
-async function loadTiles(
-  { node: { catalog, search } }: AppContext,
-  collections: readonly Collection[],
-): Promise<Tile[]> {
+async function loadTiles({ catalog, search }: NodeApi, collections: readonly Collection[]): Promise<Tile[]> {
   const tiles: Tile[] = []
   const findKnown = (collection: Collection): Tile | undefined => {
     if (collection.image !== null) return { collection, src: collection.image.src }
@@ -58,12 +56,8 @@ async function loadTiles(
 /** Renders collections as links with their images. */
 export function collectionTiles(tiles: readonly Tile[]): Html {
   const tile = ({ collection, src }: Tile): Html =>
-    html`<li>
-      <a href="${collectionPath(collection)}">${productImage(src, '')}<span>${collection.title}</span></a>
-    </li>`
-  return html`<ul class="tiles">
-    ${tiles.map(tile)}
-  </ul>`
+    html`<a href="${collectionPath(collection)}">${productImage(src, '')}<span>${collection.title}</span></a>`
+  return itemList(tiles.map(tile), 'tiles')
 }
 
 function collectionPage(visit: Visit): View | Response {
@@ -108,7 +102,7 @@ async function collectionsPage({ shop, context }: Visit): Promise<View> {
     >${i18n.t('catalog.next')}</a
   >`
   const body = html`<h1>${title}</h1>
-    ${shown.length === 0 ? '' : collectionTiles(await loadTiles(shop, shown))}
+    ${shown.length === 0 ? '' : collectionTiles(await loadTiles(node, shown))}
     <div class="pages">
       <a href="/products">${i18n.t('catalog.title')}</a>
       ${page * listLimitDefault < published.length ? next : ''}

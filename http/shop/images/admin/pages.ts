@@ -5,18 +5,10 @@ import { invalidRequest } from '../../../../node/util/field-errors.ts'
 import { formatCount } from '../../../../node/util/format-count.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { adminPage, type AdminVisit } from '../../../core/routes/admin-page.ts'
-import { contentType, requireBody, requireType, readUpload } from '../../../core/routes/input.ts'
-import type { FormValues } from '../../../core/ui/forms/fields.ts'
+import { contentType } from '../../../core/routes/input.ts'
 import { readFormWithFiles } from '../../../core/ui/forms/submission.ts'
-import { imageUploadSizeBytesMax, imageTypes, getUploader } from '../uploads.ts'
+import { imageUploadSizeBytesMax, getUploader } from '../uploads.ts'
 import { type Image, imageRow } from './section.ts'
-
-/** A submitted product form. If `remark` is set, the form is shown again with that message instead of being saved. */
-type ProductForm = {
-  readonly form: FormValues
-  readonly uploaded: readonly Image[]
-  readonly remark: string | null
-}
 
 /** Uploads the valid files and reports the others in `remark`. */
 async function uploadAll(shop: AppContext, files: File[]): Promise<{ images: Image[]; remark: string }> {
@@ -36,8 +28,11 @@ async function uploadAll(shop: AppContext, files: File[]): Promise<{ images: Ima
   return { images, remark: [...errors, summary].join(' ') }
 }
 
-/** Reads the product form and uploads its attached images. @throws `unsupported-type`, `too-large`, `invalid-request` */
-export async function readProductForm({ shop, context }: AdminVisit): Promise<ProductForm> {
+/**
+ * Reads the product form and uploads its attached images. With a `remark`, the form is shown again instead of being saved.
+ * @throws `unsupported-type`, `too-large`, `invalid-request`
+ */
+export async function readProductForm({ shop, context }: AdminVisit) {
   const { typed: form, files } = await readFormWithFiles(context)
   if (contentType(context) !== 'multipart/form-data') {
     // Without JavaScript, any button but "Upload" submits only the file names, not the contents.
@@ -51,11 +46,9 @@ export async function readProductForm({ shop, context }: AdminVisit): Promise<Pr
 
 /** Stores one uploaded image and responds with its form row as an HTML fragment. */
 async function receive({ shop, context }: AdminVisit): Promise<Response> {
-  await requireBody(context)
-  requireType(context, imageTypes)
   const index = Number(context.req.query('index') ?? 0)
   if (!Number.isSafeInteger(index) || index < 0) throw invalidRequest('query: index: not a number')
-  const added = await getUploader(shop).add(async () => await readUpload(context))
+  const added = await getUploader(shop).addBody(context)
   const remark = added.acks < added.wanted ? 'This image is not fully replicated yet.' : ''
   const row = await imageRow({ src: added.src, alt: '' }, index, remark)
   return shop.responses.html(row.toString(), 201)

@@ -78,10 +78,7 @@ export type Image = { readonly src: string; readonly alt: string }
 const imageInputsMax = 300
 
 /** Returns the form's images in their new order, and the URLs that it removes. Untouched images stay as in `stored`. */
-export function readImages(
-  form: FormValues,
-  stored: readonly Image[],
-): { images: Image[]; removed: Set<string> } {
+export function readImages(form: FormValues, stored: readonly Image[]) {
   const rows = Array.from({ length: imageInputsMax }, (_, index) => {
     const read = (name: keyof Image): string =>
       readText(form[`picture.${index}.${name}`] ?? '', stored[index]?.[name] ?? '')

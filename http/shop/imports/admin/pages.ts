@@ -10,17 +10,17 @@ import { exportQuery, keyField } from '../../../core/routes/request-schemas.ts'
 import { relativeTime } from '../../../core/ui/admin-components.ts'
 import { pageHead } from '../../../core/ui/admin-lists.ts'
 import { defineAsset } from '../../../core/ui/assets/sources.ts'
-import { alert, hidden, table } from '../../../core/ui/components.ts'
+import { alert, hidden } from '../../../core/ui/components.ts'
 import type { Content } from '../../../core/ui/forms/fields.ts'
 import { attempt } from '../../../core/ui/forms/submission.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
-import { imageCopyProgress } from '../../remote-images/admin.ts'
+import { imageCopyProgress, refreshLink } from '../../remote-images/admin.ts'
 import { exportCatalog } from '../catalog-export.ts'
 import { receiveImport } from '../import.ts'
 import { getImportJobs } from '../jobs.ts'
 import { importFormSizeBytesMax } from '../limits.ts'
-import type { ImportResponse, ImportJob } from '../schemas.ts'
-import { lossesHtml, differenceTable, previewRowsMax } from './report.ts'
+import { type ImportJob, importQuery } from '../schemas.ts'
+import { reportHtml, titledTable } from './report.ts'
 
 /** The script of the import page. */
 export const importScript = defineAsset('import.js', new URL('./import.js', import.meta.url))
@@ -57,22 +57,9 @@ function fileForm(): Html {
   </form>`
 }
 
-const importFields = z.object({
-  file: z.instanceof(File),
-  dryRun: z.literal('true').optional(),
-  copyImages: z.literal('false').optional(),
-  deleteVariants: z.literal('true').optional(),
-  key: keyField,
-})
-/** The bytes that an upload may have beyond the file size limit, for multipart boundaries and other form fields. */
-const multipartOverheadBytes = 8_192
-
-function rejectedTable({ rejected }: ImportResponse): Html | '' {
-  if (rejected.length === 0) return ''
-  const rows = rejected.slice(0, previewRowsMax).map(({ line, reason }) => [`Line ${line}`, reason])
-  return html`<h2>Errors</h2>
-    ${table('list mistakes', [], rows)}`
-}
+const importFields = importQuery.extend({ file: z.instanceof(File), key: keyField })
+/** An upload may exceed the file size limit, by its multipart boundaries and its other fields. */
+const uploadSizeBytesMax = importFormSizeBytesMax + 8_192
 
 /** The page title for each job state, as a pair: for a real import, and for a preview. */
 const headlines = {
@@ -119,22 +106,18 @@ function jobView(shop: AppContext, job: ImportJob, message: Content = ''): View 
   const title = headlines[state][job.dryRun ? 1 : 0]
   const href = importHref(id)
   const polling = `hx-get="${href}" hx-trigger="every 1s" hx-select="#import" hx-target="#import" hx-swap="outerHTML"`
-  const progress = html`<progress
-      aria-label="${title}"
-      ${products === 0 ? '' : raw(`value="${done}" max="${products}"`)}
-    ></progress>
+  const amount = products === 0 ? '' : html`value="${done}" max="${products}"`
+  const progress = html`<progress aria-label="${title}" ${amount}></progress>
     <p>
       ${products === 0 ? `${formatCount(read, 'product')} read` : `${done} of ${formatCount(products, 'product')}`}
     </p>
-    <noscript
-      ><p><a href="${href}">Refresh</a></p></noscript
-    >`
+    ${refreshLink(href)}`
   const body = html`<section id="import" data-state="${state}" ${endedAt === null ? raw(polling) : ''}>
     <h1>${title}</h1>
     ${message} ${endedAt === null ? progress : ''}
     ${alert(problem === null ? null : String(problem['detail']))} ${countsHtml(job)} ${nextStepHtml(job)}
     ${endedAt === null || job.dryRun ? '' : imageCopyProgress}
-    ${answer === null ? '' : html`${rejectedTable(answer)} ${lossesHtml(answer, job.dryRun)} ${differenceTable(shop, answer)}`}
+    ${answer === null ? '' : reportHtml(shop, answer, job.dryRun)}
     <p><a href="/admin/products">Products</a> · <a href="${path}">All imports</a></p>
   </section>`
   return { title, body }
@@ -148,46 +131,26 @@ async function importsView(shop: AppContext, message: Content = ''): Promise<Vie
     countsHtml(job),
   ])
   const body = html`${pageHead('Import products')} ${message} ${fileForm()}
-  ${
-    rows.length === 0
-      ? ''
-      : html`<h2>Recent imports</h2>
-          ${table('list', [], rows)}`
-  }`
+  ${titledTable('Recent imports', 'list', [], rows)}`
   return { title: 'Import', body, scripts: [importScript] }
 }
 
 /** The admin pages for catalog import (upload, preview, confirm) and export. */
 export const importPages = [
   adminPage('catalog:read').get(path, ({ shop }) => importsView(shop)),
-  adminPage('catalog:write').post(
-    path,
-    { uploadSizeBytesMax: importFormSizeBytesMax + multipartOverheadBytes },
-    async ({ shop, context, staff }) => {
-      const { id } = await getImportJobs(shop).start(async () => {
-        const form = await readMultipart(context)
-        const { file, dryRun, deleteVariants, copyImages, key } = check(
-          importFields,
-          Object.fromEntries(form),
-          'form',
-        )
-        const type = /\.(jsonl|ndjson)$/i.test(file.name) ? 'application/jsonl' : 'text/csv'
-        const isPreview = dryRun !== undefined
-        const deletesVariants = deleteVariants !== undefined
-        const options = {
-          type,
-          key,
-          by: staff.name,
-          deletesVariants,
-          copiesImages: copyImages === undefined,
-          dryRun: isPreview,
-          retainsFile: isPreview,
-        } as const
-        return await receiveImport(shop, [await file.bytes()], options)
-      })
-      return seeOther(shop, importHref(id))
-    },
-  ),
+  adminPage('catalog:write').post(path, { uploadSizeBytesMax }, async ({ shop, context, staff }) => {
+    const { id } = await getImportJobs(shop).start(async () => {
+      const { file, ...fields } = check(
+        importFields,
+        Object.fromEntries(await readMultipart(context)),
+        'form',
+      )
+      const type = /\.(jsonl|ndjson)$/i.test(file.name) ? 'application/jsonl' : 'text/csv'
+      const options = { ...fields, type, by: staff.name, retainsFile: true } as const
+      return await receiveImport(shop, [await file.bytes()], options)
+    })
+    return seeOther(shop, importHref(id))
+  }),
   adminPage('catalog:read').get('/admin/imports/:id', async ({ shop, context }) =>
     jobView(shop, await getImportJobs(shop).get(context.req.param('id') ?? '')),
   ),
@@ -202,7 +165,7 @@ export const importPages = [
       return jobView(shop, await jobs.get(preview), message)
     })
   }),
-  adminPage('catalog:read').get('/admin/export', ({ shop, context }) =>
-    exportCatalog(shop, context, readQuery(context, exportQuery).format),
+  adminPage('catalog:read').get('/admin/export', (visit) =>
+    exportCatalog(visit, readQuery(visit.context, exportQuery).format),
   ),
 ]

@@ -1,30 +1,27 @@
 import { html } from 'hono/html'
 import { formatCount } from '../../../../node/util/format-count.ts'
 import type { AppContext } from '../../../core/context.ts'
-import { table } from '../../../core/ui/components.ts'
+import { table, type Cells } from '../../../core/ui/components.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
 import { changeHtml } from '../../catalog/admin/changes.ts'
-import { productHref } from '../../catalog/paths.ts'
+import { productLink } from '../../catalog/paths.ts'
 import type { ImportResponse, ImportWarning } from '../schemas.ts'
 
 /** The most rows that a preview table shows. The API returns more. */
 export const previewRowsMax = 500
 
+/** Renders a `table` below a heading, or nothing if it has no rows. */
+export function titledTable(title: string, name: string, heads: Cells, rows: readonly Cells[]): Html[] {
+  return rows.length === 0 ? [] : [html`<h2>${title}</h2>`, table(name, heads, rows)]
+}
+
 /** Renders the per-product diff of a dry run of an import or a bulk change. */
-export function differenceTable(
-  { i18n }: AppContext,
-  { diff = [] }: Pick<ImportResponse, 'diff'>,
-): Html | '' {
-  if (diff.length === 0) return ''
+export function differenceTable({ i18n }: AppContext, { diff = [] }: Pick<ImportResponse, 'diff'>): Html {
   const rows = diff
     .slice(0, previewRowsMax)
-    .map(({ handle, change, fields }) => [
-      change === 'created' ? handle : html`<a href="${productHref(handle)}">${handle}</a>`,
-      changeHtml(i18n, change, fields),
-    ])
-  return html`<h2>Changes</h2>
-    ${table('list differences', ['Product', 'Change'], rows)}
-    ${diff.length > previewRowsMax ? html`<p>Showing the first ${previewRowsMax}. Use the API to see more.</p>` : ''}`
+    .map((one) => [one.change === 'created' ? one.handle : productLink(one.handle), changeHtml(i18n, one)])
+  return html`${titledTable('Changes', 'list differences', ['Product', 'Change'], rows)}
+  ${diff.length > previewRowsMax ? html`<p>Showing the first ${previewRowsMax}. Use the API to see more.</p>` : ''}`
 }
 
 /** The most products that the page names for a warning. The API returns more. */
@@ -32,7 +29,7 @@ const productsShownMax = 20
 
 function warningHtml({ message, count, products }: ImportWarning, isDryRun: boolean): Html {
   const names = products.slice(0, productsShownMax).map(({ handle, line }, index) => {
-    const name = isDryRun ? `${handle} (line ${line})` : html`<a href="${productHref(handle)}">${handle}</a>`
+    const name = isDryRun ? `${handle} (line ${line})` : productLink(handle)
     return html`${index === 0 ? '' : ', '}${name}`
   })
   const rest = count > names.length ? ', …' : ''
@@ -40,24 +37,14 @@ function warningHtml({ message, count, products }: ImportWarning, isDryRun: bool
   ${count === 0 ? '' : html`<small>${formatCount(count, 'product')}: ${names}${rest}</small>`}`
 }
 
-/** Renders what an import does not keep: its warnings, and the columns with the number of their values. */
-export function lossesHtml(report: ImportResponse, isDryRun: boolean): Html {
-  const { warnings = [], ignoredColumns = [], ignoredValues } = report
+/** Renders what an import skips, what it does not keep, and what it changes. */
+export function reportHtml(shop: AppContext, report: ImportResponse, isDryRun: boolean): Html {
+  const { rejected, warnings = [], ignoredColumns = [], ignoredValues } = report
+  const errorRows = rejected.slice(0, previewRowsMax).map(({ line, reason }) => [`Line ${line}`, reason])
   const warningRows = warnings.map((warning) => [warningHtml(warning, isDryRun)])
-  const columnRows = ignoredColumns.map((title) => [
-    title,
-    ignoredValues?.[title]?.toLocaleString('en') ?? '',
-  ])
-  return html`${
-    warningRows.length === 0
-      ? ''
-      : html`<h2>Warnings</h2>
-          ${table('list warnings', [], warningRows)}`
-  }
-  ${
-    columnRows.length === 0
-      ? ''
-      : html`<h2>Values that are not kept</h2>
-          ${table('list ignored', ['Column', 'Values'], columnRows)}`
-  }`
+  const columnRows = ignoredColumns.map((name) => [name, ignoredValues?.[name]?.toLocaleString('en') ?? ''])
+  return html`${titledTable('Errors', 'list mistakes', [], errorRows)}
+  ${titledTable('Warnings', 'list warnings', [], warningRows)}
+  ${titledTable('Values that are not kept', 'list ignored', ['Column', 'Values'], columnRows)}
+  ${differenceTable(shop, report)}`
 }

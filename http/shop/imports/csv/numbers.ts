@@ -109,24 +109,20 @@ export class NumberReader {
   /** Returns a weight in whole grams, or null if the cell is not a number. */
   readGrams(cell: string, gramsPerUnit: number): number | null {
     // Three decimal places are usual for kilograms and pounds, whatever the notation of the prices.
-    const weight = this.#readNumber(cell, gramsPerUnit === 1)
+    const weight = this.readDecimal(cell, gramsPerUnit === 1)
     return weight === null ? null : Math.round(weight * gramsPerUnit)
-  }
-
-  /** Returns a number that is not negative, or null if the cell is not one. */
-  readDecimal(cell: string): number | null {
-    return this.#readNumber(cell, true)
   }
 
   /** Returns a whole number, which may be negative, or null if the cell is not one. */
   readInteger(cell: string): number | null {
     const digits = cell.replace(/^[-−]/, '')
-    const value = this.#readNumber(digits, true)
+    const value = this.readDecimal(digits)
     if (value === null || !Number.isInteger(value)) return null
     return digits === cell ? value : 0 - value
   }
 
-  #readNumber(cell: string, mayBeGrouped: boolean): number | null {
+  /** Returns a number that is not negative, or null if the cell is not one. */
+  readDecimal(cell: string, mayBeGrouped = true): number | null {
     const numeral = parseNumeral(cell)
     if (numeral === null || numeral.sign !== '') return null
     const { whole, fraction, mark, isAmbiguous } = numeral

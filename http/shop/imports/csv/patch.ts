@@ -1,5 +1,6 @@
 /** Turns a product from a file into the patch that changes the catalog's product, and nothing that the file leaves out. */
 
+import { deriveOptions } from '../../../../node/shop/catalog/merge.ts'
 import {
   descriptionLengthMax,
   type ProductFields,
@@ -12,7 +13,6 @@ import {
   type Variant,
   type VariantPatch,
 } from '../../../../node/shop/catalog/variant.ts'
-import { deriveOptions } from '../../catalog/product-input.ts'
 import type { FileProduct, FileVariant } from '../formats/format.ts'
 import { quote, type Warn } from '../warnings.ts'
 import { looksConverted } from './cells.ts'
@@ -69,12 +69,8 @@ function fitFields(given: FileProduct['fields'], warn: Warn): ProductPatch {
 }
 
 function warnOfConversions({ fields, variants }: FileProduct, warn: Warn): void {
-  const isConverted = ({ patch }: FileVariant): boolean =>
-    looksConverted(patch.sku) || Object.values(patch.options ?? {}).some(looksConverted)
-  if (
-    [fields.title, fields.description, fields.seoDescription].some(looksConverted) ||
-    variants.some(isConverted)
-  )
+  const values = variants.flatMap(({ patch }) => [patch.sku, ...Object.values(patch.options ?? {})])
+  if ([fields.title, fields.description, fields.seoDescription, ...values].some(looksConverted))
     warn(
       'assumption',
       'Values such as "#NAME?" or "4-Mar" were kept. A spreadsheet program has probably taken text for a formula or a date.',
@@ -87,8 +83,9 @@ export function getCustomTitle({ title, options }: Pick<Variant, 'title' | 'opti
 }
 
 /** Finds the variant that each patch changes. A file has no ids, and its titles count only if it has a column for them. */
-function findMatches(patches: readonly VariantPatch[], known: readonly Variant[]): (Variant | undefined)[] {
+function findMatches({ variants }: FileProduct, known: readonly Variant[]): (Variant | undefined)[] {
   if (known.length === 0) return []
+  const patches = variants.map(({ patch }) => patch)
   const hasTitles = patches.some(({ title }) => title !== undefined)
   const byId = new Map(known.map((variant) => [variant.id, variant]))
   const comparable = known.map((variant) => ({ ...variant, title: hasTitles ? getCustomTitle(variant) : '' }))
@@ -109,10 +106,7 @@ function checkRepeatedSkus(variants: readonly FileVariant[]): void {
 export function keepVariantOrder(product: FileProduct, before: ProductFields | null): FileProduct {
   if (before === null || product.fields.title !== undefined) return product
   const positions = new Map(before.variants.map(({ id }, position) => [id, position]))
-  const matches = findMatches(
-    product.variants.map(({ patch }) => patch),
-    before.variants,
-  )
+  const matches = findMatches(product, before.variants)
   const positioned = product.variants.map((variant, index) => {
     const match = matches[index]
     return { variant, position: (match && positions.get(match.id)) ?? positions.size }
@@ -145,11 +139,7 @@ function chooseOptions(
 }
 
 /** A file that has only some of a product's rows adds its images to the product's. Any other replaces them. */
-function chooseImages(
-  product: FileProduct,
-  kept: ProductFields['images'],
-  warn: Warn,
-): ProductPatch['images'] {
+function chooseImages(product: FileProduct, kept: ProductFields['images'], warn: Warn) {
   const known = new Set(kept.map(({ src }) => src))
   const added = product.images.filter(({ src }) => !known.has(src) && isUrlKept(src, warn))
   if (added.length === 0) return undefined
@@ -178,10 +168,7 @@ export function toPatch(
     )
   if (fields.title === undefined) checkRepeatedSkus(variants)
   const known = before?.variants ?? []
-  const matches = findMatches(
-    variants.map(({ patch }) => patch),
-    known,
-  )
+  const matches = findMatches(product, known)
   warnOfConversions(product, warn)
   const patch = fitFields(fields, warn)
   const keepsVariants =

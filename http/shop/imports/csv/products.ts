@@ -1,14 +1,13 @@
 /** Converts a CSV file of any supported format to catalog changes, in two passes. */
 
 import { setImmediate } from 'node:timers/promises'
-import type { ProductChange } from '../../../../node/shop/catalog/product.ts'
 import type { Currency } from '../../../../node/util/currencies.ts'
 import { SoukError } from '../../../../node/util/errors.ts'
 import { formatCount } from '../../../../node/util/format-count.ts'
 import { isCleanText, type Handle } from '../../../../node/util/ids.ts'
 import type { ImportTally, LineChange } from '../batches.ts'
 import { checkFileType, openFormat } from '../formats/detect.ts'
-import type { FormatContext, FormatReader, ParentReference, RowOwner } from '../formats/format.ts'
+import type { FormatContext, FormatReader, ParentReference, RowOwner, Rows } from '../formats/format.ts'
 import { importProductsMax } from '../limits.ts'
 import type { Spool } from '../spool.ts'
 import { quote, type Warn } from '../warnings.ts'
@@ -101,8 +100,9 @@ class CsvImport {
     let bufferedLength = 0
     for await (const text of spool.lines()) {
       const [owner, line, cells] = JSON.parse(text) as [RowOwner, number, string[]]
-      const handle = typeof owner === 'string' ? owner : this.#findParent(owner, line)
-      if (handle === undefined) continue
+      const handle =
+        typeof owner === 'string' ? owner : this.#orReject(() => this.#requireParent(owner, line))
+      if (handle === null) continue
       const group = buffered.getOrInsert(handle, { rows: [], length: 0 })
       group.rows.push(new Row(line, cells))
       group.length += text.length
@@ -121,14 +121,10 @@ class CsvImport {
     return this.#reader.findParent?.(parent) ?? fallback
   }
 
-  #findParent(reference: ParentReference, line: number): Handle | undefined {
+  #requireParent(reference: ParentReference, line: number): Handle {
     const handle = this.#resolve(reference)
-    if (handle === undefined)
-      this.#tally.reject({
-        line,
-        reason: `the variation's parent ${quote(reference.parent)} is not in the file`,
-      })
-    return handle
+    if (handle !== undefined) return handle
+    throw new LineError(line, `the variation's parent ${quote(reference.parent)} is not in the file`)
   }
 
   /** Returns why a row is malformed, or null. Spreadsheet programs add and omit empty cells at the end of a row. */
@@ -141,7 +137,7 @@ class CsvImport {
   }
 
   /** Returns the product's change, or rejects its faulty lines and returns null. */
-  #readProduct(handle: Handle, rows: readonly [Row, ...Row[]]): LineChange | null {
+  #readProduct(handle: Handle, rows: Rows): LineChange | null {
     let isMalformed = false
     for (const row of rows) {
       const reason = this.#checkRow(row)
@@ -160,16 +156,14 @@ class CsvImport {
         'Lines have fewer cells than the header. The missing ones were taken to be the last.',
       )
     const before = current(handle)
-    const found = this.#orReject(() => {
+    return this.#orReject((): LineChange => {
       const values = new ValueReader(header, this.#numbers, warn, this.#ignore)
       const product = keepVariantOrder(read(rows, values, before), before)
       const fields = toPatch(product, before, { line, warn, deletesVariants })
-      return { fields, stock: product.variants.map(({ stock }) => stock) }
+      for (const [code, message] of warnings) this.#tally.warnings.add(code, message, { handle, line })
+      const stock = product.variants.map((variant) => variant.stock)
+      return { line, change: { op: 'merge', handle, fields }, stock }
     })
-    if (found === null) return null
-    for (const [code, message] of warnings) this.#tally.warnings.add(code, message, { handle, line })
-    const change: ProductChange = { op: 'merge', handle, fields: found.fields }
-    return { line, change, stock: found.stock }
   }
 
   /** Reports the columns with values that were not kept, in file order. */

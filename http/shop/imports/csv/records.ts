@@ -67,7 +67,7 @@ class RowParser {
   unterminatedLine = 0
   readonly #file: DecodedFile
   readonly #dialect: Dialect
-  #found: Row[] = []
+  readonly #found: Row[] = []
   #titles: readonly string[] | undefined
   #line = 1
   #lastLine = 0
@@ -91,8 +91,7 @@ class RowParser {
   }
 
   #take(): Row[] {
-    const rows = this.#found
-    this.#found = []
+    const rows = this.#found.splice(0)
     for (const { line, cells } of rows) {
       if (cells.length > columnsMax) this.#fail('the row has too many cells; delete some', line, columnsMax)
       const damaged = this.#file.isDamaged ? cells.findIndex((cell) => cell.includes('\uFFFD')) : -1

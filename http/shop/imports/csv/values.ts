@@ -97,21 +97,12 @@ export class ValueReader {
       : quantity
   }
 
-  /** Reads a truth value for which the format has its own `words`, in lowercase. Returns undefined for an empty cell. */
-  choice(row: Row, column: Column, words: ReadonlyMap<string, boolean>): boolean | undefined {
-    const text = row.text(column)
+  /** Reads a truth value, for which the format may have its own `words`, in lowercase. Returns undefined for an empty cell. */
+  boolean(row: Row, column: Column, words: { readonly [word: string]: boolean } = {}): boolean | undefined {
+    const text = row.text(column)?.toLowerCase()
     if (!text) return undefined
-    return (
-      words.get(text.toLowerCase()) ??
-      parseBoolean(text) ??
-      this.skip(column, `${[...words.keys()].join(', ')}, TRUE or FALSE`)
-    )
-  }
-
-  /** Returns undefined for an empty cell. */
-  boolean(row: Row, column: Column): boolean | undefined {
-    const text = row.text(column)
-    return text ? (parseBoolean(text) ?? this.skip(column, 'TRUE or FALSE')) : undefined
+    if (Object.hasOwn(words, text)) return words[text]
+    return parseBoolean(text) ?? this.skip(column, [...Object.keys(words), 'TRUE or FALSE'].join(', '))
   }
 
   taxClass(row: Row, column: Column): string | null | undefined {

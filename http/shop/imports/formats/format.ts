@@ -33,6 +33,9 @@ export type ParentReference = { readonly parent: string; readonly fallback?: Han
 /** A row's product. */
 export type RowOwner = Handle | ParentReference
 
+/** The rows of one product, in file order. */
+export type Rows = readonly [Row, ...Row[]]
+
 /** Reads the rows of one file. Its methods throw `LineError` to reject a product. */
 export type FormatReader = {
   /** The header in which the reader has marked the columns that it keeps. */
@@ -42,12 +45,8 @@ export type FormatReader = {
   readonly identify: (row: Row) => RowOwner
   /** Resolves a reference once all rows are identified. */
   readonly findParent?: (reference: string) => Handle | undefined
-  /** Reads a product from all of its rows, in file order. */
-  readonly read: (
-    rows: readonly [Row, ...Row[]],
-    values: ValueReader,
-    before: ProductFields | null,
-  ) => FileProduct
+  /** Reads a product from all of its rows. */
+  readonly read: (rows: Rows, values: ValueReader, before: ProductFields | null) => FileProduct
 }
 
 /** What a reader may know about the shop. */

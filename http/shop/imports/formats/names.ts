@@ -60,11 +60,9 @@ export function identifyBySku(context: FormatContext, row: Row, column: Column):
 
 /** @throws LineError if an option name is repeated, or can't be a key of an object */
 export function checkOptionNames({ line }: Row, names: readonly string[]): void {
+  const reserved = ['__proto__', 'constructor', 'prototype']
   for (const [index, name] of names.entries())
-    if (
-      ['__proto__', 'constructor', 'prototype'].includes(name) ||
-      (name !== '' && names.indexOf(name) < index)
-    )
+    if (reserved.includes(name) || (name !== '' && names.indexOf(name) < index))
       throw new LineError(line, `${quote(name)} can't be the name of option ${index + 1}`)
 }
 

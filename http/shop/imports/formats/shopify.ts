@@ -4,16 +4,17 @@ import type { ProductFields, ProductStatus } from '../../../../node/shop/catalog
 import { measurementSchema, toMeasurement } from '../../../../node/shop/catalog/unit-price.ts'
 import { singleVariantTitle, type VariantPatch } from '../../../../node/shop/catalog/variant.ts'
 import type { ImportedStock } from '../../../../node/shop/stock/stock.ts'
-import { parseHandle, type Handle } from '../../../../node/util/ids.ts'
+import { handleSchema } from '../../../../node/util/id-schemas.ts'
+import type { Handle } from '../../../../node/util/ids.ts'
 import { parseBoolean } from '../csv/cells.ts'
 import { LineError, type Header, type Row } from '../csv/table.ts'
 import { findGramsPerUnit, type ValueReader } from '../csv/values.ts'
 import { quote } from '../warnings.ts'
-import type { CsvFormat, FileProduct } from './format.ts'
+import type { CsvFormat, FileProduct, Rows } from './format.ts'
 import { UniqueHandles, checkOptionNames, deriveHandle, identifyBySku, readCategoryPath } from './names.ts'
 import { findShopifyColumns, shopifyTitles, type ShopifyColumns } from './shopify-columns.ts'
 
-type Rows = readonly [Row, ...Row[]]
+type Reading = { readonly columns: ShopifyColumns; readonly values: ValueReader }
 
 const productColumns = [
   'title',
@@ -47,14 +48,9 @@ const attributeColumns = [
 ] as const
 
 function readHandle(row: Row, text: string): Handle {
-  try {
-    return parseHandle(text)
-  } catch {
-    throw new LineError(
-      row.line,
-      text === '' ? 'the handle is empty' : `${quote(text)} is not a valid handle`,
-    )
-  }
+  const handle = handleSchema.safeParse(text).data
+  if (handle !== undefined) return handle
+  throw new LineError(row.line, text === '' ? 'the handle is empty' : `${quote(text)} is not a valid handle`)
 }
 
 /** Returns a function that finds each row's handle. If the first row has none, the titles stand in for missing handles. */
@@ -78,7 +74,7 @@ function createIdentifier(columns: ShopifyColumns): (row: Row) => Handle {
   }
 }
 
-function readStatus(columns: ShopifyColumns, row: Row, values: ValueReader): ProductStatus | undefined {
+function readStatus({ columns, values }: Reading, row: Row): ProductStatus | undefined {
   const status = row.text(columns.status)?.toLowerCase() ?? ''
   const published = row.text(columns.published) ?? ''
   if (status === '' && published === '') return undefined
@@ -93,7 +89,7 @@ function readStatus(columns: ShopifyColumns, row: Row, values: ValueReader): Pro
 }
 
 /** The merchant's own product type wins over the category in Shopify's taxonomy. */
-function readCategory(columns: ShopifyColumns, row: Row, values: ValueReader): string | undefined {
+function readCategory({ columns, values }: Reading, row: Row): string | undefined {
   const [type, path] = [row.text(columns.type), row.text(columns.category)]
   if (!path) return type ?? path
   const isId = /^(?:\d+|gid:.*|[a-z]{2}(?:-\d+)+)$/.test(path)
@@ -102,7 +98,8 @@ function readCategory(columns: ShopifyColumns, row: Row, values: ValueReader): s
   return type
 }
 
-function readFields(columns: ShopifyColumns, head: Row, values: ValueReader): FileProduct['fields'] {
+function readFields(reading: Reading, head: Row): FileProduct['fields'] {
+  const { columns, values } = reading
   if (parseBoolean(head.text(columns.giftCard) ?? '') === true)
     values.warn('unsupported', 'Gift cards are ordinary products in Souk: an order issues no code.')
   const tags = head.text(columns.tags)?.split(',')
@@ -110,28 +107,23 @@ function readFields(columns: ShopifyColumns, head: Row, values: ValueReader): Fi
     title: head.text(columns.title),
     description: head.verbatim(columns.description),
     vendor: head.text(columns.vendor),
-    category: readCategory(columns, head, values),
+    category: readCategory(reading, head),
     tags: tags?.map((tag) => tag.trim()).filter(Boolean),
-    status: readStatus(columns, head, values),
+    status: readStatus(reading, head),
     seoTitle: head.verbatim(columns.seoTitle),
     seoDescription: head.verbatim(columns.seoDescription),
   }
 }
 
 /** Counts the product fields in a row other than `head`, unless they only repeat it. */
-function ignoreProductFields(
-  columns: ShopifyColumns,
-  row: Row,
-  head: Row | undefined,
-  values: ValueReader,
-): void {
+function ignoreProductFields({ columns, values }: Reading, row: Row, head: Row | undefined): void {
   for (const field of productColumns) {
     const column = columns[field]
     if (row.isFilled(column) && row.text(column) !== head?.text(column)) values.ignore(column)
   }
 }
 
-function readImages(columns: ShopifyColumns, rows: Rows, values: ValueReader): ProductFields['images'] {
+function readImages({ columns, values }: Reading, rows: Rows): ProductFields['images'] {
   const found = new Map<string, { src: string; alt: string; position: number }>()
   for (const row of rows) {
     const [src, alt = ''] = [row.text(columns.imageSrc), row.verbatim(columns.imageAlt)]
@@ -144,7 +136,7 @@ function readImages(columns: ShopifyColumns, rows: Rows, values: ValueReader): P
 }
 
 /** A row without a SKU, price or option value only adds an image, unless the product has no other rows. */
-function selectVariantRows(columns: ShopifyColumns, rows: Rows, values: ValueReader): Row[] {
+function selectVariantRows({ columns, values }: Reading, rows: Rows): Row[] {
   const isNamed = (row: Row): boolean =>
     row.isFilled(columns.price) ||
     row.isFilled(columns.sku) ||
@@ -180,7 +172,7 @@ function isPlain({ options }: ShopifyColumns, rows: readonly Row[]): boolean {
   )
 }
 
-function readBarcode(columns: ShopifyColumns, row: Row, values: ValueReader): VariantPatch['barcode'] {
+function readBarcode({ columns, values }: Reading, row: Row): VariantPatch['barcode'] {
   const code = values.code(row, columns.barcode)
   if (!code || !columns.hasSeveralBarcodes) return code
   const [first = null, second] = code
@@ -191,11 +183,7 @@ function readBarcode(columns: ShopifyColumns, row: Row, values: ValueReader): Va
   return first
 }
 
-function readMeasurement(
-  columns: ShopifyColumns,
-  row: Row,
-  values: ValueReader,
-): VariantPatch['unitPriceMeasurement'] {
+function readMeasurement({ columns, values }: Reading, row: Row): VariantPatch['unitPriceMeasurement'] {
   const quantity = values.measure(row, columns.totalMeasure, columns.totalMeasureUnit)
   const reference = values.measure(row, columns.baseMeasure, columns.baseMeasureUnit, 1)
   if (!quantity) {
@@ -213,7 +201,8 @@ function readMeasurement(
   )
 }
 
-function readVariant(columns: ShopifyColumns, row: Row, values: ValueReader): VariantPatch {
+function readVariant(reading: Reading, row: Row): VariantPatch {
+  const { columns, values } = reading
   const image = row.text(columns.variantImage)
   return {
     sku: values.sku(row, columns.sku),
@@ -221,7 +210,7 @@ function readVariant(columns: ShopifyColumns, row: Row, values: ValueReader): Va
     price: values.price(row, columns.price),
     compareAtPrice: values.optionalPrice(row, columns.compareAtPrice),
     image: image === '' ? null : image,
-    barcode: readBarcode(columns, row, values),
+    barcode: readBarcode(reading, row),
     weightGrams:
       columns.weight === undefined
         ? values.grams(row, columns.grams, 1)
@@ -229,20 +218,15 @@ function readVariant(columns: ShopifyColumns, row: Row, values: ValueReader): Va
     taxable: values.boolean(row, columns.taxable),
     requiresShipping: values.boolean(row, columns.requiresShipping),
     taxClass: values.taxClass(row, columns.taxClass),
-    unitPriceMeasurement: readMeasurement(columns, row, values),
+    unitPriceMeasurement: readMeasurement(reading, row),
   }
 }
 
-const policies = new Map([
-  ['deny', false],
-  ['continue', true],
-])
-
 /** As at Shopify, a quantity beside an empty tracker is not tracked. Without a quantity, no tracking starts or stops. */
-function readStock(columns: ShopifyColumns, row: Row, values: ValueReader): ImportedStock | null {
+function readStock({ columns, values }: Reading, row: Row): ImportedStock | null {
   const tracker = row.text(columns.tracker)
   const quantity = values.quantity(row, columns.quantity)
-  const allowsOversell = values.choice(row, columns.policy, policies)
+  const allowsOversell = values.boolean(row, columns.policy, { deny: false, continue: true })
   if (tracker === '' || parseBoolean(tracker ?? '') === false || tracker?.toLowerCase() === 'not tracked') {
     if (quantity)
       values.warn(
@@ -259,17 +243,13 @@ function readStock(columns: ShopifyColumns, row: Row, values: ValueReader): Impo
   return (quantity ?? allowsOversell) === undefined ? null : { quantity, allowsOversell }
 }
 
-function readProduct(
-  columns: ShopifyColumns,
-  rows: Rows,
-  values: ValueReader,
-  before: ProductFields | null,
-): FileProduct {
+function readProduct(reading: Reading, rows: Rows, before: ProductFields | null): FileProduct {
+  const { columns, values } = reading
   // Without a title, these are further rows of an existing product, whose empty cells say nothing about it.
   const head = rows.find((row) => columns.title === undefined || row.isFilled(columns.title))
   if (head === undefined && before === null) throw new LineError(rows[0].line, 'the title is empty')
-  for (const row of rows) if (row !== head) ignoreProductFields(columns, row, head, values)
-  const variantRows = selectVariantRows(columns, rows, values)
+  for (const row of rows) if (row !== head) ignoreProductFields(reading, row, head)
+  const variantRows = selectVariantRows(reading, rows)
   const optionNames = columns.options.map(({ index, name, value }) => {
     const given = rows.find((row) => row.isFilled(name))?.text(name)
     if (given !== undefined || !rows.some((row) => row.isFilled(value))) return given ?? ''
@@ -283,19 +263,14 @@ function readProduct(
   }
   const hasNoOptions = isPlain(columns, variantRows)
   const variants = variantRows.map((row) => {
-    const patch = readVariant(columns, row, values)
+    const patch = readVariant(reading, row)
     if (!hasNoOptions) patch.options = readOptions(columns, optionNames, row)
     else if (row.isFilled(columns.options[0]?.value)) patch.options = {}
-    return { line: row.line, patch, stock: readStock(columns, row, values) }
+    return { line: row.line, patch, stock: readStock(reading, row) }
   })
-  const fields = head === undefined ? {} : readFields(columns, head, values)
-  return {
-    fields,
-    images: readImages(columns, rows, values),
-    optionNames,
-    variants,
-    isContinuation: head === undefined,
-  }
+  const fields = head === undefined ? {} : readFields(reading, head)
+  const images = readImages(reading, rows)
+  return { fields, images, optionNames, variants, isContinuation: head === undefined }
 }
 
 /** Many formats have `SKU` and `Price`, so beside `SKU` only the columns of a price or stock list are accepted. */
@@ -319,6 +294,6 @@ export const shopify: CsvFormat = (header, context) => {
     header,
     priceColumns: [columns.price, columns.compareAtPrice],
     identify: isPriceList ? (row) => identifyBySku(context, row, columns.sku) : createIdentifier(columns),
-    read: (rows, values, before) => readProduct(columns, rows, values, before),
+    read: (rows, values, before) => readProduct({ columns, values }, rows, before),
   }
 }

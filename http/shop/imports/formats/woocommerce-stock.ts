@@ -1,24 +1,20 @@
 /** Reads the stock in a WooCommerce export. */
 
+import type { VariantPatch } from '../../../../node/shop/catalog/variant.ts'
 import type { ImportedStock } from '../../../../node/shop/stock/stock.ts'
 import type { Row } from '../csv/table.ts'
 import type { ValueReader } from '../csv/values.ts'
+import type { FileVariant } from './format.ts'
 import type { WooColumns } from './woocommerce-columns.ts'
 
 type Reading = { readonly columns: WooColumns; readonly values: ValueReader }
 
-const statuses = new Map([
-  ['instock', true],
-  ['outofstock', false],
-  ['backorder', true],
-  ['onbackorder', true],
-])
-const backorderWords = new Map([['notify', true]])
+const statuses = { instock: true, outofstock: false, backorder: true, onbackorder: true }
 const soldOut = { quantity: 0, allowsOversell: false }
 
 /** Reads `In stock?`, which is all that WooCommerce knows about a product whose stock it does not manage. */
 function readStatus({ columns, values }: Reading, row: Row): ImportedStock | null {
-  const isInStock = values.choice(row, columns.inStock, statuses)
+  const isInStock = values.boolean(row, columns.inStock, statuses)
   if (isInStock === undefined) return null
   return isInStock ? 'available' : soldOut
 }
@@ -44,26 +40,28 @@ export function readStock(reading: Reading, row: Row, isShared = false): Importe
   }
   const quantity = values.quantity(row, columns.stock)
   if (quantity === undefined) return readStatus(reading, row)
-  const allowsOversell = values.choice(row, columns.backorders, backorderWords)
+  const allowsOversell = values.boolean(row, columns.backorders, { notify: true })
   if (!isShared) return { quantity, allowsOversell }
   if (quantity <= 0 && allowsOversell !== true) return soldOut
   warnOfSharing(reading)
   return 'available'
 }
 
-/** Returns the stock of each variant. `rows` has the variation of each, and repeats one that became several variants. */
-export function readVariationStocks(
-  reading: Reading,
-  parent: Row,
-  rows: readonly Row[],
-): (ImportedStock | null)[] {
+/** A variant with the row of its variation. One row may have become several variants. */
+export type Variation = { readonly row: Row; readonly patch: VariantPatch }
+
+/** Returns the variants with their stock. */
+export function withStock(reading: Reading, parent: Row, variants: readonly Variation[]): FileVariant[] {
   const { columns, values } = reading
   const isManaged = parent.isFilled(columns.stock)
-  const sources = rows.map((row) =>
-    isManaged && (usesParent(reading, row) || !row.isFilled(columns.stock)) ? parent : row,
-  )
-  const groups = Map.groupBy(sources, (row) => row)
+  const findSource = (row: Row): Row =>
+    isManaged && (usesParent(reading, row) || !row.isFilled(columns.stock)) ? parent : row
+  const groups = Map.groupBy(variants, ({ row }) => findSource(row))
   if (isManaged && !groups.has(parent)) values.ignore(columns.stock)
   const stocks = new Map([...groups].map(([row, { length }]) => [row, readStock(reading, row, length > 1)]))
-  return sources.map((row) => stocks.get(row) ?? null)
+  return variants.map(({ row, patch }) => ({
+    line: row.line,
+    patch,
+    stock: stocks.get(findSource(row)) ?? null,
+  }))
 }

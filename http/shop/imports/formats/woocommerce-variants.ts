@@ -1,6 +1,6 @@
 /** Reads the variants of a WooCommerce product from its own row, or from the rows of its variations. */
 
-import { variantsMax, type VariantPatch } from '../../../../node/shop/catalog/variant.ts'
+import { variantsMax, type VariantPatch, type Variant } from '../../../../node/shop/catalog/variant.ts'
 import { dayMs } from '../../../../node/util/durations.ts'
 import { parseBoolean } from '../csv/cells.ts'
 import { LineError, type Row } from '../csv/table.ts'
@@ -8,7 +8,7 @@ import type { ValueReader } from '../csv/values.ts'
 import type { FileProduct, FileVariant } from './format.ts'
 import { checkOptionNames } from './names.ts'
 import type { WooColumns } from './woocommerce-columns.ts'
-import { readStock, readVariationStocks } from './woocommerce-stock.ts'
+import { readStock, type Variation, withStock } from './woocommerce-stock.ts'
 import { decodeName, splitList } from './woocommerce-text.ts'
 
 /** What reading one product needs. */
@@ -43,15 +43,9 @@ function parseDate(text: string): number[] {
   const [a, b, c] = [Number(first), Number(second), Number(third)]
   if (first.length === 4) return [Date.UTC(a, b - 1, c)]
   const year = c < 100 ? 2000 + c : c
-  const readings: [month: number, day: number][] = text.includes('.')
-    ? [[b, a]]
-    : [
-        [b, a],
-        [a, b],
-      ]
-  return readings
-    .filter(([month]) => month >= 1 && month <= 12)
-    .map(([month, day]) => Date.UTC(year, month - 1, day))
+  const toTime = (month: number, day: number) =>
+    month >= 1 && month <= 12 ? [Date.UTC(year, month - 1, day)] : []
+  return text.includes('.') ? toTime(b, a) : [...toTime(b, a), ...toTime(a, b)]
 }
 
 function isSaleRunning({ columns, nowMs }: WooReading, row: Row): boolean {
@@ -95,17 +89,14 @@ function readTaxClass(reading: WooReading, row: Row, parent: Row): VariantPatch[
 export function readVariant(reading: WooReading, row: Row, parent = row): VariantPatch {
   const { columns, values } = reading
   const taxStatus = row.text(columns.taxStatus) || parent.text(columns.taxStatus)
+  const weighed = row.isFilled(columns.weight) ? row : parent
   const type = row.text(columns.type)
   return {
     sku: values.sku(row, columns.sku),
     options: {},
     ...readPrices(reading, row),
     barcode: values.code(row, columns.barcode),
-    weightGrams: values.grams(
-      row.isFilled(columns.weight) ? row : parent,
-      columns.weight,
-      columns.gramsPerUnit,
-    ),
+    weightGrams: values.grams(weighed, columns.weight, columns.gramsPerUnit),
     taxable: taxStatus ? !/^(none|shipping)$/i.test(taxStatus) : undefined,
     requiresShipping: type ? !/virtual/i.test(type) : undefined,
     taxClass: readTaxClass(reading, row, parent),
@@ -117,10 +108,8 @@ function readVariation(reading: WooReading, row: Row, parent: Row): VariantPatch
   const { columns, values } = reading
   const patch = readVariant(reading, row, parent)
   const isDisabled = (one: Row): boolean => parseBoolean(one.text(columns.published) ?? '') === false
-  if (
-    (isDisabled(row) && !isDisabled(parent)) ||
-    (patch.price === undefined && columns.regularPrice !== undefined)
-  ) {
+  const isUnpriced = patch.price === undefined && columns.regularPrice !== undefined
+  if (isUnpriced || (isDisabled(row) && !isDisabled(parent))) {
     values.warn('unsupported', 'Variations that are disabled or have no price were left out.')
     return null
   }
@@ -155,11 +144,8 @@ function tooManyVariants({ line }: Row): LineError {
 }
 
 /** Returns each combination of one value per option. @throws LineError if there are too many */
-function combine(
-  row: Row,
-  choices: readonly (readonly [string, readonly string[]])[],
-): { [name: string]: string }[] {
-  let all: { [name: string]: string }[] = [{}]
+function combine(row: Row, choices: readonly (readonly [string, readonly string[]])[]): Variant['options'][] {
+  let all: Variant['options'][] = [{}]
   for (const [name, options] of choices) {
     if (all.length * options.length > variantsMax) throw tooManyVariants(row)
     if (options.length > 0) all = all.flatMap((some) => options.map((value) => ({ ...some, [name]: value })))
@@ -174,6 +160,7 @@ export function readVariations(
   attributes: readonly Attribute[],
   rows: readonly Row[],
 ): Pick<FileProduct, 'variants' | 'optionNames'> {
+  const { warn } = reading.values
   const getPosition = (row: Row): number => Number(row.text(reading.columns.position)) || 0
   const toKey = ({ name }: Attribute): string => name.toLowerCase()
   const variations = rows
@@ -187,10 +174,7 @@ export function readVariations(
   for (const [key, one] of used) declared.getOrInsert(key, { ...one, values: [] })
   const optionNames = [...declared.values()].map(({ name }) => name)
   checkOptionNames(parent, optionNames)
-  const variants = new Map<
-    string,
-    { readonly row: Row; readonly patch: VariantPatch; readonly isAny: boolean }
-  >()
+  const variants = new Map<string, Variation & { readonly isAny: boolean }>()
   let count = 0
   for (const { row, own } of variations) {
     const patch = readVariation(reading, row, parent)
@@ -203,35 +187,15 @@ export function readVariations(
     count += combinations.length
     if (count > 2 * variantsMax) throw tooManyVariants(row)
     const isAny = combinations.length > 1
-    if (isAny)
-      reading.values.warn(
-        'assumption',
-        'A variation for any value of an attribute became one variant per value.',
-      )
+    if (isAny) warn('assumption', 'A variation for any value of an attribute became one variant per value.')
     for (const options of combinations) {
       const key = optionNames.length === 0 ? String(row.line) : JSON.stringify(options)
       const earlier = variants.get(key)
       if (earlier === undefined || (earlier.isAny && !isAny))
         variants.set(key, { row, patch: { ...patch, options }, isAny })
       else if (earlier.isAny === isAny)
-        reading.values.warn(
-          'unsupported',
-          'Of variations with the same attribute values, the first was kept.',
-        )
+        warn('unsupported', 'Of variations with the same attribute values, the first was kept.')
     }
   }
   return { variants: withStock(reading, parent, [...variants.values()]), optionNames }
-}
-
-function withStock(
-  reading: WooReading,
-  parent: Row,
-  variants: readonly { readonly row: Row; readonly patch: VariantPatch }[],
-): FileVariant[] {
-  const stocks = readVariationStocks(
-    reading,
-    parent,
-    variants.map(({ row }) => row),
-  )
-  return variants.map(({ row, patch }, at) => ({ line: row.line, patch, stock: stocks[at] ?? null }))
 }

@@ -5,7 +5,7 @@ import type { Handle } from '../../../../node/util/ids.ts'
 import { parseBoolean, parseCode } from '../csv/cells.ts'
 import { LineError, unreadable, type Column, type Row } from '../csv/table.ts'
 import { quote } from '../warnings.ts'
-import type { CsvFormat, FileProduct, FormatContext, RowOwner } from './format.ts'
+import type { CsvFormat, FileProduct, FormatContext, RowOwner, Rows } from './format.ts'
 import { UniqueHandles, deriveHandle, identifyBySku, listSkuOwners, readCategoryPath } from './names.ts'
 import { findWooColumns, type WooColumns } from './woocommerce-columns.ts'
 import { readStock } from './woocommerce-stock.ts'
@@ -201,11 +201,7 @@ function readVariants(
   return readVariations(reading, row, attributes, variations)
 }
 
-function readProduct(
-  reading: WooReading,
-  rows: readonly [Row, ...Row[]],
-  before: ProductFields | null,
-): FileProduct {
+function readProduct(reading: WooReading, rows: Rows, before: ProductFields | null): FileProduct {
   const { columns } = reading
   const row = rows.find((one) => !isVariation(columns, one))
   if (row === undefined || columns.name === undefined)

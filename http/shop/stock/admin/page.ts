@@ -136,7 +136,7 @@ async function saveStock(visit: AdminVisit): Promise<View | Response> {
   return await attempt(update, (message, error) => {
     // The form keeps its key, so saving again after an unknown outcome takes effect once.
     if (error.code !== 'precondition-failed') return stockView(visit, { rows, key, message })
-    const quantities = new Map(readConflicts(error).map(({ variant, quantity }) => [variant, quantity]))
+    const quantities = readConflicts(error)
     const shown = rows.map((row) => {
       const quantity = quantities.get(row.item.variant)
       return quantity === undefined ? row : withConflict(row, quantity)

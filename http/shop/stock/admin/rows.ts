@@ -19,7 +19,7 @@ import { hidden } from '../../../core/ui/components.ts'
 import { type FormValues, fieldError } from '../../../core/ui/forms/fields.ts'
 import { readDecimal } from '../../../core/ui/forms/numbers.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
-import { productHref } from '../../catalog/paths.ts'
+import { productLink } from '../../catalog/paths.ts'
 
 /** The rows of one page. */
 export const rowsMax = 100
@@ -74,11 +74,8 @@ function isEdited(
 
 /** Returns the change that a row asks for, null if it was not edited, or an error message. */
 export function toChange(row: StockRow, locale: string): StockChange | string | null {
-  const {
-    item: { variant, level: seen },
-    isTracked,
-    allowsOversell,
-  } = row
+  const { isTracked, allowsOversell } = row
+  const { variant, level: seen } = row.item
   if (!isEdited(row, seen)) return null
   if (!isTracked)
     return seen === null
@@ -139,8 +136,8 @@ export function rowHtml(row: StockRow, at: number, { canWrite, hasFocus }: RowOp
   const invalid = row.error === undefined ? '' : raw(`aria-invalid="true" aria-describedby="error-${at}"`)
   return html`<tr>
     <th scope="row">
-      <a href="${productHref(handle)}">${title}</a>
-      ${status === 'active' ? '' : html`<span class="badge">${status}</span>`} ${stockBadge(level)}
+      ${productLink(handle, title)} ${status === 'active' ? '' : html`<span class="badge">${status}</span>`}
+      ${stockBadge(level)}
       <small>${sku}</small>
       ${fieldError(`error-${at}`, row.error)}
     </th>

@@ -55,15 +55,10 @@ export async function soldOutSection({ node }: AppContext): Promise<Html | ''> {
   const rows = active
     .slice(0, soldOutShown)
     .map(({ handle, title, sku }) => [html`<a href="${stockHref(handle)}">${title}</a><small>${sku}</small>`])
+  const count = isComplete ? formatCount(active.length, 'variant') : 'View all'
+  const link = html`<a href="/admin/stock?state=sold-out">${count}</a>`
   return html`<section>
-    <h2>
-      Sold out
-      <small
-        ><a href="/admin/stock?state=sold-out"
-          >${isComplete ? formatCount(active.length, 'variant') : 'View all'}</a
-        ></small
-      >
-    </h2>
+    <h2>Sold out <small>${link}</small></h2>
     ${table('list', [], rows)}
   </section>`
 }

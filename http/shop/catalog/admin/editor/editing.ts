@@ -1,12 +1,7 @@
 /** Reads a submitted product form and saves it. */
 
 import { setImmediate } from 'node:timers/promises'
-import type {
-  Product,
-  ProductFields,
-  ProductPatch,
-  ProductChange,
-} from '../../../../../node/shop/catalog/product.ts'
+import type { Product, ProductFields, ProductChange } from '../../../../../node/shop/catalog/product.ts'
 import { isImageCopy } from '../../../../../node/shop/remote-images/status.ts'
 import { isSoukError } from '../../../../../node/util/errors.ts'
 import { invalidRequest } from '../../../../../node/util/field-errors.ts'
@@ -15,12 +10,12 @@ import type { AppContext } from '../../../../core/context.ts'
 import type { AdminVisit } from '../../../../core/routes/admin-page.ts'
 import { computeCommandId } from '../../../../core/routes/input.ts'
 import { requireVersion } from '../../../../core/routes/versions.ts'
-import type { Errors, FormValues } from '../../../../core/ui/forms/fields.ts'
+import { type FormValues, hasErrors } from '../../../../core/ui/forms/fields.ts'
 import { getAmountFormat } from '../../../../core/ui/forms/numbers.ts'
 import { readProductForm } from '../../../images/admin/pages.ts'
 import { commitProductChange, requireProduct } from '../../actions.ts'
 import { toDraft, type Draft } from './draft.ts'
-import { toPatch } from './patch.ts'
+import { toPatch, type PatchResult } from './patch.ts'
 import { applySteps, type StepResult } from './steps.ts'
 import { readSubmission } from './submission.ts'
 
@@ -87,13 +82,10 @@ export async function readEditing(visit: AdminVisit, handle: Handle | null): Pro
   return { ...result, form, source, remark }
 }
 
-/** Returns the patch that saves a form, or its errors by input name. */
-export function validateEditing(
-  shop: AppContext,
-  { draft, errors, source: { base, stored } }: Editing,
-): { readonly fields: ProductPatch } | { readonly errors: Errors } {
-  if (Object.keys(errors).length > 0) return { errors }
-  return toPatch(draft, base === null ? null : stored, getAmountFormat(shop))
+/** Validates a form, and converts it to a patch. */
+export function validateEditing(shop: AppContext, { draft, errors, source }: Editing): PatchResult {
+  if (hasErrors(errors)) return { errors }
+  return toPatch(draft, source.base && source.stored, getAmountFormat(shop))
 }
 
 /** Image copies change a product only every few seconds, so one retry is nearly always enough. */

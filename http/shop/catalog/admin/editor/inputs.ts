@@ -1,8 +1,29 @@
 /** The labeled inputs of the product form, with their errors and hints. */
 
 import { html } from 'hono/html'
-import { type Errors, type Field, field } from '../../../../core/ui/forms/fields.ts'
+import type { AppContext } from '../../../../core/context.ts'
+import { type Errors, type Field, field, type FormValues } from '../../../../core/ui/forms/fields.ts'
 import type { Html } from '../../../../core/ui/layouts/layout.ts'
+import type { Draft } from './draft.ts'
+import type { Source } from './editing.ts'
+import type { VariantPage } from './paging.ts'
+
+/** The content of a product form. */
+export type FormContent = {
+  readonly source: Source
+  /** By default the unedited one. */
+  readonly draft?: Draft
+  readonly errors?: Errors
+  /** What the last step changed among the variants. */
+  readonly summary?: string
+  /** The submitted inputs, if the step failed. */
+  readonly unapplied?: FormValues
+  /** False for staff who can't submit the form, and therefore turn its pages with links. */
+  readonly canWrite?: boolean
+}
+
+/** What each section of the form is rendered from. `action` is the URL that the form is sent to. */
+export type Section = Required<FormContent> & VariantPage & { shop: AppContext; action: string }
 
 /** Renders a field of the draft. The browser requires none by default, because the server validates the whole draft. */
 export function draftField(

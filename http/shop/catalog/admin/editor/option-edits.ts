@@ -1,7 +1,7 @@
 /** Carries edits of a draft's options over to its variants. A variant that remains keeps its id. */
 
 import { variantsMax } from '../../../../../node/shop/catalog/variant.ts'
-import type { Errors } from '../../../../core/ui/forms/fields.ts'
+import { type Errors, hasErrors } from '../../../../core/ui/forms/fields.ts'
 import { getSeparators } from '../../../../core/ui/i18n/price.ts'
 import {
   blankVariant,
@@ -72,11 +72,7 @@ export function createVariant(template: VariantDraft, values: VariantDraft['valu
 }
 
 /** Renames an option's values, and removes those that were cleared. If all were cleared, the variants stay without one. */
-function renameValues(
-  variants: readonly VariantDraft[],
-  { values }: OptionDraft,
-  column: number,
-): VariantDraft[] {
+function renameValues(variants: VariantDraft[], { values }: OptionDraft, column: number): VariantDraft[] {
   const renamed = new Map(values.map((entry) => [entry.value, isCleared(entry) ? null : entry.text]))
   const keepsVariants = values.every(isCleared)
   return variants.flatMap((variant) => {
@@ -113,13 +109,10 @@ function addValues(
   const lastIndexes = new Map(variants.map((variant, index) => [prefixKey(variant), index]))
   return variants.flatMap((variant, index) => {
     const key = prefixKey(variant)
-    const group = lastIndexes.get(key) === index ? (groups.get(key) ?? []) : []
-    const create = (template: VariantDraft, value: string) =>
-      createVariant(template, template.values.with(column, value))
-    return [
-      variant,
-      ...(group.length === 0 ? [] : added.flatMap((value) => group.map((one) => create(one, value)))),
-    ]
+    const group = lastIndexes.get(key) === index ? groups.get(key) : undefined
+    if (group === undefined) return variant
+    const create = (value: string) => group.map((one) => createVariant(one, one.values.with(column, value)))
+    return [variant, ...added.flatMap(create)]
   })
 }
 
@@ -138,15 +131,15 @@ function applyRemovals({ options, variants: before }: Draft): VariantDraft[] {
   return options.some(isEmptied) ? dropRepeated(narrowed) : narrowed
 }
 
-/** A draft after an edit, and how many variants the edit added and removed. */
-export type Edited = { readonly draft: Draft; readonly addedCount: number; readonly removedCount: number }
+/** A draft after an edit, and how many variants the edit removed. */
+type Edited = { readonly draft: Draft; readonly removedCount: number }
 
 /** Renames, removes and adds options and values. The first value of a new option goes to the existing variants. */
 export function applyOptionEdits(draft: Draft, locale: string): Edited | { readonly errors: Errors } {
   const errors = checkOptions(draft.options, locale)
-  if (Object.keys(errors).length > 0) return { errors }
+  if (hasErrors(errors)) return { errors }
   let variants = applyRemovals(draft)
-  const remainingCount = variants.length
+  const removedCount = draft.variants.length - variants.length
   const options: OptionDraft[] = []
   for (const [inputIndex, option] of draft.options.entries()) {
     if (isRemoved(option)) continue
@@ -165,11 +158,7 @@ export function applyOptionEdits(draft: Draft, locale: string): Edited | { reado
     variants = extended
     options.push(toOptionDraft(option.name, all))
   }
-  const counts = {
-    addedCount: variants.length - remainingCount,
-    removedCount: draft.variants.length - remainingCount,
-  }
-  return { draft: { ...draft, options, variants }, ...counts }
+  return { draft: { ...draft, options, variants }, removedCount }
 }
 
 /** Returns the combinations of option values that have no variant, or none if the product could not hold them all. */

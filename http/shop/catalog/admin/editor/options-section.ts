@@ -1,19 +1,12 @@
 import { html } from 'hono/html'
-import { type Errors, datalist, disclosure } from '../../../../core/ui/forms/fields.ts'
+import { itemList } from '../../../../core/ui/components.ts'
+import { datalist, disclosure } from '../../../../core/ui/forms/fields.ts'
 import type { Html } from '../../../../core/ui/layouts/layout.ts'
-import { optionsMax, toOptionDraft, type Draft, type OptionDraft } from './draft.ts'
-import { stepButton, draftField } from './inputs.ts'
-import type { Row } from './paging.ts'
+import { optionsMax, toOptionDraft, type OptionDraft } from './draft.ts'
+import { stepButton, draftField, type Section } from './inputs.ts'
 
 /** An option with more values than this shows only those of the variants on the page. */
 const shownValuesMax = 100
-
-type Section = {
-  readonly draft: Draft
-  readonly errors: Errors
-  readonly action: string
-  readonly rows: readonly Row[]
-}
 
 function valuesHtml({ errors, action, rows }: Section, { name, values }: OptionDraft, column: number): Html {
   const target = `${action}#options`
@@ -23,21 +16,16 @@ function valuesHtml({ errors, action, rows }: Section, { name, values }: OptionD
   )
   const items = shown.map(([index, { value, text }]) => {
     const path = `${column}.${index}`
-    const parts = [
+    return [
       draftField(errors, `choice.${path}`, `${name} value ${index + 1}`, text),
       index === 0 ? '' : stepButton(target, `up.${path}`, '←', `Move ${value} forward`),
       stepButton(target, `remove.${path}`, '×', `Remove ${value} and its variants`),
     ]
-    return html`<li>${parts}</li>`
   })
   const known = shown.map(([, { value }]) => value)
-  const partial = html`<small
-    >Showing the ${shown.length} of ${values.length} values that this page uses.</small
-  >`
-  return html`<ul class="option-values">
-      ${items}
-    </ul>
-    ${shown.length < values.length ? partial : ''} ${datalist(`known-${column}`, known)}`
+  const partial = `Showing the ${shown.length} of ${values.length} values that this page uses.`
+  const note = shown.length < values.length ? html`<small>${partial}</small>` : ''
+  return html`${itemList(items, 'option-values')} ${note} ${datalist(`known-${column}`, known)}`
 }
 
 function optionHtml(section: Section, option: OptionDraft, column: number): Html {

@@ -12,24 +12,26 @@ import type { Handle } from '../../../../../node/util/ids.ts'
 import { hasPermission } from '../../../../core/auth/roles.ts'
 import type { AppContext } from '../../../../core/context.ts'
 import { adminPage, type AdminVisit } from '../../../../core/routes/admin-page.ts'
-import { readForm, seeOther } from '../../../../core/routes/page.ts'
+import { readForm, seeOther, serveVisitor } from '../../../../core/routes/page.ts'
 import { problemKinds } from '../../../../core/routes/problems.ts'
 import { breadcrumb, describeError, relativeTime } from '../../../../core/ui/admin-components.ts'
 import { pageHead } from '../../../../core/ui/admin-lists.ts'
 import { defineAsset } from '../../../../core/ui/assets/sources.ts'
-import { notice, alert, hidden, table } from '../../../../core/ui/components.ts'
+import { notice, alert, hidden, table, itemList } from '../../../../core/ui/components.ts'
 import { toQueryString, slugify } from '../../../../core/ui/format.ts'
-import type { Errors } from '../../../../core/ui/forms/fields.ts'
+import { type Errors, hasErrors } from '../../../../core/ui/forms/fields.ts'
 import { confirmButton } from '../../../../core/ui/forms/form-page.ts'
 import { describeConflict } from '../../../../core/ui/forms/submission.ts'
 import type { Html, View } from '../../../../core/ui/layouts/layout.ts'
 import { imageFormLimits } from '../../../images/uploads.ts'
 import { productStock } from '../../../stock/admin/summaries.ts'
 import { requireProduct } from '../../actions.ts'
-import { productHref } from '../../paths.ts'
+import { productHref, productPath } from '../../paths.ts'
 import { pathHandle } from '../../schemas.ts'
+import { productPage } from '../../storefront/product-page.ts'
 import { describeChanges } from '../changes.ts'
-import { productHistory, findProductVersion } from '../history.ts'
+import { productHistory } from '../history.ts'
+import type { Draft } from './draft.ts'
 import {
   parseVersion,
   readEditing,
@@ -39,7 +41,8 @@ import {
   type Editing,
   save,
 } from './editing.ts'
-import { newPath, productForm, type FormContent } from './form.ts'
+import { newPath, productForm } from './form.ts'
+import type { FormContent } from './inputs.ts'
 import { showErrors } from './paging.ts'
 import { applyPatch } from './patch.ts'
 
@@ -62,18 +65,13 @@ function deleteForm({ handle, title, catalogVersion }: Product): Html {
 /** A form, and the message and HTTP status of a submission that was not saved. */
 type FormState = FormContent & { readonly message?: Html | string | null; readonly status?: number }
 
-function toStoredState(shop: AppContext, product: Product): FormState {
-  const source = toSource(shop, product)
-  return { source, draft: source.stored }
-}
-
 function savedHref(handle: Handle): string {
   return `${productHref(handle)}?saved=true`
 }
 
 async function editView(shop: AppContext, product: Product, state: FormState, isSaved = false) {
   const { handle, title, status, catalogVersion, updatedAt } = product
-  const link = html`<a href="/products/${encodeURIComponent(handle)}">View in shop</a>`
+  const link = html`<a href="${productPath(handle)}">View in shop</a>`
   const [stock, history] = await Promise.all([
     productStock(shop, product),
     productHistory(shop, handle, catalogVersion),
@@ -117,7 +115,7 @@ function toInvalidState({ source, draft }: Editing, errors: Errors): FormState {
 /** Returns the form after a step or an upload, or null if it was submitted for saving. */
 function toReviewState(editing: Editing): FormState | null {
   const { source, draft, form, errors, summary, remark, needsReview } = editing
-  if (Object.keys(errors).length > 0) return { ...toInvalidState(editing, errors), unapplied: form }
+  if (hasErrors(errors)) return { ...toInvalidState(editing, errors), unapplied: form }
   return needsReview || remark !== null ? { source, draft, summary, message: remark } : null
 }
 
@@ -128,12 +126,7 @@ function toFailedState({ source, draft }: Editing, error: SoukError): FormState 
 }
 
 /** Returns the form after a concurrent edit. It is now relative to the `saved` product, so saving again overwrites that. */
-function toConflictState(
-  shop: AppContext,
-  { draft }: Editing,
-  saved: Product,
-  own: ProductFields,
-): FormState {
+function toConflictState(shop: AppContext, draft: Draft, saved: Product, own: ProductFields): FormState {
   const rows = describeChanges(shop.i18n, diffProducts(saved, own))
   const differences =
     rows.length === 0
@@ -164,7 +157,7 @@ async function saveProduct(visit: AdminVisit): Promise<Response | View> {
     if (!isSoukError(error)) throw error
     if (error.code !== 'precondition-failed') return await show(toFailedState(editing, error))
     const own = applyPatch(handle, read.fields, base)
-    return await show(toConflictState(shop, editing, requireProduct(shop, handle), own))
+    return await show(toConflictState(shop, editing.draft, requireProduct(shop, handle), own))
   }
 }
 
@@ -183,13 +176,8 @@ async function createProduct(visit: AdminVisit): Promise<Response | View> {
   try {
     const product = applyPatch(handle, read.fields, editing.source.base)
     // The catalog assigns the ids, so a duplicate shares none with its original.
-    const variants = product.variants.map(({ id: _id, ...variant }) => variant)
-    await save(visit, editing.form, {
-      op: 'replace',
-      handle,
-      fields: { ...product, variants },
-      ifMatch: 'none',
-    })
+    const fields = { ...product, variants: product.variants.map(({ id: _id, ...variant }) => variant) }
+    await save(visit, editing.form, { op: 'replace', handle, fields, ifMatch: 'none' })
     return seeOther(shop, savedHref(handle))
   } catch (error) {
     if (!isSoukError(error)) throw error
@@ -205,7 +193,7 @@ async function failedActionView(shop: AppContext, product: Product, outcome: str
   const conflict = `${describeConflict('this product')} Review their changes first.`
   const message = `${outcome} ${error.code === 'precondition-failed' ? conflict : describeError(error)}`
   const { status } = problemKinds[error.code]
-  return await editView(shop, product, { ...toStoredState(shop, product), message, status })
+  return await editView(shop, product, { source: toSource(shop, product), message, status })
 }
 
 async function deleteProduct(visit: AdminVisit): Promise<Response | View> {
@@ -226,7 +214,7 @@ async function restoreVersion(visit: AdminVisit): Promise<Response | View> {
   const { shop, context } = visit
   const handle = pathHandle(context)
   const form = await readForm(context)
-  const earlier = findProductVersion(shop, handle, parseVersion(form['to']))
+  const earlier = shop.node.catalog.productAt(handle, parseVersion(form['to']))
   if (earlier === null) throw new SoukError('not-found', 'this version of the product is no longer available')
   const { handle: _handle, catalogVersion: _version, updatedAt: _updatedAt, ...fields } = earlier
   const ifMatch = form['version'] === undefined ? 'none' : parseVersion(form['version'])
@@ -240,26 +228,44 @@ async function restoreVersion(visit: AdminVisit): Promise<Response | View> {
   }
 }
 
+/** Renders an unsaved form as its storefront page. A new product uses the handle `-`. */
+async function previewProduct(visit: AdminVisit): Promise<Response | View> {
+  const { shop, context } = visit
+  const handle = pathHandle(context)
+  const editing = await readEditing(visit, handle === '-' ? null : handle)
+  const read = validateEditing(shop, editing)
+  if ('errors' in read) {
+    const body = html`<h1>Preview unavailable</h1>
+      <p>The form has errors:</p>
+      ${itemList([...new Set(Object.values(read.errors))])}
+      <p>Close this tab and correct the form.</p>`
+    return { title: 'Preview', body, status: 400 }
+  }
+  const fields = applyPatch(handle, read.fields, editing.source.base)
+  const product = { ...fields, handle, catalogVersion: 0, updatedAt: new Date(shop.now()).toISOString() }
+  return await serveVisitor(shop, context, (visitor) => productPage(visitor, product))
+}
+
 async function showProduct({ shop, context, staff }: AdminVisit): Promise<View> {
   const handle = pathHandle(context)
   const product = shop.node.catalog.product(handle)
   if (product === null) return await deletedView(shop, handle)
-  const { source, draft } = toStoredState(shop, product)
+  const source = toSource(shop, product)
   const page = context.req.query('page')
-  const shown = page === undefined ? draft : { ...draft, page: Number(page) }
-  const state = { source, draft: shown, canWrite: hasPermission(staff, 'catalog:write') }
+  const draft = page === undefined ? source.stored : { ...source.stored, page: Number(page) }
+  const state = { source, draft, canWrite: hasPermission(staff, 'catalog:write') }
   return await editView(shop, product, state, context.req.query('saved') === 'true')
 }
 
-/** The admin pages that create, duplicate, edit, delete and restore a product. */
+/** The admin pages that create, duplicate, edit, preview, delete and restore a product. */
 export const productPages = [
-  adminPage('catalog:write').get(newPath, ({ shop, context }) => {
-    const source = toNewSource(shop, context.req.query('from'))
-    return newView(shop, { source, draft: source.stored })
-  }),
+  adminPage('catalog:write').get(newPath, ({ shop, context }) =>
+    newView(shop, { source: toNewSource(shop, context.req.query('from')) }),
+  ),
   adminPage('catalog:write').post(newPath, imageFormLimits, createProduct),
   adminPage('catalog:read').get('/admin/products/:handle', showProduct),
   adminPage('catalog:write').post('/admin/products/:handle', imageFormLimits, saveProduct),
+  adminPage('catalog:write').post('/admin/products/:handle/preview', imageFormLimits, previewProduct),
   adminPage('catalog:write').post('/admin/products/:handle/delete', deleteProduct),
   adminPage('catalog:write').post('/admin/products/:handle/back', restoreVersion),
 ]

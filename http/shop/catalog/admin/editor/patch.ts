@@ -13,7 +13,7 @@ import {
 import { invalidRequest } from '../../../../../node/util/field-errors.ts'
 import type { Handle, VariantId } from '../../../../../node/util/ids.ts'
 import { priceAmountMax } from '../../../../../node/util/money.ts'
-import type { Errors } from '../../../../core/ui/forms/fields.ts'
+import { type Errors, hasErrors } from '../../../../core/ui/forms/fields.ts'
 import {
   formatAmount,
   readAmount,
@@ -25,14 +25,19 @@ import { productPatchBody } from '../../schemas.ts'
 import { toCombinationKey, type Draft, type VariantDraft } from './draft.ts'
 import { readMeasurement } from './measurement.ts'
 import { optionLengthMax, tooManyVariants } from './option-edits.ts'
+import type { Row } from './paging.ts'
 
 /** What a conversion reads, and the errors that it collects by input name. */
 type Conversion = {
   readonly draft: Draft
   readonly stored: Draft | null
+  readonly storedById: ReadonlyMap<VariantId | null, VariantDraft>
   readonly currency: AmountFormat
   readonly errors: { [name: string]: string }
 }
+
+/** The patch that saves a form, or its errors by input name. */
+export type PatchResult = { readonly fields: ProductPatch } | { readonly errors: Errors }
 
 /** Completes the message of `readAmount`. */
 export function describePriceError(message: string, { locale, digits }: AmountFormat): string {
@@ -65,27 +70,23 @@ function convertTexts({ draft: { texts, images }, stored, errors }: Conversion):
   return (parsed.data ?? {}) as ProductPatch
 }
 
-/** Returns the attributes of a variant that differ from `before`, or all of them for a new variant. */
-function convertAttributes(
-  { currency, errors }: Conversion,
-  [index, variant]: [number, VariantDraft],
-  before: VariantDraft | undefined,
-): VariantPatch {
+/** Returns the attributes of a variant that differ from the stored ones, or all of them for a new variant. */
+function convertAttributes({ currency, errors, storedById }: Conversion, [index, variant]: Row) {
+  const { code, locale, digits } = currency
+  const before = storedById.get(variant.id)
   const patch: { [name: string]: unknown } = {}
   const isEdited = (name: keyof VariantDraft): boolean => variant[name] !== before?.[name]
   for (const name of (['price', 'compareAtPrice'] as const).filter(isEdited)) {
-    const amount = readAmount(variant[name], currency.locale, currency.digits)
+    const amount = readAmount(variant[name], locale, digits)
     const input = `${name}.${index}`
     if (variant[name] === '' && name === 'price') errors[input] = 'Enter a price.'
     else if (variant[name] === '') patch[name] = null
     else if (typeof amount === 'string') errors[input] = describePriceError(amount, currency)
-    else if (amount <= priceAmountMax) patch[name] = { amount, currency: currency.code }
-    else
-      errors[input] =
-        `This exceeds the maximum of ${formatAmount(priceAmountMax, currency.locale, currency.digits)}.`
+    else if (amount <= priceAmountMax) patch[name] = { amount, currency: code }
+    else errors[input] = `This exceeds the maximum of ${formatAmount(priceAmountMax, locale, digits)}.`
   }
   for (const name of (['sku', 'barcode', 'image', 'weightGrams', 'taxClass'] as const).filter(isEdited)) {
-    const text = name === 'weightGrams' ? readDecimal(variant[name], currency.locale) : variant[name]
+    const text = name === 'weightGrams' ? readDecimal(variant[name], locale) : variant[name]
     const value = name === 'weightGrams' && /^\d{1,15}$/.test(text) ? Number(text) : text || null
     const { error } = variantSchema.shape[name].safeParse(value)
     if (error === undefined) patch[name] = value
@@ -94,13 +95,13 @@ function convertAttributes(
   for (const name of (['taxable', 'requiresShipping'] as const).filter(isEdited))
     patch[name] = variant[name] !== ''
   if (isEdited('quantity') || isEdited('reference')) {
-    const read = readMeasurement(variant, currency.locale)
+    const read = readMeasurement(variant, locale)
     if (read !== null && 'input' in read) errors[`${read.input}.${index}`] = read.message
     else if (read === null && variant.reference !== (before?.reference ?? '') && variant.reference !== '')
       errors[`quantity.${index}`] = 'Enter the total quantity, such as 250 g.'
     else patch['unitPriceMeasurement'] = read
   }
-  return patch
+  return patch as VariantPatch
 }
 
 function toOptionValues({ options }: Draft, { values }: VariantDraft): [string, string][] {
@@ -110,14 +111,11 @@ function toOptionValues({ options }: Draft, { values }: VariantDraft): [string, 
   })
 }
 
-function convertVariant(
-  conversion: Conversion,
-  row: [number, VariantDraft],
-  before?: VariantDraft,
-): VariantPatch {
-  const { draft, stored, errors } = conversion
+function convertVariant(conversion: Conversion, row: Row): VariantPatch {
+  const { draft, stored, storedById, errors } = conversion
   const [index, variant] = row
-  const patch = convertAttributes(conversion, row, before)
+  const before = storedById.get(variant.id)
+  const patch = convertAttributes(conversion, row)
   if (variant.id !== null) patch.id = variant.id
   const entries = toOptionValues(draft, variant)
   const earlier = stored === null || before === undefined ? null : toOptionValues(stored, before)
@@ -135,12 +133,8 @@ function convertVariant(
 }
 
 /** Reports variants between which a shopper could not choose, unless they were stored that way. */
-function checkCombinations(
-  { errors }: Conversion,
-  rows: readonly [number, VariantDraft][],
-  storedById: ReadonlyMap<VariantId | null, VariantDraft>,
-): void {
-  const storedKey = ([index, { id }]: [number, VariantDraft]): string | number => {
+function checkCombinations({ errors, storedById }: Conversion, rows: readonly Row[]): void {
+  const storedKey = ([index, { id }]: Row): string | number => {
     const before = storedById.get(id)
     return before === undefined ? index : toCombinationKey(before.values)
   }
@@ -177,24 +171,20 @@ function convertOptions({ draft, stored, errors }: Conversion): ProductFields['o
  * Converts a draft without pending option edits to a patch of the `stored` draft, which is null for a new product. Only
  * edited inputs are validated and converted, so everything else stays exactly as it is.
  */
-export function toPatch(
-  draft: Draft,
-  stored: Draft | null,
-  currency: AmountFormat,
-): { readonly fields: ProductPatch } | { readonly errors: Errors } {
-  const conversion: Conversion = { draft, stored, currency, errors: {} }
-  const { errors } = conversion
+export function toPatch(draft: Draft, stored: Draft | null, currency: AmountFormat): PatchResult {
   const storedById = new Map(stored?.variants.map((variant) => [variant.id, variant]))
+  const conversion: Conversion = { draft, stored, storedById, currency, errors: {} }
+  const { errors } = conversion
   const rows = [...draft.variants.entries()].filter(([, { remove }]) => remove === '')
   const fields = {
     ...convertTexts(conversion),
     options: convertOptions(conversion),
-    variants: rows.map((row) => convertVariant(conversion, row, storedById.get(row[1].id))),
+    variants: rows.map((row) => convertVariant(conversion, row)),
   }
-  checkCombinations(conversion, rows, storedById)
+  checkCombinations(conversion, rows)
   if (rows.length === 0) errors['variants'] = 'A product needs at least one variant.'
   if (rows.length > variantsMax) errors['variants'] = tooManyVariants
-  return Object.keys(errors).length === 0 ? { fields } : { errors }
+  return hasErrors(errors) ? { errors } : { fields }
 }
 
 /** Returns the product that a patch would make of `base`. New variants get temporary ids. @throws `invalid-request` */

@@ -42,7 +42,7 @@ function editMatching(draft: Draft, form: FormValues): Draft | null {
   if (price === '' && !hasImage && taxClass === null) return null
   const edit = {
     ...(price === '' ? {} : { price }),
-    ...(hasImage ? { image: readImageChoice(form, 'all.image', '', draft.images) } : {}),
+    ...(hasImage ? { image: readImageChoice(form, 'all.image', '', draft) } : {}),
     ...(taxClass === null ? {} : { taxClass }),
   }
   const matching = new Set(findMatchingRows(draft).map(([index]) => index))
@@ -55,10 +55,8 @@ function applyVariantButton(draft: Draft, step: string): Draft {
   if (step.startsWith('page.')) return { ...draft, page: Number(step.slice('page.'.length)) }
   if (step === 'fill') return showVariant(addMissingVariants(draft), variants.length)
   if (step !== 'add' || variants.length >= variantsMax) return draft
-  const added = createVariant(
-    variants.at(-1) ?? blankVariant,
-    options.map(() => null),
-  )
+  const values = options.map(() => null)
+  const added = createVariant(variants.at(-1) ?? blankVariant, values)
   return showVariant({ ...draft, variants: [...variants, added] }, variants.length)
 }
 
@@ -83,7 +81,7 @@ export function applySteps(submitted: Draft, form: FormValues, currency: AmountF
   const isFiltered = filter !== submitted.filter
   const draft = applyVariantButton(isFiltered ? { ...edited.draft, filter, page: 1 } : edited.draft, step)
   const counts = {
-    added: edited.addedCount + draft.variants.length - edited.draft.variants.length,
+    added: draft.variants.length - (submitted.variants.length - edited.removedCount),
     removed: edited.removedCount,
     changed: changed === null ? 0 : findMatchingRows(submitted).length,
   }

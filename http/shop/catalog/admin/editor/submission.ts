@@ -29,6 +29,8 @@ export const filterLengthMax = 100
 /** The choice of an image input that leaves the image as it is. */
 export const keepImage = 'keep'
 
+const checkboxes = new Set<keyof VariantTexts>(['taxable', 'requiresShipping', 'remove'])
+
 const textsShape = Object.fromEntries(variantInputs.map((name) => [name, text()])) as {
   [name in keyof VariantTexts]: ReturnType<typeof text>
 }
@@ -91,12 +93,7 @@ function readOptions(form: FormValues, rendered: readonly OptionDraft[]): Option
 }
 
 /** Returns the URL that an image input selects. Its choices are the indexes of the form's images. */
-export function readImageChoice(
-  form: FormValues,
-  name: string,
-  rendered: string,
-  images: readonly Image[],
-): string {
+export function readImageChoice(form: FormValues, name: string, rendered: string, { images }: Draft): string {
   const choice = form[name] ?? keepImage
   if (choice === keepImage) return rendered
   const src = readText(form[`picture.${choice}.src`] ?? '', rendered)
@@ -110,31 +107,15 @@ function readVariant(form: FormValues, index: number, rendered: VariantDraft, dr
     return value === (before ?? '') ? before : value || null
   })
   const variant = { ...rendered, values }
-  for (const name of [
-    'name',
-    'sku',
-    'price',
-    'compareAtPrice',
-    'barcode',
-    'weightGrams',
-    'taxClass',
-    'quantity',
-    'reference',
-  ] as const)
-    variant[name] = readText(form[`${name}.${index}`], rendered[name])
   // Browsers omit unchecked boxes, so another input tells whether the variant was on the page.
-  if (form[`position.${index}`] !== undefined)
-    for (const name of ['taxable', 'requiresShipping', 'remove'] as const)
-      variant[name] = form[`${name}.${index}`] ?? ''
-  variant.image = readImageChoice(form, `image.${index}`, rendered.image, draft.images)
+  const wasShown = form[`position.${index}`] !== undefined
+  for (const name of variantInputs) {
+    const typed = form[`${name}.${index}`]
+    if (!checkboxes.has(name)) variant[name] = readText(typed, rendered[name])
+    else if (wasShown) variant[name] = typed ?? ''
+  }
+  variant.image = readImageChoice(form, `image.${index}`, rendered.image, draft)
   return variant
-}
-
-function readVariants(form: FormValues, draft: Draft, removedImages: ReadonlySet<string>): VariantDraft[] {
-  const variants = draft.variants
-    .map((variant, index) => readVariant(form, index, variant, draft))
-    .map((variant) => (removedImages.has(variant.image) ? { ...variant, image: '' } : variant))
-  return moveToPositions(variants, (index) => form[`position.${index}`])
 }
 
 /**
@@ -151,5 +132,8 @@ export function readSubmission(form: FormValues, stored: Draft, uploaded: readon
     images: [...images, ...uploaded],
     options: readOptions(form, rendered.options),
   }
-  return { ...draft, variants: readVariants(form, draft, removed) }
+  const variants = draft.variants
+    .map((variant, index) => readVariant(form, index, variant, draft))
+    .map((variant) => (removed.has(variant.image) ? { ...variant, image: '' } : variant))
+  return { ...draft, variants: moveToPositions(variants, (index) => form[`position.${index}`]) }
 }

@@ -6,23 +6,21 @@ import { emptyState } from '../../../../core/ui/admin-lists.ts'
 import { notice, hidden } from '../../../../core/ui/components.ts'
 import {
   type Errors,
-  type FormValues,
   type Field,
   checkable,
   disclosure,
   fieldError,
 } from '../../../../core/ui/forms/fields.ts'
-import { readAmount, type AmountFormat } from '../../../../core/ui/forms/numbers.ts'
-import type { I18n } from '../../../../core/ui/i18n/messages.ts'
+import { readAmount, type AmountFormat, getAmountFormat } from '../../../../core/ui/forms/numbers.ts'
 import { productImage } from '../../../../core/ui/image.ts'
 import type { Html } from '../../../../core/ui/layouts/layout.ts'
 import { formatUnitPrice } from '../../storefront/price-notes.ts'
 import { listTaxClassChoices } from '../tax-classes.ts'
 import { checked, nameVariant, type Draft, type VariantDraft, type VariantTexts } from './draft.ts'
-import { stepButton, draftField } from './inputs.ts'
+import { stepButton, draftField, type Section } from './inputs.ts'
 import { readMeasurement } from './measurement.ts'
 import { findMissingCombinations } from './option-edits.ts'
-import { pageLength, type Row, type VariantPage } from './paging.ts'
+import { pageLength, type Row } from './paging.ts'
 import { filterLengthMax, keepImage } from './submission.ts'
 
 /** With more variants than this, the form offers a filter. */
@@ -30,24 +28,11 @@ const unfilteredMax = 10
 /** The longest alt text or file name in the choices of an image input. */
 const imageNameLengthMax = 30
 
-type Section = VariantPage & {
-  readonly draft: Draft
-  readonly errors: Errors
-  readonly action: string
-  readonly currency: AmountFormat
-  /** Formats unit prices as the storefront does. */
-  readonly i18n: I18n
-  /** The tax classes that the shop's tax rates name. */
-  readonly taxClasses: readonly string[]
-  readonly summary: string
-  /** The submitted inputs, if they could not be applied. */
-  readonly unapplied: FormValues
-  /** False for staff who can't submit the form, and therefore turn its pages with links. */
-  readonly canWrite: boolean
-}
-
 /** What all rows share. */
 type List = Section & {
+  readonly currency: AmountFormat
+  /** The tax classes that the shop's tax rates name. */
+  readonly taxClasses: readonly string[]
   readonly imageChoices: readonly (readonly [string, string])[]
   readonly bySku: ReadonlyMap<string, readonly VariantDraft[]>
 }
@@ -71,15 +56,12 @@ function imageField({ draft, errors, imageChoices }: List, [index, { image }]: R
 
 /** Renders the choice of tax class, unless there is only the standard one. */
 function taxClassField({ errors, taxClasses }: List, [index, { taxClass }]: Row): Html | '' {
-  const choices = taxClasses.map((name) => [name, name] as const)
+  const names = [...new Set(['', ...taxClasses, taxClass])]
+  if (names.length === 1) return ''
+  const choices = names.map((name) => [name, name || 'Standard'] as const)
   const hasNoRate = taxClass !== '' && !taxClasses.includes(taxClass)
-  if (hasNoRate) choices.push([taxClass, taxClass])
-  if (choices.length === 0) return ''
   const hint = hasNoRate ? 'No tax rate has this class, so the standard rate applies.' : ''
-  return draftField(errors, `taxClass.${index}`, 'Tax class', taxClass, {
-    hint,
-    choices: [['', 'Standard'], ...choices],
-  })
+  return draftField(errors, `taxClass.${index}`, 'Tax class', taxClass, { hint, choices })
 }
 
 /** Returns a function that renders a text field of a variant. */
@@ -98,12 +80,12 @@ function getCompareAtHint({ price, compareAtPrice }: VariantDraft, { locale, dig
   return isHidden ? 'Shown only if above the price.' : ''
 }
 
-function getUnitPriceHint(variant: VariantDraft, { currency, i18n }: List): string {
+function getUnitPriceHint(variant: VariantDraft, { currency, shop }: List): string {
   const measurement = readMeasurement(variant, currency.locale)
   if (measurement === null || 'input' in measurement) return ''
   const amount = readAmount(variant.price, currency.locale, currency.digits)
   if (typeof amount === 'string' || amount > priceAmountMax) return ''
-  return formatUnitPrice(i18n, { amount, currency: currency.code }, measurement)
+  return formatUnitPrice(shop.i18n, { amount, currency: currency.code }, measurement)
 }
 
 function detailsHtml(list: List, row: Row, isOnly: boolean): Html {
@@ -213,9 +195,10 @@ function pagerHtml({ action, page, pagesCount, matchesCount, rows, canWrite }: S
 
 /** Renders one page of variants: price and SKU in a row, and the other attributes on request. */
 export function variantsSection(section: Section): Html {
-  const { draft, errors, action, rows, summary } = section
+  const { shop, draft, errors, action, rows, summary } = section
+  const [currency, taxClasses] = [getAmountFormat(shop), shop.node.quotes.taxClasses()]
   const bySku = Map.groupBy(draft.variants, ({ sku }) => sku)
-  const list = { ...section, imageChoices: toImageChoices(draft), bySku }
+  const list = { ...section, currency, taxClasses, imageChoices: toImageChoices(draft), bySku }
   const count = draft.variants.length
   const isSimple = count === 1 && draft.options.length === 0
   const missingCount = findMissingCombinations(draft).length

@@ -1,5 +1,4 @@
 import { z } from '@hono/zod-openapi'
-import type { Context } from 'hono'
 import type { AuthenticatedUser } from '../../../node/shop/accounts/account.ts'
 import { rethrowAfterSideEffect } from '../../../node/util/errors.ts'
 import type { Shopper } from '../../core/auth/auth.ts'

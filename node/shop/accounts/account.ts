@@ -65,3 +65,8 @@ export type UserInfo = { id: UserId; kind: 'guest' | 'account'; email?: string; 
  * token carries it, and becomes invalid when the account's value increases.
  */
 export type AuthenticatedUser = { user: UserInfo; assignment: HomeLocation; sessionsSince: LogIndex }
+
+/** Returns the public profile of an account. */
+export function toUserInfo({ id, email, name }: AccountRecord): UserInfo {
+  return { id, kind: 'account', email, ...(name === undefined ? {} : { name }) }
+}

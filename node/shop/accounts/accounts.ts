@@ -28,6 +28,7 @@ import {
   type AccountSummary,
   type AuthenticatedUser,
   type UserInfo,
+  toUserInfo,
 } from './account.ts'
 import type { AccountContext } from './accounts-table.ts'
 import {
@@ -219,8 +220,7 @@ export class UserService {
    * @throws `unauthorized` if the account was deleted
    */
   async describe(user: UserId): Promise<{ user: UserInfo; assignment: HomeLocation }> {
-    const { homes } = this.#context
-    const [info, assignment] = await Promise.all([this.#describeUser(user), homes.assign(user)])
+    const [info, assignment] = await Promise.all([this.#describeUser(user), this.#context.homes.assign(user)])
     return { user: info, assignment }
   }
 
@@ -397,8 +397,4 @@ export class UserService {
 
 function accountDeletedError(): SoukError {
   return new SoukError('unauthorized', 'this account no longer exists')
-}
-
-function toUserInfo({ id, email, name }: AccountRecord): UserInfo {
-  return { id, kind: 'account', email, ...(name === undefined ? {} : { name }) }
 }

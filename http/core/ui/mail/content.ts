@@ -39,7 +39,7 @@ export type Content = {
 export type Frame = { readonly name: string; readonly footer: string; readonly links: readonly Link[] }
 
 type NameIn<Key, Part extends string> = Key extends `mail.${infer Name}.${Part}` ? Name : never
-type MailName = NameIn<MessageKey, 'subject'> & NameIn<MessageKey, 'title'> & NameIn<MessageKey, 'text'>
+type MailName = NameIn<MessageKey, 'subject'> & NameIn<MessageKey, 'title'>
 
 /** Returns how an e-mail starts, from the messages `mail.NAME.subject`, `.title` and `.text`. */
 export function opening(i18n: I18n, name: MailName, values: Record<string, string>): Omit<Content, 'blocks'> {

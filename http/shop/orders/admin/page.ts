@@ -159,7 +159,7 @@ async function orderView({ shop, context }: AdminVisit, typed: FormValues = {}, 
     paymentCard(shop, order, { typed, errors, optional: '' }, countRefundable(atStripe)),
   ]
   // The card for the next step comes first: payment if it is outstanding, else shipping.
-  if (isOpenStatus(order.status) && shop.node.payments.isAwaited(order)) cards.reverse()
+  const isPaymentNext = isOpenStatus(order.status) && shop.node.payments.isAwaited(order)
   const slipHref = `${orderHref(id)}/slip`
   const slipLink = html`<a role="button" class="secondary outline" href="${slipHref}" target="_blank"
     >Packing slip</a
@@ -180,7 +180,7 @@ async function orderView({ shop, context }: AdminVisit, typed: FormValues = {}, 
         ${holdCards(shop, order)} ${itemsTable(shop, order)} ${stripeCard(shop, order, atStripe)}
         ${invoicesCard(shop, found)} ${historyHtml(shop, order)}
       </div>
-      <div>${cards} ${customerCard(shop, order)}</div>
+      <div>${isPaymentNext ? cards.toReversed() : cards} ${customerCard(shop, order)}</div>
     </div>`
   return { title, body, status, headers: staleHeaders(found) }
 }

@@ -2,7 +2,7 @@
  * A service worker that retries requests when a server fails, where the browser would show an error page and lose the
  * form's input. Browsers allow service workers only over HTTPS and on localhost.
  */
-/* global waitingPage -- the server prepends it to this file, in the shop's language (ui/waiting-page.ts) */
+/* global waitingPage -- the server prepends it to this file, in the shop's language (waiting-page.ts) */
 /** How long a failed request is retried. It matches how long a node retries when the shopper's home server fails. */
 const retryWindowMs = 8000
 const firstPauseMs = 100

@@ -1,9 +1,9 @@
 /** The default size limit of a request body. A cart change or an order takes a few kB. */
 export const jsonSizeBytesMax = 64 * 1024
-/** The size limit of a product as JSON. It equals the size limit of one catalog change. */
-export const productSizeBytesMax = 2 * 1024 * 1024
-/** The size limit of a submitted product form. Percent-encoding can triple a product's size. */
-export const productFormSizeBytesMax = 3 * productSizeBytesMax
+/** The size limit of a large body from staff, such as a product. It equals the size limit of one catalog change. */
+export const largeJsonSizeBytesMax = 2 * 1024 * 1024
+/** The facts of a route that takes such a body as a form. Percent-encoding can triple its size. */
+export const largeForm = { bodySizeBytesMax: 3 * largeJsonSizeBytesMax }
 /** The largest page size of a list. */
 export const listLimitMax = 200
 /** The default page size of a list. */

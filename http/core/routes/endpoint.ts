@@ -22,6 +22,7 @@ import {
   check,
 } from './input.ts'
 import { inCurrency } from './money.ts'
+import { writeProblems } from './problems.ts'
 import type { HeaderList } from './responses.ts'
 import type { Route } from './serve.ts'
 
@@ -130,9 +131,6 @@ type EndpointDefinition<
       : (object & { then?: never }) | { [name: string]: unknown }
   >
 }
-
-/** The problems of a command in the replicated log. */
-export const writeProblems = ['conflict', 'no-primary', 'outcome-unknown'] as const
 
 function listDefaultProblems(method: Endpoint['method'], path: string): ErrorCode[] {
   return [...(path.includes('{') ? (['not-found'] as const) : []), ...(method === 'get' ? [] : writeProblems)]

@@ -284,3 +284,6 @@ export function toProblemOrInternal(logger: Logger, error: unknown, about: objec
   logger.error({ requestId, ...about, err: error }, 'a request failed unexpectedly')
   return problem('internal', 'The server failed unexpectedly.', { requestId })
 }
+
+/** The problems of a command in the replicated log. */
+export const writeProblems = ['conflict', 'no-primary', 'outcome-unknown'] as const

@@ -4,8 +4,8 @@ import type { Context } from 'hono'
 import { z } from 'zod'
 import { SoukError, isSoukError } from '../../../node/util/errors.ts'
 import type { AppContext } from '../context.ts'
-import { writeProblems } from './endpoint.ts'
 import { readHeader } from './input.ts'
+import { writeProblems } from './problems.ts'
 
 /** The `headers` of an endpoint that evaluates If-Match. */
 export const ifMatchHeader = z.object({

@@ -4,7 +4,7 @@ import { SoukError, isSoukError } from '../../../node/util/errors.ts'
 import { invalidField } from '../../../node/util/field-errors.ts'
 import { omitUndefined } from '../../../node/util/id-schemas.ts'
 import { parseHandle, type Handle } from '../../../node/util/ids.ts'
-import { productSizeBytesMax } from '../../core/limits.ts'
+import { largeJsonSizeBytesMax } from '../../core/limits.ts'
 import { administrator, type AdminRequest } from '../../core/routes/endpoint.ts'
 import { computeCommandId, idempotencyKey, requireSameAsPath } from '../../core/routes/input.ts'
 import { changeHeaders, dryRunQuery, pageQuery } from '../../core/routes/request-schemas.ts'
@@ -76,7 +76,7 @@ const changeEndpoint = {
     'If-Match': z.string().optional(),
     'If-None-Match': z.literal('*').optional(),
   }),
-  bodySizeBytesMax: productSizeBytesMax,
+  bodySizeBytesMax: largeJsonSizeBytesMax,
   responses: { 200: productResponse },
   problems: catalogWriteProblems,
 } as const
@@ -145,7 +145,7 @@ export const productRoutes = [
     query: dryRunQuery,
     headers: changeHeaders,
     body: bulkBody,
-    bodySizeBytesMax: productSizeBytesMax,
+    bodySizeBytesMax: largeJsonSizeBytesMax,
     responses: { 200: bulkResponse },
     problems: ['no-primary', 'outcome-unknown', 'overloaded', 'disk-full'],
     handler: async ({ shop, context, staff, query, body }) => {

@@ -12,7 +12,7 @@ import type { Currency } from '../../../node/util/currencies.ts'
 import { SoukError, isSoukError } from '../../../node/util/errors.ts'
 import type { AppContext } from '../../core/context.ts'
 import type { EventFormat } from '../../core/events.ts'
-import { administrator, writeProblems, JsonResult } from '../../core/routes/endpoint.ts'
+import { administrator, JsonResult } from '../../core/routes/endpoint.ts'
 import { requireSameAsPath } from '../../core/routes/input.ts'
 import {
   optionalMoneyBody,
@@ -22,6 +22,7 @@ import {
   moneyBody,
   encode,
 } from '../../core/routes/money.ts'
+import { writeProblems } from '../../core/routes/problems.ts'
 import { pageQuery } from '../../core/routes/request-schemas.ts'
 import { createListSchema, timeField, responseObject } from '../../core/routes/response-schemas.ts'
 import type { HeaderList } from '../../core/routes/responses.ts'

@@ -4,7 +4,7 @@ import type { NodeApi } from '../../../node/api.ts'
 import { formatImageUrl, type ImageSize } from '../../../node/shop/images/image.ts'
 import { SoukError } from '../../../node/util/errors.ts'
 import { defineService } from '../../core/context.ts'
-import { productFormSizeBytesMax } from '../../core/limits.ts'
+import { largeForm } from '../../core/limits.ts'
 import { requireBody, requireType, readUpload } from '../../core/routes/input.ts'
 import { responseObject } from '../../core/routes/response-schemas.ts'
 import { resizeImage } from './resize.ts'
@@ -80,7 +80,7 @@ export const getUploader = defineService(({ node }) => new ImageUploader(node.im
 
 /** The limits of an admin form that may have images attached. */
 export const imageFormLimits = {
-  bodySizeBytesMax: productFormSizeBytesMax,
+  ...largeForm,
   // Browsers send several images at once only without JavaScript. The form is held in memory.
   uploadSizeBytesMax: 64 * 1024 * 1024,
 }

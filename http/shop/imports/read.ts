@@ -13,7 +13,7 @@ import { SoukError, isSoukError } from '../../../node/util/errors.ts'
 import { compiled } from '../../../node/util/id-schemas.ts'
 import type { Sku } from '../../../node/util/ids.ts'
 import type { AppContext } from '../../core/context.ts'
-import { productSizeBytesMax } from '../../core/limits.ts'
+import { largeJsonSizeBytesMax } from '../../core/limits.ts'
 import { listFieldErrors, parseJson } from '../../core/routes/input.ts'
 import { findUnsupportedMarkup } from '../../core/ui/description/unsupported.ts'
 import { toProductPatch } from '../catalog/product-input.ts'
@@ -33,7 +33,7 @@ export type ImportSource = Readonly<{ type: ImportJob['type']; file: Spool; dele
 /** Yield to the event loop after this many products. */
 const productsPerTick = 100
 /** The length limit of a line in a JSON Lines import. It is well above the size limit of a product. */
-const lineLengthMax = 4 * productSizeBytesMax
+const lineLengthMax = 4 * largeJsonSizeBytesMax
 
 /** One line of a JSON Lines import. */
 export const productLine = productPatchBody.extend({

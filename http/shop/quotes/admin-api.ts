@@ -6,7 +6,7 @@ import {
   taxRatesMax,
 } from '../../../node/shop/quotes/checkout-settings.ts'
 import type { EventFormat } from '../../core/events.ts'
-import { productSizeBytesMax } from '../../core/limits.ts'
+import { largeJsonSizeBytesMax } from '../../core/limits.ts'
 import {
   optionalMoneyBody,
   optionalMoneyResponse,
@@ -139,7 +139,7 @@ export const checkoutSettingsRoutes = singletonEndpoints('/api/admin/checkout-se
   put: {
     permission: 'settings:write',
     summary: 'Replace the checkout settings. Omitted fields get their defaults',
-    bodySizeBytesMax: productSizeBytesMax,
+    bodySizeBytesMax: largeJsonSizeBytesMax,
   },
   body: settingsBody,
   response: checkoutSettingsResponse,

@@ -7,7 +7,7 @@ import {
   type Synonyms,
 } from '../../../node/shop/search/synonyms.ts'
 import { invalidField } from '../../../node/util/field-errors.ts'
-import { productFormSizeBytesMax } from '../../core/limits.ts'
+import { largeForm } from '../../core/limits.ts'
 import { editPages } from '../../core/ui/forms/editor.ts'
 
 /** Formats synonym groups as text, one group per line. */
@@ -40,7 +40,7 @@ export const synonymPages = editPages({
     donePath: `${path}?saved=`,
     read: 'catalog:read',
     write: 'catalog:write',
-    limits: { bodySizeBytesMax: productFormSizeBytesMax },
+    limits: largeForm,
   },
   noun: 'synonyms',
   load: ({ shop }) => {

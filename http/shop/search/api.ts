@@ -6,7 +6,7 @@ import {
   synonymsPerGroupMax,
   synonyms,
 } from '../../../node/shop/search/synonyms.ts'
-import { productSizeBytesMax } from '../../core/limits.ts'
+import { largeJsonSizeBytesMax } from '../../core/limits.ts'
 import { anybody } from '../../core/routes/endpoint.ts'
 import { moneyResponse, serializeMoney } from '../../core/routes/money.ts'
 import { responseObject } from '../../core/routes/response-schemas.ts'
@@ -28,7 +28,7 @@ export const synonymRoutes = settingEndpoints('/api/admin/synonyms', synonyms, {
   put: {
     permission: 'catalog:write',
     summary: 'Replace all search synonyms',
-    bodySizeBytesMax: productSizeBytesMax,
+    bodySizeBytesMax: largeJsonSizeBytesMax,
   },
   name: 'Synonyms',
   fields: { groups: groupsField },

@@ -17,7 +17,7 @@ import { omitUndefined } from '../../../node/util/id-schemas.ts'
 import { parseSku, type Sku, type VariantId } from '../../../node/util/ids.ts'
 import type { AppContext } from '../../core/context.ts'
 import type { EventFormat } from '../../core/events.ts'
-import { productSizeBytesMax } from '../../core/limits.ts'
+import { largeJsonSizeBytesMax } from '../../core/limits.ts'
 import { administrator, type AdminRequest } from '../../core/routes/endpoint.ts'
 import { computeCommandId, idempotencyKey, pathId } from '../../core/routes/input.ts'
 import { keyHeader, requestObject } from '../../core/routes/request-schemas.ts'
@@ -209,7 +209,7 @@ export const stockRoutes = [
     summary: `Change the stock of up to ${stockChangesMax} variants: all of them, or none`,
     headers: keyHeader,
     body: batchBody,
-    bodySizeBytesMax: productSizeBytesMax,
+    bodySizeBytesMax: largeJsonSizeBytesMax,
     responses: { 200: z.object({ items: z.array(stockResponse) }) },
     problems: catalogWriteProblems,
     handler: async (request) => {

@@ -1,5 +1,6 @@
-import { anybody, writeProblems } from '../../core/routes/endpoint.ts'
+import { anybody } from '../../core/routes/endpoint.ts'
 import { idempotencyKey } from '../../core/routes/input.ts'
+import { writeProblems } from '../../core/routes/problems.ts'
 import { keyHeader } from '../../core/routes/request-schemas.ts'
 import { costs } from '../../core/server/rate-limits/costs.ts'
 import { submitWithdrawal } from './actions.ts'

@@ -7,7 +7,7 @@ import { isSoukError } from '../../../../node/util/errors.ts'
 import { invalidRequest } from '../../../../node/util/field-errors.ts'
 import { formatCount } from '../../../../node/util/format-count.ts'
 import type { AppContext } from '../../../core/context.ts'
-import { productFormSizeBytesMax } from '../../../core/limits.ts'
+import { largeForm } from '../../../core/limits.ts'
 import { adminPage, type AdminVisit } from '../../../core/routes/admin-page.ts'
 import { check } from '../../../core/routes/input.ts'
 import { readForm } from '../../../core/routes/page.ts'
@@ -171,6 +171,4 @@ async function bulkView({ shop, context, staff }: AdminVisit): Promise<View> {
 }
 
 /** The route that previews and applies a bulk change. */
-export const bulkPages = [
-  adminPage('catalog:write').post('/admin/bulk', { bodySizeBytesMax: productFormSizeBytesMax }, bulkView),
-]
+export const bulkPages = [adminPage('catalog:write').post('/admin/bulk', largeForm, bulkView)]

@@ -11,7 +11,7 @@ import { invalidRequest } from '../../../../node/util/field-errors.ts'
 import { formatCount } from '../../../../node/util/format-count.ts'
 import type { Handle } from '../../../../node/util/ids.ts'
 import type { AppContext } from '../../../core/context.ts'
-import { productFormSizeBytesMax, queryTextLengthMax } from '../../../core/limits.ts'
+import { queryTextLengthMax, largeForm } from '../../../core/limits.ts'
 import { adminPage, type AdminVisit } from '../../../core/routes/admin-page.ts'
 import { checkQuery } from '../../../core/routes/input.ts'
 import { readForm, seeOther } from '../../../core/routes/page.ts'
@@ -189,5 +189,5 @@ export const collectionProductPages = [
   adminPage('catalog:read').get(path, { search: 'exact' }, (visit) =>
     productsView(visit, doneNotice(visit, 'Collection')),
   ),
-  adminPage('catalog:write').post(path, { bodySizeBytesMax: productFormSizeBytesMax }, save),
+  adminPage('catalog:write').post(path, largeForm, save),
 ]

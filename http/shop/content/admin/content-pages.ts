@@ -9,7 +9,7 @@ import {
 } from '../../../../node/shop/content/content-page.ts'
 import { legalPageKinds, legalSetting } from '../../../../node/shop/content/legal.ts'
 import type { AppContext } from '../../../core/context.ts'
-import { productFormSizeBytesMax } from '../../../core/limits.ts'
+import { largeForm } from '../../../core/limits.ts'
 import { check } from '../../../core/routes/input.ts'
 import { pageHead } from '../../../core/ui/admin-lists.ts'
 import { table } from '../../../core/ui/components.ts'
@@ -101,5 +101,5 @@ const editor = new Editor({
 export const adminContentPages = editor.routes({
   read: 'settings:read',
   write: 'settings:write',
-  limits: { bodySizeBytesMax: productFormSizeBytesMax },
+  limits: largeForm,
 })

@@ -4,7 +4,7 @@ import { randomUUID } from 'node:crypto'
 import { html } from 'hono/html'
 import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
 import type { OrderId } from '../../../../node/util/ids.ts'
-import { productFormSizeBytesMax } from '../../../core/limits.ts'
+import { largeForm } from '../../../core/limits.ts'
 import { type AdminVisit, adminPage } from '../../../core/routes/admin-page.ts'
 import { type PageResult, type Page, readForm, seeOther } from '../../../core/routes/page.ts'
 import { selectedIds } from '../../../core/ui/admin-lists.ts'
@@ -23,7 +23,7 @@ export type OrderSelection = AdminVisit & {
 }
 
 /** A form names each selected order, with its revision and tracking number. */
-export const selectionLimits = { bodySizeBytesMax: productFormSizeBytesMax }
+export const selectionLimits = largeForm
 
 /** As a form's first button, it keeps Enter from submitting the form. A barcode scanner sends Enter after each code. */
 export const noImplicitSubmit = html`<button disabled hidden></button>`

@@ -13,7 +13,7 @@ import { requireValid, type FieldError, invalidField } from '../../../../node/ut
 import { normalizePercent } from '../../../../node/util/money.ts'
 import { getRevision } from '../../../../node/util/revisions.ts'
 import type { AppContext } from '../../../core/context.ts'
-import { productSizeBytesMax } from '../../../core/limits.ts'
+import { largeJsonSizeBytesMax } from '../../../core/limits.ts'
 import { editPages } from '../../../core/ui/forms/editor.ts'
 import { formatDecimal, readPercent } from '../../../core/ui/forms/numbers.ts'
 import { countryReminder, replacePart } from './editing.ts'
@@ -107,7 +107,7 @@ export const taxTablePages = editPages({
     listPath: '/admin/tax',
     read: 'settings:read',
     write: 'settings:write',
-    limits: { bodySizeBytesMax: productSizeBytesMax },
+    limits: { bodySizeBytesMax: largeJsonSizeBytesMax },
   },
   noun: 'tax rates',
   load: ({ shop }) => {

@@ -5,7 +5,7 @@ import { html } from 'hono/html'
 import { lowQuantityMax, type StockChange } from '../../../../node/shop/stock/stock.ts'
 import { formatCount } from '../../../../node/util/format-count.ts'
 import { hasPermission } from '../../../core/auth/roles.ts'
-import { productSizeBytesMax } from '../../../core/limits.ts'
+import { largeJsonSizeBytesMax } from '../../../core/limits.ts'
 import { adminPage, nonEmptyQuery, type AdminVisit } from '../../../core/routes/admin-page.ts'
 import { checkQuery, computeCommandId } from '../../../core/routes/input.ts'
 import { readForm, seeOther } from '../../../core/routes/page.ts'
@@ -149,5 +149,5 @@ async function saveStock(visit: AdminVisit): Promise<View | Response> {
 /** The admin pages that list and save stock. */
 export const stockPages = [
   adminPage('catalog:read').get(path, showStock),
-  adminPage('catalog:write').post(path, { bodySizeBytesMax: productSizeBytesMax }, saveStock),
+  adminPage('catalog:write').post(path, { bodySizeBytesMax: largeJsonSizeBytesMax }, saveStock),
 ]

@@ -1,5 +1,6 @@
 import { defineFeature } from '../../core/feature.ts'
 import { tagged } from '../../core/routes/endpoint.ts'
+import { appendTo } from '../../core/ui/assets/sources.ts'
 import { memberPages } from './admin.ts'
 import { clusterRoutes } from './api/routes.ts'
 import { systemRoutes } from './api/system.ts'
@@ -13,5 +14,9 @@ export const clusterFeature = defineFeature({
     { section: 'system', position: 50, href: '/cluster', label: 'Cluster', otherPaths: ['/admin/cluster'] },
     { section: 'system', position: 60, href: '/docs', label: 'API', otherPaths: ['/problems'] },
   ],
-  assets: [consoleScript, consoleStyles],
+  assets: [
+    consoleScript,
+    consoleStyles,
+    appendTo('admin.css', new URL('./console/docs.css', import.meta.url)),
+  ],
 })

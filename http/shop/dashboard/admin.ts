@@ -1,4 +1,3 @@
-import { setTimeout } from 'node:timers/promises'
 import { html } from 'hono/html'
 import type { OpenOrders, OrderSummary } from '../../../node/shop/orders/order.ts'
 import { dayMs } from '../../../node/util/durations.ts'
@@ -9,8 +8,10 @@ import type { AppContext } from '../../core/context.ts'
 import { adminPage, type AdminVisit } from '../../core/routes/admin-page.ts'
 import { bestEffort } from '../../core/routes/page.ts'
 import { relativeTime } from '../../core/ui/admin-components.ts'
-import { listTable, emptyState } from '../../core/ui/admin-lists.ts'
+import { listTable, emptyState, pageHead } from '../../core/ui/admin-lists.ts'
 import { notice } from '../../core/ui/components.ts'
+import type { Content } from '../../core/ui/forms/fields.ts'
+import { formatMoney } from '../../core/ui/forms/numbers.ts'
 import type { Html, View } from '../../core/ui/layouts/layout.ts'
 import { productHref } from '../catalog/paths.ts'
 import { getImportJobs } from '../imports/jobs.ts'
@@ -51,10 +52,8 @@ async function loadDashboard(shop: AppContext) {
     orders.list({ open: 'to-ship', hasProvider, oldest: true, limit: ordersShown }).catch(ignoreExpected),
     orders.list({ status: 'refused', limit: refusedShown }).catch(ignoreExpected),
     bestEffort(getImportJobs(shop).newestFirst(), remoteTimeoutMs),
-    Promise.race([shop.node.webhooks.list(), setTimeout(remoteTimeoutMs, null, { ref: false })]),
-    shop.node.mail.isOn()
-      ? Promise.race([shop.node.mail.status(), setTimeout(remoteTimeoutMs, null, { ref: false })])
-      : null,
+    bestEffort(shop.node.webhooks.list(), remoteTimeoutMs),
+    shop.node.mail.isOn() ? bestEffort(shop.node.mail.status(), remoteTimeoutMs) : null,
   ])
   const isRecent = (iso: string): boolean => nowMs - Date.parse(iso) < recentMs
   return {
@@ -83,13 +82,13 @@ function changeText(now: number, before: number): string {
 }
 
 function figuresHtml(shop: AppContext, { days, summary }: Sales): Html {
-  const money = (amount: number): string => shop.i18n.money(amount, shop.node.catalog.currency().code)
+  const money = (amount: number): string => formatMoney(shop, amount)
   const today = sumSales(days.slice(-1))
   const thisWeek = sumSales(days.slice(-week))
   const lastWeek = sumSales(days.slice(-2 * week, -week))
   const { toShip, awaitingPayment: unpaid, onHold } = summary
   const figure = (name: string, value: string, more: string | Html): Html =>
-    html`<div>
+    html`<div class="panel">
       <dt>${name}</dt>
       <dd>${value} <small>${more}</small></dd>
     </div>`
@@ -107,8 +106,7 @@ function figuresHtml(shop: AppContext, { days, summary }: Sales): Html {
 }
 
 function chartsHtml(shop: AppContext, { days }: Sales): Html {
-  const currency = shop.node.catalog.currency().code
-  const sales = days.map(({ day, total }) => ({ day, value: total, text: shop.i18n.money(total, currency) }))
+  const sales = days.map(({ day, total }) => ({ day, value: total, text: formatMoney(shop, total) }))
   const orders = days.map(({ day, placed }) => ({ day, value: placed, text: formatCount(placed, 'order') }))
   return html`<div class="columns even">${barChart('Sales', sales)} ${barChart('Orders', orders)}</div>`
 }
@@ -124,12 +122,10 @@ function toShipHtml(shop: AppContext, toShip: Dashboard['toShip']): Html {
 
 function bestSellersHtml(shop: AppContext, { best, lookedAt, isComplete }: OrderSummary): Html {
   const period = isComplete ? `${daysShown} days` : formatCount(lookedAt, 'order')
-  const currency = shop.node.catalog.currency().code
-  const rows = best.map((line) => {
-    const { sku, title, quantity, total } = line
-    const handle = shop.node.catalog.variant(line.variant)?.handle
+  const rows = best.map(({ variant, sku, title, quantity, total }) => {
+    const handle = shop.node.catalog.variant(variant)?.handle
     const name = handle === undefined ? title : html`<a href="${productHref(handle)}">${title}</a>`
-    return [html`${name}<small>${sku}</small>`, quantity, shop.i18n.money(total, currency)]
+    return [html`${name}<small>${sku}</small>`, quantity, formatMoney(shop, total)]
   })
   return html`<section>
     <h2>Best sellers ${lookedAt === 0 ? '' : html`<small>in the last ${period}</small>`}</h2>
@@ -137,60 +133,56 @@ function bestSellersHtml(shop: AppContext, { best, lookedAt, isComplete }: Order
   </section>`
 }
 
-function deliveryProblems({ webhooks, mail }: Dashboard): Html[] {
-  return [
-    ...mail.map(({ title, remedy }) => html`<li><a href="/admin/mail">${title}</a>. ${remedy}</li>`),
-    ...webhooks.map(
-      ({ name, disabled }) =>
-        html`<li>
-          <a href="/admin/webhooks/${name}"
-            >Webhook ${name} ${disabled === null ? 'is failing' : 'was disabled'}</a
-          >, so its events are not being delivered
-        </li>`,
-    ),
-  ]
+/** Renders a problem as a link to its page, followed by `rest`. */
+function problemItem(href: string, text: string, ...rest: Content[]): Html {
+  return html`<li><a href="${href}">${text}</a>${rest}</li>`
+}
+
+function listRefusals(shop: AppContext, { refused, sales }: Dashboard): Html[] {
+  const items = refused.map((order) => {
+    const reason = order.reason && refusalMessages[order.reason]
+    return html`<li>
+      Order ${orderLink(order)} was rejected ${relativeTime(shop, order.createdAt)}. ${reason}
+    </li>`
+  })
+  const count = sumSales(sales?.days.slice(-2) ?? []).refused
+  const all = `${formatCount(count, 'order')} rejected since yesterday`
+  return count > refused.length ? [...items, problemItem('/admin/orders?status=refused', all)] : items
+}
+
+function listDueRefunds({ sales, stripe }: Dashboard): Html[] {
+  const count = (sales?.summary.refundDue ?? 0) - (stripe.backlog?.refundedSoon ?? 0)
+  const link = html`<a href="/admin/orders?status=&payment=refund-due">${formatCount(count, 'order')}</a>`
+  return count > 0 ? [html`<li>${link} ${count === 1 ? 'needs' : 'need'} a refund</li>`] : []
 }
 
 function problemsHtml(shop: AppContext, dashboard: Dashboard): Html {
-  const { refused, imports, sales, withdrawals, stripe } = dashboard
   const { condition } = shop.node.cluster.view()
-  const problems: Html[] = refused.map(
-    (order) =>
-      html`<li>
-        Order ${orderLink(order)} was rejected ${relativeTime(shop, order.createdAt)}.
-        ${order.reason === undefined ? '' : refusalMessages[order.reason]}
-      </li>`,
-  )
-  problems.unshift(...openWithdrawalItems(withdrawals))
-  problems.unshift(...listStripeProblems(shop, stripe))
-  const refundDue = (sales?.summary.refundDue ?? 0) - (stripe.backlog?.refundedSoon ?? 0)
-  if (refundDue > 0)
-    problems.unshift(
-      html`<li>
-        <a href="/admin/orders?status=&payment=refund-due">${formatCount(refundDue, 'order')}</a>
-        ${refundDue === 1 ? 'needs' : 'need'} a refund
-      </li>`,
-    )
-  const count = sumSales(sales?.days.slice(-2) ?? []).refused
-  if (count > refused.length)
-    problems.push(
-      html`<li>
-        <a href="/admin/orders?status=refused">${formatCount(count, 'order')} rejected since yesterday</a>
-      </li>`,
-    )
-  for (const { id, state, rejectedLines, startedAt } of imports)
-    problems.push(
-      html`<li>
-        <a href="/admin/imports/${id}"
-          >${state === 'failed' ? 'An import failed' : `An import skipped ${formatCount(rejectedLines, 'line')}`}</a
-        >, ${relativeTime(shop, startedAt)}
-      </li>`,
-    )
-  problems.push(...deliveryProblems(dashboard))
   // The health line shows only the worst problem, and a host that is down would hide a failing renewal or backup.
-  for (const { kind, sentence, remedy } of condition.troubles.slice(1))
-    if (kind === 'certificate' || kind === 'backup-behind')
-      problems.unshift(html`<li><a href="/cluster">${sentence}</a> ${remedy ?? ''}</li>`)
+  const lesser = condition.troubles
+    .slice(1)
+    .filter(({ kind }) => kind === 'certificate' || kind === 'backup-behind')
+  const problems = [
+    ...lesser
+      .toReversed()
+      .map(({ sentence, remedy }) => problemItem('/cluster', sentence, ' ', remedy ?? '')),
+    ...listDueRefunds(dashboard),
+    ...listStripeProblems(shop, dashboard.stripe),
+    ...openWithdrawalItems(dashboard.withdrawals),
+    ...listRefusals(shop, dashboard),
+    ...dashboard.imports.map(({ id, state, rejectedLines, startedAt }) => {
+      const outcome = state === 'failed' ? 'failed' : `skipped ${formatCount(rejectedLines, 'line')}`
+      return problemItem(`/admin/imports/${id}`, `An import ${outcome}`, ', ', relativeTime(shop, startedAt))
+    }),
+    ...dashboard.mail.map(({ title, remedy }) => problemItem('/admin/mail', title, '. ', remedy)),
+    ...dashboard.webhooks.map(({ name, disabled }) => {
+      const text = `Webhook ${name} ${disabled === null ? 'is failing' : 'was disabled'}`
+      return problemItem(`/admin/webhooks/${name}`, text, ', so its events are not being delivered')
+    }),
+  ]
+  const list = html`<ul class="problems">
+    ${problems}
+  </ul>`
   // Hide a healthy cluster status if other problems are listed, since it would seem to contradict them.
   const isHealthHidden = problems.length > 0 && condition.state === 'well'
   const health = html`<p class="condition-line ${condition.state}">
@@ -199,13 +191,7 @@ function problemsHtml(shop: AppContext, dashboard: Dashboard): Html {
   return html`<section>
     <h2>Needs attention</h2>
     ${isHealthHidden ? '' : health}
-    ${
-      problems.length === 0
-        ? emptyState('No rejected orders or failed imports.')
-        : html`<ul class="problems">
-            ${problems}
-          </ul>`
-    }
+    ${problems.length === 0 ? emptyState('No rejected orders or failed imports.') : list}
   </section>`
 }
 
@@ -219,11 +205,8 @@ async function dashboardView(visit: AdminVisit): Promise<View> {
   const { sales, toShip } = dashboard
   const date = shop.branding.english.date(shop.now(), fullDate)
   const noSales = notice('Sales figures are temporarily unavailable.')
-  const body = html`<header class="page-head">
-      <h1>
-        Dashboard <small>${date}${staff.name === defaultAdminName ? '' : html` · ${staff.name}`}</small>
-      </h1>
-    </header>
+  const name = staff.name === defaultAdminName ? '' : ` · ${staff.name}`
+  const body = html`${pageHead(html`Dashboard <small>${date}${name}</small>`)}
     ${reviewNotice(dashboard.review)} ${checklist}
     ${sales === null ? noSales : html`${figuresHtml(shop, sales)} ${chartsHtml(shop, sales)}`}
     <div class="columns even">

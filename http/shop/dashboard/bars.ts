@@ -20,7 +20,7 @@ export function barChart(title: string, bars: readonly Bar[]): Html {
   const top = Math.max(1, ...bars.map(({ value }) => value))
   const highest = bars.find(({ value }) => value === top)
   const peak = highest === undefined ? 'no data yet' : `highest on ${formatDay(highest.day)}: ${highest.text}`
-  return html`<figure class="bars">
+  return html`<figure class="bars panel">
     <figcaption>${title}</figcaption>
     <svg
       viewBox="0 0 ${bars.length * step} ${height}"
@@ -43,6 +43,6 @@ export function barChart(title: string, bars: readonly Bar[]): Html {
         </g>`
       })}
     </svg>
-    <small class="scale"><span>${formatDay(bars[0]!.day)}</span> <span>today</span></small>
+    <small class="scale spread muted"><span>${formatDay(bars[0]!.day)}</span> <span>today</span></small>
   </figure>`
 }

@@ -1,4 +1,5 @@
 import { defineFeature } from '../../core/feature.ts'
+import { appendTo } from '../../core/ui/assets/sources.ts'
 import { dashboardPages } from './admin.ts'
 import { searchPages } from './search.ts'
 
@@ -6,4 +7,5 @@ import { searchPages } from './search.ts'
 export const dashboardFeature = defineFeature({
   routes: [dashboardPages, searchPages],
   menu: [{ section: 'shop', position: 10, href: '/admin', label: 'Dashboard' }],
+  assets: [appendTo('admin.css', new URL('./admin.css', import.meta.url))],
 })

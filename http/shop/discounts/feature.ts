@@ -1,6 +1,6 @@
 import { defineFeature } from '../../core/feature.ts'
 import { appendTo } from '../../core/ui/assets/sources.ts'
-import { discountPages } from './admin/form.ts'
+import { discountPages } from './admin.ts'
 import { discountRoutes, discountEvents } from './api.ts'
 
 /** Discount codes. */
@@ -8,5 +8,5 @@ export const discountsFeature = defineFeature({
   routes: [discountRoutes, discountPages],
   menu: [{ section: 'shop', position: 80, href: '/admin/discounts', label: 'Discounts' }],
   events: discountEvents,
-  assets: [appendTo('admin.css', new URL('./admin/discounts.css', import.meta.url))],
+  assets: [appendTo('admin.css', new URL('./admin.css', import.meta.url))],
 })

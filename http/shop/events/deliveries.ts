@@ -26,7 +26,7 @@ function responseCell({ status, answer, durationMs }: Delivery): Html {
   const isSuccess = status !== null && status >= 200 && status < 300
   return html`<span class="badge ${isSuccess ? 'active' : 'dead'}">${status ?? 'no response'}</span>
     <small>after ${durationMs.toLocaleString('en')} ms</small>
-    <span class="answer">${answer}</span>`
+    <span class="answer muted breakable">${answer}</span>`
 }
 
 function eventCell({ event, type, subject }: Delivery): Html {

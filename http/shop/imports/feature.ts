@@ -1,4 +1,5 @@
 import { defineFeature } from '../../core/feature.ts'
+import { appendTo } from '../../core/ui/assets/sources.ts'
 import { importPages, importScript } from './admin/pages.ts'
 import { importRoutes } from './api.ts'
 import { getImportJobs } from './jobs.ts'
@@ -9,6 +10,6 @@ export const importsFeature = defineFeature({
   menu: [
     { section: 'shop', position: 90, href: '/admin/import', label: 'Import', otherPaths: ['/admin/export'] },
   ],
-  assets: [importScript],
+  assets: [importScript, appendTo('admin.css', new URL('./admin/import.css', import.meta.url))],
   stop: (shop) => getImportJobs(shop).stop(),
 })

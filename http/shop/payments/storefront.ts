@@ -81,7 +81,7 @@ export function paymentNotice(shop: AppContext, order: OrderRecord, isAwaited = 
   }
   const main =
     own.method === 'online'
-      ? html`<p class="to-pay">${i18n.t('pay.open')} ${payLink(shop, order)}</p>`
+      ? html`<p class="to-pay row spread">${i18n.t('pay.open')} ${payLink(shop, order)}</p>`
       : html`<h2>${i18n.t(`pay.method.${own.method}`)}</h2>
           ${instructionsHtml(i18n, order, own)}`
   const alternative =

@@ -30,7 +30,7 @@
 
     constructor(form) {
       this.#input = form.elements.q
-      this.#box.className = 'suggestions'
+      this.#box.className = 'suggestions popup'
       this.#box.hidden = true
       this.#status.setAttribute('role', 'status')
       this.#box.append(this.#status, this.#list)

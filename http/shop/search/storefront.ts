@@ -26,7 +26,9 @@ export function describeCorrection(i18n: I18n, q: string, nearest: SearchFallbac
 
 /** Renders one search suggestion. It is not a tab stop, because the focus stays in the search box (ARIA combobox). */
 function option(href: string, ...content: Content[]): Html {
-  return html`<a role="option" aria-selected="false" tabindex="-1" href="${href}">${content}</a>`
+  return html`<a role="option" class="inline" aria-selected="false" tabindex="-1" href="${href}"
+    >${content}</a
+  >`
 }
 
 function list(shop: AppContext, q: string, found: ReturnType<typeof suggest>): Html {

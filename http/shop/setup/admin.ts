@@ -18,19 +18,14 @@ const path = '/admin/setup'
 const ratesByStep = { shipping: 'shippingRates', tax: 'taxRates' } as const
 const ratesSchema = z.enum(ratesByStep)
 const stepSchema = z.object({ step: z.enum(stepIds) })
+const readStep = (form: FormValues) => check(stepSchema, form, 'form').step
+
+type Action = (visit: AdminVisit, form: FormValues) => Promise<void>
 
 /** The forms by the last segment of their path, each with its confirmation. */
-const actions: {
-  readonly [name: string]: readonly [
-    done: string,
-    run: (visit: AdminVisit, form: FormValues) => Promise<void>,
-  ]
-} = {
-  skip: ['Step skipped.', ({ shop }, form) => setSkipped(shop, check(stepSchema, form, 'form').step, true)],
-  unskip: [
-    'Step reopened.',
-    ({ shop }, form) => setSkipped(shop, check(stepSchema, form, 'form').step, false),
-  ],
+const actions: { readonly [name: string]: readonly [done: string, run: Action] } = {
+  skip: ['Step skipped.', ({ shop }, form) => setSkipped(shop, readStep(form), true)],
+  unskip: ['Step reopened.', ({ shop }, form) => setSkipped(shop, readStep(form), false)],
   'remove-sample': [
     'Sample content removed.',
     ({ shop, staff }) => removeSample(shop, partsExceptRates, staff.name),
@@ -62,7 +57,7 @@ function actionsHtml({ id, status, title }: Step, { sample }: Checklist, from: s
       : []),
     button('skip', 'Skip', 'link'),
   ]
-  return html`<form method="post" action="${path}/skip">
+  return html`<form class="inline" method="post" action="${path}/skip">
     ${hidden({ step: id, from, rates: rates ?? '' })}
     ${status === 'skipped' ? button('unskip', 'Undo', 'link') : buttons}
   </form>`
@@ -73,26 +68,26 @@ function checklistHtml({ context, staff }: AdminVisit, checklist: Checklist): Ht
   const from = context.req.path === '/admin' ? 'dashboard' : 'page'
   const count = steps.filter(({ status }) => status !== 'open').length
   const item = (step: Step): Html =>
-    html`<li class="step-${step.status}">
+    html`<li class="row step-${step.status}">
       <div>
         <a href="${step.path}">${step.title}</a>
         ${step.status === 'skipped' ? html`<span class="badge">Skipped</span>` : ''}
         ${step.status === 'done' ? html`<span class="visually-hidden">Done</span>` : ''}
-        ${step.status === 'open' ? html`<small>${step.todo}</small>` : ''}
+        ${step.status === 'open' ? html`<small class="subline">${step.todo}</small>` : ''}
       </div>
       ${hasPermission(staff, 'system') ? actionsHtml(step, checklist, from) : ''}
     </li>`
   return html`<section class="box checklist" aria-labelledby="checklist">
-    <header>
+    <header class="row spread">
       <h2 id="checklist">${ready ? 'Your shop is ready' : 'Get ready to sell'}</h2>
-      <label
+      <label class="inline muted"
         >${count} of ${steps.length} complete <progress value="${count}" max="${steps.length}"></progress
       ></label>
     </header>
-    <ol>
+    <ol class="plain-list">
       ${steps.map(item)}
     </ol>
-    <small>
+    <small class="subline">
       You can also <a href="/admin/import">import a catalog</a>, choose your
       <a href="/admin/shop">logo and colors</a>, and write your <a href="/admin/home">home page</a>.
     </small>

@@ -144,13 +144,8 @@ export async function readChecklist(shop: AppContext): Promise<Checklist> {
   const steps = stepIds.map((id): Step => {
     const [title, path, check] = definitions[id]
     const todo = check(shop, sample)
-    return {
-      id,
-      title,
-      path,
-      todo,
-      status: todo === null ? 'done' : skipped.includes(id) ? 'skipped' : 'open',
-    }
+    const status = todo === null ? 'done' : skipped.includes(id) ? 'skipped' : 'open'
+    return { id, title, path, todo, status }
   })
   return { ready: steps.every(({ status }) => status !== 'open'), steps, sample }
 }

@@ -76,7 +76,7 @@ function stateHtml(shop: AppContext, { disabled, state }: Pick<WebhookView, 'dis
 function listHtml(shop: AppContext, webhooks: readonly WebhookView[], form: Html, message: Content): Html {
   const rows = webhooks.map((webhook) => [
     html`<a href="${webhookHref(webhook.name)}">${webhook.name}</a>`,
-    html`<span class="receiver">${webhook.url}</span>`,
+    html`<span class="receiver breakable">${webhook.url}</span>`,
     stateHtml(shop, webhook),
   ])
   return html`<h1>Webhooks</h1>
@@ -118,7 +118,7 @@ function failedEventsHtml(shop: AppContext, name: string, { givenUp }: ReaderSta
 function secretHtml(secret: string): Html {
   return html`<div class="notice done" role="status">
     <p>Use this signing secret to verify deliveries. Copy it now; it won’t be shown again:</p>
-    <p><code class="secret">${secret}</code></p>
+    <p><code class="secret breakable">${secret}</code></p>
   </div>`
 }
 
@@ -134,7 +134,7 @@ function actionsHtml({ name, disabled }: WebhookDetails, form: Html, isEditing: 
     attributes: html`pattern="\\d+|oldest|latest"`,
     hint: 'An event ID, “oldest” for all retained events, or “latest” to skip pending events. Receivers can detect duplicates by event ID.',
   })
-  return html`<div class="webhook-actions">
+  return html`<div class="webhook-actions chips nowrap">
       ${button('test', 'Send test event')}
       ${disabled === null ? button('off', 'Disable') : button('on', 'Enable')}
       ${button('secret', 'Rotate secret')}
@@ -147,7 +147,7 @@ function actionsHtml({ name, disabled }: WebhookDetails, form: Html, isEditing: 
 function detailHtml(shop: AppContext, found: WebhookDetails, actions: Html, message: Content): Html {
   const { name, url, disabled, state, deliveries } = found
   return html`${breadcrumb(path, 'Webhooks')}
-    ${pageHead(html`${name} <small class="receiver">${url}</small>`)} ${message}
+    ${pageHead(html`${name} <small class="receiver breakable">${url}</small>`)} ${message}
     <p>${stateHtml(shop, found)}</p>
     ${disabled === null ? '' : html`<p>${disabled.why ?? 'Disabled by an operator.'} Delivery resumes where it stopped when you enable it.</p>`}
     ${actions} ${state === null ? '' : failedEventsHtml(shop, name, state)}

@@ -31,7 +31,7 @@ export const coreAssets = {
   shopStyles: defineAsset(
     'shop.css',
     import.meta.resolve('@picocss/pico/css/pico.min.css'),
-    ...['base', 'layout'].map(css),
+    ...['base', 'patterns', 'layout'].map(css),
     new URL('../components.css', import.meta.url),
     new URL('../description/description.css', import.meta.url),
   ),

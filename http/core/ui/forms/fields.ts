@@ -134,7 +134,7 @@ export function checkable(
   const [value, label, hint] = choice
   return html`<label class="check">
     <input type="${type}" name="${name}" ${isChecked ? 'checked' : ''} value="${value}" />
-    <span>${label}${hint && html` <small>${hint}</small>`}</span>
+    <span>${label}${hint && html` <small class="subline">${hint}</small>`}</span>
   </label>`
 }
 

@@ -50,7 +50,7 @@ export function adminLayout(
   // If the role cannot write on this page, the header gets the class `read-only`, and CSS hides the write buttons.
   const isReader =
     staff !== null && !hasPermission(staff, permission.replace(':read', ':write') as Permission)
-  const header = html`<header class="admin-bar ${isReader ? 'read-only' : ''}">
+  const header = html`<header class="admin-bar row ${isReader ? 'read-only' : ''}">
     <a class="brand" href="/admin"><img src="/assets/souk.svg" alt="" width="28" height="28" />Admin</a>
     <form role="search" action="/admin/search" method="get">
       <input
@@ -71,7 +71,7 @@ export function adminLayout(
     </nav>
   </header>`
   const footer = html`<footer class="bottom">
-    <div class="container">
+    <div class="container spread">
       <span>Served by <strong id="node">${node.self.node}</strong></span>
     </div>
   </footer>`

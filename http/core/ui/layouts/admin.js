@@ -1,4 +1,4 @@
-/** Progressive enhancement for the admin pages: row selection, keyboard shortcuts, Enter in rows, and a rich-text editor. */
+/** Progressive enhancement for the admin pages: row selection, keyboard shortcuts, Enter in rows, dropped files, and a rich-text editor. */
 
 for (const list of document.querySelectorAll('form.selectable')) {
   const all = list.querySelector('.pick-all')
@@ -36,7 +36,7 @@ for (const list of document.querySelectorAll('form.selectable')) {
 // A barcode scanner sends Enter after each code. In a form with rows it goes to the same field of the next row, and never submits.
 addEventListener('keydown', (event) => {
   const { target: input, key, isComposing } = event
-  const rows = 'tbody tr, .variant-row'
+  const rows = 'tbody tr, [data-row]'
   if (key !== 'Enter' || isComposing || !input.matches?.(`form[method=post] :is(${rows}) input`)) return
   event.preventDefault()
   // The name of a row's field is that of its column, and then the row's id or index.
@@ -57,6 +57,24 @@ addEventListener('keydown', (event) => {
   if (event.key !== '/' || isTyping || event.ctrlKey || event.metaKey || event.altKey) return
   event.preventDefault()
   document.querySelector('.admin-bar [type=search]')?.focus()
+})
+
+// On a page with a drop zone, files may be dropped anywhere. The page's script gets them as `files-dropped`.
+const dropZone = document.querySelector('.drop')
+const canDrop = ({ dataTransfer }) => dropZone !== null && dataTransfer?.types.includes('Files') === true
+addEventListener('dragover', (event) => {
+  if (!canDrop(event)) return
+  event.preventDefault()
+  dropZone.classList.add('over')
+})
+addEventListener('dragleave', ({ relatedTarget }) => {
+  if (relatedTarget === null) dropZone?.classList.remove('over')
+})
+addEventListener('drop', (event) => {
+  if (!canDrop(event)) return
+  event.preventDefault()
+  dropZone.classList.remove('over')
+  dispatchEvent(new CustomEvent('files-dropped', { detail: event.dataTransfer.files }))
 })
 
 /** The tags that the editor keeps. The server's sanitizer allows all of them. */
@@ -102,12 +120,10 @@ const tools = [
   ['⌫', 'Clear formatting', 'removeFormat'],
 ]
 
+const createElement = (tag, properties) => Object.assign(document.createElement(tag), properties)
+
 function toolButton(text, title, run) {
-  const button = document.createElement('button')
-  button.type = 'button'
-  button.textContent = text
-  button.title = title
-  button.setAttribute('aria-label', title)
+  const button = createElement('button', { type: 'button', textContent: text, title, ariaLabel: title })
   // Prevents the click from clearing the editor's selection.
   button.addEventListener('mousedown', (event) => event.preventDefault())
   button.addEventListener('click', run)
@@ -121,12 +137,10 @@ function toolButton(text, title, run) {
 function attachEditor(area) {
   const { html, isLossless } = sanitize(area.value)
   const field = area.closest('.field')
-  const editor = document.createElement('div')
-  editor.className = 'editor'
+  const name = createElement('div', { id: 'description-name', textContent: area.labels[0].textContent })
+  const editor = createElement('div', { className: 'editor', role: 'textbox', ariaMultiLine: 'true' })
   editor.contentEditable = 'true'
-  editor.setAttribute('role', 'textbox')
-  editor.setAttribute('aria-multiline', 'true')
-  editor.setAttribute('aria-labelledby', 'description-name')
+  editor.setAttribute('aria-labelledby', name.id)
   editor.innerHTML = html
   // Start an empty editor with a paragraph, because browsers do not wrap the first typed line in one.
   editor.addEventListener('focus', () => {
@@ -144,10 +158,7 @@ function attachEditor(area) {
     event.preventDefault()
     document.execCommand('insertHTML', false, sanitize(pasted).html)
   })
-  const bar = document.createElement('div')
-  bar.className = 'tools'
-  bar.setAttribute('role', 'toolbar')
-  bar.setAttribute('aria-label', 'Formatting')
+  const bar = createElement('div', { className: 'tools chips', role: 'toolbar', ariaLabel: 'Formatting' })
   const show = (isRich) => {
     field.hidden = isRich
     name.hidden = !isRich
@@ -163,9 +174,6 @@ function attachEditor(area) {
   })
   source.className = 'html'
   bar.append(source)
-  const name = document.createElement('div')
-  name.id = 'description-name'
-  name.textContent = field.querySelector('label').textContent
   field.before(name, bar, editor)
   document.execCommand('defaultParagraphSeparator', false, 'p')
   // Start in the HTML view if the description has markup that the editor would drop on the first keystroke.

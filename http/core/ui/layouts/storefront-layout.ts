@@ -12,7 +12,7 @@ function menuLink(href: string, name: string, text: string, more: Html | '' = ''
 
 function account({ i18n }: AppContext, name: string | null): Html {
   if (name === null) return menuLink('/login', 'person', i18n.t('frame.logOn'))
-  return html`${menuLink('/account', 'account-link person', name)}
+  return html`${menuLink('/account', 'account-link truncated person', name)}
     <form method="post" action="/logout"><button class="link">${i18n.t('frame.logOff')}</button></form>`
 }
 
@@ -32,7 +32,7 @@ function header(shop: AppContext, q: string, accountName: string | null, parts: 
   const { i18n } = shop
   const search = i18n.t('frame.search')
   return html`<header class="top">
-    <div class="container">
+    <div class="container row">
       ${brand(shop)}
       <form class="search" role="search" action="/products" method="get">
         <input
@@ -60,7 +60,7 @@ function footer({ branding, i18n }: AppContext, parts: StorefrontParts[]): Html 
   const links = [...parts.flatMap(({ footerLinks = [] }) => footerLinks), ...ownLinks]
   const paragraphs = text.split(/\n\s*\n/).filter((paragraph) => paragraph.trim() !== '')
   return html`<footer class="bottom">
-    <div class="container">
+    <div class="container spread">
       <div>
         <strong>${name}</strong>
         ${paragraphs.map((paragraph) => html`<p>${paragraph}</p>`)}

@@ -102,7 +102,7 @@ async function accountView({ shop, shopper }: CustomerVisit, message: Content): 
     create(createInputs(shop), i18n, label).definition.render({ typed: {}, optional: '' }, name)
   const [profile, saved] = await Promise.all([loadProfile(shop, shopper), savedAddresses(shop, shopper)])
   const { email = '' } = profile
-  const body = html`<form class="account-header" method="post" action="/logout">
+  const body = html`<form class="account-header chips" method="post" action="/logout">
       <span>${email}</span>
       <a href="/account/email">${i18n.t('account.emailChange')}</a>
       <button class="link">${i18n.t('frame.logOff')}</button>

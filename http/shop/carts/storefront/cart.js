@@ -24,6 +24,7 @@
    */
   const added = document.createElement('div')
   added.id = 'added'
+  added.className = 'no-print'
   added.setAttribute('role', 'status')
   document.body.append(added)
 

@@ -36,7 +36,7 @@ export function itemUnitPrice({ i18n, node }: AppContext, item: CartItemView, cu
 /** Renders the remark on an item that is unavailable, or whose price has changed. */
 export function itemRemark(shop: AppContext, item: CartItemView, currency: string): Html | '' {
   const { i18n } = shop
-  const remark = (text: string): Html => html`<small class="remark">${text}</small>`
+  const remark = (text: string): Html => html`<small class="remark subline">${text}</small>`
   if (!isAvailable(shop, item)) return remark(i18n.t(item.forSale ? 'cart.soldOut' : 'cart.gone'))
   if (item.previousPrice === undefined) return ''
   return remark(i18n.t('cart.priceWas', { price: i18n.money(item.previousPrice, currency) }))
@@ -61,7 +61,7 @@ export function estimateHtml({ i18n, node }: AppContext, cart: CartView): Html {
   return html`${freeShippingHint(i18n, estimate, cart.currency)}
     <div>
       ${totalsHtml(i18n, estimate.quote, cart.currency, i18n.t('cart.estimate'), 'total')}
-      <small>${note}</small>
+      <small class="muted">${note}</small>
     </div>`
 }
 

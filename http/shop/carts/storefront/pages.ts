@@ -53,7 +53,7 @@ const changeForm = addForm.safeExtend({
 /** Wraps `content` in a form that updates the cart in place with htmx. */
 function cartChangeForm(content: Html): Html {
   return html`<form
-    class="change"
+    class="change inline"
     method="post"
     action="/cart/change"
     autocomplete="off"
@@ -114,9 +114,9 @@ function itemRow(shop: AppContext, item: CartItemView, currency: string): Html {
   const href = `${productPath(handle)}${toQueryString({ variant })}`
   return html`<li id="item-${encodeURIComponent(variant)}" ${raw(available ? '' : 'class="unavailable"')}>
     ${forSale ? html`<a class="thumb" href="${href}" tabindex="-1" aria-hidden="true">${image}</a>` : html`<div class="thumb">${image}</div>`}
-    <div class="item-details">
+    <div class="item-details breakable">
       ${forSale ? html`<a href="${href}">${title}</a>` : html`<span>${title}</span>`}
-      <small>${i18n.t('cart.each', { price: i18n.money(item.unitPrice, currency) })}</small>
+      <small class="subline">${i18n.t('cart.each', { price: i18n.money(item.unitPrice, currency) })}</small>
       ${itemUnitPrice(shop, item, currency)} ${itemRemark(shop, item, currency)}
     </div>
     ${quantityField(i18n, item, available)}
@@ -151,7 +151,7 @@ function cartList(shop: AppContext, cart: CartView): Html {
       ${
         cart.items.every((item) => isAvailable(shop, item))
           ? html`<a role="button" id="checkout" href="/checkout">${i18n.t('cart.checkout')}</a>`
-          : html`<p class="remark">${i18n.t('cart.goneFirst')}</p>`
+          : html`<p class="remark subline">${i18n.t('cart.goneFirst')}</p>`
       }
       <a href="/">${i18n.t('cart.look')}</a>
     </div>`
@@ -167,7 +167,7 @@ function cartView(shop: AppContext, cart: CartView, { error, done = '' }: CartMe
   const { i18n } = shop
   const body = html`<section id="cart">
     <h1 tabindex="-1">${i18n.t('cart.title')}</h1>
-    <div class="cart-status" role="status">${done}</div>
+    <div class="cart-status breakable" role="status">${done}</div>
     ${alert(error ?? null)} ${notices(i18n, cart)}
     ${cart.items.length === 0 ? emptyCart(i18n) : cartList(shop, cart)}
   </section>`

@@ -145,7 +145,7 @@ async function bulkView({ shop, context, staff }: AdminVisit): Promise<View> {
     const report = await applyBulkChange(shop, body, { dryRun: isPreview, key, by: staff.name })
     const { updated, unchanged, rejected, catalogVersion } = report
     const confirmed = { ...form, scope, version: String(catalogVersion), key: randomUUID() }
-    const confirmForm = html`<form method="post" action="/admin/bulk" class="confirm-form">
+    const confirmForm = html`<form method="post" action="/admin/bulk" class="confirm-form row">
       ${hidden(confirmed)}<button>Update ${formatCount(updated, 'product')}</button>
     </form>`
     const counted = [

@@ -121,5 +121,5 @@ export function changeHtml(i18n: I18n, { change, fields }: Pick<CatalogHistoryEn
   const items = describeChanges(i18n, fields).map(([label, before, after]) =>
     before === '' ? label : html`<strong>${label}</strong>: ${before} → ${after}`,
   )
-  return itemList(change === 'created' ? [change, ...items] : items, 'field-changes')
+  return itemList(change === 'created' ? [change, ...items] : items, 'field-changes plain-list breakable')
 }

@@ -79,7 +79,9 @@ export const historyPages = [
     const query = checkQuery(nonEmptyQuery(context), historyQuery)
     const { items, next } = await shop.node.catalog.history(omitUndefined(query))
     const { handle, limit } = query
-    const all = html`<p class="active-filters"><a href="/admin/history">Product: ${handle} ×</a></p>`
+    const all = html`<p class="active-filters breakable">
+      <a href="/admin/history">Product: ${handle} ×</a>
+    </p>`
     const body = html`${pageHead('Product history')} ${handle === undefined ? '' : all}
     ${historyTable(shop, items)} ${nextPageLink('/admin/history', { handle, limit: String(limit) }, next)}`
     return { title: 'History', body }

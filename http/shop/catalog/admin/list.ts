@@ -93,7 +93,7 @@ function productsView({ shop, context }: AdminVisit): View {
     ${searchForm(path, 'Find products', [hidden(others), searchInput(query.q, { placeholder: 'Search products' })])}
     <details class="filter-panel">
       <summary>Filter</summary>
-      <div class="facets">${facetPanel(panel, search.facets(wanted))}</div>
+      <div class="facets chips">${facetPanel(panel, search.facets(wanted))}</div>
     </details>
     ${activeFilters(panel)} ${saveFilterLink(filter)}
     ${rows.length === 0 ? emptyState('No products found.') : form} ${nextPageLink(path, filter, found.next)}`

@@ -68,7 +68,7 @@ function filterLink({ path, filter }: FacetPanel, change: FormValues, label: str
 function menu(title: string, links: readonly Html[], form: Html | '' = ''): Html {
   return html`<details class="facet" name="facet">
     <summary>${title}</summary>
-    <div class="choices">${itemList(links)} ${form}</div>
+    <div class="choices popup">${itemList(links, 'plain-list')} ${form}</div>
   </details>`
 }
 
@@ -131,5 +131,5 @@ export function activeFilters(panel: FacetPanel): Html | '' {
       html`<a href="${path}${toQueryString({ ...filter, ...none })}" aria-label="${label}">${text} ×</a> `,
     ]
   })
-  return links.length === 0 ? '' : html`<p class="active-filters">${links}</p>`
+  return links.length === 0 ? '' : html`<p class="active-filters breakable">${links}</p>`
 }

@@ -78,7 +78,7 @@ export function zoomDialog(i18n: I18n): Html {
   const button = (name: string, label: string, symbol: string): Html =>
     html`<button type="button" class="secondary" name="${name}" aria-label="${label}">${symbol}</button>`
   return html`<dialog class="zoom" aria-label="${i18n.t('product.photos')}">
-    <div class="zoom-bar">
+    <div class="zoom-bar inline">
       ${button('previous', i18n.t('product.previousPhoto'), '‹')}
       <output></output>
       ${button('next', i18n.t('product.nextPhoto'), '›')} ${button('magnify', i18n.t('product.magnify'), '+')}

@@ -72,7 +72,7 @@ function sortForm({ i18n, path, filter }: FacetPanel, chosen: ProductSort, isMan
     hx-push-url="true"
   >
     ${hidden(rest)}
-    <label><span>${label}</span> ${select('sort', label, offered, chosen)}</label>
+    <label class="inline muted"><span>${label}</span> ${select('sort', label, offered, chosen)}</label>
     <noscript><button>${i18n.t('catalog.go')}</button></noscript>
   </form>`
 }
@@ -108,7 +108,7 @@ export function categoryLinks(categories: readonly FacetCount[]): Html {
   const most = [...categories].sort((a, b) => b.count - a.count).slice(0, suggestedCategoriesMax)
   const link = ({ name, count }: FacetCount): Html =>
     html`<a href="/products${toQueryString({ category: name })}">${name} <small>${count}</small></a>`
-  return itemList(most.map(link), 'suggested')
+  return itemList(most.map(link), 'suggested chips plain-list breakable')
 }
 
 /** Renders the empty state: a link to the search without filters, and suggested categories. */
@@ -149,19 +149,19 @@ export function productList({ shop, context }: Visit, collection: Collection | n
   const title = q === '' ? (named ?? i18n.t('catalog.title')) : i18n.t('catalog.quoted', { q })
   const correction = describeCorrection(i18n, q, found.nearest)
   const products = listShownProducts(found)
-  const heading = html`<div class="results-head">
+  const heading = html`<div class="results-head row spread">
     <h1>
       ${q === '' ? html`<span class="name">${title}</span>` : title}
       <small>${i18n.t('catalog.count', { count: found.total })}</small>
     </h1>
   </div>`
-  const results = html`<section class="facets" aria-label="${i18n.t('catalog.filters')}">
+  const results = html`<section class="facets chips" aria-label="${i18n.t('catalog.filters')}">
       ${facetPanel(panel, search.facets(wanted))}
       ${found.total === 0 ? '' : sortForm(panel, wanted.sort, collection?.sort === 'manual')}
     </section>
     ${activeFilters(panel)} ${correction === '' ? '' : notice(correction)}
     ${found.total === 0 && found.nearest?.fits !== 'partial' ? noResults(shop, wanted, panel) : ''}
-    <ul class="grid-cards">
+    <ul class="grid-cards plain-list">
       ${products.map((product, index) => html`<li id="product-${index}">${card(shop, product)}</li>`)}
     </ul>
     ${found.total === 0 ? '' : [pagination(panel, found, wanted), listShippingLink(shop)]}`

@@ -48,7 +48,7 @@ function buttons(i18n: I18n, { name, field, values }: OptionChoice): Html {
       <span>${label}${obstacle === null ? '' : html` <small>${obstacle}</small>`}</span>
     </label>`
   }
-  return html`<fieldset class="option">
+  return html`<fieldset class="option chips breakable">
     <legend>${name}</legend>
     ${values.map(button)}
   </fieldset>`
@@ -63,7 +63,7 @@ function menu(i18n: I18n, { name, field, values }: OptionChoice): Html {
       ${obstacle === null ? label : `${label} (${obstacle})`}
     </option>`
   }
-  return html`<div class="option-menu">
+  return html`<div class="option-menu breakable">
     <label for="${field}">${name}</label>
     <select id="${field}" name="${field}">
       ${values.map(item)}
@@ -118,7 +118,7 @@ function buyForm(shop: AppContext, product: Product, chosen: VariantSelection, q
         ${variantChoice(shop, product, chosen)}
       </div>
       ${hidden({ key: randomUUID() })}
-      <div class="buy">
+      <div class="buy row">
         <input
           type="number"
           name="quantity"
@@ -173,7 +173,7 @@ export function productPage({ shop, context }: Visit, product: Product): View {
         ${buyForm(shop, product, chosen, query['quantity'])}
         ${variant.sku === null ? '' : html`<p class="sku">${i18n.t('product.sku', { sku: variant.sku })}</p>`}
         <div class="description">${safeDescription(product.description)}</div>
-        ${tags.length === 0 ? '' : html`<nav class="tags" aria-label="${i18n.t('product.topics')}">${tagLinks}</nav>`}
+        ${tags.length === 0 ? '' : html`<nav class="tags breakable" aria-label="${i18n.t('product.topics')}">${tagLinks}</nav>`}
       </div>
     </article>
     ${zoomDialog(i18n)}`

@@ -94,7 +94,7 @@ function chartHtml({ title, unit, lines, topMin, alertFrom }: Chart): Html {
           </path>`,
       )}
     </svg>
-    <small class="scale"><span>max ${formatNumber(top)}</span><span>${at}</span></small>
+    <small class="scale spread muted"><span>max ${formatNumber(top)}</span><span>${at}</span></small>
   </figure>`
 }
 

@@ -135,7 +135,7 @@ function memberCard(snapshot: ConsoleState, member: MemberStatus, url: string): 
   const { node, alive, users, carts, troubles } = member
   return html`<article
     id="member-${node}"
-    class="member ${alive ? '' : 'down'} ${troubles.length > 0 ? 'troubled' : ''}"
+    class="member panel ${alive ? '' : 'down'} ${troubles.length > 0 ? 'troubled' : ''}"
     data-member="${node}"
     data-url="${url}"
   >
@@ -143,12 +143,12 @@ function memberCard(snapshot: ConsoleState, member: MemberStatus, url: string): 
       ${statusIconHtml(member)}
       <h3>
         <a href="${url}/cluster">${node}</a>
-        <small>${stateText(snapshot, member)}</small>
+        <small class="subline">${stateText(snapshot, member)}</small>
       </h3>
-      <span class="roles">${renderRoles(member)}</span>
+      <span class="roles chips">${renderRoles(member)}</span>
     </header>
     ${renderNotes(snapshot, member)}
-    <p class="counts">
+    <p class="counts muted">
       ${alive ? html`${formatCount(users, 'shopper')} · ${formatCount(carts, 'cart')} · load ${Math.round(member.loadPercent)}%` : ''}
     </p>
     <nav aria-label="Actions for ${node}">${renderActions(member)}</nav>
@@ -158,9 +158,9 @@ function memberCard(snapshot: ConsoleState, member: MemberStatus, url: string): 
 function eventHtml(nowMs: number, { at, kind, sentence }: ClusterEvent): Html {
   const agoMs = Math.max(0, nowMs - Date.parse(at))
   return html`<li class="${kind}">
-    <time datetime="${at}">${at.slice(11, 19)}</time>
+    <time class="muted" datetime="${at}">${at.slice(11, 19)}</time>
     <span>${sentence}</span>
-    <small>${agoMs < 10_000 ? 'just now' : `${formatDuration(agoMs)} ago`}</small>
+    <small class="muted">${agoMs < 10_000 ? 'just now' : `${formatDuration(agoMs)} ago`}</small>
   </li>`
 }
 
@@ -200,7 +200,7 @@ export function consoleView(shop: AppContext): View {
     ${chartsHtml(node.statsHistory.read())}
     <h2>Events <small>times in UTC</small></h2>
     <div role="log" aria-label="Events, newest first">
-      <ol id="events" class="events">
+      <ol id="events" class="events panel plain-list">
         ${events
           .slice(-eventsMax)
           .toReversed()

@@ -62,7 +62,7 @@ function operationHtml(path: string, method: string, operation: Operation): Html
     contentHtml(content),
   ])
   return html`<details class="operation">
-    <summary>
+    <summary class="breakable">
       <span class="method ${method}">${method.toUpperCase()}</span>
       <code>${path}</code> ${operation.summary ?? ''}
     </summary>

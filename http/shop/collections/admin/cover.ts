@@ -11,7 +11,7 @@ import { imageTypes, getUploader } from '../../images/uploads.ts'
 
 function fileField(form: FormState): Html {
   const { imageSrc = '' } = form.typed
-  const current = html`<div class="cover">
+  const current = html`<div class="cover row">
     ${hidden({ imageSrc })} ${productImage(imageSrc, 'Current image')}
     ${checkbox(form, 'noImage', 'Remove image')}
   </div>`

@@ -68,7 +68,7 @@ function conditionInput(label: string, known: readonly FacetCount[]): Input<stri
           placeholder="${index === 0 ? 'Any' : 'or'}"
           aria-label="${label} ${index + 1}"
         />`
-      const controls = html`<div>${Array.from({ length }, (_, index) => control(index))}</div>`
+      const controls = pair(Array.from({ length }, (_, index) => control(index)))
       const content = html`<div class="values">${controls} ${datalist(name, suggestions)}</div>`
       return fieldGroup(form, name, label, content)
     },

@@ -41,7 +41,7 @@ function welcome({ node, branding, i18n }: AppContext): Html {
 
 function featured(title: string, content: Html, link?: Html): Html {
   return html`<section class="featured">
-    <header>
+    <header class="spread">
       <h2>${title}</h2>
       ${link}
     </header>
@@ -52,7 +52,7 @@ function featured(title: string, content: Html, link?: Html): Html {
 function productRow(shop: AppContext, title: string, href: string, found: ProductPage): Html {
   const cards = listShownProducts(found).map((product) => card(shop, product))
   const label = html`${shop.i18n.t('catalog.viewAll')}<span class="visually-hidden">: ${title}</span>`
-  return featured(title, itemList(cards, 'grid-cards'), html`<a href="${href}">${label}</a>`)
+  return featured(title, itemList(cards, 'grid-cards plain-list'), html`<a href="${href}">${label}</a>`)
 }
 
 /** Renders the chosen collections that have products. Returns null if there are none. */

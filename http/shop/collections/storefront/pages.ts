@@ -57,7 +57,7 @@ async function loadTiles({ catalog, search }: NodeApi, collections: readonly Col
 export function collectionTiles(tiles: readonly Tile[]): Html {
   const tile = ({ collection, src }: Tile): Html =>
     html`<a href="${collectionPath(collection)}">${productImage(src, '')}<span>${collection.title}</span></a>`
-  return itemList(tiles.map(tile), 'tiles')
+  return itemList(tiles.map(tile), 'tiles plain-list')
 }
 
 function collectionPage(visit: Visit): View | Response {
@@ -71,7 +71,7 @@ function collectionPage(visit: Visit): View | Response {
   const { description, image } = collection
   const { view, heading, results, products } = productList(visit, collection)
   const body = html`<section id="results">
-    <header class="collection-head">
+    <header class="collection-head spread">
       <div>
         ${heading}
         ${description === '' ? '' : html`<div class="description">${safeDescription(description)}</div>`}

@@ -101,22 +101,7 @@ chooser.addEventListener('change', () => {
   enqueue(chooser.files)
   chooser.value = ''
 })
-
-const hasFiles = ({ dataTransfer }) => dataTransfer?.types.includes('Files') === true
-addEventListener('dragover', (event) => {
-  if (!hasFiles(event)) return
-  event.preventDefault()
-  section.classList.add('over')
-})
-addEventListener('dragleave', ({ relatedTarget }) => {
-  if (relatedTarget === null) section.classList.remove('over')
-})
-addEventListener('drop', (event) => {
-  if (!hasFiles(event)) return
-  event.preventDefault()
-  section.classList.remove('over')
-  enqueue(event.dataTransfer.files)
-})
+addEventListener('files-dropped', ({ detail: files }) => enqueue(files))
 
 // Block saving while uploads are running, because the product would be saved without those images.
 section.closest('form').addEventListener('submit', (event) => {

@@ -22,7 +22,7 @@ export function imageRow({ src, alt }: Image, index: number, remark = ''): Html 
         placeholder="Alt text"
         aria-label="Alt text for image ${number}"
       />
-      <div class="image-tools">
+      <div class="image-tools row">
         <label class="position"
           >Position <input type="number" name="${name}.place" value="${number}" min="1" max="250"
         /></label>

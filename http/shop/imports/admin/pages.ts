@@ -93,7 +93,7 @@ function nextStepHtml(job: ImportJob): Html | '' {
     return html`<p>This file has been <a href="${importHref(importedAs)}">imported</a>.</p>`
   const count = created + updated
   if (count === 0) return html`<p>There is nothing to import. <a href="${path}">Choose another file</a></p>`
-  return html`<form method="post" action="${importHref(id)}" class="confirm-form">
+  return html`<form method="post" action="${importHref(id)}" class="confirm-form row">
     <button>Import ${formatCount(count, 'product')}</button>
     ${rejectedLines === 0 ? '' : html`<small>Lines with errors will be skipped.</small>`}
     <a href="${path}">Choose another file</a>

@@ -104,7 +104,7 @@ function listHtml({ shop, staff }: AdminVisit, page: Overview['page']): Html {
   const rows = page.items.map(({ event, audience, mail: { to, subject } }) => [
     relativeTime(shop, event.at),
     html`${mayReadMail(staff, event) ? html`<a href="${mailHref(event.number, audience)}">${subject}</a>` : subject}
-      <small class="receiver">${formatEmail(to)}</small>`,
+      <small class="receiver breakable">${formatEmail(to)}</small>`,
   ])
   const empty = 'No recent emails. Place an order to see its confirmation here.'
   return html`${listTable('list mails', [], rows, empty)}

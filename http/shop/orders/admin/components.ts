@@ -145,9 +145,9 @@ const itemsShownMax = 3
 export function itemsHtml(order: OrderRecord): Html {
   const lines = listShippedLines(order)
   const rest = lines.length - itemsShownMax
-  return html`<ul class="items">
-    ${lines.slice(0, itemsShownMax).map(({ quantity, title }) => html`<li>${quantity} × ${title}</li>`)}
-    ${rest > 0 ? html`<li>and ${rest} more</li>` : ''}
+  return html`<ul class="items plain-list">
+    ${lines.slice(0, itemsShownMax).map(({ quantity, title }) => html`<li class="truncated">${quantity} × ${title}</li>`)}
+    ${rest > 0 ? html`<li class="truncated">and ${rest} more</li>` : ''}
   </ul>`
 }
 

@@ -173,7 +173,7 @@ async function ordersView({ shop, context }: AdminVisit): Promise<View | Respons
   const body = html`${pageHead('Orders', exportLinks('/admin/orders', filter))}
   ${Object.entries({ shipped, canceled, deleted }).map(doneNotice)} ${staleNotice(found)}
   ${tabs('Status', links)} ${filterForm(filter)}
-  ${user === undefined ? '' : html`<p class="active-filters"><a href="${listHref(filter, { user: '' })}">Customer filter ×</a></p>`}
+  ${user === undefined ? '' : html`<p class="active-filters breakable"><a href="${listHref(filter, { user: '' })}">Customer filter ×</a></p>`}
   ${listHtml(shop, found, filter)} ${nextPageLink('/admin/orders', filter, found.next)}`
   const cookie = shop.auth.createAdminCookie(context, filterCookie, new URLSearchParams(filter).toString())
   return { title: 'Orders', body, headers: { ...staleHeaders(found), 'Set-Cookie': cookie } }

@@ -44,7 +44,7 @@ function slipHtml(shop: AppContext, order: OrderRecord): Html {
   const due = i18n.t('sheet.collect', { amount: i18n.money(collect, order.currency) })
   return html`<article class="sheet" lang="${i18n.locale}">
     <p class="from">${branding.brand.name}</p>
-    <header>
+    <header class="spread">
       <h1>${i18n.t('sheet.slip')} <small>${formatOrderNumber(order)}</small></h1>
       <p>${i18n.day(createdAt)}</p>
     </header>
@@ -61,7 +61,7 @@ function slipsView(shop: AppContext, selected: readonly OrderRecord[]): View {
     .filter((order) => !orders.includes(order))
     .map((order) => `${formatOrderNumber(order)} (${explainNotPacked(order)})`)
   const pages = orders.length === 1 ? 'One page' : `${orders.length} pages, one per order`
-  const body = html`<p class="on-screen">
+  const body = html`<p class="on-screen no-print">
       <button class="print" hidden>Print</button>
       ${selected.length === 0 ? 'Select at least one order.' : orders.length === 0 ? '' : `${pages}.`}
       ${others.length === 0 ? '' : `No packing slip for ${others.join(', ')}.`}

@@ -68,7 +68,7 @@ function quantityInput({ typed, errors = {} }: FormState, line: number, title: s
   if (left === 0) return html`<small>Returned</small>`
   const name = `quantity-${line}`
   const error = errors[name]
-  return html`<span class="units">
+  return html`<span class="units nowrap">
       <input
         type="number"
         name="${name}"

@@ -21,7 +21,7 @@ import type { Checkout, PricedCheckout } from './state.ts'
 export function choiceCard(name: string, value: string, isChecked: boolean, label: Html, id = ''): Html {
   const attributes = html`name="${name}" value="${value}" ${isChecked ? 'checked' : ''}`
   const input = html`<input type="radio" ${id && html`id="${id}"`} ${attributes} />`
-  return html`<label class="choice">${input} ${label}</label>`
+  return html`<label class="choice inline">${input} ${label}</label>`
 }
 
 function shippingRefusalText({ shop, quoted, destination }: PricedCheckout): string {
@@ -41,8 +41,10 @@ export function shippingFields(checkout: PricedCheckout): Html {
   const chosen = quoted.quote.shippingMethod?.name
   const choices = quoted.shippingOptions.map((option, index) => {
     const price = option.price === 0 ? i18n.t('totals.free') : i18n.money(option.price, cart.currency)
-    const label = html`<span>${option.name} <small>${deliveryText(i18n, option)}</small></span>
-      <strong>${price}</strong>`
+    const label = html`<span
+        >${option.name} <small class="subline">${deliveryText(i18n, option)}</small></span
+      >
+      <strong class="nowrap">${price}</strong>`
     return choiceCard('shippingMethod', option.name, option.name === chosen, label, `shipping-${index}`)
   })
   const fields = html`<fieldset>
@@ -71,7 +73,7 @@ export function paymentFields(checkout: PricedCheckout): Html {
   const chosen = methods.find((method) => method === typed['paymentMethod']) ?? methods[0]
   const choice = (method: PaymentMethod): Html => {
     const { name, description } = describeMethod(shop, method)
-    const label = html`<span>${name} <small>${description}</small></span>`
+    const label = html`<span>${name} <small class="subline">${description}</small></span>`
     return choiceCard('paymentMethod', method, method === chosen, label, `payment-${method}`)
   }
   return html`<div id="payment">
@@ -90,8 +92,10 @@ export function discountFields({ shop: { i18n, node }, quoted, codeError }: Pric
   const orderLink =
     codeError?.order && html` <a href="/orders/${codeError.order}">${i18n.t('checkout.orderedLink')}</a>`
   const appliedHtml = (code: string): Html =>
-    html`<p class="applied-code">
-      <span>${i18n.write('discount.applied', { code: html`<strong>${code}</strong>` })}</span>
+    html`<p class="applied-code spread">
+      <span class="breakable"
+        >${i18n.write('discount.applied', { code: html`<strong>${code}</strong>` })}</span
+      >
       <button
         id="remove-code"
         class="link"
@@ -132,7 +136,7 @@ export function summaryLines({ shop, cart: { items, currency } }: Checkout): Htm
   const row = (item: CartItemView): Html =>
     html`<li>
       ${productImage(item.image, '', 'thumbnail')}
-      <span class="item-details">
+      <span class="item-details breakable">
         ${itemTitle(i18n, item)}<br />
         <small>${item.quantity} × ${i18n.money(item.unitPrice, currency)}</small>
         ${itemUnitPrice(shop, item, currency)} ${itemRemark(shop, item, currency)}
@@ -155,7 +159,7 @@ export function summaryTotals(checkout: PricedCheckout): Html {
   const { shop, cart } = checkout
   const { i18n } = shop
   const { hash, quote, shippingProblem } = checkout.quoted
-  const remark = (text: string): Html => html`<p class="total-remark">${text}</p>`
+  const remark = (text: string): Html => html`<p class="total-remark muted">${text}</p>`
   return html`<div id="totals">
     ${hidden({ hash })} ${totalsHtml(i18n, quote, cart.currency, undefined, 'total')}
     ${noTaxNote(checkout.shop)} ${isTaxOpen(checkout) ? remark(i18n.t('checkout.taxLater')) : ''}

@@ -130,7 +130,7 @@ function legalLinks({ i18n, node }: AppContext): Html | '' {
     (page, index) =>
       html`${index === 0 ? '' : ', '}<a href="${contentPageHref(page)}" target="_blank">${page.title}</a>`,
   )
-  return html`<p class="legal-links">${i18n.write('checkout.legal', { links: html`${links}` })}</p>`
+  return html`<p class="legal-links muted">${i18n.write('checkout.legal', { links: html`${links}` })}</p>`
 }
 
 /** Enter presses a form's first button, which must not be one that applies a code or changes the cart. */
@@ -161,8 +161,8 @@ function checkoutForm(checkout: PricedCheckout, feedback: Feedback): Html {
       ${isPriced ? updateButton(i18n.t('checkout.update'), 'shipping') : ''}
       ${isRepeat ? '' : paymentFields(checkout)} ${field(filled, { ...note, label: i18n.t('checkout.note') })}
     </div>
-    <aside class="summary" aria-label="${i18n.t('checkout.summary')}">
-      <div class="summary-head">
+    <aside class="summary panel" aria-label="${i18n.t('checkout.summary')}">
+      <div class="summary-head row spread">
         <h2>${i18n.t('checkout.summary')}</h2>
         <a href="/cart">${i18n.t('checkout.changeCart')}</a>
       </div>

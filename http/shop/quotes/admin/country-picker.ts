@@ -40,7 +40,7 @@ function countryPicker(state: FormState, home: string | null): Html {
   )
   const group = (name: string, legend: string, choices: readonly Choice[]): Html =>
     html`<fieldset class="countries ${name}">
-      <legend>${legend}</legend>
+      <legend class="muted">${legend}</legend>
       <div>${choices.map(([code, label]) => checkbox(form, prefix + code, label))}</div>
     </fieldset>`
   const names = abroad.filter(([code]) => chosen.has(code)).map(([, name]) => name)

@@ -66,22 +66,11 @@ function parseRates(text: string): { line: number; rate: TaxRate }[] {
     )
   if (lines.length > taxRatesMax) throw invalidField('rates', `a shop has at most ${taxRatesMax} tax rates`)
   return lines.map(({ content, line }) => {
-    const [country = '', region = '', postalPrefix = '', taxClass = '', rate = '', shipping = ''] = splitLine(
-      content,
-      line,
-    )
-    const rule = (shipping.toLowerCase() || 'goods') as TaxRate['shipping']
-    return {
-      line,
-      rate: {
-        country,
-        region,
-        postalPrefix,
-        taxClass,
-        rate: normalizePercent(readPercent(rate)),
-        shipping: rule,
-      },
-    }
+    const cells = splitLine(content, line)
+    const [country = '', region = '', postalPrefix = '', taxClass = '', percent = '', rule = ''] = cells
+    const rate = normalizePercent(readPercent(percent))
+    const shipping = (rule.toLowerCase() || 'goods') as TaxRate['shipping']
+    return { line, rate: { country, region, postalPrefix, taxClass, rate, shipping } }
   })
 }
 

@@ -63,7 +63,7 @@ function formHtml(visit: AdminVisit, rows: readonly StockRow[], key: string): Ht
         ${rows.map((row, at) => rowHtml(row, at, { canWrite, hasFocus: at === firstError }))}
       </tbody>
     </table>
-    ${canWrite ? html`<div class="actions"><button>Save</button> <small>Quantities exclude units that are already ordered.</small></div>` : ''}
+    ${canWrite ? html`<div class="actions"><button>Save</button> <small class="muted">Quantities exclude units that are already ordered.</small></div>` : ''}
   </form>`
 }
 

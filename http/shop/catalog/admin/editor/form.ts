@@ -32,8 +32,10 @@ function seoSection(form: Section, handle: Handle | null): Html {
   return html`<section class="box" id="seo">
     <h2>Search engine listing</h2>
     <div class="search-result">
-      <small>${form.shop.publicUrl ?? ''}/products/<span data-shows="handle">${slug}</span></small>
-      <strong data-shows="title">${seoTitle || title}</strong>
+      <small class="truncated"
+        >${form.shop.publicUrl ?? ''}/products/<span data-shows="handle">${slug}</span></small
+      >
+      <strong class="truncated" data-shows="title">${seoTitle || title}</strong>
       <span data-shows="description">${seoDescription || plainText(description)}</span>
     </div>
     ${text(form, 'seoTitle', 'SEO title', { hint: 'About 60 characters are shown. If empty, the title is used.' })}

@@ -25,7 +25,7 @@ function valuesHtml({ errors, action, rows }: Section, { name, values }: OptionD
   const known = shown.map(([, { value }]) => value)
   const partial = `Showing the ${shown.length} of ${values.length} values that this page uses.`
   const note = shown.length < values.length ? html`<small>${partial}</small>` : ''
-  return html`${itemList(items, 'option-values')} ${note} ${datalist(`known-${column}`, known)}`
+  return html`${itemList(items, 'option-values plain-list')} ${note} ${datalist(`known-${column}`, known)}`
 }
 
 function optionHtml(section: Section, option: OptionDraft, column: number): Html {
@@ -61,6 +61,8 @@ export function optionsSection(section: Section): Html {
     <p><small>${help}</small></p>
     ${options.map((option, column) => optionHtml(section, option, column))}
     ${options.length < optionsMax ? another : ''}
-    <div class="buttons">${stepButton(`${section.action}#variants`, 'update', 'Update variants')}</div>
+    <div class="buttons toolbar">
+      ${stepButton(`${section.action}#variants`, 'update', 'Update variants')}
+    </div>
   </section>`
 }

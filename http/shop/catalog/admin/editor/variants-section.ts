@@ -149,8 +149,10 @@ function rowHtml(list: List, row: Row): Html {
       ${details}
     </div>`
   const name = nameVariant(variant)
-  return html`<fieldset class="variant-row" aria-label="${name}">
-    <div class="variant-name">${productImage(variant.image, '', 'thumbnail')}<strong>${name}</strong></div>
+  return html`<fieldset class="variant-row" data-row aria-label="${name}">
+    <div class="variant-name inline">
+      ${productImage(variant.image, '', 'thumbnail')}<strong>${name}</strong>
+    </div>
     ${main}
     <details ${needsDetails(list, row) ? 'open' : ''}>
       <summary aria-label="More about ${name}">More</summary>
@@ -161,13 +163,13 @@ function rowHtml(list: List, row: Row): Html {
 
 function toolsHtml({ draft, errors, action, matchesCount, imageChoices, taxClasses, unapplied }: List): Html {
   const target = `${action}#variants`
-  const finder = html`<div class="variant-tools">
+  const finder = html`<div class="variant-tools row">
     ${draftField(errors, 'filter', 'Find variants', draft.filter, { type: 'search', lengthMax: filterLengthMax, placeholder: 'Option value, SKU or barcode' })}
     ${stepButton(target, 'update', 'Find')}
   </div>`
   const { 'all.price': price = '', 'all.image': image = keepImage, 'all.taxClass': taxClass = '' } = unapplied
   const taxChoices = listTaxClassChoices(taxClasses)
-  const tools = html`<div class="variant-tools">
+  const tools = html`<div class="variant-tools row">
     ${draftField(errors, 'all.price', 'New price', price, { inputMode: 'decimal' })}
     ${draftField(errors, 'all.image', 'New image', image, { choices: [[keepImage, 'Unchanged'], ...imageChoices] })}
     ${taxChoices.length === 0 ? '' : draftField(errors, 'all.taxClass', 'New tax class', taxClass, { choices: [['', 'Unchanged'], ...taxChoices] })}
@@ -187,7 +189,7 @@ function pagerHtml({ action, page, pagesCount, matchesCount, rows, canWrite }: S
   }
   const first = (page - 1) * pageLength
   const range = `${first + 1}–${first + rows.length} of ${matchesCount.toLocaleString('en')}`
-  return html`<div class="buttons">
+  return html`<div class="buttons toolbar">
     ${turn(page - 1, 'Previous')} ${turn(page + 1, 'Next')}
     <small>${range}. Save applies your changes on all pages.</small>
   </div>`
@@ -203,7 +205,7 @@ export function variantsSection(section: Section): Html {
   const isSimple = count === 1 && draft.options.length === 0
   const missingCount = findMissingCombinations(draft).length
   const target = `${action}#variants`
-  const buttons = html`<div class="buttons">
+  const buttons = html`<div class="buttons toolbar">
     ${count < variantsMax ? stepButton(target, 'add', 'Add variant') : ''}
     ${missingCount === 0 ? '' : stepButton(target, 'fill', `Add ${formatCount(missingCount, 'missing combination')}`)}
   </div>`

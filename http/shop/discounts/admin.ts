@@ -1,0 +1,204 @@
+/** The list of discount codes, and the form of a code. */
+
+import { html } from 'hono/html'
+import {
+  discountCodeLengthMax,
+  getDiscountStatus,
+  normalizeCode,
+  type Discount,
+  type DiscountStatus,
+} from '../../../node/shop/discounts/discount.ts'
+import { formatCount } from '../../../node/util/format-count.ts'
+import { Temporal } from '../../../node/util/temporal.ts'
+import type { AppContext } from '../../core/context.ts'
+import { type AdminVisit, adminPage } from '../../core/routes/admin-page.ts'
+import { capitalize } from '../../core/ui/admin-components.ts'
+import { searchInput, pageHead, addLink, listTable } from '../../core/ui/admin-lists.ts'
+import { nextPageLink } from '../../core/ui/components.ts'
+import { editPages, toRecordPaths } from '../../core/ui/forms/editor.ts'
+import { section, pair } from '../../core/ui/forms/fields.ts'
+import { doneNotice } from '../../core/ui/forms/form-page.ts'
+import { InputTypes } from '../../core/ui/forms/inputs.ts'
+import { formatMoney } from '../../core/ui/forms/numbers.ts'
+import { toDay } from '../../core/ui/i18n/days.ts'
+import type { Html, View } from '../../core/ui/layouts/layout.ts'
+import { pathCode } from './actions.ts'
+
+const path = '/admin/discounts'
+const pageSize = 100
+const usesLimitMax = 1_000_000_000
+const dayStyle = { dateStyle: 'medium', timeZone: 'UTC' } as const
+const badges: { readonly [status in DiscountStatus]: readonly [style: string, label: string] } = {
+  active: ['active', 'Active'],
+  scheduled: ['pending', 'Scheduled'],
+  expired: ['', 'Expired'],
+  'used-up': ['', 'Used up'],
+  disabled: ['', 'Disabled'],
+}
+
+/** Returns the last day of a discount that is valid until just before `endsAt`. */
+function toLastDay(endsAt: string, timeZone: string): string {
+  return toDay(new Date(Date.parse(endsAt) - 1).toISOString(), timeZone)
+}
+
+/** Returns the instant at which the day begins that is `daysLater` after `day`. */
+function toStartOfDay(day: string, timeZone: string, daysLater = 0): string {
+  const { epochMilliseconds } = Temporal.PlainDate.from(day)
+    .add({ days: daysLater })
+    .toZonedDateTime(timeZone)
+  return new Date(epochMilliseconds).toISOString()
+}
+
+/** Renders a discount's current status. */
+function statusBadge({ now }: AppContext, discount: Discount): Html {
+  const [style, label] = badges[getDiscountStatus(discount, new Date(now()).toISOString())]
+  return html`<span class="badge ${style}">${label}</span>`
+}
+
+function describeValue(shop: AppContext, { value }: Discount): string {
+  if (value.type === 'free-shipping') return 'Free shipping'
+  return `${value.type === 'percent' ? shop.i18n.percent(value.percent) : formatMoney(shop, value.amount)} off`
+}
+
+function describeConditions(
+  shop: AppContext,
+  { subtotalMin, isOncePerCustomer, startsAt, endsAt }: Discount,
+): string {
+  const { timeZone } = shop.node.quotes.settings().value
+  const format = (day: string): string => new Date(day).toLocaleDateString('en', dayStyle)
+  const parts = [
+    subtotalMin === null ? [] : `minimum ${formatMoney(shop, subtotalMin)}`,
+    isOncePerCustomer ? 'once per customer' : [],
+    startsAt === null ? [] : `from ${format(toDay(startsAt, timeZone))}`,
+    endsAt === null ? [] : `through ${format(toLastDay(endsAt, timeZone))}`,
+  ]
+  return capitalize(parts.flat().join(' · '))
+}
+
+function discountRow(shop: AppContext, discount: Discount): (Html | string)[] {
+  const { code, uses, usesMax } = discount
+  return [
+    html`<a href="${path}/${encodeURIComponent(code)}">${code}</a>`,
+    html`${describeValue(shop, discount)}<small>${describeConditions(shop, discount)}</small>`,
+    statusBadge(shop, discount),
+    usesMax === null ? String(uses) : `${uses} of ${usesMax}`,
+  ]
+}
+
+/** Returns a page of the discounts whose codes start with `prefix`. */
+async function findDiscounts({ node: { discounts } }: AppContext, prefix: string, cursor: string) {
+  const exact = cursor === '' ? await discounts.get(prefix) : null
+  const { items, next } = await discounts.list(cursor || prefix, pageSize)
+  const matching = items.filter(({ code }) => code.startsWith(prefix))
+  return {
+    items: exact === null ? matching : [exact, ...matching],
+    next: next?.startsWith(prefix) ? next : null,
+  }
+}
+
+/** Renders the list of discounts. */
+async function listView(visit: AdminVisit): Promise<View> {
+  const { shop, context } = visit
+  const { q = '', cursor = '' } = context.req.query()
+  const limit = (text: string): string => text.slice(0, discountCodeLengthMax).toWellFormed()
+  const { items, next } = await findDiscounts(shop, limit(normalizeCode(limit(q))), limit(cursor))
+  const rows = items.map((discount) => discountRow(shop, discount))
+  const isFiltered = q + cursor !== ''
+  const search = html`<form class="filters" method="get" action="${path}">
+    ${searchInput(q, { placeholder: 'Code starts with', label: 'Find a code', lengthMax: discountCodeLengthMax })}
+    <button class="secondary">Find</button>
+  </form>`
+  const empty = isFiltered
+    ? 'No codes found.'
+    : 'No discount codes yet. A code takes a percentage or an amount off an order, or makes its shipping free.'
+  const body = html`${pageHead('Discounts', addLink(`${path}/new`, 'Add code'))} ${doneNotice(visit, 'Code')}
+  ${rows.length > 20 || isFiltered ? search : ''}
+  ${listTable('list amounts discounts', ['Code', 'Discount', 'Status', 'Uses'], rows, empty)}
+  ${nextPageLink(path, { q }, next)}`
+  return { title: 'Discounts', body }
+}
+
+function valueInput(input: InputTypes, { node }: AppContext) {
+  const hint = node.quotes.settings().value.pricesIncludeTax ? 'Including tax.' : 'Before tax.'
+  const parts = {
+    type: input.radios('Type', [
+      ['percent', 'Percentage off the products'],
+      ['amount', 'Amount off the products'],
+      ['free-shipping', 'Free shipping'],
+    ]),
+    percent: input.percent('Percentage').onlyIf(({ type }) => type === 'percent'),
+    amount: input
+      .money('Amount', { hint, missing: 'Enter an amount.' })
+      .onlyIf(({ type }) => type === 'amount'),
+  }
+  return input
+    .group(parts, ({ type, percent, amount }) => [type, pair(percent, amount)])
+    .refine(({ percent, amount }): Discount['value'] => {
+      if (percent !== null) return { type: 'percent', percent }
+      return amount === null ? { type: 'free-shipping' } : { type: 'amount', amount }
+    })
+}
+
+/** Returns the input of the first or last day. A time of day, which the API can set, stays unless the day changes. */
+function dayInput(input: InputTypes, shop: AppContext, end: 'first' | 'last', stored: string | null = null) {
+  const { timeZone } = shop.node.quotes.settings().value
+  const format = (instant: string): string => (end === 'first' ? toDay : toLastDay)(instant, timeZone)
+  const parse = (day: string): string =>
+    stored !== null && day === format(stored) ? stored : toStartOfDay(day, timeZone, end === 'first' ? 0 : 1)
+  const local = stored === null ? null : Temporal.Instant.from(stored).toZonedDateTimeISO(timeZone)
+  const time = local?.toPlainTime().toString({ smallestUnit: 'minute' })
+  const hint =
+    local === null || local.equals(local.startOfDay()) ? '' : `At ${time}, unless you change the day.`
+  const day = input.day(`${capitalize(end)} day`, { name: `${end}Day`, hint })
+  return day.convert(parse, format).optional()
+}
+
+const codeOptions = {
+  lengthMax: discountCodeLengthMax,
+  missing: 'Enter a code.',
+  hint: 'What shoppers enter at checkout, such as WELCOME10. Case and spaces do not matter.',
+}
+
+const formPages = editPages({
+  route: { ...toRecordPaths(path, 'code'), read: 'catalog:read', write: 'catalog:write' },
+  noun: 'code',
+  load: async ({ shop, context }) => {
+    const value = await shop.node.discounts.get(pathCode(context))
+    return value && { value, revision: value.revision }
+  },
+  initial: () => ({ value: { value: { type: 'percent' }, isEnabled: true } }),
+  inputs: (input, { shop, stored }) => ({
+    code: stored ? input.fixed(stored.value.code) : input.text('Code', codeOptions).refine(normalizeCode),
+    value: valueInput(input, shop),
+    subtotalMin: input.money('Minimum order', { hint: 'Before the discount and shipping.' }).optional(),
+    usesMax: input
+      .integer('Total uses', 1, usesLimitMax, { hint: 'A canceled order gives its use back.' })
+      .optional(),
+    isOncePerCustomer: input.checkbox('Once per customer', {
+      name: 'oncePerCustomer',
+      hint: 'By account and e-mail address. Only orders placed while this is on count.',
+    }),
+    startsAt: dayInput(input, shop, 'first', stored?.value.startsAt),
+    endsAt: dayInput(input, shop, 'last', stored?.value.endsAt),
+    isEnabled: input.checkbox('Enabled', {
+      name: 'enabled',
+      hint: 'Shoppers are told that a disabled code has expired.',
+    }),
+  }),
+  save: (discount, { shop, stored, revision }) => shop.node.discounts.put(discount, stored ? revision : 0),
+  remove: ({ shop, context }, revision) => shop.node.discounts.delete(pathCode(context), revision),
+  layout: (fields, { shop, stored }) => ({
+    title: stored?.value.code ?? 'Add discount code',
+    badge: stored
+      ? html`${statusBadge(shop, stored.value)} <small>${formatCount(stored.value.uses, 'use')}</small>`
+      : '',
+    listLabel: 'Discounts',
+    deleteWarning: 'Orders that used it keep their discount.',
+    fields: html`${section('Discount', [fields.code, fields.value])}
+    ${section('Conditions', [pair(fields.subtotalMin, fields.usesMax), fields.isOncePerCustomer])}
+    ${section('Availability', [pair(fields.startsAt, fields.endsAt), fields.isEnabled], `Both days are included, in the shop’s time zone (${shop.node.quotes.settings().value.timeZone}).`)}`,
+  }),
+})
+
+/** The admin pages that list, add, edit and delete discount codes. No code is `new`, because codes are in capitals. */
+export const discountPages = [adminPage('catalog:read').get(path, listView), ...formPages]

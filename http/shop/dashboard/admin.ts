@@ -89,7 +89,7 @@ function figuresHtml(shop: AppContext, { days, summary }: Sales): Html {
   const { toShip, awaitingPayment: unpaid, onHold } = summary
   const figure = (name: string, value: string, more: string | Html): Html =>
     html`<div class="panel">
-      <dt>${name}</dt>
+      <dt class="muted">${name}</dt>
       <dd>${value} <small>${more}</small></dd>
     </div>`
   return html`<dl class="figures">

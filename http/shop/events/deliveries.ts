@@ -25,7 +25,7 @@ export function readerStateHtml(shop: AppContext, state: ReaderState | null, nou
 function responseCell({ status, answer, durationMs }: Delivery): Html {
   const isSuccess = status !== null && status >= 200 && status < 300
   return html`<span class="badge ${isSuccess ? 'active' : 'dead'}">${status ?? 'no response'}</span>
-    <small>after ${durationMs.toLocaleString('en')} ms</small>
+    <small class="nowrap">after ${durationMs.toLocaleString('en')} ms</small>
     <span class="answer muted breakable">${answer}</span>`
 }
 
@@ -33,7 +33,7 @@ function eventCell({ event, type, subject }: Delivery): Html {
   if (event === null) return html`test event`
   const isOrder = type.startsWith('order.')
   return html`${type}
-    <small>${isOrder ? html`<a href="/admin/orders/${subject}">order</a>` : subject}</small>`
+    <small class="nowrap">${isOrder ? html`<a href="/admin/orders/${subject}">order</a>` : subject}</small>`
 }
 
 /** Renders delivery attempts. `action` renders the last cell of an attempt that is not a test. */

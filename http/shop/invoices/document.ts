@@ -27,7 +27,7 @@ const vatIdPattern = /^(?:[A-Z]{2}|ATU|CHE)[ -]?[0-9A-Z]?\d/
 
 /** Returns a page with documents. Browsers print its title, which must not have the shop's current name. */
 export function printView(title: string, actions: Content, documents: Content): View {
-  const body = html`<div class="invoice-actions row spread">${actions}</div>
+  const body = html`<div class="invoice-actions no-print row spread">${actions}</div>
     ${documents}`
   return { title, seoTitle: title, body, styles: [invoiceStyles], scripts: [coreAssets.printScript] }
 }

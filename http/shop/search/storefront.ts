@@ -36,7 +36,7 @@ function list(shop: AppContext, q: string, found: ReturnType<typeof suggest>): H
   const { total, nearest } = found
   const products = found.products.map(({ product, variant, image }) => {
     const name = html`<span>${product.title} ${listNotes(shop, product)}</span>`
-    const price = html`<strong>${formatListPrice(i18n, product)}</strong>`
+    const price = html`<strong class="nowrap">${formatListPrice(i18n, product)}</strong>`
     return option(
       productPath(product.handle, variant),
       productImage(image, '', 'thumbnail'),

@@ -82,7 +82,7 @@ async function listView({ shop, context }: AdminVisit): Promise<View> {
   const rows = items.map((item) => row(shop, item))
   const list = html`<form method="post" class="selectable" action="${path}">
     ${hidden({ status: status === 'open' ? 'resolved' : 'open' })}
-    ${table('list withdrawals', [selectAllCheckbox, 'Customer', 'Order', 'Status'], rows)}
+    ${table('list withdrawals breakable', [selectAllCheckbox, 'Customer', 'Order', 'Status'], rows)}
     <div class="toolbar">
       <button class="secondary">
         ${status === 'open' ? 'Mark selected as resolved' : 'Reopen selected'}

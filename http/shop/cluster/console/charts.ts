@@ -75,8 +75,7 @@ function chartHtml({ title, unit, lines, topMin, alertFrom }: Chart): Html {
   const top = roundUp(Math.max(topMin, peak))
   const width = Math.max(1, (worst?.points.length ?? 1) - 1)
   const isBad = now !== null && now >= alertFrom
-  const at =
-    worst?.node === null || worst === undefined || now === null || now === 0 ? '' : ` on ${worst.node}`
+  const at = now && worst?.node ? ` on ${worst.node}` : ''
   return html`<figure class="chart ${isBad ? 'bad' : ''}">
     <figcaption>
       ${title} <strong>${now === null ? '–' : formatNumber(now)}<small>${unit}</small></strong>

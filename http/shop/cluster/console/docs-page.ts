@@ -38,8 +38,7 @@ function schemaLink(schema: Schema | undefined): Html | string {
   return schema?.type === undefined ? '' : String(schema.type)
 }
 
-function contentHtml(content: Content | undefined): Html | string {
-  if (content === undefined) return ''
+function contentHtml(content: Content = {}): Html {
   return html`${Object.entries(content).map(
     ([media, { schema }]) => html`<span><code>${media}</code> ${schemaLink(schema)}</span> `,
   )}`

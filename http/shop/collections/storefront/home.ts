@@ -42,7 +42,7 @@ function welcome({ node, branding, i18n }: AppContext): Html {
 function featured(title: string, content: Html, link?: Html): Html {
   return html`<section class="featured">
     <header class="spread">
-      <h2>${title}</h2>
+      <h2 class="breakable">${title}</h2>
       ${link}
     </header>
     ${content}

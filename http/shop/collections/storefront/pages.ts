@@ -57,7 +57,7 @@ async function loadTiles({ catalog, search }: NodeApi, collections: readonly Col
 export function collectionTiles(tiles: readonly Tile[]): Html {
   const tile = ({ collection, src }: Tile): Html =>
     html`<a href="${collectionPath(collection)}">${productImage(src, '')}<span>${collection.title}</span></a>`
-  return itemList(tiles.map(tile), 'tiles plain-list')
+  return itemList(tiles.map(tile), 'tiles plain-list breakable')
 }
 
 function collectionPage(visit: Visit): View | Response {

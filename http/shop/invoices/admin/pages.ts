@@ -89,7 +89,7 @@ async function loadInvoices(shop: AppContext, order: OrderId, cursor?: string): 
 function retentionNotice(shop: AppContext, invoice: Invoice): Html | '' {
   const until = findBuyerRetainedUntil(shop, invoice)
   if (until === null) return ''
-  return html`<p class="notice invoice-notice">
+  return html`<p class="notice invoice-notice no-print">
     This customer was erased. Their name and address stay on ${invoice.number} through December 31,
     ${until.slice(0, 4)}.
   </p>`

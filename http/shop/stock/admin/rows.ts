@@ -123,7 +123,7 @@ export function rowHtml(row: StockRow, at: number, { canWrite, hasFocus }: RowOp
   const { variant, level, sku, handle, title, status } = row.item
   const disabled = canWrite ? '' : 'disabled'
   const checkbox = (name: string, label: string, isChecked: boolean): Html =>
-    html`<label
+    html`<label class="inline"
       ><input
         type="checkbox"
         name="${name}.${at}"

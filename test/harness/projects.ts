@@ -89,7 +89,7 @@ const projects: readonly Project[] = [
     name: 'deadlines',
     globs: [
       'node/core/network/{costs,libp2p}.test.ts',
-      '{node/shop/catalog,http/core/routes,http/shop/catalog/storefront}/text-costs.test.ts',
+      '{node/shop/catalog,http}/text-costs.test.ts',
       'http/core/{server/{public-ports,shared-port,slow-clients},routes/event-streams}.test.ts',
     ],
     isQuick: false,

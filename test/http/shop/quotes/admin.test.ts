@@ -1,41 +1,7 @@
-/** The admin pages for checkout settings and discount codes, without JavaScript. */
+/** The admin pages for checkout settings, without JavaScript. */
 
 import { describe, expect, test } from 'vitest'
-import { initialCheckoutSettings } from '../../../../node/shop/quotes/checkout-settings.ts'
-import { asAdmin, fetchFrom, startShop, type TestResponse } from '../../../fixtures/shop.ts'
-import { AdminClient, readFormFields } from '../../admin-client.ts'
-
-type Fields = { readonly [name: string]: string }
-
-/** Opens the admin of a German shop, whose locale writes a decimal comma. */
-async function openAdmin() {
-  const { app } = await startShop()
-  await fetchFrom(app, '/api/admin/shop', { method: 'PUT', headers: asAdmin, json: { locale: 'de' } })
-  await app.node.quotes.configure({ ...initialCheckoutSettings, country: 'DE', timeZone: 'Europe/Berlin' })
-  const clerk = await AdminClient.at(app)
-  const open = async (path: string): Promise<Fields> => readFields(await clerk.get(path))
-  return {
-    app,
-    clerk,
-    open,
-    settings: () => app.node.quotes.settings().value,
-    fill: async (path: string, fields: Fields) =>
-      await clerk.post(path, { ...(await open(path)), ...fields }),
-    ratePaths: async (list: string) =>
-      [...(await clerk.get(list)).text.matchAll(/href="(\/admin\/[\w/]+\/[0-9a-f]{16})"/g)].map(
-        ([, path]) => path!,
-      ),
-  }
-}
-
-function readFields({ text }: TestResponse): Fields {
-  const checked = text.replace(/<input\s+type="radio"(?![^>]*\schecked)[^>]*>/g, '')
-  return readFormFields(checked, 'settings-form')
-}
-
-function listErrors({ text }: TestResponse): string[] {
-  return [...text.matchAll(/id="(\w+)-error"/g)].map(([, name]) => name!)
-}
+import { type Fields, openAdmin, readFields, listErrors } from './clients.ts'
 
 describe('the general settings', () => {
   const path = '/admin/checkout'
@@ -214,73 +180,5 @@ describe('tax rates', () => {
     expect((await clerk.get('/admin/tax')).text).toMatch(
       /Germany, your own country, has no standard tax rate[^]*Austria: no standard tax rate[^]*France has a rate of only/,
     )
-  })
-})
-
-describe('a discount code', () => {
-  const [add, path] = ['/admin/discounts/new', '/admin/discounts/SPRING']
-
-  test('is valid through its last day in the shop’s time zone, also when the clocks change', async () => {
-    const { app, clerk, fill, open } = await openAdmin()
-    const days = { firstDay: '2027-03-01', lastDay: '2027-03-28' }
-    await fill(add, {
-      code: 'spring',
-      percent: '12,5',
-      subtotalMin: '50',
-      usesMax: '10',
-      oncePerCustomer: 'on',
-      ...days,
-    })
-    expect(await app.node.discounts.get('SPRING')).toMatchObject({
-      value: { type: 'percent', percent: '12.5' },
-      subtotalMin: 5_000,
-      startsAt: '2027-02-28T23:00:00.000Z',
-      endsAt: '2027-03-28T22:00:00.000Z',
-      isOncePerCustomer: true,
-      isEnabled: true,
-    })
-    expect(await open(path)).toMatchObject({ ...days, percent: '12,5' })
-    expect((await clerk.get('/admin/discounts?q=spr')).text).toMatch(
-      /SPRING[^]*through Mar 28, 2027[^]*0 of 10/,
-    )
-  })
-
-  test('gets each error at its field', async () => {
-    const { app, fill } = await openAdmin()
-    await fill(add, { code: 'SPRING', type: 'free-shipping' })
-    const cases: [Fields, string][] = [
-      [{ code: 'Spring' }, 'code'],
-      [{ percent: '0' }, 'percent'],
-      [{ percent: '110' }, 'percent'],
-      [{ type: 'amount', amount: '-5' }, 'amount'],
-      [{ usesMax: '0' }, 'usesMax'],
-      [{ firstDay: '2027-02-30' }, 'firstDay'],
-      [{ firstDay: '2027-03-02', lastDay: '2027-03-01' }, 'lastDay'],
-    ]
-    for (const [fields, name] of cases)
-      expect([fields, listErrors(await fill(add, { code: 'X', percent: '5', ...fields }))]).toEqual([
-        fields,
-        [name],
-      ])
-    expect((await app.node.discounts.list('', 10)).items).toMatchObject([
-      { value: { type: 'free-shipping' } },
-    ])
-  })
-
-  test('keeps an exact end when it is disabled, and is not changed by a stale form', async () => {
-    const { app, clerk, open } = await openAdmin()
-    const endsAt = '2027-03-01T11:30:00.000Z'
-    const json = { value: { type: 'free-shipping' }, endsAt }
-    await fetchFrom(app, '/api/admin/discounts/SPRING', { method: 'PUT', headers: asAdmin, json })
-    const { enabled: _enabled, ...form } = await open(path)
-    await clerk.post(path, form)
-    expect((await clerk.post(path, { ...form, enabled: 'on' })).status).toBe(412)
-    expect((await clerk.post(`${path}/delete`, form)).status).toBe(412)
-    expect(await app.node.discounts.get('SPRING')).toMatchObject({ isEnabled: false, endsAt })
-    expect((await clerk.post(`${path}/delete`, await open(path))).status).toBe(303)
-    expect([(await clerk.post(path, form)).status, await app.node.discounts.get('SPRING')]).toEqual([
-      412,
-      null,
-    ])
   })
 })

@@ -2,24 +2,29 @@
 
 import { html } from 'hono/html'
 import { describe, expect, test } from 'vitest'
-import { parseStaffName } from '../../../../../http/core/auth/roles.ts'
-import { check, checkQuery, parseJson } from '../../../../../http/core/routes/input.ts'
-import { plainText } from '../../../../../http/core/ui/description/plain-text.ts'
-import { safeDescription } from '../../../../../http/core/ui/description/sanitize.ts'
-import { findUnsupportedMarkup } from '../../../../../http/core/ui/description/unsupported.ts'
-import { parsePrice } from '../../../../../http/core/ui/i18n/price.ts'
-import { imageUrl } from '../../../../../http/core/ui/image.ts'
-import { accountBody } from '../../../../../http/shop/accounts/schemas.ts'
-import { productPatchBody, productsQuery } from '../../../../../http/shop/catalog/schemas.ts'
-import { ImportTally } from '../../../../../http/shop/imports/batches.ts'
-import { formatCsvHeader, formatCsvProduct } from '../../../../../http/shop/imports/csv/export.ts'
-import { readCsvProducts, type RowSpool } from '../../../../../http/shop/imports/csv/products.ts'
-import { productLine } from '../../../../../http/shop/imports/read.ts'
-import { readLines } from '../../../../../http/shop/imports/spool.ts'
-import { adminOrdersQuery, orderBody } from '../../../../../http/shop/orders/schemas.ts'
-import type { Product } from '../../../../../node/shop/catalog/product.ts'
-import { expectLinear } from '../../../../fixtures/linear.ts'
-import { product } from '../../../../fixtures/stores.ts'
+import { parseStaffName } from '../../http/core/auth/roles.ts'
+import { check, checkQuery, parseJson } from '../../http/core/routes/input.ts'
+import { plainText } from '../../http/core/ui/description/plain-text.ts'
+import { safeDescription } from '../../http/core/ui/description/sanitize.ts'
+import { findUnsupportedMarkup } from '../../http/core/ui/description/unsupported.ts'
+import { slugify } from '../../http/core/ui/format.ts'
+import { toPlainText } from '../../http/core/ui/forms/typed-text.ts'
+import { parsePrice } from '../../http/core/ui/i18n/price.ts'
+import { imageUrl } from '../../http/core/ui/image.ts'
+import { accountBody } from '../../http/shop/accounts/schemas.ts'
+import { findRegion } from '../../http/shop/addresses/regions.ts'
+import { productPatchBody, productsQuery } from '../../http/shop/catalog/schemas.ts'
+import { ImportTally } from '../../http/shop/imports/batches.ts'
+import { formatCsvHeader, formatCsvProduct } from '../../http/shop/imports/csv/export.ts'
+import { readCsvProducts, type RowSpool } from '../../http/shop/imports/csv/products.ts'
+import { productLine } from '../../http/shop/imports/read.ts'
+import { readLines } from '../../http/shop/imports/spool.ts'
+import { adminOrdersQuery, orderBody } from '../../http/shop/orders/schemas.ts'
+import type { Product } from '../../node/shop/catalog/product.ts'
+import { normalizeCode } from '../../node/shop/discounts/discount.ts'
+import { toStoredEmail } from '../../node/util/email.ts'
+import { expectLinear } from '../fixtures/linear.ts'
+import { product } from '../fixtures/stores.ts'
 
 /** Runs `work` and ignores a rejection; only the time matters here. */
 function ignoreRejection(work: () => unknown): void {
@@ -150,3 +155,14 @@ describe('linear time', () => {
     })
   })
 })
+
+const cleaners = {
+  findRegion: (text: string) => findRegion('US', text),
+  normalizeCode,
+  parseStaffName,
+  slugify,
+  toPlainText,
+  toStoredEmail,
+}
+
+test.for(Object.entries(cleaners))('%s takes linear time', async ([, clean]) => await expectLinear(clean))

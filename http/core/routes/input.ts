@@ -10,6 +10,7 @@ import {
   type FieldError,
   invalidRequest,
   invalidField,
+  requireValid,
 } from '../../../node/util/field-errors.ts'
 import { isCleanText, parseCommandId, type CommandId } from '../../../node/util/ids.ts'
 import { jsonSizeBytesMax } from '../limits.ts'
@@ -43,6 +44,9 @@ export function check<S extends z.ZodType>(schema: S, value: unknown, what: stri
   const parsed = schema.safeParse(value)
   if (parsed.success) return parsed.data
   const errors = listFieldErrors(parsed.error)
+  // A well-formed value that breaks a rule of this shop gets the same error as from the node.
+  if (parsed.error.issues.every((issue) => issue.code === 'custom' && issue.params?.['isShopRule'] === true))
+    requireValid(errors)
   const first = errors[0]
   const where = first === undefined || first.path === '' ? what : `${what}: ${first.path}`
   throw invalidRequest(`${where}: ${first?.message ?? 'not valid'}`, errors)

@@ -57,7 +57,7 @@ export function createMoneyCodec(schema: z.ZodType<z.output<typeof priceBody>, z
     decode: ({ amount, currency, digits }, { issues }) => {
       const own = getCurrency()
       const fail = (field: string, message: string) =>
-        issues.push({ code: 'custom', path: [field], message, input: amount })
+        issues.push({ code: 'custom', path: [field], message, input: amount, params: { isShopRule: true } })
       if (currency !== own.code) fail('currency', `the shop’s currency is ${own.code}`)
       else if (digits !== undefined && digits !== own.digits)
         fail('digits', `amounts in this shop have ${own.digits} digits, not ${digits}`)

@@ -77,6 +77,7 @@ const changeEndpoint = {
     'If-None-Match': z.literal('*').optional(),
   }),
   bodySizeBytesMax: largeJsonSizeBytesMax,
+  cacheControl: 'no-cache',
   responses: { 200: productResponse },
   problems: catalogWriteProblems,
 } as const

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest'
 import { z } from 'zod'
+import { check } from '../../../../http/core/routes/input.ts'
 import { encode, inCurrency, moneyBody, moneyResponse } from '../../../../http/core/routes/money.ts'
 
 const yen = { code: 'JPY', digits: 0 }
@@ -21,6 +22,7 @@ test('another currency or other digits are errors of that field', () => {
     { path: ['fees', 0, 'currency'], message: 'the shop’s currency is JPY' },
     { path: ['fees', 1, 'digits'], message: 'amounts in this shop have 0 digits, not 2' },
   ])
+  expect(() => inCurrency(yen, () => check(body, { fees }, 'body'))).toThrow(/^fees\.0\.currency: /)
 })
 
 test('no currency is left behind, even by a parse that throws', () => {

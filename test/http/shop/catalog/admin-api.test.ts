@@ -47,6 +47,7 @@ describe('product administration', () => {
     thenBy({ op: 'merge', handle: 'lamp' as Handle, fields: { title: 'Theirs' } })
     const first = await put('Mine')
     expect([first.status, first.json['title'], first.headers.get('etag')]).toEqual([200, 'Mine', '"4"'])
+    expect(first.headers.get('cache-control')).toBe('no-cache')
     thenBy({ op: 'delete', handle: 'lamp' as Handle })
     const second = await put('Mine again')
     expect([second.status, second.json['title']]).toEqual([200, 'Mine again'])

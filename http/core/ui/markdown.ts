@@ -20,9 +20,9 @@ const markdown = new Marked({
     def: off,
     html: off,
     tag: off,
-    // As in "20*30*40 cm" and "5~10 or 20~30".
+    // As in "20*30*40 cm", "5~10 or 20~30", and the "(*)" of the EU's model withdrawal form.
     emStrong: (text, _masked, before = '') =>
-      /^\w\*[^*]/.test(before + text.slice(0, 2)) ? undefined : false,
+      /^(\w\*[^*]|\(\*\))/.test(before + text.slice(0, 2)) ? undefined : false,
     del: (text) => (text.startsWith('~~') ? false : undefined),
   },
   renderer: {
@@ -48,7 +48,7 @@ export function markdownToHtml(typed: string, stored = ''): string | null {
   // A form normalizes line ends.
   if (typed.trim() === stored.replaceAll(/\r\n?/g, '\n').trim()) return stored
   if (typed.trim() === '' || looksLikeHtml.test(typed)) return typed
-  const convert = (): string => markdown.parse(typed, { async: false }).trim()
+  const convert = (): string => markdown.parse(typed.trimEnd(), { async: false }).trim()
   try {
     // Only a script's timeout can interrupt synchronous code.
     return runInNewContext('convert()', { convert }, { timeout: timeoutMs }) as string

@@ -12,12 +12,14 @@ import { formatCount } from '../../../node/util/format-count.ts'
 import { Temporal } from '../../../node/util/temporal.ts'
 import type { AppContext } from '../../core/context.ts'
 import { type AdminVisit, adminPage } from '../../core/routes/admin-page.ts'
+import { unmatchedRevision } from '../../core/routes/versions.ts'
 import { capitalize } from '../../core/ui/admin-components.ts'
 import { searchInput, pageHead, addLink, listTable } from '../../core/ui/admin-lists.ts'
 import { nextPageLink } from '../../core/ui/components.ts'
 import { editPages, toRecordPaths } from '../../core/ui/forms/editor.ts'
 import { section, pair } from '../../core/ui/forms/fields.ts'
 import { doneNotice } from '../../core/ui/forms/form-page.ts'
+import { Invalid } from '../../core/ui/forms/input.ts'
 import { InputTypes } from '../../core/ui/forms/inputs.ts'
 import { formatMoney } from '../../core/ui/forms/numbers.ts'
 import { toDay } from '../../core/ui/i18n/days.ts'
@@ -143,8 +145,11 @@ function valueInput(input: InputTypes, { node }: AppContext) {
 function dayInput(input: InputTypes, shop: AppContext, end: 'first' | 'last', stored: string | null = null) {
   const { timeZone } = shop.node.quotes.settings().value
   const format = (instant: string): string => (end === 'first' ? toDay : toLastDay)(instant, timeZone)
-  const parse = (day: string): string =>
-    stored !== null && day === format(stored) ? stored : toStartOfDay(day, timeZone, end === 'first' ? 0 : 1)
+  const parse = (day: string): string | Invalid => {
+    if (stored !== null && day === format(stored)) return stored
+    if (!day.startsWith('2')) return new Invalid('Enter a date, such as 2027-01-31.')
+    return toStartOfDay(day, timeZone, end === 'first' ? 0 : 1)
+  }
   const local = stored === null ? null : Temporal.Instant.from(stored).toZonedDateTimeISO(timeZone)
   const time = local?.toPlainTime().toString({ smallestUnit: 'minute' })
   const hint =
@@ -185,8 +190,11 @@ const formPages = editPages({
       hint: 'Shoppers are told that a disabled code has expired.',
     }),
   }),
-  save: (discount, { shop, stored, revision }) => shop.node.discounts.put(discount, stored ? revision : 0),
-  remove: ({ shop, context }, revision) => shop.node.discounts.delete(pathCode(context), revision),
+  // The revision 0 requires a new code.
+  save: (discount, { shop, stored, revision }) =>
+    shop.node.discounts.put(discount, stored ? revision || unmatchedRevision : 0),
+  remove: ({ shop, context }, revision) =>
+    shop.node.discounts.delete(pathCode(context), revision || unmatchedRevision),
   layout: (fields, { shop, stored }) => ({
     title: stored?.value.code ?? 'Add discount code',
     badge: stored

@@ -7,8 +7,9 @@ export function serializeDelivery({ event, ...delivery }: { readonly event: numb
   return { event: event === null ? null : String(event), ...delivery }
 }
 
-const subjects = new Set(eventTypes.map((type) => type.split('.')[0] as string))
-const knownTypes: ReadonlySet<string> = new Set([...eventTypes, ...subjects])
+/** The first parts of all event types: `order` for `order.placed`. */
+export const eventSubjects = new Set(eventTypes.map((type) => type.split('.')[0] as string))
+const knownTypes: ReadonlySet<string> = new Set([...eventTypes, ...eventSubjects])
 
 /**
  * An event type (`order.placed`) or its prefix (`order`) to filter by. Unknown names are rejected, because a typo would

@@ -9,7 +9,7 @@ import { adminPage, type AdminVisit } from '../../core/routes/admin-page.ts'
 import { check } from '../../core/routes/input.ts'
 import { readForm, seeOther } from '../../core/routes/page.ts'
 import { keyField } from '../../core/routes/request-schemas.ts'
-import { breadcrumb, relativeTime } from '../../core/ui/admin-components.ts'
+import { breadcrumb, relativeTime, capitalize } from '../../core/ui/admin-components.ts'
 import { pageHead } from '../../core/ui/admin-lists.ts'
 import { hidden, table } from '../../core/ui/components.ts'
 import { Editor } from '../../core/ui/forms/editor.ts'
@@ -29,10 +29,8 @@ import { Input, Invalid } from '../../core/ui/forms/input.ts'
 import { InputTypes } from '../../core/ui/forms/inputs.ts'
 import type { Html, View } from '../../core/ui/layouts/layout.ts'
 import { deliveriesHtml, readerStateHtml } from '../events/deliveries.ts'
-import { parseFeedCursor, feedCursorSchema } from '../events/schemas.ts'
+import { parseFeedCursor, feedCursorSchema, eventSubjects } from '../events/schemas.ts'
 import { requireWebhook, unknownWebhook, webhookBody, webhookName } from './actions.ts'
-
-const subjects = { order: 'Orders', account: 'Accounts', product: 'Products', shop: 'Shop' } as const
 
 type WebhookDetails = Awaited<ReturnType<typeof requireWebhook>>
 
@@ -46,7 +44,8 @@ const path = '/admin/webhooks'
 const webhookHref = (name: string): string => `${path}/${name}`
 
 function eventsHtml(form: FormState, name: string): Html {
-  const groups = Object.entries(subjects).map(([subject, title]) => {
+  const groups = [...eventSubjects].sort().map((subject) => {
+    const title = capitalize(subject.replaceAll('-', ' '))
     const types = eventTypes.filter((type) => type.startsWith(`${subject}.`))
     const boxes = types.map((type) => checkbox(form, `event.${type}`, eventLabel(type)))
     return fieldGroup(form, subject, title, [checkbox(form, `event.${subject}`, 'all events'), boxes])

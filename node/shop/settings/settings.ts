@@ -2,6 +2,7 @@ import type { ChangePuller } from '../../core/log/change-puller.ts'
 import type { Core } from '../../core/wiring.ts'
 import { Emitter } from '../../util/emitter.ts'
 import { SoukError, isSoukError } from '../../util/errors.ts'
+import { requireValid, toFieldErrors } from '../../util/field-errors.ts'
 import type { LogIndex } from '../../util/ids.ts'
 import { Watermark } from '../../util/timing.ts'
 import { setSetting } from './commands.ts'
@@ -62,10 +63,16 @@ export class SettingsService {
 
   /**
    * Writes a setting if `revision` is current, waits briefly for the local replica, and returns the new revision.
-   * @throws SoukError `precondition-failed`, `too-large`, `no-primary` or `outcome-unknown`.
+   * @throws SoukError `invalid-request`, `precondition-failed`, `too-large`, `no-primary` or `outcome-unknown`.
    */
-  async write<Value>({ name, schema }: Setting<Value>, value: Value, revision: number): Promise<number> {
-    const json = JSON.stringify(schema.parse(value))
+  async write<Value>(
+    { name, schema }: Setting<Value>,
+    value: NoInfer<Value>,
+    revision: number,
+  ): Promise<number> {
+    const { data, error } = schema.safeParse(value)
+    requireValid(toFieldErrors(error))
+    const json = JSON.stringify(data)
     if (json.length > settingLengthMax)
       throw new SoukError('too-large', `the setting is larger than ${settingLengthMax / 1_000} kB`)
     const { revision: next } = await this.#context.log.submit(setSetting, { name, revision, json })

@@ -42,7 +42,7 @@ export type InputOptions = Partial<Omit<Field, 'label' | 'isOptional'>> & {
   readonly errorPath?: RegExp
 }
 
-const daySchema = z.iso.date().startsWith('2')
+const daySchema = z.iso.date()
 
 function control<Value>(
   label: string,

@@ -139,7 +139,9 @@ const hints = {
 function brandInputs(input: InputTypes, visit: AdminVisit) {
   const text = (label: string, options: InputOptions) =>
     input.text(label, { ...options, marker: '' }).default('')
-  const restrict = <Value>(one: Input<Value>) => (isLimited(visit) ? input.fixed(undefined) : one)
+  // A restricted input is still read, so that `writeBrand` refuses a change instead of dropping it.
+  const restrict = <Value>(one: Input<Value>) =>
+    isLimited(visit) ? new Input<Value>({ ...one.definition, render: () => '' }) : one
   const footer = input.group({
     text: text('Text', { name: 'footer', rows: 3, hint: hints.footer }),
     links: text('Links', { rows: 3, hint: hints.links }).convert(parseLinks, (links) =>
@@ -161,7 +163,7 @@ function brandInputs(input: InputTypes, visit: AdminVisit) {
     darkLogo: restrict(logoInput(visit.shop, 'darkLogo', 'Logo for dark mode', hints.darkLogo)),
     accent: text('Buttons and links', { type: 'color' }),
     paper: text('Background', { type: 'color' }),
-    footer: restrict(footer),
+    footer: isLimited(visit) ? restrict(footer.default(undefined)) : footer,
     texts: textsInput(input, visit),
   }
 }

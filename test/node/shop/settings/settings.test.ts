@@ -69,3 +69,11 @@ test('a stored value that fails validation reads as the default, and can be repl
   await cluster.run(settings.write(greeting, { text: 'again' }, revision))
   expect(settings.read(greeting).value.text).toBe('again')
 })
+
+test('a value that does not fit the schema gets an error at its field', async () => {
+  const cluster = await startCluster({ nodes: 1 })
+  const partial = {}
+  // @ts-expect-error The type comes from the setting alone, so a form that lacks an input does not compile.
+  const write = cluster.hosts[0]!.api.settings.write(greeting, partial, 0)
+  await expect(write).rejects.toMatchObject({ code: 'invalid-request', data: { errors: [{ path: 'text' }] } })
+})

@@ -63,3 +63,9 @@ test.each([
   expect([failed.status, readFields(failed)]).toEqual([status, typed])
   expect(failed.text).toContain(message)
 })
+
+test('a form without a revision is stale', async () => {
+  const { clerk, form } = await openForm()
+  for (const target of [path, `${path}/delete`])
+    expect((await clerk.post(target, { ...form, revision: '' })).status).toBe(412)
+})

@@ -16,8 +16,8 @@ import {
 } from './ids.ts'
 
 /** Returns a schema for well-formed text without NUL. Commands and messages use it instead of `z.string()`. */
-export function text() {
-  return z.string().refine(isCleanText, 'not well-formed text')
+export function text(message = 'not well-formed text') {
+  return z.string().refine(isCleanText, message)
 }
 
 /** Wraps an id parser in a schema, so that each id format is defined only once. */

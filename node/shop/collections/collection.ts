@@ -2,7 +2,7 @@
 
 import { z } from 'zod'
 import { SoukError } from '../../util/errors.ts'
-import { isCleanText } from '../../util/ids.ts'
+import { text } from '../../util/id-schemas.ts'
 import { priceAmountMax } from '../../util/money.ts'
 import { getRevision } from '../../util/revisions.ts'
 import type { ProductQuery } from '../search/product-query.ts'
@@ -19,11 +19,10 @@ export const featuredCollectionsMax = 8
 /** The maximum length of each text. */
 export const lengthsMax = { handle: 100, title: 100, html: 10_000, name: 255, alt: 500, label: 60, href: 500 }
 
-const text = (lengthMax: number) =>
-  z.string().trim().max(lengthMax).refine(isCleanText, 'contains invalid characters')
+const trimmed = (lengthMax: number) => text('contains invalid characters').trim().max(lengthMax)
 
 /** Validates the handle of a new collection. */
-export const collectionHandleSchema = text(lengthsMax.handle).regex(
+export const collectionHandleSchema = trimmed(lengthsMax.handle).regex(
   /^[\p{L}\p{N}][\p{L}\p{M}\p{N}_-]*$/u,
   'use letters, digits and hyphens',
 )
@@ -33,25 +32,25 @@ export const collectionSorts = ['manual', 'title', 'price', '-price', 'newest'] 
 
 function defineSchemas(object: typeof z.object) {
   const image = object({
-    src: text(2_000).regex(
+    src: trimmed(2_000).regex(
       /^([Hh][Tt][Tt][Pp][Ss]?:\/\/\S+|\/drawings\/[^/]+|\/pictures\/[0-9a-f]{32}\/\d{1,5}x\d{1,5}\.webp)$/,
       'expected the `src` of an uploaded image, or an absolute URL',
     ),
-    alt: text(lengthsMax.alt).default(''),
+    alt: trimmed(lengthsMax.alt).default(''),
   })
-  const names = z.array(text(lengthsMax.name).min(1)).max(filterValuesMax).default([])
+  const names = z.array(trimmed(lengthsMax.name).min(1)).max(filterValuesMax).default([])
   const price = z.int().min(0).max(priceAmountMax).nullable().default(null).describe('Minor units')
   const filter = object({ categories: names, tags: names, vendors: names, minPrice: price, maxPrice: price })
   const collection = object({
-    title: text(lengthsMax.title).min(1),
-    description: text(lengthsMax.html).default('').describe('HTML'),
+    title: trimmed(lengthsMax.title).min(1),
+    description: trimmed(lengthsMax.html).default('').describe('HTML'),
     image: image.nullable().default(null),
     filter: filter
       .nullable()
       .default(null)
       .describe('A product must have one value of each list that is not empty, and a price in the range'),
     products: z
-      .array(z.string().min(1).max(lengthsMax.name))
+      .array(text().min(1).max(lengthsMax.name))
       .max(chosenProductsMax)
       .default([])
       .describe('Without a `filter`: the handles of the chosen products, in order'),
@@ -60,19 +59,19 @@ function defineSchemas(object: typeof z.object) {
     inMenu: z.boolean().default(true).describe('Whether the header links to the collection'),
   })
   const button = object({
-    label: text(lengthsMax.label).min(1),
-    href: text(lengthsMax.href).regex(
+    label: trimmed(lengthsMax.label).min(1),
+    href: trimmed(lengthsMax.href).regex(
       /^(\/|([Hh][Tt][Tt][Pp][Ss]?:\/\/[^\s\\]|\/[^\s\\/])[^\s\\]*)$/,
       'expected a URL such as /collections/sale or https://example.com',
     ),
   })
   const home = object({
-    heading: text(lengthsMax.title).default('').describe('If empty, the shop’s name'),
-    text: text(lengthsMax.html).default('').describe('HTML. If empty, the shop’s description'),
+    heading: trimmed(lengthsMax.title).default('').describe('If empty, the shop’s name'),
+    text: trimmed(lengthsMax.html).default('').describe('HTML. If empty, the shop’s description'),
     image: image.nullable().default(null),
     button: button.nullable().default(null).describe('If null, the button leads to all products'),
     collections: z
-      .array(text(lengthsMax.handle))
+      .array(trimmed(lengthsMax.handle))
       .max(featuredCollectionsMax)
       .default([])
       .describe('The handles of the collections to show, in order. If empty, the newest products are shown'),
@@ -85,7 +84,7 @@ export const bodySchemas = defineSchemas(z.strictObject as typeof z.object)
 const stored = defineSchemas(z.object)
 
 /** A stored collection. Its handle is not validated again, because an older Unicode version may lack its letters. */
-export const collectionSchema = stored.collection.extend({ handle: z.string() })
+export const collectionSchema = stored.collection.extend({ handle: text() })
 /** A named list of products: those that match a filter, or chosen ones. */
 export type Collection = z.output<typeof collectionSchema>
 /** The welcome and the collections of the home page. */

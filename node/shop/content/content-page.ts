@@ -1,7 +1,7 @@
 /** Schemas of content pages: merchant-written pages such as an imprint or a return policy. */
 
 import { z } from 'zod'
-import { isCleanText } from '../../util/ids.ts'
+import { text } from '../../util/id-schemas.ts'
 import type { Setting } from '../settings/setting.ts'
 
 /** The maximum number of content pages. */
@@ -12,16 +12,15 @@ export const titleLengthMax = 100
 const contentLengthMax = 60_000
 
 const contentPageSchema = z.strictObject({
-  name: z
-    .string()
+  name: text()
     // Not a pattern, because the regular expressions of many clients lack Unicode properties.
     .refine((name) => /^[\p{L}\p{N}][\p{L}\p{N}-]{0,99}$/u.test(name), 'expected letters, digits and hyphens')
     .meta({
       description: 'The last segment of its URL: `/pages/imprint`. Up to 100 letters, digits and hyphens',
       example: 'imprint',
     }),
-  title: z.string().trim().min(1).max(titleLengthMax).refine(isCleanText, 'contains invalid characters'),
-  text: z.string().max(contentLengthMax).refine(isCleanText, 'contains invalid characters').describe('HTML'),
+  title: text('contains invalid characters').trim().min(1).max(titleLengthMax),
+  text: text('contains invalid characters').max(contentLengthMax).describe('HTML'),
 })
 /** A merchant-written page. `name` is its URL slug and `text` is HTML. */
 export type ContentPage = z.output<typeof contentPageSchema>
@@ -39,7 +38,7 @@ export const contentPagesSchema = z
  * The schema of stored content pages. It does not validate page names again, because a node with an older Unicode version
  * would reject the whole list over one unknown letter.
  */
-const storedPagesSchema = z.array(z.object({ ...contentPageSchema.shape, name: z.string() }))
+const storedPagesSchema = z.array(z.object({ ...contentPageSchema.shape, name: text() }))
 
 /** The setting that holds all content pages. */
 export const contentPagesSetting: Setting<ContentPage[]> = {

@@ -1,6 +1,7 @@
 /** Which content page holds which legal text, and whether the shop offers the withdrawal function. */
 
 import { z } from 'zod'
+import { text } from '../../util/id-schemas.ts'
 import type { Setting } from '../settings/setting.ts'
 
 /** The legal texts that have a place in the shop, in the order of their links. */
@@ -10,7 +11,7 @@ export type LegalPageKind = (typeof legalPageKinds)[number]
 
 /** Schema of the legal settings. */
 export const legalSchema = z.object({
-  pages: z.object(Object.fromEntries(legalPageKinds.map((kind) => [kind, z.string().max(200).optional()]))),
+  pages: z.object(Object.fromEntries(legalPageKinds.map((kind) => [kind, text().max(200).optional()]))),
   withdrawalFunction: z
     .enum(['auto', 'on', 'off'])
     .describe(

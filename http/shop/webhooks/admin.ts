@@ -35,7 +35,7 @@ import { requireWebhook, unknownWebhook, webhookBody, webhookName } from './acti
 type WebhookDetails = Awaited<ReturnType<typeof requireWebhook>>
 
 function eventLabel(type: EventType): string {
-  const label = type.replace(/^\w+\./, '').replace('-', ' ')
+  const label = type.slice(type.indexOf('.') + 1).replaceAll('-', ' ')
   // The password reset link is a credential, so a webhook gets it only by selecting this event, not "all events".
   return type === 'account.password-forgotten' ? `${label}, including the reset link` : label
 }

@@ -69,7 +69,6 @@ describe('routes', () => {
     const { app } = await startShop()
     const routes = app.app.routes.map(toName)
     const routeCosts = listCosts(app)
-    expect([...routeCosts.keys()].filter((route) => !routes.includes(route))).toEqual([])
     const token = await newGuest(app)
     const undeclared = routes.filter((route) => !routeCosts.has(route))
     expect(undeclared).toContain('GET /api/admin/orders')

@@ -23,6 +23,7 @@ import { AttemptLimiter } from './server/rate-limits/attempt-limiter.ts'
 import { computeBudgets, type Budgets } from './server/rate-limits/budgets.ts'
 import { computeIpLimits } from './server/rate-limits/ip-limits.ts'
 import { RateLimiter } from './server/rate-limits/rate-limiter.ts'
+import { ResponseCache } from './server/response-cache.ts'
 import { TimeSlicer } from './server/time-slicer.ts'
 import { Assets } from './ui/assets/assets.ts'
 import type { AssetSource } from './ui/assets/sources.ts'
@@ -76,6 +77,26 @@ export type AppContext = Services & {
   readonly i18n: I18n
   /** Returns the app's OpenAPI document. It is built on first use, because most nodes never serve it. */
   readonly openApiDocument: () => object
+}
+
+/**
+ * The part of `AppContext` from which a response can be cached. Everything in it is constant, or reads its data through
+ * `trackReads` (`node/util/read-set.ts`). Track a read before you add it here.
+ */
+export type SharedContext = Pick<
+  AppContext,
+  'assets' | 'branding' | 'i18n' | 'publicUrl' | 'listStorefrontParts'
+> & {
+  readonly node: {
+    readonly catalog: Pick<NodeApi['catalog'], 'product' | 'currency' | 'version' | 'generation'>
+    readonly search: Pick<NodeApi['search'], 'products' | 'facets' | 'categories' | 'preparingLists'>
+    readonly stock: Pick<NodeApi['stock'], 'isSoldOut' | 'wasAnySoldOut'>
+    readonly settings: Pick<NodeApi['settings'], 'read'>
+    readonly quotes: Pick<NodeApi['quotes'], 'settings'>
+    /** These two read only settings. */
+    readonly collections: NodeApi['collections']
+    readonly content: NodeApi['content']
+  }
 }
 
 /** What the handlers of pages and endpoints have in common. Actions that both call take it. */
@@ -145,6 +166,7 @@ export function createServices(
     bodies: new BodyBuffer({ node, metrics, clientIps, logger }, limits.bodies, timeouts),
     attempts: new AttemptLimiter(limits),
     limiter,
+    cache: new ResponseCache({ node, clientIps, limiter }),
     /** Spreads product lists and searches over event loop ticks, so that they do not block other requests. */
     searches: new TimeSlicer(),
     metrics,

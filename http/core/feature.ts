@@ -3,7 +3,7 @@
 import { existsSync } from 'node:fs'
 import type { z } from 'zod'
 import { assert } from '../../node/util/errors.ts'
-import type { AppContext } from './context.ts'
+import type { AppContext, SharedContext } from './context.ts'
 import { type EventFormat, combineEventFormats } from './events.ts'
 import { isForOperators } from './routes/audience.ts'
 import type { TaggedEndpoint } from './routes/endpoint.ts'
@@ -29,7 +29,7 @@ export type Feature = {
   /** The fields that its errors add to a problem, for the OpenAPI document. */
   readonly problemFields?: { readonly [name: string]: z.ZodOptional }
   /** Returns what it shows on every page of the storefront. `menuPath` is that of the page's view. */
-  readonly storefront?: (shop: AppContext, menuPath?: string) => StorefrontParts
+  readonly storefront?: (shop: SharedContext, menuPath?: string) => StorefrontParts
   /** Ends its background work when the node stops. */
   readonly stop?: (shop: AppContext) => Promise<void>
 }

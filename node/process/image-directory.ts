@@ -1,7 +1,8 @@
 import { randomUUID } from 'node:crypto'
-import { readdirSync, rmSync, writeFileSync } from 'node:fs'
-import { open, opendir, rm, stat, utimes } from 'node:fs/promises'
+import { close, fstat, open, read, readdirSync, rmSync, writeFileSync } from 'node:fs'
+import { opendir, rm, stat, utimes } from 'node:fs/promises'
 import { join } from 'node:path'
+import { promisify } from 'node:util'
 import { ownerOnly } from '../core/sqlite/open.ts'
 import { makeDirectory } from '../core/state/storage.ts'
 import { imageNameSchema, type ImageName } from '../shop/images/image.ts'
@@ -12,6 +13,14 @@ import { writeAtomically } from './atomic-write.ts'
 const tempSuffix = '.part'
 /** Directory entries handled per event loop tick. */
 const entriesPerRead = 1_000
+const smallReadSizeBytesMax = 256 * 1024
+/** Plain descriptors, because a `FileHandle` costs more than the read of a photo. */
+const files = {
+  open: promisify(open),
+  stat: promisify(fstat),
+  read: promisify(read),
+  close: promisify(close),
+}
 
 function isCode(error: unknown, ...codes: readonly string[]): boolean {
   return error instanceof Error && 'code' in error && codes.includes(String(error.code))
@@ -52,12 +61,18 @@ export class ImageDirectory implements ImageStorage {
   }
 
   async read(name: ImageName, start: number, sizeBytes: number): Promise<Uint8Array | null> {
-    await using file = await unlessMissing(open(join(this.#path, name), 'r'))
-    if (file === null) return null
-    const { size } = await file.stat()
-    const wanted = Math.max(0, Math.min(sizeBytes, size - start))
-    const { bytesRead, buffer } = await file.read(Buffer.alloc(wanted), 0, wanted, start)
-    return buffer.subarray(0, bytesRead)
+    const descriptor = await unlessMissing(files.open(join(this.#path, name), 'r'))
+    if (descriptor === null) return null
+    try {
+      // Each call is a trip through the thread pool, so only a large read asks how much there is.
+      const restBytes =
+        sizeBytes > smallReadSizeBytesMax ? (await files.stat(descriptor)).size - start : sizeBytes
+      const buffer = Buffer.allocUnsafeSlow(Math.max(0, Math.min(sizeBytes, restBytes)))
+      const { bytesRead } = await files.read(descriptor, buffer, 0, buffer.length, start)
+      return buffer.subarray(0, bytesRead)
+    } finally {
+      await files.close(descriptor)
+    }
   }
 
   async write(name: ImageName, file: Uint8Array, neededAtMs: number): Promise<void> {

@@ -1,9 +1,13 @@
 /**
  * An approximate LRU cache of at most `sizeMax` entries, plus those that `isPinned` protects from eviction. Eviction order
- * is inexact, but the most recently used seven eighths of the entries are always retained.
+ * is inexact, but the most recently used seven eighths of the entries are always retained. An entry that is set with a
+ * `weight`, such as its bytes, counts as that many.
  */
 export class LruMap<Key, Value> {
-  readonly #entries = new Map<Key, { readonly value: Value; readonly sequence: number }>()
+  readonly #entries = new Map<
+    Key,
+    { readonly value: Value; readonly weight: number; readonly sequence: number }
+  >()
   readonly #sizeMax: number
   /**
    * How many extra entries an eviction removes. Finding the oldest entry takes microseconds, because V8 first skips the
@@ -11,8 +15,9 @@ export class LruMap<Key, Value> {
    */
   readonly #slack: number
   readonly #isPinned: (key: Key, value: Value) => boolean
-  /** Incremented whenever an entry moves to the most recently used end of the map. */
+  /** Grows by an entry's weight whenever it moves to the most recently used end of the map. */
   #sequence = 0
+  #size = 0
 
   constructor(sizeMax: number, isPinned: (key: Key, value: Value) => boolean = () => false) {
     this.#sizeMax = sizeMax
@@ -20,8 +25,9 @@ export class LruMap<Key, Value> {
     this.#isPinned = isPinned
   }
 
+  /** The sum of the weights. */
   get size(): number {
-    return this.#entries.size
+    return this.#size
   }
 
   /** Returns a value without marking it as used. */
@@ -33,30 +39,34 @@ export class LruMap<Key, Value> {
     const entry = this.#entries.get(key)
     if (entry === undefined) return undefined
     // Don't move an entry that is already among the newest, because a move costs ten times as much as a read.
-    if (this.#sequence - entry.sequence > this.#sizeMax / 8 - this.#slack) this.#moveToEnd(key, entry.value)
+    if (this.#sequence - entry.sequence > this.#sizeMax / 8 - this.#slack)
+      this.#moveToEnd(key, entry.value, entry.weight)
     return entry.value
   }
 
-  set(key: Key, value: Value): void {
-    this.#moveToEnd(key, value)
-    if (this.#entries.size <= this.#sizeMax) return
+  set(key: Key, value: Value, weight = 1): void {
+    this.#moveToEnd(key, value, weight)
+    if (this.#size <= this.#sizeMax) return
     for (const [old, entry] of this.#entries) {
       if (old === key || this.#isPinned(old, entry.value)) continue
-      this.#entries.delete(old)
-      if (this.#entries.size <= this.#sizeMax - this.#slack) return
+      this.delete(old)
+      if (this.#size <= this.#sizeMax - this.#slack) return
     }
   }
 
-  #moveToEnd(key: Key, value: Value): void {
-    this.#entries.delete(key)
-    this.#entries.set(key, { value, sequence: (this.#sequence += 1) })
+  #moveToEnd(key: Key, value: Value, weight: number): void {
+    this.delete(key)
+    this.#size += weight
+    this.#entries.set(key, { value, weight, sequence: (this.#sequence += weight) })
   }
 
   delete(key: Key): void {
+    this.#size -= this.#entries.get(key)?.weight ?? 0
     this.#entries.delete(key)
   }
 
   clear(): void {
     this.#entries.clear()
+    this.#size = 0
   }
 }

@@ -21,8 +21,17 @@ const adminGuessWindowMs = 60_000
 
 /** The name of the cookie that holds a shopper's session token. */
 export const sessionCookie = 'souk_session'
+/** The name of the cookie from which `shop.js` shows the account's name on shared pages. It grants nothing. */
+const nameCookie = 'souk_account'
 /** The name of the cookie that holds the API key of a staff member who has logged in. */
 export const adminCookie = 'souk_admin'
+
+/** Returns a name's first 50 characters, more than the header shows. Browsers ignore a cookie above 4 kB. */
+function shortenName(name: string | null): string {
+  return Array.from(name ?? '')
+    .slice(0, 50)
+    .join('')
+}
 
 function isTls(context: Context): boolean {
   return getIncoming(context)?.socket.encrypted === true
@@ -256,10 +265,28 @@ export class Authenticator {
 
   /** Returns the Set-Cookie value for a session, which expires with it. A null `shopper` deletes the cookie. */
   createSessionCookie(context: Context, shopper: Shopper | null): string {
+    return this.#setCookie(context, sessionCookie, shopper?.token ?? '', this.#getSessionOptions(shopper))
+  }
+
+  /** Returns the Set-Cookie value with the name of the shopper's account. A null `name` deletes the cookie. */
+  createNameCookie(context: Context, shopper: Shopper | null, name: string | null): string {
+    const options = { ...this.#getSessionOptions(name === null ? null : shopper), httpOnly: false }
+    return this.#setCookie(context, nameCookie, shortenName(name), options)
+  }
+
+  /** Returns whether the request has the cookie for this name, or none if `name` is null. */
+  hasNameCookie(context: Context, name: string | null): boolean {
+    return (getCookie(context, nameCookie) ?? '') === shortenName(name)
+  }
+
+  /** Returns the Set-Cookie value of a cookie that only the server reads, and that expires with the shopper's session. */
+  createShopperCookie(context: Context, shopper: Shopper, name: string, value: string): string {
+    return this.#setCookie(context, name, value, this.#getSessionOptions(shopper))
+  }
+
+  #getSessionOptions(shopper: Shopper | null): CookieOptions {
     const restMs = shopper === null ? 0 : shopper.claims.expiresAtMs - this.#deps.node.clusterTime.nowMs()
-    const maxAge = Math.max(0, Math.floor(restMs / 1_000))
-    const token = shopper?.token ?? ''
-    return this.#setCookie(context, sessionCookie, token, { sameSite: 'Lax', path: '/', maxAge })
+    return { sameSite: 'Lax', path: '/', maxAge: Math.max(0, Math.floor(restMs / 1_000)) }
   }
 
   /**

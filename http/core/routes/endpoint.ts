@@ -118,7 +118,6 @@ type EndpointDefinition<
   Body extends z.ZodType,
   Responses,
 > = EndpointSpec & {
-  readonly cached?: NonNullable<Route['cached']>
   readonly query?: Query
   readonly body?: Body
   readonly responses: Responses

@@ -40,19 +40,17 @@ export type RouteRecorder = {
   observe(status: number, durationMs: number): void
 }
 
-/** A JSON response for the response cache. */
-export type CacheableJson = { readonly text: string; readonly etag?: string }
-
 /** A route as one port serves it. */
-export type ServedRoute = {
-  readonly spec: RouteSpec
-  readonly recorder: RouteRecorder
-  readonly cached?: (parameter: string, query: { [name: string]: string }) => CacheableJson | null
+export type ServedRoute = { readonly spec: RouteSpec; readonly recorder: RouteRecorder }
+
+/** Returns the route that serves a request. */
+export function getServedRoute(context: Context): ServedRoute {
+  return (context.env as { route: ServedRoute }).route
 }
 
 /** Returns the facts of the route that serves a request. */
 export function getRouteFacts(context: Context): RouteFacts {
-  return (context.env as { route: ServedRoute }).route.spec
+  return getServedRoute(context).spec
 }
 
 /** Returns a path with its parameters written `:name`, as routers take it. */

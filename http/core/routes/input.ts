@@ -317,6 +317,13 @@ export function readHeader(context: Context, name: string): string | undefined {
   return Array.isArray(value) ? value.join(', ') : value
 }
 
+/** Returns whether an If-None-Match header matches `etag`, by weak comparison (RFC 9110, section 13.1.2). */
+export function matchesEtag(ifNoneMatch: string | undefined, etag: string | undefined): boolean {
+  if (ifNoneMatch === undefined || etag === undefined) return false
+  const toOpaque = (tag: string): string => tag.trim().replace(/^W\//, '')
+  return ifNoneMatch.split(',').some((tag) => tag.trim() === '*' || toOpaque(tag) === toOpaque(etag))
+}
+
 /** The parts of Node's request that identify the client. */
 export type Incoming = {
   readonly headers: IncomingHttpHeaders

@@ -7,6 +7,7 @@ import { invalidRequest } from '../../../node/util/field-errors.ts'
 import { isCleanText, isGuest } from '../../../node/util/ids.ts'
 import type { Shopper } from '../auth/auth.ts'
 import type { AppContext } from '../context.ts'
+import { strictTransportSecurity } from '../server/client-ip.ts'
 import { costs } from '../server/rate-limits/costs.ts'
 import { formatEmail } from '../ui/email.ts'
 import { adminLayout } from '../ui/layouts/admin-layout.ts'
@@ -59,7 +60,8 @@ export async function serveVisitor(shop: AppContext, context: Context, handler: 
   shop.auth.requireSameOrigin(context)
   const credentials = shop.auth.authenticate(context)
   const shopper = credentials.kind === 'session' ? credentials : null
-  return await renderStorefront(shop, shopper, await handler({ shop, context, shopper }))
+  const visit = { shop, context, shopper }
+  return await renderStorefront(visit, await handler(visit))
 }
 
 /** Defines storefront pages, with an optional session. */
@@ -89,20 +91,19 @@ export function movedPage(method: Page['method'], path: string, target: string):
  * Renders a view in the storefront layout, or passes a response through. For a shopper, adds the `Souk-Home` header, which
  * names their home server.
  */
-export async function renderStorefront(
-  shop: AppContext,
-  shopper: Shopper | null,
-  result: View | Response,
-): Promise<Response> {
-  const response =
-    result instanceof Response
-      ? result
-      : await render(
-          shop,
-          result,
-          storefrontLayout(shop, await loadAccountName(shop, shopper, result), result),
-        )
+export async function renderStorefront(visit: Visit, result: View | Response): Promise<Response> {
+  const { shop, shopper } = visit
+  const response = result instanceof Response ? result : await renderForVisitor(visit, result)
   return shopper === null ? response : withHomeHeader(shop, shopper.claims.user, response)
+}
+
+/** Renders a view with the visitor's name in its header. It corrects the name's cookie, as after a logout on another device. */
+async function renderForVisitor({ shop, context, shopper }: Visit, view: View): Promise<Response> {
+  const name = await loadAccountName(shop, shopper, view)
+  const response = await render(shop, view, storefrontLayout(shop, name, view))
+  if (!shop.auth.hasNameCookie(context, name))
+    response.headers.append('Set-Cookie', shop.auth.createNameCookie(context, shopper, name))
+  return response
 }
 
 /** Returns the result of `work`, or null if it fails with a SoukError or times out. */
@@ -118,6 +119,19 @@ export function hasAccount(shopper: Shopper | null): shopper is Shopper {
 /** How long a page waits for the shopper's name before its header shows a generic account label instead. */
 const nameWaitMs = 150
 
+/** Returns an account's name and e-mail address, as pages show them. */
+export function toProfile({ name, email }: Profile): Profile {
+  return {
+    ...(name === undefined ? {} : { name }),
+    ...(email === undefined ? {} : { email: formatEmail(email) }),
+  }
+}
+
+/** Returns what the header calls an account. */
+export function nameAccount({ i18n }: AppContext, { name, email }: Profile): string {
+  return name ?? email ?? i18n.t('account.title')
+}
+
 /** Reads the account's profile from a voter. It is empty for a guest, and if it does not load in time. */
 export async function loadProfile(
   { node }: AppContext,
@@ -125,11 +139,7 @@ export async function loadProfile(
   timeoutMs?: number,
 ): Promise<Profile> {
   if (!hasAccount(shopper)) return {}
-  const { name, email } = (await bestEffort(node.users.describe(shopper.claims.user), timeoutMs))?.user ?? {}
-  return {
-    ...(name === undefined ? {} : { name }),
-    ...(email === undefined ? {} : { email: formatEmail(email) }),
-  }
+  return toProfile((await bestEffort(node.users.describe(shopper.claims.user), timeoutMs))?.user ?? {})
 }
 
 async function loadAccountName(
@@ -138,11 +148,11 @@ async function loadAccountName(
   view: View,
 ): Promise<string | null> {
   if (!hasAccount(shopper)) return null
-  const { name, email } = view.profile ?? (await loadProfile(shop, shopper, nameWaitMs))
-  return name ?? email ?? shop.i18n.t('account.title')
+  return nameAccount(shop, view.profile ?? (await loadProfile(shop, shopper, nameWaitMs)))
 }
 
-const securityHeaders = {
+/** The headers of every page and file. */
+export const securityHeaders = {
   // This policy forbids inline scripts and styles, to limit cross-site scripting.
   'Content-Security-Policy':
     "default-src 'none'; script-src 'self'; style-src 'self'; font-src 'self'; img-src 'self' data: https: http:; connect-src 'self'; frame-src 'self'; form-action 'self'; base-uri 'none'; frame-ancestors 'none'",
@@ -160,11 +170,11 @@ const securityHeaders = {
 }
 
 /** Adds the security headers that the handler has not set itself. */
-function withSecurityHeaders(shop: AppContext, context: Context, response: Response): Response {
+export function withSecurityHeaders(shop: AppContext, context: Context, response: Response): Response {
   for (const [name, value] of Object.entries(securityHeaders))
     if (!response.headers.has(name)) response.headers.set(name, value)
   if (shop.clientIps.isSecure(getIncoming(context)))
-    response.headers.set('Strict-Transport-Security', 'max-age=15552000')
+    response.headers.set('Strict-Transport-Security', strictTransportSecurity)
   return response
 }
 
@@ -184,16 +194,23 @@ export async function problemPage(shop: AppContext, context: Context, problem: P
   return withSecurityHeaders(shop, context, response)
 }
 
-/** Adds security headers and error pages to a handler. */
-export function asPage(respond: Page['respond']): Page['respond'] {
+/** Turns a handler's errors into error pages, for clients that accept HTML. */
+export function withErrorPage(respond: Page['respond']): Page['respond'] {
   return async (shop, context) => {
     try {
-      return withSecurityHeaders(shop, context, await respond(shop, context))
+      return await respond(shop, context)
     } catch (error) {
       if (!wantsPage(context)) throw error
       return await problemPage(shop, context, reportError(shop, context, error))
     }
   }
+}
+
+/** Adds security headers and error pages to a handler. */
+export function asPage(respond: Page['respond']): Page['respond'] {
+  return withErrorPage(async (shop, context) =>
+    withSecurityHeaders(shop, context, await respond(shop, context)),
+  )
 }
 
 /** Returns a 303 redirect that sets the given cookies. */

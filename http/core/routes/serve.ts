@@ -6,7 +6,7 @@ import { overloaded } from '../../../node/util/timing.ts'
 import { type AppContext, withI18n } from '../context.ts'
 import type { Cost } from '../server/rate-limits/costs.ts'
 import { metered, admit, type Handler } from '../server/rate-limits/metering.ts'
-import { type ServedRoute, type RouteSpec, type CacheableJson, toRouterPath } from './facts.ts'
+import { type ServedRoute, type RouteSpec, toRouterPath } from './facts.ts'
 import { readHeader, type Incoming } from './input.ts'
 import { flagSchema } from './request-schemas.ts'
 import { ResponseFactory } from './responses.ts'
@@ -18,15 +18,6 @@ export type RequestEnv = { readonly incoming?: Incoming; route?: ServedRoute }
 /** A route with its facts and its handler. */
 export type Route = RouteSpec & {
   readonly respond: (shop: AppContext, context: Context) => Response | Promise<Response>
-  /**
-   * Builds the response for the response cache, which keeps it until the catalog or its availability changes. `parameter`
-   * is the one that ends the path, if any. Null or a SoukError leaves the request to `respond`.
-   */
-  readonly cached?: (
-    shop: AppContext,
-    parameter: string,
-    query: { [name: string]: string },
-  ) => CacheableJson | null
 }
 
 /** The rate limit cost of waiting for the version in Souk-Catalog-Version. A waiting request occupies memory. */
@@ -40,9 +31,9 @@ export function serveRoutes(shop: AppContext, routes: readonly Route[]): void {
 }
 
 function serve(shop: AppContext, spec: Route): void {
-  const { path, cost, permission, cacheControl, cached } = spec
+  const { path, cost, permission, cacheControl } = spec
   const recorder = shop.metrics.route(spec.method.toUpperCase(), path.replace(/:(\w+)/g, '{$1}'))
-  const route = { spec, recorder, ...(cached && { cached: cached.bind(null, shop) }) }
+  const route = { spec, recorder }
   // The route's own factory adds Cache-Control, because adding a header to a finished Response converts all its headers.
   const own =
     cacheControl === undefined

@@ -4,7 +4,7 @@ import type { Context } from 'hono'
 import { z } from 'zod'
 import { SoukError, isSoukError } from '../../../node/util/errors.ts'
 import type { AppContext } from '../context.ts'
-import { readHeader } from './input.ts'
+import { matchesEtag, readHeader } from './input.ts'
 import { writeProblems } from './problems.ts'
 
 /** The `headers` of an endpoint that evaluates If-Match. */
@@ -52,8 +52,7 @@ export async function waitForVersion(shop: AppContext, version: number): Promise
   }
 }
 
-/** Returns whether If-None-Match matches `etag`, by weak comparison (RFC 9110, section 13.1.2). */
+/** Returns whether the request's If-None-Match matches `etag`. */
 export function isUnchanged(context: Context, etag: string): boolean {
-  const tags = readHeader(context, 'if-none-match')?.split(',') ?? []
-  return tags.some((tag) => tag.trim() === '*' || tag.trim().replace(/^W\//, '') === etag)
+  return matchesEtag(readHeader(context, 'if-none-match'), etag)
 }

@@ -1,3 +1,4 @@
+import type { IncomingMessage, ServerResponse } from 'node:http'
 import { getTraceId, type Trace } from '../../../node/util/trace.ts'
 import type { AppContext } from '../context.ts'
 import type { RouteRecorder } from '../routes/facts.ts'
@@ -8,7 +9,7 @@ import { inTrace, newTrace, parseTraceparent } from './trace.ts'
 type Served = { status: number; durationMs: number; trace: Trace | undefined; home?: string | undefined }
 
 /** Logs a response at level debug. It logs the route pattern, never the URL, which may contain personal data. */
-export function logResponse(
+function logResponse(
   { logger }: AppContext,
   { method, path }: RouteRecorder,
   { status, durationMs, trace, home }: Served,
@@ -16,6 +17,20 @@ export function logResponse(
   const rounded = Math.round(durationMs * 10) / 10
   const traceId = trace && getTraceId(trace)
   logger.debug({ method, route: path, status, durationMs: rounded, trace: traceId, home }, 'served a request')
+}
+
+/** Serves a request from the response cache, with metrics and logging. Returns false to leave it to the router. */
+export function serveCached(shop: AppContext, request: IncomingMessage, response: ServerResponse): boolean {
+  const beganMs = performance.now()
+  const route = shop.cache.serve(request, response)
+  if (route === null) return false
+  const [status, durationMs] = [response.statusCode, performance.now() - beganMs]
+  route.recorder.observe(status, durationMs)
+  if (shop.logger.level === 'debug') {
+    const trace = parseTraceparent(request.headers['traceparent'])
+    logResponse(shop, route.recorder, { status, durationMs, trace })
+  }
+  return true
 }
 
 /** Returns the app's entry point, which adds tracing, metrics, logging and compression to every request. */

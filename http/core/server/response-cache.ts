@@ -1,189 +1,184 @@
-import type { IncomingMessage, ServerResponse } from 'node:http'
-import { isSoukError } from '../../../node/util/errors.ts'
-import type { AppContext } from '../context.ts'
-import type { ServedRoute, CacheableJson, RouteFacts } from '../routes/facts.ts'
-import { negotiateEncoding, isWorthCompressing, compressFast, type Encoding } from './compression.ts'
-import { logResponse } from './requests.ts'
-import { parseTraceparent } from './trace.ts'
+/** Keeps the responses that are the same for everybody, for as long as what they have read stays the same. */
 
-const entriesMax = 4_096
-/** The cache's size limit, counting only uncompressed bodies. A list of 24 products is about 20 kB, or 3 kB compressed. */
-const cacheSizeBytesMax = 48 * 1024 * 1024
+import { hash } from 'node:crypto'
+import type { IncomingMessage, ServerResponse } from 'node:http'
+import type { Context } from 'hono'
+import type { NodeApi } from '../../../node/api.ts'
+import { LruMap } from '../../../node/util/lru.ts'
+import { ReadSet } from '../../../node/util/read-set.ts'
+import { type ServedRoute, getServedRoute } from '../routes/facts.ts'
+import { getIncoming, matchesEtag, readHeader, type Incoming } from '../routes/input.ts'
+import type { HeaderList } from '../routes/responses.ts'
+import { type ClientIpResolver, strictTransportSecurity } from './client-ip.ts'
+import { type Encoding, compressFast, isWorthCompressing, negotiateEncoding } from './compression.ts'
+import type { RateLimiter } from './rate-limits/rate-limiter.ts'
+
+/** The size limit of the cached texts, and separately of the cached files. A page takes about 10 kB. */
+export const cacheSizeBytesMax = 16 * 1024 * 1024
+/** Larger responses are not cached, because one would evict hundreds of others. */
+const entrySizeBytesMax = 1024 * 1024
+/** The memory that an entry takes besides its body, and that each of its reads adds. */
+const [entryOverheadBytes, readSizeBytes] = [3_000, 100]
 /** Responses for longer URLs are not cached, because such URLs are rarely requested twice. */
 const urlLengthMax = 512
-/** The most URLs that are remembered as requested before. A response is cached only on its URL's second request. */
-const seenMax = 8_192
+/** How many URLs are remembered that a full cache has turned away. */
+const refusedMax = 8_192
 
-type CachedResponse = {
-  readonly body: Buffer
-  readonly headers: readonly string[]
-  /** The compressed copies by encoding. Null if the body is sent uncompressed, because it is small or has an ETag. */
-  readonly variants: Map<Encoding, CachedResponse> | null
+/** A successful response that depends only on its URL and on tracked reads (RFC 9110, section 3.2). */
+export type Representation = {
+  readonly type: string
+  /** A text without an ETag in `headers` gets one, and is compressed. Bytes are sent as they are. */
+  readonly body: string | Uint8Array<ArrayBuffer>
+  /** The encoding in which `body` already is. */
+  readonly encoding?: Encoding | null
+  /** The default Cache-Control is the route's. */
+  readonly headers?: Readonly<HeaderList>
 }
 
-/** A route with `cached`. `pattern` matches its URLs, and captures the parameter and the query. */
-type CachedRoute = ServedRoute & { readonly pattern: RegExp }
+/** Creates a representation for a client that accepts `encoding`. A Response, such as a redirect, is sent and not cached. */
+type Render = (encoding: Encoding | null) => Representation | Response | Promise<Representation>
 
-/** An LRU cache that serves the routes that declare `cached`, bypassing Hono. */
-export class ResponseCache {
-  readonly #shop: AppContext
-  readonly #routes: readonly CachedRoute[]
-  /** The cached responses by URL, least recently used first. */
-  readonly #entries = new Map<string, CachedResponse>()
-  readonly #seen = new Set<string>()
-  #sizeBytes = 0
-  /** The state of the catalog and of availability when the cache was filled. Any change clears the cache. */
-  #generation = -1
-  #version = -1
-  #currencyDigits = -1
-  #availabilityIndex = -1
+type Entry = {
+  readonly route: ServedRoute
+  readonly reads: ReadSet
+  readonly body: Uint8Array<ArrayBuffer>
+  /** The headers that describe the body, which a 304 omits. */
+  readonly contentHeaders: HeaderList
+  readonly headers: HeaderList
+}
 
-  constructor(shop: AppContext) {
-    this.#shop = shop
-    this.#routes = shop.routes.flatMap((route) => {
-      if (route.cached === undefined) return []
-      const [start = '', parameter] = route.recorder.path.split('{')
-      const end = parameter === undefined ? /()(?:\?(.*))?$/ : /([\w.-]+)$/
-      return { ...route, pattern: new RegExp(`^${RegExp.escape(start)}${end.source}`) }
-    })
-  }
+type Dependencies = {
+  readonly node: NodeApi
+  readonly clientIps: ClientIpResolver
+  readonly limiter: RateLimiter
+}
 
-  /** Serves the request and returns true, or returns false to leave it to the router. `cachedOnly` serves only hits. */
-  serve(request: IncomingMessage, response: ServerResponse, cachedOnly = false): boolean {
-    const { method, url = '', headers } = request
-    const route = method === 'GET' ? this.#routes.find(({ pattern }) => pattern.test(url)) : undefined
-    if (route === undefined) return false
-    if (headers['if-none-match'] !== undefined || headers['expect'] !== undefined) return false
-    if (headers['content-length'] !== undefined && headers['content-length'] !== '0') return false
-    const startMs = performance.now()
-    this.#invalidateIfStale()
-    if (!this.#hasVersion(headers['souk-catalog-version'])) return false
-    const found = cachedOnly ? this.#lookup(url) : (this.#lookup(url) ?? this.#load(route, request, url))
-    if (found === null) return false
-    const encoded = selectVariant(found, headers['accept-encoding'])
-    response.writeHead(200, encoded.headers as string[])
-    response.end(encoded.body)
-    const durationMs = performance.now() - startMs
-    route.recorder.observe(200, durationMs)
-    if (this.#shop.logger.level === 'debug') {
-      const trace = parseTraceparent(headers['traceparent'])
-      logResponse(this.#shop, route.recorder, { status: 200, durationMs, trace })
+function toEntry(
+  route: ServedRoute,
+  reads: ReadSet,
+  given: Representation,
+  accepted: Encoding | null,
+): Entry {
+  const headers: HeaderList = { ...given.headers }
+  headers['Cache-Control'] ??= route.spec.cacheControl ?? 'no-store'
+  let { body, encoding = null } = given
+  if (typeof body === 'string') {
+    body = Buffer.from(body)
+    if (headers['ETag'] === undefined) {
+      // A weak hash of the text is the same at every node, and for every encoding (RFC 9110, section 8.8.1).
+      headers['ETag'] = `W/"${hash('sha256', body, 'base64url').slice(0, 22)}"`
+      if (isWorthCompressing(body)) [headers['Vary'], encoding] = ['Accept-Encoding', accepted]
+      if (encoding !== null) body = compressFast(body, encoding)
     }
-    return true
+  }
+  const contentHeaders: HeaderList = { 'Content-Type': given.type, 'Content-Length': String(body.length) }
+  if (encoding !== null) contentHeaders['Content-Encoding'] = encoding
+  // A part of a larger buffer would keep all of it in memory.
+  const own = body.length === body.buffer.byteLength ? body : new Uint8Array(body)
+  return { route, reads, body: own, contentHeaders, headers }
+}
+
+/** The one cache of a node for pages, API responses, assets and images. `README.md` in `http/` has the design. */
+export class ResponseCache {
+  /** How many requests got a cached response, and for how many one was rendered. */
+  readonly counts = { hits: 0, misses: 0 }
+  readonly #deps: Dependencies
+  readonly #texts = new LruMap<string, Entry>(cacheSizeBytesMax)
+  /** Files have their own limit, so that the photos of a large catalog can't evict its pages. */
+  readonly #files = new LruMap<string, Entry>(cacheSizeBytesMax)
+  readonly #refused = new LruMap<string, true>(refusedMax)
+
+  constructor(deps: Dependencies) {
+    this.#deps = deps
   }
 
-  #invalidateIfStale(): void {
-    const { catalog, stock } = this.#shop.node
-    const availabilityIndex = stock.availabilityIndex()
-    const generation = catalog.generation()
-    const version = catalog.version()
-    const { digits } = catalog.currency()
-    if (
-      generation === this.#generation &&
-      version === this.#version &&
-      digits === this.#currencyDigits &&
-      availabilityIndex === this.#availabilityIndex
-    )
-      return
-    this.#entries.clear()
-    this.#sizeBytes = 0
-    this.#generation = generation
-    this.#version = version
-    this.#currencyDigits = digits
-    this.#availabilityIndex = availabilityIndex
-  }
-
-  #hasVersion(wanted: string | string[] | undefined): boolean {
-    if (wanted === undefined) return true
-    return typeof wanted === 'string' && /^\d{1,15}$/.test(wanted) && Number(wanted) <= this.#version
-  }
-
-  #lookup(url: string): CachedResponse | null {
-    const cached = this.#entries.get(url)
-    if (cached === undefined) return null
-    this.#entries.delete(url)
-    this.#entries.set(url, cached)
-    return cached
+  get sizeBytes(): number {
+    return this.#texts.size + this.#files.size
   }
 
   /**
-   * Builds the response on a cache miss. Returns null to leave the request to the router, for example if the client is rate
-   * limited or this event loop tick has no time left for searches.
+   * Serves a request without the router, if its response is cached and none of its sources has changed. Returns the route, or
+   * null if the request is left to the router.
    */
-  #load(route: CachedRoute, request: IncomingMessage, url: string): CachedResponse | null {
-    const { limiter, clientIps, searches } = this.#shop
-    const budget = route.spec.cost === 'free' ? 'shop' : route.spec.cost.budget
+  serve(request: IncomingMessage, response: ServerResponse): ServedRoute | null {
+    const { node, clientIps, limiter } = this.#deps
+    const { method, url = '', headers } = request
+    if (method !== 'GET') return null
+    const entry = this.#find(toKey(url, negotiateEncoding(headers['accept-encoding'])))
+    if (entry === undefined || !entry.reads.isUnchanged()) return null
+    if (headers['expect'] !== undefined || (headers['content-length'] ?? '0') !== '0') return null
+    const wanted = headers['souk-catalog-version']
+    if (wanted !== undefined && !(/^\d+$/.test(String(wanted)) && Number(wanted) <= node.catalog.version()))
+      return null
+    // A hit costs as little as a file, whatever its route. So a client that has used up its searches still gets cached pages.
     const client = { address: clientIps.resolve(request) }
-    if (searches.isFull || limiter.waitMs(budget, client) > 0) return null
-    const built = limiter.measure(budget, client, () => searches.runNow(() => this.#build(route, url)))
-    limiter.chargeResponse(budget, client, built?.body.length ?? 0)
-    if (built !== null && url.length <= urlLengthMax) this.#admit(url, built)
-    return built
+    if (limiter.waitMs('files', client) > 0) return null
+    const { cost } = entry.route.spec
+    limiter.charge('files', client, cost === 'free' ? 0 : cost.ms)
+    this.counts.hits += 1
+    const reply = this.#toReply(entry, request, headers['if-none-match'])
+    response.writeHead(reply.status, reply.headers).end(reply.body)
+    return entry.route
   }
 
-  /** Returns null for an invalid request, whose error the router reports. */
-  #build({ pattern, cached, spec }: CachedRoute, url: string): CachedResponse | null {
-    const [, parameter = '', text = ''] = pattern.exec(url) ?? []
-    try {
-      const query = parseQuery(text)
-      const json = query && cached?.(parameter, query)
-      return json ? this.#toEntry(json, spec) : null
-    } catch (error) {
-      if (isSoukError(error) || error instanceof URIError) return null
-      throw error
+  /** Responds from the cache if all that the response has read is still the same. Otherwise renders it, and caches it. */
+  respond(context: Context, render: Render): Response | Promise<Response> {
+    const encoding = negotiateEncoding(readHeader(context, 'accept-encoding'))
+    const { url } = context.req
+    const key = toKey(url.slice(url.indexOf('/', 'https://'.length)), encoding)
+    const send = (entry: Entry): Response => {
+      const { body, ...init } = this.#toReply(
+        entry,
+        getIncoming(context),
+        readHeader(context, 'if-none-match'),
+      )
+      return new Response(body, init)
     }
+    const cached = this.#find(key)
+    if (cached?.reads.verify() === true) {
+      this.counts.hits += 1
+      return send(cached)
+    }
+    this.counts.misses += 1
+    this.#texts.delete(key)
+    this.#files.delete(key)
+    const reads = new ReadSet()
+    const store = (representation: Representation): Response => {
+      const entry = toEntry(getServedRoute(context), reads, representation, encoding)
+      this.#admit(typeof representation.body === 'string' ? this.#texts : this.#files, key, entry)
+      return send(entry)
+    }
+    const result = reads.record(() => render(encoding))
+    if (result instanceof Response) return result
+    return result instanceof Promise ? result.then(store) : store(result)
   }
 
-  #toEntry({ text, etag }: CacheableJson, { cacheControl = 'no-store' }: RouteFacts): CachedResponse {
-    const body = Buffer.from(text)
-    const fixed = ['Content-Type', 'application/json', 'Cache-Control', cacheControl]
-    const more = etag === undefined ? [] : ['ETag', etag]
-    const own = ['Souk-Node', this.#shop.node.self.node, 'Souk-Catalog-Version', String(this.#version)]
-    const isCompressible = more.length === 0 && isWorthCompressing(body)
-    const varied = isCompressible ? ['Vary', 'Accept-Encoding'] : []
-    const all = [...fixed, ...more, ...own, ...varied, 'Content-Length', String(body.length)]
-    return { body, headers: all, variants: isCompressible ? new Map() : null }
+  #find(key: string): Entry | undefined {
+    return this.#files.get(key) ?? this.#texts.get(key)
   }
 
-  /** Caches a response only on the second request for its URL, so that a crawler cannot flush the cache. */
-  #admit(url: string, entry: CachedResponse): void {
-    if (!this.#seen.has(url)) {
-      if (this.#seen.size >= seenMax) this.#seen.clear()
-      this.#seen.add(url)
-      return
-    }
-    this.#entries.set(url, entry)
-    this.#sizeBytes += entry.body.length
-    for (const [oldest, { body }] of this.#entries) {
-      if (this.#entries.size <= entriesMax && this.#sizeBytes <= cacheSizeBytesMax) return
-      this.#entries.delete(oldest)
-      this.#sizeBytes -= body.length
-    }
+  /** Once it is full, the cache admits a response only on its second request, so that a crawler evicts nothing. */
+  #admit(entries: LruMap<string, Entry>, key: string, entry: Entry): void {
+    const sizeBytes = entry.body.length + entryOverheadBytes + entry.reads.size * readSizeBytes
+    if (key.length > urlLengthMax || sizeBytes > entrySizeBytesMax) return
+    if (entries.size + sizeBytes > cacheSizeBytesMax && this.#refused.get(key) === undefined)
+      return this.#refused.set(key, true)
+    entries.set(key, entry, sizeBytes)
+  }
+
+  #toReply(entry: Entry, incoming: Incoming | undefined, ifNoneMatch: string | undefined) {
+    const { node, clientIps } = this.#deps
+    const isUnchanged = matchesEtag(ifNoneMatch, entry.headers['ETag'])
+    const headers = isUnchanged ? { ...entry.headers } : { ...entry.headers, ...entry.contentHeaders }
+    headers['Souk-Node'] = node.self.node
+    headers['Souk-Catalog-Version'] = String(node.catalog.version())
+    if (clientIps.isSecure(incoming)) headers['Strict-Transport-Security'] = strictTransportSecurity
+    return isUnchanged
+      ? { status: 304, headers, body: undefined }
+      : { status: 200, headers, body: entry.body }
   }
 }
 
-/** Returns the variant for the client's Accept-Encoding, compressing on first use. */
-function selectVariant(entry: CachedResponse, accepted: string | string[] | undefined): CachedResponse {
-  const encoding = entry.variants === null ? null : negotiateEncoding(accepted)
-  if (encoding === null) return entry
-  const cached = entry.variants?.get(encoding)
-  if (cached !== undefined) return cached
-  const body = compressFast(entry.body, encoding)
-  const headers = [...entry.headers.slice(0, -1), String(body.length), 'Content-Encoding', encoding]
-  const compressed = { body, headers, variants: null }
-  entry.variants?.set(encoding, compressed)
-  return compressed
-}
-
-/** Parses a query string as the router does. Returns null for a repeated parameter. @throws URIError */
-function parseQuery(text: string): { [name: string]: string } | null {
-  const query: { [name: string]: string } = {}
-  if (text === '') return query
-  for (const pair of text.split('&')) {
-    const at = pair.indexOf('=')
-    const [name, value] = at < 0 ? [pair, ''] : [pair.slice(0, at), pair.slice(at + 1)]
-    if (name in query) return null
-    query[name] = /[%+]/.test(value) ? decodeURIComponent(value.replaceAll('+', ' ')) : value
-  }
-  return query
+function toKey(url: string, encoding: Encoding | null): string {
+  return `${encoding} ${url}`
 }

@@ -18,8 +18,7 @@ import { toRouterPath } from '../routes/facts.ts'
 import { toProblemOrInternal, toProblem } from '../routes/problems.ts'
 import { hasBody } from './body-buffer.ts'
 import { GracefulShutdown, createResponseClass } from './graceful-shutdown.ts'
-import { createFetchHandler } from './requests.ts'
-import { ResponseCache } from './response-cache.ts'
+import { createFetchHandler, serveCached } from './requests.ts'
 import { SharedPort, type Address } from './shared-port.ts'
 import { StaticError } from './static-errors.ts'
 
@@ -93,10 +92,9 @@ function createRequestListener(shop: AppContext): RequestListener {
   const serve = getRequestListener(createFetchHandler(shop), {
     errorHandler: (error: unknown) => handleAdapterError(shop, error),
   })
-  const cache = new ResponseCache(shop)
   const respond = (request: IncomingMessage, response: ServerResponse): void => {
     const isOverloaded = loadShedder.shouldShed(request.url ?? '')
-    if (rejectBadHost(shop, request, response) || cache.serve(request, response, isOverloaded)) return
+    if (rejectBadHost(shop, request, response) || serveCached(shop, request, response)) return
     if (isOverloaded) loadShedder.reject(request, response)
     else void serve(request, response)
   }

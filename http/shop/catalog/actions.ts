@@ -2,9 +2,10 @@ import { z } from '@hono/zod-openapi'
 import type { ProductChange, ProductOutcome, Product } from '../../../node/shop/catalog/product.ts'
 import type { ProductQuery, ProductPage } from '../../../node/shop/search/product-query.ts'
 import { SoukError } from '../../../node/util/errors.ts'
-import { omitUndefined } from '../../../node/util/id-schemas.ts'
+import { handleSchema, omitUndefined } from '../../../node/util/id-schemas.ts'
 import type { CommandId, Handle } from '../../../node/util/ids.ts'
-import type { AppContext } from '../../core/context.ts'
+import type { AppContext, SharedContext } from '../../core/context.ts'
+import type { SharedVisit } from '../../core/routes/shared.ts'
 import { productsQuery } from './schemas.ts'
 
 /**
@@ -39,14 +40,21 @@ export function toProductQuery(
 }
 
 /** Returns the product with this handle, if shoppers may see it. @throws `not-found` */
-export function requireActiveProduct(shop: AppContext, handle: Handle): Product {
+export function requireActiveProduct(shop: SharedContext, handle: Handle): Product {
   const product = requireProduct(shop, handle)
   if (product.status !== 'active') throw new SoukError('not-found', 'there is no such product')
   return product
 }
 
+/** Returns the product that the path names, if shoppers may see it. @throws `not-found`, also for a malformed handle */
+export function requirePathProduct(shop: SharedContext, params: SharedVisit['params']): Product {
+  const { data: handle } = handleSchema.safeParse(params['handle'])
+  if (handle === undefined) throw new SoukError('not-found', 'there is no such product')
+  return requireActiveProduct(shop, handle)
+}
+
 /** Returns the product with this handle. @throws `not-found` */
-export function requireProduct(shop: AppContext, handle: Handle): Product {
+export function requireProduct(shop: SharedContext, handle: Handle): Product {
   const product = shop.node.catalog.product(handle)
   if (product === null) throw new SoukError('not-found', 'there is no such product')
   return product

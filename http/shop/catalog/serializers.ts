@@ -1,14 +1,14 @@
 import { hash } from 'node:crypto'
 import { z } from '@hono/zod-openapi'
 import type { Context } from 'hono'
-import type { NodeApi } from '../../../node/api.ts'
 import { expandProductJson } from '../../../node/shop/catalog/canonical.ts'
 import type { Product } from '../../../node/shop/catalog/product.ts'
 import type { Measurement } from '../../../node/shop/catalog/unit-price.ts'
 import type { Currency } from '../../../node/util/currencies.ts'
 import type { VariantId } from '../../../node/util/ids.ts'
-import type { AppContext } from '../../core/context.ts'
+import type { AppContext, SharedContext } from '../../core/context.ts'
 import type { EventFormat } from '../../core/events.ts'
+import { JsonText } from '../../core/routes/shared.ts'
 import { isUnchanged } from '../../core/routes/versions.ts'
 import { toProductQuery } from './actions.ts'
 import { productResponse } from './response-schemas.ts'
@@ -62,14 +62,17 @@ function addDerivedFields(
 }
 
 /** Returns the JSON of one or more products as the API shows it, with this node's currency and stock. */
-export function toApiJson({ catalog, stock }: NodeApi, json: string): string {
-  const isNoneSoldOut = stock.availabilityIndex() === 0
-  return addDerivedFields(json, catalog.currency(), isNoneSoldOut ? null : (id) => stock.isSoldOut(id))
+export function toApiJson({ catalog, stock }: SharedContext['node'], json: string): string {
+  return addDerivedFields(
+    json,
+    catalog.currency(),
+    stock.wasAnySoldOut() ? (id) => stock.isSoldOut(id) : null,
+  )
 }
 
 /** Returns a page of products as JSON. Facets are opt-in, because they cost more than the page itself. */
 export function serializeProductList(
-  node: NodeApi,
+  node: SharedContext['node'],
   query: z.output<typeof productsQuery>,
   wanted = toProductQuery(query, 'active'),
 ): string {
@@ -82,15 +85,19 @@ export function serializeProductList(
 }
 
 /** Returns a product's ETag: the catalog version that last changed it and, if variants are sold out, a hash of their ids. */
-function formatProductEtag({ stock }: NodeApi, { catalogVersion, variants }: Product): string {
+function formatProductEtag({ stock }: SharedContext['node'], { catalogVersion, variants }: Product): string {
   const soldOut = variants.map(({ id }) => id).filter((id) => stock.isSoldOut(id))
   if (soldOut.length === 0) return `"${catalogVersion}"`
   return `"${catalogVersion}-${hash('sha256', JSON.stringify(soldOut)).slice(0, 12)}"`
 }
 
 /** Returns a product's JSON with its ETag. */
-export function serializeProduct(node: NodeApi, product: Product, etag = formatProductEtag(node, product)) {
-  return { text: toApiJson(node, JSON.stringify(product)), etag }
+export function serializeProduct(
+  node: SharedContext['node'],
+  product: Product,
+  etag = formatProductEtag(node, product),
+) {
+  return new JsonText(toApiJson(node, JSON.stringify(product)), etag)
 }
 
 /** Responds with the product and its ETag, or with 304 if the client's copy is current. */

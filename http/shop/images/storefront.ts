@@ -1,11 +1,11 @@
-import { readdirSync, readFileSync } from 'node:fs'
-import type { Context } from 'hono'
+import { readdirSync } from 'node:fs'
+import { readFile } from 'node:fs/promises'
 import { imageNameSchema } from '../../../node/shop/images/image.ts'
 import { SoukError } from '../../../node/util/errors.ts'
 import type { AppContext } from '../../core/context.ts'
-import { publicFile } from '../../core/routes/page.ts'
-import { markCompressible } from '../../core/server/compression.ts'
+import { sharedFile, type SharedVisit } from '../../core/routes/shared.ts'
 import { costs } from '../../core/server/rate-limits/costs.ts'
+import type { Representation } from '../../core/server/response-cache.ts'
 
 /** Image URLs are content-addressed, so they can be cached forever. */
 const cacheImmutable = 'public, max-age=31536000, immutable'
@@ -19,32 +19,20 @@ const drawings = new Set(readdirSync(drawingsDirectory))
  * Returns the built-in SVG image of a sample product, for a name such as `Indigo Kilim.svg`. An unknown name gets a
  * placeholder image instead of a 404, because products may have stored `/drawings/` URLs with any name.
  */
-function readDrawing(name: string): string {
+async function readDrawing(name: string): Promise<Representation> {
   const file = name.toLowerCase().replaceAll(' ', '-')
-  return readFileSync(new URL(drawings.has(file) ? file : 'placeholder.svg', drawingsDirectory), 'utf8')
+  const url = new URL(drawings.has(file) ? file : 'placeholder.svg', drawingsDirectory)
+  const headers = { 'Content-Security-Policy': "default-src 'none'; style-src 'unsafe-inline'" }
+  return { type: 'image/svg+xml', body: await readFile(url, 'utf8'), headers }
 }
 
-async function serveImage({ responses, node }: AppContext, { req }: Context): Promise<Response> {
-  const { data: name } = imageNameSchema.safeParse(req.param('name'))
-  // The file name is `640.webp` or `2048x1536.webp`.
-  const [, width] = /^(\d{1,5})(?:x\d{1,5})?\.webp$/.exec(req.param('file') ?? '') ?? []
+/** Returns a size of an image, which the node has verified. `file` is `640.webp` or `2048x1536.webp`. */
+async function readImage({ node }: AppContext, params: SharedVisit['params']): Promise<Representation> {
+  const { data: name } = imageNameSchema.safeParse(params['name'])
+  const [, width] = /^(\d{1,5})(?:x\d{1,5})?\.webp$/.exec(params['file'] ?? '') ?? []
   const size = name === undefined || width === undefined ? null : await node.images.size(name, Number(width))
   if (size === null) throw new SoukError('not-found', 'there is no such image')
-  return responses.raw(new Uint8Array(size.bytes), 200, {
-    'Content-Type': 'image/webp',
-    'X-Content-Type-Options': 'nosniff',
-  })
-}
-
-function serveDrawing({ responses }: AppContext, { req }: Context): Response {
-  const text = readDrawing(req.param('name') ?? '')
-  const headers = {
-    'Content-Type': 'image/svg+xml',
-    Vary: 'Accept-Encoding',
-    'X-Content-Type-Options': 'nosniff',
-    'Content-Security-Policy': "default-src 'none'; style-src 'unsafe-inline'",
-  }
-  return markCompressible(responses.raw(text, 200, headers), text)
+  return { type: 'image/webp', body: new Uint8Array(size.bytes) }
 }
 
 /** A missing image costs extra, because this node then asks every member for it. */
@@ -52,6 +40,8 @@ const imageCost = { budget: 'files', ms: 0.3, failureMs: 20 } as const
 
 /** The uploaded images and the built-in drawings. */
 export const imageFiles = [
-  publicFile('/pictures/:name/:file', { cost: imageCost, cacheControl: cacheImmutable }, serveImage),
-  publicFile('/drawings/:name', { cost: costs.file, cacheControl: cacheOneDay }, serveDrawing),
+  sharedFile('/pictures/:name/:file', { cost: imageCost, cacheControl: cacheImmutable }, readImage),
+  sharedFile('/drawings/:name', { cost: costs.file, cacheControl: cacheOneDay }, (_shop, { name = '' }) =>
+    readDrawing(name),
+  ),
 ]

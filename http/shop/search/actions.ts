@@ -1,6 +1,6 @@
 import { z } from '@hono/zod-openapi'
-import type { NodeApi } from '../../../node/api.ts'
 import type { ProductPage } from '../../../node/shop/search/product-query.ts'
+import type { SharedContext } from '../../core/context.ts'
 import { queryTextLengthMax } from '../../core/limits.ts'
 import { parseProducts } from '../catalog/actions.ts'
 
@@ -19,7 +19,7 @@ export function listShownProducts(page: ProductPage) {
 }
 
 /** Returns the top products and categories for a partial query. */
-export function suggest({ search }: NodeApi, typed: string) {
+export function suggest({ search }: SharedContext['node'], typed: string) {
   const q = typed.trim()
   if (q === '') return { products: [], categories: [], total: 0, nearest: null }
   const query = { q, nearest: true, status: 'active', sort: 'relevance', limit: productsMax } as const

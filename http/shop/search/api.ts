@@ -1,16 +1,16 @@
 import { z } from '@hono/zod-openapi'
-import type { NodeApi } from '../../../node/api.ts'
 import {
   synonymGroupsMax,
   synonymLengthMax,
   synonymsPerGroupMax,
   synonyms,
 } from '../../../node/shop/search/synonyms.ts'
+import type { SharedContext } from '../../core/context.ts'
 import { largeJsonSizeBytesMax } from '../../core/limits.ts'
-import { anybody } from '../../core/routes/endpoint.ts'
 import { moneyResponse, serializeMoney } from '../../core/routes/money.ts'
 import { responseObject } from '../../core/routes/response-schemas.ts'
 import { settingEndpoints } from '../../core/routes/setting-endpoints.ts'
+import { sharedEndpoint } from '../../core/routes/shared.ts'
 import { costs } from '../../core/server/rate-limits/costs.ts'
 import { findCheapestVariant, hasOtherPrices } from '../catalog/prices.ts'
 import { pricePerUnitField, facetSchema, nearestSchema } from '../catalog/response-schemas.ts'
@@ -55,7 +55,10 @@ const suggestionsSchema = responseObject('Suggestions', {
   nearest: nearestSchema.nullable(),
 })
 
-function serializeSuggestion({ catalog, stock }: NodeApi, { product, ...shown }: ListedProduct) {
+function serializeSuggestion(
+  { catalog, stock }: SharedContext['node'],
+  { product, ...shown }: ListedProduct,
+) {
   const { price, unitPriceMeasurement } = findCheapestVariant(product)
   return {
     handle: product.handle,
@@ -69,11 +72,10 @@ function serializeSuggestion({ catalog, stock }: NodeApi, { product, ...shown }:
 }
 
 /** The public endpoint for search suggestions. */
-export const suggestionsRoute = anybody.get('/api/suggestions', {
+export const suggestionsRoute = sharedEndpoint('/api/suggestions', {
   summary: 'Suggest products and categories for a partial query',
   cost: costs.search,
   search: 'nearest',
-  cacheControl: 'no-cache',
   query: suggestionsQuery,
   responses: { 200: suggestionsSchema },
   handler: ({ shop, query }) => {

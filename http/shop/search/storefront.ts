@@ -1,8 +1,8 @@
 import { html } from 'hono/html'
 import type { SearchFallback } from '../../../node/shop/search/product-query.ts'
-import type { AppContext } from '../../core/context.ts'
-import { readQuery } from '../../core/routes/input.ts'
-import { type Visit, visitors } from '../../core/routes/page.ts'
+import type { SharedContext } from '../../core/context.ts'
+import { checkQuery } from '../../core/routes/input.ts'
+import { sharedPage, toHtmlRepresentation } from '../../core/routes/shared.ts'
 import { costs } from '../../core/server/rate-limits/costs.ts'
 import { toQueryString } from '../../core/ui/format.ts'
 import type { Content } from '../../core/ui/forms/fields.ts'
@@ -31,7 +31,7 @@ function option(href: string, ...content: Content[]): Html {
   >`
 }
 
-function list(shop: AppContext, q: string, found: ReturnType<typeof suggest>): Html {
+function list(shop: SharedContext, q: string, found: ReturnType<typeof suggest>): Html {
   const { i18n } = shop
   const { total, nearest } = found
   const products = found.products.map(({ product, variant, image }) => {
@@ -58,18 +58,14 @@ function list(shop: AppContext, q: string, found: ReturnType<typeof suggest>): H
     </div>`
 }
 
-/** Responds with the suggestions as an HTML fragment. */
-async function respond({ shop, context }: Visit): Promise<Response> {
-  const { q } = readQuery(context, suggestionsQuery)
-  const found = suggest(shop.node, q)
-  const text = await list(shop, q.trim(), found)
-  const caching = found.nearest?.fits === 'partial' ? 'no-store' : `private, max-age=${maxAgeSeconds}`
-  return shop.responses.html(text.toString(), 200, { 'Cache-Control': caching })
-}
-
-/** The route from which the search box loads its suggestions. */
-export const suggestionsPage = visitors.get(
+/** The route from which the search box loads its suggestions, as an HTML fragment. */
+export const suggestionsPage = sharedPage(
   '/suggestions',
   { cost: costs.search, search: 'nearest' },
-  respond,
+  ({ shop, query }) => {
+    const { q } = checkQuery(query, suggestionsQuery)
+    const found = suggest(shop.node, q)
+    const caching = found.nearest?.fits === 'partial' ? 'no-store' : `private, max-age=${maxAgeSeconds}`
+    return toHtmlRepresentation(list(shop, q.trim(), found), { 'Cache-Control': caching })
+  },
 )

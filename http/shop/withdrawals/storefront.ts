@@ -6,7 +6,7 @@ import { mailSetting } from '../../../node/shop/mail/mail.ts'
 import type { OrderRecord } from '../../../node/shop/orders/order.ts'
 import { statementLengthsMax, type Statement } from '../../../node/shop/withdrawals/withdrawal.ts'
 import { isSoukError } from '../../../node/util/errors.ts'
-import type { AppContext } from '../../core/context.ts'
+import type { AppContext, SharedContext } from '../../core/context.ts'
 import { checkForm } from '../../core/routes/input.ts'
 import { bestEffort, loadProfile, readForm, visitors, type Visit } from '../../core/routes/page.ts'
 import { keyField } from '../../core/routes/request-schemas.ts'
@@ -191,7 +191,7 @@ export const withdrawalPages = [
 ]
 
 /** Renders the button that leads to the withdrawal function from every page, if the shop offers it. */
-export function withdrawalButton({ node, i18n }: AppContext): StorefrontParts {
+export function withdrawalButton({ node, i18n }: SharedContext): StorefrontParts {
   if (!node.content.offersWithdrawal()) return {}
   const link = html`<a href="${withdrawPath}" role="button" class="outline">${i18n.t('withdraw.link')}</a>`
   return { footer: html`<div>${link}</div>` }

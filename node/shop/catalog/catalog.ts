@@ -1,3 +1,4 @@
+import { hash } from 'node:crypto'
 import { z } from 'zod'
 import { commandVersion } from '../../core/log/commands.ts'
 import { collectEffects, query } from '../../core/module.ts'
@@ -7,6 +8,7 @@ import type { Currency } from '../../util/currencies.ts'
 import { SoukError, isSoukError } from '../../util/errors.ts'
 import { handleSchema, omitUndefined, text } from '../../util/id-schemas.ts'
 import type { CommandId, Handle, Sku, VariantId } from '../../util/ids.ts'
+import { trackReads, trackValue } from '../../util/read-set.ts'
 import { versionCreated } from './apply.ts'
 import { decodeProduct, parseProduct } from './canonical.ts'
 import { writeCatalog } from './commands.ts'
@@ -56,6 +58,14 @@ type CatalogOptions = Core<CatalogRows> & {
 /** The catalog service: serves reads from the local replica and proposes changes to the log. */
 export class CatalogService {
   readonly #options: CatalogOptions
+  readonly #version = trackValue(() => this.#options.replicator.state().version)
+  readonly #generation = trackValue(() => this.#options.shop.products.generation)
+  readonly #currency = trackValue(() => this.#options.currency())
+  readonly #productJson = trackReads({
+    version: () => this.#options.shop.products.generation,
+    read: (handle: Handle) => this.#options.shop.products.text(handle),
+    fingerprint: (json) => json && hash('sha256', json, 'base64'),
+  })
 
   constructor(options: CatalogOptions) {
     this.#options = options
@@ -63,17 +73,17 @@ export class CatalogService {
   }
 
   version(): number {
-    return this.#options.replicator.state().version
+    return this.#version()
   }
 
   /** Returns a counter that increases whenever results that were derived from the products become invalid. */
   generation(): number {
-    return this.#options.shop.products.generation
+    return this.#generation()
   }
 
   /** Returns the shop's currency and its number of decimal digits. */
   currency(): Currency {
-    return this.#options.currency()
+    return this.#currency()
   }
 
   hasProduct(handle: Handle): boolean {
@@ -81,7 +91,8 @@ export class CatalogService {
   }
 
   product(handle: Handle): Product | null {
-    return this.#options.shop.products.get(handle)
+    const json = this.#productJson(handle)
+    return json === null ? null : parseProduct(json)
   }
 
   /**

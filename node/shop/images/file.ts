@@ -3,7 +3,7 @@
  * resolution's SHA-256, and the image's name is the header's hash, so partial reads can be verified.
  */
 
-import { createHash } from 'node:crypto'
+import { hash } from 'node:crypto'
 import { z } from 'zod'
 import { text } from '../../util/id-schemas.ts'
 import { tryParseJson } from '../../util/json.ts'
@@ -12,6 +12,10 @@ import { imageSizeBytesMax, type ImageName, type ImageSize } from './image.ts'
 const lengthSizeBytes = 4
 /** Maximum size of an image file's JSON header, which takes about 90 bytes per resolution. */
 const headerSizeBytesMax = 1_020
+/** A generous estimate of what a square photo takes with its smaller resolutions, for each of its pixels. */
+const bytesPerPixelGuess = 0.3
+/** The most that is read by that estimate. Beyond it, a second read costs less than copying what nobody wants. */
+const firstReadSizeBytesMax = 128 * 1024
 
 const positive = z.int().min(1)
 const headerSchema = z
@@ -23,7 +27,7 @@ type Header = z.infer<typeof headerSchema>
 export type ReadRange = (start: number, sizeBytes: number) => Promise<Uint8Array | null>
 
 function sha256Hex(bytes: Uint8Array): string {
-  return createHash('sha256').update(bytes).digest('hex')
+  return hash('sha256', bytes)
 }
 
 /** Returns the content-addressed name of an image file, or null if the file is invalid. */
@@ -66,15 +70,18 @@ function readHeader(name: ImageName, start: Uint8Array): { head: Header; endsAt:
 
 /** Reads the smallest resolution at least `width` wide, else the largest. Returns null if missing or corrupt. */
 export async function readSize(name: ImageName, width: number, read: ReadRange): Promise<ImageSize | null> {
-  const start = await read(0, lengthSizeBytes + headerSizeBytesMax)
+  // The resolutions are stored smallest first, so one read usually has the header and the wanted one.
+  const guessBytes = Math.min(Math.floor(width * width * bytesPerPixelGuess), firstReadSizeBytesMax)
+  const start = await read(0, lengthSizeBytes + headerSizeBytesMax + guessBytes)
   const found = start === null ? null : readHeader(name, start)
-  if (found === null) return null
+  if (start === null || found === null) return null
   const { head, endsAt } = found
   const wide = head.findIndex((part) => part.width >= width)
   const index = wide === -1 ? head.length - 1 : wide
   const part = head[index] as Header[number]
   const from = head.slice(0, index).reduce((sum, { sizeBytes }) => sum + sizeBytes, endsAt)
-  const bytes = await read(from, part.sizeBytes)
+  const to = from + part.sizeBytes
+  const bytes = to <= start.byteLength ? start.subarray(from, to) : await read(from, part.sizeBytes)
   return bytes === null || sha256Hex(bytes) !== part.hash ? null : { ...part, bytes }
 }
 
@@ -84,9 +91,9 @@ export function isValidImageFile(name: ImageName, file: Uint8Array): boolean {
   const found = readHeader(name, file)
   if (found === null) return false
   let { endsAt } = found
-  for (const { sizeBytes, hash } of found.head) {
-    if (sha256Hex(file.subarray(endsAt, endsAt + sizeBytes)) !== hash) return false
-    endsAt += sizeBytes
+  for (const part of found.head) {
+    if (sha256Hex(file.subarray(endsAt, endsAt + part.sizeBytes)) !== part.hash) return false
+    endsAt += part.sizeBytes
   }
   return endsAt === file.byteLength
 }

@@ -1,6 +1,7 @@
 import type { Core } from '../../core/wiring.ts'
 import { requireValid } from '../../util/field-errors.ts'
 import type { VariantId } from '../../util/ids.ts'
+import { trackReads } from '../../util/read-set.ts'
 import type { CartView } from '../carts/cart.ts'
 import { withShownTotal } from '../carts/pricing.ts'
 import type { Measurement } from '../catalog/unit-price.ts'
@@ -31,6 +32,11 @@ export class QuoteService {
   readonly #context: Core<QuoteRows>
   readonly #settings: SettingsService
   readonly #discounts: DiscountService
+  readonly #checkoutSettings = trackReads({
+    version: () => this.#context.shop.settings.newestIndex(),
+    read: () => this.#context.shop.pricing.settings(),
+    fingerprint: ({ revision }) => revision,
+  })
 
   constructor(context: Core<QuoteRows>, settings: SettingsService, discounts: DiscountService) {
     this.#context = context
@@ -40,7 +46,7 @@ export class QuoteService {
 
   /** Returns the local checkout settings, which normally lag by under a second. */
   settings(): SettingValue<CheckoutSettings> {
-    return this.#context.shop.pricing.settings()
+    return this.#checkoutSettings()
   }
 
   /** Returns the measurement from which a variant's unit price follows, or null. */

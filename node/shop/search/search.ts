@@ -1,4 +1,6 @@
+import { hash } from 'node:crypto'
 import type { Core } from '../../core/wiring.ts'
+import { trackReads } from '../../util/read-set.ts'
 import { every } from '../../util/timing.ts'
 import type { CatalogRows } from '../catalog/rows.ts'
 import type { SettingsService } from '../settings/settings.ts'
@@ -21,10 +23,31 @@ export type SearchRows = {
   readonly textIndex: TextIndex
 }
 
+function hashTexts(...texts: readonly string[]): string {
+  return hash('sha256', texts.join('\n'), 'base64')
+}
+
 /** Lists and searches the products of the local replica. */
 export class SearchService {
-  readonly #rows: SearchRows
+  readonly #rows: CatalogRows & SearchRows
   readonly #loader: ProductLoader
+  /** The results of an overdue index change with every step of its loading. */
+  readonly #version = () => (this.#rows.textIndex.isOverdue ? null : this.#rows.products.generation)
+  readonly #products = trackReads({
+    version: this.#version,
+    read: (query: ProductQuery) => this.#rows.lists.page(query),
+    fingerprint: ({ items, ...rest }) => hashTexts(JSON.stringify(rest), ...items),
+  })
+  readonly #facets = trackReads({
+    version: this.#version,
+    read: (query: ProductQuery) => this.#rows.facets.compute(query),
+    fingerprint: (facets) => hashTexts(JSON.stringify(facets)),
+  })
+  readonly #categories = trackReads({
+    version: this.#version,
+    read: () => this.#rows.facets.categories(),
+    fingerprint: (categories) => hashTexts(JSON.stringify(categories)),
+  })
 
   constructor({ shop, clock, logger }: Core<CatalogRows & SearchRows>, settings: SettingsService) {
     this.#rows = shop
@@ -58,15 +81,15 @@ export class SearchService {
   }
 
   products(query: ProductQuery): ProductPage {
-    return this.#rows.lists.page(query)
+    return this.#products(query)
   }
 
   facets(query: ProductQuery): ProductFacets {
-    return this.#rows.facets.compute(query)
+    return this.#facets(query)
   }
 
   categories(): { name: string; count: number }[] {
-    return this.#rows.facets.categories()
+    return this.#categories()
   }
 
   /** Returns up to `count` handles of active products, starting at offset `first`, for the sitemap. */

@@ -4,6 +4,7 @@ import { Emitter } from '../../util/emitter.ts'
 import { SoukError, isSoukError } from '../../util/errors.ts'
 import { requireValid, toFieldErrors } from '../../util/field-errors.ts'
 import type { LogIndex } from '../../util/ids.ts'
+import { trackReads } from '../../util/read-set.ts'
 import { Watermark } from '../../util/timing.ts'
 import { setSetting } from './commands.ts'
 import { settingChanges } from './messages.ts'
@@ -25,6 +26,13 @@ export class SettingsService {
   readonly #context: Core<SettingRows>
   readonly #changed = new Emitter()
   readonly #cache = new Map<string, SettingValue<unknown>>()
+  /** How often `#cache` was compared with the local replica. */
+  #refreshCount = 0
+  readonly #readTracked = trackReads({
+    version: () => this.#refreshCount,
+    read: (setting: Setting<unknown>) => this.#read(setting),
+    fingerprint: ({ revision }) => revision,
+  })
   readonly #newest: Watermark
   readonly #puller: ChangePuller
   /** The newest settings revision that the primary has announced, and when that arrived (monotonic time). */
@@ -48,9 +56,13 @@ export class SettingsService {
   }
 
   /** Returns the local value, which normally lags by under a second. It is the same object until the setting changes. */
-  read<Value>({ name, schema, initial }: Setting<Value>): SettingValue<Value> {
+  read<Value>(setting: Setting<Value>): SettingValue<Value> {
+    return this.#readTracked(setting) as SettingValue<Value>
+  }
+
+  #read({ name, schema, initial }: Setting<unknown>): SettingValue<unknown> {
     const known = this.#cache.get(name)
-    if (known !== undefined) return known as SettingValue<Value>
+    if (known !== undefined) return known
     const { shop, logger } = this.#context
     const row = shop.settings.get(name)
     const parsed = schema.safeParse(row === null ? initial : JSON.parse(row.json))
@@ -136,6 +148,7 @@ export class SettingsService {
     const { settings } = this.#context.stores.shop
     for (const [name, { revision }] of this.#cache)
       if ((settings.get(name)?.revision ?? 0) !== revision) this.#cache.delete(name)
+    this.#refreshCount += 1
     this.#confirm()
     this.#newest.notify()
     this.#changed.emit()

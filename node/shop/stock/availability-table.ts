@@ -38,11 +38,16 @@ export class AvailabilityTable {
   readonly #newest: CachedMax
   /** Caches lookups, which a list of products makes for every variant. */
   readonly #cache = new LruMap<VariantId, Row | null>(cachedMax)
+  /** Increases whenever rows may have changed. */
+  generation = 0
 
   constructor(connection: Connection) {
     this.#connection = connection
     this.#newest = new CachedMax(connection, 'SELECT max(revision) AS max FROM availability')
-    connection.onReset(() => this.#cache.clear())
+    connection.onReset(() => {
+      this.#cache.clear()
+      this.generation += 1
+    })
   }
 
   isSoldOut(variant: VariantId): boolean {
@@ -67,6 +72,7 @@ export class AvailabilityTable {
     this.#connection.run(sql, variant, isSoldOut, revision)
     this.#cache.delete(variant)
     this.#newest.invalidate()
+    this.generation += 1
   }
 
   newestIndex(): LogIndex {

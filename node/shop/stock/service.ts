@@ -3,7 +3,8 @@ import type { QueryOptions } from '../../core/log/reads.ts'
 import { query } from '../../core/module.ts'
 import type { Core } from '../../core/wiring.ts'
 import { text, variantIdSchema } from '../../util/id-schemas.ts'
-import type { CommandId, LogIndex, VariantId } from '../../util/ids.ts'
+import type { CommandId, VariantId } from '../../util/ids.ts'
+import { trackReads, trackValue } from '../../util/read-set.ts'
 import { changeTimeoutMs, type CatalogService } from '../catalog/catalog.ts'
 import type { CatalogChangeResult } from '../catalog/product.ts'
 import { variantsMax } from '../catalog/variant.ts'
@@ -52,6 +53,11 @@ type ImportOptions = {
 export class StockService {
   readonly #context: Core<StockRows>
   readonly #catalog: CatalogService
+  readonly #isSoldOut = trackReads({
+    version: () => this.#context.shop.availability.generation,
+    read: (variant: VariantId) => this.#context.shop.availability.isSoldOut(variant),
+  })
+  readonly #wasAnySoldOut = trackValue(() => this.#context.shop.availability.newestIndex() > 0)
 
   constructor(context: Core<StockRows>, catalog: CatalogService) {
     this.#catalog = catalog
@@ -66,12 +72,12 @@ export class StockService {
 
   /** Returns whether a variant is sold out. It reads the local replica, which normally lags by under a second. */
   isSoldOut(variant: VariantId): boolean {
-    return this.#context.shop.availability.isSoldOut(variant)
+    return this.#isSoldOut(variant)
   }
 
-  /** Returns the log index of the last change to `isSoldOut`, or 0 if no variant was ever sold out. */
-  availabilityIndex(): LogIndex {
-    return this.#context.shop.availability.newestIndex()
+  /** Returns whether any variant was ever sold out. If not, there is no need to ask `isSoldOut`. */
+  wasAnySoldOut(): boolean {
+    return this.#wasAnySoldOut()
   }
 
   /** Returns the stock of the variants, in the same order, by one linearizable read per 2,048. @throws `no-primary` */

@@ -1,12 +1,7 @@
 import { createHash } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
-import {
-  negotiateEncoding,
-  isWorthCompressing,
-  compressBest,
-  type Encoding,
-} from '../../server/compression.ts'
+import { isWorthCompressing, compressBest, type Encoding } from '../../server/compression.ts'
 import { logoExtensions, type ResolvedBrand } from '../theme/brand.ts'
 import type { Branding } from '../theme/branding.ts'
 import { computePalette, darkPaper, paletteStyles } from '../theme/colors.ts'
@@ -37,10 +32,9 @@ class Asset {
     this.hash = createHash('sha256').update(this.bytes).digest('hex').slice(0, 12)
   }
 
-  /** Returns null if the client accepts no compression, or if the asset is small or already compressed (images, fonts). */
-  encodingFor(accepted: string | undefined): Encoding | null {
-    const isText = this.type.startsWith('text/') || this.type.endsWith('+xml')
-    return isText && isWorthCompressing(this.bytes) ? negotiateEncoding(accepted) : null
+  /** False if the asset is small, or already compressed (images, fonts). */
+  get isCompressible(): boolean {
+    return (this.type.startsWith('text/') || this.type.endsWith('+xml')) && isWorthCompressing(this.bytes)
   }
 
   /** Returns the compressed bytes, which are cached after the first request. */
@@ -126,17 +120,18 @@ function buildFiles({ brand, i18n }: Branding, sources: readonly AssetSource[]):
 export class Assets {
   readonly #branding: Branding
   readonly #sources: readonly AssetSource[]
-  #cache: Files | null = null
+  #cache: { readonly revision: number; readonly files: Files } | null = null
 
   constructor(branding: Branding, sources: readonly AssetSource[]) {
     this.#sources = sources
     this.#branding = branding
-    branding.changed.on(() => (this.#cache = null))
   }
 
   get #files(): Files {
-    this.#cache ??= buildFiles(this.#branding, this.#sources)
-    return this.#cache
+    const revision = this.#branding.revision()
+    if (this.#cache?.revision !== revision)
+      this.#cache = { revision, files: buildFiles(this.#branding, this.#sources) }
+    return this.#cache.files
   }
 
   /** Returns the content-hashed URL of an asset. */

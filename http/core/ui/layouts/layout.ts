@@ -1,5 +1,5 @@
 import { html } from 'hono/html'
-import type { AppContext } from '../../context.ts'
+import type { AppContext, SharedContext } from '../../context.ts'
 import type { HeaderList } from '../../routes/responses.ts'
 import { type AssetSource, coreAssets } from '../assets/sources.ts'
 
@@ -15,6 +15,8 @@ export type View = {
   readonly body: Html
   readonly status?: number
   readonly headers?: HeaderList
+  /** Set-Cookie values. */
+  readonly cookies?: readonly string[]
   /** The canonical path. A page without one is marked `noindex`. */
   readonly canonical?: string
   /** The merchant's title for search engines and browser tabs. It replaces the title and the shop's name. */
@@ -45,7 +47,7 @@ const htmxConfig = JSON.stringify({
   morphIgnore: ['data-htmx-powered', 'open'],
 })
 
-function head(shop: AppContext, view: View, layout: Layout): Html {
+function head(shop: SharedContext, view: View, layout: Layout): Html {
   const { assets } = shop
   // Load scripts as modules, so that their top-level names cannot collide.
   const own = (script: AssetSource): Html => html`<script src="${assets.url(script)}" type="module"></script>`
@@ -81,12 +83,12 @@ export type Layout = {
   readonly scripts?: readonly AssetSource[]
 }
 
-/** Renders a view inside a layout as an HTML response. */
-export async function render(shop: AppContext, view: View, layout: Layout): Promise<Response> {
+/** Renders a view inside a layout. */
+export function pageHtml(shop: SharedContext, view: View, layout: Layout): Html {
   const { i18n } = shop
   // shop.js shows these texts when a request fails.
   const [lost, again] = [i18n.t('frame.lost'), i18n.t('frame.again')]
-  const text = await html`<!doctype html>
+  return html`<!doctype html>
     <html lang="${layout.language}">
       ${head(shop, view, layout)}
       <body data-lost="${lost}" data-again="${again}">
@@ -96,5 +98,12 @@ export async function render(shop: AppContext, view: View, layout: Layout): Prom
         ${layout.footer}
       </body>
     </html>`
-  return shop.responses.html(text.toString(), view.status, view.headers)
+}
+
+/** Renders a view inside a layout as an HTML response. */
+export async function render(shop: AppContext, view: View, layout: Layout): Promise<Response> {
+  const text = await pageHtml(shop, view, layout)
+  const response = shop.responses.html(text.toString(), view.status, view.headers)
+  for (const cookie of view.cookies ?? []) response.headers.append('Set-Cookie', cookie)
+  return response
 }

@@ -30,6 +30,22 @@ serviceWorker?.addEventListener('message', ({ data: { problem } }) => {
   else showProblem(problem)
 })
 
+// A page that is the same for everybody gets the name of the visitor's account from a cookie.
+const loginLink = document.querySelector('.login:has(+ #account)')
+let accountLinks = []
+function showAccount() {
+  if (loginLink === null) return
+  const [, name] = /(?:^|; )souk_account=([^;]+)/.exec(document.cookie) ?? []
+  const template = document.getElementById('account')
+  for (const element of [loginLink, ...accountLinks]) element.remove()
+  if (name === undefined) return template.before(loginLink)
+  accountLinks = [...template.content.cloneNode(true).children]
+  accountLinks[0].querySelector('span').textContent = new URLSearchParams(`name=${name}`).get('name')
+  template.before(...accountLinks)
+}
+if (document.cookie.includes('souk_account=')) showAccount()
+addEventListener('pageshow', ({ persisted }) => persisted && showAccount())
+
 // Each submit of an htmx form is a new change, so it needs a new idempotency key.
 document.addEventListener('htmx:config:request', ({ detail }) => {
   const { body } = detail.ctx.request

@@ -1,5 +1,5 @@
 import { html } from 'hono/html'
-import type { AppContext } from '../../context.ts'
+import type { SharedContext } from '../../context.ts'
 import { queryTextLengthMax } from '../../limits.ts'
 import type { Layout, Html, View } from './layout.ts'
 import type { StorefrontParts } from './parts.ts'
@@ -10,14 +10,22 @@ function menuLink(href: string, name: string, text: string, more: Html | '' = ''
   return html`<a class="icon ${name}" href="${href}"><span>${text}</span>${more}</a>`
 }
 
-function account({ i18n }: AppContext, name: string | null): Html {
-  if (name === null) return menuLink('/login', 'person', i18n.t('frame.logOn'))
+/** The name of the visitor's account. It is null without one, and undefined on a page that does not know its visitor. */
+type AccountName = string | null | undefined
+
+function account(shop: SharedContext, name: AccountName): Html {
+  const { i18n } = shop
+  if (name === null) return menuLink('/login', 'login person', i18n.t('frame.logOn'))
+  // shop.js uses the template if a cookie names an account. Without a script, one link serves both kinds of visitors.
+  if (name === undefined)
+    return html`<noscript>${menuLink('/account', 'person', i18n.t('account.title'))}</noscript>
+      ${account(shop, null)} <template id="account">${account(shop, '')}</template>`
   return html`${menuLink('/account', 'account-link truncated person', name)}
     <form method="post" action="/logout"><button class="link">${i18n.t('frame.logOff')}</button></form>`
 }
 
 /** Renders the home link: the merchant's logo if there is one, otherwise the shop's name. */
-function brand({ branding, assets }: AppContext): Html {
+function brand({ branding, assets }: SharedContext): Html {
   const { name, logo } = branding.brand
   if (logo === undefined) return html`<a class="brand" href="/">${name}</a>`
   const image = html`<img src="${assets.logoUrl()}" alt="${name}" height="40" />`
@@ -28,7 +36,7 @@ function brand({ branding, assets }: AppContext): Html {
   >`
 }
 
-function header(shop: AppContext, q: string, accountName: string | null, parts: StorefrontParts[]): Html {
+function header(shop: SharedContext, q: string, accountName: AccountName, parts: StorefrontParts[]): Html {
   const { i18n } = shop
   const search = i18n.t('frame.search')
   return html`<header class="top">
@@ -54,7 +62,7 @@ function header(shop: AppContext, q: string, accountName: string | null, parts: 
   </header>`
 }
 
-function footer({ branding, i18n }: AppContext, parts: StorefrontParts[]): Html {
+function footer({ branding, i18n }: SharedContext, parts: StorefrontParts[]): Html {
   const { name, footer: own } = branding.brand
   const { text = '', links: ownLinks = [] } = own ?? {}
   const links = [...parts.flatMap(({ footerLinks = [] }) => footerLinks), ...ownLinks]
@@ -79,10 +87,10 @@ function footer({ branding, i18n }: AppContext, parts: StorefrontParts[]): Html 
   </footer>`
 }
 
-/** Returns the layout of the storefront. `accountName` is null without an account. */
+/** Returns the layout of the storefront. */
 export function storefrontLayout(
-  shop: AppContext,
-  accountName: string | null = null,
+  shop: SharedContext,
+  accountName?: AccountName,
   { q = '', menuPath }: Pick<View, 'q' | 'menuPath'> = {},
 ): Layout {
   const parts = shop.listStorefrontParts(menuPath)

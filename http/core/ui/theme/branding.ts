@@ -1,7 +1,7 @@
 import type { NodeApi } from '../../../../node/api.ts'
 import { isCountry } from '../../../../node/util/countries.ts'
-import { Emitter } from '../../../../node/util/emitter.ts'
 import { LruMap } from '../../../../node/util/lru.ts'
+import { trackValue } from '../../../../node/util/read-set.ts'
 import { validateMessage } from '../i18n/check.ts'
 import { I18n } from '../i18n/messages.ts'
 import { brandSetting, resolveBrand, themeSetting, type Brand, type ResolvedBrand } from './brand.ts'
@@ -14,7 +14,10 @@ const languagesMax = 20
 
 /** The current brand and messages, updated whenever the settings change. Also sets the search's locale. */
 export class Branding {
-  readonly changed = new Emitter()
+  /** Returns a number that changes with the brand or the messages. A cached response that reads either depends on it. */
+  readonly revision = trackValue(() => this.#revision)
+  #revision = 0
+  readonly #search: NodeApi['search']
   readonly #currencyDigits: () => number
   readonly #shopCountry: () => string | null
   readonly #settings: NodeApi['settings']
@@ -34,6 +37,7 @@ export class Branding {
     this.#shopCountry = () => quotes.settings().value.country ?? getLocaleCountry(this.#brand.locale)
     this.#currencyDigits = () => catalog.currency().digits
     this.#quotes = quotes
+    this.#search = search
     this.#settings = settings
     this.#sources = this.#read()
     this.#brand = resolveBrand(...this.#sources)
@@ -42,19 +46,21 @@ export class Branding {
     this.#english = this.getI18n({ locale: 'en', texts: {}, timeZone })
     settings.onChange(() => this.#refresh())
     search.setLocale(this.#brand.locale)
-    this.changed.on(() => search.setLocale(this.#brand.locale))
   }
 
   get brand(): ResolvedBrand {
+    this.revision()
     return this.#brand
   }
 
   get i18n(): I18n {
+    this.revision()
     return this.#i18n
   }
 
   /** Messages and dates for the admin UI, which is always in English. */
   get english(): I18n {
+    this.revision()
     return this.#english
   }
 
@@ -84,7 +90,8 @@ export class Branding {
     this.#brand = resolveBrand(...sources)
     this.#i18n = this.getI18n({ ...this.#brand, timeZone })
     this.#english = this.getI18n({ locale: 'en', texts: {}, timeZone })
-    this.changed.emit()
+    this.#revision += 1
+    this.#search.setLocale(this.#brand.locale)
   }
 }
 

@@ -10,7 +10,9 @@ import {
   createPageBuilder,
   serveVisitor,
   hasAccount,
+  nameAccount,
   seeOther,
+  toProfile,
 } from '../../../core/routes/page.ts'
 import { type Input, Invalid } from '../../../core/ui/forms/input.ts'
 import type { InputTypes } from '../../../core/ui/forms/inputs.ts'
@@ -68,6 +70,8 @@ export function usernameField(email: string): Html {
 export async function loggedInResponse({ shop, context }: Visit, account: AuthenticatedUser, path: string) {
   const { user, sessionsSince } = account
   const cart = await bestEffort(shop.node.carts.view(user.id))
-  const session = shop.auth.createSessionCookie(context, shop.tokens.issue(user.id, sessionsSince))
-  return seeOther(shop, path, session, ...(cart === null ? [] : [itemCountCookie(shop, context, cart)]))
+  const shopper = shop.tokens.issue(user.id, sessionsSince)
+  const session = shop.auth.createSessionCookie(context, shopper)
+  const name = shop.auth.createNameCookie(context, shopper, nameAccount(shop, toProfile(user)))
+  return seeOther(shop, path, session, name, ...(cart === null ? [] : [itemCountCookie(shop, context, cart)]))
 }

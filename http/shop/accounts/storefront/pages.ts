@@ -151,7 +151,8 @@ function accountForm(path: string, cost: Cost, run: AccountAction): Page {
 
 function loggedOutResponse({ shop, context }: Visit): Response {
   const session = shop.auth.createSessionCookie(context, null)
-  return seeOther(shop, '/', session, itemCountCookie(shop, context, { items: [] }))
+  const name = shop.auth.createNameCookie(context, null, null)
+  return seeOther(shop, '/', session, name, itemCountCookie(shop, context, { items: [] }))
 }
 
 /** All storefront pages for accounts, including password reset. */

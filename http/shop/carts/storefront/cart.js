@@ -40,7 +40,8 @@
    * service worker can retry it safely.
    */
   const add = async (action, body) => {
-    body.set('key', `${body.get('key')}.${performance.now()}`)
+    // Unlike `randomUUID`, this also works without HTTPS.
+    body.set('key', crypto.getRandomValues(new Uint32Array(4)).join('.'))
     const response = await fetch(action, { method: 'POST', body, headers: fragmentHeaders })
     const text = await response.text()
     const fragment = parseHtml(text).querySelector('.added')
@@ -62,7 +63,7 @@
     event.preventDefault()
     const body = new URLSearchParams(new FormData(form))
     // Ignore a repeated submit while an identical one is pending.
-    const choice = String([...body].filter(([name]) => name !== 'key'))
+    const choice = String(body)
     if (waitingChoices.has(choice)) return
     waitingChoices.add(choice)
     beginWrite()

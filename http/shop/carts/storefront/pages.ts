@@ -2,6 +2,7 @@
 
 import { randomUUID } from 'node:crypto'
 import type { Context } from 'hono'
+import { getCookie } from 'hono/cookie'
 import { html, raw } from 'hono/html'
 import { z } from 'zod'
 import { quantityMax, type CartItemView, type CartView } from '../../../../node/shop/carts/cart.ts'
@@ -39,9 +40,15 @@ import {
 /** Parses a quantity field to a number, or to null if it is not one to three digits. */
 const quantity = z.string().transform((text) => (/^\s*\d{1,3}\s*$/.test(text) ? Number(text) : null))
 const addForm = z
-  .object({ key: keyField, variant: variantIdSchema.optional(), sku: skuSchema.optional(), quantity })
+  .object({
+    key: keyField.optional(),
+    variant: variantIdSchema.optional(),
+    sku: skuSchema.optional(),
+    quantity,
+  })
   .refine(({ variant, sku }) => (variant ?? sku) !== undefined, { path: ['variant'], message: 'missing' })
 const changeForm = addForm.safeExtend({
+  key: keyField,
   /** Set by the plus and minus buttons, which work without JavaScript. */
   step: z.enum(['1', '-1']).transform(Number).optional(),
   remove: z.literal('true').optional(),
@@ -208,7 +215,7 @@ function cartForm<Form extends z.ZodType>(
     const request = { shop, context, shopper, form }
     const showError = (error: unknown) => cartErrorResult(request, error, errorFragment)
     const { cart, response: result } = await run(request).catch(showError)
-    const response = await renderStorefront(shop, shopper, result)
+    const response = await renderStorefront(request, result)
     response.headers.append('Set-Cookie', itemCountCookie(shop, context, cart))
     if (known === null) response.headers.append('Set-Cookie', shop.auth.createSessionCookie(context, shopper))
     return response
@@ -242,11 +249,26 @@ function requireQuantity(typed: number | null, min: number): number {
   return typed
 }
 
+/** The cookie that tells an addition from its repetition, in a browser without JavaScript. */
+const additionCookie = 'souk_addition'
+
+/**
+ * Returns the idempotency key of an addition whose form has none, because the product page is the same for everybody. The key
+ * changes only when the browser receives the cart page, which confirms the addition. So a retry or a double click repeats it.
+ */
+function readAdditionKey(context: Context, shopper: Shopper): string {
+  return deriveIdempotencyKey(shopper.claims.id, getCookie(context, additionCookie) ?? '')
+}
+
 async function add({ shop, context, shopper, form }: CartFormRequest<z.output<typeof addForm>>) {
   const count = requireQuantity(form.quantity, 1)
   const selector = toSelector(form)
   const change = { kind: 'add', ...selector, quantity: count } as const
-  const { cart } = await shop.node.carts.change(shopper.claims.user, change, form.key)
+  const { cart } = await shop.node.carts.change(
+    shopper.claims.user,
+    change,
+    form.key ?? readAdditionKey(context, shopper),
+  )
   if (!wantsFragment(context)) return { cart, response: seeOther(shop, '/cart') }
   return { cart, response: await addedNotice(shop, cart, selector, count) }
 }
@@ -292,7 +314,8 @@ export const cartPages = [
     const cart = await shop.node.carts.view(shopper.claims.user)
     const leftOut = context.req.query('missing') === 'true'
     const view = cartView(shop, cart, leftOut ? { error: i18n.t('cart.leftOut') } : {})
-    return { ...view, headers: { 'Set-Cookie': itemCountCookie(shop, context, cart) } }
+    const nextAddition = shop.auth.createShopperCookie(context, shopper, additionCookie, randomUUID())
+    return { ...view, cookies: [itemCountCookie(shop, context, cart), nextAddition] }
   }),
   cartForm('/cart/items', addForm, add, (shop, text) =>
     noticeFragment(shop, html`<p class="error">${text}</p>`),

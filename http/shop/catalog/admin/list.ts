@@ -61,7 +61,7 @@ function saveFilterLink({ q, category, tag, vendor, minPrice, maxPrice }: FormVa
 function productsView({ shop, context }: AdminVisit): View {
   const { catalog, search } = shop.node
   const currency = catalog.currency()
-  const given = { limit: String(pageLength), ...parseFilterParams(context.req.url, currency) }
+  const given = { limit: String(pageLength), ...parseFilterParams(context.req.query(), currency) }
   const query = checkQuery(given, adminProductsQuery)
   const wanted = toProductQuery(query, query.status)
   const found = search.products(wanted)

@@ -33,9 +33,9 @@ export function toFilter(query: z.output<typeof productsQuery>): FormValues {
   return Object.fromEntries(given.map(([name, value]) => [name, String(value)]))
 }
 
-/** Returns a URL's non-empty query parameters, with the typed prices `from` and `to` converted to minor units. */
-export function parseFilterParams(url: string, currency: Currency): { [name: string]: string } {
-  const given = [...new URL(url).searchParams].filter(([, value]) => value !== '')
+/** Returns the non-empty query parameters, with the typed prices `from` and `to` converted to minor units. */
+export function parseFilterParams(query: FormValues, currency: Currency): { [name: string]: string } {
+  const given = Object.entries(query).filter(([, value]) => value !== '')
   const { from, to, ...rest } = Object.fromEntries(given)
   return {
     ...rest,

@@ -9,10 +9,10 @@ import type {
   ProductSort,
 } from '../../../../node/shop/search/product-query.ts'
 import { omitUndefined } from '../../../../node/util/id-schemas.ts'
-import type { AppContext } from '../../../core/context.ts'
+import type { SharedContext } from '../../../core/context.ts'
 import { listLimitDefault, listLimitMax } from '../../../core/limits.ts'
 import { checkQuery } from '../../../core/routes/input.ts'
-import { visitors, type Visit } from '../../../core/routes/page.ts'
+import { sharedPage, type SharedVisit } from '../../../core/routes/shared.ts'
 import { costs } from '../../../core/server/rate-limits/costs.ts'
 import { notice, hidden, select, itemList } from '../../../core/ui/components.ts'
 import { toQueryString } from '../../../core/ui/format.ts'
@@ -21,10 +21,10 @@ import type { Html, View } from '../../../core/ui/layouts/layout.ts'
 import { collectionPath, toScopedQuery } from '../../collections/actions.ts'
 import { type ListedProduct, listShownProducts } from '../../search/actions.ts'
 import { describeCorrection } from '../../search/storefront.ts'
-import { toProductQuery, requireActiveProduct } from '../actions.ts'
+import { toProductQuery, requirePathProduct } from '../actions.ts'
 import { productPath } from '../paths.ts'
 import { cardPrice } from '../prices.ts'
-import { productsQuery, pathHandle } from '../schemas.ts'
+import { productsQuery } from '../schemas.ts'
 import { activeFilters, facetPanel, parseFilterParams, toFilter, type FacetPanel } from './filters.ts'
 import { listNotes, listShippingLink } from './price-notes.ts'
 import { productPage } from './product-page.ts'
@@ -32,7 +32,7 @@ import { productPage } from './product-page.ts'
 const suggestedCategoriesMax = 12
 
 /** Renders a product of a list. */
-export function card(shop: AppContext, { product, variant, image }: ListedProduct): Html {
+export function card(shop: SharedContext, { product, variant, image }: ListedProduct): Html {
   const { i18n, node } = shop
   const isSoldOut = product.variants.every(({ id }) => node.stock.isSoldOut(id))
   return html`<a class="card" href="${productPath(product.handle, variant)}">
@@ -112,7 +112,7 @@ export function categoryLinks(categories: readonly FacetCount[]): Html {
 }
 
 /** Renders the empty state: a link to the search without filters, and suggested categories. */
-function noResults(shop: AppContext, query: ProductQuery, { i18n, path, filter }: FacetPanel): Html {
+function noResults(shop: SharedContext, query: ProductQuery, { i18n, path, filter }: FacetPanel): Html {
   const { search } = shop.node
   const { q, scope, sort, limit } = query
   const { total } = search.products(
@@ -131,11 +131,11 @@ function noResults(shop: AppContext, query: ProductQuery, { i18n, path, filter }
 }
 
 /** Renders the parts of a product list with its filters: of the whole catalog, or of a collection. */
-export function productList({ shop, context }: Visit, collection: Collection | null) {
+export function productList({ shop, query: given }: SharedVisit, collection: Collection | null) {
   const { i18n, node } = shop
   const { catalog, search } = node
   const currency = catalog.currency()
-  const query = checkQuery(parseFilterParams(context.req.url, currency), productsQuery)
+  const query = checkQuery(parseFilterParams(given, currency), productsQuery)
   const wanted = {
     ...(collection === null ? toProductQuery(query, 'active') : toScopedQuery(collection, query)),
     nearest: true,
@@ -175,15 +175,15 @@ export function productList({ shop, context }: Visit, collection: Collection | n
 }
 
 /** Renders the list of all products, or the results of a search. */
-export function browse(visit: Visit): View {
+export function browse(visit: SharedVisit): View {
   const { view, heading, results } = productList(visit, null)
   return { ...view, body: html`<section id="results">${heading} ${results}</section>` }
 }
 
 /** The product list and the page of a product. */
 export const catalogPages = [
-  visitors.get('/products', { cost: costs.search, search: 'nearest' }, browse),
-  visitors.get('/products/:handle', { cost: costs.local }, (visit) =>
-    productPage(visit, requireActiveProduct(visit.shop, pathHandle(visit.context))),
+  sharedPage('/products', { cost: costs.search, search: 'nearest' }, browse),
+  sharedPage('/products/:handle', { cost: costs.local }, (visit) =>
+    productPage(visit, requirePathProduct(visit.shop, visit.params)),
   ),
 ]

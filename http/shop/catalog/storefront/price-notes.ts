@@ -6,7 +6,7 @@ import { computeUnitPrice, type Measurement, type Unit } from '../../../../node/
 import type { Variant } from '../../../../node/shop/catalog/variant.ts'
 import { hasRates, type CheckoutSettings } from '../../../../node/shop/quotes/checkout-settings.ts'
 import type { Money } from '../../../../node/util/money.ts'
-import type { AppContext } from '../../../core/context.ts'
+import type { SharedContext } from '../../../core/context.ts'
 import type { I18n } from '../../../core/ui/i18n/messages.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
 import { contentPageHref } from '../../content/storefront.ts'
@@ -23,7 +23,7 @@ type Terms = {
 const termsBySettings = new WeakMap<CheckoutSettings, Terms>()
 
 /** Returns the terms of an ordinary product, or null while the shop has neither a location nor rates. */
-function getTerms({ node }: AppContext): Terms | null {
+function getTerms({ node }: SharedContext): Terms | null {
   const settings = node.quotes.settings().value
   const { country, taxRates, shippingRates, pricesIncludeTax } = settings
   if (country === null && !hasRates(settings)) return null
@@ -58,13 +58,13 @@ export function unitPriceNote(i18n: I18n, price: Money, measurement: Measurement
 }
 
 /** Links a text to the shipping policy. Returns null if the shop has none. */
-function linkShipping({ node }: AppContext, text: string): Html | null {
+function linkShipping({ node }: SharedContext, text: string): Html | null {
   const page = node.content.findLegalPage('shipping')
   return page === null ? null : html`<a href="${contentPageHref(page)}">${text}</a>`
 }
 
 /** Renders the notes below the price on a product's page. */
-export function productNotes(shop: AppContext, variant: Variant): Html | '' {
+export function productNotes(shop: SharedContext, variant: Variant): Html | '' {
   const { i18n } = shop
   const { price, unitPriceMeasurement: measurement, taxable, requiresShipping } = variant
   const terms = getTerms(shop)
@@ -83,7 +83,7 @@ export function productNotes(shop: AppContext, variant: Variant): Html | '' {
 }
 
 /** Renders the notes below a product's lowest price in a list. They have no link, because the whole entry is one. */
-export function listNotes(shop: AppContext, product: Product): Html {
+export function listNotes(shop: SharedContext, product: Product): Html {
   const { i18n } = shop
   const { price, unitPriceMeasurement, taxable, requiresShipping } = findCheapestVariant(product)
   const unitPrice = unitPriceNote(i18n, price, unitPriceMeasurement)
@@ -95,13 +95,13 @@ export function listNotes(shop: AppContext, product: Product): Html {
 }
 
 /** Renders the link to the shipping policy that follows a list whose notes mention shipping. */
-export function listShippingLink(shop: AppContext): Html | '' {
+export function listShippingLink(shop: SharedContext): Html | '' {
   const link = getTerms(shop)?.isInLists === true ? linkShipping(shop, shop.i18n.t('catalog.shipping')) : null
   return link === null ? '' : html`<p class="price-note">${link}</p>`
 }
 
 /** Renders the note below the totals of a seller who charges no tax. Other sellers' totals have a row for it. */
-export function noTaxNote(shop: AppContext): Html | '' {
+export function noTaxNote(shop: SharedContext): Html | '' {
   if (getTerms(shop)?.tax !== 'noTax') return ''
   return html`<small class="price-note">${shop.i18n.t('product.noTax')}</small>`
 }

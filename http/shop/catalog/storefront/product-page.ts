@@ -1,12 +1,11 @@
 /** The product detail page. The server resolves the variant, so the page also works without JavaScript. */
 
-import { randomUUID } from 'node:crypto'
 import { html, raw } from 'hono/html'
 import type { Product } from '../../../../node/shop/catalog/product.ts'
 import { singleVariantTitle, type Variant } from '../../../../node/shop/catalog/variant.ts'
 import { parseHandle } from '../../../../node/util/ids.ts'
-import type { AppContext } from '../../../core/context.ts'
-import type { Visit } from '../../../core/routes/page.ts'
+import type { SharedContext } from '../../../core/context.ts'
+import type { SharedVisit } from '../../../core/routes/shared.ts'
 import { alert, hidden } from '../../../core/ui/components.ts'
 import { plainText } from '../../../core/ui/description/plain-text.ts'
 import { safeDescription } from '../../../core/ui/description/sanitize.ts'
@@ -77,7 +76,11 @@ function nameVariant(product: Product, { title, options, sku }: Variant): string
   return Object.values(options).join(' / ') || (sku ?? product.title)
 }
 
-function variantChoice({ i18n, node }: AppContext, product: Product, { variant, options }: VariantSelection) {
+function variantChoice(
+  { i18n, node }: SharedContext,
+  product: Product,
+  { variant, options }: VariantSelection,
+) {
   const chooser = (option: OptionChoice) => (option.values.length > buttonsMax ? menu : buttons)(i18n, option)
   if (product.variants.length === 1) return hidden({ variant: variant.id })
   if (options !== null) return [hidden({ product: product.handle }), options.map(chooser)]
@@ -93,9 +96,10 @@ function variantChoice({ i18n, node }: AppContext, product: Product, { variant, 
 
 /**
  * Renders the add-to-cart form. With JavaScript, changing an option updates the price and image at once. Without it, a
- * button does, and the server resolves the variant on submit.
+ * button does, and the server resolves the variant on submit. The form has no idempotency key, because all visitors get the same
+ * page: `cart.js` adds one, or else the server derives it from a cookie.
  */
-function buyForm(shop: AppContext, product: Product, chosen: VariantSelection, quantity = '1'): Html {
+function buyForm(shop: SharedContext, product: Product, chosen: VariantSelection, quantity = '1'): Html {
   const { i18n, node } = shop
   const isSoldOut = node.stock.isSoldOut(chosen.variant.id)
   const path = productPath(product.handle)
@@ -117,7 +121,6 @@ function buyForm(shop: AppContext, product: Product, chosen: VariantSelection, q
       >
         ${variantChoice(shop, product, chosen)}
       </div>
-      ${hidden({ key: randomUUID() })}
       <div class="buy row">
         <input
           type="number"
@@ -146,10 +149,9 @@ function describeSubstitute(i18n: I18n, product: Product, variant: Variant, quer
 }
 
 /** Renders a product with the variant that the query selects. */
-export function productPage({ shop, context }: Visit, product: Product): View {
+export function productPage({ shop, query }: Omit<SharedVisit, 'params'>, product: Product): View {
   const { i18n } = shop
   const { handle, title, category, tags, vendor } = product
-  const query = context.req.query()
   const chosen = selectVariant(product, query, ({ id }) => shop.node.stock.isSoldOut(id))
   const { variant } = chosen
   const photos = listPhotos(product, variant)
@@ -177,18 +179,17 @@ export function productPage({ shop, context }: Visit, product: Product): View {
       </div>
     </article>
     ${zoomDialog(i18n)}`
-  // Put the variant in the URL, so that a shared link opens the same variant.
-  const isUpdate = context.req.header('hx-request') === 'true'
   return {
     title,
     body,
-    headers: isUpdate ? { 'HX-Replace-Url': variantPath(product, variant) } : {},
+    // After a choice, htmx puts the variant in the URL, so that a shared link opens the same variant.
+    headers: { 'HX-Replace-Url': variantPath(product, variant) },
     canonical: productPath(handle),
     seoTitle: product.seoTitle.trim(),
     description: product.seoDescription.trim() || plainText(product.description),
     isProduct: true,
     image: fullImageUrl(photos[0]?.src),
-    structuredData: isUpdate ? [] : toStructuredData(shop, product, variant),
+    structuredData: toStructuredData(shop, product, variant),
     scripts: [galleryScript],
     styles: [galleryStyles],
   }
@@ -200,7 +201,7 @@ export function productPage({ shop, context }: Visit, product: Product): View {
  * @throws `not-found`
  */
 export function resolveVariant(
-  shop: AppContext,
+  shop: SharedContext,
   fields: FormValues,
 ): { readonly fields: FormValues } | { readonly page: string } {
   const { product: name, ...others } = fields

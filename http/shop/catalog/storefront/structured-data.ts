@@ -9,7 +9,7 @@ import type { Measurement, Unit } from '../../../../node/shop/catalog/unit-price
 import type { Variant } from '../../../../node/shop/catalog/variant.ts'
 import type { Collection } from '../../../../node/shop/collections/collection.ts'
 import type { Money } from '../../../../node/util/money.ts'
-import type { AppContext } from '../../../core/context.ts'
+import type { SharedContext } from '../../../core/context.ts'
 import { plainText } from '../../../core/ui/description/plain-text.ts'
 import { toQueryString } from '../../../core/ui/format.ts'
 import { formatPrice } from '../../../core/ui/i18n/price.ts'
@@ -79,7 +79,7 @@ export function toFeedId(id: string): string {
   return /^[\w.-]{1,50}$/.test(id) ? id : hash('sha256', id).slice(0, 32)
 }
 
-function toAbsolute({ publicUrl }: AppContext, url: string): string {
+function toAbsolute({ publicUrl }: SharedContext, url: string): string {
   return url.startsWith('/') ? (publicUrl ?? '') + url : url
 }
 
@@ -119,7 +119,7 @@ function describeQuantity(measurement: Measurement): object {
   return { ...describeMeasure(measurement.quantityValue, measurement.quantityUnit), valueReference }
 }
 
-function describeOffer(shop: AppContext, variant: Variant, url: string): object {
+function describeOffer(shop: SharedContext, variant: Variant, url: string): object {
   const describePrice = ({ amount, currency }: Money) => ({
     price: formatPrice(amount, shop.node.catalog.currency().digits),
     priceCurrency: currency,
@@ -139,7 +139,7 @@ function describeOffer(shop: AppContext, variant: Variant, url: string): object 
   }
 }
 
-function describeVariant(shop: AppContext, product: Product, variant: Variant): object {
+function describeVariant(shop: SharedContext, product: Product, variant: Variant): object {
   const { id, barcode, weightGrams } = variant
   const url = toAbsolute(shop, variantPath(product, variant))
   return {
@@ -153,7 +153,7 @@ function describeVariant(shop: AppContext, product: Product, variant: Variant): 
   }
 }
 
-function describeGroup(shop: AppContext, product: Product, chosen: Variant): object {
+function describeGroup(shop: SharedContext, product: Product, chosen: Variant): object {
   const properties = mapOptions(product)
   const findPhoto = createPhotoFinder(product)
   const describeMember = (variant: Variant, index: number): object => {
@@ -186,14 +186,14 @@ function toListItems(items: readonly object[]): object[] {
   return items.map((item, index) => ({ '@type': 'ListItem', position: index + 1, ...item }))
 }
 
-function describeBreadcrumbs(shop: AppContext, below: readonly { name: string; path: string }[]): object {
+function describeBreadcrumbs(shop: SharedContext, below: readonly { name: string; path: string }[]): object {
   const steps = [{ name: shop.branding.brand.name, path: '/' }, ...below]
   const items = steps.map(({ name, path }) => ({ name, item: toAbsolute(shop, path) }))
   return { '@type': 'BreadcrumbList', itemListElement: toListItems(items) }
 }
 
 /** Returns a `ProductGroup`, or a `Product` if there is only one variant, and the `BreadcrumbList`. */
-export function toStructuredData(shop: AppContext, product: Product, chosen: Variant): object[] {
+export function toStructuredData(shop: SharedContext, product: Product, chosen: Variant): object[] {
   const { handle, title, description, seoDescription, vendor, category, variants } = product
   const photos = listPhotos(product, chosen).map(({ src }) => src)
   const described = {
@@ -209,7 +209,11 @@ export function toStructuredData(shop: AppContext, product: Product, chosen: Var
 }
 
 /** Returns a `CollectionPage` that lists the shown products, and the `BreadcrumbList`. */
-export function toCollectionData(shop: AppContext, collection: Collection, shown: ListedProduct[]): object[] {
+export function toCollectionData(
+  shop: SharedContext,
+  collection: Collection,
+  shown: ListedProduct[],
+): object[] {
   const { title, description, image } = collection
   const path = collectionPath(collection)
   const items = shown.map(({ product }) => ({
@@ -228,7 +232,7 @@ export function toCollectionData(shop: AppContext, collection: Collection, shown
 }
 
 /** Returns the `WebSite` and the `OnlineStore` of the home page, which give search engines the shop's name and logo. */
-export function toShopData(shop: AppContext): object[] {
+export function toShopData(shop: SharedContext): object[] {
   const { name, description, logo } = shop.branding.brand
   const url = toAbsolute(shop, '/')
   const logoUrl = logo === undefined ? undefined : toAbsolute(shop, shop.assets.logoUrl())

@@ -11,13 +11,16 @@ const readyQuery = z.object({
   orders: z.string().optional().describe('If present, also require that orders can be committed'),
 })
 
-/** Returns the metrics collector for the software version, HTTP connections, event streams and logged errors. */
+/** Returns the metrics collector for the software version, HTTP cache, connections, event streams and logged errors. */
 function httpCollector(shop: AppContext): Collector {
-  const { connections, bodies, streams, loadShedder, logger, version, node } = shop
+  const { cache, connections, bodies, streams, loadShedder, logger, version, node } = shop
   return ({ gauge, counter }) => {
     gauge('build_info', 'The running version.', 1, { version, node: node.self.node })
     counter('http_received_bytes_total', 'Bytes received from clients.', connections.traffic.receivedBytes)
     counter('http_sent_bytes_total', 'Bytes sent to clients.', connections.traffic.sentBytes)
+    counter('http_cache_hits_total', 'Requests served from the response cache.', cache.counts.hits)
+    counter('http_cache_misses_total', 'Cacheable responses that were rendered or read.', cache.counts.misses)
+    gauge('http_cache_size_bytes', 'Memory of the response cache.', cache.sizeBytes)
     gauge('http_connections', 'Open connections.', connections.size)
     gauge('http_bodies_coming', 'Requests whose body is still arriving.', bodies.size)
     gauge('http_event_streams', 'Open event streams.', streams.size)

@@ -3,8 +3,8 @@
 import { html } from 'hono/html'
 import { toCollectionQuery } from '../../../../node/shop/collections/collection.ts'
 import type { ProductPage } from '../../../../node/shop/search/product-query.ts'
-import type { AppContext } from '../../../core/context.ts'
-import { visitors, type Visit } from '../../../core/routes/page.ts'
+import type { SharedContext } from '../../../core/context.ts'
+import { sharedPage, type SharedVisit } from '../../../core/routes/shared.ts'
 import { costs } from '../../../core/server/rate-limits/costs.ts'
 import { emptyState } from '../../../core/ui/admin-lists.ts'
 import { itemList } from '../../../core/ui/components.ts'
@@ -25,7 +25,7 @@ const [rowLength, singleRowLength] = [4, 12]
 /** The query parameters that make `/` the product list. */
 const listParameters = [...Object.keys(productsQuery.shape), 'from', 'to']
 
-function welcome({ node, branding, i18n }: AppContext): Html {
+function welcome({ node, branding, i18n }: SharedContext): Html {
   const { heading, text, image, button } = node.collections.home
   const { name, description = '' } = branding.brand
   const { label, href } = button ?? { label: i18n.t('catalog.shopAll'), href: '/products' }
@@ -49,14 +49,14 @@ function featured(title: string, content: Html, link?: Html): Html {
   </section>`
 }
 
-function productRow(shop: AppContext, title: string, href: string, found: ProductPage): Html {
+function productRow(shop: SharedContext, title: string, href: string, found: ProductPage): Html {
   const cards = listShownProducts(found).map((product) => card(shop, product))
   const label = html`${shop.i18n.t('catalog.viewAll')}<span class="visually-hidden">: ${title}</span>`
   return featured(title, itemList(cards, 'grid-cards plain-list'), html`<a href="${href}">${label}</a>`)
 }
 
 /** Renders the chosen collections that have products. Returns null if there are none. */
-function featuredCollections(shop: AppContext): Html | null {
+function featuredCollections(shop: SharedContext): Html | null {
   const { node } = shop
   const chosen = node.collections.featured
   const limit = chosen.length === 1 ? singleRowLength : rowLength
@@ -69,7 +69,7 @@ function featuredCollections(shop: AppContext): Html | null {
   ${rows.map(({ collection, found }) => productRow(shop, collection.title, collectionPath(collection), found))}`
 }
 
-function newestProducts(shop: AppContext): Html {
+function newestProducts(shop: SharedContext): Html {
   const { i18n, node } = shop
   const found = node.search.products({ status: 'active', sort: 'newest', limit: singleRowLength })
   if (found.total === 0) return emptyState(i18n.t('catalog.empty'))
@@ -78,11 +78,10 @@ function newestProducts(shop: AppContext): Html {
   ${productRow(shop, i18n.t('catalog.arrivals'), '/products?sort=newest', found)}`
 }
 
-function homePage(visit: Visit): View {
-  const { shop, context } = visit
+function homePage(visit: SharedVisit): View {
+  const { shop, query } = visit
   const { node, branding } = shop
-  const { searchParams } = new URL(context.req.url)
-  if (listParameters.some((name) => searchParams.has(name))) return browse(visit)
+  if (listParameters.some((name) => name in query)) return browse(visit)
   const { text, image } = node.collections.home
   return {
     title: branding.brand.name,
@@ -96,4 +95,4 @@ function homePage(visit: Visit): View {
 }
 
 /** The route of the home page. */
-export const homePages = [visitors.get('/', { cost: costs.search, search: 'nearest' }, homePage)]
+export const homePages = [sharedPage('/', { cost: costs.search, search: 'nearest' }, homePage)]

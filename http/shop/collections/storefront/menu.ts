@@ -1,5 +1,5 @@
 import { html } from 'hono/html'
-import type { AppContext } from '../../../core/context.ts'
+import type { SharedContext } from '../../../core/context.ts'
 import { defineAsset } from '../../../core/ui/assets/sources.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
 import type { StorefrontParts } from '../../../core/ui/layouts/parts.ts'
@@ -12,7 +12,7 @@ export const collectionStyles = defineAsset('collections.css', new URL('./collec
 const menuLengthMax = 10
 
 /** Renders the links to the collections, or nothing if none is in the menu. */
-export function collectionMenu({ node, i18n }: AppContext, current?: string): StorefrontParts {
+export function collectionMenu({ node, i18n }: SharedContext, current?: string): StorefrontParts {
   const listed = node.collections.published.filter(({ inMenu }) => inMenu)
   if (listed.length === 0) return {}
   const link = (href: string, text: string): Html =>

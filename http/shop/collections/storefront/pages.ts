@@ -2,17 +2,18 @@
 
 import { setImmediate } from 'node:timers/promises'
 import { html } from 'hono/html'
-import type { NodeApi } from '../../../../node/api.ts'
 import type { Product } from '../../../../node/shop/catalog/product.ts'
 import { type Collection, toCollectionQuery } from '../../../../node/shop/collections/collection.ts'
 import type { ProductPage } from '../../../../node/shop/search/product-query.ts'
 import { SoukError } from '../../../../node/util/errors.ts'
+import type { SharedContext } from '../../../core/context.ts'
 import { listLimitDefault } from '../../../core/limits.ts'
-import { seeOther, visitors, type Visit } from '../../../core/routes/page.ts'
+import { sharedPage, type SharedVisit } from '../../../core/routes/shared.ts'
 import { costs } from '../../../core/server/rate-limits/costs.ts'
 import { itemList } from '../../../core/ui/components.ts'
 import { plainText } from '../../../core/ui/description/plain-text.ts'
 import { safeDescription } from '../../../core/ui/description/sanitize.ts'
+import { toQueryString } from '../../../core/ui/format.ts'
 import { fullImageUrl, productImage } from '../../../core/ui/image.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
 import { productList } from '../../catalog/storefront/pages.ts'
@@ -32,25 +33,39 @@ export function toTile(collection: Collection, products: ProductPage): Tile {
 /** The tiles until the catalog changes. The catalog's own cache can't hold the lists of a page of large collections. */
 const knownTiles = new WeakMap<Collection, Tile & { readonly generation: number }>()
 
-/** Returns the tiles of collections. Finding a first product scans the catalog, so each scan has its own turn. */
-async function loadTiles({ catalog, search }: NodeApi, collections: readonly Collection[]): Promise<Tile[]> {
-  const tiles: Tile[] = []
-  const findKnown = (collection: Collection): Tile | undefined => {
-    if (collection.image !== null) return { collection, src: collection.image.src }
-    const known = knownTiles.get(collection)
-    return known?.generation === catalog.generation() ? known : undefined
+function findKnownTile({ catalog }: SharedContext['node'], collection: Collection): Tile | undefined {
+  if (collection.image !== null) return { collection, src: collection.image.src }
+  const known = knownTiles.get(collection)
+  return known?.generation === catalog.generation() ? known : undefined
+}
+
+function getTile(node: SharedContext['node'], collection: Collection): Tile {
+  const tile =
+    findKnownTile(node, collection) ??
+    toTile(collection, node.search.products(toCollectionQuery(collection, 1)))
+  knownTiles.set(collection, { ...tile, generation: node.catalog.generation() })
+  return tile
+}
+
+/** Returns the collections on a page of the list of all. @throws `not-found` */
+function listCollections({ shop, query }: SharedVisit) {
+  const { published } = shop.node.collections
+  const page = Number(query['page'] ?? 1)
+  const shown = published.slice((page - 1) * listLimitDefault, page * listLimitDefault)
+  if (!Number.isInteger(page) || page < 1 || (page > 1 && shown.length === 0))
+    throw new SoukError('not-found', 'there is no such page')
+  return { page, shown, hasMore: page * listLimitDefault < published.length }
+}
+
+/** Loads the tiles of a page. Finding a first product scans the catalog, so each scan has its own turn. */
+async function loadTiles(visit: SharedVisit): Promise<void> {
+  const { node } = visit.shop
+  for (const collection of listCollections(visit).shown) {
+    if (findKnownTile(node, collection) !== undefined) continue
+    await setImmediate()
+    await node.search.preparingLists('')
+    getTile(node, collection)
   }
-  for (const collection of collections) {
-    if (findKnown(collection) === undefined) {
-      await setImmediate()
-      await search.preparingLists('')
-    }
-    const tile =
-      findKnown(collection) ?? toTile(collection, search.products(toCollectionQuery(collection, 1)))
-    knownTiles.set(collection, { ...tile, generation: catalog.generation() })
-    tiles.push(tile)
-  }
-  return tiles
 }
 
 /** Renders collections as links with their images. */
@@ -60,13 +75,13 @@ export function collectionTiles(tiles: readonly Tile[]): Html {
   return itemList(tiles.map(tile), 'tiles plain-list breakable')
 }
 
-function collectionPage(visit: Visit): View | Response {
-  const { shop, context } = visit
+function collectionPage(visit: SharedVisit): View | { location: string } {
+  const { shop, params, query } = visit
   const { node } = shop
-  const handle = context.req.param('handle')
+  const { handle } = params
   // Shopify has all products at this path, so a shop that has moved gets links to it.
   if (handle === 'all' && node.collections.find(handle)?.published !== true)
-    return seeOther(shop, `/products${new URL(context.req.url).search}`)
+    return { location: `/products${toQueryString(query)}` }
   const collection = node.collections.requirePublished(handle)
   const { description, image } = collection
   const { view, heading, results, products } = productList(visit, collection)
@@ -90,22 +105,18 @@ function collectionPage(visit: Visit): View | Response {
   }
 }
 
-async function collectionsPage({ shop, context }: Visit): Promise<View> {
-  const { node, i18n } = shop
-  const { published } = node.collections
-  const page = Number(context.req.query('page') ?? 1)
-  const shown = published.slice((page - 1) * listLimitDefault, page * listLimitDefault)
-  if (!Number.isInteger(page) || page < 1 || (page > 1 && shown.length === 0))
-    throw new SoukError('not-found', 'there is no such page')
+function collectionsPage(visit: SharedVisit): View {
+  const { node, i18n } = visit.shop
+  const { page, shown, hasMore } = listCollections(visit)
   const title = i18n.t('catalog.collections')
   const next = html`<a role="button" class="next" href="/collections?page=${page + 1}"
     >${i18n.t('catalog.next')}</a
   >`
   const body = html`<h1>${title}</h1>
-    ${shown.length === 0 ? '' : collectionTiles(await loadTiles(node, shown))}
+    ${shown.length === 0 ? '' : collectionTiles(shown.map((collection) => getTile(node, collection)))}
     <div class="pages">
       <a href="/products">${i18n.t('catalog.title')}</a>
-      ${page * listLimitDefault < published.length ? next : ''}
+      ${hasMore ? next : ''}
     </div>`
   const canonical = page === 1 && shown.length > 0 ? { canonical: '/collections' } : {}
   return { title, body, ...canonical, menuPath: '/collections', styles: [collectionStyles] }
@@ -113,6 +124,6 @@ async function collectionsPage({ shop, context }: Visit): Promise<View> {
 
 /** The storefront's pages for collections. */
 export const collectionPages = [
-  visitors.get('/collections', { cost: costs.search }, collectionsPage),
-  visitors.get('/collections/:handle', { cost: costs.search, search: 'nearest' }, collectionPage),
+  sharedPage('/collections', { cost: costs.search, prepare: loadTiles }, collectionsPage),
+  sharedPage('/collections/:handle', { cost: costs.search, search: 'nearest' }, collectionPage),
 ]

@@ -176,7 +176,7 @@ async function ordersView({ shop, context }: AdminVisit): Promise<View | Respons
   ${user === undefined ? '' : html`<p class="active-filters breakable"><a href="${listHref(filter, { user: '' })}">Customer filter ×</a></p>`}
   ${listHtml(shop, found, filter)} ${nextPageLink('/admin/orders', filter, found.next)}`
   const cookie = shop.auth.createAdminCookie(context, filterCookie, new URLSearchParams(filter).toString())
-  return { title: 'Orders', body, headers: { ...staleHeaders(found), 'Set-Cookie': cookie } }
+  return { title: 'Orders', body, headers: staleHeaders(found), cookies: [cookie] }
 }
 
 /** The admin order list and its export. */

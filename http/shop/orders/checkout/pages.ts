@@ -207,7 +207,7 @@ async function adjustCart(before: Checkout, json: string): Promise<View | Respon
   const cookie = itemCountCookie(shop, context, cart)
   if (cart.items.length === 0) return seeOther(shop, '/cart', cookie)
   const view = await pricedView({ ...before, cart }, { message: shop.i18n.t('checkout.adjusted') })
-  return { ...view, headers: { ...view.headers, 'Set-Cookie': cookie } }
+  return { ...view, cookies: [cookie] }
 }
 
 async function submit({ shop, context, shopper }: Visit): Promise<View | Response> {

@@ -47,7 +47,7 @@ export async function productStock({ node }: AppContext, { handle, variants }: P
 
 /** Renders the sold-out variants of active products for the dashboard, or nothing if there are none. */
 export async function soldOutSection({ node }: AppContext): Promise<Html | ''> {
-  if (node.stock.availabilityIndex() === 0) return ''
+  if (!node.stock.wasAnySoldOut()) return ''
   const all = (await bestEffort(node.stock.listTracked('sold-out', '', stockChangesMax), timeoutMs)) ?? []
   const active = all.filter(({ status }) => status === 'active')
   const isComplete = all.length < stockChangesMax

@@ -127,8 +127,7 @@ test.each([
   ['1.000,5 €', '100050'],
   ['49.9', '4990'],
 ])('the typed price %j parses to %s cents', (typed, cents) => {
-  const url = `http://shop.example/?from=${encodeURIComponent(typed)}`
-  expect(parseFilterParams(url, { code: 'USD', digits: 2 })).toEqual({ minPrice: cents })
+  expect(parseFilterParams({ from: typed }, { code: 'USD', digits: 2 })).toEqual({ minPrice: cents })
 })
 
 test('an empty result offers alternatives', async () => {

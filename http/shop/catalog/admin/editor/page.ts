@@ -243,7 +243,7 @@ async function previewProduct(visit: AdminVisit): Promise<Response | View> {
   }
   const fields = applyPatch(handle, read.fields, editing.source.base)
   const product = { ...fields, handle, catalogVersion: 0, updatedAt: new Date(shop.now()).toISOString() }
-  return await serveVisitor(shop, context, (visitor) => productPage(visitor, product))
+  return await serveVisitor(shop, context, () => productPage({ shop, query: {} }, product))
 }
 
 async function showProduct({ shop, context, staff }: AdminVisit): Promise<View> {

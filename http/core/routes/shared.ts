@@ -1,0 +1,126 @@
+/**
+ * Defines the routes whose response is the same for everybody. The node caches them, and a CDN may. Their handlers can't
+ * see the visitor, and can read only what the cache tracks.
+ */
+
+import type { z } from '@hono/zod-openapi'
+import type { Context } from 'hono'
+import { assert } from '../../../node/util/errors.ts'
+import type { AppContext, SharedContext } from '../context.ts'
+import type { Encoding } from '../server/compression.ts'
+import type { Representation } from '../server/response-cache.ts'
+import { pageHtml, type Html, type View } from '../ui/layouts/layout.ts'
+import { storefrontLayout } from '../ui/layouts/storefront-layout.ts'
+import { anybody, type Endpoint, type EndpointSpec } from './endpoint.ts'
+import type { PublicFacts } from './facts.ts'
+import { type Page, securityHeaders, seeOther, withErrorPage, withSecurityHeaders } from './page.ts'
+import type { HeaderList } from './responses.ts'
+
+type Parameters = { readonly [name: string]: string }
+
+/** The argument of a shared route's handler: the parameters of the path, and those of the query. */
+export type SharedVisit<Query = Parameters> = {
+  readonly shop: SharedContext
+  readonly params: Parameters
+  readonly query: Query
+}
+
+function toVisit(shop: AppContext, { req }: Context): SharedVisit {
+  return { shop, params: req.param(), query: req.query() }
+}
+
+/**
+ * Every cache may keep a page, but must revalidate it, so that its prices are never older than the node's. nginx keeps
+ * nothing that is `no-cache`, unless X-Accel-Expires precedes Cache-Control. `@1` is a time in the past.
+ */
+const revalidated = { 'X-Accel-Expires': '@1', 'Cache-Control': 'public, no-cache' }
+
+/** Returns HTML as a representation. */
+export function toHtmlRepresentation(content: Html, headers: HeaderList): Representation {
+  assert(
+    !(content instanceof Promise),
+    'a shared page is rendered at once, so that all its reads are recorded',
+  )
+  return { type: 'text/html; charset=utf-8', body: content.toString(), headers }
+}
+
+type PageFacts = PublicFacts & {
+  /** Does slow work in steps before the page is rendered. */
+  readonly prepare?: (visit: SharedVisit) => Promise<void>
+}
+
+/** Defines a storefront page. Its handler returns a view for the layout, a fragment, or the target of a redirect. */
+export function sharedPage(
+  path: string,
+  { prepare, ...facts }: PageFacts,
+  handler: (visit: SharedVisit) => View | Representation | { readonly location: string },
+): Page {
+  const respond = withErrorPage(async (shop, context) => {
+    if (prepare !== undefined) await prepare(toVisit(shop, context))
+    return await shop.cache.respond(context, () => {
+      const result = handler(toVisit(shop, context))
+      if ('location' in result) return withSecurityHeaders(shop, context, seeOther(shop, result.location))
+      if ('type' in result) return secure(result)
+      const layout = storefrontLayout(shop, undefined, result)
+      return secure(
+        toHtmlRepresentation(pageHtml(shop, result, layout), { ...revalidated, ...result.headers }),
+      )
+    })
+  })
+  return { method: 'get', path, ...facts, respond }
+}
+
+function secure(representation: Representation): Representation {
+  return { ...representation, headers: { ...securityHeaders, ...representation.headers } }
+}
+
+/**
+ * Defines a file. `encoding` is the best that the client accepts. Only the reads before the first `await` are tracked, so
+ * what the handler loads after it must never change.
+ */
+export function sharedFile(
+  path: string,
+  facts: PublicFacts,
+  handler: (shop: AppContext, params: Parameters, encoding: Encoding | null) => Promise<Representation>,
+): Page {
+  const respond = withErrorPage((shop, context) =>
+    shop.cache.respond(context, (encoding) => handler(shop, context.req.param(), encoding).then(secure)),
+  )
+  return { method: 'get', path, ...facts, respond }
+}
+
+/** A JSON body that is already serialized. Without `etag`, it gets a hash of its text. */
+export class JsonText {
+  readonly text: string
+  readonly etag: string | undefined
+
+  constructor(text: string, etag?: string) {
+    this.text = text
+    this.etag = etag
+  }
+}
+
+type EndpointDefinition<Query extends z.ZodObject> = EndpointSpec &
+  Omit<PublicFacts, 'cacheControl'> & {
+    readonly query?: Query
+    /** Returns the JSON body. */
+    readonly handler: (visit: SharedVisit<z.output<Query>>) => object & { then?: never }
+  }
+
+/** Defines a GET endpoint that needs no authentication. Clients must revalidate its responses. */
+export function sharedEndpoint<Query extends z.ZodObject = z.ZodObject<{}>>(
+  path: string,
+  { handler, responses, ...spec }: EndpointDefinition<Query>,
+): Endpoint {
+  return anybody.get(path, {
+    ...spec,
+    cacheControl: 'no-cache',
+    responses: { ...responses, 304: 'Not modified since the ETag in If-None-Match' },
+    handler: ({ shop, context, query }) =>
+      shop.cache.respond(context, () => {
+        const result = handler({ shop, params: context.req.param(), query })
+        const { text, etag } = result instanceof JsonText ? result : new JsonText(JSON.stringify(result))
+        return { type: 'application/json', body: text, headers: etag === undefined ? {} : { ETag: etag } }
+      }),
+  })
+}

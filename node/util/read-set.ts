@@ -1,0 +1,81 @@
+/**
+ * Records what a computation reads, so that a cache can tell whether its result is still valid. It is the algorithm of
+ * incremental build systems: verifying traces with early cutoff (Mokhov et al., "Build Systems à la Carte", section 4.2.2).
+ */
+
+/** A kind of data that can change, such as the products by handle. */
+export type Source<Key, Value> = {
+  /** Returns a value that changes whenever any result of `read` may have. Null while they can change at any moment. */
+  readonly version: () => {} | null
+  readonly read: (key: Key) => Value
+  /** Reduces a result to a short value that is equal for equal results. The default is the result itself. */
+  readonly fingerprint?: (value: Value) => unknown
+}
+
+type AnySource = Source<unknown, unknown>
+/** The reads of one source: their fingerprints by key, and the version at which they were last confirmed. */
+type SourceReads = { version: {} | null; readonly fingerprints: Map<unknown, unknown> }
+
+/** The reads of the computation that is running, if it is being recorded. */
+let recording: Map<AnySource, SourceReads> | null = null
+
+function toFingerprint({ fingerprint }: AnySource, value: unknown): unknown {
+  return fingerprint === undefined ? value : fingerprint(value)
+}
+
+/** Returns the source's `read` function, whose calls are added to the `ReadSet` that is being recorded. */
+export function trackReads<Key = void, Value = unknown>(source: Source<Key, Value>): (key: Key) => Value {
+  const any = source as AnySource
+  return (key) => {
+    const value = source.read(key)
+    if (recording === null) return value
+    let reads = recording.get(any)
+    if (reads === undefined) recording.set(any, (reads = { version: any.version(), fingerprints: new Map() }))
+    if (!reads.fingerprints.has(key)) reads.fingerprints.set(key, toFingerprint(any, value))
+    return value
+  }
+}
+
+/** Like `trackReads`, for a single value that is cheap to read and is compared by identity. */
+export function trackValue<Value extends {}>(read: () => Value): () => Value {
+  return trackReads({ version: read, read })
+}
+
+/** The tracked reads of one computation. */
+export class ReadSet {
+  readonly #sources = new Map<AnySource, SourceReads>()
+
+  /** The number of distinct reads. */
+  get size(): number {
+    return this.#sources.values().reduce((sum, { fingerprints }) => sum + fingerprints.size, 0)
+  }
+
+  /** Runs `compute`, and records its reads until it returns. Reads after an `await` are not recorded. */
+  record<T>(compute: () => T): T {
+    const outer = recording
+    recording = this.#sources
+    try {
+      return compute()
+    } finally {
+      recording = outer
+    }
+  }
+
+  /** Returns whether no source that was read has changed at all. It takes one comparison per source. */
+  isUnchanged(): boolean {
+    for (const [source, { version }] of this.#sources)
+      if (version === null || version !== source.version()) return false
+    return true
+  }
+
+  /** Repeats the reads of the sources that have changed. Returns whether all results are the same. */
+  verify(): boolean {
+    for (const [source, reads] of this.#sources) {
+      if (reads.version !== null && reads.version === source.version()) continue
+      for (const [key, fingerprint] of reads.fingerprints)
+        if (toFingerprint(source, source.read(key)) !== fingerprint) return false
+      reads.version = source.version()
+    }
+    return true
+  }
+}

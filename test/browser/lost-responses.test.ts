@@ -8,7 +8,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { prepareCluster, until } from '../fixtures/real-cluster.ts'
 import { ada } from '../fixtures/shopper.ts'
 import { needs } from '../harness/requirements.ts'
-import { chromium, fillIn, launchBrowser, openShop } from './browser.ts'
+import { chromium, fillIn, launchBrowser, newPage, openShop } from './browser.ts'
 import { LossyProxy } from './lossy-proxy.ts'
 
 const timeoutMs = 15_000
@@ -100,6 +100,25 @@ describe('lost responses', needs(chromium), () => {
     await losing(page, 'POST /login', press('article form button'), '.account-link')
     await losing(page, 'POST /logout', press('header button.link'), 'a[href="/login"]')
   })
+
+  test.each([true, false])(
+    'from the same cached page, each addition counts once (JavaScript: %s)',
+    async (javaScriptEnabled) => {
+      const page = await newPage(browser, { javaScriptEnabled })
+      for (const expected of ['1', '2', '3']) {
+        await page.goto(`${wire.url}${product}`)
+        if (javaScriptEnabled) await page.evaluate('navigator.serviceWorker.ready.then(() => true)')
+        // Without a service worker, only Chromium's own retry is left, and the shopper's reload.
+        wire.lose('POST /cart/items', 1)
+        await page.click('#add')
+        await page.waitForSelector('.added, #cart, .neterror')
+        if (page.url().startsWith('chrome-error:')) await page.reload()
+        await page.goto(`${wire.url}/cart`)
+        expect([await page.inputValue('.cart input[type=number]'), wire.left]).toEqual([expected, 0])
+      }
+    },
+  )
+
   test('during a long outage, a form keeps its input, and a page loads when the shop is back', async () => {
     const page = await openShop(browser, `${wire.url}${product}`)
     await page.click('#add')

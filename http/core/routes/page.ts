@@ -151,7 +151,7 @@ async function loadAccountName(
   return nameAccount(shop, view.profile ?? (await loadProfile(shop, shopper, nameWaitMs)))
 }
 
-/** The headers of every page and file. */
+/** The headers of every page. */
 export const securityHeaders = {
   // This policy forbids inline scripts and styles, to limit cross-site scripting.
   'Content-Security-Policy':

@@ -33,7 +33,7 @@ function toVisit(shop: AppContext, { req }: Context): SharedVisit {
  * Every cache may keep a page, but must revalidate it, so that its prices are never older than the node's. nginx keeps
  * nothing that is `no-cache`, unless X-Accel-Expires precedes Cache-Control. `@1` is a time in the past.
  */
-const revalidated = { 'X-Accel-Expires': '@1', 'Cache-Control': 'public, no-cache' }
+const pageHeaders = { ...securityHeaders, 'X-Accel-Expires': '@1', 'Cache-Control': 'public, no-cache' }
 
 /** Returns HTML as a representation. */
 export function toHtmlRepresentation(content: Html, headers: HeaderList): Representation {
@@ -60,19 +60,19 @@ export function sharedPage(
     return await shop.cache.respond(context, () => {
       const result = handler(toVisit(shop, context))
       if ('location' in result) return withSecurityHeaders(shop, context, seeOther(shop, result.location))
-      if ('type' in result) return secure(result)
+      if ('type' in result) return withHeaders(securityHeaders, result)
       const layout = storefrontLayout(shop, undefined, result)
-      return secure(
-        toHtmlRepresentation(pageHtml(shop, result, layout), { ...revalidated, ...result.headers }),
-      )
+      return toHtmlRepresentation(pageHtml(shop, result, layout), { ...pageHeaders, ...result.headers })
     })
   })
   return { method: 'get', path, ...facts, respond }
 }
 
-function secure(representation: Representation): Representation {
-  return { ...representation, headers: { ...securityHeaders, ...representation.headers } }
+function withHeaders(defaults: Readonly<HeaderList>, representation: Representation): Representation {
+  return { ...representation, headers: { ...defaults, ...representation.headers } }
 }
+
+const fileHeaders = { 'X-Content-Type-Options': 'nosniff' }
 
 /**
  * Defines a file. `encoding` is the best that the client accepts. Only the reads before the first `await` are tracked, so
@@ -83,9 +83,10 @@ export function sharedFile(
   facts: PublicFacts,
   handler: (shop: AppContext, params: Parameters, encoding: Encoding | null) => Promise<Representation>,
 ): Page {
-  const respond = withErrorPage((shop, context) =>
-    shop.cache.respond(context, (encoding) => handler(shop, context.req.param(), encoding).then(secure)),
-  )
+  const respond: Page['respond'] = (shop, context) =>
+    shop.cache.respond(context, async (encoding) =>
+      withHeaders(fileHeaders, await handler(shop, context.req.param(), encoding)),
+    )
   return { method: 'get', path, ...facts, respond }
 }
 

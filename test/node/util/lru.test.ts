@@ -52,3 +52,19 @@ test('deletes an entry regardless of when it was used', () => {
   expect([1, 2, 3].map((key) => map.get(key))).toEqual([undefined, undefined, undefined])
   expect(map.size).toBe(0)
 })
+
+test('counts an entry by its weight', () => {
+  const entries = fc.array(fc.tuple(fc.nat(30), fc.integer({ min: 1, max: 200 })), { maxLength: 200 })
+  fc.assert(
+    fc.property(entries, (added) => {
+      const map = new LruMap<number, number>(1_000)
+      for (const [key, weight] of added) {
+        if (weight % 5 === 0) map.delete(key)
+        else map.set(key, weight, weight)
+        const weights = Array.from({ length: 31 }, (_, one) => map.peek(one) ?? 0)
+        expect(map.size).toBe(weights.reduce((sum, one) => sum + one))
+        expect(map.size).toBeLessThanOrEqual(1_000)
+      }
+    }),
+  )
+})

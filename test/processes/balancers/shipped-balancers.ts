@@ -24,6 +24,8 @@ type BalancerOptions = {
   readonly nodes: readonly string[]
   readonly port: number
   readonly plainPort: number
+  /** Whether nginx caches, and reports what it did in the header Cache-Status. */
+  readonly caches?: boolean
 }
 type ShippedBalancer = {
   readonly name: string
@@ -106,7 +108,18 @@ ${temporary.join('')}  include ${directory}/souk.conf;
 `
 }
 
-const nginx: ShippedBalancer = {
+function cacheReplacements(directory: string): Replacement[] {
+  return [
+    ['#cache ', ''],
+    ['/var/cache/souk', join(directory, 'cache')],
+    [
+      'proxy_cache souk_cache;',
+      'proxy_cache souk_cache; add_header Cache-Status $upstream_cache_status always;',
+    ],
+  ]
+}
+
+export const nginx: ShippedBalancer = {
   name: 'nginx',
   requirements: [program('nginx'), program('openssl')],
   start: async (place) => {
@@ -118,6 +131,7 @@ const nginx: ShippedBalancer = {
       ['listen 443 ', `listen 127.0.0.1:${place.port} `],
       ['/etc/ssl/shop.example/fullchain.pem', certificate],
       ['/etc/ssl/shop.example/privkey.pem', key],
+      ...(place.caches === true ? cacheReplacements(directory) : []),
     ])
     writeFileSync(join(directory, 'souk.conf'), site)
     writeFileSync(join(directory, 'nginx.conf'), nginxMainConfig(directory))

@@ -48,7 +48,8 @@ export function metered(shop: AppContext, cost: Cost, handler: Handler): Handler
   }
   if (budget !== 'search') return (context) => run(context, admit(shop, context, cost))
   return (context) => {
-    admit(shop, context, cost)
+    const client = admit(shop, context, cost)
+    if (!shop.searches.isFull) return shop.searches.runNow(() => run(context, client))
     // Check the rate limit again after queuing, because the client's earlier searches may have exhausted it meanwhile.
     return shop.searches.run(() => run(context, admit(shop, context, { budget, ms: 0 })))
   }

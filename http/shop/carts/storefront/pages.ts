@@ -5,7 +5,12 @@ import type { Context } from 'hono'
 import { getCookie } from 'hono/cookie'
 import { html, raw } from 'hono/html'
 import { z } from 'zod'
-import { quantityMax, type CartItemView, type CartView } from '../../../../node/shop/carts/cart.ts'
+import {
+  quantityMax,
+  type CartChange,
+  type CartItemView,
+  type CartView,
+} from '../../../../node/shop/carts/cart.ts'
 import { SoukError, isSoukError } from '../../../../node/util/errors.ts'
 import { skuSchema, variantIdSchema } from '../../../../node/util/id-schemas.ts'
 import type { Shopper } from '../../../core/auth/auth.ts'
@@ -256,8 +261,8 @@ const additionCookie = 'souk_addition'
  * Returns the idempotency key of an addition whose form has none, because the product page is the same for everybody. The key
  * changes only when the browser receives the cart page, which confirms the addition. So a retry or a double click repeats it.
  */
-function readAdditionKey(context: Context, shopper: Shopper): string {
-  return deriveIdempotencyKey(shopper.claims.id, getCookie(context, additionCookie) ?? '')
+function deriveAdditionKey(context: Context, shopper: Shopper, change: CartChange): string {
+  return deriveIdempotencyKey(shopper.claims.id, JSON.stringify([getCookie(context, additionCookie), change]))
 }
 
 async function add({ shop, context, shopper, form }: CartFormRequest<z.output<typeof addForm>>) {
@@ -267,7 +272,7 @@ async function add({ shop, context, shopper, form }: CartFormRequest<z.output<ty
   const { cart } = await shop.node.carts.change(
     shopper.claims.user,
     change,
-    form.key ?? readAdditionKey(context, shopper),
+    form.key ?? deriveAdditionKey(context, shopper, change),
   )
   if (!wantsFragment(context)) return { cart, response: seeOther(shop, '/cart') }
   return { cart, response: await addedNotice(shop, cart, selector, count) }

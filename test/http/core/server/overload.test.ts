@@ -124,6 +124,7 @@ describe('an overloaded node', () => {
     const responses = await pipelined(
       ...letIn,
       post,
+      get('/api/collections'),
       get('/api/categories'),
       get('/healthz'),
       get('/api/cluster'),
@@ -132,7 +133,8 @@ describe('an overloaded node', () => {
     )
     const after = responses.slice(letIn.length)
     expect(new Set(statuses(responses.slice(0, letIn.length)))).toEqual(new Set(['200']))
-    expect(statuses(after)).toEqual(['503', '503', '200', '200', '503', '503'])
+    // The categories are cached by now, and a hit costs no more than a rejection.
+    expect(statuses(after)).toEqual(['503', '503', '200', '200', '200', '503', '503'])
     const [refused = ''] = after
     const [head = '', body = ''] = refused.split('\r\n\r\n')
     expect(head).toMatch(/\r\nContent-Type: application\/problem\+json\r\n/)

@@ -147,7 +147,9 @@ describe('a flood of searches', () => {
       return products(query)
     })
     const responses = await Promise.all(
-      [1, 2, 3, 4].map((host) => fetchFrom(app, '/api/products?q=linen', { from: `203.0.113.${host}` })),
+      [1, 2, 3, 4].map((host) =>
+        fetchFrom(app, `/api/products?q=linen&limit=${host}`, { from: `203.0.113.${host}` }),
+      ),
     )
     expect(responses.map(({ status }) => status)).toEqual([200, 200, 200, 200])
     expect(steps.indexOf('turn')).toBeGreaterThan(0)

@@ -43,6 +43,13 @@ describe('the response cache', () => {
     })
 
   test.each([
+    '/',
+    '/?q=linen',
+    '/products/shirt?option1=M',
+    '/products/secret',
+    '/suggestions?q=lin',
+    '/drawings/placeholder.svg',
+    '/assets/worker.js',
     '/api/products',
     '/api/products?',
     '/api/products?q=linen&limit=1',
@@ -81,7 +88,7 @@ describe('the response cache', () => {
     }
   })
 
-  test('leaves conditional requests, future versions and other methods to the router', async () => {
+  test('serves conditional requests, and leaves future versions and other methods to the router', async () => {
     for (let time = 0; time < 3; time += 1) {
       const { headers } = await get('/api/products/lamp', { 'souk-catalog-version': '1' })
       expect((await get('/api/products/lamp', { 'if-none-match': String(headers['etag']) })).status).toBe(304)

@@ -3,6 +3,7 @@ import type { Sku, VariantId } from '../../../../node/util/ids.ts'
 import { asAdmin, fetchFrom, stockedShop } from '../../../fixtures/shop.ts'
 import { Shopper } from '../../../fixtures/shopper.ts'
 
+const formType = 'application/x-www-form-urlencoded'
 const htmxHeaders = { 'hx-request': 'true' }
 
 async function visit() {
@@ -23,6 +24,32 @@ test('the first addition creates a guest; the quantity can then be typed or step
   await shopper.send('/cart/change', { remove: 'true' })
   expect(shopper.text).toContain('Your cart is empty.')
   expect(shopper.cookie('souk_items')).toBe('0')
+})
+
+test('without JavaScript, an addition counts once until the cart page has confirmed it', async () => {
+  const { app, shopper } = await visit()
+  await shopper.open('/products/lamp')
+  const form = shopper.form('/cart/items')
+  expect(form['key']).toBeUndefined()
+  const body = new URLSearchParams(form).toString()
+  /** Submits the form, and keeps the cookies of the response, but does not follow it to the cart page. */
+  const click = () => shopper.send('/cart/items', {}, { follows: false })
+  const lose = () =>
+    fetchFrom(app, '/cart/items', { body, type: formType, headers: { cookie: shopper.cookieHeader } })
+  for (const expected of ['1', '2', '3']) {
+    await shopper.open('/products/lamp')
+    const statuses = [await lose(), await click(), await lose(), await click()].map(({ status }) => status)
+    expect(statuses).toEqual([303, 303, 303, 303])
+    await shopper.open('/cart')
+    expect(shopper.cookie('souk_items')).toBe(expected)
+  }
+  // Other items and quantities are other additions, also before the cart page has loaded.
+  await shopper.open('/products/lamp')
+  await click()
+  await shopper.send('/cart/items', { quantity: '2' }, { follows: false })
+  await shopper.open('/products/shirt')
+  await shopper.send('/cart/items')
+  expect(shopper.cookie('souk_items')).toBe('7')
 })
 
 test('fragments report additions and changes, and offer to undo a removal', async () => {

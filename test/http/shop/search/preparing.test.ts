@@ -33,8 +33,7 @@ test('a list request during indexing waits instead of indexing the rest synchron
     fetch(`http://127.0.0.1:${server.port}/api/products`).then((response) => response.json()),
     fetchFrom(app, '/api/admin/products', { headers: asAdmin }).then(({ json }) => json),
   ])
-  // The socket request checks twice: in the response cache and in its route.
-  await expect.poll(() => spy.mock.calls.length, { timeout: 10_000 }).toBe(3)
+  await expect.poll(() => spy.mock.calls.length, { timeout: 10_000 }).toBe(2)
   expect(listed).not.toHaveBeenCalled()
   defer(step)
   expect(await responses).toMatchObject([{ total: count }, { total: count }])
@@ -51,7 +50,7 @@ test('a search waits for the text index, and a plain list does not', async () =>
   put(shop, product('lamp', 1))
   const spy = vi.spyOn(app.node.search, 'preparingLists')
   const searches = Promise.all([get('/api/products?q=lamp'), get('/api/products?q=lamps')])
-  await expect.poll(() => spy.mock.calls.length, { timeout: 10_000 }).toBe(4)
+  await expect.poll(() => spy.mock.calls.length, { timeout: 10_000 }).toBe(2)
   expect(await get('/api/products')).toMatchObject({ total: 1 })
   expect(refresh).not.toHaveBeenCalled()
   indexing.mockRestore()

@@ -179,17 +179,19 @@ export function productPage({ shop, query }: Omit<SharedVisit, 'params'>, produc
       </div>
     </article>
     ${zoomDialog(i18n)}`
+  // Only the form sends a quantity, when the shopper has chosen an option.
+  const isChoice = 'quantity' in query
   return {
     title,
     body,
-    // After a choice, htmx puts the variant in the URL, so that a shared link opens the same variant.
-    headers: { 'HX-Replace-Url': variantPath(product, variant) },
+    // htmx puts the variant in the URL, so that a shared link opens the same variant.
+    headers: isChoice ? { 'HX-Replace-Url': variantPath(product, variant) } : {},
     canonical: productPath(handle),
     seoTitle: product.seoTitle.trim(),
     description: product.seoDescription.trim() || plainText(product.description),
     isProduct: true,
     image: fullImageUrl(photos[0]?.src),
-    structuredData: toStructuredData(shop, product, variant),
+    structuredData: isChoice ? [] : toStructuredData(shop, product, variant),
     scripts: [galleryScript],
     styles: [galleryStyles],
   }

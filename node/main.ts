@@ -20,6 +20,7 @@ import { openStores, type OpenedStores } from './core/state/databases.ts'
 import { openForRecovery } from './core/state/recovery.ts'
 import { SoukNode } from './node.ts'
 import { openBackupTarget, type BackupTarget } from './process/backup-target.ts'
+import { CacheDirectory } from './process/cache-directory.ts'
 import { UsageError, type Variables } from './process/command-line.ts'
 import { createDownloader } from './process/downloader.ts'
 import { createEnrollmentHandler } from './process/enrollment.ts'
@@ -168,6 +169,7 @@ class NodeProcess {
       transport,
       stores: this.#stores,
       imageStorage: new ImageDirectory(getImageDirectory(flags.dataDirectory)),
+      cacheStorage: new CacheDirectory(flags.dataDirectory),
       hasher: systemPasswordHasher(),
       logger: this.#logger,
       loadPercent: startLoadMeter(clock),

@@ -1,3 +1,4 @@
+import { hash } from 'node:crypto'
 import type { Connection } from '../../core/sqlite/connection.ts'
 import { Emitter } from '../../util/emitter.ts'
 import { assert } from '../../util/errors.ts'
@@ -9,6 +10,11 @@ import type { VariantTable } from './variants-table.ts'
 
 /** Rows per query in `texts`, few enough not to block the event loop. */
 const textsPageSize = 10
+
+/** Returns the `json_hash` of a product's stored JSON: 48 bits of its SHA-256. */
+export function hashProductJson(json: string): number {
+  return Number.parseInt(hash('sha256', json, 'hex').slice(0, 12), 16)
+}
 
 /** The `products` and `variants` tables, which are always written together. */
 export class ProductTable {
@@ -56,11 +62,11 @@ export class ProductTable {
     this.writing.emit(product.handle)
     const lowestPrice = Math.min(...product.variants.map((variant) => variant.price.amount))
     this.#connection.run(
-      `INSERT INTO products (handle, title_key, category, vendor, status, price, created_version, tags, json)
-       VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?)
+      `INSERT INTO products (handle, title_key, category, vendor, status, price, created_version, tags, json_hash, json)
+       VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?)
        ON CONFLICT (handle) DO UPDATE SET title_key = excluded.title_key, category = excluded.category,
          vendor = excluded.vendor, status = excluded.status, price = excluded.price, tags = excluded.tags,
-         json = excluded.json`,
+         json_hash = excluded.json_hash, json = excluded.json`,
       product.handle,
       titleKey(product.title),
       product.category,
@@ -69,6 +75,7 @@ export class ProductTable {
       lowestPrice,
       product.catalogVersion,
       JSON.stringify(product.tags),
+      hashProductJson(text),
       text,
     )
     const [id] = this.#connection.numbers('SELECT id FROM products WHERE handle = ?', product.handle)

@@ -1,3 +1,5 @@
+import type { Part, TakePart } from './cache/parts.ts'
+
 type Column = Uint8Array | Int32Array | Float64Array
 
 /** Returns `column` if it has `length` items, and otherwise a copy with 25% headroom, which amortizes the copying. */
@@ -27,6 +29,20 @@ export class ListColumn {
     const start = this.starts[id]!
     for (let at = 0; at < list.length; at += 1) this.values[start + at] = list[at]!
     this.ends[id] = start + list.length
+  }
+
+  *save(): Iterable<Part> {
+    yield this.starts.slice()
+    yield this.ends.slice()
+    yield this.values.slice()
+    yield Int32Array.of(this.#used)
+  }
+
+  restore(take: TakePart): void {
+    this.starts = take()
+    this.ends = take()
+    this.values = take()
+    this.#used = take<Int32Array<ArrayBuffer>>()[0]!
   }
 
   /** Returns whether the list of a row has a value within the inclusive bounds. */

@@ -3,7 +3,10 @@ import { expandProductJson } from '../catalog/canonical.ts'
 import type { Product } from '../catalog/product.ts'
 import type { ProductTable } from '../catalog/products-table.ts'
 import { ListColumn, ensureLength } from './arrays.ts'
+import type { Cacheable, Part, TakePart } from './cache/parts.ts'
+import { Fingerprints, findRowsEnd } from './fingerprints.ts'
 import { SortedIndex, compareNumbers, compareTexts } from './sorting.ts'
+import { StringPool } from './string-pool.ts'
 
 /** Product rows loaded into memory per step. A step blocks the event loop for less than 10 ms. */
 export const stepRows = 500
@@ -11,6 +14,8 @@ export const stepRows = 500
 const stepLengthMax = 1024 * 1024
 /** Rows per query. Few, because a row may have a megabyte. */
 const queryRows = 20
+/** Rows whose fingerprints are compared per step. */
+const checkedStepRows = 8_000
 /** Capacity of the product JSON cache, in characters (one or two bytes each). */
 const textsLengthMax = 16 * 1024 * 1024
 const statusCodes: { readonly [S in Product['status']]: number } = { active: 1, draft: 2, archived: 3 }
@@ -56,24 +61,6 @@ function readStep(read: () => { readonly rows: readonly Row[]; readonly isEnd: b
 /** Selects many rows in one statement, which is twice as fast as one statement per row. */
 const idInList = 'id IN (SELECT value FROM json_each(?))'
 
-/** Interns the values of a column (category, vendor or tag) as small integer codes. */
-export class StringPool {
-  readonly #codes = new Map<string, number>()
-  readonly texts: string[] = []
-
-  intern(text: string): number {
-    const known = this.#codes.get(text)
-    if (known !== undefined) return known
-    this.#codes.set(text, this.texts.length)
-    return this.texts.push(text) - 1
-  }
-
-  /** Returns the code to filter by: null if there is no filter value, and -1, which matches nothing, for an unknown value. */
-  find(text: string | undefined): number | null {
-    return text === undefined ? null : (this.#codes.get(text) ?? -1)
-  }
-}
-
 /** Returns the number that represents a status in the status column, or 0 (any status) if none is given. */
 export function statusCode(status: Product['status'] | undefined): number {
   return status === undefined ? 0 : statusCodes[status]
@@ -83,15 +70,18 @@ export function statusCode(status: Product['status'] | undefined): number {
  * An in-memory column store for lists, search and facets, indexed by product row id. SQLite remains the source of truth,
  * and only dirty rows are reloaded.
  */
-export class ProductColumns {
+export class ProductColumns implements Cacheable {
   readonly #connection: Connection
   readonly #products: ProductTable
-  /** The database that the columns were loaded from. Installing a snapshot replaces it. */
+  /** The database that the columns follow. Installing a snapshot replaces it. */
   #database: Connection['database'] | null = null
   /** The rows that were written since they were loaded. Null before the first load. */
   #dirtyIds: Set<number> | null = null
-  /** The remaining steps while all products are being loaded into memory. Otherwise null. */
+  /** The remaining steps while all products are being loaded, restored or compared. Otherwise null. */
   #fullLoad: Generator<void, void> | null = null
+  #fingerprints = new Fingerprints()
+  readonly cacheKey = ''
+  loadedRows = 0
   /** The value of `ProductTable.generation` that the columns reflect. Row ids and codes may change when it does. */
   generation = -1
   /** One more than the highest product row id in the columns. */
@@ -136,6 +126,56 @@ export class ProductColumns {
     return new SortedIndex({ getKey, compareKeys: compareNumbers, getHandle: (id) => this.#handle[id] ?? '' })
   }
 
+  get isConsistent(): boolean {
+    return this.#fullLoad === null
+  }
+
+  *save(): Iterable<Part> {
+    yield Int32Array.of(this.#namesMax)
+    for (const column of [
+      this.status,
+      this.category,
+      this.vendor,
+      this.price,
+      this.created,
+      this.titleLength,
+    ])
+      yield column.slice()
+    for (const column of [this.title, this.#handle, this.#fingerprints.values]) yield column.slice()
+    for (const column of [this.prices, this.tags]) yield* column.save()
+    for (const { ids } of Object.values(this.orders)) yield ids.slice()
+    for (const { texts } of [this.categories, this.vendors, this.tagNames]) yield texts.slice()
+  }
+
+  restore(take: TakePart): void {
+    this.#products.generation += 1
+    this.#startFullLoad(this.#takeParts(take))
+  }
+
+  *#takeParts(take: TakePart): Generator<void, void> {
+    this.#clear()
+    this.#namesMax = take<Int32Array<ArrayBuffer>>()[0]!
+    this.status = take()
+    this.category = take()
+    this.vendor = take()
+    this.price = take()
+    this.created = take()
+    this.titleLength = take()
+    this.title = take()
+    this.#handle = take()
+    this.#fingerprints = new Fingerprints(take())
+    this.end = this.title.length
+    for (const column of [this.prices, this.tags]) column.restore(take)
+    for (const order of Object.values(this.orders)) order.ids = take()
+    for (const pool of [this.categories, this.vendors, this.tagNames]) yield* pool.restore(take<string[]>())
+    yield* this.#check()
+  }
+
+  /** Returns one more than the highest row id in the database. */
+  findRowsEnd(): number {
+    return findRowsEnd(this.#connection)
+  }
+
   getHandle(id: number): string {
     return this.#handle[id] ?? ''
   }
@@ -149,7 +189,7 @@ export class ProductColumns {
   /** Loads all pending changes synchronously. */
   refresh(): void {
     while (this.#step()) continue
-    // An open transaction may still roll back the rows just loaded, so make the next refresh reload everything.
+    // An open transaction may still roll back the rows just loaded, so make the next refresh compare them.
     if (this.#connection.database.inTransaction) this.#database = null
   }
 
@@ -158,7 +198,7 @@ export class ProductColumns {
     if (this.#fullLoad === null && this.#countNames() > this.#namesMax) {
       // Increment the generation to invalidate cached results, whose codes the rebuild changes.
       this.#products.generation += 1
-      this.#startFullLoad()
+      this.#startFullLoad(this.#loadAll())
     }
     return this.#step()
   }
@@ -168,7 +208,8 @@ export class ProductColumns {
   }
 
   #step(): boolean {
-    if (this.#database !== this.#connection.database) this.#startFullLoad()
+    if (this.#database !== this.#connection.database)
+      this.#startFullLoad(this.#fullLoad === null && this.end > 0 ? this.#check() : this.#loadAll())
     if (this.#fullLoad !== null) {
       // A generator that has thrown can't continue, so a failed step must start the load over.
       const database = this.#database
@@ -218,12 +259,17 @@ export class ProductColumns {
     return text
   }
 
-  /** Clears the columns and starts a full load. Rows written during the load are reloaded afterwards. */
-  #startFullLoad(): void {
+  /** Starts steps that cover all rows. Rows written meanwhile are reloaded afterwards. */
+  #startFullLoad(steps: Generator<void, void>): void {
     this.#database = this.#connection.database
     this.#dirtyIds = new Set()
-    this.#fullLoad = this.#loadAll()
+    this.#fullLoad = steps
     this.generation = -1
+  }
+
+  #clear(): void {
+    this.loadedRows += 1
+    this.#fingerprints = new Fingerprints()
     this.end = 0
     this.title = []
     this.tags = new ListColumn()
@@ -237,14 +283,30 @@ export class ProductColumns {
     for (const order of Object.values(this.orders)) order.ids = new Int32Array(0)
   }
 
+  /** Marks the rows whose fingerprints differ from the database as dirty. If they are many, loading all rows is faster. */
+  *#check(): Generator<void, void> {
+    this.#texts = new Array<string>(this.end).fill('')
+    this.#textsLength = 0
+    const end = Math.max(this.end, findRowsEnd(this.#connection))
+    for (let first = 0; first < end; first += checkedStepRows) {
+      const count = Math.min(checkedStepRows, end - first)
+      for (const id of this.#fingerprints.findChanged(this.#connection, first, count)) this.#dirtyIds?.add(id)
+      if (this.#dirtyIds!.size > Math.max(stepRows, end / 5)) return yield* this.#loadAll()
+      yield
+    }
+  }
+
   /** Loads all rows, and then sorts them once. Merging each step's rows into the indexes would take quadratic time. */
   *#loadAll(): Generator<void, void> {
+    this.#clear()
+    this.#dirtyIds = new Set()
     const ids: number[] = []
     const read = () => {
       const sql = `${rowSql} WHERE id > ? ORDER BY id LIMIT ?`
       const rows = this.#connection.all<Row>(sql, ids.at(-1) ?? 0, queryRows)
       for (const row of rows) this.#set(row)
       ids.push(...rows.map(({ id }) => id))
+      this.loadedRows += rows.length
       return { rows, isEnd: rows.length < queryRows }
     }
     while (readStep(read)) yield
@@ -261,9 +323,11 @@ export class ProductColumns {
     for (const order of Object.values(this.orders)) order.remove(loaded)
     for (const id of loaded) {
       this.status[id] = 0
+      this.#fingerprints.delete(id)
       this.#textsLength -= this.#texts[id]?.length ?? 0
       this.#texts[id] = ''
     }
+    this.loadedRows += dirtyIds.length
     for (const row of rows) this.#set(row)
     for (const order of Object.values(this.orders)) order.insert(rows.map(({ id }) => id))
   }
@@ -271,6 +335,7 @@ export class ProductColumns {
   #set(row: Row): void {
     const { id, status, category, vendor, price, created, title, handle, tags } = row
     this.#grow(id + 1)
+    this.#fingerprints.set(row)
     this.status[id] = statusCodes[status]
     this.category[id] = this.categories.intern(category)
     this.vendor[id] = this.vendors.intern(vendor)

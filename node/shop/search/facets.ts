@@ -1,9 +1,10 @@
 import type { ListColumn } from './arrays.ts'
-import type { StringPool, ProductColumns } from './columns.ts'
+import type { ProductColumns } from './columns.ts'
 import { filtersKey, filterBits, computeFilterMisses, selectFound, selectIds } from './filters.ts'
 import type { FacetCount, PriceBand, ProductFacets, ProductQuery } from './product-query.ts'
 import type { ProductRanking } from './ranking.ts'
 import { TopK, compareTexts } from './sorting.ts'
+import type { StringPool } from './string-pool.ts'
 
 /** Maximum values listed per facet. A shop may have thousands of tags. */
 const namesMax = 50

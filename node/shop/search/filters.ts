@@ -1,6 +1,7 @@
 import type { ListColumn } from './arrays.ts'
-import { statusCode, type ProductColumns, type StringPool } from './columns.ts'
+import { statusCode, type ProductColumns } from './columns.ts'
 import type { ProductQuery, ScopeFilter } from './product-query.ts'
+import type { StringPool } from './string-pool.ts'
 
 type Filters = Pick<
   ProductQuery,

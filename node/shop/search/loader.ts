@@ -1,4 +1,5 @@
 import type { Clock, Logger } from '../../util/clock.ts'
+import type { StructureCache } from './cache/cache.ts'
 import type { TextIndex } from './index/text-index.ts'
 import type { ProductLists } from './lists.ts'
 import { loadLanguage, toLanguageCode } from './text/languages.ts'
@@ -33,6 +34,8 @@ class SteppedTask {
   }
 }
 
+type Caches = { readonly columns: StructureCache; readonly texts: StructureCache }
+
 /** Loads changed products into memory in steps: first the columns, which all lists need, and then the text index. */
 export class ProductLoader {
   readonly #clock: Clock
@@ -40,12 +43,14 @@ export class ProductLoader {
   readonly #logger: Logger
   readonly #lists: SteppedTask
   readonly #texts: SteppedTask
+  readonly #caches: Caches
   #languageCode = 'en'
   #loadingLanguage: Promise<void> | null = null
   /** Resolve when all is loaded, and when that has happened or is overdue. Null while nothing is being loaded. */
   #loading: { readonly done: Promise<void>; readonly doneOrOverdue: Promise<void> } | null = null
 
-  constructor(clock: Clock, logger: Logger, lists: ProductLists, index: TextIndex) {
+  constructor(clock: Clock, logger: Logger, lists: ProductLists, index: TextIndex, caches: Caches) {
+    this.#caches = caches
     this.#clock = clock
     this.#index = index
     this.#logger = logger
@@ -55,7 +60,7 @@ export class ProductLoader {
 
   /** Returns a promise while the columns are being loaded, otherwise null. */
   loadingLists(): Promise<void> | null {
-    return this.#lists.running
+    return this.#caches.columns.restore()?.then(() => this.#startLists() ?? undefined) ?? this.#lists.running
   }
 
   /** Starts to load what has changed. Returns null if that took one step, and otherwise a promise of being up to date. */
@@ -70,12 +75,17 @@ export class ProductLoader {
   loadBriefly(): Promise<void> | null {
     if (this.load() === null) return null
     const loadingOthers = (): Promise<void> | undefined =>
-      (this.#lists.start() ?? this.#loadingLanguage)?.then(loadingOthers)
+      (this.#startLists() ?? this.#loadingLanguage)?.then(loadingOthers)
     return this.#loading!.doneOrOverdue.then(loadingOthers)
   }
 
+  #startLists(): Promise<void> | null {
+    return this.#caches.columns.restore() ?? this.#lists.start()
+  }
+
+  /** The text index is restored after the language has loaded, because its file must be for that language. */
   #start(): Promise<void> | null {
-    return this.#lists.start() ?? this.#loadingLanguage ?? this.#texts.start()
+    return this.#startLists() ?? this.#loadingLanguage ?? this.#caches.texts.restore() ?? this.#texts.start()
   }
 
   #follow(first: Promise<void>) {

@@ -1,6 +1,7 @@
 import { defineModule } from '../../core/module.ts'
 import { catalogModule } from '../catalog/module.ts'
 import { settingsModule } from '../settings/module.ts'
+import type { CacheStorage } from './cache/file.ts'
 import { ProductColumns } from './columns.ts'
 import { ProductFacetCounts } from './facets.ts'
 import { TextIndex } from './index/text-index.ts'
@@ -17,8 +18,16 @@ export const searchModule = defineModule({
     const textIndex = new TextIndex(connection, products)
     const ranking = new ProductRanking(connection, columns, textIndex)
     const lists = new ProductLists(columns, ranking)
-    return { textIndex, ranking, lists, facets: new ProductFacetCounts(columns, ranking) }
+    return {
+      productColumns: columns,
+      textIndex,
+      ranking,
+      lists,
+      facets: new ProductFacetCounts(columns, ranking),
+    }
   },
   digest: null,
-  create: (core, { settings }) => ({ search: new SearchService(core, settings) }),
+  create: (core, { settings }, { cacheStorage }: { readonly cacheStorage: CacheStorage }) => ({
+    search: new SearchService(core, settings, cacheStorage),
+  }),
 })

@@ -97,8 +97,10 @@ export class ProductRanking {
     )
     const sources = { columns: this.#columns, index: this.#index, thesaurus: this.#thesaurus, handleIds }
     const search = new TextSearch(sources, typed)
+    if (!this.#index.isOverdue) return search.rank(allowsNearMatches)
     // A word that is not indexed yet must not be corrected.
-    if (this.#index.isOverdue) return { ...search.rank(false), nearest: { q: typed, fits: 'partial' } }
-    return search.rank(allowsNearMatches)
+    const ranking = search.rank(false)
+    ranking.scores.fill(0, this.#index.checkedEnd)
+    return { ...ranking, nearest: { q: typed, fits: 'partial' } }
   }
 }

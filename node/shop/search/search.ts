@@ -2,6 +2,9 @@ import type { Core } from '../../core/wiring.ts'
 import { every } from '../../util/timing.ts'
 import type { CatalogRows } from '../catalog/rows.ts'
 import type { SettingsService } from '../settings/settings.ts'
+import { StructureCache } from './cache/cache.ts'
+import type { CacheStorage } from './cache/file.ts'
+import type { ProductColumns } from './columns.ts'
 import type { ProductFacetCounts } from './facets.ts'
 import type { TextIndex } from './index/text-index.ts'
 import type { ProductLists } from './lists.ts'
@@ -15,6 +18,7 @@ const prepareListsIntervalMs = 400
 
 /** The in-memory structures that are derived from the `products` table. */
 export type SearchRows = {
+  readonly productColumns: ProductColumns
   readonly lists: ProductLists
   readonly facets: ProductFacetCounts
   readonly ranking: ProductRanking
@@ -26,9 +30,20 @@ export class SearchService {
   readonly #rows: SearchRows
   readonly #loader: ProductLoader
 
-  constructor({ shop, clock, logger }: Core<CatalogRows & SearchRows>, settings: SettingsService) {
+  constructor(core: Core<CatalogRows & SearchRows>, settings: SettingsService, storage: CacheStorage) {
+    const { shop, clock, logger, diskSpace } = core
     this.#rows = shop
-    this.#loader = new ProductLoader(clock, logger, shop.lists, shop.textIndex)
+    const context = {
+      clock,
+      logger,
+      storage,
+      diskSpace,
+      findRowsEnd: () => shop.productColumns.findRowsEnd(),
+    }
+    const columns = new StructureCache(context, 'search-columns', shop.productColumns)
+    const texts = new StructureCache(context, 'search-index', shop.textIndex)
+    StructureCache.keepSaved(context, [columns, texts])
+    this.#loader = new ProductLoader(clock, logger, shop.lists, shop.textIndex, { columns, texts })
     void this.#loader.load()
     shop.replaced.on(() => void this.#loader.load())
     // Otherwise the first list after an import would block the event loop to load all changed products.

@@ -21,6 +21,7 @@ import { quickHasher, signAs } from './crypto.ts'
 import { FaultyDisk, type DiskHooks, type FlushedStores } from './disk.ts'
 import { FlushTimes } from './flush-times.ts'
 import { composePlainMail } from './mail-server.ts'
+import { MemoryCacheStorage } from './memory-cache-storage.ts'
 import { MemoryImageStorage } from './memory-image-storage.ts'
 import { SimKeyring, type SimNetwork } from './network.ts'
 import type { SeededRandom } from './random.ts'
@@ -103,6 +104,7 @@ export class Host {
   #lastStores: OpenedStores | null = null
   #flushed: FlushedStores = new Map()
   images = new MemoryImageStorage()
+  readonly caches = new MemoryCacheStorage()
   incarnation: SimIncarnation | null = null
   starts = 0
   /** Whether the host was removed and shut down. */
@@ -224,6 +226,7 @@ export class Host {
       transport,
       stores: disk.stores,
       imageStorage: this.images,
+      cacheStorage: this.caches,
       hasher: quickHasher,
       logger,
       loadPercent: () => this.loadPercent,
@@ -340,6 +343,7 @@ export class Host {
     this.#images = {}
     this.#flushed = new Map()
     this.images = new MemoryImageStorage()
+    this.caches.files.clear()
     this.#disks += 1
     this.isRemoved = false
     this.nodeConfig = { ...this.nodeConfig, join }

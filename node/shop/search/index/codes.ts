@@ -1,6 +1,7 @@
 /** Finds products by their codes: SKUs and barcodes. They stay out of the term dictionary, because each is unique. */
 
 import type { Variant } from '../../catalog/variant.ts'
+import type { Part, TakePart } from '../cache/parts.ts'
 import { fold, normalize } from '../text/characters.ts'
 import { Signatures, hashText } from './signatures.ts'
 
@@ -71,8 +72,17 @@ export class CodePattern {
 
 /** The codes of all products, by row id. */
 export class CodeIndex {
-  readonly #codes: string[] = []
+  #codes: string[] = []
   readonly #signatures = new Signatures(256)
+
+  save(): Part[] {
+    return [this.#codes.slice(), this.#signatures.save()]
+  }
+
+  restore(take: TakePart): void {
+    this.#codes = take()
+    this.#signatures.restore(take)
+  }
 
   /** Adds the codes of a product that has none in the index. */
   add(id: number, variants: readonly Variant[]): void {

@@ -1,3 +1,4 @@
+import type { Part } from '../cache/parts.ts'
 import { allFields, fieldBitsCount } from './fields.ts'
 
 /** Copies of imports, which V8 would otherwise load anew for each posting. */
@@ -19,14 +20,19 @@ export type Matches = { readonly values: Uint16Array; readonly flags: number }
 /** The inverted index of a range of products. It is immutable, and a change replaces it. */
 export class Segment {
   /** The term ids in ascending order. The postings of `terms[i]` are at `offsets[i]` up to `offsets[i + 1]`. */
-  readonly #terms: Int32Array
-  readonly #offsets: Int32Array
-  readonly #postings: Uint16Array
+  readonly #terms: Int32Array<ArrayBuffer>
+  readonly #offsets: Int32Array<ArrayBuffer>
+  readonly #postings: Uint16Array<ArrayBuffer>
 
   constructor(terms = new Int32Array(0), offsets = new Int32Array(1), postings = new Uint16Array(0)) {
     this.#terms = terms
     this.#offsets = offsets
     this.#postings = postings
+  }
+
+  /** Returns the arguments of the constructor. */
+  save(): Part[] {
+    return [this.#terms, this.#offsets, this.#postings]
   }
 
   /**

@@ -1,4 +1,5 @@
 import { ensureLength } from '../arrays.ts'
+import type { Part, TakePart } from '../cache/parts.ts'
 
 /** Returns the FNV-1a hash of a text. */
 export function hashText(text: string): number {
@@ -22,6 +23,14 @@ export class Signatures {
 
   constructor(size: 128 | 256) {
     this.#size = size
+  }
+
+  save(): Part {
+    return this.#slices.slice()
+  }
+
+  restore(take: TakePart): void {
+    this.#slices = take()
   }
 
   add(id: number, text: string): void {

@@ -1,4 +1,5 @@
 import { ensureLength } from '../arrays.ts'
+import { restoredTextsPerStep, type Part, type TakePart } from '../cache/parts.ts'
 import { listSpellings } from '../text/characters.ts'
 import { comparedLengthMax, toLetterMask } from '../text/edit-distance.ts'
 import type { Language } from '../text/languages.ts'
@@ -44,6 +45,30 @@ export class TermDictionary {
 
   get size(): number {
     return this.#ids.size
+  }
+
+  *save(): Iterable<Part> {
+    for (const column of [this.#stemHashes, this.#postingCounts, this.letterMasks, this.startMasks])
+      yield column.slice()
+    for (const column of [this.activeCounts, this.labelCounts, this.terms]) yield column.slice()
+    yield this.#signatures.save()
+  }
+
+  /** Fills an empty dictionary, and yields after each step. */
+  *restore(take: TakePart): Generator<void, void> {
+    this.#stemHashes = take()
+    this.#postingCounts = take()
+    this.letterMasks = take()
+    this.startMasks = take()
+    this.activeCounts = take()
+    this.labelCounts = take()
+    const terms = take<string[]>()
+    this.#signatures.restore(take)
+    for (let id = 0; id < terms.length; id += 1) {
+      if (terms[id] === '') this.#free(id)
+      else this.#name(id, terms[id]!)
+      if ((id + 1) % restoredTextsPerStep === 0) yield
+    }
   }
 
   find(term: string): number | undefined {
@@ -101,14 +126,8 @@ export class TermDictionary {
     this.startMasks = ensureLength(this.startMasks, id + 1)
     this.activeCounts = ensureLength(this.activeCounts, id + 1)
     this.labelCounts = ensureLength(this.labelCounts, id + 1)
-    const spellings = listSpellings(term).map((spelling) => (spelling === term ? term : spelling))
-    const [folded = term, expanded = folded] = spellings
-    this.#ids.set(term, id)
-    this.terms[id] = term
-    this.folded[id] = folded
-    this.expanded[id] = expanded
-    for (const spelling of spellings)
-      if (spelling !== term) this.#accented.set(spelling, [id].concat(this.#accented.get(spelling) ?? []))
+    const spellings = this.#name(id, term)
+    const folded = this.folded[id]!
     this.#signatures.add(id, ` ${spellings.join(' ')}`)
     if (alphabetic.test(folded)) {
       this.letterMasks[id] = toLetterMask(folded)
@@ -118,6 +137,24 @@ export class TermDictionary {
     return id
   }
 
+  /** Makes a term findable by its text and by its spellings, and returns those. */
+  #name(id: number, term: string): string[] {
+    const spellings = listSpellings(term).map((spelling) => (spelling === term ? term : spelling))
+    const [folded = term, expanded = folded] = spellings
+    this.#ids.set(term, id)
+    this.terms[id] = term
+    this.folded[id] = folded
+    this.expanded[id] = expanded
+    for (const spelling of spellings)
+      if (spelling !== term) this.#accented.set(spelling, [id].concat(this.#accented.get(spelling) ?? []))
+    return spellings
+  }
+
+  #free(id: number): void {
+    this.terms[id] = this.folded[id] = this.expanded[id] = ''
+    this.#freeIds.push(id)
+  }
+
   #delete(id: number): void {
     for (const spelling of [this.folded[id]!, this.expanded[id]!]) {
       const others = this.#accented.get(spelling)?.filter((other) => other !== id) ?? []
@@ -125,9 +162,8 @@ export class TermDictionary {
       else this.#accented.set(spelling, others)
     }
     this.#ids.delete(this.terms[id]!)
-    this.terms[id] = this.folded[id] = this.expanded[id] = ''
     this.#stemHashes[id] = this.letterMasks[id] = this.startMasks[id] = 0
     this.#signatures.delete(id)
-    this.#freeIds.push(id)
+    this.#free(id)
   }
 }

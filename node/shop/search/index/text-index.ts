@@ -3,6 +3,8 @@ import { parseProduct } from '../../catalog/canonical.ts'
 import type { Product } from '../../catalog/product.ts'
 import type { ProductTable } from '../../catalog/products-table.ts'
 import { ensureLength } from '../arrays.ts'
+import type { Cacheable, Part, TakePart } from '../cache/parts.ts'
+import { Fingerprints, findRowsEnd, type FingerprintedRow } from '../fingerprints.ts'
 import { english, type Language } from '../text/languages.ts'
 import { CodeIndex } from './codes.ts'
 import { allFields, fieldBitsCount, visitProductTerms } from './fields.ts'
@@ -22,16 +24,21 @@ const searchedTermsMax = 300
  * The in-memory inverted index of all products. Its content is a function of the stored rows and the language: a change
  * replaces the product's segment, so there are no tombstones and no compaction.
  */
-export class TextIndex {
+export class TextIndex implements Cacheable {
   readonly #connection: Connection
   readonly #products: ProductTable
-  /** The database that the index was built from. Installing a snapshot replaces it. Null forces a rebuild. */
+  /** The database that the index follows. Installing a snapshot replaces it. Null forces a comparison with the rows. */
   #database: Connection['database'] | null = null
+  /** False forces a rebuild. */
+  #isUsable = false
+  #fingerprints = new Fingerprints()
+  /** The numbers of the segments whose fingerprints have yet to be compared with the rows, in ascending order. */
+  #unchecked: number[] = []
   #language = english
   #segments: Segment[] = []
   /** For each segment that is out of date, a flag per row. */
   readonly #dirty = new Map<number, Uint8Array>()
-  /** The remaining work on the segment that is being replaced. */
+  /** The remaining work on the segment that is being replaced, or on a restore. */
   #job: Generator<number, void> | null = null
   /** Whether each product was active when it was indexed. */
   #isActive = new Uint8Array(0)
@@ -40,6 +47,7 @@ export class TextIndex {
   #isOverdue = false
   /** Increases whenever the content changes. */
   version = 0
+  loadedRows = 0
   dictionary = new TermDictionary(english)
   codes = new CodeIndex()
 
@@ -57,8 +65,37 @@ export class TextIndex {
   setLanguage(language: Language): void {
     if (language === this.#language) return
     this.#language = language
-    this.#database = null
+    this.#isUsable = false
     this.#products.generation += 1
+  }
+
+  get cacheKey(): string {
+    return this.#language.code
+  }
+
+  get isConsistent(): boolean {
+    return this.#isUsable && this.#job === null && this.#unchecked.length === 0
+  }
+
+  /** The row id from which on the index may describe other products than the database has. */
+  get checkedEnd(): number {
+    return (this.#unchecked[0] ?? Infinity) * segmentRows
+  }
+
+  *save(): Iterable<Part> {
+    // Segments are immutable, so they need no copy.
+    const segments = Array.from(this.#segments, (segment = new Segment()) => segment)
+    yield this.#fingerprints.values.slice()
+    yield this.#isActive.slice()
+    yield* this.codes.save()
+    yield* this.dictionary.save()
+    yield Int32Array.of(segments.length)
+    for (const segment of segments) yield* segment.save()
+  }
+
+  restore(take: TakePart): void {
+    this.#clear()
+    this.#job = this.#takeParts(take)
   }
 
   /** Whether indexing has taken too long to wait for. It stays so until the index is up to date. */
@@ -72,26 +109,26 @@ export class TextIndex {
 
   /** Indexes all pending changes synchronously, unless the index is overdue and the caller accepts partial results. */
   refresh(acceptsPartial = false): void {
-    if (this.#database !== this.#connection.database) this.#reset()
+    this.#followDatabase()
     if (acceptsPartial && this.#isOverdue) return
     while (this.prepare()) continue
-    // An open transaction may still roll back the rows just indexed, so make the next refresh start over.
+    // An open transaction may still roll back the rows just indexed, so make the next refresh compare them.
     if (this.#connection.database.inTransaction) this.#database = null
   }
 
   /** Performs one step of indexing. Returns false when the index is up to date. */
   prepare(): boolean {
-    if (this.#database !== this.#connection.database) this.#reset()
+    this.#followDatabase()
     // A generator that has thrown can't continue, so a failed step must start the index over.
-    this.#database = null
+    this.#isUsable = false
     for (let work = 0; work < stepWork && this.#isBehind();) {
       this.version += 1
-      this.#job ??= this.#replaceSegment()
+      this.#job ??= this.#unchecked.length > 0 ? this.#checkSegment() : this.#updateSegment()
       const { done, value } = this.#job.next()
       if (done === true) this.#job = null
       work += done === true ? segmentWork : value
     }
-    this.#database = this.#connection.database
+    this.#isUsable = true
     this.#isOverdue &&= this.#isBehind()
     return this.#isBehind()
   }
@@ -114,27 +151,72 @@ export class TextIndex {
   }
 
   #isBehind(): boolean {
-    return this.#job !== null || this.#dirty.size > 0
+    return this.#job !== null || this.#unchecked.length > 0 || this.#dirty.size > 0
   }
 
-  #reset(): void {
+  #clear(): void {
     this.version += 1
+    this.loadedRows += 1
     this.#segments = []
     this.#job = null
     this.#seen = new Uint8Array(0)
+    this.#fingerprints = new Fingerprints()
     this.dictionary = new TermDictionary(this.#language)
     this.codes = new CodeIndex()
+    this.#isUsable = true
+    this.#database = null
+  }
+
+  #followDatabase(): void {
+    if (!this.#isUsable) this.#clear()
+    if (this.#database !== this.#connection.database) this.#startCheck()
+  }
+
+  /** Schedules the comparison of all rows. It finds every change, so a build is the check of an empty index. */
+  #startCheck(): void {
+    const end = Math.max(findRowsEnd(this.#connection), this.#segments.length * segmentRows)
+    this.#unchecked = Array.from({ length: Math.ceil(end / segmentRows) }, (_, number) => number)
     this.#dirty.clear()
-    const [last = -1] = this.#connection.numbers('SELECT ifnull(max(id), -1) FROM products')
-    for (let number = 0; number * segmentRows <= last; number += 1)
-      this.#dirty.set(number, new Uint8Array(segmentRows).fill(1))
+    this.version += 1
     this.#database = this.#connection.database
   }
 
-  /** Indexes the changed rows of a segment, and yields the work done. A row that changes meanwhile becomes dirty again. */
-  *#replaceSegment(): Generator<number, void> {
+  /** Searches see the restored content only once it is whole. */
+  *#takeParts(take: TakePart): Generator<number, void> {
+    const [fingerprints, isActive] = [new Fingerprints(take()), take<Uint8Array<ArrayBuffer>>()]
+    const [codes, dictionary] = [new CodeIndex(), new TermDictionary(this.#language)]
+    codes.restore(take)
+    yield* dictionary.restore(take).map(() => stepWork)
+    const [length = 0] = take<Int32Array<ArrayBuffer>>()
+    this.#segments = Array.from({ length }, () => new Segment(take(), take(), take()))
+    this.#fingerprints = fingerprints
+    this.#isActive = isActive
+    this.codes = codes
+    this.dictionary = dictionary
+    this.#startCheck()
+  }
+
+  *#checkSegment(): Generator<number, void> {
+    // If another check starts meanwhile, it has a list of its own.
+    const unchecked = this.#unchecked
+    const number = unchecked[0]!
+    const changed = this.#fingerprints.findChanged(this.#connection, number * segmentRows, segmentRows)
+    this.#dirty.delete(number)
+    const isChanged = new Uint8Array(segmentRows)
+    for (const id of changed) isChanged[id % segmentRows] = 1
+    if (changed.length > 0) yield* this.#replaceSegment(number, isChanged)
+    unchecked.shift()
+  }
+
+  #updateSegment(): Generator<number, void> {
     const [number, isChanged] = this.#dirty.entries().next().value!
     this.#dirty.delete(number)
+    return this.#replaceSegment(number, isChanged)
+  }
+
+  /** Indexes the changed rows of a segment, and yields the work done. A row that changes meanwhile becomes dirty again. */
+  *#replaceSegment(number: number, isChanged: Uint8Array): Generator<number, void> {
+    const before = (this.#segments[number] ??= new Segment())
     const { dictionary } = this
     const first = number * segmentRows
     this.#isActive = ensureLength(this.#isActive, first + segmentRows)
@@ -142,22 +224,27 @@ export class TextIndex {
     const ids: number[] = []
     for (let offset = 0; offset < segmentRows; offset += 1)
       if (isChanged[offset] === 1) ids.push(first + offset)
-    for (const id of ids) this.codes.delete(id)
+    for (const id of ids) {
+      this.codes.delete(id)
+      this.#fingerprints.delete(id)
+    }
+    this.loadedRows += ids.length
     const added: Postings = { terms: [], postings: [] }
-    const sql = 'SELECT id, json FROM products WHERE id IN (SELECT value FROM json_each(?))'
+    const sql = `SELECT id, created_version AS created, json FROM products
+      WHERE id IN (SELECT value FROM json_each(?))`
     const present = this.#connection.numbers(
       'SELECT id FROM products WHERE id IN (SELECT value FROM json_each(?))',
       JSON.stringify(ids),
     )
     for (let at = 0; at < present.length; at += queryRows) {
       const list = JSON.stringify(present.slice(at, at + queryRows))
-      for (const { id, json } of this.#connection.all<{ id: number; json: string }>(sql, list)) {
+      for (const row of this.#connection.all<FingerprintedRow>(sql, list)) {
         const sizeBefore = dictionary.size
-        this.#add(id, parseProduct(json), added)
-        yield rowWork + json.length + termWork * (dictionary.size - sizeBefore)
+        this.#add(row.id, parseProduct(row.json), added)
+        this.#fingerprints.set(row)
+        yield rowWork + row.json.length + termWork * (dictionary.size - sizeBefore)
       }
     }
-    const before = this.#segments[number] ?? new Segment()
     this.#segments[number] = before.replace(isChanged, added, dictionary.terms.length, (term, posting) =>
       dictionary.count(term, -1, wasActive[posting >> fieldBitsCount] === 1, (posting & allFields) !== 0),
     )

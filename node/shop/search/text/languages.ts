@@ -5,6 +5,8 @@ import { fold } from './characters.ts'
 
 /** Tells which words are forms of one another: those with the same stem, and those that `inflect` lists. */
 export type Language = {
+  /** The language subtag, such as `de`. */
+  readonly code: string
   /** Returns the folded stem of a normalized word. Null if the language has no stemmer. */
   readonly stem: ((word: string) => string) | null
   /** Returns possible other forms of a folded word. */
@@ -50,7 +52,7 @@ function inflectEnglish(word: string): string[] {
 }
 
 /** The language of a shop that has set none. */
-export const english: Language = { stem: null, inflect: inflectEnglish, hasCompounds: false }
+export const english: Language = { code: 'en', stem: null, inflect: inflectEnglish, hasCompounds: false }
 
 type StemmerModule = { readonly stemmer: (word: string) => string }
 const norwegian = () => import('@orama/stemmers/norwegian')
@@ -116,6 +118,7 @@ export async function loadLanguage(code: string): Promise<Language> {
     code === 'de' ? word.replaceAll(/ae|oe|(?<![aeq])ue/g, (letters) => umlauts[letters] ?? letters) : word
   const endings = plurals.get(code) ?? []
   return {
+    code,
     stem:
       stemmer === undefined
         ? null

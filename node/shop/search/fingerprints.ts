@@ -1,0 +1,46 @@
+import type { Connection } from '../../core/sqlite/connection.ts'
+import { hashProductJson } from '../catalog/products-table.ts'
+import { ensureLength } from './arrays.ts'
+
+/** What a fingerprint covers. The other columns of a product's row are derived from its JSON. */
+export type FingerprintedRow = { readonly id: number; readonly created: number; readonly json: string }
+
+const inRange = 'FROM products INDEXED BY products_hashes WHERE id >= ? AND id < ? ORDER BY id'
+
+/** Returns one more than the highest row id of a product, or 0 if there is none. */
+export function findRowsEnd(connection: Connection): number {
+  return connection.numbers('SELECT ifnull(max(id) + 1, 0) FROM products')[0]!
+}
+
+/**
+ * Identifies the content of each product row that an in-memory structure was built from. Whatever has happened to the
+ * database since, the structure is right for a row if and only if the row still has that fingerprint.
+ */
+export class Fingerprints {
+  /** By row id, or 0 for no row. */
+  values: Float64Array<ArrayBuffer>
+
+  constructor(values = new Float64Array(0)) {
+    this.values = values
+  }
+
+  /** Hashes the text that was read. The stored hash would hide that a damaged row has been repaired. */
+  set({ id, created, json }: FingerprintedRow): void {
+    this.values = ensureLength(this.values, id + 1)
+    this.values[id] = hashProductJson(json) + created
+  }
+
+  delete(id: number): void {
+    if (id < this.values.length) this.values[id] = 0
+  }
+
+  /** Returns which of `count` row ids from `first` on were added, changed or deleted. It reads only an index. */
+  findChanged(connection: Connection, first: number, count: number): number[] {
+    const ids = connection.numbers(`SELECT id ${inRange}`, first, first + count)
+    const stored = connection.numbers(`SELECT json_hash + created_version ${inRange}`, first, first + count)
+    const changed: number[] = []
+    for (let id = first, at = 0; id < first + count; id += 1)
+      if ((ids[at] === id ? stored[at++] : 0) !== (this.values[id] ?? 0)) changed.push(id)
+    return changed
+  }
+}

@@ -1,0 +1,300 @@
+/** A start restores the columns and the text index from files, and catches up from whatever they hold. */
+
+import { hash } from 'node:crypto'
+import { globSync, readFileSync } from 'node:fs'
+import fc from 'fast-check'
+import { describe, expect, test, vi } from 'vitest'
+import type { Product } from '../../../../node/shop/catalog/product.ts'
+import {
+  cachedRowsMin,
+  saveDelayMsMax,
+  saveIntervalMs,
+  sourceHash,
+  StructureCache,
+} from '../../../../node/shop/search/cache/cache.ts'
+import { encodeFile, readFile } from '../../../../node/shop/search/cache/file.ts'
+import type { Cacheable, Part } from '../../../../node/shop/search/cache/parts.ts'
+import { segmentRows } from '../../../../node/shop/search/index/segment.ts'
+import { loadLanguage } from '../../../../node/shop/search/text/languages.ts'
+import type { Clock } from '../../../../node/util/clock.ts'
+import { startCluster } from '../../../fixtures/simulated-cluster.ts'
+import {
+  copySnapshot,
+  createStateMachine,
+  handle,
+  memoryStores,
+  product,
+  put,
+  replace,
+  variant,
+  type ShopDatabase,
+} from '../../../fixtures/stores.ts'
+import { cases } from '../../../harness/settings.ts'
+import { MemoryCacheStorage } from '../../../sim/machines/memory-cache-storage.ts'
+
+/** A clock whose timers fire only in `advance`. */
+class ManualClock implements Clock {
+  readonly isStopped = false
+  #nowMs = 0
+  #timers: (() => void)[] = []
+  monotonicMs = () => this.#nowMs
+  wallMs = () => this.#nowMs
+  defer = (callback: () => void) => queueMicrotask(callback)
+  timer = (_delayMs: number, callback: () => void) => {
+    this.#timers.push(callback)
+    return () => undefined
+  }
+
+  /** Fires all timers, and resolves when the work that they started has ended. */
+  async advance(durationMs = saveIntervalMs): Promise<void> {
+    this.#nowMs += durationMs
+    for (const callback of this.#timers.splice(0)) callback()
+    await new Promise(setImmediate)
+  }
+}
+
+async function decode(file: Uint8Array[], key = 'key') {
+  const storage = new MemoryCacheStorage()
+  await storage.write('file', file)
+  return await readFile(new ManualClock(), (start, buffers) => storage.read('file', start, buffers), key)
+}
+
+/** Copies the columns and the text index through their files. */
+async function copyStructures(from: ShopDatabase, to: ShopDatabase): Promise<void> {
+  for (const name of ['productColumns', 'textIndex'] as const) {
+    const parts = (await decode(await encodeFile(new ManualClock(), 'key', [...from[name].save()]))) as Part[]
+    to[name].restore(<T>() => parts.shift() as T)
+  }
+}
+
+const words = 'kühl kuehl Kühlschrank schrank schränke lamp lamps T-Shirt 1.5 l 绿茶 AB-12 lmap'.split(' ')
+const word = fc.constantFrom(...words)
+const texts = fc.array(word, { minLength: 1, maxLength: 3 }).map((some) => some.join(' '))
+const names = fc.integer({ min: 1, max: 6 }).map((number) => `p${number}`)
+const products = fc
+  .record({
+    name: names,
+    version: fc.integer({ min: 1, max: 3 }),
+    title: texts,
+    description: texts,
+    vendor: word,
+    category: word,
+    tags: fc.uniqueArray(word, { maxLength: 2 }),
+    code: texts,
+    price: fc.integer({ min: 1, max: 4 }),
+    status: fc.constantFrom('active', 'draft'),
+  })
+  .map(({ name, version, code, price, ...more }) =>
+    product(name, version, { ...more, variants: [{ ...variant(name, price), barcode: code }] }),
+  )
+/** A product to write, or the handle of one to delete. */
+type Change = Product | string
+const changes = fc.array(fc.oneof(products, products, names), { maxLength: 8 })
+
+function apply(shop: ShopDatabase, all: readonly Change[]): void {
+  for (const change of all)
+    if (typeof change === 'string') shop.transaction((tables) => tables.products.delete(handle(change)))
+    else put(shop, change)
+}
+
+function readResults(shop: ShopDatabase, queries: readonly string[]) {
+  const sorts = ['relevance', 'title', 'price', 'newest'] as const
+  const results = ['', ...queries].flatMap((q) =>
+    (q === '' ? sorts : sorts.slice(0, 1)).map((sort) => {
+      const query = { q, nearest: true, sort, limit: 50 }
+      return [shop.lists.page(query), shop.facets.compute(query)]
+    }),
+  )
+  return [results, shop.textIndex.dictionary.size]
+}
+
+test.for(['en', 'de'])('a cache in %s that has caught up equals a fresh build', async (code) => {
+  const language = await loadLanguage(code)
+  const history = fc.record({ shared: changes, cached: changes, stored: changes, later: changes })
+  // The first row id decides whether the rows span two segments, and whether both databases use the same ids.
+  const firstId = fc.constantFrom(1, 2, segmentRows - 2)
+  await fc.assert(
+    fc.asyncProperty(
+      history,
+      firstId,
+      firstId,
+      fc.array(texts),
+      async (steps, cachedId, storedId, queries) => {
+        const all = [cachedId, storedId, storedId].map((id) => {
+          const stores = memoryStores()
+          put(stores.shop, product('first', 1))
+          stores.shop['connection'].run('UPDATE products SET id = ?', id)
+          stores.shop.textIndex.setLanguage(language)
+          apply(stores.shop, steps.shared)
+          return stores
+        })
+        const [writer, reader, fresh] = all.map(({ shop }) => shop) as [
+          ShopDatabase,
+          ShopDatabase,
+          ShopDatabase,
+        ]
+        readResults(writer, ['lamp'])
+        apply(writer, steps.cached)
+        readResults(writer, ['lamp'])
+        for (const shop of [reader, fresh]) apply(shop, steps.stored)
+        await copyStructures(writer, reader)
+        const expectFresh = () => expect(readResults(reader, words)).toEqual(readResults(fresh, words))
+        expectFresh()
+        for (const shop of [reader, fresh]) apply(shop, steps.later)
+        expect(readResults(reader, queries)).toEqual(readResults(fresh, queries))
+        expectFresh()
+        for (const stores of all) stores.close()
+      },
+    ),
+    { numRuns: cases(30) },
+  )
+})
+
+test('a row that was read while it was damaged is read again after its repair', async () => {
+  const machines = [createStateMachine(), createStateMachine()] as const
+  for (const machine of machines) machine.change(replace('a', { title: 'Lamp' }))
+  const [{ shop: damaged }, { shop: intact }] = machines
+  damaged['connection'].run(`UPDATE products SET json = replace(json, 'Lamp', 'Wrong')`)
+  const wrong = readResults(damaged, ['lamp'])
+  await copySnapshot(intact, damaged, 'full')
+  expect(wrong).not.toEqual(readResults(intact, ['lamp']))
+  expect(readResults(damaged, ['lamp'])).toEqual(readResults(intact, ['lamp']))
+})
+
+test('partial results never show a product for the words of another that had its row id', async () => {
+  const [writer, reader] = [memoryStores().shop, memoryStores().shop]
+  put(writer, product('lamp', 1))
+  const description = 'x '.repeat(5_000)
+  put(reader, ...Array.from({ length: 50 }, (_, number) => product(`p${number}`, 1, { description })))
+  readResults(writer, ['lamp'])
+  await copyStructures(writer, reader)
+  reader.textIndex.markOverdue()
+  expect(reader.textIndex.prepare()).toBe(true)
+  const page = reader.lists.page({ q: 'lamp', nearest: true, sort: 'relevance', limit: 1 })
+  expect(page).toMatchObject({ total: 0, nearest: { fits: 'partial' } })
+})
+
+test('a file with any flipped bit, missing end or other key is refused', async () => {
+  const parts = [Int32Array.of(1, -2), ['a', '\ud800茶'], new Uint8Array(0), [], Float64Array.of(0.5)]
+  const file = Buffer.concat(await encodeFile(new ManualClock(), 'key', parts))
+  expect(await decode([file])).toEqual(parts)
+  expect(await decode([file], 'other')).toBe('outdated')
+  expect(await decode([Buffer.alloc(file.length)])).toBe('damaged')
+  for (let at = 0; at < file.length; at += 1) {
+    expect(await decode([file.with(at, file[at]! ^ (1 << (at % 8)))])).toBe('damaged')
+    expect(await decode([file.subarray(0, at)])).toMatch(/damaged|missing/)
+  }
+})
+
+describe('saving', () => {
+  function createCache({ rowsEnd = 100_000, storage = new MemoryCacheStorage() } = {}) {
+    const structure = {
+      cacheKey: 'en',
+      loadedRows: rowsEnd,
+      isConsistent: true,
+      save: vi.fn<Cacheable['save']>(() => [['a'], ['b']]),
+      restore: vi.fn<Cacheable['restore']>(),
+    }
+    const disk = { freeBytes: 1e12, sizeBytes: 1e12 }
+    const logger = { debug: vi.fn(), info: vi.fn(), warn: vi.fn(), error: vi.fn() }
+    const clock = new ManualClock()
+    const context = { clock, logger, storage, diskSpace: () => disk, findRowsEnd: () => rowsEnd }
+    const cache = new StructureCache(context, 'file', structure)
+    StructureCache.keepSaved(context, [cache])
+    const write = vi.spyOn(storage, 'write')
+    /** Loads rows in each of some intervals, and returns the number of writes so far. */
+    const run = async (...loads: number[]): Promise<number> => {
+      for (const rows of loads) {
+        structure.loadedRows += rows
+        await clock.advance()
+      }
+      return write.mock.calls.length
+    }
+    return { cache, structure, storage, disk, logger, clock, write, run }
+  }
+
+  test('a burst is saved when it has ended, and other changes after ten minutes', async () => {
+    const { run, clock } = createCache()
+    expect([await run(0, 1, 1), await run(0), await run(999, 0, 0)]).toEqual([0, 1, 1])
+    await clock.advance(saveDelayMsMax)
+    expect([await run(), await run(1_000, 0)]).toEqual([2, 3])
+    await clock.advance(saveDelayMsMax)
+    expect(await run(0)).toBe(3)
+  })
+
+  test('parts are not saved if the structure changes while they are copied', async () => {
+    const { run, structure } = createCache()
+    structure.save.mockImplementationOnce(function* () {
+      structure.loadedRows += 1
+      yield ['a']
+    })
+    expect([await run(0, 0), await run(0, 0)]).toEqual([0, 1])
+  })
+
+  test('a full disk is logged, and tried again after ten minutes', async () => {
+    const { run, clock, disk, write, logger, storage } = createCache()
+    disk.freeBytes = 1e6
+    expect(await run(0, 0, 0, 0)).toBe(0)
+    disk.freeBytes = 1e12
+    write.mockRejectedValueOnce(new Error('ENOSPC'))
+    await clock.advance(saveDelayMsMax)
+    expect([await run(0, 0), logger.warn.mock.calls.length, storage.files.size]).toEqual([1, 2, 0])
+    await clock.advance(saveDelayMsMax)
+    expect(storage.files.size).toBe(1)
+  })
+
+  test('a small catalog neither reads nor writes', async () => {
+    const { cache, run, clock } = createCache({ rowsEnd: cachedRowsMin })
+    expect(cache.restore()).toBeNull()
+    await clock.advance(saveDelayMsMax)
+    expect(await run(5_000, 0)).toBe(0)
+  })
+
+  test.for(['en', 'de'])('a file in English is restored only in English: %s', async (code) => {
+    const { run, storage } = createCache()
+    await run(0, 0)
+    const { cache, structure } = createCache({ storage })
+    structure.cacheKey = code
+    await cache.restore()
+    expect(structure.restore).toHaveBeenCalledTimes(code === 'en' ? 1 : 0)
+  })
+})
+
+test('a killed node loads only the products that changed since its cache was saved', async () => {
+  const cluster = await startCluster({ nodes: 1 })
+  const [host] = cluster.up as [(typeof cluster.up)[number]]
+  for (let first = 0; first < cachedRowsMin; first += 200)
+    await cluster.changeCatalog(...Array.from({ length: 200 }, (_, at) => replace(`pin-${first + at}`)))
+  await cluster.poll('both files are saved', () => host.caches.files.size === 2)
+  await cluster.changeCatalog(replace('pin-1', { title: 'Needle' }), replace('needle'))
+  const restart = async () => {
+    host.kill()
+    host.start()
+    await cluster.run(Promise.resolve(host.api.search.preparingLists('needle')))
+    const { total } = host.api.search.products({ q: 'needle', sort: 'relevance', limit: 1 })
+    const { productColumns, textIndex } = host.parts.shop
+    return [total, productColumns.loadedRows < 10, textIndex.loadedRows < 10]
+  }
+  expect(await restart()).toEqual([2, true, true])
+  host.caches.files.get('search-index')!.fill(1, 1_000, 1_010)
+  expect(await restart()).toEqual([2, true, false])
+})
+
+test('sourceHash names the code that the files depend on', () => {
+  const root = new URL('../../../../', import.meta.url)
+  const files = globSync(
+    [
+      'node/shop/search/{text,index}/*.ts',
+      'node/shop/search/{arrays,columns,fingerprints,sorting,string-pool,cache/file}.ts',
+      'node/shop/catalog/{canonical,normalize}.ts',
+      'node/util/unicode.ts',
+      'node_modules/@orama/stemmers/package.json',
+    ],
+    { cwd: root },
+  )
+  expect(files.length).toBeGreaterThan(20)
+  const sources = files.sort().map((file) => readFileSync(new URL(file, root), 'utf8'))
+  expect(sourceHash, 'update it in node/shop/search/cache/cache.ts').toBe(
+    hash('sha256', sources.join('')).slice(0, 16),
+  )
+})

@@ -1,6 +1,7 @@
 /** A cluster under measurement. It is driven only through its launcher, HTTP and /proc, so that it can be of any commit. */
 
-import { readFileSync } from 'node:fs'
+import { readFileSync, realpathSync } from 'node:fs'
+import { setTimeout as sleep } from 'node:timers/promises'
 import type { ClusterView } from '../node/shop/monitoring/status.ts'
 import { prepareCluster, type ClusterInfo, type TestCluster } from '../test/fixtures/real-cluster.ts'
 import { HttpClient } from './http.ts'
@@ -11,9 +12,14 @@ export type ClusterOptions = {
   readonly nodes: number
   /** Whether to turn the rate limits off, for load that no shopper would be allowed to cause. */
   readonly disablesBudgets?: boolean
+  /** Whether the shop has the sample. Otherwise it has one lamp. */
+  readonly hasSample?: boolean
   /** More environment variables for the launcher and the nodes. */
-  readonly env?: { readonly [name: string]: string }
+  readonly env?: Variables
 }
+
+/** Environment variables by name. */
+export type Variables = { readonly [name: string]: string }
 
 /** The result of {@link Cluster.measure}. CPU time and written bytes are per operation, summed over all nodes. */
 export type Load = {
@@ -31,32 +37,69 @@ export type Limit = ({ readonly count: number } | { readonly durationMs: number 
 /** proc(5) counts CPU time in ticks of this length. */
 const tickMs = 10
 
+const startPollMs = 10
+const startTimeoutMs = 120_000
+
 /** Older commits need the global Temporal, which some builds of Node.js lack. Both trees then load the polyfill. */
-const preload =
-  'Temporal' in globalThis
-    ? {}
-    : { NODE_OPTIONS: `--import=${import.meta.resolve('temporal-polyfill/global')}` }
+const preload = 'Temporal' in globalThis ? '' : `--import=${import.meta.resolve('temporal-polyfill/global')}`
+
+/** Returns a number from a process's file in /proc that has lines of names and values. */
+export function readProcField(pid: number | null, file: 'status' | 'io', field: string): number {
+  return Number(
+    new RegExp(`^${field}:\\s+(\\d+)`, 'm').exec(readFileSync(`/proc/${pid}/${file}`, 'utf8'))?.[1],
+  )
+}
+
+/** Runs numbered operations in a closed loop: each connection starts the next when its last one is done. */
+export async function runLoad(limit: Limit, operation: (number: number) => Promise<unknown>) {
+  const startedMs = performance.now()
+  const latenciesMs: number[] = []
+  let count = 0
+  const isOver = (): boolean =>
+    'count' in limit ? count >= limit.count : performance.now() - startedMs >= limit.durationMs
+  const work = async (): Promise<void> => {
+    while (!isOver()) {
+      const sentMs = performance.now()
+      await operation(count++)
+      latenciesMs.push(performance.now() - sentMs)
+    }
+  }
+  await Promise.all(Array.from({ length: limit.connections ?? 32 }, work))
+  const perSecond = (1_000 * count) / (performance.now() - startedMs)
+  return { count, perSecond, p99Ms: quantile(latenciesMs, 0.99) }
+}
 
 /** The nodes of one commit, and a client for them. */
 export class Cluster {
   readonly http = new HttpClient()
   readonly launcher: TestCluster
   readonly #close: (keep: boolean) => Promise<void>
+  readonly #build: Variables
   #nodes: ClusterInfo['nodes'] = []
   #seed = 1
 
-  private constructor({ cluster, close }: Awaited<ReturnType<typeof prepareCluster>>) {
+  private constructor({ cluster, close }: Awaited<ReturnType<typeof prepareCluster>>, build: Variables) {
     this.launcher = cluster
     this.#close = close
+    this.#build = build
   }
 
-  /** Reserves ports and a directory for the Souk in `root`. A watchdog kills the nodes if this process dies. */
-  static async prepare(root: string, { disablesBudgets = false, env }: ClusterOptions): Promise<Cluster> {
-    const prepared = await prepareCluster({
-      env: { ...preload, ...env, SOUK_DISABLE_BUDGETS: String(disablesBudgets) },
-    })
+  /**
+   * Reserves ports and a directory for the Souk in `root`. A watchdog kills the nodes if this process dies.
+   * @param build The variables that make the launcher start a bundle instead of the sources.
+   */
+  static async prepare(root: string, options: ClusterOptions, build: Variables = {}): Promise<Cluster> {
+    const env = { ...build, ...options.env }
+    const NODE_OPTIONS = `${preload} ${env['NODE_OPTIONS'] ?? ''}`.trim()
+    const SOUK_DISABLE_BUDGETS = String(options.disablesBudgets ?? false)
+    const prepared = await prepareCluster({ env: { ...env, NODE_OPTIONS, SOUK_DISABLE_BUDGETS } })
     prepared.cluster.release = root
-    return new Cluster(prepared)
+    return new Cluster(prepared, build)
+  }
+
+  /** Prepares another cluster of the same tree and build. */
+  prepareAnother(options: ClusterOptions): Promise<Cluster> {
+    return Cluster.prepare(this.launcher.release, options, this.#build)
   }
 
   /** Kills the nodes and deletes their data. */
@@ -68,6 +111,33 @@ export class Cluster {
   /** Runs a command of the launcher, such as `launch('start', 'n1')`. */
   async launch(...args: string[]): Promise<void> {
     this.#nodes = (await this.launcher.command(...args)).nodes
+  }
+
+  /** @throws Unless the nodes run the same Node.js as this process. A tree may prefer one that it has installed. */
+  checkRuntime(): void {
+    const other = this.#nodes
+      .map(({ pid }) => realpathSync(`/proc/${pid}/exe`))
+      .find((path) => path !== process.execPath)
+    if (other !== undefined) throw new Error(`a node runs ${other} instead of ${process.execPath}; remove it`)
+  }
+
+  /** Starts the only node, which is down. Returns the time from the start of its process until it serves `path`. */
+  async timeStart(path: string): Promise<number> {
+    const [url = ''] = this.urls
+    const poll = async (): Promise<number> => {
+      for (
+        const endMs = performance.now() + startTimeoutMs;
+        performance.now() < endMs;
+        await sleep(startPollMs)
+      )
+        if ((await this.http.send(url, path).catch(() => null))?.status === 200) return performance.now()
+      throw new Error(`${url} does not serve ${path}`)
+    }
+    const [servedMs] = await Promise.all([poll(), this.launch('start', 'n1')])
+    const ageMs =
+      1_000 * Number.parseFloat(readFileSync('/proc/uptime', 'utf8')) -
+      tickMs * Number(this.#readStats()[0]?.[19])
+    return ageMs - (performance.now() - servedMs)
   }
 
   get urls(): string[] {
@@ -100,8 +170,7 @@ export class Cluster {
 
   /** Returns the CPU time that all nodes have used. */
   cpuMs(): number {
-    const fields = this.#readProc('stat').map((stat) => stat.slice(stat.lastIndexOf(')') + 2).split(' '))
-    return tickMs * sum(fields.flatMap((all) => all.slice(11, 13).map(Number)))
+    return tickMs * sum(this.#readStats().flatMap((all) => all.slice(11, 13).map(Number)))
   }
 
   /** Returns the CPU time that the main thread of each node has used. */
@@ -114,33 +183,30 @@ export class Cluster {
     return this.#sumField('status', 'VmRSS') / 1_024 / this.#nodes.length
   }
 
-  /** Runs numbered operations in a closed loop: each connection starts the next when its last one is done. */
+  /** Returns the mean private memory of a node: its resident memory without the files that processes share, such as Node.js. */
+  privateMib(): number {
+    return this.#sumField('status', 'RssAnon') / 1_024 / this.#nodes.length
+  }
+
+  /** Like `runLoad`, and also returns what an operation costs the nodes. */
   async measure(limit: Limit, operation: (number: number) => Promise<unknown>): Promise<Load> {
     const [cpuBeforeMs, bytesBefore] = [this.cpuMs(), this.#sumField('io', 'write_bytes')]
-    const startedMs = performance.now()
-    const latenciesMs: number[] = []
-    let count = 0
-    const isOver = (): boolean =>
-      'count' in limit ? count >= limit.count : performance.now() - startedMs >= limit.durationMs
-    const work = async (): Promise<void> => {
-      while (!isOver()) {
-        const sentMs = performance.now()
-        await operation(count++)
-        latenciesMs.push(performance.now() - sentMs)
-      }
-    }
-    await Promise.all(Array.from({ length: limit.connections ?? 32 }, work))
+    const { count, perSecond, p99Ms } = await runLoad(limit, operation)
     return {
-      perSecond: (1_000 * count) / (performance.now() - startedMs),
+      perSecond,
       cpuMs: (this.cpuMs() - cpuBeforeMs) / count,
       writtenKb: (this.#sumField('io', 'write_bytes') - bytesBefore) / 1_000 / count,
-      p99Ms: quantile(latenciesMs, 0.99),
+      p99Ms,
     }
   }
 
-  #sumField(file: string, field: string): number {
-    const pattern = new RegExp(`^${field}:\\s+(\\d+)`, 'm')
-    return sum(this.#readProc(file).map((text) => Number(pattern.exec(text)?.[1])))
+  #sumField(file: 'status' | 'io', field: string): number {
+    return sum(this.#nodes.map(({ pid }) => readProcField(pid, file, field)))
+  }
+
+  /** Returns each node's fields of proc_pid_stat(5), from the third on. */
+  #readStats(): string[][] {
+    return this.#readProc('stat').map((stat) => stat.slice(stat.lastIndexOf(')') + 2).split(' '))
   }
 
   #readProc(file: string): string[] {

@@ -8,6 +8,8 @@ export type Request = {
   readonly headers?: { readonly [name: string]: string }
   readonly json?: unknown
   readonly csv?: string
+  /** Any other body. `headers` must name its type. */
+  readonly body?: string | Buffer | undefined
 }
 /** A response. `head` holds the status line and the headers, and `body` one character for each byte. */
 export type Response = { readonly status: number; readonly head: string; readonly body: string }
@@ -18,6 +20,18 @@ const headEnd = '\r\n\r\n'
 /** Returns the value of a response header. */
 export function getHeader({ head }: Pick<Response, 'head'>, name: string): string | undefined {
   return new RegExp(`\r\n${name}: ([^\r]+)`, 'i').exec(head)?.[1]
+}
+
+/** Returns the body that begins at `start` in chunked transfer coding, or null if it has not ended yet. */
+function joinChunks(received: string, start: number): string | null {
+  for (let body = '', at = start; ;) {
+    const lineEnd = received.indexOf('\r\n', at)
+    const length = Number.parseInt(received.slice(at, lineEnd), 16)
+    at = lineEnd + length + 4
+    if (lineEnd < 0 || received.length < at) return null
+    if (length === 0) return body
+    body += received.slice(lineEnd + 2, at - 2)
+  }
 }
 
 /** A connection that carries one request at a time. */
@@ -37,15 +51,15 @@ class Connection {
     this.socket.on('close', () => this.#pending?.reject(new Error(`${url} closed the connection`)))
   }
 
-  send(path: string, { method = 'GET', headers = {}, json, csv }: Request): Promise<Response> {
-    const body = json === undefined ? (csv ?? '') : JSON.stringify(json)
+  send(path: string, { method = 'GET', headers = {}, json, csv, body: other }: Request): Promise<Response> {
+    const body = json === undefined ? (csv ?? other ?? '') : JSON.stringify(json)
     let head = `${method} ${path} HTTP/1.1\r\nhost: ${this.#host}`
     for (const [name, value] of Object.entries(headers)) head += `\r\n${name}: ${value}`
-    if (body !== '') {
-      const type = json === undefined ? 'text/csv' : 'application/json'
-      head += `\r\ncontent-type: ${type}\r\ncontent-length: ${Buffer.byteLength(body)}`
-    }
-    this.socket.write(head + headEnd + body)
+    if (body !== '') head += `\r\ncontent-length: ${Buffer.byteLength(body)}`
+    if (json !== undefined || csv !== undefined)
+      head += `\r\ncontent-type: ${json === undefined ? 'text/csv' : 'application/json'}`
+    head += headEnd
+    this.socket.write(typeof body === 'string' ? head + body : Buffer.concat([Buffer.from(head), body]))
     this.#pending = Promise.withResolvers()
     return this.#pending.promise
   }
@@ -56,10 +70,11 @@ class Connection {
     if (end < 0) return
     const head = this.#received.slice(0, end)
     const status = Number(head.split(' ', 2)[1])
-    const length = status === 204 ? 0 : Number(/\r\ncontent-length: (\d+)/i.exec(head)?.[1])
-    if (Number.isNaN(length)) return void this.socket.destroy(new Error('a response has no Content-Length'))
-    if (this.#received.length < end + headEnd.length + length) return
-    const body = this.#received.slice(end + headEnd.length)
+    const start = end + headEnd.length
+    const length = status === 204 || status === 304 ? 0 : Number(/\r\ncontent-length: (\d+)/i.exec(head)?.[1])
+    if (this.#received.length < start + length) return
+    const body = Number.isNaN(length) ? joinChunks(this.#received, start) : this.#received.slice(start)
+    if (body === null) return
     this.#received = ''
     this.#pending?.resolve({ status, head, body })
     this.#pending = null

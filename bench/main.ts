@@ -4,16 +4,18 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { cpus } from 'node:os'
 import { join } from 'node:path'
 import { UsageError } from '../node/process/command-line.ts'
+import type { Variables } from './cluster.ts'
 import { runLarge, type LargeOptions } from './large/run.ts'
 import { parseOptions, usage, type Options } from './options.ts'
 import { evaluate, renderTable, replaceTable } from './report.ts'
 import { runScenario, type Scenario } from './scenario.ts'
 import { scenarios } from './scenarios.ts'
-import { findBase, findHead, type Tree } from './trees.ts'
+import { buildBundle, findBase, findHead, type Tree } from './trees.ts'
 
 function describeRun(): string {
   const [date, cores] = [new Date().toISOString().slice(0, 10), cpus()]
-  return `${date}, ${cores.length} cores of ${cores[0]?.model ?? 'an unknown CPU'}, Node.js ${process.versions.node}`
+  const polyfill = 'Temporal' in globalThis ? '' : ' with a polyfill of Temporal'
+  return `${date}, ${cores.length} cores of ${cores[0]?.model ?? 'an unknown CPU'}, Node.js ${process.versions.node}${polyfill}`
 }
 
 function publish(
@@ -43,14 +45,15 @@ async function measureLarge(large: LargeOptions, options: Options): Promise<stri
 async function measure(
   name: string,
   scenario: Scenario,
-  { base, head }: { base: Tree | null; head: Tree },
+  { base, head, bundle }: { base: Tree; head: Tree; bundle: Variables | null },
   options: Options,
 ) {
-  const samples = await runScenario(scenario, { base: base?.root ?? null, head: head.root }, options.isQuick)
-  const names = { base: base?.name ?? 'none', head: head.name }
-  const judged = evaluate(scenario.figures, samples, names.base).map((row) =>
-    base === null && row.ratios.length > 0 ? { ...row, ratios: [], aim: null } : row,
-  )
+  const samples = await runScenario(scenario, { base: base.root, head: head.root }, bundle, options.isQuick)
+  const names = {
+    base: scenario.ownBase ?? base.name,
+    head: bundle === null ? `${head.name}, sources` : head.name,
+  }
+  const judged = evaluate(scenario.figures, samples, names.base)
   const rows = options.isQuick ? judged.map((row) => ({ ...row, aim: null })) : judged
   publish(name, renderTable(rows, names, describeRun()), head, options)
   const first = { base: samples.base[0] ?? {}, head: samples.head[0] ?? {} }
@@ -65,7 +68,11 @@ async function measure(
 async function measureAll(options: Options): Promise<string[]> {
   if (process.platform !== 'linux') throw new UsageError('the benchmarks read /proc, so they need Linux')
   if (options.large !== undefined) return await measureLarge(options.large, options)
-  const trees = { base: options.against === '' ? null : findBase(options.against), head: findHead() }
+  const trees = {
+    base: findBase(options.against),
+    head: findHead(),
+    bundle: options.usesCheckout ? null : buildBundle(),
+  }
   const problems: string[] = []
   for (const [name, scenario] of scenarios) {
     if (!options.names.includes(name)) continue

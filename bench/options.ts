@@ -2,9 +2,14 @@ import { formatFlagHelp, splitCommandLine, UsageError, type FlagTable } from '..
 import { phases } from './large/phases.ts'
 import type { LargeOptions } from './large/run.ts'
 import { scenarios } from './scenarios.ts'
+import { fixedBase } from './trees.ts'
 
 const flags = {
-  against: { value: 'COMMIT', help: 'the commit to compare with, or a directory that holds another Souk' },
+  against: {
+    value: 'COMMIT',
+    help: `the commit to compare with (default ${fixedBase}), or a directory that holds another Souk`,
+  },
+  checkout: { help: 'measure the sources of this tree instead of its packaged bundle' },
   'print-only': { help: 'leave docs/measurements.md unchanged' },
   quick: { help: 'only check that the scenarios work: meaningless figures, no aims, and --print-only' },
   orders: { value: 'N', help: 'with large: the size of the shop (default 1000000); implies --print-only' },
@@ -17,14 +22,11 @@ const flags = {
 const names = [...scenarios.keys()]
 
 /** The help text of `npm run bench`. */
-export const usage = `usage: npm run bench -- --against COMMIT [SCENARIO…]
-       npm run bench -- flash-sale|backup
+export const usage = `usage: npm run bench -- [--against COMMIT] [SCENARIO…]
        npm run bench -- large
 
 Measures this tree and another side by side, and updates the tables of docs/measurements.md.
 Scenarios (default all): ${names.join(', ')}
-
-Without --against, flash-sale and backup measure only this tree, and imply --print-only.
 
 large measures only this tree, on a shop with a million orders.
 Its phases: ${Object.keys(phases).join(', ')}
@@ -37,6 +39,7 @@ Exit codes: 0 success, 1 a scenario failed or missed an aim, 2 usage error.`
 export type Options = {
   /** Empty if only this tree is measured. */
   readonly against: string
+  readonly usesCheckout: boolean
   readonly names: readonly string[]
   readonly isQuick: boolean
   readonly writesReport: boolean
@@ -68,6 +71,7 @@ function parseLarge(values: Values): Options {
   const large = { orders: parseCount('orders', orders, 1_000), phases: chosen, limitMs, isProfiled: profile }
   return {
     against: '',
+    usesCheckout: true,
     names: [],
     isQuick: quick,
     writesReport: isWhole && values['print-only'] !== true,
@@ -91,14 +95,13 @@ export function parseOptions(args: readonly string[]): Options | null {
   const unknown = positionals.find((name) => !names.includes(name))
   if (unknown !== undefined)
     throw new UsageError(`unknown scenario ${unknown}; there are ${names.join(', ')}`)
-  const { against = '', quick = false } = values
-  const isAlone = positionals.length > 0 && positionals.every((name) => scenarios.get(name)?.isBaseOptional)
-  if (against === '' && !isAlone)
-    throw new UsageError('--against COMMIT is missing; HEAD measures uncommitted changes')
+  const { against = fixedBase, checkout = false, quick = false } = values
+  if (against === '') throw new UsageError('--against needs a commit or a directory')
   return {
     against,
+    usesCheckout: checkout,
     names: names.filter((name) => positionals.length === 0 || positionals.includes(name)),
     isQuick: quick,
-    writesReport: !quick && against !== '' && values['print-only'] !== true,
+    writesReport: !quick && values['print-only'] !== true,
   }
 }

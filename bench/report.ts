@@ -1,7 +1,8 @@
 /** Judges the samples of a scenario by its aims, and renders them as a table in docs/measurements.md. */
 
-import type { Bound, Figure, Pair, Sample, Scenario } from './scenario.ts'
+import type { Bound, Figure, Pair, Sample, Scenario, Sides } from './scenario.ts'
 import { median, sum } from './statistics.ts'
+import { fixedBase } from './trees.ts'
 
 /** A figure with its measurements. `ratios` has head / base for each round, and `aim` is null if it has none. */
 export type Row = Pair<number> & {
@@ -9,9 +10,6 @@ export type Row = Pair<number> & {
   readonly ratios: readonly number[]
   readonly aim: { readonly text: string; readonly isMet: boolean } | null
 }
-
-/** The commit against which some figures must show a gain. */
-const fixedBase = 'fd7d9a9'
 
 const numberFormat = new Intl.NumberFormat('en-US', { maximumSignificantDigits: 3 })
 
@@ -28,12 +26,25 @@ export function judge(bound: Bound, value: number, prefix: string, unit: string)
     : { text: `${prefix}≤ ${formatValue(bound.max, unit)}`, isMet: value <= bound.max }
 }
 
-/** Returns a row for each figure. A ratio is the median of the rounds' ratios, which cancels the machine's drift. */
+/** Returns a row for each figure, and then the checkout's rows, which have ratios but no aims. */
 export function evaluate(
   figures: Scenario['figures'],
-  samples: Pair<readonly Sample[]>,
+  samples: Sides<readonly Sample[]>,
   baseName: string,
 ): Row[] {
+  const { base, checkout = [] } = samples
+  const ofCheckout = compare(figures, { base, head: checkout }, baseName)
+    .filter(({ ratios }) => ratios.length > 0)
+    .map((row) => ({
+      ...row,
+      figure: { ...row.figure, name: `from the sources: ${row.figure.name}` },
+      aim: null,
+    }))
+  return [...compare(figures, samples, baseName), ...ofCheckout]
+}
+
+/** A ratio is the median of the rounds' ratios, which cancels the machine's drift. */
+function compare(figures: Scenario['figures'], samples: Pair<readonly Sample[]>, baseName: string): Row[] {
   return Object.entries(figures).map(([key, figure]) => {
     const pick = (sample: Sample | undefined): number => sample?.[key] ?? Number.NaN
     const combine = figure.isCount === true ? sum : median
@@ -43,7 +54,7 @@ export function evaluate(
     if (ratio !== undefined)
       return { figure, base, head, ratios, aim: judge(ratio, median(ratios), 'ratio ', '') }
     const aim = figure.value === undefined ? null : judge(figure.value, head, '', figure.unit)
-    return { figure, base, head, ratios: [], aim }
+    return { figure, base, head, ratios: figure.showsRatio === true ? ratios : [], aim }
   })
 }
 

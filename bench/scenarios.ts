@@ -10,21 +10,25 @@ import { scaleout } from './scenarios/scaleout.ts'
 import { scaling } from './scenarios/scaling.ts'
 import { search } from './scenarios/search.ts'
 import { start } from './scenarios/start.ts'
+import { vendure } from './scenarios/vendure.ts'
+import { visit } from './scenarios/visit.ts'
 import { additions, orders } from './scenarios/writes.ts'
 
 /** All scenarios by name, in the order in which they run. */
 export const scenarios: ReadonlyMap<string, Scenario> = new Map(
   Object.entries({
+    visit,
     additions,
     orders,
-    backup,
-    'flash-sale': flashSale,
+    start,
+    search,
+    vendure,
     reads,
     rest,
-    start,
     failover,
     catalog,
-    search,
+    'flash-sale': flashSale,
+    backup,
     overload,
     scaling,
     scaleout,

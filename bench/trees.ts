@@ -1,12 +1,17 @@
 /** Finds or installs the source trees to compare. */
 
 import { execFileSync, spawnSync } from 'node:child_process'
-import { existsSync, mkdirSync, readFileSync, renameSync, rmSync } from 'node:fs'
+import { existsSync, globSync, mkdirSync, readFileSync, renameSync, rmSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
 import { UsageError } from '../node/process/command-line.ts'
+import { runtimeFlags } from '../node/process/runtime-flags.ts'
+import type { Variables } from './cluster.ts'
 
 /** A directory with an installed Souk. `name` is its commit, or else its version. */
 export type Tree = { readonly root: string; readonly name: string }
+
+/** The default base. Gains are measured against it, so that small losses from release to release can't add up unseen. */
+export const fixedBase = 'c16ba47a'
 
 const root = dirname(import.meta.dirname)
 const archiveBytesMax = 256 * 1024 * 1024
@@ -33,13 +38,27 @@ function install(commit: string): string {
   const archive = execFileSync('git', ['archive', commit], { cwd: root, maxBuffer: archiveBytesMax })
   execFileSync('tar', ['x'], { cwd: partial, input: archive })
   execFileSync('npm', ['ci', '--omit=dev', '--prefer-offline', '--loglevel=error'], { cwd: partial })
+  // Older commits install a Node.js of their own, and prefer it to the one that runs the other side.
+  for (const path of globSync(join(partial, 'node_modules/node-*64'))) rmSync(path, { recursive: true })
   renameSync(partial, directory)
   return directory
 }
 
 /** Returns the tree that this file is in, with its uncommitted changes. */
 export function findHead(): Tree {
-  return { root, name: findCommit('HEAD')?.slice(0, 7) ?? readVersion(root) }
+  return { root, name: findCommit('HEAD')?.slice(0, fixedBase.length) ?? readVersion(root) }
+}
+
+/** Packages this tree in `.bench/`. Returns the variables with which the launcher runs the bundle as the `souk` command does. */
+export function buildBundle(): Variables {
+  const out = join(root, '.bench/package')
+  const args = ['scripts/package/main.ts', '--no-deb', '--no-tarball', '--out', out]
+  execFileSync(process.execPath, args, { cwd: root, stdio: ['ignore', 'ignore', 'inherit'] })
+  const command = readFileSync(join(out, 'bundle/bin/souk'), 'utf8')
+  const flags = command.slice(command.lastIndexOf('\nexec ')).match(/(?<=\s)--\S+/g) ?? []
+  // The launcher passes `runtimeFlags` itself.
+  const others = flags.filter((flag) => !(runtimeFlags as readonly string[]).includes(flag))
+  return { SOUK_ENTRY: join(out, 'bundle/lib/main.js'), NODE_OPTIONS: others.join(' ') }
 }
 
 /** Returns the tree that `--against` names. @throws UsageError if it is neither a commit nor a Souk directory. */
@@ -50,5 +69,5 @@ export function findBase(against: string): Tree {
     return { root: directory, name: readVersion(directory) }
   const commit = findCommit(against)
   if (commit === null) throw new UsageError(`${against} is neither a commit nor a directory that holds Souk`)
-  return { root: install(commit), name: commit.slice(0, 7) }
+  return { root: install(commit), name: commit.slice(0, fixedBase.length) }
 }

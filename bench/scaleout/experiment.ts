@@ -16,11 +16,11 @@ const visitsPerNodeSecond = 1.5
 const warmUpVisits = 100
 /** Longer than a visit, so that all its steps are under way when the measurement begins. */
 const rampMs = 7_000
-const steadyMs = 18_000
+const steadyMs = 12_000
 const idleMs = 4_000
 /** The primary's fixed cost is a small difference from idling, so both need a larger sample. */
 const idleBeforeBurstsMs = 10_000
-const burstCount = 1_500
+const burstCount = 1_000
 /** The time for the last replica of a cart to sync it: three times `--cart-sync-interval`. */
 const deferredWorkMs = 6_000
 

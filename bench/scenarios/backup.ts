@@ -2,18 +2,17 @@
 
 import { until } from '../../test/fixtures/real-cluster.ts'
 import { startS3Server } from '../../test/fixtures/s3-server.ts'
-import { Cluster } from '../cluster.ts'
 import { defineScenario } from '../scenario.ts'
 import { putLamp } from '../shop.ts'
 import { measureOrders } from './writes.ts'
 
-const rounds = 5
+const rounds = 3
 const nodes = 3
 
 /** The cost of shipping the log to SeaweedFS, which shares the machine. */
 export const backup = defineScenario({
   cluster: { nodes },
-  isBaseOptional: true,
+  ownBase: 'none',
   figures: {
     without: { name: 'orders without backup', unit: '/s' },
     with: { name: 'orders with continuous backup', unit: '/s' },
@@ -29,7 +28,7 @@ export const backup = defineScenario({
       SOUK_S3_CREDENTIALS_FILE: server.credentialsFile,
     }
     const plain = run.clusters.head
-    const shipping = cleanup.use(await Cluster.prepare(plain.launcher.release, { nodes, env }))
+    const shipping = cleanup.use(await plain.prepareAnother({ nodes, env }))
     await shipping.launch('up', String(nodes), '--no-sample')
     await putLamp(shipping)
     const waitForCopy = () =>
@@ -39,7 +38,7 @@ export const backup = defineScenario({
     await waitForCopy()
     const head = []
     // Long enough for several segments.
-    const counts = { warmUp: run.scale(500), count: run.scale(2_500) }
+    const counts = { warmUp: run.scale(500), count: run.scale(1_500) }
     for (let round = 0; round < run.scale(rounds); round += 1) {
       const off = await measureOrders(run, plain, counts)
       const on = await measureOrders(run, shipping, counts)

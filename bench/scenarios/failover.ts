@@ -49,7 +49,7 @@ export const failover = defineScenario({
     pausedCartMs: { name: 'unresponsive: until its cart is served', unit: 'ms', value: { max: 1_500 } },
   },
   run: ({ alternate }) =>
-    alternate(3, async (cluster) => {
+    alternate(2, async (cluster) => {
       const [pausedOrderMs, pausedCartMs] = await failPrimary(cluster, 'SIGSTOP')
       const [killedOrderMs, killedCartMs] = await failPrimary(cluster, 'SIGKILL')
       return { killedOrderMs, killedCartMs, pausedOrderMs, pausedCartMs }

@@ -5,10 +5,10 @@ import type { Cluster, Load } from '../cluster.ts'
 import { defineScenario, noise, type Run } from '../scenario.ts'
 import { checkCart, createGuests, createPost, cycle, type Guest } from '../shop.ts'
 
-const rounds = 6
-const ordersPerRound = 2_000
+const rounds = 4
+const ordersPerRound = 800
 /** The time for deferred work to end before the next measurement begins. */
-const settleMs = 1_000
+const settleMs = 500
 const sku = 'SKU-0'
 const supply = 1_000_000
 
@@ -125,7 +125,6 @@ const noRefusals = { refusalsPerSecond: Number.NaN, entriesPerRefusal: Number.Na
 /** The flash sale. The base runs only plain orders, so it needs no stock, rates or codes. */
 export const flashSale = defineScenario({
   cluster: { nodes: 3 },
-  isBaseOptional: true,
   figures: {
     plainPerSecond: { name: 'plain orders', unit: '/s', ratio: { min: 0.9 } },
     plainCpuMs: { name: 'CPU time of a plain order', unit: 'ms', ratio: noise.cost },

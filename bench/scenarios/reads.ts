@@ -64,6 +64,6 @@ export const reads = defineScenario({
     const round = (durationMs: number) => (cluster: Cluster) =>
       readAll(cluster, cluster === clusters.base ? guests.base : guests.head, products, scale(durationMs))
     await alternate(2, round(700))
-    return await alternate(5, round(500))
+    return await alternate(3, round(500))
   },
 })

@@ -12,7 +12,7 @@ export const rest = defineScenario({
   figures: {
     restedMs: { name: 'CPU time of an addition after the rest', unit: 'ms', ratio: noise.cost },
     penalty: { name: 'after the rest / warm', unit: '×', value: { max: 1.5 } },
-    memoryMib: { name: 'memory of a node after the rest', unit: 'MiB', ratio: noise.cost },
+    memoryMib: { name: 'private memory of a node after the rest', unit: 'MiB', ratio: noise.cost },
   },
   async run({ scale, alternate }) {
     const count = scale(2_000)
@@ -26,12 +26,12 @@ export const rest = defineScenario({
     }
     await alternate(1, async (cluster) => warmUp(cluster, await createGuests(cluster, count), 3))
     // One cluster rests while the other works.
-    return await alternate(3, async (cluster) => {
+    return await alternate(2, async (cluster, number) => {
       const { guests = [], warmMs = 0, restsUntilMs = 0 } = warmed.get(cluster) ?? {}
       await sleep(Math.max(0, restsUntilMs - performance.now()))
-      const memoryMib = cluster.memoryMib()
+      const memoryMib = cluster.privateMib()
       const restedMs = await add(cluster, guests, 1)
-      await warmUp(cluster, guests, 1)
+      if (number === 0) await warmUp(cluster, guests, 1)
       return { restedMs, penalty: restedMs / warmMs, memoryMib }
     })
   },

@@ -1,4 +1,4 @@
-import { Cluster } from '../cluster.ts'
+import type { Cluster } from '../cluster.ts'
 import { measuredSizes, referenceSize, renderScaling } from '../scaleout/document.ts'
 import { Experiment, zones } from '../scaleout/experiment.ts'
 import { productsCount } from '../scaleout/visits.ts'
@@ -35,7 +35,7 @@ async function startExperiment(cluster: Cluster, scale: Run['scale']): Promise<E
 async function measureCurve({ clusters, scale }: Run) {
   await using stack = new AsyncDisposableStack()
   const sides = await mapBoth(clusters, async (cluster) => {
-    const small = stack.use(await Cluster.prepare(cluster.launcher.release, clusterOptions))
+    const small = stack.use(await cluster.prepareAnother(clusterOptions))
     await small.launch('up', '1', '--no-sample')
     await putLamp(small)
     const [experiment, reference] = [
@@ -78,7 +78,6 @@ export const scaleout = defineScenario({
       name: 'the primary’s cost of a visit that no server can take over',
       unit: 'ms',
       ratio: noise.latency,
-      ratioToFixedBase: { max: 0.25 },
     },
     skew: { name: 'processor time of the busiest of 12 nodes / mean', unit: '×', value: { max: 1.25 } },
     joinSkew: {

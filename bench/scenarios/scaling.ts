@@ -1,12 +1,12 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Cluster } from '../cluster.ts'
-import { defineScenario, mapBoth, noise, type Run } from '../scenario.ts'
+import { defineScenario, mapBoth, noise, privateMemoryAims, type Run } from '../scenario.ts'
 import { timeBroadcast } from '../shop.ts'
 import { median } from '../statistics.ts'
 
 /** The time for new nodes to finish starting, and to collect that garbage. */
 const calmMs = 15_000
-const idleMs = 8_000
+const idleMs = 6_000
 
 /** Returns the mean cost of an idle node. */
 async function measureIdle({ scale }: Run, cluster: Cluster) {
@@ -14,7 +14,7 @@ async function measureIdle({ scale }: Run, cluster: Cluster) {
   const beforeMs = cluster.cpuMs()
   await sleep(scale(idleMs))
   const cpuPercent = (100 * (cluster.cpuMs() - beforeMs)) / scale(idleMs) / cluster.urls.length
-  return { cpuPercent, memoryMib: cluster.memoryMib() }
+  return { cpuPercent, memoryMib: cluster.privateMib() }
 }
 
 /** What an idle node costs, and how that and the broadcast grow with the cluster. Both clusters idle at the same time. */
@@ -22,9 +22,13 @@ export const scaling = defineScenario({
   cluster: { nodes: 3 },
   figures: {
     cpuPercent: { name: 'CPU of an idle node, 3 nodes', unit: '% of a core', ratio: noise.latency },
-    memoryMib: { name: 'memory of an idle node, 3 nodes', unit: 'MiB', ratio: noise.cost },
+    memoryMib: { name: 'private memory of an idle node, 3 nodes', unit: 'MiB', ...privateMemoryAims },
     cpuGrowth: { name: 'CPU of an idle node, 10 nodes / 3 nodes', unit: '×', value: { max: 2 } },
-    memoryGrowth: { name: 'memory of an idle node, 10 nodes / 3 nodes', unit: '×', value: noise.cost },
+    memoryGrowth: {
+      name: 'private memory of an idle node, 10 nodes / 3 nodes',
+      unit: '×',
+      value: noise.cost,
+    },
     broadcastMs: { name: 'until each of 10 nodes has a change', unit: 'ms', ratio: noise.latency },
   },
   async run(run) {

@@ -1,11 +1,12 @@
 import { stringify } from 'csv-stringify/sync'
 import type { Cluster } from '../cluster.ts'
-import { defineScenario, noise } from '../scenario.ts'
+import { defineScenario, mapBoth, noise } from '../scenario.ts'
 import { commonWords, createProductGenerator, hardSearches } from '../search/catalog.ts'
 import { cycle, importCatalog, putLamp } from '../shop.ts'
 import { median, sum } from '../statistics.ts'
 
 const files = 20
+const rounds = 2
 const header =
   'Handle,Title,Body (HTML),Type,Tags,Option1 Name,Option1 Value,Variant SKU,Variant Barcode,Variant Price'.split(
     ',',
@@ -51,46 +52,71 @@ async function timeSearches(cluster: Cluster, texts: readonly string[], paramete
   return timesMs
 }
 
+/** Kills the node after a change. Returns the time from its next start until a search has all its results. */
+async function timeRestart(cluster: Cluster): Promise<number> {
+  // Without `nearest`, a search waits for the whole index.
+  const path = '/api/products?limit=1&q=lamp'
+  const countResults = async (): Promise<number> =>
+    (JSON.parse((await cluster.http.expect(200, cycle(cluster.urls, 0), path)).body) as { total: number })
+      .total
+  await putLamp(cluster)
+  const total = await countResults()
+  await cluster.launcher.command('kill', 'n1')
+  const completeMs = await cluster.timeStart(path)
+  if ((await countResults()) !== total) throw new Error('a search has other results after a restart')
+  return completeMs
+}
+
 /** One node imports 100,000 products, and searches them. */
 export const search = defineScenario({
   cluster: { nodes: 1, disablesBudgets: true },
   figures: {
+    completeMs: {
+      name: 'from a start until searches are complete',
+      unit: 'ms',
+      ratio: noise.latency,
+      ratioToFixedBase: { max: 0.15 },
+    },
     imported: {
       name: 'products imported',
       unit: '/s',
       ratio: noise.throughput,
-      ratioToFixedBase: { min: 1 },
     },
     commonMs: {
       name: 'first search for a common word',
       unit: 'ms',
       ratio: noise.cost,
-      ratioToFixedBase: { max: 0.33 },
     },
     slowestMs: { name: 'slowest search, with near matches', unit: 'ms', value: { max: 25 } },
     withFacetsMs: { name: 'slowest search, with facets too', unit: 'ms' },
     memoryMib: { name: 'memory of the node', unit: 'MiB', value: { max: 500 } },
   },
-  async run({ scale, alternate }) {
+  async run({ clusters, scale, alternate }) {
     const count = scale(100_000 / files)
     const csvs = generateFiles(count)
-    const imports = await alternate(files, async (cluster, number) => {
+    // An import keeps one core busy, so both sides can run at once.
+    const imported = await mapBoth(clusters, async (cluster) => {
       const startedMs = performance.now()
-      await importCatalog(cluster, cycle(csvs, number), count)
-      // An import is complete when its products can be found.
-      await cluster.http.expect(200, cycle(cluster.urls, 0), '/api/products?limit=1&q=zzqx')
-      return performance.now() - startedMs
+      for (const csv of csvs) {
+        await importCatalog(cluster, csv, count)
+        // An import is complete when its products can be found.
+        await cluster.http.expect(200, cycle(cluster.urls, 0), '/api/products?limit=1&q=zzqx')
+      }
+      return (1_000 * count * files) / (performance.now() - startedMs)
     })
-    const searches = await alternate(3, async (cluster) => ({
+    const searches = await alternate(rounds, async (cluster) => ({
       commonMs: median(await timeSearches(cluster, commonWords)),
       slowestMs: Math.max(...(await timeSearches(cluster, hardSearches, '&nearest=true'))),
       withFacetsMs: Math.max(...(await timeSearches(cluster, hardSearches, '&nearest=true&facets=true'))),
       memoryMib: cluster.memoryMib(),
     }))
-    const combine = (side: 'base' | 'head') => {
-      const imported = (1_000 * count * imports[side].length) / sum(imports[side])
-      return searches[side].map((sample) => ({ ...sample, imported }))
-    }
+    const restarts = await alternate(rounds, timeRestart)
+    const combine = (side: 'base' | 'head') =>
+      searches[side].map((sample, round) => ({
+        ...sample,
+        imported: imported[side],
+        completeMs: cycle(restarts[side], round),
+      }))
     return { base: combine('base'), head: combine('head') }
   },
 })

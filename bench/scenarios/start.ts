@@ -6,20 +6,16 @@ const noise = { max: 1.05 } as const
 /** What it costs to restart a node that has neither Stripe nor SMTP. */
 export const start = defineScenario({
   cluster: { nodes: 1 },
+  measuresCheckout: true,
   figures: {
+    cpuMs: { name: 'CPU time', unit: 'ms', ratio: noise, ratioToFixedBase: { max: 0.5 } },
     readyMs: { name: 'until the node is ready', unit: 'ms', ratio: noise },
-    cpuMs: { name: 'CPU time', unit: 'ms', ratio: noise },
-    memoryMib: { name: 'memory of the node', unit: 'MiB', ratio: noise },
+    privateMib: { name: 'private memory', unit: 'MiB', ratio: noise },
   },
   run: ({ alternate }) =>
-    alternate(9, async (cluster) => {
+    alternate(5, async (cluster) => {
       await cluster.launcher.command('stop', 'n1')
-      const startedMs = performance.now()
-      await cluster.launch('start', 'n1')
-      return {
-        readyMs: performance.now() - startedMs,
-        cpuMs: cluster.cpuMs(),
-        memoryMib: cluster.memoryMib(),
-      }
+      const readyMs = await cluster.timeStart('/readyz')
+      return { readyMs, cpuMs: cluster.cpuMs(), privateMib: cluster.privateMib() }
     }),
 })

@@ -8,18 +8,18 @@ import { UsageError } from '../../node/process/command-line.ts'
 
 const parse = (line: string) => parseOptions(line.split(' ').filter((word) => word !== ''))
 
-test('runs every scenario and writes the report by default', () => {
-  expect(parse('--against fd7d9a9')).toEqual({
-    against: 'fd7d9a9',
+test('runs every scenario on the bundle against the fixed base, and writes the report', () => {
+  expect(parse('')).toEqual({
+    against: 'c16ba47a',
+    usesCheckout: false,
     names: [...scenarios.keys()],
     isQuick: false,
     writesReport: true,
   })
 })
 
-test('runs flash-sale without a base, and then leaves the report unchanged', () => {
-  expect(parse('flash-sale')).toMatchObject({ against: '', names: ['flash-sale'], writesReport: false })
-  expect(() => parse('flash-sale orders')).toThrow('--against COMMIT is missing')
+test('takes another base, and the sources instead of the bundle', () => {
+  expect(parse('--against HEAD --checkout')).toMatchObject({ against: 'HEAD', usesCheckout: true })
 })
 
 test('runs each named scenario once, in the usual order', () => {
@@ -41,10 +41,9 @@ test('--help needs no other argument', () => {
 })
 
 test.each([
-  ['', /--against COMMIT is missing/],
-  ['--against=', /--against COMMIT is missing/],
+  ['--against=', /--against needs a commit/],
   ['--against', /--against.* missing/],
-  ['--against HEAD carts', /unknown scenario carts; there are additions, orders/],
+  ['--against HEAD carts', /unknown scenario carts; there are visit, additions, orders/],
   ['large orders', /large runs alone/],
   ['large --phases removal', /removal needs join/],
   ['large --orders many', /--orders must be a whole number/],

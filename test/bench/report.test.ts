@@ -32,7 +32,7 @@ describe('an aim', () => {
   })
 
   test.each([
-    ['fd7d9a9', 'ratio ≥ 1.7', false],
+    ['c16ba47a', 'ratio ≥ 1.7', false],
     ['1.0.0', 'ratio ≥ 0.8', true],
     ['6533446', 'ratio ≥ 0.8', true],
   ])('against %s is "%s"', (baseName, text, isMet) => {
@@ -51,15 +51,23 @@ describe('an aim', () => {
     expect(measure(figure, base, head, '1.0.0')[0]?.aim?.isMet).toBe(isMet)
   })
 
-  test('of additions and orders against the fixed base is a gain', () => {
-    const aims = ['additions', 'orders'].map((name) =>
-      evaluate(scenarios.get(name)?.figures ?? {}, { base: [], head: [] }, 'fd7d9a9')
-        .slice(0, 4)
-        .map(({ aim }) => aim?.text.replace('ratio ', '')),
-    )
-    expect(aims).toEqual([
-      ['≥ 1.7', '≤ 0.6', '≤ 1', '≤ 1.25'],
-      ['≥ 2.2', '≤ 0.45', '≤ 0.6', '≤ 1.25'],
+  test.each([
+    ['visit', ['≤ 0.33', '≤ 0.45', '≤ 0.65', '≤ 0.65', '≤ 0.65']],
+    ['additions', ['≥ 1.2']],
+    ['orders', ['≥ 1']],
+    ['start', ['≤ 0.5']],
+    ['search', ['≤ 0.15']],
+  ])('of %s against the fixed base is a gain', (name, aims) => {
+    const rows = evaluate(scenarios.get(name)?.figures ?? {}, { base: [], head: [] }, 'c16ba47a')
+    expect(rows.slice(0, aims.length).map(({ aim }) => aim?.text.replace('ratio ', ''))).toEqual(aims)
+  })
+
+  test('is not applied to the rows of the sources, which follow those of the bundle', () => {
+    const [base, head, checkout] = [[{ cost: 2, wait: 1 }], [{ cost: 1, wait: 1 }], [{ cost: 4, wait: 1 }]]
+    expect(evaluate({ cost, wait }, { base, head, checkout }, 'old')).toMatchObject([
+      { ratios: [0.5], aim: { isMet: true } },
+      { figure: wait },
+      { figure: { name: 'from the sources: cost' }, head: 4, ratios: [2], aim: null },
     ])
   })
 })

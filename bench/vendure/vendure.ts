@@ -1,0 +1,200 @@
+/** Installs Vendure in a temporary directory, and drives it through its Shop API. Souk does not depend on it. */
+
+import { execFile, spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { copyFileSync, mkdtempDisposableSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { promisify } from 'node:util'
+import { claimBasePort } from '../../test/fixtures/ports.ts'
+import { until } from '../../test/fixtures/real-cluster.ts'
+import { readProcField } from '../cluster.ts'
+import { getHeader, HttpClient } from '../http.ts'
+import { cycle, words } from '../shop.ts'
+
+/** The release that is measured. */
+export const vendureVersion = '3.8.2'
+/** With Souk's release of the driver, both shops have the same SQLite. The older one that TypeORM names would need a compiler. */
+const manifest = {
+  private: true,
+  dependencies: { '@vendure/core': vendureVersion, 'better-sqlite3': '13.2.0' },
+  overrides: { 'better-sqlite3': '$better-sqlite3' },
+}
+const env = {
+  ...process.env,
+  NODE_ENV: 'production',
+  VENDURE_DISABLE_TELEMETRY: 'true',
+  CREATING_VENDURE_APP: 'true',
+}
+
+/** What a shopper does in both shops. Each method throws unless the shop has done it. */
+export type Storefront = {
+  readProduct(number: number): Promise<void>
+  /** Adds one unit of each of `count` products to a new cart, from the product with a number on. */
+  fillCart(number: number, count: number): Promise<unknown>
+  /** Orders one product as a new guest. */
+  checkOut(number: number): Promise<void>
+  privateMib(): number
+}
+
+/** The guest who checks out. */
+export const contact = {
+  name: 'Ada Example',
+  address: '1 Main Street',
+  city: 'Albany',
+  region: 'NY',
+  postalCode: '12207',
+  country: 'US',
+}
+
+type Session = { token?: string | undefined }
+type Result = { errorCode?: string; totalQuantity?: number; state?: string; variants?: unknown[] }
+
+/** Returns products like those of `generateCatalog`: with two variants and 40 words. */
+function generateCsv(count: number): string {
+  const header =
+    'name,slug,description,assets,facets,optionGroups,optionValues,sku,price,taxCategory,stockOnHand,trackInventory,variantAssets,variantFacets'
+  const rows = Array.from({ length: count }, (_, number) => {
+    const text = Array.from({ length: 40 }, (__, at) => cycle(words, number + at)).join(' ')
+    const toVariant = (size: string): string => `${size},SKU-${number}-${size},19.99,Standard,0,false,,`
+    return [
+      `Product ${number},product-${number},<p>${text}</p>,,,Size,${toVariant('S')}`,
+      `,,,,,,${toVariant('L')}`,
+    ]
+  })
+  return [header, ...rows.flat()].join('\n')
+}
+
+/** One process of Vendure on SQLite. */
+export class Vendure implements Storefront {
+  readonly http = new HttpClient()
+  readonly #url: string
+  readonly #pid: number
+  readonly #products: number
+
+  private constructor(url: string, pid: number, products: number) {
+    this.#url = url
+    this.#pid = pid
+    this.#products = products
+  }
+
+  /** Installs and starts a shop with `products` products. Disposing of `cleanup` stops and deletes it. */
+  static async start(cleanup: AsyncDisposableStack, products: number): Promise<Vendure> {
+    const { path: cwd } = cleanup.use(mkdtempDisposableSync(join(tmpdir(), 'souk-vendure-')))
+    const { port } = cleanup.adopt(await claimBasePort(), ({ release }) => release())
+    writeFileSync(join(cwd, 'package.json'), JSON.stringify(manifest))
+    writeFileSync(join(cwd, 'products.csv'), generateCsv(products))
+    copyFileSync(join(import.meta.dirname, 'server.cjs'), join(cwd, 'server.cjs'))
+    const flags = ['--ignore-scripts', '--prefer-offline', '--no-audit', '--no-fund', '--loglevel=error']
+    await promisify(execFile)('npm', ['install', ...flags], { cwd })
+    await promisify(execFile)(process.execPath, ['server.cjs', 'populate', String(port)], { cwd, env })
+    const server = spawn(process.execPath, ['server.cjs', 'serve', String(port)], {
+      cwd,
+      env,
+      stdio: ['pipe', 2, 2],
+    })
+    const exited = once(server, 'exit')
+    const vendure = new Vendure(`http://127.0.0.1:${port}`, server.pid ?? 0, products)
+    cleanup.defer(async () => {
+      vendure.http.disconnect()
+      server.kill('SIGKILL')
+      await exited
+    })
+    await until(
+      'Vendure listens',
+      async () => (await vendure.http.send(vendure.#url, '/health').catch(() => null)) !== null,
+    )
+    await vendure.readProduct(0)
+    return vendure
+  }
+
+  async readProduct(number: number): Promise<void> {
+    const variants = 'variants { id sku name price currencyCode options { name } }'
+    const query = `query ($slug: String!) { product(slug: $slug) { name slug description assets { source } ${variants} } }`
+    const product = await this.#request({}, query, { slug: `product-${number % this.#products}` })
+    if (product.variants?.length !== 2) throw new Error('a product of Vendure lacks its variants')
+  }
+
+  async fillCart(number: number, count: number): Promise<Session> {
+    const session = {}
+    for (let added = 1; added <= count; added += 1) {
+      const id = 1 + 2 * ((number + added) % this.#products)
+      const cart =
+        'totalQuantity totalWithTax lines { quantity linePriceWithTax productVariant { sku name } }'
+      const { totalQuantity } = await this.#mutate(
+        session,
+        'addItemToOrder(productVariantId: $id, quantity: 1)',
+        '($id: ID!)',
+        { id },
+        cart,
+      )
+      if (totalQuantity !== added)
+        throw new Error(`a cart of Vendure holds ${totalQuantity} units, not ${added}`)
+    }
+    return session
+  }
+
+  async checkOut(number: number): Promise<void> {
+    const session = await this.fillCart(number, 1)
+    const customer = { emailAddress: `ada${number}@example.com`, firstName: 'Ada', lastName: 'Example' }
+    const {
+      name: fullName,
+      address: streetLine1,
+      city,
+      region: province,
+      postalCode,
+      country: countryCode,
+    } = contact
+    const address = { fullName, streetLine1, city, province, postalCode, countryCode }
+    await this.#mutate(
+      session,
+      'setCustomerForOrder(input: $customer)',
+      '($customer: CreateCustomerInput!)',
+      { customer },
+    )
+    await this.#mutate(
+      session,
+      'setOrderShippingAddress(input: $address)',
+      '($address: CreateAddressInput!)',
+      { address },
+    )
+    await this.#mutate(session, 'setOrderShippingMethod(shippingMethodId: [1])')
+    await this.#mutate(session, 'transitionOrderToState(state: "ArrangingPayment")')
+    const { state } = await this.#mutate(
+      session,
+      'addPaymentToOrder(input: { method: "invoice", metadata: {} })',
+    )
+    if (state !== 'PaymentAuthorized') throw new Error(`an order of Vendure is ${state}`)
+  }
+
+  privateMib(): number {
+    return readProcField(this.#pid, 'status', 'RssAnon') / 1_024
+  }
+
+  /** Values are variables, so that Vendure parses each query only once. */
+  #mutate(
+    session: Session,
+    call: string,
+    declarations = '',
+    variables = {},
+    fields = 'state',
+  ): Promise<Result> {
+    const query = `mutation ${declarations} { ${call} { ... on Order { ${fields} } ... on ErrorResult { errorCode message } } }`
+    return this.#request(session, query, variables)
+  }
+
+  async #request(session: Session, query: string, variables: object): Promise<Result> {
+    const headers = session.token === undefined ? {} : { authorization: `Bearer ${session.token}` }
+    const response = await this.http.expect(200, this.#url, '/shop-api', {
+      method: 'POST',
+      headers,
+      json: { query, variables },
+    })
+    session.token ??= getHeader(response, 'vendure-auth-token')
+    const { data } = JSON.parse(response.body) as { data?: { [field: string]: Result | null } | null }
+    const [result = null] = Object.values(data ?? {})
+    if (result === null || result.errorCode !== undefined)
+      throw new Error(`Vendure responded ${response.body.slice(0, 500)}`)
+    return result
+  }
+}

@@ -37,7 +37,7 @@ function install(commit: string): string {
   mkdirSync(partial, { recursive: true })
   const archive = execFileSync('git', ['archive', commit], { cwd: root, maxBuffer: archiveBytesMax })
   execFileSync('tar', ['x'], { cwd: partial, input: archive })
-  execFileSync('npm', ['ci', '--omit=dev', '--prefer-offline', '--loglevel=error'], { cwd: partial })
+  execFileSync('npm', ['ci', '--prefer-offline', '--loglevel=error'], { cwd: partial })
   // Older commits install a Node.js of their own, and prefer it to the one that runs the other side.
   for (const path of globSync(join(partial, 'node_modules/node-*64'))) rmSync(path, { recursive: true })
   renameSync(partial, directory)

@@ -21,7 +21,7 @@ export function readText(response: Response): string {
   return decodeBody(Buffer.from(response.body, 'latin1'), getHeader(response, 'content-encoding'))
 }
 
-const isFile = ({ path }: Exchange): boolean => /^\/(assets|pictures)\//.test(path)
+const isFile = ({ path }: Exchange): boolean => /^\/(assets|drawings|pictures)\//.test(path)
 
 /** One visitor, whose requests each go to a random node, as behind a load balancer. */
 export class Replay {

@@ -16,7 +16,7 @@ const newSearchShare = 0.25
 /** The prices of this many of the most popular products change in turn. */
 const repricedCount = 5
 
-/** Returns images that compress as photos do: to about 4, 12 and 40 kB at 160, 320 and 640 pixels. */
+/** Returns images that compress as photos do: to about 7, 18 and 40 kB at 160, 320 and 640 pixels. */
 export function createPhotos(count: number): Promise<Buffer[]> {
   const raw = { width: 100, height: 100, channels: 3 } as const
   const create = (_: unknown, number: number): Promise<Buffer> => {

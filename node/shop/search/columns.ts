@@ -285,7 +285,7 @@ export class ProductColumns implements Cacheable {
 
   /** Marks the rows whose fingerprints differ from the database as dirty. If they are many, loading all rows is faster. */
   *#check(): Generator<void, void> {
-    this.#texts = new Array<string>(this.end).fill('')
+    this.#texts = this.title.map(() => '')
     this.#textsLength = 0
     const end = Math.max(this.end, findRowsEnd(this.#connection))
     for (let first = 0; first < end; first += checkedStepRows) {

@@ -84,7 +84,7 @@ export class TextIndex implements Cacheable {
 
   *save(): Iterable<Part> {
     // Segments are immutable, so they need no copy.
-    const segments = Array.from(this.#segments, (segment = new Segment()) => segment)
+    const segments = this.#segments.slice()
     yield this.#fingerprints.values.slice()
     yield this.#isActive.slice()
     yield* this.codes.save()
@@ -216,7 +216,8 @@ export class TextIndex implements Cacheable {
 
   /** Indexes the changed rows of a segment, and yields the work done. A row that changes meanwhile becomes dirty again. */
   *#replaceSegment(number: number, isChanged: Uint8Array): Generator<number, void> {
-    const before = (this.#segments[number] ??= new Segment())
+    while (this.#segments.length <= number) this.#segments.push(new Segment())
+    const before = this.#segments[number]!
     const { dictionary } = this
     const first = number * segmentRows
     this.#isActive = ensureLength(this.#isActive, first + segmentRows)

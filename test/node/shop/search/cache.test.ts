@@ -196,7 +196,7 @@ describe('saving', () => {
       restore: vi.fn<Cacheable['restore']>(),
     }
     const disk = { freeBytes: 1e12, sizeBytes: 1e12 }
-    const logger = { debug: vi.fn(), info: vi.fn(), warn: vi.fn(), error: vi.fn() }
+    const logger = { debug() {}, info() {}, warn: vi.fn<() => void>(), error() {} }
     const clock = new ManualClock()
     const context = { clock, logger, storage, diskSpace: () => disk, findRowsEnd: () => rowsEnd }
     const cache = new StructureCache(context, 'file', structure)

@@ -7,20 +7,44 @@ import { hash } from 'node:crypto'
 import type { MemberId, UserId } from '../../util/ids.ts'
 import { effectiveCapacity, type PlacementMember } from '../cluster/capacity/overload.ts'
 
-/** The number of hash bits used for a score: as many as a double holds exactly. */
+/** The number of hash bits used for a score: six and a half bytes, as many as a double holds exactly. */
 const hashBits = 52
 
 /** Hashes a user and a member to a uniform number in the open interval (0, 1). */
 export function unitHash(user: UserId, member: MemberId): number {
-  // A digest in hex is faster than one in a buffer, which is allocated outside the heap.
-  const digest = hash('sha256', `souk placement\n${user}\n${member}`, 'hex')
-  const bits = Number.parseInt(digest.slice(0, hashBits / 4), 16)
+  // A digest in a string is faster than one in a buffer, which is allocated outside the heap.
+  const digest = hash('sha256', `souk placement\n${user}\n${member}`, 'binary')
+  let bits = 0
+  for (let at = 0; at < 6; at += 1) bits = 256 * bits + digest.charCodeAt(at)
+  bits = 16 * bits + (digest.charCodeAt(6) >> 4)
   return (bits + 0.5) / 2 ** hashBits
 }
 
-/** Returns a member's score for a user. Its chance of scoring highest is proportional to its effective capacity. */
-function rendezvousScore(user: UserId, member: PlacementMember): number {
-  return -effectiveCapacity(member) / Math.log(unitHash(user, member.id))
+/**
+ * Returns a member's score for a user, which is 0 only without capacity. Its chance of scoring highest is proportional to
+ * its effective capacity.
+ */
+function rendezvousScore(user: UserId, member: PlacementMember, hashes?: Map<MemberId, number>): number {
+  if (member.capacity <= 0) return 0
+  const unit = hashes?.get(member.id) ?? unitHash(user, member.id)
+  hashes?.set(member.id, unit)
+  return -effectiveCapacity(member) / Math.log(unit)
+}
+
+/** Returns the position of the highest score above 0, or -1. It skips the zone of `avoided`. Ties go to the lowest id. */
+function findBest(
+  members: readonly PlacementMember[],
+  scores: readonly number[],
+  avoided?: PlacementMember,
+): number {
+  let best = -1
+  for (let at = 0; at < members.length; at += 1) {
+    const { id, zone } = members[at] as PlacementMember
+    if (scores[at] === 0 || (avoided !== undefined && zone === avoided.zone)) continue
+    const lead = best < 0 ? 1 : (scores[at] as number) - (scores[best] as number)
+    if (lead > 0 || (lead === 0 && id < (members[best] as PlacementMember).id)) best = at
+  }
+  return best
 }
 
 /**
@@ -28,16 +52,26 @@ function rendezvousScore(user: UserId, member: PlacementMember): number {
  * with capacity 0 are in no set.
  *
  * If the set would lie in one zone, its last slot goes to a member of another zone. Zones matter only then, which keeps
- * sets balanced and stable.
+ * sets balanced and stable. To compute a user's sets under several member lists, share `hashes` between the calls.
  */
-export function serverSet(user: UserId, members: readonly PlacementMember[], size: number): MemberId[] {
-  const ranked = members
-    .filter((member) => member.capacity > 0)
-    .map((member) => ({ id: member.id, zone: member.zone, score: rendezvousScore(user, member) }))
-    .sort((one, other) => other.score - one.score || (one.id < other.id ? -1 : 1))
-  const [first, rest] = [ranked.slice(0, size - 1), ranked.slice(size - 1)]
-  const last = rest.find(({ zone }) => first.some((member) => member.zone !== zone)) ?? rest[0]
-  return [...first, ...(last === undefined ? [] : [last])].map(({ id }) => id)
+export function serverSet(
+  user: UserId,
+  members: readonly PlacementMember[],
+  size: number,
+  hashes?: Map<MemberId, number>,
+): MemberId[] {
+  // A hand-off computes millions of sets, and a sort would allocate more than all the rest of it.
+  const scores = members.map((member) => rendezvousScore(user, member, hashes))
+  const set: PlacementMember[] = []
+  while (set.length < size) {
+    const mustSpread = set.length === size - 1 && set.every(({ zone }) => zone === set[0]?.zone)
+    const elsewhere = mustSpread ? findBest(members, scores, set[0]) : -1
+    const best = elsewhere < 0 ? findBest(members, scores) : elsewhere
+    if (best < 0) break
+    set.push(members[best] as PlacementMember)
+    scores[best] = 0
+  }
+  return set.map(({ id }) => id)
 }
 
 /** A member's load according to its last heartbeat. `users` counts only the active ones. */

@@ -207,6 +207,7 @@ export class ClusterControlService {
   /**
    * Waits until the member is no longer a voter. A voter must not be removed earlier, because peers reject a removed
    * member's Raft messages, and the operator may wipe its disk at once.
+   * @throws `conflict` with `awaitedBy` while a live member can still take its vote; otherwise `no-primary`.
    */
   async #waitUntilReplaced(id: MemberId): Promise<void> {
     const { clock, primaryTracker, raftDriver } = this.#options
@@ -220,12 +221,15 @@ export class ClusterControlService {
   }
 
   #notReplacedError(): SoukError {
-    const { members, failureDetector } = this.#options
-    const absent = members
-      .list()
-      .flatMap(({ id, node, eligible }) => (eligible && !failureDetector.alive(id) ? [node] : []))
-    const how = absent.length === 0 ? 'try again' : `start or remove ${absent.join(' and ')} first`
-    return noPrimary(`no other member has replaced it as a voter yet; ${how}`)
+    const { members, failureDetector, primaryTracker } = this.#options
+    const eligible = members.list().filter((member) => member.eligible)
+    const absent = eligible.flatMap(({ id, node }) => (failureDetector.alive(id) ? [] : [node]))
+    const awaitedBy = eligible.flatMap(({ id, node }) => (primaryTracker.voters().includes(id) ? [] : [node]))
+    const why = 'no other member has replaced it as a voter yet'
+    if (absent.length > 0) return noPrimary(`${why}; start or remove ${absent.join(' and ')} first`)
+    if (awaitedBy.length === 0 || primaryTracker.primary() === null) return noPrimary(`${why}; try again`)
+    // The snapshot of a large database takes minutes.
+    return new SoukError('conflict', `${why}; the next voter is still copying the data`, { awaitedBy })
   }
 
   #memberId(node: NodeName): MemberId {

@@ -36,6 +36,20 @@ test('a catalog snapshot that takes longer than the request timeout is created o
   expect([begun, installed(to)]).toEqual([['catalog'], before + 1])
 })
 
+test('the removal of a voter names the member that it waits for, until that has its snapshot', async () => {
+  const cluster = await stockedCluster(4)
+  await cluster.waitFor('three voters', () => cluster.voters().length === 3)
+  const primary = cluster.primary as Host
+  const isVoter = ({ id }: Host): boolean => primary.parts.raftDriver.config.voters.includes(id)
+  const leaving = cluster.hosts.find((host) => host !== primary && isVoter(host)) as Host
+  const next = cluster.hosts.find((host) => !isVoter(host)) as Host
+  const begun = delaySnapshots(primary, 15_000)
+  const remove = () => cluster.run(primary.api.cluster.removeMember(leaving.name))
+  await expect(remove()).rejects.toMatchObject({ code: 'conflict', data: { awaitedBy: [next.name] } })
+  await remove()
+  expect([begun, isVoter(next)]).toEqual([['full'], true])
+})
+
 test('the versions after a catalog snapshot are retained while it is made and installed', async () => {
   const { cluster, from, to } = await startVoterAndNonVoter()
   delaySnapshots(from, 2_000)

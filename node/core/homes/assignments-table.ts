@@ -37,6 +37,13 @@ export class AssignmentTable {
     )
   }
 
+  /** Like `put`, but keeps an existing row. */
+  insert({ user, assignment: { epoch, home }, lastActiveAtMs }: AssignmentRow): void {
+    const sql = `INSERT INTO home_assignments (user, epoch, home, last_active_at_ms) VALUES (?, ?, ?, ?)
+      ON CONFLICT (user) DO NOTHING`
+    this.#connection.run(sql, user, epoch, home, lastActiveAtMs)
+  }
+
   delete(user: UserId): void {
     this.#connection.run('DELETE FROM home_assignments WHERE user = ?', user)
   }

@@ -35,15 +35,20 @@ export class AssignmentStore {
     return this.get(user)?.assignment ?? null
   }
 
-  /** Like `assignment`, but caches nothing, so that a scan does not displace the active users. */
-  peek(user: UserId): HomeAssignment | null {
-    return (this.#cache.peek(user)?.row ?? this.#local.assignments.get(user))?.assignment ?? null
+  /**
+   * Like `assignment`, but caches nothing, so that a scan does not displace the active users. Pass `stored` if you have just
+   * read the user's row.
+   */
+  peek(user: UserId, stored?: HomeAssignment | null): HomeAssignment | null {
+    const cached = this.#cache.peek(user)?.row.assignment
+    if (cached !== undefined) return cached
+    return stored === undefined ? (this.#local.assignments.get(user)?.assignment ?? null) : stored
   }
 
-  /** Stores an assignment to another member, unless the user has one. Call it within a transaction. Caches nothing. */
+  /** Stores an assignment, unless the user has one. Call it within a transaction. Caches nothing. */
   insert(user: UserId, assignment: HomeAssignment): void {
-    if (this.peek(user) === null)
-      this.#local.assignments.put({ user, assignment, lastActiveAtMs: this.#clusterTime.nowMs() })
+    if (this.#cache.peek(user) === undefined)
+      this.#local.assignments.insert({ user, assignment, lastActiveAtMs: this.#clusterTime.nowMs() })
   }
 
   /** Like `forget`, but call it within a transaction. */

@@ -94,7 +94,7 @@ export class CartService {
     const context = this.#context
     this.#activation.activated.on((user) => this.#onActivated(user))
     this.#replication.replicator.reassigned.on((user) => this.#onReassigned(user))
-    this.#replication.replicator.inserted.on((user, isUnfinished) => {
+    this.#replication.receiver.inserted.on((user, isUnfinished) => {
       this.#activation.markIncomplete(user)
       if (isUnfinished) this.#unfinished.check(user)
     })

@@ -15,6 +15,8 @@ export const cartsPerMessageMax = 100
  * crosses the limit.
  */
 const cartsSizeBytesMax = frameSizeBytesMax / 2
+/** Most carts in one `cart-copy`. It can take more than other messages, because no side loads a document. */
+export const cartsPerCopyMax = 400
 /** Most members that a message can list as holding a cart, which is more than any server set has. */
 const holdersMax = 32
 
@@ -50,28 +52,14 @@ const cartTransferSchema = z.object({
   holders: z.array(memberIdSchema).max(holdersMax),
   /** The edit's number in the sender's stream, if the sender's watermark will confirm it. */
   sequence: index.optional(),
-  /**
-   * Comes with a probe: the cart as the sender stores it, for a receiver that has none. Other receivers ignore it, and
-   * ask for the full state.
-   */
-  row: z
-    .object({
-      state: base64,
-      edits: z.array(base64).max(editsMax),
-      isUnfinished: z.boolean(),
-      isMerged: z.boolean(),
-    })
-    .optional(),
 })
-/** One cart in a replication message: a full state, a delta, a stored row, or only its hash. */
+/** One cart in a replication message: a full state, a delta, or only its hash. */
 export type CartTransfer = z.infer<typeof cartTransferSchema>
 
 /** Splits items into batches that each fit one message. */
 export function cartBatches(items: Iterable<CartTransfer>): Iterable<CartTransfer[]> {
   const limits = { countMax: cartsPerMessageMax, sizeBytesMax: cartsSizeBytesMax }
-  return batches(items, limits, ({ bytes, row }) =>
-    (row?.edits ?? []).reduce((sum, edit) => sum + edit.length, (bytes ?? row?.state ?? '').length),
-  )
+  return batches(items, limits, ({ bytes }) => bytes?.length ?? 0)
 }
 
 const cartAckSchema = z.object({
@@ -116,6 +104,38 @@ export const cartPushRpc = rpc('cart-push', {
   }),
   // Accept pushes from removed members, which may hold the only copy of acknowledged changes. This is no security risk,
   // because a removed member could rejoin and push the same data.
+  openTo: 'removed-members',
+})
+
+const cartCopySchema = cartTransferSchema
+  .pick({ user: true, assignment: true, hash: true, holders: true })
+  .extend({
+    /** The cart as the sender stores it. Without it, the item only asks whether the receiver has `hash`. */
+    row: z
+      .object({
+        state: base64,
+        edits: z.array(base64).max(editsMax),
+        isUnfinished: z.boolean(),
+        isMerged: z.boolean(),
+      })
+      .optional(),
+  })
+/** One cart of a bulk transfer: its stored row, or only its hash. */
+export type CartCopy = z.infer<typeof cartCopySchema>
+
+const copyResultSchema = z.enum(['stored', 'absent', 'differs', 'refused'])
+/**
+ * - `stored`: the receiver has this content durably, and the same home assignment.
+ * - `absent`: it has no replica, and wants the row.
+ * - `differs`: it has another content or assignment, is using the cart, or found the row damaged. It needs a `cart-push`.
+ * - `refused`: it must not store the cart.
+ */
+export type CopyResult = z.infer<typeof copyResultSchema>
+
+/** Copies stored rows to a member that has no replica of them. It never changes a replica. `results` follow `carts`. */
+export const cartCopyRpc = rpc('cart-copy', {
+  request: z.object({ carts: z.array(cartCopySchema).max(cartsPerCopyMax), membersVersion: index }),
+  response: z.object({ results: z.array(copyResultSchema).max(cartsPerCopyMax), membersVersion: index }),
   openTo: 'removed-members',
 })
 

@@ -4,6 +4,7 @@ import { CartTable } from './carts-table.ts'
 import { CartService } from './carts.ts'
 import {
   cartChangeRpc,
+  cartCopyRpc,
   cartPullRpc,
   cartPushRpc,
   cartRelayRpc,
@@ -58,6 +59,7 @@ export const cartsModule = defineModule({
     cartChangeRpc,
     cartUpdateRpc,
     cartPushRpc,
+    cartCopyRpc,
     cartPullRpc,
     cartRelayRpc,
     guestMergeRpc,

@@ -1,28 +1,41 @@
+import type { HomeAssignment } from '../../../core/homes/messages.ts'
 import { batches } from '../../../util/batches.ts'
+import { isSoukError } from '../../../util/errors.ts'
 import type { MemberId, UserId } from '../../../util/ids.ts'
 import { TimeSlice, repeatingTask } from '../../../util/timing.ts'
-import type { CartContext, CartVersion, HandOffCursor } from '../carts-table.ts'
+import type { CartContext, HandOffCursor } from '../carts-table.ts'
 import { isOverdueGuest } from '../guest-expiry.ts'
-import { cartBatches, cartsPerMessageMax, type CartTransfer } from '../messages.ts'
-import { deletesPerCommitMax, pace, prefetch } from '../scans.ts'
+import {
+  cartBatches,
+  cartCopyRpc,
+  cartsPerCopyMax,
+  cartsPerMessageMax,
+  type CartCopy,
+  type CartTransfer,
+} from '../messages.ts'
+import { deletesPerCommitMax, pace, prefetch, queryInSlices } from '../scans.ts'
 import type { CartStore } from '../store.ts'
 import type { CartBacklog } from './backlog.ts'
-import type { CartCursors, Cursor, PlacedCart } from './cursors.ts'
+import type { CartCursors, Cursor, PlacedCart, ServerSets } from './cursors.ts'
 import type { CartReplicator } from './replicator.ts'
 
 /** Most users that one page of a hand-off examines. They come from the index, and only some of their carts are read. */
-const usersPerPageMax = 400
+const usersPerPageMax = 2_000
+/** With a step for each user, a slice would end within a millisecond, and other background tasks would take most of the time. */
+const usersPerStep = 20
 /** Carts that one query of a range reads. Each is on another page of the file, which may not be cached. */
 const cartsPerQueryMax = 10
 const deleteLimits = { countMax: deletesPerCommitMax, sizeBytesMax: Infinity }
+const rowLimits = { countMax: cartsPerCopyMax, sizeBytesMax: 1024 * 1024 }
+const probeLimits = { countMax: cartsPerMessageMax, sizeBytesMax: Infinity }
 /** A member gets one such batch of full states at a time, because both sides load the documents. */
 const mergeLimits = { countMax: 25, sizeBytesMax: Infinity }
 const sendOptions = { timeoutMs: 5_000, lane: 'bulk' } as const
 
-/** The next carts ahead of the cursors of `members`, at most one message for each. */
+/** The users of the next carts ahead of the cursors of `members`. */
 type Page = {
   readonly members: readonly MemberId[]
-  readonly carts: readonly PlacedCart[]
+  readonly users: ReadonlyMap<UserId, ServerSets>
   /** The members are unlikely to have the carts, so probes would be wasted. */
   readonly skipsProbes?: boolean
   /** The node then waits for an interval, so that the other senders have begun before it checks their work. */
@@ -34,9 +47,14 @@ type Page = {
 /** A cart in flight. `acks` lists the members that have acknowledged it from this page. */
 type Delivery = {
   readonly cart: PlacedCart
+  readonly assignment: HomeAssignment | null
+  readonly sizeBytes: number
   readonly holders: readonly MemberId[]
   readonly acks: MemberId[]
 }
+
+/** The deliveries for which a member needs the stored row, and those for which it needs a `cart-push`. */
+type Remainder = { readonly absent: Delivery[]; readonly differing: Delivery[] }
 
 /**
  * Advances the cursors: sends the carts ahead of them directly to the members, without loading or caching them. A cart that a
@@ -104,50 +122,44 @@ export class BulkTransfer {
     const end = Math.max(...ranges.map(({ through }) => through))
     const { clock, stores } = this.#context
     const slice = new TimeSlice(clock)
-    const rows: CartVersion[] = []
+    const users = new Map<UserId, ServerSets>()
     let last = start
-    while (last < end && rows.length < cartsPerMessageMax) {
+    while (last < end && users.size + cartsPerQueryMax <= cartsPerCopyMax) {
       await slice.step()
       const next = stores.local.carts.bySequence(last, end, cartsPerQueryMax)
-      rows.push(...next)
+      for (const { user } of next) users.set(user, this.#cursors.getSets(user))
       last = next[cartsPerQueryMax - 1]?.sequence ?? end
     }
-    // The home assignments are in no such order either.
-    await prefetch(
-      this.#context,
-      rows.map(({ user }) => user),
-    )
     const advance = (): void => {
       for (const range of ranges) range.after = Math.max(range.after, last)
       for (const [, cursor] of cursors)
         if (cursor.range !== null && cursor.range.after >= cursor.range.through) cursor.range = null
     }
     const members = cursors.map(([member]) => member)
-    return { members, carts: rows.map((row) => this.#cursors.place(row)), advance }
+    return { members, users, advance }
   }
 
-  /** Reads only the carts whose server set has gained one of the members, or lost this node. */
+  /** Selects only the carts whose server set has gained one of the members, or lost this node. */
   async #readHandOff(first: HandOffCursor, cursors: readonly [MemberId, Cursor][]): Promise<Page> {
     const { clock, selfId, stores } = this.#context
     const { from, pass } = first
     const members = cursors.map(([member]) => member)
     const slice = new TimeSlice(clock)
-    const users = stores.local.carts.users(first.after, usersPerPageMax)
-    const carts: PlacedCart[] = []
+    const listed = stores.local.carts.users(first.after, usersPerPageMax)
+    const users = new Map<UserId, ServerSets>()
     let { after, left } = first
-    for (const user of users) {
-      if (carts.length === cartsPerMessageMax) break
-      await slice.step()
+    for (const [position, user] of listed.entries()) {
+      if (users.size === cartsPerCopyMax) break
+      if (position % usersPerStep === 0) await slice.step()
       after = user
       const set = this.#cursors.getSets(user)
       if (this.#cursors.getPass(set, from) !== pass) continue
       left -= 1
       const isNew = (member: MemberId): boolean =>
         members.includes(member) && !this.#cursors.hasStayed(member, set, from)
-      const head = set().some(isNew) || !set().includes(selfId) ? stores.local.carts.head(user) : null
-      if (head !== null) carts.push(this.#cursors.place(head, set))
+      if (set().some(isNew) || !set().includes(selfId)) users.set(user, set)
     }
-    const isLast = users.length < usersPerPageMax && after === (users.at(-1) ?? after)
+    const isLast = listed.length < usersPerPageMax && after === (listed.at(-1) ?? after)
     const advance = (): void => {
       for (const [, cursor] of cursors) {
         if (isLast) cursor.handOff = pass === 1 ? { ...first, pass: 2, after: null, left } : null
@@ -156,7 +168,7 @@ export class BulkTransfer {
     }
     // After a second change of the server sets, the members may have many of the carts from the first.
     const skipsProbes = pass === 1 && this.#cursors.getAge(from) === 1
-    return { members, carts, skipsProbes, endsFirstPass: isLast && pass === 1, advance }
+    return { members, users, skipsProbes, endsFirstPass: isLast && pass === 1, advance }
   }
 
   /** Sends the next page, and deletes its carts that are handed off. Returns whether to go on. */
@@ -167,8 +179,14 @@ export class BulkTransfer {
     const page = await this.#readPage()
     if (page === null) this.#foundUnderReplicated = false
     if (page === null || !isCurrent()) return false
-    const deliveries = await this.#deliver(page)
-    const leaving = deliveries.filter(({ cart }) => !cart.set().includes(this.#context.selfId))
+    const deliveries = await this.#readDeliveries(page)
+    if (!isCurrent()) return false
+    await this.#deliver(page, deliveries)
+    const { members, selfId } = this.#context
+    // A deletion costs more than the copy, and the directory of a removed member is deleted as a whole.
+    const leaving = members.isRemoved(selfId)
+      ? []
+      : deliveries.filter(({ cart }) => !cart.set().includes(selfId))
     const drop = ({ cart, holders, acks }: Delivery): Promise<void> =>
       this.#replicator.dropIfHandedOff(cart, cart.set(), [...holders, ...acks])
     for (const batch of batches(leaving, deleteLimits, () => 0)) {
@@ -200,44 +218,102 @@ export class BulkTransfer {
       if (this.#store.peekHash(cart.user) === cart.hash) this.#backlog.addUndelivered(cart.user, holders)
   }
 
-  /** Sends the page's carts to the members that may lack them. */
-  async #deliver({ members, carts, skipsProbes = false }: Page): Promise<Delivery[]> {
-    const { clusterTime, homes, nodeConfig } = this.#context
+  /** Reads what is stored about the page's carts, and finds their holders. */
+  #readDeliveries({ users }: Page): Promise<Delivery[]> {
+    const { clock, clusterTime, homes, nodeConfig, stores } = this.#context
     const timeMs = clusterTime.persistedMs()
-    const deliveries = carts
-      .filter(({ user }) => !isOverdueGuest(user, timeMs, nodeConfig.guestCartDays))
-      .map((cart): Delivery => ({ cart, holders: this.#backlog.findHolders(cart), acks: [] }))
+    const retained = users.keys().filter((user) => !isOverdueGuest(user, timeMs, nodeConfig.guestCartDays))
+    return queryInSlices(clock, retained, (some) =>
+      stores.local.carts.records(some).flatMap(({ user, hash, sequence, sizeBytes, assignment }) => {
+        if (hash === null) return []
+        const cart = this.#cursors.place({ user, hash, sequence }, users.get(user))
+        const holders = this.#backlog.findHolders(cart)
+        return { cart, assignment: homes.assignments.peek(user, assignment), sizeBytes, holders, acks: [] }
+      }),
+    )
+  }
+
+  /** Sends the page's carts to the members that may lack them. */
+  async #deliver({ members, skipsProbes = false }: Page, deliveries: readonly Delivery[]): Promise<void> {
     const byMember = new Map<MemberId, Delivery[]>()
     for (const delivery of deliveries)
       for (const member of delivery.cart.set())
         if (!delivery.holders.includes(member) && members.includes(member))
           byMember.getOrInsert(member, []).push(delivery)
-    const live = [...byMember].filter(([member]) => !homes.lookup.isKnownDead(member))
+    const live = [...byMember].filter(([member]) => !this.#context.homes.lookup.isKnownDead(member))
     await Promise.all(live.map(([member, own]) => this.#sendAll(member, own, skipsProbes)))
-    return deliveries
   }
 
-  /** Sends hashes, then stored rows where the hash was not enough, then full states where a row was not. */
+  /** Sends hashes, then stored rows where the member has no replica. The carts that differ go the way of anti-entropy. */
   async #sendAll(member: MemberId, deliveries: readonly Delivery[], skipsProbes: boolean): Promise<void> {
-    const lacking = skipsProbes
-      ? deliveries
-      : await this.#send(member, deliveries, (each) => this.#toProbe(each))
-    const differing = await this.#send(member, lacking, (each) => this.#toRow(each))
-    for (const batch of batches(differing, mergeLimits, () => 0))
-      await this.#send(member, batch, ({ cart }) => this.#replicator.createItem(cart.user, null))
+    const replicator = this.#replicator
+    const { absent, differing }: Remainder = skipsProbes
+      ? { absent: [...deliveries], differing: [] }
+      : await this.#copy(
+          member,
+          deliveries.map((delivery) => [delivery, toCopy(delivery)]),
+        )
+    for (const batch of batches(absent, rowLimits, ({ sizeBytes }) => sizeBytes))
+      differing.push(...(await this.#copy(member, await this.#readRows(batch))).differing)
+    for (const probed of batches(differing, probeLimits, () => 0)) {
+      const lacking = await this.#push(member, probed, (user) => replicator.createProbe(user))
+      for (const batch of batches(lacking, mergeLimits, () => 0))
+        await this.#push(member, batch, (user) => replicator.createItem(user, null))
+    }
   }
 
-  /** Records the member's acks, and returns the deliveries for which it needs more. */
-  async #send(
+  /** Leaves out the carts that have changed, because they went to the backlog with that change. */
+  #readRows(deliveries: readonly Delivery[]): Promise<[Delivery, CartCopy][]> {
+    const { clock, stores } = this.#context
+    const byUser = toMap(deliveries)
+    return queryInSlices(clock, byUser.keys(), (some) =>
+      stores.local.carts.contents(some).flatMap(({ user, hash, state, edits, isUnfinished, isMerged }) => {
+        const delivery = byUser.get(user)
+        if (delivery?.cart.hash !== hash) return []
+        const row = {
+          state: state.toBase64(),
+          edits: edits.map((edit) => edit.toBase64()),
+          isUnfinished,
+          isMerged,
+        }
+        return [[delivery, toCopy(delivery, row)]]
+      }),
+    )
+  }
+
+  /** Sends one `cart-copy`. Records the member's acks, and returns the deliveries for which it needs more. */
+  async #copy(member: MemberId, copies: readonly [Delivery, CartCopy][]): Promise<Remainder> {
+    const { homes, members, rpc } = this.#context
+    const { absent, differing }: Remainder = { absent: [], differing: [] }
+    try {
+      const request = { carts: copies.map(([, copy]) => copy), membersVersion: members.version() }
+      const { results, membersVersion } = await rpc.request(member, cartCopyRpc, request, sendOptions)
+      for (const [position, [delivery, { user, hash }]] of copies.entries()) {
+        if (results[position] === 'absent') absent.push(delivery)
+        if (results[position] === 'differs') differing.push(delivery)
+        if (results[position] !== 'stored') continue
+        delivery.acks.push(member)
+        this.#backlog.acknowledge(user, hash, [member])
+      }
+      await members.learn(membersVersion, member)
+    } catch (error) {
+      if (!isSoukError(error)) throw error
+      homes.lookup.recordFailure('cart-copy', member, error)
+    }
+    return { absent, differing }
+  }
+
+  /** Like `#copy`, with `cart-push`. */
+  async #push(
     member: MemberId,
     deliveries: readonly Delivery[],
-    createItem: (delivery: Delivery) => CartTransfer | null,
+    createItem: (user: UserId) => CartTransfer | null,
   ): Promise<Delivery[]> {
-    const byUser = new Map<UserId, Delivery>(deliveries.map((delivery) => [delivery.cart.user, delivery]))
+    const byUser = toMap(deliveries)
     // A lazy iterator, so that only one batch is in memory.
-    const items = deliveries.values().flatMap((delivery) => {
-      const item = createItem(delivery)
-      return item?.hash === delivery.cart.hash ? [item] : []
+    const items = deliveries.values().flatMap(({ cart }) => {
+      const item = createItem(cart.user)
+      return item?.hash === cart.hash ? [item] : []
     })
     const rest: Delivery[] = []
     for (const batch of cartBatches(items))
@@ -248,20 +324,12 @@ export class BulkTransfer {
       }
     return rest
   }
+}
 
-  #toProbe({ cart: { user, hash }, holders }: Delivery): CartTransfer {
-    const assignment = this.#context.homes.assignments.peek(user)
-    return { user, assignment, hash, bytes: null, before: null, holders: [...holders] }
-  }
+function toMap(deliveries: readonly Delivery[]): Map<UserId, Delivery> {
+  return new Map(deliveries.map((delivery) => [delivery.cart.user, delivery]))
+}
 
-  #toRow(delivery: Delivery): CartTransfer | null {
-    const { carts } = this.#context.stores.local
-    const { user } = delivery.cart
-    const stored = carts.content(user)
-    if (stored === null) return null
-    const { hash, state, edits, isUnfinished } = stored
-    const row = { state: state.toBase64(), edits: edits.map((edit) => edit.toBase64()), isUnfinished }
-    const isMerged = isUnfinished && carts.isMerged(user, hash)
-    return { ...this.#toProbe(delivery), hash, row: { ...row, isMerged } }
-  }
+function toCopy({ cart: { user, hash }, assignment, holders }: Delivery, row?: CartCopy['row']): CartCopy {
+  return { user, assignment, hash, holders: [...holders], row }
 }

@@ -4,7 +4,7 @@ import type { CartContext, CartVersion, HandOffCursor, StoredCursors } from '../
 import type { CartStore } from '../store.ts'
 
 /** Returns a cart's server set under the current placement, or under the one `age` changes ago. */
-type ServerSets = (age?: number) => readonly MemberId[]
+export type ServerSets = (age?: number) => readonly MemberId[]
 
 /** A cart with its server sets, which are computed on demand and enter no shared cache. */
 export type PlacedCart = CartVersion & { readonly set: ServerSets }
@@ -91,7 +91,8 @@ export class CartCursors {
     const placements = this.#context.members.placements()
     const { serverSetSize } = this.#context.nodeConfig
     const sets: MemberId[][] = []
-    return (age = 0) => (sets[age] ??= serverSet(user, placements[age]?.members ?? [], serverSetSize))
+    const hashes = new Map<MemberId, number>()
+    return (age = 0) => (sets[age] ??= serverSet(user, placements[age]?.members ?? [], serverSetSize, hashes))
   }
 
   place({ user, hash, sequence }: CartVersion, set = this.getSets(user)): PlacedCart {

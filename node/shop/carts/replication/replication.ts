@@ -4,6 +4,7 @@ import type { CartContext } from '../carts-table.ts'
 import type { CartStore, Change } from '../store.ts'
 import { CartAntiEntropy } from './anti-entropy.ts'
 import { CartBacklog, type BacklogCounts } from './backlog.ts'
+import { BulkReceiver } from './bulk-receiver.ts'
 import { BulkTransfer } from './bulk-transfer.ts'
 import { CartCursors } from './cursors.ts'
 import { CartReplicator } from './replicator.ts'
@@ -18,6 +19,7 @@ export class CartReplication {
   readonly #antiEntropy: CartAntiEntropy
   readonly #bulk: BulkTransfer
   readonly backlog: CartBacklog
+  readonly receiver: BulkReceiver
   readonly replicator: CartReplicator
   readonly stream: CartStream
   readonly takeover: Takeover
@@ -32,6 +34,7 @@ export class CartReplication {
     this.takeover = new Takeover(context, this.replicator)
     this.#antiEntropy = new CartAntiEntropy(context, this.replicator, this.backlog, this.#cursors)
     this.#bulk = new BulkTransfer(context, store, this.replicator, this.backlog, this.#cursors)
+    this.receiver = new BulkReceiver(context, store, this.backlog, this.#cursors)
     store.changed.on((user) => this.backlog.add(user))
     store.deleted.on((user) => this.backlog.reevaluate(user))
     // Schedule the repair for a later tick, because corruption is reported in the middle of reading the cart.

@@ -1,4 +1,3 @@
-import { isIntact } from '../../../../crdt/cart.ts'
 import { isHigher } from '../../../core/homes/selection.ts'
 import type { RequestOf, ResponseOf } from '../../../core/network/messages.ts'
 import type { Lane } from '../../../core/network/port.ts'
@@ -28,8 +27,6 @@ export class CartReplicator {
   readonly #backlog: CartBacklog
   readonly #cursors: CartCursors
   readonly #turns = new KeyedMutex<'bulk'>()
-  /** Emitted when a peer's stored row has become this node's first replica of a cart. `CartStore.changed` is not. */
-  readonly inserted = new Emitter<[user: UserId, isUnfinished: boolean]>()
   /** Emitted when a peer has brought a newer home assignment. */
   readonly reassigned = new Emitter<[user: UserId]>()
 
@@ -133,7 +130,7 @@ export class CartReplicator {
   async handlePush(from: MemberId, request: PushRequest): Promise<PushResponse> {
     const { clock, homes, members, selfId } = this.#context
     if (request.items[0]?.bytes === null) {
-      // Many senders' pages may arrive at once, so handle one per event loop tick.
+      // Many senders' probes may arrive at once, so handle one per event loop tick.
       using _lock = await this.#turns.lock('bulk')
       await prefetch(
         this.#context,
@@ -141,7 +138,7 @@ export class CartReplicator {
       )
       await yieldToEventLoop(clock)
     }
-    // Probes and rows come by the million during a hand-off, and must not displace the cached sets of active users.
+    // Probes are about idle carts, and must not displace the cached sets of active users.
     const isMine = ({ user, bytes }: CartTransfer): boolean =>
       bytes === null ? this.#cursors.getSets(user)().includes(selfId) : homes.isInSet(user)
     let mine = request.items.filter(isMine)
@@ -164,11 +161,8 @@ export class CartReplicator {
     try {
       const ownHash = this.#store.peekHash(user)
       this.#checkMayExist(user, ownHash !== null)
-      if (item.bytes === null) {
-        const isNeeded = ownHash === null && item.row === undefined
-        if (isNeeded || (ownHash === null ? await this.#insert(item) : this.#confirm(item, ownHash)))
-          return { user, member: selfId, needFull: isNeeded }
-      }
+      if (item.bytes === null && (ownHash === null || this.#confirm(item, ownHash)))
+        return { user, member: selfId, needFull: ownHash === null }
       const [, needFull] = await Promise.all([this.#adopt(user, assignment), this.#mergeItem(item)])
       // If the sender's cart differs from this node's, it lacks something, even if it has acknowledged this content before.
       if (this.#store.get(user)?.hash !== hash) {
@@ -193,25 +187,6 @@ export class CartReplicator {
   #confirm({ user, hash, assignment, holders }: CartTransfer, ownHash: string): boolean {
     if (hash !== ownHash || isHigher(assignment, this.#context.homes.assignments.peek(user))) return false
     this.#backlog.acknowledge(user, hash, holders)
-    return true
-  }
-
-  /** Stores a peer's row without loading it. Returns false if it is damaged, or if this node may be using the cart. */
-  async #insert({ user, hash, assignment, holders, row }: CartTransfer): Promise<boolean> {
-    const { homes, selfId, stores } = this.#context
-    if (row === undefined || assignment?.home === selfId || homes.assignments.peek(user) !== null)
-      return false
-    const state = Buffer.from(row.state, 'base64')
-    const edits = row.edits.map((edit) => Buffer.from(edit, 'base64'))
-    if (!/^[0-9a-f]{64}$/.test(hash) || !isIntact(state, edits)) return false
-    const { isUnfinished, isMerged } = row
-    const sequence = await this.#store.insert({ user, hash, state, edits, isUnfinished }, () => {
-      if (assignment !== null) homes.assignments.insert(user, assignment)
-      if (isMerged) stores.local.carts.setMerged(user, hash)
-    })
-    if (sequence === null) return false
-    this.#backlog.addInserted(this.#cursors.place({ user, hash, sequence }), holders)
-    this.inserted.emit(user, isUnfinished && !isMerged)
     return true
   }
 

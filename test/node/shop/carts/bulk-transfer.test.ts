@@ -3,9 +3,10 @@
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { CartDocument } from '../../../../crdt/cart.ts'
 import { CartTable, type CartContent } from '../../../../node/shop/carts/carts-table.ts'
-import { cartPushRpc, type CartTransfer } from '../../../../node/shop/carts/messages.ts'
+import { cartCopyRpc, cartPushRpc, type CartCopy } from '../../../../node/shop/carts/messages.ts'
 import { CartBacklog, entriesPerMemberMax } from '../../../../node/shop/carts/replication/backlog.ts'
 import { CartStore } from '../../../../node/shop/carts/store.ts'
+import { SoukError } from '../../../../node/util/errors.ts'
 import type { UserId } from '../../../../node/util/ids.ts'
 import { pause } from '../../../../node/util/timing.ts'
 import { startRejectingCarts } from '../../../fixtures/rejected-carts.ts'
@@ -34,12 +35,17 @@ async function fill(cluster: SimulatedCluster, count: number): Promise<UserId[]>
   return users
 }
 
-function getItems({ sent }: SimulatedCluster): CartTransfer[] {
-  const pushes = sent.filter(({ request }) => request.kind === 'cart-push')
-  return pushes.flatMap(({ request }) => cartPushRpc.request.parse(request).items)
+function getCopies({ sent }: SimulatedCluster): CartCopy[] {
+  const copies = sent.filter(({ request }) => request.kind === 'cart-copy')
+  return copies.flatMap(({ request }) => cartCopyRpc.request.parse(request).carts)
 }
 
 const has = (host: Host, user: UserId): boolean => host.stores.local.carts.head(user) !== null
+
+function delayCommits({ parts: { homes, clock } }: Host, delayMs: number): void {
+  const write = homes.commit.write.bind(homes.commit)
+  homes.commit.write = (work) => pause(clock, delayMs).then(() => write(work))
+}
 
 /** Waits until the hand-off is complete, and checks that exactly the members of its server set have each cart. */
 async function expectPlaced(cluster: SimulatedCluster, users: readonly UserId[]): Promise<void> {
@@ -79,28 +85,68 @@ test(
     await expectPlaced(cluster, users)
     expect([load.mock.calls.length, get.mock.calls.length]).toEqual([0, 0])
     const moved = users.filter((user) => has(joined, user))
-    const rows = getItems(cluster).filter(({ row, bytes }) => row !== undefined || bytes !== null)
+    const rows = getCopies(cluster).filter(({ row }) => row !== undefined)
     expect(rows.length).toBe(joined.stores.local.carts.count())
-    expect(cluster.sent.filter(({ request }) => request.kind === 'cart-relay')).toEqual([])
+    expect(cluster.sent.filter(({ request }) => ['cart-relay', 'cart-push'].includes(request.kind))).toEqual(
+      [],
+    )
     expect(joined.parts.homes.assignment(moved[0] as UserId)).toEqual(assignment)
     expect(joined.parts.carts.localView(moved[0] as UserId)?.total).toBe(2_000)
   },
 )
 
 test('a hand-off reads only the carts that move, each once', { tags: 'scale' }, async () => {
-  const head = vi.spyOn(CartTable.prototype, 'head')
-  onTestFinished(() => head.mockRestore())
+  const records = vi.spyOn(CartTable.prototype, 'records')
+  onTestFinished(() => records.mockRestore())
   const cluster = await stockedCluster(3)
   const users = await fill(cluster, 600)
   const joined = await cluster.join()
   await cluster.waitFor('it has begun', () => joined.stores.local.carts.count() > 0)
   await cluster.waitFor('it is through', () => cluster.host('n1').parts.members.placements().length === 1)
-  const reads = Map.groupBy(head.mock.calls, ([user]) => user)
-  // Three senders read the cart, the receiver looks it up for each, and the deletion checks that it is unchanged.
-  const getExpected = (user: UserId): number => (has(joined, user) ? 7 : 0)
+  const reads = Map.groupBy(records.mock.calls.flat(2), (user) => user)
+  // Three senders read the cart, and the receiver looks it up for each.
+  const getExpected = (user: UserId): number => (has(joined, user) ? 6 : 0)
   expect(users.map((user) => reads.get(user)?.length ?? 0)).toEqual(users.map(getExpected))
   await expectPlaced(cluster, users)
 })
+
+test(
+  'a cart that moves costs few statements and messages, even if it returns to its home server',
+  { tags: 'scale' },
+  async () => {
+    const cluster = await stockedCluster(4, { hasOwnVoters: true })
+    const returning = cluster.host('n4')
+    const setCapacity = (capacity: number) =>
+      cluster.run(cluster.host('n1').api.cluster.patchMember(returning.name, { capacity }, true))
+    await setCapacity(0)
+    const content = await createContent(cluster)
+    const users = Array.from({ length: 3_000 }, () => cluster.guest())
+    const assignment = { epoch: 1, home: returning.id }
+    for (const { local } of cluster.hosts.slice(0, 3).map(({ stores }) => stores))
+      for (const user of users) {
+        local.carts.put({ ...content, user, sequence: 0 })
+        local.assignments.put({ user, assignment, lastActiveAtMs: 0 })
+      }
+    cluster.sent.length = 0
+    const spies = cluster.hosts.flatMap(({ stores }) =>
+      (['one', 'all', 'numbers', 'run'] as const).map((name) => vi.spyOn(stores.connections.local, name)),
+    )
+    await setCapacity(1)
+    await cluster.poll('it has begun', () => returning.stores.local.carts.count() > 0)
+    await cluster.poll('it is through', () => returning.parts.members.placements().length === 1)
+    const texts = spies.flatMap(({ mock }) => mock.calls.map(([sql]) => sql))
+    const statements = texts.filter((sql) =>
+      /(FROM|INTO|JOIN) (carts|cart_sales|home_assignments|erased_users)/.test(sql),
+    )
+    const messages = cluster.sent.filter(({ request }) => request.kind.startsWith('cart-'))
+    const moved = returning.stores.local.carts.count()
+    // Two insertions, a check and three deletions, and a fifth of each of nine queries.
+    expect(statements.length / moved).toBeGreaterThan(6)
+    expect(statements.length / moved).toBeLessThan(8.5)
+    expect(messages.length / moved).toBeLessThan(0.01)
+    await expectPlaced(cluster, users)
+  },
+)
 
 test(
   'a hand-off deletes 50 carts per transaction, and pauses for a quarter of the time that a page took',
@@ -108,11 +154,9 @@ test(
   async () => {
     const cluster = await stockedCluster(4, { hasOwnVoters: true })
     const leaving = cluster.host('n4')
-    await fill(cluster, 400)
-    const { homes, clock } = leaving.parts
+    await fill(cluster, 900)
     const { carts } = leaving.stores.local
-    const write = homes.commit.write.bind(homes.commit)
-    vi.spyOn(homes.commit, 'write').mockImplementation((work) => pause(clock, 100).then(() => write(work)))
+    delayCommits(leaving, 100)
     await cluster.run(leaving.api.cluster.patchMember(leaving.name, { capacity: 0 }, true))
     const steps = [{ count: carts.count(), atMs: cluster.nowMs }]
     await cluster.waitFor('it has deleted its carts', () => {
@@ -124,8 +168,8 @@ test(
       waitedMs: atMs - (steps[at]?.atMs ?? 0),
     }))
     expect(Math.max(...gaps.map(({ deleted }) => deleted))).toBe(50)
-    // The last full page has two slow commits, so the next deletion follows after 50 ms and a commit of its own.
-    expect(Math.max(...gaps.slice(-3).map(({ waitedMs }) => waitedMs))).toBeGreaterThanOrEqual(150)
+    // The last full page has eight slow commits, so the next deletion follows after 200 ms and a commit of its own.
+    expect(Math.max(...gaps.slice(-8).map(({ waitedMs }) => waitedMs))).toBeGreaterThanOrEqual(300)
   },
 )
 
@@ -153,17 +197,68 @@ test(
   },
 )
 
+test(
+  'a cart that changes or is erased during its copy ends up as on the other members',
+  { tags: 'scale' },
+  async () => {
+    const cluster = await stockedCluster(1)
+    const first = cluster.host('n1')
+    const [changed, erased] = [cluster.guest(), cluster.account()]
+    for (const user of [changed, erased]) await cluster.add(user, first)
+    await cluster.runFor(quietMs)
+    const second = cluster.addHost()
+    const { rpc } = second.start().replica.parts
+    const dispatch = rpc.dispatch.bind(rpc)
+    const arrival = Promise.withResolvers<void>()
+    // Only the copy arrives, and late.
+    rpc.dispatch = async (from, kind, request) => {
+      if (kind === 'cart-push') throw new SoukError('overloaded', 'rejected')
+      if (kind === 'cart-copy') await arrival.promise
+      return await dispatch(from, kind, request)
+    }
+    await cluster.waitFor('the rows are sent', () => getCopies(cluster).some(({ row }) => row !== undefined))
+    await cluster.add(changed, first)
+    for (const { parts } of [first, second]) await cluster.run(parts.carts.erase(erased))
+    arrival.resolve()
+    await cluster.waitFor('the old row is stored', () => has(second, changed))
+    expect([new Set(cluster.quantities(changed)), has(second, erased)]).toEqual([new Set([1, 2]), false])
+    rpc.dispatch = dispatch
+    await expectPlaced(cluster, [changed])
+    expect([cluster.quantities(changed), has(second, erased)]).toEqual([[2, 2], false])
+  },
+)
+
+test(
+  'a removed member hands off the only replicas, and spends no work on deleting them',
+  { tags: 'scale' },
+  async () => {
+    const cluster = await stockedCluster(2, { nodeConfig: { serverSetSize: 1, cartAcks: 1 } })
+    const [staying, leaving] = cluster.hosts as [Host, Host]
+    const content = await createContent(cluster)
+    const all = Array.from({ length: 1_000 }, () => cluster.guest())
+    const users = all.filter((user) => cluster.serverSet(user).includes(leaving))
+    for (const user of users) leaving.stores.local.carts.put({ ...content, user, sequence: 0 })
+    leaving.isRemoved = true
+    await cluster.run(staying.api.cluster.removeMember(leaving.name, true))
+    const { members, replication } = leaving.parts
+    await cluster.poll('it is through', () => members.isRemoved(leaving.id) && replication.isSettled())
+    expect(users.length).toBeGreaterThan(400)
+    expect(users.filter((user) => !has(staying, user) || !has(leaving, user))).toEqual([])
+  },
+)
+
 test('a restart does not repeat the finished part of a hand-off', { tags: 'scale' }, async () => {
   const cluster = await stockedCluster(1, { nodeConfig: { cartSyncIntervalMs: 10 } })
   const users = await fill(cluster, 4_000)
   const [first, second] = [cluster.host('n1'), cluster.addHost()]
   second.start()
+  delayCommits(second, 20)
   await cluster.waitFor('most have arrived', () => second.stores.local.carts.count() > 3_000)
   first.kill()
   cluster.sent.length = 0
   first.start()
   await expectPlaced(cluster, users)
-  expect(getItems(cluster).length).toBeLessThan(4_000)
+  expect(getCopies(cluster).length).toBeLessThan(4_000)
 })
 
 test(
@@ -209,35 +304,6 @@ test(
     await cluster.waitFor('it has all carts', () => away.stores.local.carts.count() === users.length + 1)
   },
 )
-
-test('a row is not stored if it is damaged, or its user erased, and replaces no cart', async () => {
-  const cluster = await stockedCluster(2)
-  const { state, edits, hash } = await createContent(cluster)
-  const [node, peer] = cluster.hosts as [Host, Host]
-  const row = {
-    state: state.toBase64(),
-    edits: edits.map((edit) => edit.toBase64()),
-    isUnfinished: false,
-    isMerged: false,
-  }
-  const [good, damaged, erased] = [cluster.guest(), cluster.guest(), cluster.account()]
-  await cluster.run(node.parts.carts.erase(erased))
-  const item = { assignment: null, hash, bytes: null, before: null, holders: [peer.id], row }
-  const push = async (...items: CartTransfer[]): Promise<[UserId, boolean][]> => {
-    const { acks } = await cluster.run(
-      cluster.request(peer, node, cartPushRpc, { items, membersVersion: 1, incarnation: '' }),
-    )
-    return acks.map(({ user, needFull }) => [user, needFull])
-  }
-  const broken = { ...item, user: damaged, row: { ...row, edits: ['AAAA'] } }
-  expect(await push({ ...item, user: good }, broken, { ...item, user: erased })).toEqual([
-    [good, false],
-    [damaged, true],
-  ])
-  expect([good, damaged, erased].map((user) => has(node, user))).toEqual([true, false, false])
-  expect(await push({ ...item, user: good, hash: '0'.repeat(64) })).toEqual([[good, true]])
-  expect(node.stores.local.carts.head(good)?.hash).toBe(hash)
-})
 
 test(
   'a former member keeps its replica until all live members, and enough of them, have the cart',

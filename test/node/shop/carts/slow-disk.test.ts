@@ -42,11 +42,11 @@ function slowDown(cluster: SimulatedCluster, hosts: readonly Host[]): () => void
       if (!cached.has(user)) readsByTick.set(tick, (readsByTick.get(tick) ?? 0) + 1)
       cached.add(user)
     }
-    for (const name of ['head', 'content', 'prefetch', 'delete'] as const) {
+    for (const name of ['head', 'content', 'records', 'contents', 'prefetch', 'delete'] as const) {
       const access = local.carts[name].bind(local.carts)
-      const slowAccess = (user: UserId, purpose: never) => {
-        touch(user)
-        return access(user, purpose)
+      const slowAccess = (users: UserId | UserId[], purpose: never) => {
+        for (const user of [users].flat()) touch(user)
+        return access(users as never, purpose)
       }
       Object.assign(local.carts, { [name]: slowAccess })
     }

@@ -3,7 +3,7 @@
 import { expect, test } from 'vitest'
 import { frameSizeBytesMax } from '../../../../node/core/network/frames.ts'
 import type { CartContext } from '../../../../node/shop/carts/carts-table.ts'
-import { cartPushRpc, type CartTransfer } from '../../../../node/shop/carts/messages.ts'
+import { cartCopyRpc, cartPushRpc, type CartTransfer } from '../../../../node/shop/carts/messages.ts'
 import type { CartBacklog } from '../../../../node/shop/carts/replication/backlog.ts'
 import type { CartReplicator } from '../../../../node/shop/carts/replication/replicator.ts'
 import { CartStream } from '../../../../node/shop/carts/replication/stream.ts'
@@ -20,6 +20,13 @@ const quietMs = 15_000
 function takeItems(cluster: SimulatedCluster): CartTransfer[] {
   const sent = cluster.sent.splice(0).filter(({ request }) => request.kind === 'cart-push')
   return sent.flatMap(({ request }) => cartPushRpc.request.parse(request).items)
+}
+
+/** Returns the users whose carts were in any message since the last call of `takeItems`. */
+function listUsers(cluster: SimulatedCluster): Set<UserId> {
+  const sent = cluster.sent.filter(({ request }) => request.kind === 'cart-copy')
+  const copies = sent.flatMap(({ request }) => cartCopyRpc.request.parse(request).carts)
+  return new Set([...copies, ...takeItems(cluster)].map(({ user }) => user))
 }
 
 async function createCarts(cluster: SimulatedCluster, count: number): Promise<UserId[]> {
@@ -101,7 +108,7 @@ test('a restarted node asks only about the carts above its stored watermark', as
   for (const host of cluster.hosts) host.start()
   await cluster.runFor(quietMs)
   expect(cluster.quantities(user)).toEqual([2, 2, 2])
-  expect(new Set(takeItems(cluster).map((item) => item.user))).toEqual(new Set([user]))
+  expect(listUsers(cluster)).toEqual(new Set([user]))
 })
 
 test('a node asks about all carts if its last run had another size of server sets', async () => {
@@ -113,7 +120,7 @@ test('a node asks about all carts if its last run had another size of server set
   node.kill()
   node.start()
   await cluster.runFor(quietMs)
-  expect(new Set(takeItems(cluster).map(({ user }) => user))).toEqual(new Set(users))
+  expect(listUsers(cluster)).toEqual(new Set(users))
 })
 
 test('a node that restarts during a hand-off still brings its carts to the new member', async () => {

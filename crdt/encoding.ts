@@ -43,6 +43,11 @@ function checksum(head: Uint8Array, update: Uint8Array): Buffer {
   return sha256(Buffer.concat([head, update])).subarray(0, checksumSizeBytes)
 }
 
+/** Returns the size of a frame with this lineage, without its update. */
+export function getEnvelopeSizeBytes(lineage: string): number {
+  return fixedSizeBytes + lineage.length + checksumSizeBytes
+}
+
 /** Encodes a frame with its checksum. */
 export function encodeFrame(frame: Frame): Uint8Array {
   const head = Buffer.alloc(fixedSizeBytes + frame.lineage.length)

@@ -13,6 +13,7 @@ function ascendingBy<Item>(key: (item: Item) => string): (a: Item, b: Item) => n
   return (a, b) => (key(a) < key(b) ? -1 : key(a) > key(b) ? 1 : 0)
 }
 
+const noOperations: ReadonlyMap<string, Operation> = new Map()
 const byDot = ascendingBy((entry: CartEntry) => entry.dot)
 const byVariant = ascendingBy((line: CartLine) => line.variant)
 
@@ -30,7 +31,8 @@ export class OperationSet {
   readonly sold = new Map<Tag, readonly OrderId[]>()
   readonly summaries = new Map<string, Summary>()
   readonly forwarded = new Set<UserId>()
-  private readonly byMap = new Map<MapName, Map<string, Operation>>(mapNames.map((name) => [name, new Map()]))
+  /** Has only the root maps in use, because an empty `Map` takes 200 bytes. */
+  private readonly byMap: { [Name in MapName]?: Map<string, Operation> } = {}
   private readonly intentsByOrder = new Map<OrderId, OrderIntent[]>()
   private readonly outcomes = new Map<OrderId, RecordedOutcome[]>()
   /** Idempotency key hash → hashes of the edits seen with that key. */
@@ -43,7 +45,7 @@ export class OperationSet {
 
   /** Adds an operation; returns false for a duplicate. The caller must have checked that a known key has the same value. */
   add(operation: Operation): boolean {
-    const map = this.getMap(operation.map)
+    const map = (this.byMap[operation.map] ??= new Map())
     if (map.has(operation.key)) return false
     map.set(operation.key, operation)
     this.digest.add(toDigestInput(operation))
@@ -63,8 +65,8 @@ export class OperationSet {
     }
   }
 
-  private getMap(name: MapName): Map<string, Operation> {
-    return this.byMap.get(name) as Map<string, Operation>
+  private getMap(name: MapName): ReadonlyMap<string, Operation> {
+    return this.byMap[name] ?? noOperations
   }
 
   private index(operation: Operation): void {

@@ -11,6 +11,8 @@ import { mapNames, parseOperation, type Operation, type MapName } from './operat
 /** The most Yjs structs accepted in an update. A valid update reaches the 1 MiB size limit before it has this many. */
 const structsMax = 40_000
 const clientIdMax = 0xffff_ffff
+/** The size of a Yjs update without structs and deletions. */
+export const emptyUpdateSizeBytes = 2
 
 /** A validated Yjs update with its parsed operations. */
 export type CheckedUpdate = {
@@ -26,13 +28,11 @@ export type CheckedUpdate = {
   readonly update: Uint8Array
 }
 
-/** Creates an empty Yjs document with the cart's root maps. */
+/** Creates an empty Yjs document. Yjs adds each root map at its first use, and most carts use only one. */
 export function newDocument(): Y.Doc {
   // Yjs deletes one of two items with the same key; `gc: false` keeps both readable as operations. The fixed guid avoids
   // randomness.
-  const doc = new Y.Doc({ gc: false, guid: 'cart' })
-  for (const name of mapNames) doc.getMap(name)
-  return doc
+  return new Y.Doc({ gc: false, guid: 'cart' })
 }
 
 /** Returns a Yjs client id that `doc` has not seen, preferably `wanted`. Reusing an id makes replicas diverge. */
@@ -89,7 +89,8 @@ export function checkUpdate(update: Uint8Array): CheckedUpdate {
   if (structs.length > structsMax) throw invalidUpdate('too many structs')
   // An empty update must be exactly two bytes. This rejects Yjs's v2 encoding, which would decode as an empty v1 update
   // with trailing bytes.
-  if (structs.length === 0 && (ds.clients.size > 0 || update.length !== 2)) throw invalidUpdate('empty')
+  if (structs.length === 0 && (ds.clients.size > 0 || update.length !== emptyUpdateSizeBytes))
+    throw invalidUpdate('empty')
   const operations = new Map<string, Operation>()
   const ranges: { client: number; from: number; to: number }[] = []
   for (const struct of structs) {
@@ -133,16 +134,16 @@ export function applyToScratch(doc: Y.Doc | null, checked: CheckedUpdate): Y.Doc
 
 /**
  * Returns whether the update only appends: it has no deletions or duplicate keys, and continues the clocks of other Yjs
- * clients without a gap. If its keys are also new, which the caller checks, it can be applied in place.
+ * clients without a gap. If its keys are also new, which the caller checks, it can be applied in place. A null `doc` is empty.
  */
-export function isAppending(doc: Y.Doc, { operations, ranges, hasDeletions }: CheckedUpdate): boolean {
+export function isAppending(doc: Y.Doc | null, { operations, ranges, hasDeletions }: CheckedUpdate): boolean {
   const structs = ranges.reduce((sum, { from, to }) => sum + to - from, 0)
   if (hasDeletions || operations.length !== structs) return false
   const nextClocks = new Map<number, number>()
   return ranges.every(({ client, from, to }) => {
-    const isNext = from === (nextClocks.get(client) ?? Y.getState(doc.store, client))
+    const isNext = from === (nextClocks.get(client) ?? (doc === null ? 0 : Y.getState(doc.store, client)))
     nextClocks.set(client, to)
-    return isNext && client !== doc.clientID
+    return isNext && client !== doc?.clientID
   })
 }
 

@@ -3,7 +3,7 @@
  * is inexact, but the most recently used seven eighths of the entries are always retained.
  */
 export class LruMap<Key, Value> {
-  readonly #entries = new Map<Key, { readonly value: Value; readonly sequence: number }>()
+  readonly #entries = new Map<Key, { readonly value: Value; readonly sequence: number; isUsed: boolean }>()
   readonly #sizeMax: number
   /**
    * How many extra entries an eviction removes. Finding the oldest entry takes microseconds, because V8 first skips the
@@ -32,6 +32,7 @@ export class LruMap<Key, Value> {
   get(key: Key): Value | undefined {
     const entry = this.#entries.get(key)
     if (entry === undefined) return undefined
+    entry.isUsed = true
     // Don't move an entry that is already among the newest, because a move costs ten times as much as a read.
     if (this.#sequence - entry.sequence > this.#sizeMax / 8 - this.#slack) this.#moveToEnd(key, entry.value)
     return entry.value
@@ -49,7 +50,15 @@ export class LruMap<Key, Value> {
 
   #moveToEnd(key: Key, value: Value): void {
     this.#entries.delete(key)
-    this.#entries.set(key, { value, sequence: (this.#sequence += 1) })
+    this.#entries.set(key, { value, sequence: (this.#sequence += 1), isUsed: true })
+  }
+
+  /** Evicts the entries that were not used since the previous call. It visits all entries. */
+  evictUnused(): void {
+    for (const [key, entry] of this.#entries) {
+      if (!entry.isUsed && !this.#isPinned(key, entry.value)) this.#entries.delete(key)
+      entry.isUsed = false
+    }
   }
 
   delete(key: Key): void {

@@ -131,6 +131,7 @@ export class CartService {
   }
 
   start(): void {
+    this.#store.start()
     this.#replication.start()
     this.#unfinished.start()
     this.#guests.start()

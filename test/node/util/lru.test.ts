@@ -52,3 +52,15 @@ test('deletes an entry regardless of when it was used', () => {
   expect([1, 2, 3].map((key) => map.get(key))).toEqual([undefined, undefined, undefined])
   expect(map.size).toBe(0)
 })
+
+test('evicts the entries that were not used between two sweeps, unless they are pinned', () => {
+  const keys = ['read', 'written', 'peeked', 'pinned']
+  const map = new LruMap<string, number>(100, (key) => key === 'pinned')
+  for (const key of keys) map.set(key, 1)
+  map.evictUnused()
+  map.get('read')
+  map.set('written', 2)
+  map.peek('peeked')
+  map.evictUnused()
+  expect(keys.map((key) => map.peek(key))).toEqual([1, 2, undefined, 1])
+})

@@ -50,8 +50,7 @@ export class CartReplicator {
 
   /** Returns an item with the change's delta, or else the full stored state. Null if there is no local replica. */
   createItem(user: UserId, change: Change | null): CartTransfer | null {
-    if (change?.delta && change.before !== '')
-      return this.#toItem(user, change.after, change.delta, change.before)
+    if (change?.delta) return this.#toItem(user, change.after, change.delta, change.before || null)
     const stored = this.#store.readFullState(user)
     return stored === null ? null : this.#toItem(user, stored.hash, stored.bytes, null)
   }
@@ -228,13 +227,13 @@ export class CartReplicator {
     if (bytes === null) return this.#store.get(user)?.hash !== hash
     const update = Buffer.from(bytes, 'base64')
     using _lock = await this.#store.lock(user)
-    const own = this.#store.get(user)?.hash
+    const own = this.#store.get(user)
     // Yjs may accept a delta although earlier edits are missing, and an ack would then claim them too.
-    if (before !== null && own !== before) return own !== hash
+    if (before !== null && own?.hash !== before) return own?.hash !== hash
     // The home server merges into the loaded document, because it must report the added items. Other members try to append
-    // the delta without loading it.
-    const mayAppend = before !== null && !this.#context.homes.isHome(user)
-    if (mayAppend && (await this.#store.append(user, update, hash))) return false
+    // a delta, or to store a new cart, without loading it.
+    const mayAppend = (before !== null || own === null) && !this.#context.homes.isHome(user)
+    if (mayAppend && (await this.#store.append(user, own, update, hash))) return false
     using transaction = this.#store.begin(user)
     const { document } = transaction.cart
     const result = document.isUpToDate(hash, update) ? null : document.merge(update)

@@ -1,15 +1,15 @@
 import { expect, test } from 'vitest'
 import type { CartContext } from '../../../../node/shop/carts/carts-table.ts'
-import { CartStore } from '../../../../node/shop/carts/store.ts'
+import { CartStore, documentIdleMs } from '../../../../node/shop/carts/store.ts'
 import type { UserId, VariantId } from '../../../../node/util/ids.ts'
 import { slowDisk } from '../../../fixtures/slow-disk.ts'
 import { user } from '../../../fixtures/stores.ts'
 import { seededRandom } from '../../../sim/machines/random.ts'
 
 function createSlowStore(isHome = (of: UserId) => of === user) {
-  const { scheduler, local, commit, life } = slowDisk(100)
+  const { scheduler, local, commit, life, clock } = slowDisk(100)
   const homes = { commit, isHome, assignments: { delete: () => undefined } }
-  const context = { stores: { local }, homes, random: seededRandom(1), life } as unknown as CartContext
+  const context = { stores: { local }, homes, random: seededRandom(1), life, clock } as unknown as CartContext
   const store = new CartStore(context)
   const add = (id: string, users = [user]): Promise<unknown> => {
     const edit = { kind: 'add', variant: id as VariantId, quantity: 1 } as const
@@ -42,6 +42,31 @@ test('a cart reads as absent while its deletion is in flight', async () => {
     await scheduler.settle(removed, 1_000)
     expect(store.get(user)).toBeNull()
   }
+})
+
+test('a document is unloaded when it is no longer used', async () => {
+  const { scheduler, store, add } = createSlowStore()
+  store.start()
+  await add('A')
+  await scheduler.runFor(documentIdleMs - 500)
+  expect(store.get(user)?.isLoaded).toBe(true)
+  await scheduler.runFor(2 * documentIdleMs)
+  expect(store.get(user)?.isLoaded).toBe(false)
+  expect(store.read(user).contents().lines).toHaveLength(1)
+})
+
+test('a replica stores the first change of a cart as its home server encoded it', async () => {
+  const home = createSlowStore()
+  await home.add('A')
+  const { bytes, hash } = home.store.readFullState(user) as { bytes: Uint8Array; hash: string }
+  const { scheduler, store, local } = createSlowStore(() => false)
+  expect(await store.append(user, null, bytes, hash.replace(/./, '-'))).toBe(false)
+  const stored = store.append(user, null, bytes, hash)
+  await scheduler.runFor(50)
+  expect(store.get(user)).toBeNull()
+  expect(await scheduler.settle(stored, 1_000)).toBe(true)
+  expect(local.carts.content(user)).toEqual({ state: bytes, edits: [], hash, isUnfinished: false })
+  expect(store.get(user)).toMatchObject({ hash, isLoaded: false })
 })
 
 /** More users than the document cache holds. */

@@ -1,0 +1,49 @@
+/** A replica stores a new cart without loading it, if `computeHashAfterEdit` vouches for its full state. */
+
+import { expect, test } from 'vitest'
+import { CartDocument, computeHashAfterEdit } from '../../crdt/cart.ts'
+import { decodeFrame, encodeFrame } from '../../crdt/encoding.ts'
+import { isSoukError } from '../../node/util/errors.ts'
+import type { UserId, VariantId } from '../../node/util/ids.ts'
+import { cases, seed } from '../harness/settings.ts'
+import { generator, mutate, sampleCart } from './malformed.ts'
+
+function createCart() {
+  const document = CartDocument.create({ clientId: 1, lineage: 'lineage-0001' })
+  const deltas = ['A', 'B', 'C'].map((variant) => {
+    const edit = { kind: 'add', variant: variant as VariantId, quantity: 1 } as const
+    return document.edit(edit, 'writer-00001').update as Uint8Array
+  })
+  return { document, deltas }
+}
+
+test('an empty cart knows its encoded size', () => {
+  const document = CartDocument.create({ clientId: 1, lineage: 'lineage-0001' })
+  expect(document.sizeBytes()).toBe(document.encode().byteLength)
+})
+
+test('only a complete state of plain edits has a hash', () => {
+  const { document, deltas } = createCart()
+  expect(computeHashAfterEdit(null, document.encode())).toBe(document.contentHash())
+  const [first, second] = deltas as [Uint8Array, Uint8Array]
+  const withGap = encodeFrame({ ...decodeFrame(second), kind: 'full' })
+  const withIntent = sampleCart(`a${'2'.repeat(32)}` as UserId).doc.encode()
+  for (const bytes of [first, withGap, withIntent]) expect(computeHashAfterEdit(null, bytes)).toBeNull()
+})
+
+test('a malformed state that has a hash loads with that hash', () => {
+  const frame = decodeFrame(createCart().document.encode())
+  const draw = generator(seed)
+  const hashed = Array.from({ length: cases(10_000) }, () => mutate(frame, draw)).flatMap((bytes) => {
+    try {
+      const hash = computeHashAfterEdit(null, bytes)
+      return hash === null ? [] : [{ bytes, hash }]
+    } catch (error) {
+      if (!isSoukError(error)) throw error
+      return []
+    }
+  })
+  expect(hashed.length).toBeGreaterThan(0)
+  for (const { bytes, hash } of hashed)
+    expect(CartDocument.load(bytes, { clientId: 2 }).contentHash()).toBe(hash)
+})

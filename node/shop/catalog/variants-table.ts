@@ -19,12 +19,19 @@ export class VariantTable {
   readonly #connection: Connection
   /** Caches lookups, which every cart view makes. Cleared on any product change. */
   readonly #cache = new LruMap<VariantId, VariantInfo | null>(cachedMax)
+  /** Caches the SKUs that name exactly one variant, as nearly all do. */
+  readonly #bySku = new LruMap<Sku, VariantInfo>(cachedMax)
   /** Emitted within a command, for each product that it has changed. Listeners write rows, so they must be deterministic. */
   readonly changedByCommand = new Emitter<[before: Product | null, after: Product | null]>()
 
   constructor(connection: Connection) {
     this.#connection = connection
-    connection.onReset(() => this.#cache.clear())
+    connection.onReset(() => this.#clearCaches())
+  }
+
+  #clearCaches(): void {
+    this.#cache.clear()
+    this.#bySku.clear()
   }
 
   get(id: VariantId): VariantInfo | null {
@@ -44,8 +51,13 @@ export class VariantTable {
 
   /** Returns up to `limit` variants with this SKU, those of active products first. */
   findBySku(sku: Sku, limit: number): VariantInfo[] {
+    const known = this.#bySku.get(sku)
+    if (known !== undefined) return [known]
     const sql = `SELECT ${infoColumns} FROM variants WHERE sku = ? ORDER BY status LIMIT ?`
-    return this.#connection.all<VariantInfo>(sql, sku, limit)
+    const found = this.#connection.all<VariantInfo>(sql, sku, limit)
+    const [only, other] = found
+    if (only !== undefined && other === undefined && limit > 1) this.#bySku.set(sku, only)
+    return found
   }
 
   /** Returns up to `limit` variants that had this SKU before they were deleted or got another, latest first. */
@@ -77,7 +89,7 @@ export class VariantTable {
 
   /** Replaces the variants of `before` with those of `after`. Either is null if the product does not exist. */
   replace(before: Product | null, after: Product | null): void {
-    this.#cache.clear()
+    this.#clearCaches()
     if (before !== null) this.#deleteOthers(before, new Set(after?.variants.map(({ id }) => id)))
     if (after === null) return
     for (const variant of after.variants)

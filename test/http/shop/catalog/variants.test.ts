@@ -84,6 +84,13 @@ describe('a cart', () => {
     })
   })
 
+  test('a SKU that has been used becomes ambiguous when a second variant gets it', async () => {
+    const { admin, add } = await visit()
+    expect((await add({ sku: 'CLOG-40' })).status).toBe(200)
+    await admin('PUT', { title: 'New', variants: [sized('CLOG-40', '40')] }, `${path}-new`)
+    expect((await add({ sku: 'CLOG-40' })).status).toBe(409)
+  })
+
   test('an item’s path takes an id, or a SKU that is unambiguous within the cart', async () => {
     const { ids, send } = await visit()
     const set = (name: string, quantity: number) => send('PUT', `/api/cart/items/${name}`, { quantity })

@@ -4,7 +4,7 @@
  */
 
 import { constants, setPriority } from 'node:os'
-import { parentPort } from 'node:worker_threads'
+import { parentPort, receiveMessageOnPort, workerData } from 'node:worker_threads'
 import Database from 'better-sqlite3'
 import { closing } from '../../util/closing.ts'
 import { StorageError, assert } from '../../util/errors.ts'
@@ -16,6 +16,8 @@ import { translateError } from './connection.ts'
  * from its start only when all of its pages are checkpointed.
  */
 const roundsMax = 4
+/** The thread takes 9 MB, so it ends after this long without a job. */
+const idleMs = 30_000
 
 function runJob({ file }: CheckpointJob): number {
   try {
@@ -34,7 +36,15 @@ function runJob({ file }: CheckpointJob): number {
 // Lower this worker thread's CPU priority. Only on Linux, because elsewhere it would affect the whole process.
 if (process.platform === 'linux') setPriority(0, constants.priority.PRIORITY_BELOW_NORMAL)
 assert(parentPort !== null, 'this file is started as a thread')
-parentPort.on('message', (job: CheckpointJob) => {
+const queued = workerData as Int32Array
+for (;;) {
+  const isOver = Atomics.wait(queued, 0, 0, idleMs) === 'timed-out'
+  if (Atomics.compareExchange(queued, 0, 0, isOver ? -1 : 0) === 0) {
+    if (isOver) break
+    continue
+  }
+  Atomics.sub(queued, 0, 1)
+  const job = receiveMessageOnPort(parentPort)?.message as CheckpointJob
   Atomics.store(job.state, 0, runJob(job))
   Atomics.notify(job.state, 0)
-})
+}

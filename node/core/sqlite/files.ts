@@ -3,7 +3,7 @@
  * through its descriptors, and every commit succeeds. File formats: https://www.sqlite.org/walformat.html
  */
 
-import { closeSync, fstatSync, openSync, readSync, statSync } from 'node:fs'
+import { closeSync, fstatSync, openSync, readSync, statSync, type BigIntStats } from 'node:fs'
 import { endianness } from 'node:os'
 import { CorruptDatabaseError, UnlinkedFileError } from '../../util/errors.ts'
 
@@ -11,10 +11,13 @@ import { CorruptDatabaseError, UnlinkedFileError } from '../../util/errors.ts'
 export class OpenFile {
   readonly path: string
   readonly #descriptor: number
+  /** The device and inode, which stay the same while the file is open. */
+  readonly #own: BigIntStats
 
   constructor(path: string) {
     this.path = path
     this.#descriptor = openSync(path, 'r')
+    this.#own = fstatSync(this.#descriptor, { bigint: true })
   }
 
   /** Returns an error if the path no longer refers to this file, otherwise null. */
@@ -23,8 +26,7 @@ export class OpenFile {
       const found = statSync(this.path, { bigint: true, throwIfNoEntry: false })
       if (found === undefined)
         return new UnlinkedFileError(this.path, 'was deleted or moved while the node ran')
-      const own = fstatSync(this.#descriptor, { bigint: true })
-      const isSame = found.dev === own.dev && found.ino === own.ino
+      const isSame = found.dev === this.#own.dev && found.ino === this.#own.ino
       return isSame ? null : new UnlinkedFileError(this.path, 'was replaced while the node ran')
     } catch (error) {
       const { code } = error as NodeJS.ErrnoException

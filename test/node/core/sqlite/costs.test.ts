@@ -27,7 +27,7 @@ function writeUnflushed(connection: Connection): void {
 
 const readSetting = ({ database }: Connection): unknown => database.pragma('synchronous', { simple: true })
 
-test('a group commit compiles no pragma, and checks the files with 13 system calls', async () => {
+test('a group commit compiles no pragma, and checks the files with 10 system calls', async () => {
   const connection = open()
   writeUnflushed(connection)
   await connection.flushed()
@@ -36,7 +36,7 @@ test('a group commit compiles no pragma, and checks the files with 13 system cal
   writeUnflushed(connection)
   await connection.flushed()
   expect(exec).not.toHaveBeenCalled()
-  expect(calls.map(({ mock }) => mock.calls.length)).toEqual([3, 4, 6])
+  expect(calls.map(({ mock }) => mock.calls.length)).toEqual([3, 1, 6])
 })
 
 const durableWrites: { [name: string]: (connection: Connection) => void } = {

@@ -32,3 +32,15 @@ test('all three databases are flushed while every thread of libuv’s pool is bl
 test('a failed fsync is reported with the system’s reason', async () => {
   await expect(fsyncOnOwnThread(1_000_000)).rejects.toThrow('EBADF')
 })
+
+test('every fsync has its own outcome, also while spare threads end', async () => {
+  const descriptor = openSync(join(temporaryDirectory(), 'file'), 'w')
+  // These spare threads end as soon as they are idle, which races with their next fsync.
+  const flushOften = async (): Promise<void> => {
+    for (let count = 0; count < 20; count += 1) await fsyncOnOwnThread(descriptor, 0)
+    await expect(fsyncOnOwnThread(1_000_000, 0)).rejects.toThrow('EBADF')
+  }
+  await Promise.all([flushOften(), flushOften()])
+  await fsyncOnOwnThread(descriptor)
+  closeSync(descriptor)
+})

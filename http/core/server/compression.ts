@@ -6,8 +6,17 @@ export type Encoding = 'br' | 'gzip'
 
 /** The minimum length of a response body that gets compressed. A shorter body fits one network packet anyway. */
 const lengthMin = 1_200
+/**
+ * A finished Brotli compressor keeps its input and its last output chunk until the next full garbage collection
+ * (findings/node-brotli-retains-buffers.sh). So chunks are small, and texts share one input buffer.
+ */
+const chunkSize = 4_096
+const input = Buffer.allocUnsafeSlow(256 * 1024)
 /** Compression levels for dynamic responses: 0.2 ms per page. One level higher doubles that and saves only 5%. */
-const fast = { br: { params: { [constants.BROTLI_PARAM_QUALITY]: 3 } }, gzip: { level: 3 } } as const
+const fast = {
+  br: { chunkSize, params: { [constants.BROTLI_PARAM_QUALITY]: 3 } },
+  gzip: { chunkSize, level: 3 },
+} as const
 /** Levels for static files, which are compressed once. */
 const best = { br: { params: { [constants.BROTLI_PARAM_QUALITY]: 11 } }, gzip: { level: 9 } } as const
 
@@ -44,7 +53,10 @@ export function isWorthCompressing(text: string | Uint8Array): boolean {
 
 /** Compresses synchronously at a low level, for dynamic responses. */
 export function compressFast(text: string | Uint8Array, encoding: Encoding): Buffer<ArrayBuffer> {
-  return encoding === 'br' ? brotliCompressSync(text, fast.br) : gzipSync(text, fast.gzip)
+  // A UTF-16 code unit takes at most three bytes.
+  const fits = typeof text === 'string' && 3 * text.length <= input.length
+  const bytes = fits ? input.subarray(0, input.write(text)) : text
+  return encoding === 'br' ? brotliCompressSync(bytes, fast.br) : gzipSync(bytes, fast.gzip)
 }
 
 /** Compresses at the highest level on the thread pool, for static files. */

@@ -43,6 +43,14 @@ function relocate(context: PluginContext, code: string, id: string, assets: Set<
   return relocated.replaceAll('CHUNK_URL', 'import.meta.url')
 }
 
+/**
+ * Escapes all characters beyond ASCII, which the minifier leaves in tagged templates. Only `String.raw` sees the difference,
+ * and Souk uses that for regular expressions, in which the escape means the same.
+ */
+function toAscii(code: string): string {
+  return code.replaceAll(/[\x80-\uffff]/g, (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`)
+}
+
 /** npm leaves `node_modules` out of a tarball. */
 function toPackagePath(path: string): string {
   return path.replace(/^node_modules\//, 'vendor/')
@@ -85,6 +93,10 @@ export async function writeBundle(directory: string): Promise<string[]> {
             return { code: relocate(this, code, id, assets), map: null }
           },
         },
+      },
+      {
+        name: 'ascii',
+        transform: { filter: { id: /\.ts$/ }, handler: (code) => ({ code: toAscii(code), map: null }) },
       },
     ],
     output: {

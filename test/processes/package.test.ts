@@ -1,5 +1,6 @@
 /** Installs the packages, and uses all that a bundle can break: threads, child processes, assets, native and lazy modules. */
 
+import { isAscii } from 'node:buffer'
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { globSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
@@ -40,7 +41,10 @@ async function expectWorkingShop(directory: string, souk: string): Promise<void>
   const url = `http://127.0.0.1:${port}`
   const flags = `--name a --data data --http 127.0.0.1:${port} --p2p 127.0.0.1:${port + 1_001} --expect 1 --stop-delay 0s
     --secret-file secret --admin-token-file token --backup-to backups --backup-every 1h`
-  const node = spawn(souk, ['start', ...flags.split(/\s+/)], { cwd: directory })
+  const node = spawn(souk, ['start', ...flags.split(/\s+/)], {
+    cwd: directory,
+    env: { ...process.env, NODE_COMPILE_CACHE: '', CACHE_DIRECTORY: join(directory, 'cache') },
+  })
   let log = ''
   for (const stream of [node.stdout, node.stderr]) stream.on('data', (text) => (log += String(text)))
   onTestFailed(() => console.error(log))
@@ -63,6 +67,7 @@ async function expectWorkingShop(directory: string, souk: string): Promise<void>
   }
 
   await command('status', '--wait', '1m')
+  expect(globSync('cache/*/*', { cwd: directory })).not.toEqual([])
   await command('import', join(root, 'scripts/sample-catalog.csv'))
   const page = await request('/products/hammered-copper-table-lamp')
   const assets = page.match(/(?<=")\/(assets|drawings)\/[^" ]+/g) ?? []
@@ -130,6 +135,12 @@ test('every chunk that is loaded on first use can be loaded', async () => {
     '--eval',
     chunks.map((name) => `await import('./${name}')`).join('\n'),
   )
+})
+
+test('every chunk is ASCII, which V8 keeps in one byte per character', () => {
+  const chunks = globSync(join(out, 'bundle/lib/*.js'))
+  expect(chunks).not.toEqual([])
+  expect(chunks.filter((path) => !isAscii(readFileSync(path)))).toEqual([])
 })
 
 /** Runs `souk --version` after `script` has changed its Node.js. */

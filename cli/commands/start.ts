@@ -1,5 +1,6 @@
 import { flushCompileCache } from 'node:module'
 import { checkFlags, nodeFlags } from '../../node/process/flags.ts'
+import { limitGarbage } from '../../node/process/idle-gc.ts'
 import { defineCommand } from '../command.ts'
 
 /** `souk start`: runs a node. */
@@ -17,8 +18,9 @@ export const command = defineCommand({
   async run({ flags, variables }) {
     const checked = checkFlags(flags)
     const { runNode } = await import('../../node/main.ts')
-    // Writes Node.js's compile cache now instead of at exit, so that nodes launched after this one start faster.
-    flushCompileCache()
     await runNode(checked, variables)
+    // Writes a missing compile cache now, when it holds the functions that a start needs and no others, instead of at exit.
+    flushCompileCache()
+    limitGarbage()
   },
 })

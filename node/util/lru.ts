@@ -1,13 +1,17 @@
+type Entry<Value> = {
+  readonly value: Value
+  readonly weight: number
+  readonly sequence: number
+  isUsed: boolean
+}
+
 /**
  * An approximate LRU cache of at most `sizeMax` entries, plus those that `isPinned` protects from eviction. Eviction order
  * is inexact, but the most recently used seven eighths of the entries are always retained. An entry that is set with a
  * `weight`, such as its bytes, counts as that many.
  */
 export class LruMap<Key, Value> {
-  readonly #entries = new Map<
-    Key,
-    { readonly value: Value; readonly weight: number; readonly sequence: number }
-  >()
+  readonly #entries = new Map<Key, Entry<Value>>()
   readonly #sizeMax: number
   /**
    * How many extra entries an eviction removes. Finding the oldest entry takes microseconds, because V8 first skips the
@@ -38,6 +42,7 @@ export class LruMap<Key, Value> {
   get(key: Key): Value | undefined {
     const entry = this.#entries.get(key)
     if (entry === undefined) return undefined
+    entry.isUsed = true
     // Don't move an entry that is already among the newest, because a move costs ten times as much as a read.
     if (this.#sequence - entry.sequence > this.#sizeMax / 8 - this.#slack)
       this.#moveToEnd(key, entry.value, entry.weight)
@@ -57,7 +62,15 @@ export class LruMap<Key, Value> {
   #moveToEnd(key: Key, value: Value, weight: number): void {
     this.delete(key)
     this.#size += weight
-    this.#entries.set(key, { value, weight, sequence: (this.#sequence += weight) })
+    this.#entries.set(key, { value, weight, sequence: (this.#sequence += weight), isUsed: true })
+  }
+
+  /** Evicts the entries that were not used since the previous call. It visits all entries. */
+  evictUnused(): void {
+    for (const [key, entry] of this.#entries) {
+      if (!entry.isUsed && !this.#isPinned(key, entry.value)) this.delete(key)
+      entry.isUsed = false
+    }
   }
 
   delete(key: Key): void {

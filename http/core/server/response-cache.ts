@@ -62,15 +62,16 @@ function toEntry(
   const headers: HeaderList = { ...given.headers }
   headers['Cache-Control'] ??= route.spec.cacheControl ?? 'no-store'
   let { body, encoding = null } = given
-  if (typeof body === 'string') {
-    body = Buffer.from(body)
-    if (headers['ETag'] === undefined) {
-      // A weak hash of the text is the same at every node, and for every encoding (RFC 9110, section 8.8.1).
-      headers['ETag'] = `W/"${hash('sha256', body, 'base64url').slice(0, 22)}"`
-      if (isWorthCompressing(body)) [headers['Vary'], encoding] = ['Accept-Encoding', accepted]
-      if (encoding !== null) body = compressFast(body, encoding)
+  if (typeof body === 'string' && headers['ETag'] === undefined) {
+    // A weak hash of the text is the same at every node, and for every encoding (RFC 9110, section 8.8.1).
+    headers['ETag'] = `W/"${hash('sha256', body, 'base64url').slice(0, 22)}"`
+    if (isWorthCompressing(body)) {
+      headers['Vary'] = 'Accept-Encoding'
+      encoding = accepted
     }
+    if (encoding !== null) body = compressFast(body, encoding)
   }
+  if (typeof body === 'string') body = Buffer.from(body)
   const contentHeaders: HeaderList = { 'Content-Type': given.type, 'Content-Length': String(body.length) }
   if (encoding !== null) contentHeaders['Content-Encoding'] = encoding
   // A part of a larger buffer would keep all of it in memory.

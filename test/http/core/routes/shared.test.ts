@@ -17,10 +17,25 @@ import { Shopper } from '../../../fixtures/shopper.ts'
 import { cases } from '../../../harness/settings.ts'
 
 const paths = [
-  ...['/', '/products', '/products?q=linen', '/products?q=flax', '/products?q=lampen', '/suggestions?q=l'],
-  ...['/products/shirt', '/products/lamp', '/products/rug', '/pages/terms', '/assets/worker.js'],
-  ...['/collections', '/collections/cheap', '/api/collections', '/api/collections/cheap/products'],
-  ...['/api/products?facets=true', '/api/products/shirt', '/api/categories', '/api/home'],
+  '/',
+  '/products',
+  '/products?q=linen',
+  '/products?q=flax',
+  '/products?q=lampen',
+  '/suggestions?q=l',
+  '/products/shirt',
+  '/products/lamp',
+  '/products/rug',
+  '/pages/terms',
+  '/assets/worker.js',
+  '/collections',
+  '/collections/cheap',
+  '/api/collections',
+  '/api/collections/cheap/products',
+  '/api/products?facets=true',
+  '/api/products/shirt',
+  '/api/categories',
+  '/api/home',
   '/api/suggestions?q=lin',
 ]
 

@@ -59,9 +59,10 @@ describe('behind a caching nginx', needs(...nginx.requirements), () => {
 
   test('catalog pages come from the cache, and nobody gets another’s page, token or form key', async () => {
     const browsers = ['Ada', 'Grace', 'Guest'].map((name) => ({ name, ...createBrowser() }))
-    for (const [at, { name, open }] of browsers.entries()) {
+    for (const [at, { name, open, cookies }] of browsers.entries()) {
       const account = { name: `${name} Example`, email: `${name}@example.org`, password: 'correct horse' }
-      if (name !== 'Guest') expect((await open('/register', account)).status).toBe(303)
+      if (name !== 'Guest') await open('/register', account)
+      expect(cookies.has('souk_account')).toBe(name !== 'Guest')
       // The second is a retry.
       for (let count = 0; count < 2; count += 1)
         expect((await open('/cart/items', { sku: 'LAMP', quantity: String(at + 1) })).status).toBe(303)

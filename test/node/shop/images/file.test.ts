@@ -1,4 +1,4 @@
-import { expect, test } from 'vitest'
+import { expect, test, vi } from 'vitest'
 import {
   isValidImageFile,
   computeImageName,
@@ -29,6 +29,18 @@ test('the smallest size that is wide enough is read, or else the largest', async
   expect(await widthFor(321)).toEqual([640, 320, 640])
   expect(await widthFor(5_000)).toEqual([640, 320, 640])
   expect(await readSize(name, 1, async () => null)).toBeNull()
+})
+
+test('a usual photo takes one read, and a larger one two, of which the second is verified too', async () => {
+  const photo = encodeImageFile([
+    { width: 320, height: 320, bytes: Buffer.alloc(20_000, 1) },
+    { width: 2048, height: 2048, bytes: Buffer.alloc(500_000, 2) },
+  ])
+  const read = vi.fn<ReadRange>(createRangeReader(photo.file))
+  expect([(await readSize(photo.name, 320, read))?.width, read.mock.calls.length]).toEqual([320, 1])
+  expect([(await readSize(photo.name, 2048, read))?.width, read.mock.calls.length]).toEqual([2048, 3])
+  photo.file.fill(0, -1)
+  expect(await readSize(photo.name, 2048, read)).toBeNull()
 })
 
 test('rejects a modified, truncated or extended file', async () => {

@@ -39,7 +39,7 @@ test('a usual photo takes one read, and a larger one two, of which the second is
   const read = vi.fn<ReadRange>(createRangeReader(photo.file))
   expect([(await readSize(photo.name, 320, read))?.width, read.mock.calls.length]).toEqual([320, 1])
   expect([(await readSize(photo.name, 2048, read))?.width, read.mock.calls.length]).toEqual([2048, 3])
-  photo.file.fill(0, -1)
+  photo.file.fill(0, photo.file.length - 1)
   expect(await readSize(photo.name, 2048, read)).toBeNull()
 })
 

@@ -82,8 +82,6 @@ export const vendure = defineScenario({
     const [base, head] = [[], []] as [ReturnType<typeof combine>[], ReturnType<typeof combine>[]]
     for (const durationMs of roundsMs.map(scale)) {
       const rates = await measure(other, durationMs)
-      // Vendure closes idle connections, which would race with the next round.
-      other.http.disconnect()
       base.push(combine(rates, rates))
       head.push(combine(await measure(openSouk(one), durationMs), await measure(openSouk(three), durationMs)))
     }

@@ -38,8 +38,11 @@ const initialData = {
   collections: [],
 }
 
+// Closing an idle connection could race with the next request on it.
+const keepConnections = (app) => (app.getHttpServer().keepAliveTimeout = 0)
+
 if (command === 'populate')
   void populate(() => bootstrap(config), initialData, 'products.csv').then(() => process.exit(0))
-else void bootstrap(config)
+else void bootstrap(config).then(keepConnections)
 // The benchmark holds the other end, so this process never outlives it.
 process.stdin.on('end', () => process.exit(0)).resume()

@@ -352,4 +352,5 @@ export { readReloadableConfig }
 export { requestEnrollment } from './core/network/enrollment.ts'
 export { peekClusterId } from './core/state/storage.ts'
 export { checkBucket } from './process/backup-target.ts'
+export { limitGarbage } from './process/idle-gc.ts'
 export { restoreFile, restoreFrom, verifyRestorable } from './process/restore.ts'

@@ -1,6 +1,5 @@
 import { flushCompileCache } from 'node:module'
 import { checkFlags, nodeFlags } from '../../node/process/flags.ts'
-import { limitGarbage } from '../../node/process/idle-gc.ts'
 import { defineCommand } from '../command.ts'
 
 /** `souk start`: runs a node. */
@@ -17,7 +16,7 @@ export const command = defineCommand({
   flags: nodeFlags,
   async run({ flags, variables }) {
     const checked = checkFlags(flags)
-    const { runNode } = await import('../../node/main.ts')
+    const { limitGarbage, runNode } = await import('../../node/main.ts')
     await runNode(checked, variables)
     // Writes a missing compile cache now, when it holds the functions that a start needs and no others, instead of at exit.
     flushCompileCache()

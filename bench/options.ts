@@ -9,7 +9,7 @@ const flags = {
   quick: { help: 'only check that the scenarios work: meaningless figures, no aims, and --print-only' },
   orders: { value: 'N', help: 'with large: the size of the shop (default 1000000); implies --print-only' },
   phases: { value: 'A,B', help: 'with large: run only these phases; implies --print-only' },
-  limit: { value: 'SECONDS', help: 'with large: how long to observe slow work (default 60; snapshots: 4 ×)' },
+  limit: { value: 'SECONDS', help: 'with large: how long to observe slow work (default 15; a backup: 4 ×)' },
   profile: { help: 'with large: print the call stacks of the longest turns; implies --print-only' },
   help: { help: 'print this help', short: 'h' },
 } as const satisfies FlagTable
@@ -54,7 +54,7 @@ function parseCount(flag: string, text: string, min: number): number {
 
 function parseLarge(values: Values): Options {
   const { quick = false, profile = false } = values
-  const { orders = quick ? '2000' : '1000000', limit = quick ? '6' : '60' } = values
+  const { orders = quick ? '2000' : '1000000', limit = quick ? '6' : '15' } = values
   const chosen = values.phases?.split(',') ?? Object.keys(phases)
   const unknown = chosen.find((name) => !Object.hasOwn(phases, name))
   if (unknown !== undefined) throw new UsageError(`unknown phase ${unknown}`)

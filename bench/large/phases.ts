@@ -14,12 +14,13 @@ import type { Staff } from './staff.ts'
 export type Figures = {
   guestsPerSecond?: number
   cartsPerSecond?: number
+  removedSeconds?: number
   restartSeconds?: number
   mainCpuPercent?: number
   cpuPercent?: number
 }
 
-/** What a phase works with. Work that takes minutes at full size is observed for `limitMs`. */
+/** What a phase works with. Work that would go on for minutes in the same way is observed for `limitMs`. */
 export type Run = {
   readonly cluster: Cluster
   readonly built: BuiltShop
@@ -41,8 +42,8 @@ export type Phase = {
 const pollMs = 250
 /** The timeout of work that must complete. */
 const timeoutMs = 600_000
-/** A backup and a new voter each need a whole snapshot, so they get this multiple of the limit. */
-const snapshotLimitFactor = 4
+/** A backup sends nothing until it has a whole snapshot, so it gets this multiple of the limit. */
+const backupLimitFactor = 4
 /** The number of an early order of a guest, who placed no other. */
 const oldOrder = 7
 
@@ -51,6 +52,21 @@ async function observe(limitMs: number, isDone: () => Promise<boolean>): Promise
   for (const endMs = performance.now() + limitMs; performance.now() < endMs; await sleep(pollMs))
     if (await isDone()) return true
   return false
+}
+
+/** Polls until `isDone`, and prints the polls that fail. @throws If that takes longer than `timeoutMs`. */
+async function complete(what: string, isDone: () => Promise<boolean>): Promise<void> {
+  const poll = () =>
+    isDone().catch((error: unknown) => {
+      console.error(`while waiting until ${what}: ${String(error)}`)
+      return false
+    })
+  if (!(await observe(timeoutMs, poll))) throw new Error(`timed out waiting until ${what}`)
+}
+
+/** Returns whether every node knows these members, and has handed off its carts. */
+async function isSettled(cluster: Cluster, memberCount: number): Promise<boolean> {
+  return (await cluster.views()).every(({ members, settled }) => members.length === memberCount && settled)
 }
 
 /**
@@ -104,7 +120,7 @@ async function openPages({ staff, built: { size, nowMs } }: Run): Promise<boolea
   ].flatMap((names) => names.split(' ').map((name) => `/admin/${name}`))
   const api = ['events', 'orders', 'products', 'history', `carts/${user}`].map((name) => `/api/admin/${name}`)
   const others = ['/admin', '/cluster', '/metrics', '/sitemap.xml', '/sitemap.xml?page=1', '/?q=ambr', '/']
-  for (const path of [...pages, ...api, ...others]) await staff.open(path)
+  await staff.openAll([...pages, ...api, ...others])
   return true
 }
 
@@ -120,18 +136,19 @@ async function filterOrders({ staff, built: { size, nowMs } }: Run): Promise<boo
     to: [toDate(100)],
     sort: ['oldest'],
   }).map(([name, values]) => values.map((value) => `${name}=${value}`))
-  for (const [position, ones] of filters.entries())
-    for (const one of ones)
-      for (const other of ['', ...filters.slice(position + 1).flat()])
-        await staff.open(`/admin/orders?${one}&${other}`)
+  const pairs = filters.flatMap((ones, position) =>
+    ones.flatMap((one) => ['', ...filters.slice(position + 1).flat()].map((other) => `${one}&${other}`)),
+  )
+  await staff.openAll(pairs.map((pair) => `/admin/orders?${pair}`))
   return true
 }
 
 async function searchOrders({ staff, built: { size, nowMs } }: Run): Promise<boolean> {
   const { id, number, contact } = createOrder(oldOrder, size, nowMs)
-  for (const q of [contact?.name, contact?.email, number])
-    for (const page of ['search', 'orders'])
-      await staff.open(`/admin/${page}?q=${encodeURIComponent(q ?? '')}`, { expected: id })
+  const paths = [contact?.name, contact?.email, number].flatMap((q) =>
+    ['search', 'orders'].map((page) => `/admin/${page}?q=${encodeURIComponent(q ?? '')}`),
+  )
+  await staff.openAll(paths, id)
   return true
 }
 
@@ -172,7 +189,8 @@ async function changePrimary({ staff, limitMs }: Run): Promise<boolean> {
   return true
 }
 
-async function join({ cluster, shoppers, built: { size }, limitMs, figures }: Run): Promise<boolean> {
+/** Adds a member, and waits until it has its carts and the others have deleted those that they no longer store. */
+async function join({ cluster, shoppers, built: { size }, figures }: Run): Promise<boolean> {
   const url = cluster.launcher.url('n4')
   const responds = async (path: string) =>
     (await cluster.http.send(url, path).catch(() => null))?.status === 200
@@ -188,33 +206,29 @@ async function join({ cluster, shoppers, built: { size }, limitMs, figures }: Ru
     // The fourth member is in three quarters of the server sets, give or take chance.
     const target = 0.72 * (size.carts - size.expiredGuests)
     const read = () => readMetric(cluster, url, 'carts_held')
-    return await observeRate(limitMs, target, read, (rate) => (figures.cartsPerSecond = rate))
+    return await observeRate(timeoutMs, target, read, (rate) => (figures.cartsPerSecond = rate))
   }
   const [isDone] = await Promise.all([countCarts(), serve()])
-  return isDone
+  if (!isDone) throw new Error('n4 did not get its carts')
+  await complete('the join has settled', () => isSettled(cluster, cluster.urls.length))
+  return true
 }
 
 /** Removes a voter, so that the member that joined needs a full snapshot and the rest of the carts. */
-async function remove({ cluster, shoppers, limitMs }: Run): Promise<boolean> {
+async function remove({ cluster, shoppers, figures }: Run): Promise<boolean> {
   const { node, url } = await findSecondary(cluster)
   const others = cluster.urls.filter((other) => other !== url)
   await shoppers.sendTo(others)
   const startedMs = performance.now()
   const request = { method: 'DELETE', headers: cluster.adminHeaders }
   const path = `/api/admin/cluster/members/${node}?confirm=one-disk`
-  const isRemoved = async () => (await cluster.http.send(cycle(others, 0), path, request)).status === 204
-  const isReplaced = async () =>
-    (await cluster.views()).every((view) => view.node === node || view.orders !== null)
-  const observeUntil = (endMs: number, isDone: () => Promise<boolean>) =>
-    observe(Math.max(pollMs, endMs - performance.now()), isDone)
-  const replacedByMs = startedMs + snapshotLimitFactor * limitMs
-  if (!(await observeUntil(replacedByMs, isRemoved))) throw new Error(`${node} was not removed`)
-  if (!(await observeUntil(replacedByMs, isReplaced))) {
-    console.error(`${node} is removed, but no new voter has its snapshot yet`)
-    return false
-  }
-  const isHandedOff = async () => (await cluster.views()).some((view) => view.node === node && view.settled)
-  return await observeUntil(startedMs + limitMs, isHandedOff)
+  // An attempt that timed out may have removed the member, and the next one then does not find it.
+  const isRemoved = async () =>
+    [204, 404].includes((await cluster.http.send(cycle(others, 0), path, request)).status)
+  await complete(`${node} is removed`, isRemoved)
+  figures.removedSeconds = (performance.now() - startedMs) / 1_000
+  await complete('the removal has settled', () => isSettled(cluster, others.length))
+  return true
 }
 
 /** The phases by name, in the order in which they run. */
@@ -224,7 +238,7 @@ export const phases: { readonly [name: string]: Phase } = {
   filters: { run: filterOrders },
   search: { run: searchOrders },
   exports: { run: exportAll },
-  backup: { run: ({ staff, limitMs }) => staff.download('/api/admin/backup', snapshotLimitFactor * limitMs) },
+  backup: { run: ({ staff, limitMs }) => staff.download('/api/admin/backup', backupLimitFactor * limitMs) },
   erasure: { run: erase },
   restart: { run: restart },
   primary: { run: changePrimary, askedElections: 1 },

@@ -27,6 +27,15 @@ export class Staff {
     else if (!text.includes(expected)) this.failures.push(`${path} did not find ${expected}`)
   }
 
+  /** Like `open`, for many pages, with as many at once as there are nodes. */
+  async openAll(paths: readonly string[], expected = ''): Promise<void> {
+    const left = paths.values()
+    const work = async (): Promise<void> => {
+      for (const path of left) await this.open(path, { expected })
+    }
+    await Promise.all(this.#cluster.urls.map(work))
+  }
+
   /** Downloads and discards a file. Returns false if it was cut off after `limitMs`. */
   async download(path: string, limitMs: number): Promise<boolean> {
     const signal = AbortSignal.timeout(limitMs)

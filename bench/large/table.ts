@@ -28,6 +28,7 @@ const figures = {
   failedStaffRequests: { name: 'failed requests and searches of staff', unit: '', value: { max: 0 } },
   loggedErrors: { name: 'errors in the logs, such as damaged or diverged rows', unit: '', value: { max: 0 } },
   cartsPerSecond: { name: 'carts to the new member', unit: '/s', value: { min: 2_000 } },
+  removedSeconds: { name: 'from the request until a voter is replaced and removed', unit: 's' },
   guestsPerSecond: { name: 'expired guests that a node deletes', unit: '/s' },
   restartSeconds: { name: 'from a start until the node is ready', unit: 's' },
   mainCpuPercent: { name: 'CPU after that, main thread', unit: '% of a core' },

@@ -54,9 +54,14 @@ async function observe(limitMs: number, isDone: () => Promise<boolean>): Promise
   return false
 }
 
-/** Polls until `isDone`. @throws If that takes longer than `timeoutMs`. */
+/** Polls until `isDone`, and prints the polls that fail. @throws If that takes longer than `timeoutMs`. */
 async function complete(what: string, isDone: () => Promise<boolean>): Promise<void> {
-  if (!(await observe(timeoutMs, isDone))) throw new Error(`timed out waiting until ${what}`)
+  const poll = () =>
+    isDone().catch((error: unknown) => {
+      console.error(`while waiting until ${what}: ${String(error)}`)
+      return false
+    })
+  if (!(await observe(timeoutMs, poll))) throw new Error(`timed out waiting until ${what}`)
 }
 
 /** Returns whether every node knows these members, and has handed off its carts. */
@@ -217,7 +222,9 @@ async function remove({ cluster, shoppers, figures }: Run): Promise<boolean> {
   const startedMs = performance.now()
   const request = { method: 'DELETE', headers: cluster.adminHeaders }
   const path = `/api/admin/cluster/members/${node}?confirm=one-disk`
-  const isRemoved = async () => (await cluster.http.send(cycle(others, 0), path, request)).status === 204
+  // An attempt that timed out may have removed the member, and the next one then does not find it.
+  const isRemoved = async () =>
+    [204, 404].includes((await cluster.http.send(cycle(others, 0), path, request)).status)
   await complete(`${node} is removed`, isRemoved)
   figures.removedSeconds = (performance.now() - startedMs) / 1_000
   await complete('the removal has settled', () => isSettled(cluster, others.length))

@@ -6,6 +6,7 @@
 import { crc32 } from 'node:zlib'
 import { z } from 'zod'
 import type { Clock } from '../../../util/clock.ts'
+import { text } from '../../../util/id-schemas.ts'
 import { TimeSlice } from '../../../util/timing.ts'
 import type { Part } from './parts.ts'
 
@@ -27,7 +28,7 @@ const stepSizeBytes = 1024 * 1024
 
 const arrayTypes = { Uint8Array, Uint16Array, Int32Array, Float64Array }
 const manifestSchema = z.object({
-  key: z.string(),
+  key: text(),
   checksum: z.number(),
   /** The type of each part, and the sizes of its blocks in bytes. */
   parts: z.array(

@@ -99,9 +99,14 @@ export async function renderStorefront(visit: Visit, result: View | Response): P
 
 /** Renders a view with the visitor's name in its header. It corrects the name's cookie, as after a logout on another device. */
 async function renderForVisitor({ shop, context, shopper }: Visit, view: View): Promise<Response> {
-  const name = await loadAccountName(shop, shopper, view)
+  const profile = hasAccount(shopper)
+    ? (view.profile ?? (await loadProfile(shop, shopper, nameWaitMs)))
+    : null
+  const name = profile === null ? null : nameAccount(shop, profile)
   const response = await render(shop, view, storefrontLayout(shop, name, view))
-  if (!shop.auth.hasNameCookie(context, name))
+  // A profile that has not loaded is empty, and must not replace the name on all shared pages.
+  const isKnown = profile === null || profile.email !== undefined
+  if (isKnown && !shop.auth.hasNameCookie(context, name))
     response.headers.append('Set-Cookie', shop.auth.createNameCookie(context, shopper, name))
   return response
 }
@@ -140,15 +145,6 @@ export async function loadProfile(
 ): Promise<Profile> {
   if (!hasAccount(shopper)) return {}
   return toProfile((await bestEffort(node.users.describe(shopper.claims.user), timeoutMs))?.user ?? {})
-}
-
-async function loadAccountName(
-  shop: AppContext,
-  shopper: Shopper | null,
-  view: View,
-): Promise<string | null> {
-  if (!hasAccount(shopper)) return null
-  return nameAccount(shop, view.profile ?? (await loadProfile(shop, shopper, nameWaitMs)))
 }
 
 /** The headers of every page. */

@@ -45,8 +45,8 @@ export function toHtmlRepresentation(content: Html, headers: HeaderList): Repres
 }
 
 type PageFacts = PublicFacts & {
-  /** Does slow work in steps before the page is rendered. */
-  readonly prepare?: (visit: SharedVisit) => Promise<void>
+  /** Does slow work in steps before the page is rendered. Returns null if there is none, so that the rendering is metered. */
+  readonly prepare?: (visit: SharedVisit) => Promise<void> | null
 }
 
 /** Defines a storefront page. Its handler returns a view for the layout, a fragment, or the target of a redirect. */
@@ -56,7 +56,8 @@ export function sharedPage(
   handler: (visit: SharedVisit) => View | Representation | { readonly location: string },
 ): Page {
   const respond = withErrorPage(async (shop, context) => {
-    if (prepare !== undefined) await prepare(toVisit(shop, context))
+    const preparing = prepare?.(toVisit(shop, context)) ?? null
+    if (preparing !== null) await preparing
     return await shop.cache.respond(context, () => {
       const result = handler(toVisit(shop, context))
       if ('location' in result) return withSecurityHeaders(shop, context, seeOther(shop, result.location))

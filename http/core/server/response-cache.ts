@@ -19,7 +19,10 @@ export const cacheSizeBytesMax = 16 * 1024 * 1024
 const entrySizeBytesMax = 1024 * 1024
 /** The memory that an entry takes besides its body, and that each of its reads adds. */
 const [entryOverheadBytes, readSizeBytes] = [3_000, 100]
-/** Responses for longer URLs are not cached, because such URLs are rarely requested twice. */
+/**
+ * Responses for longer URLs are not cached, because such URLs are rarely requested twice. The host counts too: a read whose
+ * key is a substring of the URL keeps all of it in memory.
+ */
 const urlLengthMax = 512
 /** How many URLs are remembered that a full cache has turned away. */
 const refusedMax = 8_192
@@ -146,7 +149,8 @@ export class ResponseCache {
     const reads = new ReadSet()
     const store = (representation: Representation): Response => {
       const entry = toEntry(getServedRoute(context), reads, representation, encoding)
-      this.#admit(typeof representation.body === 'string' ? this.#texts : this.#files, key, entry)
+      const entries = typeof representation.body === 'string' ? this.#texts : this.#files
+      if (url.length <= urlLengthMax) this.#admit(entries, key, entry)
       return send(entry)
     }
     const result = reads.record(() => render(encoding))
@@ -161,7 +165,7 @@ export class ResponseCache {
   /** Once it is full, the cache admits a response only on its second request, so that a crawler evicts nothing. */
   #admit(entries: LruMap<string, Entry>, key: string, entry: Entry): void {
     const sizeBytes = entry.body.length + entryOverheadBytes + entry.reads.size * readSizeBytes
-    if (key.length > urlLengthMax || sizeBytes > entrySizeBytesMax) return
+    if (sizeBytes > entrySizeBytesMax) return
     if (entries.size + sizeBytes > cacheSizeBytesMax && this.#refused.get(key) === undefined)
       return this.#refused.set(key, true)
     entries.set(key, entry, sizeBytes)

@@ -6,6 +6,7 @@ import type { Product } from '../../../../node/shop/catalog/product.ts'
 import { type Collection, toCollectionQuery } from '../../../../node/shop/collections/collection.ts'
 import type { ProductPage } from '../../../../node/shop/search/product-query.ts'
 import { SoukError } from '../../../../node/util/errors.ts'
+import { trackReads } from '../../../../node/util/read-set.ts'
 import type { SharedContext } from '../../../core/context.ts'
 import { listLimitDefault } from '../../../core/limits.ts'
 import { sharedPage, type SharedVisit } from '../../../core/routes/shared.ts'
@@ -30,21 +31,29 @@ export function toTile(collection: Collection, products: ProductPage): Tile {
   return { collection, src: image?.src }
 }
 
-/** The tiles until the catalog changes. The catalog's own cache can't hold the lists of a page of large collections. */
+/** The tiles that were loaded last. The catalog's own cache can't hold the lists of a page of large collections. */
 const knownTiles = new WeakMap<Collection, Tile & { readonly generation: number }>()
 
-function findKnownTile({ catalog }: SharedContext['node'], collection: Collection): Tile | undefined {
-  if (collection.image !== null) return { collection, src: collection.image.src }
-  const known = knownTiles.get(collection)
-  return known?.generation === catalog.generation() ? known : undefined
+/** It has no version, so every request for a cached page passes `prepareTiles`, and then compares the images. */
+const readTileImage = trackReads({
+  version: () => null,
+  read: (collection: Collection) => knownTiles.get(collection)?.src,
+})
+
+function isTileCurrent({ catalog }: SharedContext['node'], collection: Collection): boolean {
+  return collection.image !== null || knownTiles.get(collection)?.generation === catalog.generation()
 }
 
+function loadTile({ catalog, search }: SharedContext['node'], collection: Collection): void {
+  const tile = toTile(collection, search.products(toCollectionQuery(collection, 1)))
+  knownTiles.set(collection, { ...tile, generation: catalog.generation() })
+}
+
+/** Returns the tile that was loaded last. During an import, it may be older than the catalog, but not than the request. */
 function getTile(node: SharedContext['node'], collection: Collection): Tile {
-  const tile =
-    findKnownTile(node, collection) ??
-    toTile(collection, node.search.products(toCollectionQuery(collection, 1)))
-  knownTiles.set(collection, { ...tile, generation: node.catalog.generation() })
-  return tile
+  if (collection.image !== null) return { collection, src: collection.image.src }
+  if (!knownTiles.has(collection)) loadTile(node, collection)
+  return { collection, src: readTileImage(collection) }
 }
 
 /** Returns the collections on a page of the list of all. @throws `not-found` */
@@ -57,15 +66,20 @@ function listCollections({ shop, query }: SharedVisit) {
   return { page, shown, hasMore: page * listLimitDefault < published.length }
 }
 
-/** Loads the tiles of a page. Finding a first product scans the catalog, so each scan has its own turn. */
-async function loadTiles(visit: SharedVisit): Promise<void> {
-  const { node } = visit.shop
-  for (const collection of listCollections(visit).shown) {
-    if (findKnownTile(node, collection) !== undefined) continue
+/** Loads the tiles that are out of date. Finding a first product scans the catalog, so each scan has its own turn. */
+async function loadTiles(node: SharedContext['node'], collections: readonly Collection[]): Promise<void> {
+  for (const collection of collections) {
+    if (isTileCurrent(node, collection)) continue
     await setImmediate()
     await node.search.preparingLists('')
-    getTile(node, collection)
+    if (!isTileCurrent(node, collection)) loadTile(node, collection)
   }
+}
+
+function prepareTiles(visit: SharedVisit): Promise<void> | null {
+  const { node } = visit.shop
+  const { shown } = listCollections(visit)
+  return shown.every((collection) => isTileCurrent(node, collection)) ? null : loadTiles(node, shown)
 }
 
 /** Renders collections as links with their images. */
@@ -124,6 +138,6 @@ function collectionsPage(visit: SharedVisit): View {
 
 /** The storefront's pages for collections. */
 export const collectionPages = [
-  sharedPage('/collections', { cost: costs.search, prepare: loadTiles }, collectionsPage),
+  sharedPage('/collections', { cost: costs.search, prepare: prepareTiles }, collectionsPage),
   sharedPage('/collections/:handle', { cost: costs.search, search: 'nearest' }, collectionPage),
 ]

@@ -1,8 +1,10 @@
 /** Shared routes are rendered once for each change that affects them, and hold nothing about the visitor. */
 
 import fc from 'fast-check'
-import { expect, test } from 'vitest'
-import { cacheSizeBytesMax } from '../../../../http/core/server/response-cache.ts'
+import { expect, onTestFinished, test, vi } from 'vitest'
+import { RateLimiter } from '../../../../http/core/server/rate-limits/rate-limiter.ts'
+import { cacheSizeBytesMax, ResponseCache } from '../../../../http/core/server/response-cache.ts'
+import { noPrimary } from '../../../../node/util/timing.ts'
 import { configure, setStock, shippingRate } from '../../../fixtures/checkout.ts'
 import {
   asAdmin,
@@ -186,4 +188,37 @@ test('hits are charged as files, and then to the budget of their route', async (
   const statuses = []
   for (let count = 0; count < 3; count += 1) statuses.push((await fetch(`http://127.0.0.1:${port}/`)).status)
   expect(statuses).toEqual([200, 200, 429])
+})
+
+test('a response for a long host is not cached, because its reads would keep the whole URL in memory', async () => {
+  const { app } = await stockedShop()
+  const response = await fetchFrom(
+    app,
+    `http://${'a'.repeat(15_000)}/api/suggestions?q=a-text-of-some-length`,
+  )
+  expect([response.status, await readMetric(app, 'size_bytes')]).toEqual([200, 0])
+})
+
+test('a private page whose profile fails to load leaves the name in the cookie', async () => {
+  const { app } = await stockedShop()
+  const shopper = new Shopper(app)
+  await shopper.post('/register', { name: 'Ada', email: 'ada@example.org', password: 'correct horse' })
+  vi.spyOn(app.node.users, 'describe').mockRejectedValue(noPrimary('there is an election'))
+  expect([(await shopper.open('/cart')).status, shopper.cookie('souk_account')]).toEqual([200, 'Ada'])
+})
+
+test('rendering the list of collections is charged to the client', async () => {
+  const { app } = await stockedShop()
+  await put(app, 'collections/cheap', { title: 'Cheap', filter: { maxPrice: 2_000 } })
+  await fetchFrom(app, '/collections')
+  const measure = vi.spyOn(RateLimiter.prototype, 'measure')
+  const respond = vi.spyOn(ResponseCache.prototype, 'respond')
+  onTestFinished(() => void vi.restoreAllMocks())
+  let wasRunning = false
+  respond.mockImplementationOnce(() => {
+    wasRunning = measure.mock.results.at(-1)?.type === 'incomplete'
+    return new Response()
+  })
+  await fetchFrom(app, '/collections?visit=2')
+  expect(wasRunning).toBe(true)
 })

@@ -112,3 +112,15 @@ test('the list of collections shows first products’ images, and looks for them
   await put(app, 'products/shirt', { ...shirt, images: [{ src: 'https://images.example/new.jpg', alt: '' }] })
   expect(await page(app, '/collections')).toContain('new.jpg')
 })
+
+test('while the catalog keeps changing, the list of collections scans it only once for each', async () => {
+  const { app } = await stockedShop()
+  const { catalog, search } = app.node
+  for (const handle of ['a', 'b', 'c'])
+    await put(app, `collections/${handle}`, { title: handle, products: ['shirt'] })
+  let generation = 0
+  vi.spyOn(catalog, 'generation').mockImplementation(() => (generation -= 1))
+  const scans = vi.spyOn(search, 'products')
+  expect(await page(app, '/collections')).toContain('shirt.jpg')
+  expect(scans).toHaveBeenCalledTimes(3)
+})

@@ -3,6 +3,8 @@
  * four, behind password hashes, name lookups, compression, native add-ons and all other file operations of the process.
  */
 
+import { fdatasync } from 'node:fs'
+import { promisify } from 'node:util'
 import { Worker } from 'node:worker_threads'
 
 /** A thread takes 6 MB, so all but the first end after this long without work. */
@@ -77,5 +79,11 @@ class FsyncThread {
  */
 export async function fsyncOnOwnThread(descriptor: number, idleMs = spareIdleMs): Promise<void> {
   for (const thread of threads) if (thread.claim(descriptor)) return await thread.flushed(descriptor)
-  return await new FsyncThread(descriptor, threads.size === 0 ? Infinity : idleMs).flushed(descriptor)
+  try {
+    await new FsyncThread(descriptor, threads.size === 0 ? Infinity : idleMs).flushed(descriptor)
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code !== 'ERR_WORKER_INIT_FAILED') throw error
+    // The process is out of descriptors or threads. No fsync has run, and a rejection would stop the node.
+    await promisify(fdatasync)(descriptor)
+  }
 }

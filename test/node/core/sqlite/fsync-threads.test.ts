@@ -44,3 +44,19 @@ test('every fsync has its own outcome, also while spare threads end', async () =
   await fsyncOnOwnThread(descriptor)
   closeSync(descriptor)
 })
+
+test('an fsync has its outcome even if the process has no descriptors left for a thread', () => {
+  const script = `
+    import { openSync } from 'node:fs'
+    import { fsyncOnOwnThread } from '${new URL('../../../../node/core/sqlite/fsync-threads.ts', import.meta.url)}'
+    const descriptor = openSync(process.argv[1], 'w')
+    const { stdout } = process
+    try {
+      for (;;) openSync('/dev/null', 'r')
+    } catch {}
+    await fsyncOnOwnThread(descriptor)
+    await fsyncOnOwnThread(1_000_000).catch(({ code }) => stdout.write(code))`
+  const node = [process.execPath, '--input-type=module', '-e', script, join(temporaryDirectory(), 'file')]
+  const limited = ['-c', 'ulimit -n 100 && exec "$@"', 'sh', ...node]
+  expect(execFileSync('sh', limited, { encoding: 'utf8' })).toBe('EBADF')
+})

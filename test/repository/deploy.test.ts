@@ -1,10 +1,10 @@
 /** Tests that the Dockerfile, Compose file, Kubernetes manifests and systemd unit match the program. */
 
 import { spawnSync } from 'node:child_process'
-import { mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
-import { expect, test } from 'vitest'
+import { dirname, join } from 'node:path'
+import { expect, onTestFinished, test } from 'vitest'
 import { clusterFlags } from '../../cli/client.ts'
 import { systemRoutes } from '../../http/shop/cluster/api/system.ts'
 import { environmentName } from '../../node/process/command-line.ts'
@@ -105,6 +105,29 @@ test('the image has every file of the program', () => {
 test('the service may write to the backup directory that the guide uses', () => {
   const directory = /--backup-to (\/[\w/]+)/.exec(read('docs/operating.md'))?.[1]
   expect(read(unit)).toContain(`\nReadWritePaths=-${directory}\n`)
+})
+
+test('nginx keeps its cache outside the directory from which a node runs compiled code', () => {
+  const own = `/var/cache/${/^CacheDirectory=(.+)/m.exec(read(unit))?.[1]}/`
+  const [, path] = /proxy_cache_path (\S+)/.exec(read('deploy/nginx.conf')) ?? []
+  expect(path).toBeDefined()
+  expect(`${path}/`).not.toContain(own)
+})
+
+test.for([
+  [{ NODE_COMPILE_CACHE: '/own', CACHE_DIRECTORY: '/unit' }, '/own'],
+  [{ CACHE_DIRECTORY: '/unit', XDG_CACHE_HOME: '/xdg' }, '/unit'],
+  [{ XDG_CACHE_HOME: '/xdg', HOME: '/ada' }, '/xdg/souk'],
+  [{ HOME: '/ada' }, '/ada/.cache/souk'],
+  [{}, 'none'],
+] as const)('with %o, the compile cache of a package is %s', ([env, expected]) => {
+  const directory = mkdtempSync(join(tmpdir(), 'souk-package-'))
+  onTestFinished(() => rmSync(directory, { recursive: true }))
+  const [souk, node] = [join(directory, 'bin/souk'), join(directory, 'runtime/bin/node')]
+  for (const file of [souk, node]) mkdirSync(dirname(file), { recursive: true })
+  writeFileSync(souk, read('scripts/package/souk'))
+  writeFileSync(node, '#!/bin/sh\nprintf %s "${NODE_COMPILE_CACHE-none}"\n', { mode: 0o755 })
+  expect(spawnSync('/bin/sh', [souk, 'start'], { env, encoding: 'utf8' }).stdout).toBe(expected)
 })
 
 test('systemd accepts the unit without warnings', needs(linux, program('systemd-analyze', 'systemd')), () => {

@@ -111,7 +111,7 @@ ${temporary.join('')}  include ${directory}/souk.conf;
 function cacheReplacements(directory: string): Replacement[] {
   return [
     ['#cache ', ''],
-    ['/var/cache/souk', join(directory, 'cache')],
+    ['/var/cache/nginx-souk', join(directory, 'cache')],
     [
       'proxy_cache souk_cache;',
       'proxy_cache souk_cache; add_header Cache-Status $upstream_cache_status always;',

@@ -48,10 +48,10 @@ export const catalogModule = defineModule({
         price INTEGER NOT NULL,
         created_version INTEGER NOT NULL,
         tags TEXT NOT NULL,
-        json_hash INTEGER NOT NULL,
+        row_hash INTEGER NOT NULL,
         json TEXT NOT NULL
       );
-      CREATE INDEX products_hashes ON products (id, json_hash, created_version);
+      CREATE INDEX products_hashes ON products (id, row_hash, created_version);
       CREATE TABLE variants (
         id TEXT PRIMARY KEY,
         sku TEXT,

@@ -11,9 +11,15 @@ import type { VariantTable } from './variants-table.ts'
 /** Rows per query in `texts`, few enough not to block the event loop. */
 const textsPageSize = 10
 
-/** Returns the `json_hash` of a product's stored JSON: 48 bits of its SHA-256. */
-export function hashProductJson(json: string): number {
-  return Number.parseInt(hash('sha256', json, 'hex').slice(0, 12), 16)
+/** The columns of a product's row that a change rewrites, and its handle. `title` is the column `title_key`. */
+export type ProductRow = Pick<Product, 'category' | 'vendor' | 'status'> &
+  Readonly<Record<'handle' | 'title' | 'tags' | 'json', string>> & { readonly price: number }
+
+/** Returns the `row_hash` of a product: 48 bits of a SHA-256. It covers the derived columns, which may be damaged alone. */
+export function hashProductRow(row: ProductRow): number {
+  const { handle, title, category, vendor, status, price, tags, json } = row
+  const text = [handle, title, category, vendor, status, price, tags, json].join('\n')
+  return Number.parseInt(hash('sha256', text, 'hex').slice(0, 12), 16)
 }
 
 /** The `products` and `variants` tables, which are always written together. */
@@ -60,22 +66,24 @@ export class ProductTable {
     before = this.get(product.handle),
   ): void {
     this.writing.emit(product.handle)
-    const lowestPrice = Math.min(...product.variants.map((variant) => variant.price.amount))
+    const { handle, category, vendor, status } = product
+    const [title, tags] = [titleKey(product.title), JSON.stringify(product.tags)]
+    const price = Math.min(...product.variants.map((variant) => variant.price.amount))
     this.#connection.run(
-      `INSERT INTO products (handle, title_key, category, vendor, status, price, created_version, tags, json_hash, json)
+      `INSERT INTO products (handle, title_key, category, vendor, status, price, created_version, tags, row_hash, json)
        VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?)
        ON CONFLICT (handle) DO UPDATE SET title_key = excluded.title_key, category = excluded.category,
          vendor = excluded.vendor, status = excluded.status, price = excluded.price, tags = excluded.tags,
-         json_hash = excluded.json_hash, json = excluded.json`,
-      product.handle,
-      titleKey(product.title),
-      product.category,
-      product.vendor,
-      product.status,
-      lowestPrice,
+         row_hash = excluded.row_hash, json = excluded.json`,
+      handle,
+      title,
+      category,
+      vendor,
+      status,
+      price,
       product.catalogVersion,
-      JSON.stringify(product.tags),
-      hashProductJson(text),
+      tags,
+      hashProductRow({ handle, title, category, vendor, status, price, tags, json: text }),
       text,
     )
     const [id] = this.#connection.numbers('SELECT id FROM products WHERE handle = ?', product.handle)

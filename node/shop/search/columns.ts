@@ -4,7 +4,7 @@ import type { Product } from '../catalog/product.ts'
 import type { ProductTable } from '../catalog/products-table.ts'
 import { ListColumn, ensureLength } from './arrays.ts'
 import type { Cacheable, Part, TakePart } from './cache/parts.ts'
-import { Fingerprints, findRowsEnd } from './fingerprints.ts'
+import { Fingerprints, findRowsEnd, rowSql, type FingerprintedRow as Row } from './fingerprints.ts'
 import { SortedIndex, compareNumbers, compareTexts } from './sorting.ts'
 import { StringPool } from './string-pool.ts'
 
@@ -22,20 +22,6 @@ const statusCodes: { readonly [S in Product['status']]: number } = { active: 1, 
 /** After this many new categories, vendors and tags, the columns are reloaded to drop the unused ones. */
 const newNamesMax = 100_000
 
-type Row = {
-  id: number
-  status: Product['status']
-  category: string
-  vendor: string
-  price: number
-  created: number
-  title: string
-  handle: string
-  tags: string
-  json: string
-}
-const rowSql = `SELECT id, status, category, vendor, price, created_version AS created, title_key AS title, handle, tags, json
-  FROM products`
 /** Finds the prices in a product's canonical JSON, much faster than parsing it. Within a string, the quotes are escaped. */
 const pricePattern = /"price":\{"amount":(\d+)/g
 

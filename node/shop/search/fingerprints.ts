@@ -1,9 +1,12 @@
 import type { Connection } from '../../core/sqlite/connection.ts'
-import { hashProductJson } from '../catalog/products-table.ts'
+import { hashProductRow, type ProductRow } from '../catalog/products-table.ts'
 import { ensureLength } from './arrays.ts'
 
-/** What a fingerprint covers. The other columns of a product's row are derived from its JSON. */
-export type FingerprintedRow = { readonly id: number; readonly created: number; readonly json: string }
+/** What a fingerprint covers. */
+export type FingerprintedRow = ProductRow & { readonly id: number; readonly created: number }
+/** Selects `FingerprintedRow`s. */
+export const rowSql = `SELECT id, status, category, vendor, price, created_version AS created, title_key AS title, handle, tags,
+  json FROM products`
 
 const inRange = 'FROM products INDEXED BY products_hashes WHERE id >= ? AND id < ? ORDER BY id'
 
@@ -24,10 +27,10 @@ export class Fingerprints {
     this.values = values
   }
 
-  /** Hashes the text that was read. The stored hash would hide that a damaged row has been repaired. */
-  set({ id, created, json }: FingerprintedRow): void {
-    this.values = ensureLength(this.values, id + 1)
-    this.values[id] = hashProductJson(json) + created
+  /** Hashes the row that was read. The stored hash would hide that a damaged row has been repaired. */
+  set(row: FingerprintedRow): void {
+    this.values = ensureLength(this.values, row.id + 1)
+    this.values[row.id] = hashProductRow(row) + row.created
   }
 
   delete(id: number): void {
@@ -37,7 +40,7 @@ export class Fingerprints {
   /** Returns which of `count` row ids from `first` on were added, changed or deleted. It reads only an index. */
   findChanged(connection: Connection, first: number, count: number): number[] {
     const ids = connection.numbers(`SELECT id ${inRange}`, first, first + count)
-    const stored = connection.numbers(`SELECT json_hash + created_version ${inRange}`, first, first + count)
+    const stored = connection.numbers(`SELECT row_hash + created_version ${inRange}`, first, first + count)
     const changed: number[] = []
     for (let id = first, at = 0; id < first + count; id += 1)
       if ((ids[at] === id ? stored[at++] : 0) !== (this.values[id] ?? 0)) changed.push(id)

@@ -4,7 +4,7 @@ import type { Product } from '../../catalog/product.ts'
 import type { ProductTable } from '../../catalog/products-table.ts'
 import { ensureLength } from '../arrays.ts'
 import type { Cacheable, Part, TakePart } from '../cache/parts.ts'
-import { Fingerprints, findRowsEnd, type FingerprintedRow } from '../fingerprints.ts'
+import { Fingerprints, findRowsEnd, rowSql, type FingerprintedRow } from '../fingerprints.ts'
 import { english, type Language } from '../text/languages.ts'
 import { CodeIndex } from './codes.ts'
 import { allFields, fieldBitsCount, visitProductTerms } from './fields.ts'
@@ -231,8 +231,7 @@ export class TextIndex implements Cacheable {
     }
     this.loadedRows += ids.length
     const added: Postings = { terms: [], postings: [] }
-    const sql = `SELECT id, created_version AS created, json FROM products
-      WHERE id IN (SELECT value FROM json_each(?))`
+    const sql = `${rowSql} WHERE id IN (SELECT value FROM json_each(?))`
     const present = this.#connection.numbers(
       'SELECT id FROM products WHERE id IN (SELECT value FROM json_each(?))',
       JSON.stringify(ids),

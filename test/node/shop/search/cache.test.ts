@@ -150,16 +150,19 @@ test.for(['en', 'de'])('a cache in %s that has caught up equals a fresh build', 
   )
 })
 
-test('a row that was read while it was damaged is read again after its repair', async () => {
-  const machines = [createStateMachine(), createStateMachine()] as const
-  for (const machine of machines) machine.change(replace('a', { title: 'Lamp' }))
-  const [{ shop: damaged }, { shop: intact }] = machines
-  damaged['connection'].run(`UPDATE products SET json = replace(json, 'Lamp', 'Wrong')`)
-  const wrong = readResults(damaged, ['lamp'])
-  await copySnapshot(intact, damaged, 'full')
-  expect(wrong).not.toEqual(readResults(intact, ['lamp']))
-  expect(readResults(damaged, ['lamp'])).toEqual(readResults(intact, ['lamp']))
-})
+test.for([`json = replace(json, 'Lamp', 'Wrong')`, `category = 'Wrong'`, `tags = '["wrong"]'`])(
+  'a row that was read with the damage %s is read again after its repair',
+  async (damage) => {
+    const machines = [createStateMachine(), createStateMachine()] as const
+    for (const machine of machines) machine.change(replace('a', { title: 'Lamp' }))
+    const [{ shop: damaged }, { shop: intact }] = machines
+    damaged['connection'].run(`UPDATE products SET ${damage}`)
+    const wrong = readResults(damaged, ['lamp'])
+    await copySnapshot(intact, damaged, 'full')
+    expect(wrong).not.toEqual(readResults(intact, ['lamp']))
+    expect(readResults(damaged, ['lamp'])).toEqual(readResults(intact, ['lamp']))
+  },
+)
 
 test('partial results never show a product for the words of another that had its row id', async () => {
   const [writer, reader] = [memoryStores().shop, memoryStores().shop]

@@ -48,7 +48,7 @@ test('every fsync has its own outcome, also while spare threads end', async () =
 test('an fsync has its outcome even if the process has no descriptors left for a thread', () => {
   const script = `
     import { openSync } from 'node:fs'
-    import { fsyncOnOwnThread } from '${new URL('../../../../node/core/sqlite/fsync-threads.ts', import.meta.url)}'
+    import { fsyncOnOwnThread } from '${new URL('../../../../node/core/sqlite/fsync-threads.ts', import.meta.url).href}'
     const descriptor = openSync(process.argv[1], 'w')
     const { stdout } = process
     try {

@@ -219,6 +219,22 @@ describe('lists', needs(chromium), () => {
     }
   })
 
+  test('after Back, a page has its new price', async () => {
+    const { page } = await shop.visit()
+    const put = (amount: number) =>
+      fetchFrom(shop.app, '/api/admin/products/mug', {
+        method: 'PUT',
+        headers: asAdmin,
+        json: single('Mug', amount),
+      })
+    await page.goto('/products/mug')
+    await page.goto('/cart')
+    await put(777)
+    await page.goBack()
+    await page.waitForSelector('.price:has-text("$7.77")')
+    await put(500)
+  })
+
   test('after Back, a list does not have the scroll position of another sort order', async () => {
     const page = await open('/products')
     await page.setViewportSize({ width: 390, height: 400 })

@@ -31,10 +31,10 @@ serviceWorker?.addEventListener('message', ({ data: { problem } }) => {
 })
 
 // A page that is the same for everybody gets the name of the visitor's account from a cookie.
-const loginLink = document.querySelector('.login:has(+ #account)')
+const loginLink = document.querySelector('template#account')?.previousElementSibling
 let accountLinks = []
 function showAccount() {
-  if (loginLink === null) return
+  if (loginLink === undefined) return
   const [, name] = /(?:^|; )souk_account=([^;]+)/.exec(document.cookie) ?? []
   const template = document.getElementById('account')
   for (const element of [loginLink, ...accountLinks]) element.remove()
@@ -45,6 +45,20 @@ function showAccount() {
 }
 if (document.cookie.includes('souk_account=')) showAccount()
 addEventListener('pageshow', ({ persisted }) => persisted && showAccount())
+
+// Back shows a stored page without revalidating it. Reload it if it has changed since, as after a new price.
+addEventListener('pageshow', async ({ persisted }) => {
+  const isStored = persisted || performance.getEntriesByType('navigation')[0]?.type === 'back_forward'
+  if (!isStored || loginLink === undefined) return
+  // Without a connection, the page stays as it is.
+  const read = (cache) =>
+    fetch(location.href, { cache }).then(
+      ({ headers }) => headers.get('etag'),
+      () => null,
+    )
+  const [stored, current] = [await read('force-cache'), await read('no-cache')]
+  if (current !== null && current !== stored) location.reload()
+})
 
 // Each submit of an htmx form is a new change, so it needs a new idempotency key.
 document.addEventListener('htmx:config:request', ({ detail }) => {

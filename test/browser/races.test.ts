@@ -232,6 +232,7 @@ describe('lists', needs(chromium), () => {
     await put(777)
     await page.goBack()
     await page.waitForSelector('.price:has-text("$7.77")')
+    expect(new URL(page.url()).pathname).toBe('/products/mug')
     await put(500)
   })
 

@@ -47,7 +47,7 @@ if (document.cookie.includes('souk_account=')) showAccount()
 addEventListener('pageshow', ({ persisted }) => persisted && showAccount())
 
 // Back shows a stored page without revalidating it. Reload it if it has changed since, as after a new price.
-addEventListener('pageshow', async ({ persisted }) => {
+async function revalidate({ persisted }) {
   const isStored = persisted || performance.getEntriesByType('navigation')[0]?.type === 'back_forward'
   if (!isStored || loginLink === undefined) return
   // Without a connection, the page stays as it is.
@@ -58,7 +58,8 @@ addEventListener('pageshow', async ({ persisted }) => {
     )
   const [stored, current] = [await read('force-cache'), await read('no-cache')]
   if (current !== null && current !== stored) location.reload()
-})
+}
+addEventListener('pageshow', (event) => void revalidate(event))
 
 // Each submit of an htmx form is a new change, so it needs a new idempotency key.
 document.addEventListener('htmx:config:request', ({ detail }) => {

@@ -4,7 +4,13 @@ import type { Product } from '../catalog/product.ts'
 import type { ProductTable } from '../catalog/products-table.ts'
 import { ListColumn, ensureLength } from './arrays.ts'
 import type { Cacheable, Part, TakePart } from './cache/parts.ts'
-import { Fingerprints, findRowsEnd, rowSql, type FingerprintedRow as Row } from './fingerprints.ts'
+import {
+  Fingerprints,
+  findRowsEnd,
+  rowsAfterSql,
+  rowsByIdSql,
+  type FingerprintedRow as Row,
+} from './fingerprints.ts'
 import { SortedIndex, compareNumbers, compareTexts } from './sorting.ts'
 import { StringPool } from './string-pool.ts'
 
@@ -43,9 +49,6 @@ function readStep(read: () => { readonly rows: readonly Row[]; readonly isEnd: b
   }
   return true
 }
-
-/** Selects many rows in one statement, which is twice as fast as one statement per row. */
-const idInList = 'id IN (SELECT value FROM json_each(?))'
 
 /** Returns the number that represents a status in the status column, or 0 (any status) if none is given. */
 export function statusCode(status: Product['status'] | undefined): number {
@@ -209,7 +212,7 @@ export class ProductColumns implements Cacheable {
     const hasMore = readStep(() => {
       const ids = this.#dirtyIds?.values().take(queryRows).toArray() ?? []
       for (const id of ids) this.#dirtyIds?.delete(id)
-      const rows = this.#connection.all<Row>(`${rowSql} WHERE ${idInList}`, JSON.stringify(ids))
+      const rows = this.#connection.all<Row>(rowsByIdSql, JSON.stringify(ids))
       dirtyIds.push(...ids)
       changed.push(...rows)
       return { rows, isEnd: ids.length < queryRows }
@@ -288,8 +291,7 @@ export class ProductColumns implements Cacheable {
     this.#dirtyIds = new Set()
     const ids: number[] = []
     const read = () => {
-      const sql = `${rowSql} WHERE id > ? ORDER BY id LIMIT ?`
-      const rows = this.#connection.all<Row>(sql, ids.at(-1) ?? 0, queryRows)
+      const rows = this.#connection.all<Row>(rowsAfterSql, ids.at(-1) ?? 0, queryRows)
       for (const row of rows) this.#set(row)
       ids.push(...rows.map(({ id }) => id))
       this.loadedRows += rows.length

@@ -4,7 +4,7 @@ import type { Product } from '../../catalog/product.ts'
 import type { ProductTable } from '../../catalog/products-table.ts'
 import { ensureLength } from '../arrays.ts'
 import type { Cacheable, Part, TakePart } from '../cache/parts.ts'
-import { Fingerprints, findRowsEnd, rowSql, type FingerprintedRow } from '../fingerprints.ts'
+import { Fingerprints, findRowsEnd, rowsByIdSql, type FingerprintedRow } from '../fingerprints.ts'
 import { english, type Language } from '../text/languages.ts'
 import { CodeIndex } from './codes.ts'
 import { allFields, fieldBitsCount, visitProductTerms } from './fields.ts'
@@ -231,14 +231,13 @@ export class TextIndex implements Cacheable {
     }
     this.loadedRows += ids.length
     const added: Postings = { terms: [], postings: [] }
-    const sql = `${rowSql} WHERE id IN (SELECT value FROM json_each(?))`
     const present = this.#connection.numbers(
       'SELECT id FROM products WHERE id IN (SELECT value FROM json_each(?))',
       JSON.stringify(ids),
     )
     for (let at = 0; at < present.length; at += queryRows) {
       const list = JSON.stringify(present.slice(at, at + queryRows))
-      for (const row of this.#connection.all<FingerprintedRow>(sql, list)) {
+      for (const row of this.#connection.all<FingerprintedRow>(rowsByIdSql, list)) {
         const sizeBefore = dictionary.size
         this.#add(row.id, parseProduct(row.json), added)
         this.#fingerprints.set(row)

@@ -16,6 +16,7 @@ import { DnsResolver, formatAddress, type Address } from './core/network/address
 import { isSignedBy, signAs } from './core/network/identity.ts'
 import { findListenHosts } from './core/network/listen.ts'
 import { createIdentity, createTransport } from './core/network/transport.ts'
+import { checkpointThreadFailed } from './core/sqlite/checkpoints.ts'
 import { openStores, type OpenedStores } from './core/state/databases.ts'
 import { openForRecovery } from './core/state/recovery.ts'
 import { SoukNode } from './node.ts'
@@ -50,6 +51,7 @@ import { checkCurrencyFlag } from './util/currencies.ts'
 import { isSoukError } from './util/errors.ts'
 import { createIncarnationId } from './util/ids.ts'
 import type { ProcessLog } from './util/log-level.ts'
+import { ThrottledLog } from './util/throttled-log.ts'
 import { every } from './util/timing.ts'
 
 const exitFailed = 1
@@ -123,6 +125,14 @@ class NodeProcess {
     this.#logger = systemLogger({ level: logLevel, base: { node: flags.nodeConfig.node } })
     const clock = systemClock()
     const random = systemRandom()
+    const throttled = new ThrottledLog(this.#logger, 60_000, () => clock.monotonicMs())
+    checkpointThreadFailed.on((error) =>
+      throttled.log(
+        'warn',
+        { reason: String(error) },
+        'the checkpoint thread failed; checkpoints block requests',
+      ),
+    )
     this.#storage = new StorageGuard(clock, this.#logger, (error, what) => this.fail(error, what))
     this.#stores = openStores(flags.dataDirectory, {
       application,

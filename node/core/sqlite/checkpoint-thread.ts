@@ -3,13 +3,13 @@
  * last connection closes.
  */
 
-import { constants, setPriority } from 'node:os'
 import { parentPort, receiveMessageOnPort, workerData } from 'node:worker_threads'
 import Database from 'better-sqlite3'
 import { closing } from '../../util/closing.ts'
 import { StorageError, assert } from '../../util/errors.ts'
 import { checkpointStates, type CheckpointJob } from './checkpoints.ts'
 import { translateError } from './connection.ts'
+import { lowerThreadPriority } from './thread-priority.ts'
 
 /**
  * A job repeats the checkpoint at most this many times, to copy pages that were written meanwhile. SQLite reuses the WAL
@@ -33,8 +33,7 @@ function runJob({ file }: CheckpointJob): number {
   return checkpointStates.idle
 }
 
-// Lower this worker thread's CPU priority. Only on Linux, because elsewhere it would affect the whole process.
-if (process.platform === 'linux') setPriority(0, constants.priority.PRIORITY_BELOW_NORMAL)
+lowerThreadPriority()
 assert(parentPort !== null, 'this file is started as a thread')
 const queued = workerData as Int32Array
 for (;;) {
@@ -45,6 +44,8 @@ for (;;) {
   }
   Atomics.sub(queued, 0, 1)
   const job = receiveMessageOnPort(parentPort)?.message as CheckpointJob
+  const { waiting, running } = checkpointStates
+  if (Atomics.compareExchange(job.state, 0, waiting, running) !== waiting) continue
   Atomics.store(job.state, 0, runJob(job))
   Atomics.notify(job.state, 0)
 }

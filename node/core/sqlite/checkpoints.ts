@@ -1,25 +1,43 @@
 import { Worker } from 'node:worker_threads'
+import { Emitter } from '../../util/emitter.ts'
 
 /** A request to the checkpoint thread, which reports through the shared `state`. */
 export type CheckpointJob = { readonly file: string; readonly state: Int32Array }
-/** The values of `CheckpointJob.state`. */
-export const checkpointStates = { idle: 0, running: 1, failed: 2 } as const
+/** The values of `CheckpointJob.state`. The thread runs a job only if it is still `waiting`. `dropped` is a job that lost its thread. */
+export const checkpointStates = { idle: 0, waiting: 1, running: 2, failed: 3, dropped: 4 } as const
+const { idle, waiting, running, failed, dropped } = checkpointStates
+
+/** Emitted when the checkpoint thread can't start, or throws. That says nothing about the files. */
+export const checkpointThreadFailed = new Emitter<[error: unknown]>()
 
 /** The longest wait for the checkpoint thread. 64 MiB take a second or two, so a thread this slow is stuck. */
 const waitMsMax = 30_000
 
-/** One thread serves all databases. `queued` counts its waiting jobs, and is negative once it has ended for lack of any. */
+/** One thread serves all databases. `queued` counts its messages, and is negative once it has ended for lack of any. */
 let thread: { readonly worker: Worker; readonly queued: Int32Array } | null = null
+/** The states of the jobs that may not have ended. */
+const pending = new Set<Int32Array>()
 
 function createSharedInteger(): Int32Array {
   return new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT))
+}
+
+function isPending(state: Int32Array): boolean {
+  const value = Atomics.load(state, 0)
+  return value === waiting || value === running
+}
+
+function dropJobs(error: unknown): void {
+  thread = null
+  for (const state of pending) if (isPending(state)) Atomics.store(state, 0, dropped)
+  checkpointThreadFailed.emit(error)
 }
 
 function enqueue(job: CheckpointJob): void {
   if (thread === null) {
     const queued = createSharedInteger()
     const worker = new Worker(new URL('./checkpoint-thread.ts', import.meta.url), { workerData: queued })
-    worker.unref()
+    worker.on('error', dropJobs).unref()
     thread = { worker, queued }
   }
   thread.worker.postMessage(job)
@@ -31,29 +49,41 @@ function enqueue(job: CheckpointJob): void {
 /** Runs WAL checkpoints on a worker thread. On the event loop, 4,000 pages would block it for 170 ms. */
 export class Checkpointer {
   readonly #file: string
+  readonly #checkpointNow: () => void
   /** Shared memory, so that the main thread can wait for the worker synchronously. */
   readonly #state = createSharedInteger()
 
-  constructor(file: string) {
+  /** `checkpointNow` checkpoints on the event loop. */
+  constructor(file: string, checkpointNow: () => void) {
     this.#file = file
+    this.#checkpointNow = checkpointNow
   }
 
   get isIdle(): boolean {
-    return Atomics.load(this.#state, 0) === checkpointStates.idle
+    return !isPending(this.#state) && !this.hasFailed
   }
 
   /** Whether a checkpoint failed with an I/O error, which leaves the state of the file unknown. */
   get hasFailed(): boolean {
-    return Atomics.load(this.#state, 0) === checkpointStates.failed
+    return Atomics.load(this.#state, 0) === failed
   }
 
+  /** Begins a checkpoint. If the last one lost its thread, this one blocks, so that the WAL stays bounded and wipes go on. */
   begin(): void {
-    Atomics.store(this.#state, 0, checkpointStates.running)
-    enqueue({ file: this.#file, state: this.#state })
+    if (Atomics.compareExchange(this.#state, 0, dropped, idle) === dropped) return this.#checkpointNow()
+    for (const state of pending) if (!isPending(state)) pending.delete(state)
+    Atomics.store(this.#state, 0, waiting)
+    pending.add(this.#state)
+    try {
+      enqueue({ file: this.#file, state: this.#state })
+    } catch (error) {
+      dropJobs(error)
+    }
   }
 
-  /** Blocks until the worker has closed the file, so that the file can be replaced. */
+  /** Blocks until the worker has closed the file, so that the file can be replaced. It cancels a job that has not begun. */
   wait(): void {
-    Atomics.wait(this.#state, 0, checkpointStates.running, waitMsMax)
+    Atomics.compareExchange(this.#state, 0, waiting, idle)
+    Atomics.wait(this.#state, 0, running, waitMsMax)
   }
 }

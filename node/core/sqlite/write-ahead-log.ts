@@ -67,7 +67,7 @@ export class WriteAheadLog {
 
   constructor(options: WriteAheadLogOptions) {
     this.#options = options
-    this.#checkpoints = new Checkpointer(options.file)
+    this.#checkpoints = new Checkpointer(options.file, () => this.#checkpointNow())
   }
 
   get isRestarting(): boolean {
@@ -120,7 +120,7 @@ export class WriteAheadLog {
       if (isDue) this.#beginCheckpoint()
     } else if (log >= restartPages) {
       if (isAnnounced) this.#isCheckDue ||= isDue
-      else this.#finishCheckpoint()
+      else this.#checkpointNow()
     }
   }
 
@@ -157,8 +157,8 @@ export class WriteAheadLog {
     this.#isCheckDue = true
   }
 
-  /** Copies the last pages with blocking fsyncs, for a writer that does not wait for restarts. */
-  #finishCheckpoint(): void {
+  /** Copies the remaining pages with blocking fsyncs, for a writer that does not wait for restarts, or without a thread. */
+  #checkpointNow(): void {
     try {
       this.#options.database.pragma('wal_checkpoint(PASSIVE)')
     } catch (error) {

@@ -1,12 +1,12 @@
 /** The worker thread that runs the integrity check. */
 
-import { constants, setPriority } from 'node:os'
 import { parentPort, workerData } from 'node:worker_threads'
 import Database from 'better-sqlite3'
 import { closing } from '../../../util/closing.ts'
 import { RunningDigest, emptyDigest } from '../../../util/digest.ts'
 import { assert } from '../../../util/errors.ts'
 import { limitPageCache } from '../../sqlite/open.ts'
+import { lowerThreadPriority } from '../../sqlite/thread-priority.ts'
 import type { RunningDigestSpec } from '../layout.ts'
 import type { IntegrityJob, IntegrityReport } from './integrity.ts'
 
@@ -57,8 +57,7 @@ async function findDamage(job: IntegrityJob): Promise<string | null> {
   }
 }
 
-// Yield the CPU to requests and Raft. Only Linux has per-thread priorities; elsewhere this would slow the process.
-if (process.platform === 'linux') setPriority(0, constants.priority.PRIORITY_BELOW_NORMAL)
+lowerThreadPriority()
 assert(parentPort !== null, 'this file is started as a thread')
 const report: IntegrityReport[number][] = []
 for (const job of workerData as IntegrityJob[]) {

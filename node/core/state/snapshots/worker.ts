@@ -1,9 +1,9 @@
 /** The worker thread that runs one snapshot job. */
 
-import { constants, setPriority } from 'node:os'
 import { parentPort, workerData } from 'node:worker_threads'
 import { SoukError, StorageError, assert } from '../../../util/errors.ts'
 import { errorToWire } from '../../network/frames.ts'
+import { lowerThreadPriority } from '../../sqlite/thread-priority.ts'
 import { createSnapshotFile, prepareSnapshotFile } from './jobs.ts'
 import type { SerializedError, Job, JobResult } from './thread.ts'
 
@@ -21,7 +21,6 @@ function perform(job: Job): JobResult {
   }
 }
 
-// Yield the CPU to requests and Raft. Only Linux has per-thread priorities; elsewhere this would slow the process.
-if (process.platform === 'linux') setPriority(0, constants.priority.PRIORITY_BELOW_NORMAL)
+lowerThreadPriority()
 assert(parentPort !== null, 'this file is started as a thread')
 parentPort.postMessage(perform(workerData as Job))

@@ -53,7 +53,9 @@ test('an fsync has its outcome even if the process has no descriptors left for a
     const { stdout } = process
     try {
       for (;;) openSync('/dev/null', 'r')
-    } catch {}
+    } catch (error) {
+      if (error.code !== 'EMFILE') throw error
+    }
     await fsyncOnOwnThread(descriptor)
     await fsyncOnOwnThread(1_000_000).catch(({ code }) => stdout.write(code))`
   const node = [process.execPath, '--input-type=module', '-e', script, join(temporaryDirectory(), 'file')]

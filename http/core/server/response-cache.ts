@@ -88,7 +88,7 @@ export class ResponseCache {
   readonly counts = { hits: 0, misses: 0 }
   readonly #deps: Dependencies
   readonly #texts = new LruMap<string, Entry>(cacheSizeBytesMax)
-  /** Files have their own limit, so that the photos of a large catalog can't evict its pages. */
+  /** The routes on the `files` budget have their own limit, so that photos and cheap requests can't evict pages. */
   readonly #files = new LruMap<string, Entry>(cacheSizeBytesMax)
   readonly #refused = new LruMap<string, true>(refusedMax)
 
@@ -149,7 +149,8 @@ export class ResponseCache {
     const reads = new ReadSet()
     const store = (representation: Representation): Response => {
       const entry = toEntry(getServedRoute(context), reads, representation, encoding)
-      const entries = typeof representation.body === 'string' ? this.#texts : this.#files
+      const { cost } = entry.route.spec
+      const entries = cost !== 'free' && cost.budget === 'files' ? this.#files : this.#texts
       if (url.length <= urlLengthMax) this.#admit(entries, key, entry)
       return send(entry)
     }

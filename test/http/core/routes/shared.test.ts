@@ -181,6 +181,17 @@ test('a crawler neither grows the cache beyond its limit nor evicts a page', asy
   expect(await readMetric(app, 'size_bytes')).toBeLessThanOrEqual(cacheSizeBytesMax)
 })
 
+test('drawings, which exist under any name and cost little, evict no page', { tags: 'scale' }, async () => {
+  const { app } = await stockedShop()
+  await fetchFrom(app, '/products/shirt')
+  // An entry takes at least 3,000 bytes, and a full cache admits it on its second request.
+  for (let count = 0; count < 2 * (cacheSizeBytesMax / 3_000); count += 1)
+    await fetchFrom(app, `/drawings/${count >> 1}.svg`)
+  const before = await readMetric(app, 'misses_total')
+  await fetchFrom(app, '/products/shirt')
+  expect(await readMetric(app, 'misses_total')).toBe(before)
+})
+
 test('hits are charged as files, and then to the budget of their route', async () => {
   const once = { address: { perSecond: 1e-6, burst: 1 } }
   const { app } = await stockedShop({ http: { budgets: { search: once, files: once } } })

@@ -345,6 +345,8 @@ class NodeProcess {
 
 /** Starts a node and resolves once it listens. It runs until a signal stops the process. @throws UsageError */
 export async function runNode(flags: NodeFlags, variables: Variables): Promise<void> {
+  // One small buffer keeps its whole pool in memory, which is 64 KiB by default.
+  Buffer.poolSize = 8 * 1024
   await new NodeProcess(flags, variables).run()
 }
 
@@ -364,5 +366,4 @@ export { readReloadableConfig }
 export { requestEnrollment } from './core/network/enrollment.ts'
 export { peekClusterId } from './core/state/storage.ts'
 export { checkBucket } from './process/backup-target.ts'
-export { limitGarbage } from './process/idle-gc.ts'
 export { restoreFile, restoreFrom, verifyRestorable } from './process/restore.ts'

@@ -16,10 +16,9 @@ export const command = defineCommand({
   flags: nodeFlags,
   async run({ flags, variables }) {
     const checked = checkFlags(flags)
-    const { limitGarbage, runNode } = await import('../../node/main.ts')
+    const { runNode } = await import('../../node/main.ts')
     await runNode(checked, variables)
     // Writes a missing compile cache now, when it holds the functions that a start needs and no others, instead of at exit.
     flushCompileCache()
-    limitGarbage()
   },
 })

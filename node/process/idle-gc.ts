@@ -23,18 +23,6 @@ export function processHeap(): Heap {
 }
 
 /**
- * Limits the garbage that the process keeps. Call it after the start: with this V8 flag, V8 rejects the compiled code that
- * Node.js has for its own modules (findings/node-v8-flag-voids-builtin-cache.sh).
- */
-export function limitGarbage(): void {
-  setFlagsFromString('--heap-growing-percent=25')
-  // V8 computes its limit at the end of a collection, and the last one allowed four times the live data.
-  processHeap().collect()
-  // One small buffer keeps its whole pool in memory, which is 64 KiB by default.
-  Buffer.poolSize = 8 * 1024
-}
-
-/**
  * Returns a callback that takes the load once per second, and forces a GC when the node goes idle with a lot of garbage or
  * right after startup. It does so no more often, because a forced GC discards optimized code (see README.md).
  */

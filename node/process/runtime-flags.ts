@@ -3,4 +3,11 @@
  * (see README.md). They must be on the command line: `NODE_OPTIONS` rejects some, and V8 creates its heap before any code
  * runs. `scripts/souk` repeats them, and `scripts/package/souk` those that a bundle needs.
  */
-export const runtimeFlags = ['--no-memory-reducer', '--max-semi-space-size=8', '--preserve-symlinks'] as const
+export const runtimeFlags = [
+  '--no-memory-reducer',
+  '--max-semi-space-size=8',
+  '--initial-old-space-size=64',
+  '--heap-growing-percent=25',
+  '--no-parallel-scavenge',
+  '--preserve-symlinks',
+] as const

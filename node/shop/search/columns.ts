@@ -257,7 +257,6 @@ export class ProductColumns implements Cacheable {
   }
 
   #clear(): void {
-    this.loadedRows += 1
     this.#fingerprints = new Fingerprints()
     this.end = 0
     this.title = []
@@ -288,6 +287,7 @@ export class ProductColumns implements Cacheable {
   /** Loads all rows, and then sorts them once. Merging each step's rows into the indexes would take quadratic time. */
   *#loadAll(): Generator<void, void> {
     this.#clear()
+    this.loadedRows += 1
     this.#dirtyIds = new Set()
     const ids: number[] = []
     const read = () => {

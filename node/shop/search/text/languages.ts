@@ -1,6 +1,7 @@
 /** What the search knows about each language. Stemmers other than the English one are loaded on demand. */
 
 import { stemmer as stemEnglish } from '@orama/stemmers/english'
+import { LruMap } from '../../../util/lru.ts'
 import { fold } from './characters.ts'
 
 /** Tells which words are forms of one another: those with the same stem, and those that `inflect` lists. */
@@ -10,7 +11,7 @@ export type Language = {
   /** Returns the folded stem of a normalized word. Null if the language has no stemmer. */
   readonly stem: ((word: string) => string) | null
   /** Returns possible other forms of a folded word. */
-  readonly inflect: (word: string) => string[]
+  readonly inflect: (word: string) => readonly string[]
   /** Whether the language writes compounds as one word, as German does. */
   readonly hasCompounds: boolean
 }
@@ -51,8 +52,20 @@ function inflectEnglish(word: string): string[] {
   )
 }
 
+/** The forms of recent words. Finding them stems up to 24 candidates, and a search asks for each word several times. */
+const englishForms = new LruMap<string, readonly string[]>(1_000)
+
 /** The language of a shop that has set none. */
-export const english: Language = { code: 'en', stem: null, inflect: inflectEnglish, hasCompounds: false }
+export const english: Language = {
+  code: 'en',
+  stem: null,
+  inflect(word) {
+    const forms = englishForms.get(word) ?? inflectEnglish(word)
+    englishForms.set(word, forms)
+    return forms
+  },
+  hasCompounds: false,
+}
 
 type StemmerModule = { readonly stemmer: (word: string) => string }
 const norwegian = () => import('@orama/stemmers/norwegian')

@@ -150,6 +150,17 @@ test.for(['en', 'de'])('a cache in %s that has caught up equals a fresh build', 
   )
 })
 
+test('a restore of current rows leaves nothing to save', async () => {
+  const [writer, reader] = [memoryStores().shop, memoryStores().shop]
+  for (const shop of [writer, reader]) put(shop, product('lamp', 1))
+  readResults(writer, ['lamp'])
+  await copyStructures(writer, reader)
+  const count = () => [reader.productColumns.loadedRows, reader.textIndex.loadedRows]
+  const restored = count()
+  readResults(reader, ['lamp'])
+  expect(count()).toEqual(restored)
+})
+
 test.for([`json = replace(json, 'Lamp', 'Wrong')`, `category = 'Wrong'`, `tags = '["wrong"]'`])(
   'a row that was read with the damage %s is read again after its repair',
   async (damage) => {

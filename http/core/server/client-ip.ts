@@ -2,6 +2,7 @@ import { isIPv4, isIPv6, type BlockList } from 'node:net'
 import type { Context } from 'hono'
 import ipaddr from 'ipaddr.js'
 import type { Logger } from '../../../node/util/clock.ts'
+import { LruMap } from '../../../node/util/lru.ts'
 import type { TokenSigner } from '../auth/tokens.ts'
 import { getIncoming, type Incoming } from '../routes/input.ts'
 
@@ -35,10 +36,6 @@ function parseForwardedEntry(entry: string): string | null {
   return canonicalize(address)
 }
 
-function includes(list: BlockList, address: string): boolean {
-  return list.check(address, isIPv4(address) ? 'ipv4' : 'ipv6')
-}
-
 /** Maps an IPv6 address to its /56 prefix, which one household often owns. An IPv4 address is returned unchanged. */
 function toNetwork(address: string): string {
   if (!address.includes(':')) return address
@@ -60,6 +57,8 @@ export function computeClientId(signer: TokenSigner, network: string): string {
 export class ClientIpResolver {
   readonly #options: ClientOptions
   readonly #logger: Logger
+  /** Whether recent addresses are trusted proxies. `BlockList.check` creates a native object for each call. */
+  readonly #verdicts = new LruMap<string, boolean>(1_000)
   #hasWarned = false
 
   constructor(options: ClientOptions, logger: Logger) {
@@ -84,8 +83,14 @@ export class ClientIpResolver {
   }
 
   isProxy(address: string | undefined): boolean {
-    const known = canonicalize(address ?? '')
-    return known !== null && includes(this.#options.trustedProxies, known)
+    if (address === undefined) return false
+    let isTrusted = this.#verdicts.get(address)
+    if (isTrusted === undefined) {
+      const known = canonicalize(address)
+      isTrusted = known !== null && this.#options.trustedProxies.check(known, isIPv4(known) ? 'ipv4' : 'ipv6')
+      this.#verdicts.set(address, isTrusted)
+    }
+    return isTrusted
   }
 
   /** Returns whether the client uses HTTPS, according to the socket, a trusted proxy, or else the public URL. */
@@ -106,7 +111,7 @@ export class ClientIpResolver {
       const address = parseForwardedEntry(entry)
       if (address === null) break
       client = address
-      if (!includes(this.#options.trustedProxies, address)) break
+      if (!this.isProxy(address)) break
     }
     return client
   }

@@ -12,11 +12,11 @@ const lengthMin = 1_200
  */
 const chunkSize = 4_096
 const input = Buffer.allocUnsafeSlow(256 * 1024)
-/** Compression levels for dynamic responses: 0.2 ms per page. One level higher doubles that and saves only 5%. */
-const fast = {
-  br: { chunkSize, params: { [constants.BROTLI_PARAM_QUALITY]: 3 } },
-  gzip: { chunkSize, level: 3 },
-} as const
+/**
+ * Compression levels for dynamic responses. Level 3 takes 0.2 ms per page, and one level higher doubles that to save 5%.
+ * Level 1 takes half the time for 8% more bytes, which suits a response that is sent only once.
+ */
+const levels = { cached: 3, once: 1 } as const
 /** Levels for static files, which are compressed once. */
 const best = { br: { params: { [constants.BROTLI_PARAM_QUALITY]: 11 } }, gzip: { level: 9 } } as const
 
@@ -52,11 +52,18 @@ export function isWorthCompressing(text: string | Uint8Array): boolean {
 }
 
 /** Compresses synchronously at a low level, for dynamic responses. */
-export function compressFast(text: string | Uint8Array, encoding: Encoding): Buffer<ArrayBuffer> {
+export function compressFast(
+  text: string,
+  encoding: Encoding,
+  use: keyof typeof levels,
+): Buffer<ArrayBuffer> {
   // A UTF-16 code unit takes at most three bytes.
-  const fits = typeof text === 'string' && 3 * text.length <= input.length
+  const fits = 3 * text.length <= input.length
   const bytes = fits ? input.subarray(0, input.write(text)) : text
-  return encoding === 'br' ? brotliCompressSync(bytes, fast.br) : gzipSync(bytes, fast.gzip)
+  const level = levels[use]
+  return encoding === 'br'
+    ? brotliCompressSync(bytes, { chunkSize, params: { [constants.BROTLI_PARAM_QUALITY]: level } })
+    : gzipSync(bytes, { chunkSize, level })
 }
 
 /** Compresses at the highest level on the thread pool, for static files. */
@@ -85,5 +92,5 @@ export function compressResponse(response: Response, accepted: string | string[]
   if (text === undefined || encoding === null) return response
   const { status, headers } = response
   headers.set('Content-Encoding', encoding)
-  return new Response(compressFast(text, encoding), { status, headers })
+  return new Response(compressFast(text, encoding, 'once'), { status, headers })
 }

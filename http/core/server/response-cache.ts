@@ -72,7 +72,7 @@ function toEntry(
       headers['Vary'] = 'Accept-Encoding'
       encoding = accepted
     }
-    if (encoding !== null) body = compressFast(body, encoding)
+    if (encoding !== null) body = compressFast(body, encoding, 'cached')
   }
   if (typeof body === 'string') body = Buffer.from(body)
   const contentHeaders: HeaderList = { 'Content-Type': given.type, 'Content-Length': String(body.length) }

@@ -6,11 +6,11 @@ import type { Cluster } from '../cluster.ts'
 import { defineScenario, mapAll, noise, privateMemoryAims, type Run } from '../scenario.ts'
 import { Storefront, createPhotos } from '../visit/storefront.ts'
 
-const counts = { photos: 48, warmUp: 600, rounds: 3, round: 200 }
+const counts = { photos: 48, warmUp: 800, rounds: 3, round: 400 }
 const visitors = 16
 const visitsPerChange = 200
-/** Long enough for the checks that follow a start, and for a collection of their garbage. */
-const restMs = 12_000
+/** Long enough for the checks that follow a start, for a collection of their garbage, and for idle threads to end. */
+const restMs = 45_000
 
 /** Restarts the nodes, so that their memory is that of serving, and not of resizing or copying photos. */
 async function restart(cluster: Cluster): Promise<void> {

@@ -9,7 +9,7 @@ import { getHeader } from '../http.ts'
 import { defineScenario, noise, type Bound, type Run } from '../scenario.ts'
 import { addLamp, checkCart, createGuests, createOrder, cycle, type Guest } from '../shop.ts'
 
-const rounds = 4
+const rounds = 6
 /** The time for deferred work to end before the other cluster's round begins. */
 const settleMs = 1_000
 const guestsPerCheck = 50

@@ -18,7 +18,7 @@ export const command = defineCommand({
     const checked = checkFlags(flags)
     const { runNode } = await import('../../node/main.ts')
     await runNode(checked, variables)
-    // Writes a missing compile cache now, when it holds the functions that a start needs and no others, instead of at exit.
+    // Writes a missing compile cache now and frees its buffers. Node.js would do so at exit, which a killed node never reaches.
     flushCompileCache()
   },
 })

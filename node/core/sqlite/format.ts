@@ -6,7 +6,7 @@ import { closeSync, fstatSync, openSync, readSync } from 'node:fs'
  * The format of a data directory and of a backup. Increase it only for a change that no migration covers, and name the
  * last commit with the previous format below. All smaller numbers are taken.
  */
-export const formatVersion = 104
+export const formatVersion = 105
 const lastCommits: { readonly [version: number]: string } = {
   100: 'c9a528cd',
   101: '2f8c3a0c',

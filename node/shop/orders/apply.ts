@@ -328,6 +328,6 @@ export function applyOrderPlace(tables: OrderRows, intent: OrderIntent, position
   if (discount !== undefined)
     tables.discounts.use(discount, order.id, discount.isOncePerCustomer ? toCustomer(tables, order) : null)
   const { client } = intent.terms
-  if (client !== undefined) tables.unpaid.put(order.id, client, listUnpaidItems(tables, intent, discount))
+  if (client !== undefined) tables.unpaid.put(index, client, listUnpaidItems(tables, intent, discount))
   return result
 }

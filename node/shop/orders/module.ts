@@ -72,7 +72,7 @@ export const ordersModule = defineModule({
         is_held INTEGER NOT NULL DEFAULT 0
       ) WITHOUT ROWID;
       CREATE INDEX payment_deadlines_by_due ON payment_deadlines (due_ms) WHERE is_held = 0;
-      CREATE TABLE unpaid_orders ("order" TEXT PRIMARY KEY, client TEXT NOT NULL, json TEXT NOT NULL) WITHOUT ROWID;
+      CREATE TABLE unpaid_orders (log_index INTEGER PRIMARY KEY, client TEXT NOT NULL, json TEXT NOT NULL);
       CREATE TABLE unpaid_totals (
         client TEXT NOT NULL, kind TEXT NOT NULL, item TEXT NOT NULL, count INTEGER NOT NULL,
         PRIMARY KEY (client, kind, item)

@@ -1,5 +1,5 @@
 import type { Connection } from '../../core/sqlite/connection.ts'
-import type { OrderId } from '../../util/ids.ts'
+import type { LogIndex, OrderId } from '../../util/ids.ts'
 
 /** Units of a variant, or uses of a discount. `item` is the id of either. */
 export type UnpaidItem = {
@@ -10,7 +10,7 @@ export type UnpaidItem = {
 
 /**
  * Tables `unpaid_orders`, with what each order takes while it is neither paid nor shipped, and `unpaid_totals`, with the sums
- * for each client. No other table names an order's client.
+ * for each client. No other table names an order's client. The key is the order's log index, so that new rows share a page.
  */
 export class UnpaidTable {
   readonly #connection: Connection
@@ -29,22 +29,24 @@ export class UnpaidTable {
 
   /** Returns the client of an order, or null once it is paid, shipped or canceled. */
   getClient(order: OrderId): string | null {
-    const sql = 'SELECT client FROM unpaid_orders WHERE "order" = ?'
+    const sql = 'SELECT client FROM unpaid_orders JOIN orders USING (log_index) WHERE id = ?'
     return this.#connection.one<{ client: string }>(sql, order)?.client ?? null
   }
 
-  put(order: OrderId, client: string, items: readonly UnpaidItem[]): void {
-    const sql = 'INSERT INTO unpaid_orders ("order", client, json) VALUES (?, ?, ?)'
-    this.#connection.run(sql, order, client, JSON.stringify(items))
+  /** Records what the order with a log index takes. */
+  put(index: LogIndex, client: string, items: readonly UnpaidItem[]): void {
+    const sql = 'INSERT INTO unpaid_orders (log_index, client, json) VALUES (?, ?, ?)'
+    this.#connection.run(sql, index, client, JSON.stringify(items))
     this.#add(client, items, 1)
   }
 
   /** Forgets an order, and its client unless that has other unpaid orders. */
   delete(order: OrderId): void {
-    const sql = 'SELECT client, json FROM unpaid_orders WHERE "order" = ?'
-    const row = this.#connection.one<{ client: string; json: string }>(sql, order)
+    const sql = `SELECT log_index AS "index", client, unpaid_orders.json
+      FROM unpaid_orders JOIN orders USING (log_index) WHERE id = ?`
+    const row = this.#connection.one<{ index: LogIndex; client: string; json: string }>(sql, order)
     if (row === undefined) return
-    this.#connection.run('DELETE FROM unpaid_orders WHERE "order" = ?', order)
+    this.#connection.run('DELETE FROM unpaid_orders WHERE log_index = ?', row.index)
     this.#add(row.client, JSON.parse(row.json) as UnpaidItem[], -1)
     this.#connection.run('DELETE FROM unpaid_totals WHERE client = ? AND count = 0', row.client)
   }

@@ -44,7 +44,8 @@ type Render = (encoding: Encoding | null) => Representation | Response | Promise
 type Entry = {
   readonly route: ServedRoute
   readonly reads: ReadSet
-  readonly body: Uint8Array<ArrayBuffer>
+  /** A text becomes bytes only when it is cached, because buffers make V8 run full garbage collections sooner. */
+  readonly body: Representation['body']
   /** The headers that describe the body, which a 304 omits. */
   readonly contentHeaders: HeaderList
   readonly headers: HeaderList
@@ -74,12 +75,10 @@ function toEntry(
     }
     if (encoding !== null) body = compressFast(body, encoding, 'cached')
   }
-  if (typeof body === 'string') body = Buffer.from(body)
-  const contentHeaders: HeaderList = { 'Content-Type': given.type, 'Content-Length': String(body.length) }
+  const length = String(Buffer.byteLength(body))
+  const contentHeaders: HeaderList = { 'Content-Type': given.type, 'Content-Length': length }
   if (encoding !== null) contentHeaders['Content-Encoding'] = encoding
-  // A part of a larger buffer would keep all of it in memory.
-  const own = body.length === body.buffer.byteLength ? body : new Uint8Array(body)
-  return { route, reads, body: own, contentHeaders, headers }
+  return { route, reads, body, contentHeaders, headers }
 }
 
 /** The one cache of a node for pages, API responses, assets and images. `README.md` in `http/` has the design. */
@@ -165,11 +164,14 @@ export class ResponseCache {
 
   /** Once it is full, the cache admits a response only on its second request, so that a crawler evicts nothing. */
   #admit(entries: LruMap<string, Entry>, key: string, entry: Entry): void {
-    const sizeBytes = entry.body.length + entryOverheadBytes + entry.reads.size * readSizeBytes
+    const sizeBytes = Buffer.byteLength(entry.body) + entryOverheadBytes + entry.reads.size * readSizeBytes
     if (sizeBytes > entrySizeBytesMax) return
     if (entries.size + sizeBytes > cacheSizeBytesMax && this.#refused.get(key) === undefined)
       return this.#refused.set(key, true)
-    entries.set(key, entry, sizeBytes)
+    const bytes = typeof entry.body === 'string' ? Buffer.from(entry.body) : entry.body
+    // A part of a larger buffer would keep all of it in memory.
+    const body = bytes.length === bytes.buffer.byteLength ? bytes : new Uint8Array(bytes)
+    entries.set(key, { ...entry, body }, sizeBytes)
   }
 
   #toReply(entry: Entry, incoming: Incoming | undefined, ifNoneMatch: string | undefined) {

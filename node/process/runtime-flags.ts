@@ -7,7 +7,7 @@ export const runtimeFlags = [
   '--no-memory-reducer',
   '--max-semi-space-size=8',
   '--initial-old-space-size=64',
-  '--heap-growing-percent=25',
+  '--heap-growing-percent=50',
   '--no-parallel-scavenge',
   '--preserve-symlinks',
 ] as const

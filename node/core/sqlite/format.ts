@@ -12,6 +12,7 @@ const lastCommits: { readonly [version: number]: string } = {
   101: '2f8c3a0c',
   102: 'ab15db18',
   103: '988e2c6a',
+  104: '79dc14b2',
 }
 const lastCommitBefore100 = 'c16ba47a'
 /** Older formats also used all numbers above this one. */

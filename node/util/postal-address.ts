@@ -19,3 +19,10 @@ export const addressSchema = z.object({
 })
 /** A shipping address with its recipient. */
 export type Address = z.infer<typeof addressSchema>
+
+/** Schema of the address to which an invoice is made out. */
+export const billingAddressSchema = addressSchema.omit({ phone: true }).extend({
+  company: text().max(200).optional(),
+  /** With its country's prefix and without spaces, such as `ATU12345678`. */
+  vatId: text().max(30).optional(),
+})

@@ -92,7 +92,7 @@ function linesHtml({ i18n, money, lines, isTaxed }: Sheet): Html | '' {
 
 function shippingFact({ i18n, money, shipping, isTaxed }: Sheet): Fact | false {
   if (shipping === null) return false
-  const rates = shipping.rates.map((rate) => i18n.percent(rate)).join(', ')
+  const rates = shipping.shares.map(({ rate }) => i18n.percent(rate)).join(', ')
   const tax = isTaxed && shipping.amount > 0 ? html`<small>${i18n.t('sheet.tax')} ${rates}</small>` : ''
   return [html`${i18n.t('sheet.shippingCost', { name: shipping.name })}${tax}`, money(shipping.amount)]
 }

@@ -1,8 +1,10 @@
 import { z } from 'zod'
+import { bankAccountSchema } from '../../util/bank-account.ts'
 import { orderIdSchema, text } from '../../util/id-schemas.ts'
 import { currencySchema } from '../../util/money.ts'
-import { addressSchema } from '../../util/postal-address.ts'
-import { sellerSchema } from '../quotes/checkout-settings.ts'
+import { addressSchema, billingAddressSchema } from '../../util/postal-address.ts'
+import { exemptionSchema } from '../quotes/exemption.ts'
+import { sellerSchema } from '../quotes/seller.ts'
 import { taxLineSchema } from '../quotes/totals.ts'
 
 /** Longest number of a document. */
@@ -27,7 +29,9 @@ export const invoiceSchema = z.object({
   paidAt: text().nullable(),
   amountDue: z.int(),
   /** For an invoice of an order with a payment method: that method, and the merchant's instructions if money is due. */
-  payment: z.object({ method: text(), instructions: text() }).optional(),
+  payment: z
+    .object({ method: text(), instructions: text(), account: bankAccountSchema.optional() })
+    .optional(),
   issuedAt: text(),
   /** The shop's time zone at `issuedAt`. The document's dates are in it. */
   timeZone: text(),
@@ -37,13 +41,21 @@ export const invoiceSchema = z.object({
   seller: sellerSchema,
   /** The shop's country. The address of a buyer in it is printed without a country. */
   sellerCountry: text().nullable(),
-  /** Null if the order has no contact, or if it was erased. */
-  buyer: addressSchema.omit({ phone: true }).nullable(),
+  /** The country to which the goods went. The shop's own for a pickup, and for an order without a country. */
+  destinationCountry: text().nullable(),
+  /** The country whose tax was charged. It is the shop's own if the shop charges its home rate in the EU. */
+  taxCountry: text().nullable(),
+  /** Why the destination has no tax. */
+  exemption: exemptionSchema.optional(),
+  /** Null if the order has no contact, or if it was erased. `recipient` is set if the goods went to another address. */
+  buyer: billingAddressSchema
+    .extend({ recipient: addressSchema.omit({ phone: true }).optional() })
+    .nullable(),
   /** Set if the customer was erased, and `buyer` is only kept for the retention period. */
   erasure: z.literal('retained').optional(),
   currency: currencySchema,
   pricesIncludeTax: z.boolean(),
-  /** `amount` is after the line's share of the discount. */
+  /** `amount` is after the line's share of the discount. In a credit note, a line with the quantity 0 is a price reduction. */
   lines: z.array(
     z.object({
       title: text(),
@@ -55,7 +67,10 @@ export const invoiceSchema = z.object({
     }),
   ),
   discountCode: text().nullable(),
-  shipping: z.object({ name: text(), amount: z.int(), rates: z.array(text()) }).nullable(),
+  /** `shares` divides `amount` among the tax rates. */
+  shipping: z
+    .object({ name: text(), amount: z.int(), shares: z.array(z.object({ rate: text(), amount: z.int() })) })
+    .nullable(),
   /** The restocking fee that a credit note deducts. */
   fee: z.int().optional(),
   /** What a credit note gives beyond its lines and shipping. It is negative if earlier credit notes gave part of their value. */

@@ -2,8 +2,8 @@
 
 import { tryParseJson } from '../../util/json.ts'
 import type { Invoice, InvoiceDraft } from '../invoices/invoice.ts'
-import type { Seller } from '../quotes/checkout-settings.ts'
-import { sum } from '../quotes/rounding.ts'
+import { allocate, sum } from '../quotes/rounding.ts'
+import type { Seller } from '../quotes/seller.ts'
 import { computeCredit, computeRemainder, requestAll, type Credit } from '../quotes/totals.ts'
 import { getAmountDue, getLedger, getQuote, isUnpaid, listCredits } from './ledger.ts'
 import type { OrderRecord } from './order.ts'
@@ -22,14 +22,18 @@ function toAmounts(order: OrderRecord, part: Credit): Amounts {
     const { title, sku, unitPrice } = order.lines[line]!
     return { title, sku, quantity, unitPrice, amount, rate: priced[line]!.rate }
   })
-  const rates = shipping.map(({ rate }) => rate)
+  const amounts = allocate(
+    part.shipping ?? 0,
+    shipping.map(({ amount }) => amount),
+  )
+  const shares = shipping.map(({ rate }, index) => ({ rate, amount: amounts[index]! }))
   const itemized = sum(lines.map(({ amount }) => amount)) + (part.shipping ?? 0) - (part.fee ?? 0)
   return {
     pricesIncludeTax,
     lines,
     discountCode: discountCode?.code ?? null,
     shipping:
-      part.shipping === null ? null : { name: shippingMethod?.name ?? '', amount: part.shipping, rates },
+      part.shipping === null ? null : { name: shippingMethod?.name ?? '', amount: part.shipping, shares },
     ...(part.fee === undefined ? {} : { fee: part.fee }),
     adjustment: (pricesIncludeTax ? part.total : sum(part.taxes.map(({ net }) => net))) - itemized,
     taxes: part.taxes,
@@ -126,6 +130,8 @@ export function issueDocuments(
       texts,
       seller: issuer,
       sellerCountry: settings.country,
+      destinationCountry: order.contact?.country ?? settings.country,
+      taxCountry: order.contact?.country ?? settings.country,
       ...toBuyer(order, invoice),
       currency: order.currency,
       ...toAmounts(order, part),

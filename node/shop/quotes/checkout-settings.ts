@@ -4,6 +4,7 @@ import { z } from 'zod'
 import { text } from '../../util/id-schemas.ts'
 import { percentSchema, priceAmountSchema } from '../../util/money.ts'
 import { taxClassSchema } from '../catalog/variant.ts'
+import { sellerSchema } from './seller.ts'
 
 /** Longest name of a shipping method, in characters. */
 export const shippingMethodLengthMax = 80
@@ -68,18 +69,6 @@ export const taxRateSchema = z.object({
 })
 /** The tax rate of one class of goods at a destination. */
 export type TaxRate = z.infer<typeof taxRateSchema>
-
-/** Schema of the seller as invoices name it. */
-export const sellerSchema = z.object({
-  name: text().min(1).max(200),
-  /** The postal address, with line breaks. */
-  address: text().max(1_000),
-  taxId: text().max(100),
-  /** Text for the foot of each invoice, such as a register entry or the reason why no tax is charged. */
-  note: text().max(2_000),
-})
-/** The seller as invoices name it. */
-export type Seller = z.infer<typeof sellerSchema>
 
 /** Schema of the checkout settings. */
 export const checkoutSettingsSchema = z.object({

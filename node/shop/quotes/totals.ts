@@ -5,7 +5,13 @@ import { text } from '../../util/id-schemas.ts'
 import { allocate, parsePercent, scale, sum, wholePercent } from './rounding.ts'
 
 /** Schema of the net amount that is taxed at one rate, and its tax. */
-export const taxLineSchema = z.object({ rate: text(), net: z.int(), tax: z.int() })
+export const taxLineSchema = z.object({
+  rate: text(),
+  net: z.int(),
+  tax: z.int(),
+  /** The named taxes, such as GST and PST, whose rates and amounts sum to `rate` and `tax`. Absent for one unnamed tax. */
+  parts: z.array(z.object({ name: text(), rate: text(), tax: z.int() })).optional(),
+})
 /** The net amount that is taxed at one rate, and its tax. */
 export type TaxLine = z.infer<typeof taxLineSchema>
 

@@ -1,7 +1,7 @@
 /** Validates the addresses that API clients send. */
 
 import type { Contact } from '../../../crdt/order-details.ts'
-import type { TaxRate } from '../../../node/shop/quotes/checkout-settings.ts'
+import { listCountryRates } from '../../../node/shop/quotes/tax.ts'
 import { isEmail, toStoredEmail } from '../../../node/util/email.ts'
 import type { SoukError } from '../../../node/util/errors.ts'
 import { type FieldError, invalidRequest } from '../../../node/util/field-errors.ts'
@@ -25,11 +25,30 @@ function isPartial({ address, city, region, postalCode }: Address): boolean {
 }
 
 /** Returns whether leaving a field out of the address could avoid one of the shop's tax rates. */
-export function decidesTax({ node }: AppContext, { country, region }: Address, name: string): boolean {
-  const rates = node.quotes.settings().value.taxRates.filter((rate) => rate.country === country)
+export function decidesTax({ node }: AppContext, { country = '', region }: Address, name: string): boolean {
+  const settings = node.quotes.settings().value
+  const rates = listCountryRates(settings, country)
+  if (settings.postalRates?.countries.includes(country) === true)
+    return name === 'region' || name === 'postalCode'
   if (name === 'region') return rates.some((rate) => rate.region !== null)
-  const mayApply = (rate: TaxRate): boolean => region === undefined || (rate.region ?? region) === region
-  return name === 'postalCode' && rates.some((rate) => rate.postalPrefix !== null && mayApply(rate))
+  const applying = rates.filter((rate) => region === undefined || (rate.region ?? region) === region)
+  if (name === 'city') return applying.some((rate) => rate.city !== undefined)
+  return (
+    name === 'postalCode' &&
+    applying.some((rate) => rate.postalPrefix !== null && rate.exemption === undefined)
+  )
+}
+
+/** Returns whether leaving a field out of the address could avoid a shipping rate for a part of its country, or a place that is left out. */
+function decidesShipping({ node }: AppContext, { country }: Address, name: string): boolean {
+  const { shippingRates } = node.quotes.settings().value
+  return shippingRates
+    .flatMap(({ only = [], except = [] }) => [...only, ...except])
+    .some(
+      (place) =>
+        place.country === country &&
+        name === (place.postalCodes === null ? place.region && 'region' : 'postalCode'),
+    )
 }
 
 /** The API accepts any text as a telephone number or an email, so only real ones are normalized. */
@@ -49,7 +68,7 @@ function describeInvalid(name: string, country: string): string {
 
 /**
  * Returns an address or a contact as it is stored, and an error for each field that breaks its country's rules. Without a
- * country there are no rules. An address in free text, or with neither street nor city, needs only the fields that decide its tax.
+ * country there are no rules. An address in free text, or with neither street nor city, needs only the fields that decide its tax and shipping.
  */
 export function readAddress<Given extends Contact>(
   shop: AppContext,
@@ -61,7 +80,8 @@ export function readAddress<Given extends Contact>(
   if (country === undefined) return { address: cleaned, errors: [] }
   const { address, problems } = checkAddress(cleaned)
   const isRequired = (name: string): boolean =>
-    !isPartial(given) || (!isForQuote && decidesTax(shop, address, name))
+    !isPartial(given) ||
+    (!isForQuote && (decidesTax(shop, address, name) || decidesShipping(shop, address, name)))
   const errors = Object.entries(problems)
     .filter(([name, problem]) => problem === 'invalid' || isRequired(name))
     .map(([name, problem]) => ({

@@ -1,15 +1,18 @@
 /** Checks the places in the checkout settings against the address rules, because a rate that no address matches is never charged. */
 
-import type { CheckoutSettings, TaxRate } from '../../../node/shop/quotes/checkout-settings.ts'
+import type { CheckoutSettings } from '../../../node/shop/quotes/checkout-settings.ts'
+import type { TaxRate } from '../../../node/shop/quotes/tax-rate.ts'
 import { findSettingsErrors, normalizeSettings } from '../../../node/shop/quotes/validation.ts'
 import { isCountry } from '../../../node/util/countries.ts'
 import { requireValid, type FieldError } from '../../../node/util/field-errors.ts'
+import { normalizePostalCode } from './postal-codes.ts'
 import { findRegion, listRegions } from './regions.ts'
 import { getAddressRules } from './rules.ts'
 
 type Place = Pick<CheckoutSettings, 'country' | 'region'>
 
-function withRegionCode<Located extends Place>(place: Located): Located {
+/** Returns a place with its region as a code, if the country lists it. */
+export function withRegionCode<Located extends Place>(place: Located): Located {
   const { country, region } = place
   if (country === null || region === null) return place
   return { ...place, region: findRegion(country, region)?.code ?? region }
@@ -25,13 +28,38 @@ function* checkRegion(prefix: string, { country, region }: Place): Generator<Fie
   yield { path: `${prefix}region`, message }
 }
 
-function* checkPostalPrefix(prefix: string, { country, postalPrefix }: TaxRate): Generator<FieldError> {
-  if (postalPrefix === null || !isCountry(country)) return
-  const path = `${prefix}postalPrefix`
+function* checkPostalCodes(path: string, country: string, codes: string | null): Generator<FieldError> {
+  if (codes === null || !isCountry(country)) return
   const rules = getAddressRules(country).postalCode
   if (rules === null) yield { path, message: `addresses in ${country} have no postal code` }
-  else if (/[A-Z]/.test(postalPrefix) && !/[A-Z]/.test(rules.pattern))
+  else if (/[A-Z]/.test(codes) && !/[A-Z]/.test(rules.pattern))
     yield { path, message: `postal codes in ${country} have only digits` }
+}
+
+/** Yields the errors of a tax rate's place. `prefix` begins their paths. */
+export function* checkTaxPlace(prefix: string, rate: TaxRate): Generator<FieldError> {
+  yield* checkRegion(prefix, rate)
+  yield* checkPostalCodes(`${prefix}postalPrefix`, rate.country, rate.postalPrefix)
+}
+
+function* checkShippingPlaces({ shippingRates }: CheckoutSettings): Generator<FieldError> {
+  for (const [index, rate] of shippingRates.entries())
+    for (const list of ['only', 'except'] as const)
+      for (const [position, place] of (rate[list] ?? []).entries()) {
+        const prefix = `shippingRates.${index}.${list}.${position}.`
+        yield* checkRegion(prefix, place)
+        yield* checkPostalCodes(`${prefix}postalCodes`, place.country, place.postalCodes)
+      }
+}
+
+function* checkHome(settings: CheckoutSettings): Generator<FieldError> {
+  const { country, postalCode } = settings
+  yield* checkRegion('', settings)
+  if (
+    postalCode !== null &&
+    (!isCountry(country ?? '') || normalizePostalCode(country!, postalCode) === null)
+  )
+    yield { path: 'postalCode', message: 'must be a postal code of the shop’s country' }
 }
 
 /**
@@ -40,14 +68,17 @@ function* checkPostalPrefix(prefix: string, { country, postalPrefix }: TaxRate):
  */
 export function prepareSettings(typed: CheckoutSettings): CheckoutSettings {
   const normalized = withRegionCode(normalizeSettings(typed))
-  const settings = { ...normalized, taxRates: normalized.taxRates.map(withRegionCode) }
+  const shippingRates = normalized.shippingRates.map(({ only, except, ...rate }) => ({
+    ...rate,
+    ...(only && { only: only.map(withRegionCode) }),
+    ...(except && { except: except.map(withRegionCode) }),
+  }))
+  const settings = { ...normalized, shippingRates, taxRates: normalized.taxRates.map(withRegionCode) }
   requireValid([
     ...findSettingsErrors(settings),
-    ...checkRegion('', settings),
-    ...settings.taxRates.flatMap((rate, index) => [
-      ...checkRegion(`taxRates.${index}.`, rate),
-      ...checkPostalPrefix(`taxRates.${index}.`, rate),
-    ]),
+    ...checkHome(settings),
+    ...checkShippingPlaces(settings),
+    ...settings.taxRates.flatMap((rate, index) => [...checkTaxPlace(`taxRates.${index}.`, rate)]),
   ])
   return settings
 }

@@ -19,7 +19,9 @@ import { listMailProblems } from '../mail/admin/problems.ts'
 import { orderLink, refusalMessages, orderCells } from '../orders/admin/components.ts'
 import { reviewNotice } from '../orders/admin/review.ts'
 import { listStripeProblems } from '../payments/admin/stripe.ts'
+import { taxGapsNotice } from '../quotes/tax-gaps.ts'
 import { checklistSection } from '../setup/admin.ts'
+import { countSampleItems } from '../setup/sample.ts'
 import { soldOutSection } from '../stock/admin/summaries.ts'
 import { isFailing } from '../webhooks/admin.ts'
 import { openWithdrawalItems } from '../withdrawals/admin.ts'
@@ -206,8 +208,13 @@ async function dashboardView(visit: AdminVisit): Promise<View> {
   const date = shop.branding.english.date(shop.now(), fullDate)
   const noSales = notice('Sales figures are temporarily unavailable.')
   const name = staff.name === defaultAdminName ? '' : ` · ${staff.name}`
+  // The checklist asks for the sample's rates to be replaced first.
+  const taxNotice =
+    countSampleItems(shop, 'taxRates') > 0 && checklist !== ''
+      ? ''
+      : taxGapsNotice(shop.node.quotes.settings().value)
   const body = html`${pageHead(html`Dashboard <small>${date}${name}</small>`)}
-    ${reviewNotice(dashboard.review)} ${checklist}
+    ${reviewNotice(dashboard.review)} ${taxNotice} ${checklist}
     ${sales === null ? noSales : html`${figuresHtml(shop, sales)} ${chartsHtml(shop, sales)}`}
     <div class="columns even">
       ${toShipHtml(shop, toShip)}

@@ -8,7 +8,9 @@ import {
   type Discount,
   type DiscountStatus,
 } from '../../../node/shop/discounts/discount.ts'
+import { listMethodNames } from '../../../node/shop/quotes/shipping.ts'
 import { formatCount } from '../../../node/util/format-count.ts'
+import { omitUndefined } from '../../../node/util/id-schemas.ts'
 import { Temporal } from '../../../node/util/temporal.ts'
 import type { AppContext } from '../../core/context.ts'
 import { type AdminVisit, adminPage } from '../../core/routes/admin-page.ts'
@@ -17,9 +19,9 @@ import { capitalize } from '../../core/ui/admin-components.ts'
 import { searchInput, pageHead, addLink, listTable } from '../../core/ui/admin-lists.ts'
 import { nextPageLink } from '../../core/ui/components.ts'
 import { editPages, toRecordPaths } from '../../core/ui/forms/editor.ts'
-import { section, pair } from '../../core/ui/forms/fields.ts'
+import { checkbox, fieldGroup, listChecked, pair, section, toChecked } from '../../core/ui/forms/fields.ts'
 import { doneNotice } from '../../core/ui/forms/form-page.ts'
-import { Invalid } from '../../core/ui/forms/input.ts'
+import { Input, Invalid } from '../../core/ui/forms/input.ts'
 import { InputTypes } from '../../core/ui/forms/inputs.ts'
 import { formatMoney } from '../../core/ui/forms/numbers.ts'
 import { toDay } from '../../core/ui/i18n/days.ts'
@@ -58,7 +60,10 @@ function statusBadge({ now }: AppContext, discount: Discount): Html {
 }
 
 function describeValue(shop: AppContext, { value }: Discount): string {
-  if (value.type === 'free-shipping') return 'Free shipping'
+  if (value.type === 'free-shipping') {
+    const limit = value.priceMax === undefined ? '' : ` up to ${formatMoney(shop, value.priceMax)}`
+    return `Free shipping${value.methods ? `: ${value.methods.join(', ')}` : ''}${limit}`
+  }
   return `${value.type === 'percent' ? shop.i18n.percent(value.percent) : formatMoney(shop, value.amount)} off`
 }
 
@@ -120,7 +125,29 @@ async function listView(visit: AdminVisit): Promise<View> {
   return { title: 'Discounts', body }
 }
 
-function valueInput(input: InputTypes, { node }: AppContext) {
+/** Returns a checkbox for each shipping method, and for each that the code names although it is gone. */
+function methodsInput(
+  { node }: AppContext,
+  stored: Discount['value'] | undefined,
+): Input<string[] | undefined> {
+  const named = (stored?.type === 'free-shipping' && stored.methods) || []
+  const names = new Set([...listMethodNames(node.quotes.settings().value.shippingRates), ...named])
+  const prefix = 'method.'
+  const intro = html`<p class="intro">
+    Without a method or a highest price, the code pays only for the cheapest delivery within your country.
+  </p>`
+  return new Input<string[] | undefined>({
+    format: (methods = []) => toChecked(methods, prefix),
+    parse: (typed) => listChecked(typed, prefix),
+    render: (form) =>
+      html`<div class="field-methods">
+        ${fieldGroup(form, 'methods', 'Pays for these methods, to any country', [intro, [...names].map((name) => checkbox(form, prefix + name, name))])}
+      </div>`,
+  })
+}
+
+function valueInput(input: InputTypes, shop: AppContext, stored: Discount['value'] | undefined) {
+  const { node } = shop
   const hint = node.quotes.settings().value.pricesIncludeTax ? 'Including tax.' : 'Before tax.'
   const parts = {
     type: input.radios('Type', [
@@ -132,12 +159,22 @@ function valueInput(input: InputTypes, { node }: AppContext) {
     amount: input
       .money('Amount', { hint, missing: 'Enter an amount.' })
       .onlyIf(({ type }) => type === 'amount'),
+    methods: methodsInput(shop, stored),
+    priceMax: input
+      .money('Highest shipping price', { hint: 'A method that costs more is not free.' })
+      .default(undefined),
   }
   return input
-    .group(parts, ({ type, percent, amount }) => [type, pair(percent, amount)])
-    .refine(({ percent, amount }): Discount['value'] => {
+    .group(parts, ({ type, percent, amount, methods, priceMax }) => [
+      type,
+      pair(percent, amount),
+      methods,
+      priceMax,
+    ])
+    .refine(({ percent, amount, methods = [], priceMax }): Discount['value'] => {
       if (percent !== null) return { type: 'percent', percent }
-      return amount === null ? { type: 'free-shipping' } : { type: 'amount', amount }
+      if (amount !== null) return { type: 'amount', amount }
+      return { type: 'free-shipping', ...(methods.length > 0 && { methods }), ...omitUndefined({ priceMax }) }
     })
 }
 
@@ -174,7 +211,7 @@ const formPages = editPages({
   initial: () => ({ value: { value: { type: 'percent' }, isEnabled: true } }),
   inputs: (input, { shop, stored }) => ({
     code: stored ? input.fixed(stored.value.code) : input.text('Code', codeOptions).refine(normalizeCode),
-    value: valueInput(input, shop),
+    value: valueInput(input, shop, stored?.value.value),
     subtotalMin: input.money('Minimum order', { hint: 'Before the discount and shipping.' }).optional(),
     usesMax: input
       .integer('Total uses', 1, usesLimitMax, { hint: 'A canceled order gives its use back.' })

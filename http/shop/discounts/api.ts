@@ -3,6 +3,7 @@ import type { Context } from 'hono'
 import {
   discountCodeLengthMax,
   discountStatuses,
+  freeShippingMethodsMax,
   getDiscountStatus,
   normalizeCode,
   type Discount,
@@ -45,7 +46,17 @@ const discountBody = z.strictObject({
   value: z.discriminatedUnion('type', [
     z.strictObject({ type: z.literal('percent'), percent: percentBody }),
     z.strictObject({ type: z.literal('amount'), amount: moneyBody.describe('It includes tax if prices do') }),
-    z.strictObject({ type: z.literal('free-shipping') }),
+    z
+      .strictObject({
+        type: z.literal('free-shipping'),
+        methods: z
+          .array(z.string())
+          .max(freeShippingMethodsMax)
+          .optional()
+          .describe('The names of the methods that it pays for'),
+        priceMax: moneyBody.optional().describe('It pays for no method that costs more'),
+      })
+      .describe('Without a limit, it pays only for the cheapest delivery within the shop’s country'),
   ]),
   enabled: z.boolean().default(true),
   subtotalMin: optionalMoneyBody.describe('The smallest subtotal, before the discount'),
@@ -63,7 +74,11 @@ const discountResponse = responseObject('Discount', {
   value: z.discriminatedUnion('type', [
     z.object({ type: z.literal('percent'), percent: z.string() }),
     z.object({ type: z.literal('amount'), amount: moneyResponse }),
-    z.object({ type: z.literal('free-shipping') }),
+    z.object({
+      type: z.literal('free-shipping'),
+      methods: z.array(z.string()).optional(),
+      priceMax: moneyResponse.optional(),
+    }),
   ]),
   enabled: z.boolean(),
   subtotalMin: optionalMoneyResponse,

@@ -126,10 +126,19 @@ export const orderExportQuery = orderFilterQuery.extend(reportQuery.shape)
 /** The response schema of a credit. */
 export const creditResponse = responseObject('Credit', {
   lines: z.array(
-    z.object({ line: z.int().describe('An index into `lines`'), quantity: z.int(), amount: moneyResponse }),
+    z.object({
+      line: z.int().describe('An index into `lines`'),
+      quantity: z.int().describe('0 for a price reduction'),
+      amount: moneyResponse,
+    }),
   ),
   shipping: optionalMoneyResponse,
   fee: moneyResponse.optional().describe('The restocking fee that was deducted'),
+  unassigned: taxesResponse
+    .optional()
+    .describe(
+      'The part of `taxes` that names nothing. It is negative where `lines` or `shipping` take over an earlier amount',
+    ),
   taxes: taxesResponse,
   total: moneyResponse,
 })

@@ -1,12 +1,11 @@
 import { z } from '@hono/zod-openapi'
-import {
-  initialCheckoutSettings as initial,
-  shippingRatesMax,
-  taxRateSchema,
-  taxRatesMax,
-} from '../../../node/shop/quotes/checkout-settings.ts'
+import { initialCheckoutSettings as initial } from '../../../node/shop/quotes/checkout-settings.ts'
+import { exemptionSchema } from '../../../node/shop/quotes/exemption.ts'
+import { placesMax, shippingRatesMax } from '../../../node/shop/quotes/shipping.ts'
+import { taxPartsMax, taxRateSchema, taxRatesMax } from '../../../node/shop/quotes/tax-rate.ts'
 import type { EventFormat } from '../../core/events.ts'
 import { largeJsonSizeBytesMax } from '../../core/limits.ts'
+import { administrator } from '../../core/routes/endpoint.ts'
 import {
   optionalMoneyBody,
   optionalMoneyResponse,
@@ -15,13 +14,28 @@ import {
   moneyBody,
   encode,
 } from '../../core/routes/money.ts'
+import { requestObject } from '../../core/routes/request-schemas.ts'
+import { responseObject } from '../../core/routes/response-schemas.ts'
 import { singletonEndpoints } from '../../core/routes/setting-endpoints.ts'
 import { prepareSettings } from '../addresses/tax-places.ts'
+import { tableSizeBytesMax } from './tax-table/read.ts'
+import { saveTable } from './tax-table/save.ts'
 
 // These schemas give types and defaults. `prepareSettings` normalizes and checks the values.
 const trimmed = z.string().trim().max(2_000)
 const optionalText = trimmed.nullable().default(null)
 const optionalInteger = z.int().nullable().default(null)
+
+const placesBody = z
+  .array(
+    z.strictObject({
+      country: trimmed,
+      region: optionalText,
+      postalCodes: optionalText.describe('A postal code, its start, or a range such as `25980...25999`'),
+    }),
+  )
+  .max(placesMax)
+  .optional()
 
 const shippingRateBody = z.strictObject({
   name: trimmed.describe('The shipping method. Rates with the same name are its tiers, and must not overlap'),
@@ -29,6 +43,14 @@ const shippingRateBody = z.strictObject({
     .array(trimmed)
     .max(300)
     .describe('ISO 3166-1 alpha-2 codes. `*` stands for every country that no rate names'),
+  only: placesBody.describe(
+    'In the countries of these places, the rate covers only them. There it replaces less specific rates with its name',
+  ),
+  except: placesBody.describe('The places that the rate does not cover'),
+  pickup: z
+    .strictObject({ instructions: trimmed })
+    .optional()
+    .describe('The customer collects the order, which is taxed at the shop’s location'),
   price: moneyBody,
   freeFrom: optionalMoneyBody.describe('The subtotal, after the discount, from which the rate is free'),
   weightGramsOver: optionalInteger.describe('The rate covers only heavier orders'),
@@ -39,11 +61,27 @@ const shippingRateBody = z.strictObject({
 })
 
 const taxRateBody = z.strictObject({
-  country: trimmed.describe('ISO 3166-1 alpha-2 code'),
+  country: trimmed.describe(
+    'ISO 3166-1 alpha-2 code. `*` stands for every place without a rate, except within the shop’s EU',
+  ),
   region: optionalText.describe('A state or province of the country, such as `NY`'),
   postalPrefix: optionalText.describe('The start of a postal code'),
+  city: trimmed.optional().describe('Beside `postalPrefix`, it only chooses among the rates of that code'),
   taxClass: optionalText.describe('The `taxClass` of variants. Null is the standard class'),
   rate: percentBody,
+  parts: z
+    .array(z.strictObject({ name: trimmed, rate: percentBody, skipsShipping: z.boolean().optional() }))
+    .max(taxPartsMax)
+    .optional()
+    .describe('The named taxes, such as GST and PST, whose rates add up to `rate`'),
+  exemption: z
+    .strictObject({ reason: z.enum(exemptionSchema.shape.reason.options), note: trimmed.default('') })
+    .optional()
+    .describe('For a standard rate of 0: why there is no tax. Invoices print `note`, or else the reason'),
+  deductsHomeTax: z
+    .boolean()
+    .optional()
+    .describe('For a standard rate of 0: the tax of the shop’s location comes off prices that include it'),
   shipping: z
     .enum(taxRateSchema.shape.shipping.options)
     .default('goods')
@@ -62,6 +100,7 @@ const sellerBody = z.strictObject({
 const settingsBody = z.strictObject({
   country: optionalText.describe('Where the shop is. Rates need it, and estimates are for it'),
   region: optionalText,
+  postalCode: optionalText,
   timeZone: trimmed.default(initial.timeZone).describe('An IANA time zone'),
   pricesIncludeTax: z.boolean().default(initial.pricesIncludeTax),
   seller: sellerBody.nullable().default(null).describe('Without a seller, no invoices are issued'),
@@ -97,12 +136,26 @@ const settingsBody = z.strictObject({
     .array(shippingRateBody)
     .max(shippingRatesMax)
     .default([])
-    .describe('Without any rate, shipping is free and goes to every country'),
+    .describe(
+      'Without any rate, shipping is free and goes to every country. The checkout lists the methods in this order',
+    ),
   taxRates: z
     .array(taxRateBody)
     .max(taxRatesMax)
     .default([])
     .describe('For each tax class, the rate with the longest postal prefix applies, then one with a region'),
+  euVat: z
+    .enum(['home', 'destination'])
+    .nullable()
+    .default(null)
+    .describe(
+      'For a shop in the EU: whose rates apply in other member states. One without a rate gets the shop’s own',
+    ),
+  postalRates: z
+    .object({ count: z.int(), countries: z.array(z.string()) })
+    .nullable()
+    .default(null)
+    .describe('The imported rates by postal code. Ignored in a request'),
 })
 
 /** Returns the schema of a response that has every field of a request body. */
@@ -126,7 +179,12 @@ const checkoutSettingsResponse = requireAll(settingsBody, {
     }),
   ),
   taxRates: z.array(
-    requireAll(taxRateBody, { rate: z.string().describe('A percentage, as exact decimal text') }),
+    requireAll(taxRateBody, {
+      rate: z.string().describe('A percentage, as exact decimal text'),
+      parts: z
+        .array(z.object({ name: z.string(), rate: z.string(), skipsShipping: z.boolean().optional() }))
+        .optional(),
+    }),
   ),
 }).openapi('CheckoutSettings')
 
@@ -145,10 +203,26 @@ export const checkoutSettingsRoutes = singletonEndpoints('/api/admin/checkout-se
   response: checkoutSettingsResponse,
   read: ({ node }) => node.quotes.settings(),
   write: async ({ shop, body }, ifMatch) => {
-    const value = prepareSettings(body)
+    const value = prepareSettings({ ...body, postalRates: shop.node.quotes.settings().value.postalRates })
     return { value, revision: await shop.node.quotes.configure(value, ifMatch ?? undefined) }
   },
   serialize: ({ value }, { node }) => encode(checkoutSettingsResponse, value, node.catalog.currency()),
+})
+
+/** The endpoint that imports a table of tax rates. */
+export const taxImportRoute = administrator('settings:write').post('/api/admin/tax-rates/import', {
+  summary: 'Import a tax table. It replaces the rates of the countries and tax classes that it has',
+  bodySizeBytesMax: tableSizeBytesMax,
+  body: requestObject('TaxTable', { csv: z.string().describe('In the columns of WooCommerce or of Souk') }),
+  responses: {
+    200: responseObject('TaxImport', {
+      rates: z.int().describe('How many rates are now in `taxRates` of the checkout settings'),
+      postalRates: z.int().describe('How many are in the table by postal code'),
+      repeated: z.int().describe('The skipped rows, which have the place and priority of an earlier one'),
+    }),
+  },
+  problems: ['precondition-failed', 'no-primary', 'outcome-unknown'],
+  handler: ({ shop, body }) => saveTable(shop, body.csv, 'csv'),
 })
 
 /** The `data` of the `checkout-settings.*` events. */

@@ -1,7 +1,7 @@
 import { defineFeature } from '../../core/feature.ts'
 import { tagged } from '../../core/routes/endpoint.ts'
 import { appendTo } from '../../core/ui/assets/sources.ts'
-import { checkoutSettingsRoutes, checkoutSettingsEvents } from './admin-api.ts'
+import { checkoutSettingsRoutes, checkoutSettingsEvents, taxImportRoute } from './admin-api.ts'
 import { countryPickerScript } from './admin/country-picker.ts'
 import { generalPages } from './admin/general.ts'
 import { shippingPages } from './admin/shipping.ts'
@@ -11,7 +11,14 @@ import { quoteRoutes } from './store-api.ts'
 
 /** A cart's totals, and the settings for checkout, shipping and tax. */
 export const quotesFeature = defineFeature({
-  routes: [tagged('cart', quoteRoutes), checkoutSettingsRoutes, generalPages, shippingPages, taxPages],
+  routes: [
+    tagged('cart', quoteRoutes),
+    checkoutSettingsRoutes,
+    taxImportRoute,
+    generalPages,
+    shippingPages,
+    taxPages,
+  ],
   menu: [
     { section: 'settings', position: 40, href: '/admin/checkout', label: 'Checkout' },
     { section: 'settings', position: 60, href: '/admin/shipping', label: 'Shipping' },

@@ -6,19 +6,34 @@ import {
   discountRefusalSchema,
   normalizeCode,
 } from '../../../node/shop/discounts/discount.ts'
-import { shippingMethodLengthMax } from '../../../node/shop/quotes/checkout-settings.ts'
+import { exemptionSchema } from '../../../node/shop/quotes/exemption.ts'
+import { shippingMethodLengthMax } from '../../../node/shop/quotes/shipping.ts'
 import { moneyResponse, optionalMoneyResponse } from '../../core/routes/money.ts'
 import { timeField, responseObject } from '../../core/routes/response-schemas.ts'
 
 /** The response schema of the taxes of a quote, a credit or an invoice. */
 export const taxesResponse = z
-  .array(z.object({ rate: z.string().describe('A percentage'), net: moneyResponse, tax: moneyResponse }))
+  .array(
+    z.object({
+      rate: z.string().describe('A percentage'),
+      net: moneyResponse,
+      tax: moneyResponse,
+      parts: z
+        .array(z.object({ name: z.string(), rate: z.string(), tax: moneyResponse }))
+        .optional()
+        .describe('The named taxes, such as GST and PST, that add up to `rate` and `tax`'),
+    }),
+  )
   .describe('The net amount and the tax at each rate')
 /** The response schema of a shipping method with its price. */
 export const shippingOptionResponse = responseObject('ShippingOption', {
   name: z.string(),
   price: moneyResponse,
   deliveryDays: z.object({ min: z.int(), max: z.int() }).nullable(),
+  pickup: z
+    .object({ instructions: z.string() })
+    .optional()
+    .describe('Set if the customer collects the order'),
 })
 /** The response fields of the totals of a cart or an order. */
 export const totalsFields = {
@@ -29,6 +44,14 @@ export const totalsFields = {
   shipping: z.union([shippingOptionResponse, z.null()]),
   taxes: taxesResponse,
   tax: moneyResponse,
+  exemption: z
+    .object({ reason: z.enum(exemptionSchema.shape.reason.options), note: z.string() })
+    .optional()
+    .describe('Why the destination has no tax'),
+  isHomeTaxDeducted: z
+    .literal(true)
+    .optional()
+    .describe('The lines cost less than in the catalog, because the tax of the shop’s location came off'),
   total: moneyResponse.describe('With discount, shipping and tax'),
 }
 
@@ -44,7 +67,7 @@ export const choiceFields = {
     .min(1)
     .max(shippingMethodLengthMax)
     .optional()
-    .describe('The `name` of a shipping option. Defaults to the cheapest'),
+    .describe('The `name` of a shipping option. Defaults to the first'),
   discountCode: z
     .string()
     .overwrite(normalizeCode)
@@ -65,7 +88,9 @@ export const discountRefusalResponse = responseObject('DiscountRefusal', {
 export const shippingRefusalResponse = responseObject('ShippingRefusal', {
   reason: z
     .enum(['country-not-served', 'no-rate', 'method-unavailable'])
-    .describe('No rate has the country; none covers this weight and value; or the chosen method does not'),
+    .describe(
+      'No rate has the country; none covers this address, weight and value; or the chosen method does not',
+    ),
 })
 
 /** The fields of the problems `discount-invalid` and `not-shippable`. */

@@ -1,5 +1,6 @@
-import type { Quote, ShippingOption } from '../../../node/shop/quotes/quote.ts'
+import type { Quote } from '../../../node/shop/quotes/quote.ts'
 import { sum } from '../../../node/shop/quotes/rounding.ts'
+import type { ShippingOption } from '../../../node/shop/quotes/shipping.ts'
 import type { TaxLine } from '../../../node/shop/quotes/totals.ts'
 import type { Currency } from '../../../node/util/currencies.ts'
 import type { AppContext } from '../../core/context.ts'
@@ -10,21 +11,22 @@ export type CartQuote = ReturnType<AppContext['node']['quotes']['estimate']>
 
 /** Serializes the net amount and the tax at each rate. */
 function serializeTaxes(taxes: readonly TaxLine[], currency: Currency) {
-  return taxes.map(({ rate, net, tax }) => ({
+  return taxes.map(({ rate, net, tax, parts }) => ({
     rate,
     net: serializeMoney(net, currency),
     tax: serializeMoney(tax, currency),
+    ...(parts && { parts: parts.map((part) => ({ ...part, tax: serializeMoney(part.tax, currency) })) }),
   }))
 }
 
 /** Serializes a shipping method with its price. */
-export function serializeShippingOption({ name, price, deliveryDays }: ShippingOption, currency: Currency) {
-  return { name, price: serializeMoney(price, currency), deliveryDays }
+export function serializeShippingOption(option: ShippingOption, currency: Currency) {
+  return { ...option, price: serializeMoney(option.price, currency) }
 }
 
 /** Serializes a quote as `totalsFields`. */
 export function serializeTotals(quote: Quote, currency: Currency) {
-  const { pricesIncludeTax, shippingMethod, taxes } = quote
+  const { pricesIncludeTax, shippingMethod, taxes, exemption, isHomeTaxDeducted } = quote
   return {
     pricesIncludeTax,
     subtotal: serializeMoney(quote.subtotal, currency),
@@ -33,6 +35,8 @@ export function serializeTotals(quote: Quote, currency: Currency) {
     shipping: shippingMethod && serializeShippingOption(shippingMethod, currency),
     taxes: serializeTaxes(taxes, currency),
     tax: serializeMoney(sum(taxes.map(({ tax }) => tax)), currency),
+    ...(exemption && { exemption }),
+    ...(isHomeTaxDeducted && { isHomeTaxDeducted }),
     total: serializeMoney(quote.total, currency),
   }
 }

@@ -23,10 +23,10 @@ const quoteResponse = responseObject('Quote', {
   hash: z.string().describe('Identifies the cart and this total, for `POST /api/orders`'),
   shippingOptions: z
     .array(shippingOptionResponse)
-    .describe('Cheapest first. Empty if no rate applies or is needed'),
+    .describe('In the merchant’s order. Empty if no rate applies or is needed'),
   shippingRefusal: z
     .union([shippingRefusalResponse, z.null()])
-    .describe('Why this order would be refused. The totals have the cheapest option, if there is one'),
+    .describe('Why this order would be refused. The totals have the first option, if there is one'),
   discountRefusal: z
     .union([discountRefusalResponse, z.null()])
     .describe('Why the code does not apply. The totals are without it'),

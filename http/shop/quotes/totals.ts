@@ -1,5 +1,6 @@
 import { html } from 'hono/html'
 import type { Quote } from '../../../node/shop/quotes/quote.ts'
+import { listNamedTaxes } from '../../../node/shop/quotes/totals.ts'
 import { type Fact, factList } from '../../core/ui/components.ts'
 import type { I18n } from '../../core/ui/i18n/messages.ts'
 import type { Html } from '../../core/ui/layouts/layout.ts'
@@ -18,16 +19,18 @@ export function listTotals(
 ): { before: Amount[]; included: Amount[] } {
   const { pricesIncludeTax, discountCode, shippingMethod } = quote
   const money = (amount: number): string => i18n.money(amount, currency)
-  const taxes = quote.taxes
-    .filter(({ rate }) => rate !== '0')
-    .map(({ rate, tax }) => ({
-      label: i18n.t(pricesIncludeTax ? 'totals.taxIncluded' : 'totals.tax', { rate: i18n.percent(rate) }),
-      value: money(tax),
-    }))
+  const taxes = listNamedTaxes(quote.taxes).map(({ name, rate, tax }) => {
+    const key = pricesIncludeTax ? 'taxIncluded' : 'tax'
+    const label = i18n.t(name === null ? `totals.${key}` : `totals.${key}Named`, {
+      name: name ?? '',
+      rate: i18n.percent(rate),
+    })
+    return { label, value: money(tax) }
+  })
   const added: Amount[] = []
   if (discountCode !== null) {
-    const isFreeShipping = quote.discount === 0 && shippingMethod?.price === 0
-    const value = isFreeShipping ? i18n.t('totals.freeShipping') : `−${money(quote.discount)}`
+    const withoutAmount = shippingMethod?.price === 0 ? 'totals.freeShipping' : 'totals.noEffect'
+    const value = quote.discount === 0 ? i18n.t(withoutAmount) : `−${money(quote.discount)}`
     added.push({ label: i18n.t('totals.discount', { code: discountCode.code }), value })
   }
   if (shippingMethod !== null) {

@@ -11,7 +11,7 @@ import type { FormValues } from '../../core/ui/forms/fields.ts'
 import { settingsHead } from '../../core/ui/forms/form-page.ts'
 import { attempt } from '../../core/ui/forms/submission.ts'
 import type { Html, View } from '../../core/ui/layouts/layout.ts'
-import { readChecklist, setSkipped, stepIds, type Checklist, type Step } from './checklist.ts'
+import { isSkippable, readChecklist, setSkipped, stepIds, type Checklist, type Step } from './checklist.ts'
 import { keepSample, partsExceptRates, removeSample } from './sample.ts'
 
 const path = '/admin/setup'
@@ -55,7 +55,7 @@ function actionsHtml({ id, status, title }: Step, { sample }: Checklist, from: s
           button('delete-rates', 'Delete', 'secondary', `sample ${id} rates`),
         ]
       : []),
-    button('skip', 'Skip', 'link'),
+    isSkippable(id) ? button('skip', 'Skip', 'link') : '',
   ]
   return html`<form class="inline" method="post" action="${path}/skip">
     ${hidden({ step: id, from, rates: rates ?? '' })}

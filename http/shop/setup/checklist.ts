@@ -2,10 +2,12 @@
 
 import { z } from 'zod'
 import type { Setting } from '../../../node/shop/settings/setting.ts'
+import { invalidField } from '../../../node/util/field-errors.ts'
 import { formatCount } from '../../../node/util/format-count.ts'
 import type { AppContext } from '../../core/context.ts'
 import { resolveBrand } from '../../core/ui/theme/brand.ts'
 import { legalPageLabels } from '../content/legal.ts'
+import { describeTaxGaps } from '../quotes/tax-gaps.ts'
 import {
   countSample,
   countSampleItems,
@@ -98,9 +100,7 @@ function checkShipping({ node }: AppContext, sample: SampleCounts): string | nul
 
 function checkTax({ node }: AppContext, sample: SampleCounts): string | null {
   if (sample.taxRates > 0) return describeSampleRates(sample.taxRates)
-  const { country, taxRates } = node.quotes.settings().value
-  if (taxRates.some((rate) => rate.country === country && rate.taxClass === null)) return null
-  return 'Orders in your country are not taxed. Skip this if you charge no tax.'
+  return describeTaxGaps(node.quotes.settings().value)
 }
 
 function checkPayment(shop: AppContext): string | null {
@@ -136,6 +136,11 @@ const definitions: { readonly [id in StepId]: readonly [title: string, path: str
   legal: ['Add your legal pages', '/admin/legal', checkLegal],
 }
 
+/** Returns whether a step can be skipped. A merchant who charges no tax says why, because invoices must. */
+export function isSkippable(id: StepId): boolean {
+  return id !== 'tax'
+}
+
 /** Returns the checklist. It needs no primary. */
 export async function readChecklist(shop: AppContext): Promise<Checklist> {
   await shop.node.search.preparingLists()
@@ -150,8 +155,10 @@ export async function readChecklist(shop: AppContext): Promise<Checklist> {
   return { ready: steps.every(({ status }) => status !== 'open'), steps, sample }
 }
 
-/** Skips a step, or takes the skip back. @throws like a setting's write */
+/** Skips a step, or takes the skip back. @throws `invalid-request`, and like a setting's write */
 export async function setSkipped({ node }: AppContext, id: StepId, isSkipped: boolean): Promise<void> {
+  if (isSkipped && !isSkippable(id))
+    throw invalidField('step', 'tax can’t be skipped; add a rate of 0% with the reason for no tax')
   await node.settings.update(skippedSetting, (ids) => [
     ...ids.filter((other) => other !== id),
     ...(isSkipped ? [id] : []),

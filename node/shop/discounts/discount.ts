@@ -16,11 +16,25 @@ export function normalizeCode(typed: string): string {
     .toUpperCase()
 }
 
+/** The most shipping methods that a code names. */
+export const freeShippingMethodsMax = 200
+
+/** Without `methods` and `priceMax`, the code pays only for the cheapest delivery within the shop's country. */
+const freeShippingSchema = z.object({
+  type: z.literal('free-shipping'),
+  /** The names of the shipping methods that it pays for, to any country. */
+  methods: z.array(text().min(1).max(80)).min(1).max(freeShippingMethodsMax).optional(),
+  /** The highest price that it pays, in minor units. A method that costs more is paid in full by the shopper. */
+  priceMax: priceAmountSchema.optional(),
+})
+/** The limits of a free-shipping code. */
+export type FreeShipping = z.infer<typeof freeShippingSchema>
+
 /** Schema of what a code takes off. An `amount` is in minor units, and includes tax if prices do. */
 export const discountValueSchema = z.discriminatedUnion('type', [
   z.object({ type: z.literal('percent'), percent: percentSchema }),
   z.object({ type: z.literal('amount'), amount: priceAmountSchema }),
-  z.object({ type: z.literal('free-shipping') }),
+  freeShippingSchema,
 ])
 
 /** RFC 3339 in UTC with milliseconds, so that times compare as text. */

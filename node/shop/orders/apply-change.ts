@@ -1,6 +1,6 @@
 /** Applies the commands that change a placed order. */
 
-import { contactSchema } from '../../../crdt/order-details.ts'
+import { contactSchema, type Contact } from '../../../crdt/order-details.ts'
 import { getTrustedMs } from '../../core/log/calendar.ts'
 import type { EntryPosition } from '../../core/log/commands.ts'
 import { formatInstant, type ApplyOutcome } from '../../core/log/outcome.ts'
@@ -184,7 +184,22 @@ export function applyTransition(tables: OrderRows, change: TransitionBody, posit
   return update(tables, before, reopen(tables, after, position.atMs), position)
 }
 
-/** Replaces an order's contact, unless it is the same. An order that was priced by destination keeps its quote and country. */
+/** Returns why an order that was priced by its destination can't go to another address, or null. */
+function checkDestination({ pricing }: OrderRows, order: OrderRecord, contact: Contact): Rejection | null {
+  const { quote, lines, contact: before = {} } = order
+  const path = (['country', 'region', 'postalCode', 'city'] as const).find(
+    (name) => before[name] !== contact[name],
+  )
+  if (quote === undefined || path === undefined || quote.shippingMethod?.pickup !== undefined) return null
+  const advice = 'cancel the order, and place a new one'
+  if (path === 'country' && before.country !== undefined)
+    return { problem: `shipping and tax depend on the country; ${advice}`, path }
+  return pricing.isTaxedAlike(lines, quote, contact)
+    ? null
+    : { problem: `this address has another tax than the order was charged; ${advice}`, path }
+}
+
+/** Replaces an order's contact, unless it is the same. The order keeps its quote, so the new address must have the same tax. */
 export function applyCorrection(
   tables: OrderRows,
   correction: CorrectionBody,
@@ -193,7 +208,7 @@ export function applyCorrection(
   const { contact, revision } = correction
   const before = tables.orders.get(correction.order)
   if (before === null) return failed('not-found', 'no such order')
-  const { status, history, quote } = before
+  const { status, history } = before
   const fields = contactSchema.keyof().options
   if (before.contact !== undefined && fields.every((field) => before.contact?.[field] === contact[field]))
     return toOutcome(before, null)
@@ -203,14 +218,8 @@ export function applyCorrection(
   if (before.contact === undefined) return reject({ problem: 'the order has no contact to correct' }, before)
   if (history.length >= changesMax)
     return reject({ problem: `an order has at most ${changesMax} changes` }, before)
-  if (quote !== undefined && contact.country !== (before.contact.country ?? contact.country))
-    return reject(
-      {
-        problem: 'shipping and tax depend on the country; cancel the order, and place a new one',
-        path: 'country',
-      },
-      before,
-    )
+  const rejection = checkDestination(tables, before, contact)
+  if (rejection !== null) return reject(rejection, before)
   const isSameEmail = normalizeEmail(contact.email ?? '') === normalizeEmail(before.contact.email ?? '')
   const emailChange = isSameEmail ? {} : { emailChangeIndex: position.index }
   const after = withHistory({ ...before, contact, ...emailChange }, [

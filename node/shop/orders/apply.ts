@@ -9,6 +9,7 @@ import { fullTitle } from '../catalog/product.ts'
 import { checkConditions, type Discount, type DiscountRefusal } from '../discounts/discount.ts'
 import type { Customer } from '../discounts/discounts-table.ts'
 import { hasRates } from '../quotes/checkout-settings.ts'
+import type { Quote } from '../quotes/quote.ts'
 import { canSell, lowQuantityMax, type Shortage } from '../stock/stock.ts'
 import { toReviewed } from './holds.ts'
 import { computeSubtotal, getShownTotal, pickPaymentMethod } from './intent.ts'
@@ -224,6 +225,10 @@ function baseRecord(tables: OrderRows, intent: OrderIntent) {
   }
 }
 
+function withQuotedPrices(lines: OrderRecord['lines'], quote: Quote): OrderRecord['lines'] {
+  return lines.map((line, index) => ({ ...line, unitPrice: quote.lines[index]!.amount / line.quantity }))
+}
+
 /** Rebuilds the original result of `order.place`, ignoring later changes. Returns null for an unknown order. */
 export function findPlaceResult(tables: OrderRows, id: OrderId): PlaceResult | null {
   const order = tables.orders.get(id)
@@ -315,6 +320,7 @@ export function applyOrderPlace(tables: OrderRows, intent: OrderIntent, position
     number: tables.orders.nextNumber(),
     status: 'placed',
     ...amounts,
+    ...(amounts.quote?.isHomeTaxDeducted && { lines: withQuotedPrices(base.lines, amounts.quote) }),
     placedAt: at,
     ...pickPaymentMethod(intent, priced.total),
     ...startDeadline(tables, intent, priced.total, atMs),

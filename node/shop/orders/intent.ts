@@ -7,7 +7,7 @@ import { currencySchema, priceAmountMax } from '../../util/money.ts'
 import { orderLinesMax } from '../carts/cart.ts'
 import { variantReferenceShape } from '../catalog/variant.ts'
 import { discountCodeSchema } from '../discounts/discount.ts'
-import { shippingMethodLengthMax } from '../quotes/checkout-settings.ts'
+import { shippingMethodLengthMax } from '../quotes/shipping.ts'
 import { paymentMethodSchema, type PaymentMethod } from './payment-methods.ts'
 
 /** The fields of an order's terms that the shopper chooses. */

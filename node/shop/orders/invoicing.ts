@@ -2,9 +2,9 @@
 
 import { tryParseJson } from '../../util/json.ts'
 import type { Invoice, InvoiceDraft } from '../invoices/invoice.ts'
-import { allocate, sum } from '../quotes/rounding.ts'
+import { computeCredit, computeRemainder, requestAll, type Credit } from '../quotes/credits.ts'
+import { sum } from '../quotes/rounding.ts'
 import type { Seller } from '../quotes/seller.ts'
-import { computeCredit, computeRemainder, requestAll, type Credit } from '../quotes/totals.ts'
 import { getAmountDue, getLedger, getQuote, isUnpaid, listCredits } from './ledger.ts'
 import type { OrderRecord } from './order.ts'
 import type { OrderRows } from './orders-table.ts'
@@ -22,11 +22,7 @@ function toAmounts(order: OrderRecord, part: Credit): Amounts {
     const { title, sku, unitPrice } = order.lines[line]!
     return { title, sku, quantity, unitPrice, amount, rate: priced[line]!.rate }
   })
-  const amounts = allocate(
-    part.shipping ?? 0,
-    shipping.map(({ amount }) => amount),
-  )
-  const shares = shipping.map(({ rate }, index) => ({ rate, amount: amounts[index]! }))
+  const shares = shipping.map(({ rate }, index) => ({ rate, amount: part.shippingShares?.[index] ?? 0 }))
   const itemized = sum(lines.map(({ amount }) => amount)) + (part.shipping ?? 0) - (part.fee ?? 0)
   return {
     pricesIncludeTax,
@@ -60,6 +56,21 @@ function toPayment({ settings }: OrderRows, order: OrderRecord): Pick<InvoiceDra
   return { payment: { method, instructions: isUnpaid(order) ? getInstructions(current, method) : '' } }
 }
 
+/** Returns where an order went and how it was taxed. A credit note is booked like its invoice. */
+function toTaxFacts(
+  { quote, contact }: OrderRecord,
+  invoice: Invoice | null,
+  home: string | null,
+): Pick<InvoiceDraft, 'destinationCountry' | 'taxCountry' | 'exemption'> {
+  const delivered = quote?.shippingMethod?.pickup === undefined ? contact?.country : undefined
+  const destinationCountry = invoice?.destinationCountry ?? delivered ?? quote?.taxCountry ?? home
+  return {
+    destinationCountry,
+    taxCountry: quote?.taxCountry ?? destinationCountry,
+    ...(quote?.exemption && { exemption: quote.exemption }),
+  }
+}
+
 function findPaidAt(order: OrderRecord): string | null {
   if (getLedger(order).balance > 0) return null
   return order.history.findLast(({ status }) => status === 'paid')?.at ?? null
@@ -71,7 +82,7 @@ function listParts(order: OrderRecord): Credit[] {
   const whole = computeRemainder(quote, [])
   return [
     computeCredit(quote, whole, requestAll(whole)),
-    ...listCredits(order).filter(({ total }) => total > 0),
+    ...listCredits(order).filter(({ taxes }) => taxes.some(({ net, tax }) => net !== 0 || tax !== 0)),
   ]
 }
 
@@ -130,8 +141,7 @@ export function issueDocuments(
       texts,
       seller: issuer,
       sellerCountry: settings.country,
-      destinationCountry: order.contact?.country ?? settings.country,
-      taxCountry: order.contact?.country ?? settings.country,
+      ...toTaxFacts(order, invoice, settings.country),
       ...toBuyer(order, invoice),
       currency: order.currency,
       ...toAmounts(order, part),

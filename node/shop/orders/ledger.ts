@@ -1,15 +1,15 @@
 /** Derives an order's status, money and returned units from its history. */
 
-import type { Quote } from '../quotes/quote.ts'
-import { sum } from '../quotes/rounding.ts'
 import {
   computeCredit,
   computeRemainder,
-  computeTotals,
   requestAll,
   type Credit,
   type Remainder,
-} from '../quotes/totals.ts'
+} from '../quotes/credits.ts'
+import type { Quote } from '../quotes/quote.ts'
+import { sum } from '../quotes/rounding.ts'
+import { computeTotals } from '../quotes/totals.ts'
 import type { HistoryEntry, OrderPayment, OrderRecord, OrderStatus } from './order.ts'
 
 /** The fields of an order from which its ledger follows. */

@@ -29,13 +29,19 @@ export const transitionBody = z.object({
    * credits the rest. For `credited`, it is money to take off besides `lines` and `shipping`.
    */
   amount: z.int().min(1).optional(),
-  /** For `refunded` and `credited`: the units to credit. `line` is an index into the order's lines. */
+  /**
+   * For `refunded` and `credited`: the units to credit, and an `amount` off the units that the customer keeps. `line` is an
+   * index into the order's lines. Like `shippingAmount` and `fee`, the amount includes tax only if prices do.
+   */
   lines: z
-    .array(z.object({ line: z.int().min(0), quantity: z.int().min(1) }))
+    .array(z.object({ line: z.int().min(0), quantity: z.int().min(0), amount: z.int().min(1).optional() }))
     .max(orderLinesMax)
     .optional(),
-  /** For `refunded` and `credited`: whether to credit shipping. */
+  /** For `refunded` and `credited`: whether to credit all that is left of the shipping, or else how much of it. */
   shipping: z.boolean().optional(),
+  shippingAmount: z.int().min(1).optional(),
+  /** Whether earlier amounts that named nothing were for `lines` and the shipping. Only the rest of their value is credited. */
+  alreadyCredited: z.boolean().optional(),
   /** For a shipped order: the part of `lines` and `shipping` that is not credited. It includes tax only if prices do. */
   fee: z.int().min(1).optional(),
   /** Whether credited or canceled units go back into stock. By default they do unless the order has shipped. */

@@ -2,7 +2,16 @@
 
 import type { ErrorData } from '../../util/errors.ts'
 import { omitUndefined } from '../../util/id-schemas.ts'
-import { computeCredit, requestAll, type Credit, type Remainder } from '../quotes/totals.ts'
+import {
+  computeCredit,
+  requestAll,
+  valueKept,
+  type Credit,
+  type CreditRequest,
+  type Remainder,
+} from '../quotes/credits.ts'
+import { sum } from '../quotes/rounding.ts'
+import { sumGross } from '../quotes/totals.ts'
 import { isInReview, withHold } from './holds.ts'
 import {
   canReopen,
@@ -51,46 +60,74 @@ export function getOrderAtRevision(order: OrderRecord, revision: number): OrderR
   return withHistory(omitPersonalData(order), order.history.slice(0, revision))
 }
 
-function namesGoods({ lines = [], shipping = false }: OrderChange): boolean {
-  return lines.length > 0 || shipping
+/** Returns whether a change names lines or shipping. */
+export function namesGoods({
+  lines = [],
+  shipping = false,
+  shippingAmount,
+}: Omit<OrderChange, 'to'>): boolean {
+  return lines.length > 0 || shipping || shippingAmount !== undefined
 }
 
-/** Returns the units to credit of each line. */
-function toQuantities({ lines = [], shipping }: OrderChange, remainder: Remainder): number[] | Rejection {
-  const quantities = remainder.quantities.map(() => 0)
-  for (const [index, { line, quantity }] of lines.entries()) {
+/** Returns the units and the amount to credit of each line. */
+function readLines(change: OrderChange, order: OrderRecord, remainder: Remainder) {
+  const { lines = [] } = change
+  const [quantities, reductions] = [order.lines.map(() => 0), order.lines.map(() => 0)]
+  for (const [index, { line, quantity, amount }] of lines.entries()) {
+    const path = `lines.${index}`
     if (line >= quantities.length)
-      return {
-        problem: `the order has no line ${line}`,
-        path: `lines.${index}.line`,
-        max: quantities.length - 1,
-      }
+      return { problem: `the order has no line ${line}`, path: `${path}.line`, max: quantities.length - 1 }
+    if (quantity === 0 && amount === undefined)
+      return { problem: 'a line needs a quantity or an amount', path }
     const max = remainder.quantities[line]! - quantities[line]!
     if (quantity > max)
-      return {
-        problem: `at most ${max} of line ${line} can be returned`,
-        path: `lines.${index}.quantity`,
-        max,
-      }
+      return { problem: `at most ${max} of line ${line} can be returned`, path: `${path}.quantity`, max }
     quantities[line]! += quantity
   }
-  const lacksShipping = shipping === true && !remainder.hasShipping
-  return lacksShipping
-    ? { problem: 'the order has no shipping left to credit', path: 'shipping' }
-    : quantities
+  const values = valueKept(getQuote(order), remainder, quantities)
+  for (const [index, { line, amount = 0 }] of lines.entries()) {
+    const max = values[line]! - reductions[line]!
+    if (amount > max)
+      return {
+        problem: `at most ${max} minor units are left of line ${line}`,
+        path: `lines.${index}.amount`,
+        max,
+      }
+    reductions[line]! += amount
+  }
+  return { quantities, reductions }
+}
+
+/** Returns the request for the lines and the shipping that a change names. */
+function readGoods(change: OrderChange, order: OrderRecord, remainder: Remainder): CreditRequest | Rejection {
+  const { shipping = false, shippingAmount, alreadyCredited = false, fee = 0 } = change
+  const lines = readLines(change, order, remainder)
+  if (lines.problem !== undefined) return lines
+  const max = sum(remainder.shipping)
+  if (shipping && !remainder.hasShipping)
+    return { problem: 'the order has no shipping left to credit', path: 'shipping' }
+  if ((shippingAmount ?? 0) > max)
+    return { problem: `at most ${max} minor units are left of the shipping`, path: 'shippingAmount', max }
+  if (alreadyCredited && !namesGoods(change))
+    return { problem: 'name the lines or the shipping that the earlier amount was for', path: 'lines' }
+  if (alreadyCredited && sumGross(remainder.unassigned) === 0)
+    return { problem: 'every earlier credit names what it was for', path: 'alreadyCredited' }
+  return { ...lines, shipping: shipping ? max : (shippingAmount ?? null), amount: 0, fee, alreadyCredited }
 }
 
 /** Returns a function that computes the credit for the change's goods and a further amount. */
-function prepareCredit(change: OrderChange, order: OrderRecord): ((amount: number) => Credit) | Rejection {
+export function prepareCredit(
+  change: OrderChange,
+  order: OrderRecord,
+): ((amount: number) => Credit) | Rejection {
   const remainder = getRemainder(order)
-  const quantities = toQuantities(change, remainder)
-  if ('problem' in quantities) return quantities
-  const includesShipping = change.shipping === true
+  const request = readGoods(change, order, remainder)
+  if ('problem' in request) return request
   const { fee = 0 } = change
   const createCredit = (amount: number): Credit =>
-    computeCredit(getQuote(order), remainder, { quantities, includesShipping, amount, fee })
+    computeCredit(getQuote(order), remainder, { ...request, amount })
   // An order that has not shipped would stay open for its fee, with nothing left to ship.
-  if (fee > 0 && order.status !== 'shipped')
+  if (fee > 0 && isOpenStatus(order.status))
     return { problem: 'a fee can be kept only after the order has shipped', path: 'fee' }
   const max = fee === 0 ? 0 : (createCredit(0).fee ?? 0)
   if (fee <= max) return createCredit
@@ -170,7 +207,8 @@ export function planTransition(change: OrderChange, order: OrderRecord): Plan | 
     shipped: isOpenStatus(status) || isCorrection,
     cancelled: isOpenStatus(status),
     refunded: number !== null && reference !== undefined,
-    credited: isSale(status),
+    // The units of an order that was refunded as an amount may still come back.
+    credited: isSale(status) || (status === 'refunded' && namesGoods(change)),
     reopened: canReopen(order),
   }[to]
   if (!isPossible) return { problem: `an order that is ${status} can't become ${to}` }

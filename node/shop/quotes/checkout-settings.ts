@@ -2,16 +2,12 @@
 
 import { z } from 'zod'
 import { text } from '../../util/id-schemas.ts'
-import { percentSchema, priceAmountSchema } from '../../util/money.ts'
-import { taxClassSchema } from '../catalog/variant.ts'
+import { countrySchema, otherCountries, regionSchema, type Destination } from './places.ts'
+import { postalRatesSummarySchema } from './postal-rates.ts'
 import { sellerSchema } from './seller.ts'
+import { shippingRateSchema, shippingRatesMax } from './shipping.ts'
+import { taxRateSchema, taxRatesMax } from './tax-rate.ts'
 
-/** Longest name of a shipping method, in characters. */
-export const shippingMethodLengthMax = 80
-/** The most shipping rates. */
-export const shippingRatesMax = 200
-/** The most tax rates. */
-export const taxRatesMax = 3_000
 /** The longest time to pay: a year. */
 export const payWithinHoursMax = 8_760
 /** The shortest time to pay online. */
@@ -19,62 +15,14 @@ export const payOnlineWithinMinutesMin = 5
 /** The highest limit on unpaid orders. */
 export const unpaidLimitMax = 1_000_000
 
-/** Among the countries of a shipping rate, it stands for every country that no rate names. */
-export const otherCountries = '*'
-
-const countrySchema = text().regex(/^[A-Z]{2}$/, 'must be a two-letter country code, such as DE')
-const regionSchema = text().min(1).max(100)
 const unpaidLimitSchema = z.int().min(1).max(unpaidLimitMax)
-const weightSchema = z.int().min(0).max(1_000_000_000)
-
-/** Schema of the least and the most days that a delivery takes. */
-export const deliveryDaysSchema = z.object({ min: z.int().min(0).max(365), max: z.int().min(0).max(365) })
-
-/** Schema of a shipping rate. Null conditions do not apply. Subtotals are after the discount. */
-const shippingRateSchema = z.object({
-  /** The shipping method. Rates with the same name are its tiers, and must not overlap. */
-  name: text().min(1).max(shippingMethodLengthMax),
-  countries: z
-    .array(text().regex(/^(?:[A-Z]{2}|\*)$/, 'must be a two-letter country code, such as DE, or *'))
-    .min(1, 'must have at least one country')
-    .max(300),
-  price: priceAmountSchema,
-  /** The subtotal from which the rate is free. */
-  freeFrom: priceAmountSchema.nullable(),
-  /** The rate covers weights above `weightGramsOver`, up to and including `weightGramsMax`. */
-  weightGramsOver: weightSchema.nullable(),
-  weightGramsMax: weightSchema.nullable(),
-  /** The rate covers subtotals from `subtotalMin` to just below `subtotalBelow`. */
-  subtotalMin: priceAmountSchema.nullable(),
-  subtotalBelow: priceAmountSchema.nullable(),
-  deliveryDays: deliveryDaysSchema.nullable(),
-})
-/** The price of a shipping method for some countries, weights and subtotals. */
-export type ShippingRate = z.infer<typeof shippingRateSchema>
-
-/** Schema of a tax rate. */
-export const taxRateSchema = z.object({
-  country: countrySchema,
-  /** The region as addresses store it, such as `NY`. */
-  region: regionSchema.nullable(),
-  /** The start of a postal code, without spaces and hyphens. */
-  postalPrefix: text()
-    .regex(/^[A-Z0-9]{1,10}$/, 'must be up to ten letters and digits')
-    .nullable(),
-  /** Null for the standard class. */
-  taxClass: taxClassSchema.nullable(),
-  rate: percentSchema,
-  /** How shipping is taxed: at this rate, not at all, or at the rates of the goods. Only the standard class decides. */
-  shipping: z.enum(['taxed', 'untaxed', 'goods']),
-})
-/** The tax rate of one class of goods at a destination. */
-export type TaxRate = z.infer<typeof taxRateSchema>
 
 /** Schema of the checkout settings. */
 export const checkoutSettingsSchema = z.object({
-  /** Where the shop is. It is the destination of estimates, and of orders without a country. */
+  /** Where the shop is. It is the destination of estimates, of pickups, and of orders without a country. */
   country: countrySchema.nullable(),
   region: regionSchema.nullable(),
+  postalCode: text().min(1).max(20).nullable(),
   /** An IANA time zone. */
   timeZone: text().min(1).max(100),
   pricesIncludeTax: z.boolean(),
@@ -96,9 +44,13 @@ export const checkoutSettingsSchema = z.object({
   unpaidCodeUsesMax: unpaidLimitSchema,
   /** How long an invoice keeps the name and address of an erased customer. */
   invoiceRetentionYears: z.int().min(0).max(30),
-  /** Without any rate, shipping is free and goes to every country. */
+  /** Without any rate, shipping is free and goes to every country. The checkout lists the methods in this order. */
   shippingRates: z.array(shippingRateSchema).max(shippingRatesMax),
   taxRates: z.array(taxRateSchema).max(taxRatesMax),
+  /** For a shop in the EU: whose rates consumers in other member states pay. Null until the merchant has decided. */
+  euVat: z.enum(['home', 'destination']).nullable(),
+  /** Describes the imported tax rates by postal code, which are stored separately. It changes only with them. */
+  postalRates: postalRatesSummarySchema.nullable(),
 })
 /** The shop's location, seller, shipping rates and tax rates. */
 export type CheckoutSettings = z.infer<typeof checkoutSettingsSchema>
@@ -107,6 +59,7 @@ export type CheckoutSettings = z.infer<typeof checkoutSettingsSchema>
 export const initialCheckoutSettings: CheckoutSettings = {
   country: null,
   region: null,
+  postalCode: null,
   timeZone: 'UTC',
   pricesIncludeTax: false,
   seller: null,
@@ -118,21 +71,27 @@ export const initialCheckoutSettings: CheckoutSettings = {
   invoiceRetentionYears: 10,
   shippingRates: [],
   taxRates: [],
+  euVat: null,
+  postalRates: null,
 }
 
 /** Returns whether the settings can add shipping or tax to an order. */
-export function hasRates({ shippingRates, taxRates }: CheckoutSettings): boolean {
-  return shippingRates.length + taxRates.length > 0
+export function hasRates({ shippingRates, taxRates, postalRates }: CheckoutSettings): boolean {
+  return shippingRates.length + taxRates.length > 0 || postalRates !== null
+}
+
+/** Returns whether any order is taxed. */
+export function chargesTax({ taxRates, postalRates }: CheckoutSettings): boolean {
+  return postalRates !== null || taxRates.some(({ rate }) => rate !== '0')
+}
+
+/** Returns the shop's own location. */
+export function getHome({ country, region, postalCode }: CheckoutSettings): Destination {
+  return { country: country ?? undefined, region: region ?? undefined, postalCode: postalCode ?? undefined }
 }
 
 /** Returns the countries that have a shipping rate, or null if the shop ships everywhere. */
 export function listShippingCountries({ shippingRates }: CheckoutSettings): string[] | null {
   const named = new Set(shippingRates.flatMap(({ countries }) => countries))
   return named.size === 0 || named.has(otherCountries) ? null : [...named]
-}
-
-/** Returns the rates that name a country, or else those for all other countries. */
-export function findShippingRates(rates: readonly ShippingRate[], country: string): ShippingRate[] {
-  const own = rates.filter(({ countries }) => countries.includes(country))
-  return own.length > 0 ? own : rates.filter(({ countries }) => countries.includes(otherCountries))
 }

@@ -1,21 +1,31 @@
 import { z } from 'zod'
 import { command, failed, staleRevision, succeeded } from '../../core/module.ts'
+import { text } from '../../util/id-schemas.ts'
 import { settingLengthMax } from '../settings/setting.ts'
 import { checkoutSettingsSchema } from './checkout-settings.ts'
+import { postalRatesSizeBytesMax } from './postal-rates.ts'
 import type { QuoteRows } from './pricing-table.ts'
 
-/** Replaces the checkout settings, with `revision` by compare-and-set. Writing the current value succeeds, so retries are idempotent. */
+/**
+ * Replaces the checkout settings, with `revision` by compare-and-set. Without `postalRates`, the imported tax rates and their
+ * summary stay. Writing the current value succeeds, so retries are idempotent.
+ */
 export const configureCheckout = command('checkout.configure', {
   level: 1,
-  body: z.object({ settings: checkoutSettingsSchema, revision: z.int().min(0).optional() }),
-  apply({ pricing }: QuoteRows, { settings, revision }, { index }) {
+  body: z.object({
+    settings: checkoutSettingsSchema,
+    postalRates: text().max(postalRatesSizeBytesMax).optional(),
+    revision: z.int().min(0).optional(),
+  }),
+  apply({ pricing }: QuoteRows, { settings: given, postalRates, revision }, { index }) {
     const before = pricing.settings()
+    const settings = postalRates === undefined ? { ...given, postalRates: before.value.postalRates } : given
     const json = JSON.stringify(settings)
-    if (json.length > settingLengthMax)
+    if (json.length > settingLengthMax || JSON.stringify(postalRates ?? '').length > postalRatesSizeBytesMax)
       return failed('too-large', 'there are too many shipping and tax rates')
     if (json === JSON.stringify(before.value)) return succeeded({ revision: before.revision })
     if (revision !== undefined && before.revision !== revision) return staleRevision(before.revision)
-    pricing.putSettings(settings, index)
+    pricing.putSettings(settings, index, postalRates)
     return succeeded({ revision: index })
   },
 })

@@ -8,13 +8,24 @@ import type { AppendEvent } from '../events/events-table.ts'
 import type { SettingValue } from '../settings/setting.ts'
 import type { SettingRows } from '../settings/settings-table.ts'
 import { hasRates, initialCheckoutSettings, type CheckoutSettings } from './checkout-settings.ts'
-import { quote, type PricingAttributes, type QuoteChoices, type QuoteResult } from './quote.ts'
+import type { Destination } from './places.ts'
+import {
+  priceLines,
+  quote,
+  type PricingAttributes,
+  type Quote,
+  type QuoteChoices,
+  type QuoteLine,
+  type QuoteResult,
+} from './quote.ts'
+import type { TaxRules } from './tax.ts'
 
 /** The events about the checkout settings. */
 export const pricingEventTypes = ['checkout-settings.updated'] as const
 
 /** The dot keeps `setting.set`, which stores any JSON, from writing a row that the state machine trusts. */
 const settingName = 'checkout.settings'
+const postalRatesName = 'checkout.postal-rates'
 /** Capacity of the attribute cache (a few megabytes). */
 const cachedMax = 20_000
 
@@ -43,7 +54,11 @@ export class PricingTable {
   readonly #rows: Pick<QuoteRows, 'settings' | 'products' | 'variants'>
   readonly #attributes = new LruMap<VariantId, Attributes>(cachedMax)
   /** The parsed settings, and the newest revision of any setting when they were last compared with their row. */
-  #cached: { readonly newestIndex: LogIndex; readonly settings: SettingValue<CheckoutSettings> } | null = null
+  #cached: {
+    readonly newestIndex: LogIndex
+    readonly settings: SettingValue<CheckoutSettings>
+    rules?: TaxRules
+  } | null = null
 
   constructor(
     connection: Connection,
@@ -70,22 +85,43 @@ export class PricingTable {
     return this.#cached.settings
   }
 
-  putSettings(settings: CheckoutSettings, index: LogIndex): void {
+  /** Returns the checkout settings with the imported tax rates. */
+  rules(): TaxRules {
+    const settings = this.settings().value
+    const read = (): string => JSON.parse(this.#rows.settings.get(postalRatesName)?.json ?? '""') as string
+    return (this.#cached!.rules ??= { settings, postalRates: settings.postalRates === null ? '' : read() })
+  }
+
+  /** Replaces the settings, and the imported tax rates if `postalRates` is given. */
+  putSettings(settings: CheckoutSettings, index: LogIndex, postalRates?: string): void {
+    if (postalRates !== undefined)
+      this.#rows.settings.put({ name: postalRatesName, revision: index, json: JSON.stringify(postalRates) })
     this.#rows.settings.put({ name: settingName, revision: index, json: JSON.stringify(settings) })
     this.#appendEvent('checkout-settings.updated', 'shop')
   }
 
   /** Prices lines with the current settings and catalog. */
   quote(lines: readonly PricedLine[], choices: QuoteChoices): QuoteResult {
-    const settings = this.settings().value
-    const quoteLines = lines.map(({ variant, unitPrice, quantity }) => {
-      return {
-        unitPrice,
-        quantity,
-        ...(hasRates(settings) ? this.#getAttributes(variant) : defaultAttributes),
-      }
+    return quote(this.#withAttributes(lines), choices, this.rules())
+  }
+
+  /** Returns whether an order's lines and shipping would now be taxed at a destination as its quote taxes them. */
+  isTaxedAlike(lines: readonly PricedLine[], placed: Quote, destination: Destination): boolean {
+    const describe = ({ lines: taxed, shipping, taxes }: Omit<Quote, 'discountCode'>): string =>
+      JSON.stringify([
+        taxed.map(({ rate }) => rate),
+        shipping.map(({ rate }) => rate),
+        taxes.flatMap(({ parts = [] }) => (parts.length > 1 ? parts.map(({ rate }) => rate) : [])),
+      ])
+    const now = priceLines(this.#withAttributes(lines), destination, placed.shippingMethod, this.rules())
+    return describe(now) === describe(placed)
+  }
+
+  #withAttributes(lines: readonly PricedLine[]): QuoteLine[] {
+    const isRated = hasRates(this.settings().value)
+    return lines.map(({ variant, unitPrice, quantity }) => {
+      return { unitPrice, quantity, ...(isRated ? this.#getAttributes(variant) : defaultAttributes) }
     })
-    return quote(quoteLines, choices, settings)
   }
 
   /** Returns whether a variant is a physical good. */

@@ -2,30 +2,32 @@
 
 import { z } from 'zod'
 import { text } from '../../util/id-schemas.ts'
-import type { Address } from '../../util/postal-address.ts'
-import type { AppliedDiscount } from '../discounts/discount.ts'
+import type { AppliedDiscount, FreeShipping } from '../discounts/discount.ts'
+import { getHome } from './checkout-settings.ts'
+import { exemptionSchema } from './exemption.ts'
+import type { Destination } from './places.ts'
+import { parsePercent, scale, sum, sumPercents, wholePercent } from './rounding.ts'
 import {
-  deliveryDaysSchema,
+  findFreeThreshold,
   findShippingRates,
-  type CheckoutSettings,
-  type ShippingRate,
-  type TaxRate,
-} from './checkout-settings.ts'
-import { parsePercent, sum, wholePercent } from './rounding.ts'
+  listShippingOptions,
+  shippingOptionSchema,
+  type ShippingOption,
+} from './shipping.ts'
+import type { TaxPart, TaxRate } from './tax-rate.ts'
+import { findClassRate, findTax, type TaxRules } from './tax.ts'
 import { computeDiscount, computeTotals, totalsSchema, type Reduction } from './totals.ts'
-
-const shippingOptionSchema = z.object({
-  name: text(),
-  price: z.int(),
-  deliveryDays: deliveryDaysSchema.nullable(),
-})
-/** A shipping method with its price for one cart and destination. */
-export type ShippingOption = z.infer<typeof shippingOptionSchema>
 
 /** Schema of a quote. */
 export const quoteSchema = totalsSchema.extend({
   discountCode: z.object({ id: z.int(), code: text() }).nullable(),
   shippingMethod: shippingOptionSchema.nullable(),
+  /** The country whose tax is charged. Absent if the shop has no location. */
+  taxCountry: text().optional(),
+  /** Why the destination has no tax. */
+  exemption: exemptionSchema.optional(),
+  /** Set if the lines cost less than in the catalog, because the tax of the shop's location came off. */
+  isHomeTaxDeducted: z.literal(true).optional(),
 })
 /** The totals of an order, with the code and the shipping method that led to them. */
 export type Quote = z.infer<typeof quoteSchema>
@@ -41,58 +43,24 @@ export type PricingAttributes = {
 /** A line to price. `unitPrice` is in minor units. */
 export type QuoteLine = PricingAttributes & { readonly unitPrice: number; readonly quantity: number }
 
-/** Where an order goes. Without a country, it is the shop's own location. */
-type Destination = Pick<Address, 'country' | 'region' | 'postalCode'>
-
-/** What the shopper has chosen. Without `shippingMethod`, the cheapest applies. */
+/** What the shopper has chosen. Without a country, the destination is the shop's location. Without `shippingMethod`, the first applies. */
 export type QuoteChoices = {
   readonly destination?: Destination | undefined
   readonly shippingMethod?: string | undefined
   readonly discount?: AppliedDiscount | undefined
 }
 
-/** A quote, and the shipping methods to choose from, cheapest first. */
+/** A quote, and the shipping methods to choose from, in the merchant's order. */
 export type QuoteResult = {
   readonly quote: Quote
   readonly shippingOptions: readonly ShippingOption[]
   /**
    * Why the order can't be placed: no rate covers it (`no-rate`, and the quote has no shipping), or the chosen method
-   * does not (`other-method`, and the quote has the cheapest).
+   * does not (`other-method`, and the quote has the first).
    */
   readonly shippingProblem: 'no-rate' | 'other-method' | null
   /** By how much the subtotal must grow for shipping to be free. Null if it is free already, or will not be. */
   readonly missingForFreeShipping: number | null
-}
-
-function covers(rate: ShippingRate, weightGrams: number, subtotal: number): boolean {
-  return (
-    weightGrams > (rate.weightGramsOver ?? -1) &&
-    weightGrams <= (rate.weightGramsMax ?? Infinity) &&
-    subtotal >= (rate.subtotalMin ?? 0) &&
-    subtotal < (rate.subtotalBelow ?? Infinity)
-  )
-}
-
-function listShippingOptions(
-  rates: readonly ShippingRate[],
-  weightGrams: number,
-  subtotal: number,
-): ShippingOption[] {
-  return rates
-    .filter((rate) => covers(rate, weightGrams, subtotal))
-    .map(({ name, price, freeFrom, deliveryDays }) => {
-      return { name, price: subtotal >= (freeFrom ?? Infinity) ? 0 : price, deliveryDays }
-    })
-    .sort((one, other) => one.price - other.price)
-}
-
-/** Returns the next subtotal above this one at which a rate is free, or Infinity. */
-function findFreeThreshold(rates: readonly ShippingRate[], weightGrams: number, subtotal: number): number {
-  const thresholds = rates.map((rate) => {
-    const threshold = Math.max(rate.price === 0 ? 0 : (rate.freeFrom ?? Infinity), rate.subtotalMin ?? 0)
-    return threshold > subtotal && covers(rate, weightGrams, threshold) ? threshold : Infinity
-  })
-  return Math.min(...thresholds)
 }
 
 /** Returns the subtotal of which a discount leaves at least `value`, or Infinity. */
@@ -102,76 +70,107 @@ function addDiscount(value: number, reduction: Reduction | undefined): number {
   return Math.ceil((value * wholePercent) / (wholePercent - parsePercent(reduction.percent)))
 }
 
-/** Returns the most specific rate of each tax class: a longer postal prefix wins, then a region, then the country. */
-function findTaxRates(rates: readonly TaxRate[], destination: Destination): Map<string | null, TaxRate> {
-  const postalCode = (destination.postalCode ?? '').replace(/[^A-Za-z0-9]/g, '').toUpperCase()
-  const rank = ({ region, postalPrefix }: TaxRate): number =>
-    2 * (postalPrefix?.length ?? 0) + Number(region !== null)
-  const matching = rates
-    .filter(
-      ({ country, region }) =>
-        country === destination.country && (region ?? destination.region) === destination.region,
-    )
-    .filter(({ postalPrefix }) => postalCode.startsWith(postalPrefix ?? ''))
-    .sort((one, other) => rank(one) - rank(other))
-  return new Map(matching.map((rate) => [rate.taxClass, rate]))
+/** Applies a free-shipping code. Without limits of its own, it pays for the cheapest delivery within the shop's country. */
+function waive(
+  options: readonly ShippingOption[],
+  code: FreeShipping,
+  isDomestic: boolean,
+): ShippingOption[] {
+  const { methods, priceMax } = code
+  const deliveries = options.filter(({ pickup }) => pickup === undefined)
+  const cheapest = Math.min(...deliveries.map(({ price }) => price))
+  const isWaived = ({ name, price }: ShippingOption): boolean =>
+    methods === undefined && priceMax === undefined
+      ? isDomestic && price <= cheapest
+      : (methods?.includes(name) ?? true) && price <= (priceMax ?? Infinity)
+  return options.map((option) => (isWaived(option) ? { ...option, price: 0 } : option))
 }
 
-function toShippingTaxRate(standard: TaxRate | undefined): string {
-  if (standard === undefined || standard.shipping === 'untaxed') return '0'
-  return standard.shipping === 'goods' ? 'goods' : standard.rate
+/** Returns the taxes of a quote's lines and shipping at a destination, and the unit prices that apply there. */
+function applyTax(lines: readonly QuoteLine[], destination: Destination, rules: TaxRules) {
+  const tax = findTax(rules, destination)
+  const standard = tax.rates.get(null)
+  const names = new Map<string, readonly TaxPart[] | undefined>()
+  const charge = (found: TaxRate | undefined, isForShipping = false): string => {
+    if (found === undefined || found.rate === '0') return '0'
+    const parts = found.parts?.filter(({ skipsShipping }) => !isForShipping || skipsShipping !== true)
+    const rate = parts === undefined ? found.rate : sumPercents(parts)
+    if (!names.has(rate) && rate !== '0') names.set(rate, parts)
+    return rate
+  }
+  const deducts = standard?.deductsHomeTax === true && rules.settings.pricesIncludeTax
+  const homeTax = deducts ? findTax(rules, getHome(rules.settings)) : null
+  const taxed = lines.map(({ unitPrice, quantity, taxable, taxClass, requiresShipping }) => {
+    const found = taxable ? findClassRate(tax, taxClass) : undefined
+    const deducted = found?.rate === '0' && homeTax !== null ? findClassRate(homeTax, taxClass) : undefined
+    return {
+      unitPrice: deducted
+        ? scale(unitPrice, wholePercent, wholePercent + parsePercent(deducted.rate))
+        : unitPrice,
+      quantity,
+      rate: charge(found),
+      shippingRate: requiresShipping ? charge(found, true) : null,
+    }
+  })
+  const rule = standard?.shipping ?? 'untaxed'
+  const shippingRate = rule === 'goods' ? rule : charge(rule === 'taxed' ? standard : undefined, true)
+  const facts: Pick<Quote, 'taxCountry' | 'exemption' | 'isHomeTaxDeducted'> = {
+    ...(tax.country !== null && { taxCountry: tax.country }),
+    ...(standard?.rate === '0' && { exemption: standard.exemption ?? { reason: 'other', note: '' } }),
+    ...(taxed.some((line, index) => line.unitPrice !== lines[index]!.unitPrice) && {
+      isHomeTaxDeducted: true,
+    }),
+  }
+  return { lines: taxed, shippingRate, names, facts }
 }
 
-/**
- * Prices lines for a destination, with shipping, tax and discount. Goods whose tax class has no rate at the destination are
- * taxed at the standard rate there.
- */
-export function quote(
+/** Computes the totals of lines that go to a destination with a given shipping method. A pickup is taxed at the shop's location. */
+export function priceLines(
   lines: readonly QuoteLine[],
-  choices: QuoteChoices,
-  settings: CheckoutSettings,
-): QuoteResult {
+  destination: Destination,
+  shippingMethod: ShippingOption | null,
+  rules: TaxRules,
+  discount?: Reduction,
+): Omit<Quote, 'discountCode'> {
+  const isAtHome = destination.country === undefined || shippingMethod?.pickup !== undefined
+  const taxed = applyTax(lines, isAtHome ? getHome(rules.settings) : destination, rules)
+  const totals = computeTotals({
+    pricesIncludeTax: rules.settings.pricesIncludeTax,
+    lines: taxed.lines,
+    discount,
+    shipping: shippingMethod === null ? undefined : { price: shippingMethod.price, rate: taxed.shippingRate },
+    names: taxed.names,
+  })
+  return { ...totals, shippingMethod, ...taxed.facts }
+}
+
+/** Prices lines for a destination, with shipping, tax and discount. The conditions of shipping rates use the catalog's prices. */
+export function quote(lines: readonly QuoteLine[], choices: QuoteChoices, rules: TaxRules): QuoteResult {
+  const { settings } = rules
   const { discount, shippingMethod: wanted } = choices
-  const home = { country: settings.country ?? undefined, region: settings.region ?? undefined }
-  const destination = choices.destination?.country === undefined ? home : choices.destination
+  const destination = choices.destination?.country === undefined ? getHome(settings) : choices.destination
   const reduction = discount?.value.type === 'free-shipping' ? undefined : discount?.value
   const subtotal = sum(lines.map(({ unitPrice, quantity }) => unitPrice * quantity))
   const shipped = settings.shippingRates.length === 0 ? [] : lines.filter((line) => line.requiresShipping)
-  const rates =
-    shipped.length === 0 ? [] : findShippingRates(settings.shippingRates, destination.country ?? '')
+  const rates = shipped.length === 0 ? [] : findShippingRates(settings.shippingRates, destination)
   const value = subtotal - computeDiscount(subtotal, reduction)
   const weightGrams = sum(shipped.map((line) => (line.weightGrams ?? 0) * line.quantity))
-  const shippingOptions = listShippingOptions(rates, weightGrams, value).map((option) =>
-    discount?.value.type === 'free-shipping' ? { ...option, price: 0 } : option,
-  )
+  const listed = listShippingOptions(rates, weightGrams, value)
+  const shippingOptions =
+    discount?.value.type === 'free-shipping'
+      ? waive(listed, discount.value, destination.country === settings.country)
+      : listed
   const shippingMethod = shippingOptions.find(({ name }) => name === wanted) ?? shippingOptions[0] ?? null
-  const taxRates = findTaxRates(settings.taxRates, destination)
-  const standard = taxRates.get(null)
-  const totals = computeTotals({
-    pricesIncludeTax: settings.pricesIncludeTax,
-    lines: lines.map(({ unitPrice, quantity, taxable, taxClass }) => {
-      return {
-        unitPrice,
-        quantity,
-        rate: taxable ? ((taxRates.get(taxClass) ?? standard)?.rate ?? '0') : '0',
-      }
-    }),
-    discount: reduction,
-    shipping:
-      shippingMethod === null
-        ? undefined
-        : { price: shippingMethod.price, rate: toShippingTaxRate(standard) },
-  })
   const discountCode = discount === undefined ? null : { id: discount.id, code: discount.code }
   const isOther = wanted !== undefined && shippingMethod?.name !== wanted
   const shippingProblem =
     shipped.length === 0 ? null : shippingMethod === null ? 'no-rate' : isOther ? 'other-method' : null
   const missing = addDiscount(findFreeThreshold(rates, weightGrams, value), reduction) - subtotal
-  const missingForFreeShipping = shippingOptions[0]?.price === 0 || missing === Infinity ? null : missing
+  const isFree = listed.some((option, index) => option.price > shippingOptions[index]!.price)
   return {
-    quote: { ...totals, discountCode, shippingMethod },
+    quote: { ...priceLines(lines, destination, shippingMethod, rules, reduction), discountCode },
     shippingOptions,
     shippingProblem,
-    missingForFreeShipping,
+    missingForFreeShipping: isFree || shippingMethod?.price === 0 || missing === Infinity ? null : missing,
   }
 }

@@ -13,6 +13,7 @@ import { listShippingCountries, type CheckoutSettings } from './checkout-setting
 import { configureCheckout } from './commands.ts'
 import type { QuoteRows } from './pricing-table.ts'
 import type { QuoteChoices, QuoteResult } from './quote.ts'
+import type { TaxRules } from './tax.ts'
 import { findSettingsErrors } from './validation.ts'
 
 /** What a shopper enters for a quote. `discountCode` comes from `normalizeCode`. */
@@ -49,6 +50,12 @@ export class QuoteService {
     return this.#checkoutSettings()
   }
 
+  /** Returns the settings with the imported tax rates. */
+  taxRules(): TaxRules {
+    this.#checkoutSettings()
+    return this.#context.shop.pricing.rules()
+  }
+
   /** Returns the measurement from which a variant's unit price follows, or null. */
   measurement(variant: VariantId): Measurement | null {
     return this.#context.shop.pricing.measurement(variant)
@@ -60,13 +67,15 @@ export class QuoteService {
   }
 
   /**
-   * Replaces the checkout settings, and returns the new revision. `revision` is a precondition.
+   * Replaces the checkout settings, and returns the new revision. `revision` is a precondition. `postalRates` replaces
+   * the imported tax rates, and `settings.postalRates` must then describe them.
    * @throws `invalid-request` with `errors` by field, `precondition-failed`, `too-large`, `no-primary`, `outcome-unknown`
    */
-  async configure(settings: CheckoutSettings, revision?: number): Promise<number> {
+  async configure(settings: CheckoutSettings, revision?: number, postalRates?: string): Promise<number> {
     requireValid(findSettingsErrors(settings))
     const { revision: next } = await this.#context.log.submit(configureCheckout, {
       settings,
+      postalRates,
       revision,
     })
     await this.#settings.waitForRevision(next)
@@ -85,14 +94,14 @@ export class QuoteService {
   }
 
   /** Changes the newest settings, calling `change` again after a conflict. Throws like `configure`, and what `change` throws. */
-  async update(change: (newest: CheckoutSettings) => CheckoutSettings): Promise<void> {
+  async update(change: (newest: CheckoutSettings) => CheckoutSettings, postalRates?: string): Promise<void> {
     await this.#settings.readModifyWrite(
       () => this.settings(),
-      async ({ value, revision }) => await this.configure(change(value), revision),
+      async ({ value, revision }) => await this.configure(change(value), revision, postalRates),
     )
   }
 
-  /** Prices a cart without a code. With no choices, it estimates the cheapest shipping to the shop's own location. */
+  /** Prices a cart without a code. With no choices, it estimates the first shipping method to the shop's own location. */
   estimate(cart: CartView, choices: Omit<QuoteChoices, 'discount'> = {}): CartQuote {
     return this.#price(cart, choices, undefined, null)
   }
@@ -113,10 +122,10 @@ export class QuoteService {
     discountRefusal: DiscountRefusal | null,
   ): CartQuote {
     const result = this.#context.shop.pricing.quote(cart.items, { ...choices, discount })
-    const { total, subtotal } = result.quote
+    const { total } = result.quote
     return {
       ...result,
-      hash: total === subtotal ? cart.hash : withShownTotal(cart.hash, total),
+      hash: total === cart.total ? cart.hash : withShownTotal(cart.hash, total),
       discountRefusal,
     }
   }

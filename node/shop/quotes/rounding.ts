@@ -9,6 +9,16 @@ export function parsePercent(percent: string): number {
   return Number(whole + fraction.padEnd(4, '0'))
 }
 
+/** Converts ten-thousandths of a percent to decimal text. */
+export function formatPercent(value: number): string {
+  return String(value / 10_000)
+}
+
+/** Returns the sum of percentages, as decimal text. */
+export function sumPercents(parts: readonly { readonly rate: string }[]): string {
+  return formatPercent(sum(parts.map(({ rate }) => parsePercent(rate))))
+}
+
 /** Returns the sum of the amounts. */
 export function sum(amounts: readonly number[]): number {
   return amounts.reduce((total, amount) => total + amount, 0)

@@ -1,8 +1,9 @@
-/** The arithmetic of an order and of its credits. `test/cases/totals.json` states the rules. */
+/** The arithmetic of an order. `test/cases/totals.json` states the rules. */
 
 import { z } from 'zod'
 import { text } from '../../util/id-schemas.ts'
 import { allocate, parsePercent, scale, sum, wholePercent } from './rounding.ts'
+import type { TaxPart } from './tax-rate.ts'
 
 /** Schema of the net amount that is taxed at one rate, and its tax. */
 export const taxLineSchema = z.object({
@@ -30,48 +31,29 @@ export const totalsSchema = z.object({
 /** The totals of an order, in minor units. */
 export type Totals = z.infer<typeof totalsSchema>
 
-/** Schema of a credit: a reduction of what the shopper owes, for returned units, for shipping or as a plain amount. */
-export const creditSchema = z.object({
-  /** `line` is the index of an order line, and `amount` is the value of the units after the discount. */
-  lines: z.array(z.object({ line: z.int(), quantity: z.int(), amount: z.int() })),
-  /** The price of shipping, or null if shipping is not credited. */
-  shipping: z.int().nullable(),
-  /** The part of the lines and shipping that the shop keeps. Like them, it includes tax only if prices do. */
-  fee: z.int().optional(),
-  taxes: z.array(taxLineSchema),
-  total: z.int(),
-})
-/** A reduction of what the shopper owes. */
-export type Credit = z.infer<typeof creditSchema>
-
-/** What remains of an order after its credits: the units of each line, shipping, and what is owed at each rate. */
-export type Remainder = {
-  readonly quantities: readonly number[]
-  readonly hasShipping: boolean
-  readonly taxes: readonly TaxLine[]
-}
-
-/** What to credit. `quantities` has the units of each line. `amount` is further money, and includes tax. */
-export type CreditRequest = {
-  readonly quantities: readonly number[]
-  readonly includesShipping: boolean
-  readonly amount: number
-  /** The restocking fee. The credit has less if the units and shipping are worth less. */
-  readonly fee?: number
-}
-
 /** What a discount takes off the lines. */
 export type Reduction = { readonly percent: string } | { readonly amount: number }
+
+/** The named taxes of the rates that have them. */
+export type TaxNames = ReadonlyMap<string, readonly Pick<TaxPart, 'name' | 'rate'>[] | undefined>
 
 /** The input of `computeTotals`. Rates are percentages from `normalizePercent`, or `goods` for shipping. */
 export type TotalsInput = {
   readonly pricesIncludeTax: boolean
-  readonly lines: readonly { readonly unitPrice: number; readonly quantity: number; readonly rate: string }[]
+  readonly lines: readonly {
+    readonly unitPrice: number
+    readonly quantity: number
+    readonly rate: string
+    /** The rate of the line's share of the shipping, if it is not `rate`. Null if the line is not shipped. */
+    readonly shippingRate?: string | null
+  }[]
   readonly discount?: Reduction | undefined
   readonly shipping?: { readonly price: number; readonly rate: string } | undefined
+  readonly names?: TaxNames
 }
 
-type Taxable = Totals['shipping'][number]
+/** An amount that is taxed at one rate. */
+export type Taxable = Totals['shipping'][number]
 
 /** Sums the amounts of each rate, in the order in which the rates first occur. */
 function sumByRate(amounts: readonly Taxable[]): Taxable[] {
@@ -80,12 +62,20 @@ function sumByRate(amounts: readonly Taxable[]): Taxable[] {
   return Array.from(sums, ([rate, amount]) => ({ rate, amount }))
 }
 
-/** Rounds once for each rate. */
-function computeTaxes(amounts: readonly Taxable[], pricesIncludeTax: boolean): TaxLine[] {
+/** Returns the tax at each rate, in the order in which the rates first occur. It rounds once for each rate, or each of its named taxes. */
+export function computeTaxes(
+  amounts: readonly Taxable[],
+  pricesIncludeTax: boolean,
+  names: TaxNames | undefined,
+): TaxLine[] {
   return sumByRate(amounts).map(({ rate, amount }) => {
-    const percent = parsePercent(rate)
-    const tax = scale(amount, percent, pricesIncludeTax ? wholePercent + percent : wholePercent)
-    return { rate, net: pricesIncludeTax ? amount - tax : amount, tax }
+    const base = pricesIncludeTax ? wholePercent + parsePercent(rate) : wholePercent
+    const charge = (percent: string): number => scale(amount, parsePercent(percent), base)
+    const parts = names
+      ?.get(rate)
+      ?.map((part) => ({ name: part.name, rate: part.rate, tax: charge(part.rate) }))
+    const tax = parts === undefined ? charge(rate) : sum(parts.map((part) => part.tax))
+    return { rate, net: pricesIncludeTax ? amount - tax : amount, tax, ...(parts && { parts }) }
   })
 }
 
@@ -101,7 +91,7 @@ export function computeDiscount(subtotal: number, reduction: Reduction | undefin
   return scale(subtotal, parsePercent(reduction.percent), wholePercent)
 }
 
-/** Splits shipping over the rates of the goods. Goods that cost nothing count by their price before the discount, or else by units. */
+/** Splits shipping over the rates of the shipped goods. Goods that cost nothing count by their price before the discount, or else by units. */
 function splitShipping(price: number, lines: Totals['lines']): Taxable[] {
   const weigh = (getWeight: (line: Totals['lines'][number]) => number): Taxable[] =>
     sumByRate(lines.map((line) => ({ rate: line.rate, amount: getWeight(line) })))
@@ -129,10 +119,14 @@ export function computeTotals(input: TotalsInput): Totals {
     return { quantity, amount: amounts[index]!, discount: discounts[index]!, rate }
   })
   const { price = 0, rate = null } = input.shipping ?? {}
+  const shipped = input.lines.flatMap((line, index) => {
+    const { shippingRate = line.rate } = line
+    return shippingRate === null ? [] : { ...lines[index]!, rate: shippingRate }
+  })
   const shipping =
-    rate === null ? [] : rate === 'goods' ? splitShipping(price, lines) : [{ rate, amount: price }]
+    rate === null ? [] : rate === 'goods' ? splitShipping(price, shipped) : [{ rate, amount: price }]
   const goods = lines.map((line) => ({ rate: line.rate, amount: line.amount - line.discount }))
-  const taxes = computeTaxes([...goods, ...shipping], pricesIncludeTax)
+  const taxes = computeTaxes([...goods, ...shipping], pricesIncludeTax, input.names)
   return { pricesIncludeTax, lines, subtotal, discount, shipping, taxes, total: sumGross(taxes) }
 }
 
@@ -150,80 +144,14 @@ export function allocateTaxes({ lines, shipping, taxes }: Totals): { lines: numb
   return { lines: shares.slice(0, lines.length), shipping: sum(shares.slice(lines.length)) }
 }
 
-/** Returns what remains of an order after the credits. */
-export function computeRemainder(totals: Totals, credits: readonly Credit[]): Remainder {
-  const quantities = totals.lines.map(({ quantity }) => quantity)
-  for (const { lines } of credits) for (const { line, quantity } of lines) quantities[line]! -= quantity
-  const taxes = totals.taxes.map(({ rate, net, tax }, index) => ({
-    rate,
-    net: net - sum(credits.map((credit) => credit.taxes[index]!.net)),
-    tax: tax - sum(credits.map((credit) => credit.taxes[index]!.tax)),
+type NamedTax = { name: string | null; rate: string; tax: number }
+
+/** Returns each tax as shoppers see it: named ones summed over all rates, and the others by their rate. Rates of 0 are left out. */
+export function listNamedTaxes(taxes: readonly TaxLine[]): NamedTax[] {
+  const parts = taxes.flatMap<NamedTax>(({ rate, tax, parts: named }) => named ?? { name: null, rate, tax })
+  const charged = parts.filter(({ rate }) => rate !== '0')
+  return Array.from(Map.groupBy(charged, ({ name, rate }) => `${rate} ${name}`).values(), (same) => ({
+    ...same[0]!,
+    tax: sum(same.map(({ tax }) => tax)),
   }))
-  const hasShipping = totals.shipping.length > 0 && credits.every(({ shipping }) => shipping === null)
-  return { quantities, hasShipping, taxes }
-}
-
-/** Values the kept units of each line, and computes the taxes of all that is kept. */
-function valueKept(totals: Totals, quantities: readonly number[], hasShipping: boolean) {
-  const goods = totals.lines.map(({ amount, discount, quantity, rate }, index) => {
-    return { rate, amount: scale(amount - discount, quantities[index]!, quantity) }
-  })
-  const shipping = totals.shipping.map(({ rate, amount }) => ({ rate, amount: hasShipping ? amount : 0 }))
-  return { goods, taxes: computeTaxes([...goods, ...shipping], totals.pricesIncludeTax) }
-}
-
-/** Adds a gross amount to `credited`, split over what is still owed at each rate. */
-function addAmount(credited: readonly TaxLine[], owed: readonly TaxLine[], amount: number): TaxLine[] {
-  const left = owed.map(({ rate, net, tax }, index) => {
-    return { rate, net: net - credited[index]!.net, tax: tax - credited[index]!.tax }
-  })
-  const grosses = left.map(({ net, tax }) => net + tax)
-  const shares = allocate(Math.min(amount, sum(grosses)), grosses)
-  return credited.map(({ rate, net, tax }, index) => {
-    const addedTax = scale(shares[index]!, left[index]!.tax, grosses[index]!)
-    return { rate, net: net + shares[index]! - addedTax, tax: tax + addedTax }
-  })
-}
-
-/** Takes a fee off `returned`, split over its rates. The fee keeps its share of the tax. */
-function deductFee(returned: readonly TaxLine[], feeMax: number, pricesIncludeTax: boolean) {
-  const values = returned.map(({ net, tax }) => (pricesIncludeTax ? net + tax : net))
-  const fee = Math.min(feeMax, sum(values))
-  const shares = allocate(fee, values)
-  const rest = returned.map(({ rate, net, tax }, index) => {
-    const keptTax = scale(shares[index]!, tax, values[index]!)
-    return { rate, net: net - shares[index]! + (pricesIncludeTax ? keptTax : 0), tax: tax - keptTax }
-  })
-  return { fee, rest }
-}
-
-/**
- * Computes a credit as the difference between what was kept before and after it. A credit never exceeds what is still owed
- * at a rate, so credits for everything sum to the order, in net and in tax. The request must not exceed `remainder`.
- */
-export function computeCredit(totals: Totals, remainder: Remainder, request: CreditRequest): Credit {
-  const { quantities, hasShipping } = remainder
-  const creditsShipping = hasShipping && request.includesShipping
-  const before = valueKept(totals, quantities, hasShipping)
-  const kept = quantities.map((quantity, index) => quantity - (request.quantities[index] ?? 0))
-  const after = valueKept(totals, kept, hasShipping && !creditsShipping)
-  const returned = remainder.taxes.map(({ rate, net, tax }, index) => ({
-    rate,
-    net: Math.min(net, before.taxes[index]!.net - after.taxes[index]!.net),
-    tax: Math.min(tax, before.taxes[index]!.tax - after.taxes[index]!.tax),
-  }))
-  const { fee, rest } = deductFee(returned, request.fee ?? 0, totals.pricesIncludeTax)
-  const taxes = addAmount(rest, remainder.taxes, request.amount)
-  const lines = request.quantities.flatMap((quantity, line) =>
-    quantity === 0
-      ? []
-      : [{ line, quantity, amount: before.goods[line]!.amount - after.goods[line]!.amount }],
-  )
-  const shipping = creditsShipping ? sum(totals.shipping.map(({ amount }) => amount)) : null
-  return { lines, shipping, ...(fee === 0 ? {} : { fee }), taxes, total: sumGross(taxes) }
-}
-
-/** Returns the request that credits all that remains, including the fees that were kept. */
-export function requestAll({ quantities, taxes }: Remainder): CreditRequest {
-  return { quantities, includesShipping: true, amount: sumGross(taxes) }
 }

@@ -4,14 +4,11 @@ import { isCountry } from '../../util/countries.ts'
 import { toFieldErrors, type FieldError } from '../../util/field-errors.ts'
 import { normalizePercent } from '../../util/money.ts'
 import { Temporal } from '../../util/temporal.ts'
-import {
-  checkoutSettingsSchema,
-  hasRates,
-  otherCountries,
-  type CheckoutSettings,
-  type ShippingRate,
-  type TaxRate,
-} from './checkout-settings.ts'
+import { checkoutSettingsSchema, hasRates, type CheckoutSettings } from './checkout-settings.ts'
+import { otherCountries, rangeMark, type Place } from './places.ts'
+import { sumPercents } from './rounding.ts'
+import { isLimitedIn, type ShippingRate } from './shipping.ts'
+import { isLocal, toTaxRateKey, type TaxRate } from './tax-rate.ts'
 
 /** An inclusive range of integers. */
 export type Range = readonly [least: number, most: number]
@@ -44,23 +41,53 @@ function* checkPlace(
   if (region !== null && country === null) yield { path: `${prefix}region`, message: 'needs a country' }
 }
 
+function* checkPlaces(rate: ShippingRate, list: 'only' | 'except'): Generator<FieldError> {
+  for (const [index, place] of (rate[list] ?? []).entries()) {
+    const path = `${list}.${index}`
+    const [first = '', last = first] = place.postalCodes?.split(rangeMark) ?? []
+    yield* checkCountry(`${path}.country`, place.country)
+    if (
+      !rate.countries.includes(place.country) &&
+      (list === 'only' || !rate.countries.includes(otherCountries))
+    )
+      yield { path: `${path}.country`, message: `${place.country} is not among the rate’s countries` }
+    if (list === 'only' && (place.region ?? place.postalCodes) === null)
+      yield { path, message: 'must have a region or postal codes' }
+    if (first.length !== last.length || first > last)
+      yield {
+        path: `${path}.postalCodes`,
+        message: `the range ${place.postalCodes} must rise, and its ends must have the same length`,
+      }
+  }
+}
+
+/** Returns the places for which a rate is the most specific one: its whole countries, and the parts of the others. */
+function listAreas(rate: ShippingRate): string[] {
+  const parts = (rate.only ?? []).map(({ country, region, postalCodes }) =>
+    [country, region, postalCodes].filter(Boolean).join(' '),
+  )
+  return [...rate.countries.filter((country) => !isLimitedIn(rate, country)), ...parts]
+}
+
 function* checkShippingRate(rate: ShippingRate, earlier: readonly ShippingRate[]): Generator<FieldError> {
   const [weights, subtotals] = [toWeights(rate), toSubtotals(rate)]
   for (const [index, country] of rate.countries.entries())
     if (country !== otherCountries) yield* checkCountry(`countries.${index}`, country)
+  yield* checkPlaces(rate, 'only')
+  yield* checkPlaces(rate, 'except')
   if (weights[0] > weights[1])
     yield { path: 'weightGramsMax', message: 'must be above the lower weight limit' }
   if (subtotals[0] > subtotals[1])
     yield { path: 'subtotalBelow', message: 'must be above the lowest order value' }
   if (rate.deliveryDays !== null && rate.deliveryDays.min > rate.deliveryDays.max)
     yield { path: 'deliveryDays.max', message: 'must be at least the shortest delivery time' }
-  const countries = new Set(rate.countries)
+  const areas = new Set(listAreas(rate))
   const shared = earlier
     .values()
     .filter(({ name }) => name.toLowerCase() === rate.name.toLowerCase())
     .filter((other) => intersects(weights, toWeights(other)) && intersects(subtotals, toSubtotals(other)))
-    .flatMap((other) => other.countries)
-    .find((country) => countries.has(country))
+    .flatMap(listAreas)
+    .find((area) => areas.has(area))
   if (shared === undefined) return
   const place = shared === otherCountries ? 'all other countries' : shared
   yield {
@@ -69,16 +96,26 @@ function* checkShippingRate(rate: ShippingRate, earlier: readonly ShippingRate[]
   }
 }
 
-/** Returns what identifies a tax rate: its place and class. */
-function toTaxRateKey({ country, region, postalPrefix, taxClass }: TaxRate): string {
-  return JSON.stringify([country, region, postalPrefix, taxClass])
+/** Yields the errors of a tax rate that its schema accepts. */
+export function* checkTaxRate(rate: TaxRate): Generator<FieldError> {
+  const isExempt = rate.rate === '0' && rate.taxClass === null
+  if (rate.country !== otherCountries) yield* checkPlace('', rate)
+  else if (isLocal(rate)) yield { path: 'country', message: 'a region, postal code or city needs a country' }
+  if (rate.parts !== undefined && sumPercents(rate.parts) !== rate.rate)
+    yield { path: 'parts', message: `the named taxes must add up to ${rate.rate}%` }
+  if (rate.exemption !== undefined && !isExempt)
+    yield { path: 'exemption', message: 'only a standard rate of 0% has a reason for no tax' }
+  if (rate.exemption?.reason === 'other' && rate.exemption.note === '')
+    yield { path: 'exemption.note', message: 'enter the reason as invoices should give it' }
+  if (rate.deductsHomeTax === true && !isExempt)
+    yield { path: 'deductsHomeTax', message: 'your own tax can come off only with a standard rate of 0%' }
 }
 
 function* checkTaxRates(rates: readonly TaxRate[]): Generator<FieldError> {
   const seen = new Set<string>()
   for (const [index, rate] of rates.entries()) {
     const key = toTaxRateKey(rate)
-    yield* checkPlace(`taxRates.${index}.`, rate)
+    for (const { path, message } of checkTaxRate(rate)) yield { path: `taxRates.${index}.${path}`, message }
     if (seen.has(key))
       yield {
         path: `taxRates.${index}.country`,
@@ -116,16 +153,32 @@ export function findSettingsErrors(settings: CheckoutSettings): FieldError[] {
   return [...errors, ...checkTaxRates(taxRates)]
 }
 
-function normalizeTaxRate(rate: TaxRate): TaxRate {
-  const country = rate.country.toUpperCase()
+/** Other shops' tables write the start of a postal code as `100*`. */
+function normalizePostalCodes(typed: string | null): string | null {
+  return typed?.replace(/[\s-]|\*$/g, '').toUpperCase() || null
+}
+
+function normalizePlace({ country, region, postalCodes }: Place): Place {
   return {
-    country,
+    country: country.toUpperCase(),
+    region: region || null,
+    postalCodes: normalizePostalCodes(postalCodes),
+  }
+}
+
+/** Returns a tax rate in the spelling that orders are compared with. What it can't read stays. */
+export function normalizeTaxRate({ city, parts, exemption, deductsHomeTax, ...rate }: TaxRate): TaxRate {
+  return {
+    country: rate.country.toUpperCase(),
     region: rate.region || null,
-    // Other shops' tax tables write a prefix as `100*`.
-    postalPrefix: rate.postalPrefix?.replace(/\s|\*$/g, '').toUpperCase() || null,
+    postalPrefix: normalizePostalCodes(rate.postalPrefix),
+    ...(city && { city }),
     taxClass: rate.taxClass?.toLowerCase() === 'standard' ? null : rate.taxClass || null,
     rate: normalizePercent(rate.rate),
+    ...(parts && { parts: parts.map((part) => ({ ...part, rate: normalizePercent(part.rate) })) }),
     shipping: rate.shipping,
+    ...(exemption && { exemption }),
+    ...(deductsHomeTax === true && { deductsHomeTax }),
   }
 }
 
@@ -136,9 +189,12 @@ export function normalizeSettings(settings: CheckoutSettings): CheckoutSettings 
     ...settings,
     country,
     region: settings.region || null,
+    postalCode: settings.postalCode || null,
     timeZone: findTimeZone(settings.timeZone) ?? settings.timeZone,
-    shippingRates: settings.shippingRates.map((rate) => ({
+    shippingRates: settings.shippingRates.map(({ only = [], except = [], ...rate }) => ({
       ...rate,
+      ...(only.length > 0 && { only: only.map(normalizePlace) }),
+      ...(except.length > 0 && { except: except.map(normalizePlace) }),
       name: rate.name.replace(/\s+/g, ' '),
       countries: [...new Set(rate.countries.map((code) => code.toUpperCase()))],
     })),

@@ -1,7 +1,9 @@
 import { z } from 'zod'
 import { tableChanges } from '../../core/cluster/changes.ts'
 import { text } from '../../util/id-schemas.ts'
-import { settingLengthMax } from './setting.ts'
+
+/** One row may be longer than a setting: the imported tax rates. A page with it still fits in a frame. */
+const rowLengthMax = 3_000_000
 
 /** Replicates the settings to non-voters. */
 export const settingChanges = tableChanges({
@@ -9,6 +11,6 @@ export const settingChanges = tableChanges({
   label: 'settings and API keys',
   field: 'settingsIndex',
   rpc: 'setting-changes',
-  row: z.object({ name: text().max(40), revision: z.int().min(0), json: text().max(settingLengthMax) }),
+  row: z.object({ name: text().max(40), revision: z.int().min(0), json: text().max(rowLengthMax) }),
   pageSize: 4,
 })

@@ -9,6 +9,7 @@ export function drawTransition(random: SeededRandom, { total, lines: ordered }: 
   const amount = 1 + random.below(total)
   const line = random.below(ordered.length)
   const lines = [{ line, quantity: 1 + random.below(ordered[line]!.quantity) }]
+  const part = 1 + random.below(500)
   const restock = random.pick([{}, { restock: true }, { restock: false }])
   return random.pick<OrderChange>([
     { to: 'paid' },
@@ -22,6 +23,9 @@ export function drawTransition(random: SeededRandom, { total, lines: ordered }: 
     { to: 'refunded', lines, ...restock },
     { to: 'refunded', lines, shipping: true, ...restock },
     { to: 'refunded', amount },
+    { to: 'refunded', lines: [{ line, quantity: 0, amount: part }] },
+    { to: random.pick(['credited', 'refunded']), shippingAmount: part },
+    { to: 'credited', lines, alreadyCredited: true, ...restock },
     { to: 'refunded' },
     { to: 'refunded', ...restock },
     { to: random.chance(0.5) ? 'cancelled' : 'refunded', ...restock },

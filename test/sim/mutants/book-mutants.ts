@@ -12,9 +12,9 @@ import * as ledger from '../../../node/shop/orders/ledger.ts'
 import * as stateMachine from '../../../node/shop/orders/state-machine.ts'
 import * as unpaidLimits from '../../../node/shop/orders/unpaid-limits.ts'
 import { UnpaidTable } from '../../../node/shop/orders/unpaid-table.ts'
+import * as credits from '../../../node/shop/quotes/credits.ts'
 import { PricingTable } from '../../../node/shop/quotes/pricing-table.ts'
 import type { Seller } from '../../../node/shop/quotes/seller.ts'
-import * as totals from '../../../node/shop/quotes/totals.ts'
 import { AvailabilityTable } from '../../../node/shop/stock/availability-table.ts'
 import * as stockRules from '../../../node/shop/stock/stock.ts'
 import { hourMs } from '../../../node/util/durations.ts'
@@ -254,7 +254,7 @@ export const bookMutants: readonly Mutant[] = [
     scenario: refundInParts,
     violation: /P19: order \S+ is of .*, and its credits are/,
     apply: () =>
-      mutate(totals, 'computeCredit', (compute, ...values) => {
+      mutate(credits, 'computeCredit', (compute, ...values) => {
         const credit = compute(...values)
         return {
           ...credit,

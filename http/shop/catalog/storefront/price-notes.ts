@@ -4,7 +4,11 @@ import { html } from 'hono/html'
 import type { Product } from '../../../../node/shop/catalog/product.ts'
 import { computeUnitPrice, type Measurement, type Unit } from '../../../../node/shop/catalog/unit-price.ts'
 import type { Variant } from '../../../../node/shop/catalog/variant.ts'
-import { hasRates, type CheckoutSettings } from '../../../../node/shop/quotes/checkout-settings.ts'
+import {
+  chargesTax,
+  hasRates,
+  type CheckoutSettings,
+} from '../../../../node/shop/quotes/checkout-settings.ts'
 import type { Money } from '../../../../node/util/money.ts'
 import type { SharedContext } from '../../../core/context.ts'
 import type { I18n } from '../../../core/ui/i18n/messages.ts'
@@ -25,10 +29,10 @@ const termsBySettings = new WeakMap<CheckoutSettings, Terms>()
 /** Returns the terms of an ordinary product, or null while the shop has neither a location nor rates. */
 function getTerms({ node }: SharedContext): Terms | null {
   const settings = node.quotes.settings().value
-  const { country, taxRates, shippingRates, pricesIncludeTax } = settings
+  const { country, shippingRates, pricesIncludeTax } = settings
   if (country === null && !hasRates(settings)) return null
   return termsBySettings.getOrInsertComputed(settings, () => ({
-    tax: taxRates.every(({ rate }) => rate === '0') ? 'noTax' : pricesIncludeTax ? 'taxIncluded' : 'taxAdded',
+    tax: !chargesTax(settings) ? 'noTax' : pricesIncludeTax ? 'taxIncluded' : 'taxAdded',
     shipping: shippingRates.some(({ price }) => price > 0) ? 'shippingAdded' : 'shippingFree',
     isInLists: pricesIncludeTax || node.content.sellsInEea(),
   }))

@@ -1,5 +1,6 @@
 import { html } from 'hono/html'
 import type { HistoryEntry, OrderRecord } from '../../../../node/shop/orders/order.ts'
+import { sumGross } from '../../../../node/shop/quotes/totals.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { capitalize, relativeTime } from '../../../core/ui/admin-components.ts'
 import { section } from '../../../core/ui/forms/fields.ts'
@@ -38,11 +39,17 @@ function describeGoods(
   { lines, currency }: OrderRecord,
   { credit, restock }: HistoryEntry,
 ): string {
-  const units = credit?.lines.map(({ line, quantity }) => `${quantity} × ${lines[line]?.title}`) ?? []
-  const shipping = (credit?.shipping ?? null) === null ? [] : ['shipping']
-  const fee = credit?.fee === undefined ? [] : [`less a fee of ${i18n.money(credit.fee, currency)}`]
+  const money = (amount: number): string => i18n.money(amount, currency)
+  const units = (credit?.lines ?? []).map(
+    ({ line, quantity, amount }) =>
+      `${quantity === 0 ? `${money(amount)} off` : `${quantity} ×`} ${lines[line]?.title}`,
+  )
+  const shipping = typeof credit?.shipping === 'number' ? [`shipping (${money(credit.shipping)})`] : []
+  const unassigned = sumGross(credit?.unassigned ?? [])
+  const earlier = unassigned < 0 ? [`${money(-unassigned)} of it credited earlier`] : []
+  const fee = credit?.fee === undefined ? [] : [`less a fee of ${money(credit.fee)}`]
   const stock = restock === undefined ? [] : [restock ? 'restocked' : 'not restocked']
-  return capitalize([...units, ...shipping, ...fee, ...stock].join(', '))
+  return capitalize([...units, ...shipping, ...fee, ...earlier, ...stock].join(', '))
 }
 
 /** Renders an order's changes, newest first, with their amounts and items. */

@@ -50,7 +50,7 @@ import {
 import { historyHtml } from './history.ts'
 import { holdCards } from './holds.ts'
 import { paymentCard, readMoney } from './payment.ts'
-import { refundLink } from './refund.ts'
+import { refundLink, unassignedNotice } from './refund.ts'
 import { carrierField, parseShipment } from './ship.ts'
 
 const erasureNotice =
@@ -172,7 +172,7 @@ async function orderView({ shop, context }: AdminVisit, typed: FormValues = {}, 
       </div>
     </header>
     ${staleNotice(found)} ${alert(message)} ${disputeNotices(shop, order, atStripe)}
-    ${await withdrawalNotices(shop, order)}
+    ${await withdrawalNotices(shop, order)} ${unassignedNotice(shop, order)}
     ${reason === undefined ? '' : html`<p class="notice">${refusalMessages[reason]} The items are back in the cart.</p>`}
     ${order.erasure === undefined ? '' : html`<p class="notice">${erasureNotice}</p>`}
     <div class="columns">

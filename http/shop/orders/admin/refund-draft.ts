@@ -1,14 +1,11 @@
 /** Reads the refund form, and computes the credit and the refund that it asks for. */
 
-import {
-  getExpectedLedger,
-  getQuote,
-  getRemainder,
-  isOpenStatus,
-} from '../../../../node/shop/orders/ledger.ts'
+import { getExpectedLedger, getQuote, getRemainder, isSale } from '../../../../node/shop/orders/ledger.ts'
 import type { OrderChange } from '../../../../node/shop/orders/order-change.ts'
 import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
-import { computeCredit, sumGross, type Credit } from '../../../../node/shop/quotes/totals.ts'
+import { computeCredit, valueKept, type Credit } from '../../../../node/shop/quotes/credits.ts'
+import { sum } from '../../../../node/shop/quotes/rounding.ts'
+import { sumGross } from '../../../../node/shop/quotes/totals.ts'
 import { omitUndefined } from '../../../../node/util/id-schemas.ts'
 import type { AppContext } from '../../../core/context.ts'
 import type { Errors, FormValues } from '../../../core/ui/forms/fields.ts'
@@ -29,17 +26,27 @@ export type RefundDraft = {
 
 /** Returns whether an order has units, shipping or an amount that can still be credited. */
 export function isCreditable(order: OrderRecord): boolean {
-  if (!isOpenStatus(order.status) && order.status !== 'shipped') return false
+  if (!isSale(order.status) && order.status !== 'refunded') return false
   const { quantities, taxes } = getRemainder(order)
   return quantities.some((quantity) => quantity > 0) || sumGross(taxes) > 0
 }
 
-/** Returns the form's first values. `isAll` chooses all that is left of the order. */
-export function createRefundValues(order: OrderRecord, isAll: boolean): FormValues {
+/** Returns the sum of the credited amounts that name neither a line nor the shipping. */
+export function sumUnassigned(order: OrderRecord): number {
+  return sumGross(getRemainder(order).unassigned)
+}
+
+/** Returns the form's first values. `isAll` chooses all that is left of the order, and `isAssigning` says what an earlier amount was for. */
+export function createRefundValues(order: OrderRecord, isAll: boolean, isAssigning: boolean): FormValues {
   const lines = getRemainder(order).quantities.map(
     (left, line) => [`quantity-${line}`, String(isAll ? left : 0)] as const,
   )
-  return { ...Object.fromEntries(lines), shipping: String(isAll), restock: 'true' }
+  return {
+    ...Object.fromEntries(lines),
+    shipping: String(isAll),
+    restock: 'true',
+    alreadyCredited: String(isAssigning),
+  }
 }
 
 /** Computes the draft from the form's fields. An invalid field counts as empty, and gets an error. */
@@ -52,36 +59,51 @@ export function readRefundDraft(shop: AppContext, order: OrderRecord, typed: For
     errors[`quantity-${line}`] = `Enter a quantity from 0 to ${left}.`
     return 0
   })
-  const shipping = remainder.hasShipping && typed['shipping'] === 'true'
-  const readOptional = (name: string): number => {
+  const atMost = (max: number): string => `Enter at most ${shop.i18n.money(max, order.currency)}`
+  const readOptional = (name: string, max = Infinity, what = ''): number => {
     const amount = readMoney(shop, typed[name]?.trim() || '0', 0)
-    if (typeof amount === 'number') return amount
-    errors[name] = amount
+    if (typeof amount === 'number' && amount <= max) return amount
+    errors[name] = typeof amount === 'number' ? `${atMost(max)}, ${what}.` : amount
     return 0
   }
-  const atMost = (max: number): string => `Enter at most ${shop.i18n.money(max, order.currency)}`
+  const reductions = valueKept(getQuote(order), remainder, quantities).map((value, line) =>
+    readOptional(`reduction-${line}`, value, 'the value of what the customer keeps'),
+  )
+  const shipping = remainder.hasShipping && typed['shipping'] === 'true'
+  const shippingLeft = sum(remainder.shipping)
+  const shippingAmount = shipping
+    ? 0
+    : readOptional('shippingAmount', shippingLeft, 'the rest of the shipping')
+  const namesGoods = shipping || shippingAmount + sum(quantities) + sum(reductions) > 0
+  const alreadyCredited = typed['alreadyCredited'] === 'true' && namesGoods && sumUnassigned(order) > 0
   const fee = readOptional('fee')
-  const chosen = { quantities, includesShipping: shipping, amount: 0, fee }
-  const goods = computeCredit(getQuote(order), remainder, chosen)
+  const chosen = { quantities, reductions, amount: 0, fee, alreadyCredited }
+  const goods = computeCredit(getQuote(order), remainder, {
+    ...chosen,
+    shipping: shipping ? shippingLeft : shippingAmount || null,
+  })
   const keptFee = goods.fee ?? 0
   if (fee !== keptFee) errors['fee'] = `${atMost(keptFee)}, the value of the selected items.`
-  const extraMax = sumGross(remainder.taxes) - goods.total
-  const entered = readOptional('amount')
-  const extra = entered <= extraMax ? entered : 0
-  if (extra !== entered) errors['amount'] = `${atMost(extraMax)}, the rest of the order.`
+  const extra = readOptional('amount', sumGross(remainder.taxes) - goods.total, 'the rest of the order')
   const due = goods.total - getExpectedLedger(order).balance
   const refund = due < 0 ? 0 : due + extra
-  const lines = goods.lines.map(({ line, quantity }) => ({ line, quantity }))
+  const lines = goods.lines.map(({ line, quantity, amount }) => ({
+    line,
+    quantity,
+    ...(quantity === 0 && { amount }),
+  }))
   const change: OrderChange = {
     to: refund > 0 ? 'refunded' : 'credited',
     lines,
     shipping,
     ...omitUndefined({
       amount: refund || extra || undefined,
+      shippingAmount: shippingAmount || undefined,
+      alreadyCredited: alreadyCredited || undefined,
       fee: goods.fee,
       // A refund of everything ends an open order, and then returns its units even if none was chosen.
-      restock: lines.length > 0 || typed['restock'] !== 'true' ? typed['restock'] === 'true' : undefined,
+      restock: sum(quantities) > 0 || typed['restock'] !== 'true' ? typed['restock'] === 'true' : undefined,
     }),
   }
-  return { errors, goods, extra, refund, change: lines.length > 0 || shipping || extra > 0 ? change : null }
+  return { errors, goods, extra, refund, change: namesGoods || extra > 0 ? change : null }
 }

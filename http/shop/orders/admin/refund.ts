@@ -2,10 +2,16 @@
 
 import { randomUUID } from 'node:crypto'
 import { html } from 'hono/html'
-import { getExpectedLedger, getQuote, getRemainder } from '../../../../node/shop/orders/ledger.ts'
+import {
+  getExpectedLedger,
+  getQuote,
+  getRemainder,
+  isOpenStatus,
+} from '../../../../node/shop/orders/ledger.ts'
 import { referenceLengthMax, type OrderRecord } from '../../../../node/shop/orders/order.ts'
 import { getOrderAtRevision } from '../../../../node/shop/orders/state-machine.ts'
 import { isPaidAtStripe } from '../../../../node/shop/payments/payment.ts'
+import type { Credit } from '../../../../node/shop/quotes/credits.ts'
 import { sum } from '../../../../node/shop/quotes/rounding.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { adminPage, type AdminVisit } from '../../../core/routes/admin-page.ts'
@@ -39,7 +45,13 @@ import {
   type Failure,
 } from './components.ts'
 import { amountField, referenceField } from './payment.ts'
-import { createRefundValues, isCreditable, readRefundDraft, type RefundDraft } from './refund-draft.ts'
+import {
+  createRefundValues,
+  isCreditable,
+  readRefundDraft,
+  sumUnassigned,
+  type RefundDraft,
+} from './refund-draft.ts'
 
 /** The revision of an order that has just been placed. */
 const placedRevision = 2
@@ -58,6 +70,16 @@ export function refundLink(order: OrderRecord): Html | '' {
   return html`<a role="button" class="secondary outline needs-write" href="${refundHref(order)}"
     >${nameAction(order)}</a
   >`
+}
+
+/** Renders a reminder to say what an amount was for, if one names nothing. */
+export function unassignedNotice({ i18n }: AppContext, order: OrderRecord): Html | '' {
+  const amount = isCreditable(order) ? sumUnassigned(order) : 0
+  if (amount <= 0) return ''
+  return html`<p class="muted">
+    ${i18n.money(amount, order.currency)} of the credits names no item.
+    <a class="needs-write" href="${refundHref(order)}?assign=true">Say what it was for</a>
+  </p>`
 }
 
 function flagBox(typed: FormValues, name: string, label: string): Html {
@@ -83,16 +105,31 @@ function quantityInput({ typed, errors = {} }: FormState, line: number, title: s
     ${fieldError(`${name}-error`, error)}`
 }
 
+/** Renders the input of an amount in a cell of the table. */
+function reductionInput({ typed, errors = {} }: FormState, name: string, label: string): Html {
+  const error = errors[name]
+  return html`<input
+      class="reduction"
+      name="${name}"
+      value="${typed[name] ?? ''}"
+      inputmode="decimal"
+      maxlength="20"
+      aria-label="${label}"
+      ${error === undefined ? '' : html`aria-invalid="true" aria-describedby="${name}-error"`}
+    />
+    ${fieldError(`${name}-error`, error)}`
+}
+
 function amountFields(state: FormState, order: OrderRecord): Html {
   const optional = (name: string, label: string, hint: string): Html =>
     amountField(state, order, { name, label, hint, isOptional: true })
   const feeHint = `The part of the items’ value that you keep, ${getQuote(order).pricesIncludeTax ? 'including' : 'before'} tax.`
-  return html`${order.status === 'shipped' ? optional('fee', 'Restocking fee', feeHint) : ''}
-  ${optional('amount', 'Additional amount', 'Money without a return, such as goodwill. It includes tax.')}`
+  return html`${isOpenStatus(order.status) ? '' : optional('fee', 'Restocking fee', feeHint)}
+  ${optional('amount', 'Additional amount', 'Goodwill that is for no item. It includes tax, and does not shorten a later return.')}`
 }
 
 function choicesHtml({ i18n }: AppContext, order: OrderRecord, state: FormState): Html {
-  const { quantities, hasShipping } = getRemainder(order)
+  const { quantities, values, shipping: shares } = getRemainder(order)
   const quote = getQuote(order)
   const money = (amount: number): string => i18n.money(amount, order.currency)
   const rows = order.lines.map(({ title, sku, unitPrice }, line) => [
@@ -100,15 +137,23 @@ function choicesHtml({ i18n }: AppContext, order: OrderRecord, state: FormState)
         >${[sku, money(unitPrice), quote.lines[line]!.discount > 0 && 'discounted'].filter(Boolean).join(' · ')}</small
       >`,
     quantityInput(state, line, title, quantities[line]!),
+    values[line] === 0 ? '' : reductionInput(state, `reduction-${line}`, `Amount off ${title}`),
   ])
-  const price = sum(quote.shipping.map(({ amount }) => amount))
-  const shipping = flagBox(state.typed, 'shipping', `Include shipping (${money(price)})`)
+  if (sum(shares) > 0)
+    rows.push([
+      html`Shipping<small>${money(sum(shares))}</small>`,
+      flagBox(state.typed, 'shipping', 'All shipping'),
+      reductionInput(state, 'shippingAmount', 'Amount off shipping'),
+    ])
+  const unassigned = sumUnassigned(order)
+  const assignment = `The ${money(unassigned)} that was credited earlier was for this. Don’t credit it again.`
+  const heads = ['Item', 'Quantity', `Amount off${quote.pricesIncludeTax ? '' : ', before tax'}`]
   return html`<section class="box">
       <h2>
         Items <small><a href="${refundHref(order)}?all=true">Select all</a></small>
       </h2>
-      ${table('list amounts returns', ['Item', 'Quantity'], rows)} ${restockCheckbox(state.typed)}
-      ${hasShipping && price > 0 ? shipping : ''}
+      ${table('list amounts returns', heads, rows)} ${restockCheckbox(state.typed)}
+      ${unassigned > 0 ? flagBox(state.typed, 'alreadyCredited', assignment) : ''}
     </section>
     <section class="box">${amountFields(state, order)}</section>`
 }
@@ -126,7 +171,8 @@ function listRows(order: OrderRecord, { goods, extra, refund }: RefundDraft): [s
   const items = sum(goods.lines.map(({ amount }) => amount))
   const shipping = goods.shipping ?? 0
   const fee = goods.fee ?? 0
-  const tax = getQuote(order).pricesIncludeTax ? 0 : sum(goods.taxes.map((taxLine) => taxLine.tax))
+  const sumTax = (taxes: Credit['taxes'] = []): number => sum(taxes.map((taxLine) => taxLine.tax))
+  const tax = getQuote(order).pricesIncludeTax ? 0 : sumTax(goods.taxes) - sumTax(goods.unassigned)
   const balance = refund > 0 ? getExpectedLedger(order).balance : 0
   const rows: [string, number][] = [
     ['Items', items],
@@ -143,8 +189,8 @@ function listRows(order: OrderRecord, { goods, extra, refund }: RefundDraft): [s
 /** Identifies the change that a summary shows, so that only that change is confirmed. */
 function describeDraft({ change }: RefundDraft, isAtStripe: boolean): string {
   if (change === null) return ''
-  const { to, lines, shipping, amount, fee } = change
-  return computeCommandId('draft', [to, lines, shipping, amount, fee, isAtStripe])
+  const { restock: _restock, ...money } = change
+  return computeCommandId('draft', [money, isAtStripe])
 }
 
 function summaryHtml(
@@ -179,9 +225,9 @@ function summaryHtml(
   const rows = listRows(order, draft).map(([label, amount]) => [label, money(amount)] as const)
   return html`${factList('totals', rows)}
     <p class="total" role="status">${action} total <strong>${money(total)}</strong></p>
-    ${refund > 0 ? method : html`<p>No money is sent back. ${outcome}</p>`} ${update}
+    ${refund > 0 ? method : html`<p>No money is sent back. ${total === 0 ? '' : outcome}</p>`} ${update}
     <button name="confirm" value="${describeDraft(draft, isAtStripe)}">
-      ${refund > 0 && !isAtStripe ? 'Record refund of' : action} ${money(total)}
+      ${total === 0 ? 'Save' : `${refund > 0 && !isAtStripe ? 'Record refund of' : action} ${money(total)}`}
     </button>`
 }
 
@@ -253,7 +299,8 @@ export const refundPages = [
   adminPage('orders:write').get('/admin/orders/:id/refund', async ({ shop, context }) => {
     const { order } = await shop.node.orders.get(pathOrder(context))
     if (!isCreditable(order)) return seeOther(shop, orderHref(order.id))
-    return refundView(shop, order, createRefundValues(order, context.req.query('all') === 'true'))
+    const { all, assign } = context.req.query()
+    return refundView(shop, order, createRefundValues(order, all === 'true', assign === 'true'))
   }),
   adminPage('orders:write').post('/admin/orders/:id/refund', submit),
 ]

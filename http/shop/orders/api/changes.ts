@@ -3,8 +3,8 @@
 import { z } from '@hono/zod-openapi'
 import { orderLinesMax } from '../../../../node/shop/carts/cart.ts'
 import { getExpectedLedger, getLedger } from '../../../../node/shop/orders/ledger.ts'
-import { transitionBody, type OrderChange } from '../../../../node/shop/orders/order-change.ts'
-import { planTransition, toErrorData } from '../../../../node/shop/orders/state-machine.ts'
+import type { OrderChange } from '../../../../node/shop/orders/order-change.ts'
+import { namesGoods, planTransition, toErrorData } from '../../../../node/shop/orders/state-machine.ts'
 import { SoukError, isSoukError } from '../../../../node/util/errors.ts'
 import { invalidField } from '../../../../node/util/field-errors.ts'
 import { omitUndefined } from '../../../../node/util/id-schemas.ts'
@@ -30,17 +30,38 @@ const restockField = z
   .boolean()
   .optional()
   .describe('Whether the units go back into stock. By default they do unless the order has shipped')
-const lineField = z.strictObject({
-  ...transitionBody.shape.lines.unwrap().element.shape,
-  line: z.int().min(0).describe('An index into the order’s `lines`, from 0'),
-})
+const lineField = z
+  .strictObject({
+    line: z.int().min(0).describe('An index into the order’s `lines`, from 0'),
+    quantity: z.int().min(1).optional().describe('The units that come back'),
+    amount: amountField
+      .optional()
+      .describe('A price reduction on the units that the customer keeps. It includes tax only if prices do'),
+  })
+  .refine(({ quantity, amount }) => (quantity ?? amount) !== undefined, {
+    path: ['quantity'],
+    error: 'name a quantity or an amount',
+  })
 const goodsFields = {
-  lines: z.array(lineField).max(orderLinesMax).optional().describe('The units to take off the order'),
-  shipping: z.boolean().optional().describe('Whether to take all of the shipping off the order'),
+  lines: z
+    .array(lineField)
+    .max(orderLinesMax)
+    .optional()
+    .describe('The units or amounts to take off the order’s lines'),
+  shipping: z.boolean().optional().describe('Whether to take all that is left of the shipping off the order'),
+  shippingAmount: amountField
+    .optional()
+    .describe('A part of the shipping instead. It includes tax only if prices do'),
   fee: amountField
     .optional()
     .describe(
       'A restocking fee for a shipped order: the part of `lines` and `shipping` that the shop keeps. It includes tax only if prices do',
+    ),
+  alreadyCredited: z
+    .boolean()
+    .optional()
+    .describe(
+      'Earlier amounts that named nothing, such as a refund in Stripe’s dashboard, were for `lines` and the shipping. Only the rest of their value is credited',
     ),
   restock: restockField,
 }
@@ -86,11 +107,17 @@ const previewResponse = responseObject('RefundPreview', {
 /** @throws `invalid-request` for a body that names nothing */
 function toChange(
   to: OrderChange['to'],
-  { manual: _manual, ...body }: z.output<typeof previewBody>,
+  { manual: _manual, lines, ...body }: z.output<typeof previewBody>,
 ): OrderChange {
-  if (body.amount === undefined && (body.lines ?? []).length === 0 && body.shipping !== true)
+  const change = {
+    to,
+    ...omitUndefined({ ...body, lines: lines?.map((line) => ({ ...line, quantity: line.quantity ?? 0 })) }),
+  }
+  if (body.amount === undefined && !namesGoods(change))
     throw invalidField('amount', 'name an amount, lines or shipping')
-  return { to, ...omitUndefined(body) }
+  if (body.shipping === true && body.shippingAmount !== undefined)
+    throw invalidField('shippingAmount', 'name all of the shipping or a part, not both')
+  return change
 }
 
 function readAuthorship({ shop, context, staff }: AdminRequest): Pick<OrderChange, 'by' | 'revision'> {
@@ -169,7 +196,7 @@ export const orderChangeRoutes = [
   }),
   administrator('orders:write').put('/api/admin/orders/{id}/contact', {
     ...orderChangeSpec,
-    summary: 'Replace the recipient and address of an order. Its shipping and tax stay the same',
+    summary: 'Replace the recipient and address of an order. An address with another tax is refused',
     body: orderBody.shape.contact.unwrap(),
     handler: async (request) => {
       const { address: contact, errors } = readAddress(request.shop, request.body)

@@ -130,9 +130,14 @@ export function discountFields({ shop: { i18n, node }, quoted, codeError }: Pric
   </div>`
 }
 
-/** Renders the cart's lines. */
-export function summaryLines({ shop, cart: { items, currency } }: Checkout): Html {
+/** Renders the cart's lines, at their prices for the destination. */
+export function summaryLines({ shop, cart, quoted: { quote } }: PricedCheckout): Html {
   const { i18n } = shop
+  const { currency } = cart
+  const items = cart.items.map((item, index) => {
+    const lineTotal = quote.lines[index]!.amount
+    return quote.isHomeTaxDeducted ? { ...item, unitPrice: lineTotal / item.quantity, lineTotal } : item
+  })
   const row = (item: CartItemView): Html =>
     html`<li>
       ${productImage(item.image, '', 'thumbnail')}
@@ -150,7 +155,9 @@ export function summaryLines({ shop, cart: { items, currency } }: Checkout): Htm
 
 /** Returns whether a tax rate depends on a part of the address that the form lacks. */
 function isTaxOpen({ shop, destination }: PricedCheckout): boolean {
-  const lacking = (['region', 'postalCode'] as const).filter((name) => destination[name] === undefined)
+  const lacking = (['region', 'postalCode', 'city'] as const).filter(
+    (name) => destination[name] === undefined,
+  )
   return lacking.some((name) => decidesTax(shop, destination, name))
 }
 
@@ -163,6 +170,7 @@ export function summaryTotals(checkout: PricedCheckout): Html {
   return html`<div id="totals">
     ${hidden({ hash })} ${totalsHtml(i18n, quote, cart.currency, undefined, 'total')}
     ${noTaxNote(checkout.shop)} ${isTaxOpen(checkout) ? remark(i18n.t('checkout.taxLater')) : ''}
+    ${quote.isHomeTaxDeducted ? remark(i18n.t('checkout.taxDeducted', { country: countryName(i18n, shop.node.quotes.settings().value.country ?? '') })) : ''}
     ${shippingProblem === 'no-rate' ? remark(shippingRefusalText(checkout)) : ''}
   </div>`
 }

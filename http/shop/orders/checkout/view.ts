@@ -148,7 +148,7 @@ function checkoutForm(checkout: PricedCheckout, feedback: Feedback): Html {
   // The attempt may have emptied the cart or used up the code. The form then only repeats it, and shows no other total.
   const isRepeat = hash !== checkout.quoted.hash
   const isPriced = !isRepeat && hasRates(node.quotes.settings().value)
-  const live = isRepeat ? '' : `country${isPriced ? ' to region postalCode shippingMethod' : ''}`
+  const live = isRepeat ? '' : `country${isPriced ? ' to region postalCode city shippingMethod' : ''}`
   const { shippingMethod, discountCode, paymentMethod } = typed
   const totals = isRepeat
     ? hidden({ hash, shippingMethod, discountCode, paymentMethod })

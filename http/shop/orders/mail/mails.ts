@@ -136,7 +136,9 @@ const refunded: Compose = (shop, order, number) => {
   const credit = (wasPending === true ? request : history.at(-1))?.credit
   if (amount === 0) return null
   const before = getLedger({ ...order, history: history.slice(0, -1) })
-  const returned = credit?.lines.map(({ line, quantity }) => ({ title: lines[line]!.title, quantity })) ?? []
+  const returned = (credit?.lines ?? []).flatMap(({ line, quantity }) =>
+    quantity === 0 ? [] : { title: lines[line]!.title, quantity },
+  )
   const sum = i18n.money(before.refunded + amount, currency)
   const remarks = [
     isAborted(before.status, status) ? i18n.t('mail.refunded.cancelled') : '',

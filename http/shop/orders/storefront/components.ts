@@ -122,7 +122,10 @@ export function orderHistory(i18n: I18n, order: OrderRecord): Html {
   const { history } = order
   // Show only the first `shipped` entry of the history, because later ones only correct the tracking number.
   const shipped = history.findIndex(({ status }) => status === 'shipped')
-  const shown = history.filter(({ status }, index) => status !== 'shipped' || index === shipped)
+  const shown = history
+    .filter(({ status }, index) => status !== 'shipped' || index === shipped)
+    // A credit of nothing only says what an earlier one was for.
+    .filter(({ status, credit }) => status !== 'credited' || credit?.total !== 0)
   return html`<h2>${i18n.t('order.history')}</h2>
     <ol class="history">
       ${shown.map(

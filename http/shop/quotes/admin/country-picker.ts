@@ -1,7 +1,7 @@
 /** The checkboxes that choose the countries of a shipping rate. */
 
 import { html } from 'hono/html'
-import { otherCountries } from '../../../../node/shop/quotes/checkout-settings.ts'
+import { otherCountries } from '../../../../node/shop/quotes/places.ts'
 import { defineAsset } from '../../../core/ui/assets/sources.ts'
 import {
   type FormState,
@@ -25,7 +25,7 @@ export const countryPickerScript = defineAsset(
 const prefix = 'country.'
 
 /** Returns the checked countries. `eu` checks every member state but the shop's own, which has its own checkbox. */
-function readCountries(typed: FormValues, home: string | null): string[] {
+export function readCountries(typed: FormValues, home: string | null): string[] {
   const eu = typed['eu'] === undefined ? [] : [...euCountries].filter((country) => country !== home)
   return [...new Set([...listChecked(typed, prefix), ...eu])].sort()
 }

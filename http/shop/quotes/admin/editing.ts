@@ -17,8 +17,11 @@ export function fingerprint(rate: object): string {
   return hash('sha256', JSON.stringify(rate)).slice(0, 16)
 }
 
-/** Returns `load`, `save` and `remove` for the form of the rate whose fingerprint is in the path. */
-export function storeRate<List extends RateList>(list: List) {
+/** Returns `load`, `save` and `remove` for the form of the rate whose fingerprint is in the path. `findPosition` places a new rate; -1 is the end. */
+export function storeRate<List extends RateList>(
+  list: List,
+  findPosition: (rates: readonly Rate<List>[], added: Rate<List>) => number = () => -1,
+) {
   const getRates = (settings: CheckoutSettings): readonly Rate<List>[] => settings[list]
   const findRate = (settings: CheckoutSettings, { context }: AdminVisit) =>
     getRates(settings).find((rate) => fingerprint(rate) === context.req.param('id'))
@@ -37,10 +40,9 @@ export function storeRate<List extends RateList>(list: List) {
       visit.shop.node.quotes.update((settings) => {
         // Of two overlapping rates, the later one gets the error.
         const next = prepareSettings({ ...settings, [list]: [...listOthers(settings, visit), rate] })
-        const [old, prepared] = [findRate(settings, visit), getRates(next).at(-1)]
-        return old
-          ? { ...next, [list]: getRates(settings).map((one) => (one === old ? prepared : one)) }
-          : next
+        const [old, prepared, rates] = [findRate(settings, visit), getRates(next).at(-1)!, getRates(settings)]
+        const position = old ? rates.indexOf(old) : findPosition(rates, prepared)
+        return position < 0 ? next : { ...next, [list]: rates.toSpliced(position, old ? 1 : 0, prepared) }
       }),
     remove: (visit: AdminVisit) =>
       visit.shop.node.quotes.update((settings) => ({ ...settings, [list]: listOthers(settings, visit) })),

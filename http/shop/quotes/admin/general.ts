@@ -27,7 +27,14 @@ import { listCountryChoices, listRegionChoices, regionLabel } from './places.ts'
 
 const path = '/admin/checkout'
 
-function pickGeneral({ shippingRates: _shipping, taxRates: _tax, ...general }: CheckoutSettings) {
+function pickGeneral(settings: CheckoutSettings) {
+  const {
+    shippingRates: _shipping,
+    taxRates: _tax,
+    euVat: _euVat,
+    postalRates: _postal,
+    ...general
+  } = settings
   return general
 }
 
@@ -65,6 +72,9 @@ function locationInputs(input: InputTypes) {
         (regionCountry === chosen && region) || null,
       render: regionField,
     }),
+    postalCode: input
+      .text('Postal code', { lengthMax: 20, hint: 'Pickups are taxed at this location.' })
+      .optional(),
     timeZone: timeZone.default('UTC').convert(
       (zone) => zone.replaceAll(' ', '_'),
       // Browsers suggest only the zones that match the input's text.
@@ -148,7 +158,7 @@ export const generalPages = editPages({
   save: (general, submit) => replacePart(submit, pickGeneral, general),
   layout: (fields) => ({
     title: 'Checkout settings',
-    fields: html`${section('Location', [fields.country, fields.region, fields.timeZone])}
+    fields: html`${section('Location', [fields.country, fields.region, fields.postalCode, fields.timeZone])}
     ${section('Prices', fields.pricesIncludeTax)}
     ${section('Payment deadlines', [fields.payOnlineWithinMinutes, fields.payWithinHours], 'A new order that is neither paid nor shipped in time is canceled, and its stock is returned. An order without a payment method has as long as a transfer, and one paid on delivery never expires. Leave a field empty to keep orders open.')}
     ${section('Limits on unpaid orders', [fields.unpaidUnitsMax, fields.unpaidScarceVariantsMax, fields.unpaidCodeUsesMax], 'The most that the orders from one IP address can reserve until they are paid or shipped, so that one client can’t reserve all your stock. Somebody with many addresses still can. Orders over a limit are listed under “Rejected”.')}

@@ -1,16 +1,15 @@
 /** Countries and regions with their English names. */
 
-import { otherCountries } from '../../../../node/shop/quotes/checkout-settings.ts'
+import { otherCountries } from '../../../../node/shop/quotes/places.ts'
 import { countryCodes } from '../../../../node/util/countries.ts'
+import { memberStates } from '../../../../node/util/european-union.ts'
 import { capitalize } from '../../../core/ui/admin-components.ts'
 import type { Choice } from '../../../core/ui/forms/fields.ts'
 import { findRegion, listRegions } from '../../addresses/regions.ts'
 import { getAddressRules } from '../../addresses/rules.ts'
 
 /** The member states of the European Union. */
-export const euCountries: ReadonlySet<string> = new Set(
-  'AT BE BG CY CZ DE DK EE ES FI FR GR HR HU IE IT LT LU LV MT NL PL PT RO SE SI SK'.split(' '),
-)
+export const euCountries: ReadonlySet<string> = new Set(memberStates)
 
 /** Created on first use, so that a node loads its locale data only if it serves the admin. */
 let names: Intl.DisplayNames | undefined

@@ -1,132 +1,110 @@
-/** Edits all tax rates at once as text, which can be pasted from a spreadsheet. */
+/** The pages that edit all tax rates at once as text, and import them from a file. */
 
-import { CsvError, parse } from 'csv-parse/sync'
-import { stringify } from 'csv-stringify/sync'
+import { Readable } from 'node:stream'
+import { text as readText } from 'node:stream/consumers'
 import { html } from 'hono/html'
-import {
-  taxRatesMax,
-  type TaxRate,
-  type CheckoutSettings,
-} from '../../../../node/shop/quotes/checkout-settings.ts'
-import { isSoukError } from '../../../../node/util/errors.ts'
-import { requireValid, type FieldError, invalidField } from '../../../../node/util/field-errors.ts'
-import { normalizePercent } from '../../../../node/util/money.ts'
+import { formatCount } from '../../../../node/util/format-count.ts'
 import { getRevision } from '../../../../node/util/revisions.ts'
-import type { AppContext } from '../../../core/context.ts'
-import { largeJsonSizeBytesMax } from '../../../core/limits.ts'
+import { adminPage, type AdminVisit } from '../../../core/routes/admin-page.ts'
+import { seeOther } from '../../../core/routes/page.ts'
+import { notice } from '../../../core/ui/components.ts'
 import { editPages } from '../../../core/ui/forms/editor.ts'
-import { formatDecimal, readPercent } from '../../../core/ui/forms/numbers.ts'
-import { countryReminder, replacePart } from './editing.ts'
+import { field } from '../../../core/ui/forms/fields.ts'
+import { Input, Invalid } from '../../../core/ui/forms/input.ts'
+import type { Html } from '../../../core/ui/layouts/layout.ts'
+import { decodeFile } from '../../imports/csv/encoding.ts'
+import { formatRates } from '../tax-table/lines.ts'
+import { tableSizeBytesMax } from '../tax-table/read.ts'
+import { editableRatesMax, pickRates, saveTable, type ImportResult } from '../tax-table/save.ts'
+import { countryReminder } from './editing.ts'
 
-const columns = {
-  country: 'Country',
-  region: 'Region',
-  postalPrefix: 'Postal code',
-  taxClass: 'Tax class',
-  rate: 'Rate',
-  shipping: 'Shipping',
-} as const
-const heads = Object.values(columns)
-const textLengthMax = 300_000
-/** How many invalid lines the error names. */
-const linesNamedMax = 5
+const listPath = '/admin/tax'
+const limits = { bodySizeBytesMax: tableSizeBytesMax }
 
-function formatRates({ i18n: { locale } }: AppContext, rates: readonly TaxRate[]): string {
-  const rows = rates.map(({ country, region, postalPrefix, taxClass, rate, shipping }) => {
-    return [country, region, postalPrefix, taxClass, formatDecimal(rate, locale), shipping]
-  })
-  const delimiter = formatDecimal('.', locale) === ',' ? ';' : ','
-  return stringify([heads, ...rows], { delimiter })
+function toDoneHref({ rates, postalRates, repeated }: ImportResult): string {
+  return `${listPath}?imported=${rates + postalRates}&repeated=${repeated}`
 }
 
-/** Returns the cells of a line. Each line has its own delimiter, because rows are pasted below the existing ones. */
-function splitLine(line: string, number: number): string[] {
-  const unquoted = line.replace(/"[^"]*"/g, '')
-  const delimiter = ['\t', ',', ';'].find((mark) => unquoted.split(mark).length >= heads.length - 1)
-  const invalid = (): Error =>
-    invalidField(
-      'rates',
-      `line ${number} must have the ${heads.length} columns above, of which the last is optional`,
-    )
-  try {
-    const [cells = []] = delimiter === undefined ? [] : parse(line, { delimiter, relax_quotes: true })
-    if (cells.length < heads.length - 1 || cells.length > heads.length) throw invalid()
-    return cells.map((cell) => cell.trim())
-  } catch (error) {
-    throw error instanceof CsvError ? invalid() : error
-  }
+/** Renders the confirmation that follows a saved table, if the request is that redirect. */
+export function importedNotice({ context }: AdminVisit): Html | '' {
+  const { imported = '', repeated = '0' } = context.req.query()
+  if (!/^\d{1,6},\d{1,6}$/.test(`${imported},${repeated}`)) return ''
+  const skipped = ` Skipped ${formatCount(Number(repeated), 'row')} with the place and priority of an earlier one, as WooCommerce does.`
+  return notice(`${formatCount(Number(imported), 'rate')} saved.${repeated === '0' ? '' : skipped}`)
 }
 
-/** Returns the unchecked rates, each with the number of its line. @throws `invalid-request` */
-function parseRates(text: string): { line: number; rate: TaxRate }[] {
-  const lines = text
-    .split('\n')
-    .flatMap((content, index) =>
-      /^(?:[\s,;]*$|"?country\b)/i.test(content) ? [] : { content, line: index + 1 },
-    )
-  if (lines.length > taxRatesMax) throw invalidField('rates', `a shop has at most ${taxRatesMax} tax rates`)
-  return lines.map(({ content, line }) => {
-    const cells = splitLine(content, line)
-    const [country = '', region = '', postalPrefix = '', taxClass = '', percent = '', rule = ''] = cells
-    const rate = normalizePercent(readPercent(percent))
-    const shipping = (rule.toLowerCase() || 'goods') as TaxRate['shipping']
-    return { line, rate: { country, region, postalPrefix, taxClass, rate, shipping } }
-  })
-}
-
-/** Rethrows an error, with the errors of single rates as one error that names their lines. */
-function throwWithLines(error: unknown, rows: readonly { line: number }[]): never {
-  const errors = isSoukError(error) ? ((error.data['errors'] ?? []) as FieldError[]) : []
-  const messages = errors.flatMap(({ path: at, message }) => {
-    const [, index, name] = /^taxRates\.(\d+)\.(\w+)/.exec(at) ?? []
-    const column = columns[name as keyof typeof columns]
-    return index === undefined ? [] : `Line ${rows[Number(index)]?.line}, ${column.toLowerCase()}: ${message}`
-  })
-  if (messages.length > 0)
-    requireValid([{ path: 'rates', message: messages.slice(0, linesNamedMax).join('. ') }])
-  throw error
-}
-
-const pickRates = ({ taxRates }: CheckoutSettings) => ({ taxRates })
-
-/** The admin page that edits all tax rates at once. */
-export const taxTablePages = editPages({
-  route: {
-    path: '/admin/tax/table',
-    listPath: '/admin/tax',
-    read: 'settings:read',
-    write: 'settings:write',
-    limits: { bodySizeBytesMax: largeJsonSizeBytesMax },
-  },
+const tablePages = editPages({
+  route: { path: `${listPath}/table`, listPath, read: 'settings:read', write: 'settings:write', limits },
   noun: 'tax rates',
   load: ({ shop }) => {
     const part = pickRates(shop.node.quotes.settings().value)
-    return { value: { rates: formatRates(shop, part.taxRates) }, revision: getRevision(part) }
+    return { value: { rates: formatRates(part.taxRates, shop.i18n.locale) }, revision: getRevision(part) }
   },
   inputs: (input) => ({
     rates: input.text('Tax rates', {
-      lengthMax: textLengthMax,
       rows: 18,
       isVerbatim: true,
       missing: 'Enter your rates. To delete all of them, keep only the line with the column names.',
       attributes: html`spellcheck="false" wrap="off"`,
     }),
   }),
-  save: async ({ rates }, submit) => {
-    const rows = parseRates(rates)
-    const taxRates = rows.map(({ rate }) => rate)
-    await replacePart(submit, pickRates, { taxRates }).catch((error: unknown) => throwWithLines(error, rows))
-  },
+  save: ({ rates }, { shop, revision }) => saveTable(shop, rates, 'rates', revision),
+  next: toDoneHref,
   layout: ({ rates }, { shop }) => ({
     title: 'Edit all tax rates',
     listLabel: 'Tax',
     intro: html`${countryReminder(shop.node.quotes.settings().value)}
       <p class="intro">
-        Paste rows from a spreadsheet, or type one rate per line, such as <code>US,NY,100,,8.875,taxed</code>.
-        The columns are country code, region, start of the postal code, tax class, rate in percent, and
-        shipping: <code>goods</code> (taxed like the goods), <code>taxed</code> or <code>untaxed</code>.
-        Saving replaces all your tax rates.
+        Paste rows from a spreadsheet or from WooCommerce, or type one rate per line, such as
+        <code>CA,MB,,,12,goods,GST 5 + RST 7</code>. The columns after the rate are optional. Shipping is
+        <code>goods</code> (taxed like the goods), <code>taxed</code> or <code>untaxed</code>. Saving replaces
+        all your tax rates, except an imported table of postal codes.
       </p>`,
     fields: rates,
   }),
 })
+
+const fileInput = new Input<string>({
+  format: () => ({}),
+  upload: async (file) => {
+    const bytes = Buffer.from(await file.bytes())
+    return { file: await readText((await decodeFile(() => Readable.from([bytes]))).read()) }
+  },
+  parse: ({ file }) => file || new Invalid('Choose a CSV file.'),
+  render: (form, name) =>
+    field(
+      { ...form, typed: {} },
+      { name, label: 'CSV file', type: 'file', attributes: html`accept=".csv,.txt"` },
+    ),
+})
+
+const importPages = editPages({
+  route: { path: `${listPath}/import`, listPath, read: 'settings:write', write: 'settings:write', limits },
+  noun: 'tax rates',
+  load: () => ({ value: {} }),
+  inputs: () => ({ file: fileInput }),
+  save: ({ file }, { shop }) => saveTable(shop, file, 'file'),
+  next: toDoneHref,
+  layout: ({ file }, { shop }) => ({
+    title: 'Import tax rates',
+    listLabel: 'Tax',
+    intro: html`${countryReminder(shop.node.quotes.settings().value)}
+      <p class="intro">
+        Choose a tax table in WooCommerce’s format or in Souk’s. It replaces your rates for the countries and
+        tax classes that it has. More than ${editableRatesMax.toLocaleString('en')} rates by postal code are
+        kept as one table: you can search it, and overrule a code with a rate of your own.
+      </p>`,
+    fields: file,
+    buttons: html`<button>Import</button> <a href="${listPath}">Cancel</a>`,
+  }),
+})
+
+/** The admin pages that edit and import all tax rates at once, and delete the imported rates by postal code. */
+export const taxTablePages = [
+  ...tablePages,
+  ...importPages,
+  adminPage('settings:write').post(`${listPath}/import/delete`, async ({ shop }) => {
+    await shop.node.quotes.update((settings) => ({ ...settings, postalRates: null }), '')
+    return seeOther(shop, `${listPath}?done=deleted`)
+  }),
+]

@@ -1,72 +1,156 @@
 /** The lists of tax rates, by country and within one, and the form of a rate. */
 
 import { html } from 'hono/html'
-import type { TaxRate } from '../../../../node/shop/quotes/checkout-settings.ts'
+import type { CheckoutSettings } from '../../../../node/shop/quotes/checkout-settings.ts'
+import { compactPostalCode, otherCountries } from '../../../../node/shop/quotes/places.ts'
+import { findPostalRates } from '../../../../node/shop/quotes/postal-rates.ts'
+import { isLocal, type TaxRate } from '../../../../node/shop/quotes/tax-rate.ts'
+import { listCountryRates } from '../../../../node/shop/quotes/tax.ts'
 import { isCountry } from '../../../../node/util/countries.ts'
 import { SoukError } from '../../../../node/util/errors.ts'
+import { isInEuropeanUnion } from '../../../../node/util/european-union.ts'
+import { formatCount } from '../../../../node/util/format-count.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { adminPage, type AdminVisit } from '../../../core/routes/admin-page.ts'
 import { seeOther } from '../../../core/routes/page.ts'
 import { breadcrumb, capitalize } from '../../../core/ui/admin-components.ts'
 import { searchInput, listTable, pageHead, addLink } from '../../../core/ui/admin-lists.ts'
 import { nextPageLink, select } from '../../../core/ui/components.ts'
-import { type Edit, editPages, toRecordPaths } from '../../../core/ui/forms/editor.ts'
-import { type Choice, pair, section, type Content } from '../../../core/ui/forms/fields.ts'
-import { doneNotice, settingsView, settingsHead } from '../../../core/ui/forms/form-page.ts'
-import type { InputTypes } from '../../../core/ui/forms/inputs.ts'
+import { editPages, toRecordPaths } from '../../../core/ui/forms/editor.ts'
+import type { Choice, Content } from '../../../core/ui/forms/fields.ts'
+import { confirmButton, doneNotice, settingsView, settingsHead } from '../../../core/ui/forms/form-page.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
-import { getAddressRules } from '../../addresses/rules.ts'
+import { findTaxGaps } from '../tax-gaps.ts'
 import { countryReminder, fingerprint, storeRate } from './editing.ts'
-import { englishName, listCountryChoices, regionName, listRegionChoices, regionLabel } from './places.ts'
-import { taxTablePages } from './tax-table.ts'
+import { euVatPages, euVatPath } from './eu-vat.ts'
+import { describeCountries, listCountryChoices, regionName } from './places.ts'
+import { exemptionLabels, taxRateInput } from './tax-form.ts'
+import { importedNotice, taxTablePages } from './tax-table.ts'
 import { findTaxWarnings, warningsHtml } from './warnings.ts'
 
 const path = '/admin/tax'
 const pageSize = 100
 const shippingLabels = { goods: 'Like the goods', taxed: 'At this rate', untaxed: 'Not taxed' } as const
 
-function countryRow({ i18n }: AppContext, country: string, rates: readonly TaxRate[]): Html[] {
-  const whole = rates.filter(({ region, postalPrefix }) => (region ?? postalPrefix) === null)
+/** Stands for `otherCountries` in paths. */
+const othersSegment = 'others'
+
+const countryPath = (country: string): string =>
+  `${path}/${country === otherCountries ? othersSegment : country}`
+const nameCountry = (country: string): string => describeCountries([country], null)
+
+function sortCountries(countries: Iterable<string>): string[] {
+  const chosen = new Set(countries)
+  const others = chosen.delete(otherCountries) ? [otherCountries] : []
+  return [...listCountryChoices(chosen).map(([code]) => code), ...others]
+}
+
+function rateHtml({ i18n }: AppContext, { rate, parts = [], exemption }: TaxRate): Html {
+  if (exemption !== undefined) return html`No tax<small>${exemptionLabels[exemption.reason]}</small>`
+  const names = parts.map((part) =>
+    parts.length === 1 ? part.name : `${part.name} ${i18n.percent(part.rate)}`,
+  )
+  return html`${i18n.percent(rate)}<small>${names.join(' + ')}</small>`
+}
+
+function countryRow(shop: AppContext, settings: CheckoutSettings, country: string): Html[] {
+  const rates = listCountryRates(settings, country)
+  const whole = rates.filter((rate) => !isLocal(rate))
   const standard = whole.find(({ taxClass }) => taxClass === null)
-  const localCount = rates.length - whole.length
   const others = [
-    ...whole.flatMap(({ taxClass, rate }) => (taxClass === null ? [] : `${taxClass} ${i18n.percent(rate)}`)),
-    ...(localCount === 0 ? [] : [`${localCount} regional ${localCount === 1 ? 'rate' : 'rates'}`]),
+    ...whole.flatMap(({ taxClass, rate }) =>
+      taxClass === null ? [] : `${taxClass} ${shop.i18n.percent(rate)}`,
+    ),
+    ...(rates.length === whole.length ? [] : [formatCount(rates.length - whole.length, 'regional rate')]),
+    ...(settings.postalRates?.countries.includes(country) === true ? ['imported postal codes'] : []),
   ]
   return [
-    html`<a href="${path}/${country}">${englishName(country)}</a>`,
+    html`<a href="${countryPath(country)}">${nameCountry(country)}</a>`,
     html`${others.join(', ')}`,
-    html`${standard === undefined ? 'None' : i18n.percent(standard.rate)}`,
+    standard === undefined ? html`None` : rateHtml(shop, standard),
   ]
+}
+
+/** Renders the countries that need a decision, each with the two ways to make it. */
+function gapsHtml(settings: CheckoutSettings): Html | '' {
+  const { countries, isEuOpen } = findTaxGaps(settings)
+  if (settings.country === null || (countries.length === 0 && !isEuOpen)) return ''
+  const item = (country: string): Html => {
+    const rates = listCountryRates(settings, country)
+    const zero = rates.find((rate) => !isLocal(rate) && rate.taxClass === null)
+    const isPartly = rates.some(isLocal) || settings.postalRates?.countries.includes(country) === true
+    const links =
+      zero === undefined
+        ? html`<a href="${countryPath(country)}/new">Add a rate</a> or
+            <a href="${countryPath(country)}/new?exempt=true">charge no tax</a>`
+        : html`<a href="${countryPath(country)}/${fingerprint(zero)}">Say why the rate is 0%</a>`
+    return html`<li>
+      ${nameCountry(country)}${isPartly ? ', where no regional rate applies' : ''}: ${links}.
+    </li>`
+  }
+  const question = html`<li>Other EU countries: <a href="${euVatPath}">Choose which VAT they pay</a>.</li>`
+  return html`<div class="notice warning tax-gaps">
+    <p>You sell to places whose tax you have not set.</p>
+    <ul>
+      ${isEuOpen ? question : ''} ${sortCountries(countries).map(item)}
+    </ul>
+  </div>`
+}
+
+function euVatHtml({ country, euVat }: CheckoutSettings): Html | '' {
+  if (!isInEuropeanUnion(country)) return ''
+  const texts = { home: 'your own VAT', destination: 'the VAT of their country' }
+  const text = euVat === null ? 'your own VAT, unless their country has a rate' : texts[euVat]
+  return html`Consumers in other EU countries pay <a href="${euVatPath}">${text}</a>.`
+}
+
+function postalRatesHtml({ postalRates }: CheckoutSettings): Html | '' {
+  if (postalRates === null) return ''
+  const warning = 'Orders are then taxed at the rates of their region or country.'
+  return html`<section class="box page-head">
+    <p>
+      ${formatCount(postalRates.count, 'imported rate')} by postal code:
+      ${describeCountries(postalRates.countries, null)}.
+    </p>
+    <div class="needs-write">
+      ${confirmButton(`${path}/import/delete`, ['Delete', 'Yes, delete them'], warning)}
+    </div>
+  </section>`
 }
 
 function overview(shop: AppContext, message: Content): View {
   const settings = shop.node.quotes.settings().value
-  const byCountry = Map.groupBy(settings.taxRates, ({ country }) => country)
-  const rows = listCountryChoices(byCountry.keys()).map(([code]) =>
-    countryRow(shop, code, byCountry.get(code)!),
-  )
-  const body = html`${settingsHead(shop, path)} ${message} ${countryReminder(settings)}
+  const countries = [
+    ...settings.taxRates.map(({ country }) => country),
+    ...(settings.postalRates?.countries ?? []),
+  ]
+  const rows = sortCountries(countries).map((country) => countryRow(shop, settings, country))
+  const choices: Choice[] = [...listCountryChoices(), [otherCountries, nameCountry(otherCountries)]]
+  const body = html`${settingsHead(shop, path)} ${message} ${countryReminder(settings)} ${gapsHtml(settings)}
     ${warningsHtml(findTaxWarnings(shop, settings))}
     <p class="intro">
       Orders are taxed at the rate of their shipping address. Your prices
       <a href="/admin/checkout">${settings.pricesIncludeTax ? 'include' : 'exclude'} tax</a>.
+      ${euVatHtml(settings)}
     </p>
     <form class="filters add-rate needs-write" method="get" action="${path}/new">
-      ${select('country', 'Country of the new rate', listCountryChoices(), settings.country ?? '')}
+      ${select('country', 'Country of the new rate', choices, settings.country ?? '')}
       <button>Add rate</button>
       <a href="${path}/table">Edit all rates as a table</a>
+      <a href="${path}/import">Import a file</a>
     </form>
     <section class="box">
       ${listTable('list amounts', ['Country', 'Other rates', 'Standard rate'], rows, 'You have no tax rates, so no tax is charged.')}
-    </section>`
+    </section>
+    ${postalRatesHtml(settings)}`
   return settingsView('Tax rates', body)
 }
 
-function describePlace({ country, region, postalPrefix }: TaxRate): string {
+function describePlace({ country, region, postalPrefix, city }: TaxRate): string {
   const parts = [
     region === null ? [] : regionName(country, region),
     postalPrefix === null ? [] : `postal codes ${postalPrefix}…`,
+    city ?? [],
   ]
   return capitalize(parts.flat().join(', '))
 }
@@ -75,8 +159,10 @@ function countryView(visit: AdminVisit, message: Content): View {
   const { shop, context } = visit
   const country = requireCountry(visit)
   const { q = '', cursor = '' } = context.req.query()
-  const listPath = `${path}/${country}`
-  const all = shop.node.quotes.settings().value.taxRates.filter((rate) => rate.country === country)
+  const listPath = countryPath(country)
+  const { settings, postalRates } = shop.node.quotes.taxRules()
+  const all = listCountryRates(settings, country)
+  const imported = findPostalRates(postalRates, country + compactPostalCode(q), pageSize)
   const words = q.trim().toLowerCase()
   const found = all
     .map((rate) => ({ rate, place: describePlace(rate), taxClass: rate.taxClass ?? '' }))
@@ -88,88 +174,90 @@ function countryView(visit: AdminVisit, message: Content): View {
         one.place.localeCompare(other.place, 'en') || one.taxClass.localeCompare(other.taxClass, 'en'),
     )
   const start = /^\d{1,6}$/.test(cursor) ? Number(cursor) : 0
+  const toRow = (rate: TaxRate, place: Html) => [
+    place,
+    rate.taxClass ?? 'Standard',
+    rate.taxClass === null ? shippingLabels[rate.shipping] : '',
+    rateHtml(shop, rate),
+  ]
   const rows = found
     .slice(start, start + pageSize)
-    .map(({ rate, place, taxClass }) => [
-      html`<a href="${listPath}/${fingerprint(rate)}">${place || 'Whole country'}</a>`,
-      taxClass || 'Standard',
-      taxClass === '' ? shippingLabels[rate.shipping] : '',
-      shop.i18n.percent(rate.rate),
-    ])
+    .map(({ rate, place }) =>
+      toRow(rate, html`<a href="${listPath}/${fingerprint(rate)}">${place || 'Whole country'}</a>`),
+    )
+  const heads = ['Place', 'Tax class', 'Shipping', 'Rate']
+  const importedHtml = html`<section class="box">
+    <h2>Imported rates</h2>
+    <p class="intro">Search for a postal code or its start. At most ${pageSize} are shown.</p>
+    ${listTable(
+      'list amounts',
+      heads,
+      imported.map((rate) => toRow(rate, html`${describePlace(rate)}`)),
+      '',
+    )}
+  </section>`
   const search = html`<form class="filters" method="get" action="${listPath}">
     ${searchInput(q, { placeholder: 'Region, postal code or class', label: 'Find a rate', lengthMax: 100 })}
     <button class="secondary">Find</button>
   </form>`
-  const title = `Tax in ${englishName(country)}`
+  const title = `Tax: ${nameCountry(country)}`
   const body = html`${breadcrumb(path, 'Tax')} ${pageHead(title, addLink(`${listPath}/new`, 'Add rate'))}
-    ${message} ${all.length > 20 || q !== '' ? search : ''}
-    <section class="box">
-      ${listTable('list amounts', ['Place', 'Tax class', 'Shipping', 'Rate'], rows, 'No rates found.')}
-    </section>
-    ${nextPageLink(listPath, { q }, found.length > start + pageSize ? String(start + pageSize) : null)}`
+    ${message} ${all.length + imported.length > 20 || q !== '' ? search : ''}
+    <section class="box">${listTable('list amounts', heads, rows, 'No rates found.')}</section>
+    ${nextPageLink(listPath, { q }, found.length > start + pageSize ? String(start + pageSize) : null)}
+    ${imported.length > 0 ? importedHtml : ''}`
   return settingsView(title, body)
 }
 
 /** Returns the country in the path. @throws `not-found` */
 function requireCountry({ context }: AdminVisit): string {
   const country = context.req.param('country') ?? ''
+  if (country === othersSegment) return otherCountries
   if (!isCountry(country)) throw new SoukError('not-found', 'there is no such country')
   return country
 }
 
-function rateInputs(input: InputTypes, visit: Edit<{ value: TaxRate } | null>) {
-  const country = requireCountry(visit)
-  if ((visit.stored?.value.country ?? country) !== country)
-    throw new SoukError('not-found', 'there is no such rate')
-  const choices: Choice[] = [['', 'Whole country'], ...listRegionChoices(country)]
-  const postalPrefix = input.text('Postal code starts with', { lengthMax: 12 }).optional()
-  const taxClass = input.text('Tax class', {
-    lengthMax: 60,
-    placeholder: 'Standard',
-    suggestions: visit.shop.node.quotes.taxClasses(),
-    hint: 'Empty for the standard rate. Enter a name, such as Reduced, and then choose it on your products.',
-  })
-  return {
-    country: input.fixed(country),
-    // The only possible error of the country is an overlap.
-    rate: input.percent('Rate', { errorPath: /^taxRates\.\d+\.country/ }),
-    taxClass: taxClass.optional(),
-    region: choices.length > 1 ? input.text(regionLabel(country), { choices }).optional() : input.fixed(null),
-    postalPrefix: getAddressRules(country).postalCode === null ? input.fixed(null) : postalPrefix,
-    shipping: input.radios('Shipping to this place is', [
-      ['goods', 'Taxed like the goods', 'Split among the rates of the order’s products. Usual in the EU.'],
-      ['taxed', 'Taxed at this rate'],
-      ['untaxed', 'Not taxed'],
-    ]),
-  }
-}
+const store = storeRate('taxRates')
 
-/** The admin pages that add, edit and delete a tax rate. */
+/** The admin pages that add, edit and delete a tax rate. With `?exempt=true`, a new one is 0%. */
 const taxFormPages = editPages({
   route: { ...toRecordPaths(`${path}/:country`, 'id'), read: 'settings:read', write: 'settings:write' },
   noun: 'rate',
   list: countryView,
-  ...storeRate('taxRates'),
-  initial: () => ({ value: { shipping: 'goods' } }),
-  inputs: rateInputs,
-  layout: ({ rate, taxClass, region, postalPrefix, shipping }, edit) => ({
+  load: (visit) => {
+    const rate = store.load(visit)?.value
+    return rate?.country === requireCountry(visit) ? { value: { taxRate: rate } } : null
+  },
+  save: ({ taxRate }, visit) => store.save(taxRate, visit),
+  remove: store.remove,
+  initial: ({ context }) => ({
+    value: { taxRate: { shipping: 'goods', ...(context.req.query('exempt') === 'true' && { rate: '0' }) } },
+  }),
+  inputs: (input, edit) => ({
+    taxRate: taxRateInput(input, edit.shop, requireCountry(edit), edit.stored?.value.taxRate),
+  }),
+  layout: ({ taxRate }, edit) => ({
     title: `${edit.stored ? 'Edit' : 'Add'} tax rate`,
-    listLabel: `Tax in ${englishName(requireCountry(edit))}`,
+    listLabel: `Tax: ${nameCountry(requireCountry(edit))}`,
     deleteWarning: 'Existing orders keep their tax.',
     intro: countryReminder(edit.shop.node.quotes.settings().value),
-    fields: html`${section(englishName(requireCountry(edit)), pair(rate, taxClass))}
-    ${(region || postalPrefix) && section('Place', pair(region, postalPrefix), 'Only the most specific rate applies. Rates are not added, so enter the combined rate.')}
-    ${section('Shipping', shipping, 'Only a rate of the standard class decides this.')}`,
+    fields: taxRate ?? '',
   }),
 })
 
 /** The admin pages that list, add, edit and delete tax rates. */
 export const taxPages = [
-  adminPage('settings:read').get(path, (visit) => overview(visit.shop, doneNotice(visit, 'Rates'))),
+  adminPage('settings:read').get(path, (visit) =>
+    overview(visit.shop, importedNotice(visit) || doneNotice(visit, 'Rates')),
+  ),
   ...taxTablePages,
+  ...euVatPages,
   adminPage('settings:write').get(`${path}/new`, ({ shop, context }) => {
     const country = context.req.query('country') ?? ''
-    return seeOther(shop, isCountry(country) ? `${path}/${country}/new` : path)
+    return seeOther(
+      shop,
+      isCountry(country) || country === otherCountries ? `${countryPath(country)}/new` : path,
+    )
   }),
   adminPage('settings:read').get(`${path}/:country`, (visit) =>
     countryView(visit, doneNotice(visit, 'Rate')),

@@ -1,13 +1,11 @@
 /** Finds valid settings that a merchant probably does not mean. */
 
 import { html } from 'hono/html'
-import {
-  findShippingRates,
-  listShippingCountries,
-  otherCountries,
-  type CheckoutSettings,
-  type ShippingRate,
-} from '../../../../node/shop/quotes/checkout-settings.ts'
+import { type CheckoutSettings } from '../../../../node/shop/quotes/checkout-settings.ts'
+import { otherCountries } from '../../../../node/shop/quotes/places.ts'
+import { findShippingRates, type ShippingRate } from '../../../../node/shop/quotes/shipping.ts'
+import { isLocal, type TaxRate } from '../../../../node/shop/quotes/tax-rate.ts'
+import { findOtherMemberState } from '../../../../node/shop/quotes/tax.ts'
 import { toSubtotals, toWeights, type Range } from '../../../../node/shop/quotes/validation.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { formatMoney } from '../../../core/ui/forms/numbers.ts'
@@ -26,6 +24,8 @@ export function formatWeight({ i18n }: AppContext, grams: number): string {
 }
 
 function describeGap(shop: AppContext, rates: readonly ShippingRate[]): string {
+  // The country's rates are for parts of it.
+  if (rates.length === 0) return ''
   const [grams, subtotal] = [findGap(rates.map(toWeights)), findGap(rates.map(toSubtotals))]
   if (grams === 0) return 'light orders, or products without a weight'
   if (grams < Infinity) return `an order just over ${formatWeight(shop, grams - 1)}`
@@ -41,7 +41,7 @@ export function findShippingWarnings(
   if (home === null || shippingRates.length === 0) return []
   const countries = new Set(shippingRates.flatMap((rate) => rate.countries))
   const gaps = Map.groupBy(countries, (country) =>
-    describeGap(shop, findShippingRates(shippingRates, country)),
+    describeGap(shop, findShippingRates(shippingRates, { country })),
   )
   gaps.delete('')
   const warnings = [...gaps].map(
@@ -55,28 +55,37 @@ export function findShippingWarnings(
   ]
 }
 
-/** Returns where orders get no tax, or too little. */
+/** Returns where orders get another tax than the merchant probably means. */
 export function findTaxWarnings({ i18n }: AppContext, settings: CheckoutSettings): string[] {
-  const { country: home, taxRates, shippingRates } = settings
-  if (home === null) return []
-  const standard = new Set(taxRates.filter(({ taxClass }) => taxClass === null).map(({ country }) => country))
-  const named = shippingRates.flatMap(({ countries }) => countries)
-  const shipped = listShippingCountries(settings) ?? [...named, otherCountries]
-  const abroad = new Set([...shipped, ...taxRates.map(({ country }) => country)]).difference(standard)
-  abroad.delete(home)
-  const fraction = taxRates.find(({ rate }) => /^0\.[0-2]/.test(rate))
+  const { country: home, taxRates, euVat } = settings
+  const whole = taxRates.filter((rate) => !isLocal(rate))
+  const members = whole.filter(
+    ({ country, taxClass }) => taxClass === null && findOtherMemberState(settings, country),
+  )
+  const name = (rates: readonly TaxRate[]): string =>
+    describeCountries(
+      rates.map(({ country }) => country),
+      home,
+    )
   const warnings: string[] = []
-  if (!standard.has(home))
-    warnings.push(
-      `${englishName(home)}, your own country, has no standard tax rate, so orders there are not taxed.`,
-    )
-  if (abroad.size > 0 && taxRates.length > 0)
-    warnings.push(
-      `${describeCountries([...abroad], home)}: no standard tax rate, so orders shipped there are not taxed. Check whether you owe tax there.`,
-    )
+  if (euVat === 'home' && members.length > 0)
+    warnings.push(`${name(members)}: these rates are not used, because you charge your own VAT in the EU.`)
+  const exports = euVat === 'home' ? [] : members.filter(({ exemption }) => exemption?.reason === 'export')
+  if (exports.length > 0)
+    warnings.push(`${name(exports)}: a sale to a consumer in the EU is no export, and owes VAT.`)
+  for (const { country, taxClass } of euVat === 'home' ? [] : whole) {
+    if (country !== home || taxClass === null) continue
+    const reduced = new Set(whole.filter((rate) => rate.taxClass === taxClass).map((rate) => rate.country))
+    const lacking = members.filter((rate) => !reduced.has(rate.country))
+    if (lacking.length > 0)
+      warnings.push(
+        `${name(lacking)}: the class ${taxClass} has no rate, so it is taxed at the standard rate.`,
+      )
+  }
+  const fraction = taxRates.find(({ rate }) => /^0\.[0-2]/.test(rate))
   if (fraction !== undefined)
     warnings.push(
-      `${englishName(fraction.country)} has a rate of only ${i18n.percent(fraction.rate)}. Rates are percentages: enter 19 for 19%.`,
+      `${name([fraction])} has a rate of only ${i18n.percent(fraction.rate)}. Rates are percentages: enter 19 for 19%.`,
     )
   return warnings
 }

@@ -7,7 +7,7 @@ import { normalizePostalCode } from '../../../../http/shop/addresses/postal-code
 import { listRegions, normalizeRegion } from '../../../../http/shop/addresses/regions.ts'
 import { getAddressRules } from '../../../../http/shop/addresses/rules.ts'
 import { normalizePhone } from '../../../../http/shop/addresses/validation.ts'
-import { taxRateSchema } from '../../../../node/shop/quotes/checkout-settings.ts'
+import { taxRateSchema } from '../../../../node/shop/quotes/tax-rate.ts'
 import { countryCodes } from '../../../../node/util/countries.ts'
 import { addressSchema, type Address } from '../../../../node/util/postal-address.ts'
 

@@ -24,8 +24,14 @@ const step = fc.record(
   {
     to: fc.constantFrom('paid', 'credited', 'credited', 'refunded', 'refunded', 'shipped', 'cancelled'),
     amount: fc.integer({ min: 1, max: 900 }),
-    lines: fc.tuple(fc.record({ line: fc.nat(2), quantity: fc.integer({ min: 1, max: 2 }) })),
+    lines: fc.tuple(
+      fc.record(
+        { line: fc.nat(2), quantity: fc.nat(2), amount: fc.integer({ min: 1, max: 90 }) },
+        { requiredKeys: ['line', 'quantity'] },
+      ),
+    ),
     shipping: fc.boolean(),
+    alreadyCredited: fc.boolean(),
   },
   { requiredKeys: ['to'] },
 )

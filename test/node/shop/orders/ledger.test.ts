@@ -12,8 +12,9 @@ import {
 import type { OrderChange } from '../../../../node/shop/orders/order-change.ts'
 import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
 import { getOrderAtRevision } from '../../../../node/shop/orders/state-machine.ts'
+import { computeRemainder } from '../../../../node/shop/quotes/credits.ts'
 import { sum } from '../../../../node/shop/quotes/rounding.ts'
-import { allocateTaxes, computeRemainder, type TotalsInput } from '../../../../node/shop/quotes/totals.ts'
+import { allocateTaxes, type TotalsInput } from '../../../../node/shop/quotes/totals.ts'
 import { summarize } from '../../../fixtures/reports.ts'
 import { createStateMachine } from '../../../fixtures/stores.ts'
 import { seededRandom, type SeededRandom } from '../../../sim/machines/random.ts'
@@ -47,6 +48,15 @@ function randomInput(random: SeededRandom): TotalsInput {
     lines,
     discount: random.pick([{ amount: 0 }, { percent: '15' }, { percent: '100' }, { amount: 101 }]),
     shipping: random.chance(0.7) ? shipping : undefined,
+    names: new Map([
+      [
+        '8.875',
+        [
+          { name: 'State', rate: '4' },
+          { name: 'City', rate: '4.875' },
+        ],
+      ],
+    ]),
   }
 }
 
@@ -63,7 +73,15 @@ function randomChange(random: SeededRandom, order: OrderRecord): OrderChange {
   const restock = random.pick([{}, { restock: true }, { restock: false }])
   const lines = order.lines.map(({ quantity }, line) => ({ line, quantity: 1 + random.below(quantity) }))
   const goods = { lines: lines.filter(() => random.chance(0.5)), shipping: random.chance(0.2) }
+  const part = 1 + random.below(random.pick([3, 600]))
+  const parts = random.pick([
+    { lines: [{ line: random.below(lines.length), quantity: random.below(2), amount: part }] },
+    { shippingAmount: part },
+    goods,
+  ])
   return random.pick<OrderChange>([
+    { to: random.pick(['credited', 'refunded']), ...parts },
+    { to: 'credited', ...parts, ...restock, alreadyCredited: true },
     { to: 'paid', ...amount },
     { to: 'paid' },
     { to: 'refunded' },
@@ -87,10 +105,14 @@ function expectConsistent(priced: PricedOrder): void {
     status: status === order.status,
     refundsWithinPayments: refunded <= paid,
     creditsSum: sum(credits.map(({ total }) => total)) === credited,
-    noNegativeCredit: credits.every((credit) => credit.taxes.every(({ net, tax }) => net >= 0 && tax >= 0)),
+    noNegativeCredit: credits.every(({ total }) => total >= 0),
     creditsWithinOrder: left.taxes.every(({ net, tax }) =>
       isEnded ? net === 0 && tax === 0 : net >= 0 && tax >= 0,
     ),
+    creditedAtEachRate: left.taxes.every(({ net, tax }, rate) => {
+      const charged = getQuote(order).taxes[rate]!
+      return net <= charged.net && tax <= charged.tax
+    }),
     unitsOnce: order.lines.every(
       ({ quantity }, line) =>
         left.quantities[line]! >= 0 && returned[line] === quantity - left.quantities[line]!,
@@ -115,7 +137,7 @@ test(
       const random = seededRandom(seed)
       const order = new PricedOrder(voter, randomInput(random))
       const results: OrderRecord[] = []
-      for (let step = 0; step < 12; step += 1) {
+      for (let step = 0; step < 15; step += 1) {
         const { result } = order.change(randomChange(random, order.record))
         if (result.ok) results.push(result.value as OrderRecord)
         // A command that throws is a conflict too, but names no status.

@@ -1,10 +1,6 @@
 import { expect, test } from 'vitest'
-import {
-  computeCredit,
-  computeRemainder,
-  computeTotals,
-  requestAll,
-} from '../../../../node/shop/quotes/totals.ts'
+import { computeCredit, computeRemainder, requestAll } from '../../../../node/shop/quotes/credits.ts'
+import { computeTotals } from '../../../../node/shop/quotes/totals.ts'
 
 test.each([
   { pricesIncludeTax: true, prices: [11_900, 10_700], fee: 2_260 },
@@ -14,7 +10,7 @@ test.each([
   ({ pricesIncludeTax, prices, fee }) => {
     const lines = ['19', '7'].map((rate, index) => ({ rate, unitPrice: prices[index]!, quantity: 1 }))
     const totals = computeTotals({ pricesIncludeTax, lines })
-    const request = { quantities: [1, 1], includesShipping: false, amount: 0, fee }
+    const request = { quantities: [1, 1], shipping: null, amount: 0, fee }
     const credit = computeCredit(totals, computeRemainder(totals, []), request)
     expect(credit).toMatchObject({
       fee,

@@ -2,15 +2,9 @@
 
 import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
+import { computeCredit, computeRemainder, type Credit } from '../../../../node/shop/quotes/credits.ts'
 import { sum } from '../../../../node/shop/quotes/rounding.ts'
-import {
-  computeCredit,
-  computeRemainder,
-  computeTotals,
-  type Credit,
-  type Reduction,
-  type TotalsInput,
-} from '../../../../node/shop/quotes/totals.ts'
+import { computeTotals, type Reduction, type TotalsInput } from '../../../../node/shop/quotes/totals.ts'
 
 type Case = Pick<TotalsInput, 'lines' | 'shipping'> & {
   name: string
@@ -26,10 +20,11 @@ const { cases } = JSON.parse(readFileSync(file, 'utf8')) as { cases: Case[] }
 test.for(cases)('$name', ({ prices, lines, discount, shipping, refunds, expected }) => {
   const totals = computeTotals({ pricesIncludeTax: prices === 'gross', lines, discount, shipping })
   const credits: Credit[] = []
-  for (const { lines: quantities = [], shipping: includesShipping = false } of refunds ?? [])
-    credits.push(
-      computeCredit(totals, computeRemainder(totals, credits), { quantities, includesShipping, amount: 0 }),
-    )
+  for (const { lines: quantities = [], shipping: includesShipping = false } of refunds ?? []) {
+    const remainder = computeRemainder(totals, credits)
+    const shipped = includesShipping ? sum(remainder.shipping) : null
+    credits.push(computeCredit(totals, remainder, { quantities, shipping: shipped, amount: 0 }))
+  }
   expect({
     subtotal: totals.subtotal,
     discount: totals.discount,

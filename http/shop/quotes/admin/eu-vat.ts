@@ -1,0 +1,85 @@
+/** The page on which a shop in the EU says whose VAT consumers in other member states pay (Directive 2006/112, article 59c). */
+
+import { html } from 'hono/html'
+import type { CheckoutSettings } from '../../../../node/shop/quotes/checkout-settings.ts'
+import { toTaxRateKey, type TaxRate } from '../../../../node/shop/quotes/tax-rate.ts'
+import { isInEuropeanUnion } from '../../../../node/util/european-union.ts'
+import { invalidField } from '../../../../node/util/field-errors.ts'
+import { editPages } from '../../../core/ui/forms/editor.ts'
+import { section } from '../../../core/ui/forms/fields.ts'
+import { prepareSettings } from '../../addresses/tax-places.ts'
+import { countryReminder } from './editing.ts'
+
+/** The path of the page. */
+export const euVatPath = '/admin/tax/eu'
+
+const suggestedOn = 'December 2026'
+/** The standard rates as of `suggestedOn`. The merchant saves them, and keeps them current. */
+const standardRates = Object.entries({
+  ...{ AT: '20', BE: '21', BG: '20', CY: '19', CZ: '21', DE: '19', DK: '25', EE: '24', ES: '21' },
+  ...{ FI: '25.5', FR: '20', GR: '24', HR: '25', HU: '27', IE: '23', IT: '22', LT: '21', LU: '17' },
+  ...{ LV: '21', MT: '18', NL: '21', PL: '23', PT: '23', RO: '21', SE: '25', SI: '22', SK: '23' },
+})
+
+/** The postal codes of member states that are outside the VAT area (Directive 2006/112, article 6). */
+const territories = Object.entries({
+  DE: ['27498', '78266'],
+  ES: ['35', '38', '51', '52'],
+  FI: ['22'],
+  FR: ['97', '986', '987', '988'],
+  GR: ['63086', '63087'],
+  IT: ['22061', '23041'],
+})
+
+/** Returns the suggested rates for the places that have none. */
+function listMissingRates(settings: CheckoutSettings, addsTerritories: boolean): TaxRate[] {
+  const common = { region: null, postalPrefix: null, taxClass: null, shipping: 'goods' } as const
+  const exemption = { reason: 'export', note: '' } as const
+  const standard = standardRates.map(([country, rate]) => ({ ...common, country, rate }))
+  const exempt = territories.flatMap(([country, codes]) =>
+    codes.map((postalPrefix) => ({ ...common, country, postalPrefix, rate: '0', exemption })),
+  )
+  const known = new Set(settings.taxRates.map(toTaxRateKey))
+  return [...(settings.euVat === 'destination' ? standard : []), ...(addsTerritories ? exempt : [])].filter(
+    (rate) => !known.has(toTaxRateKey(rate)),
+  )
+}
+
+/** The admin page that asks the question. */
+export const euVatPages = editPages({
+  route: { path: euVatPath, listPath: '/admin/tax', read: 'settings:read', write: 'settings:write' },
+  noun: 'tax settings',
+  load: ({ shop }) => {
+    const { euVat } = shop.node.quotes.settings().value
+    return { value: { ...(euVat !== null && { euVat }), addsTerritories: euVat === null } }
+  },
+  inputs: (input) => ({
+    euVat: input.radios('Consumers in other EU countries pay', [
+      [
+        'home',
+        'The VAT of my own country',
+        'Allowed while your sales to them stay within €10,000 a year in total, this year and last.',
+      ],
+      [
+        'destination',
+        'The VAT of their country',
+        `Required above that; you report it through the One Stop Shop. Adds the standard rates of ${suggestedOn} for the countries that have none. Check them, keep them current, and add reduced rates yourself.`,
+      ],
+    ]),
+    addsTerritories: input.checkbox('Add the places outside the EU’s VAT area, without tax', {
+      hint: 'Heligoland, Büsingen, the Canary Islands, Ceuta, Melilla, Åland, overseas France, Mount Athos, Livigno and Campione.',
+    }),
+  }),
+  save: ({ euVat, addsTerritories }, { shop }) =>
+    shop.node.quotes.update((settings) => {
+      if (!isInEuropeanUnion(settings.country)) throw invalidField('euVat', 'your shop is not in the EU')
+      const added = listMissingRates({ ...settings, euVat }, addsTerritories)
+      return prepareSettings({ ...settings, euVat, taxRates: [...settings.taxRates, ...added] })
+    }),
+  layout: (fields, { shop }) => ({
+    title: 'VAT in the EU',
+    listLabel: 'Tax',
+    intro: countryReminder(shop.node.quotes.settings().value),
+    fields: html`${section('Other EU countries', [fields.euVat, fields.addsTerritories], 'Until you choose, a country without a rate of its own pays your VAT. Month-end shows your sales to each country.')}`,
+  }),
+})

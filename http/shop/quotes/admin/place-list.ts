@@ -1,0 +1,71 @@
+/** The input of the regions and postal codes that a shipping rate is limited to, or leaves out. */
+
+import { otherCountries, rangeMark, type Place } from '../../../../node/shop/quotes/places.ts'
+import { isCountry } from '../../../../node/util/countries.ts'
+import type { FormValues } from '../../../core/ui/forms/fields.ts'
+import { Invalid, type Input } from '../../../core/ui/forms/input.ts'
+import type { InputTypes } from '../../../core/ui/forms/inputs.ts'
+import { findRegion } from '../../addresses/regions.ts'
+import { getAddressRules } from '../../addresses/rules.ts'
+import { englishName, listCountryChoices, regionName } from './places.ts'
+
+const textLengthMax = 10_000
+
+/** Reads a region or postal codes of a country. A hyphen between two numbers that rise and are equally long is a range. */
+function parsePart(country: string, text: string): Place | null {
+  const region = findRegion(country, text)?.code ?? null
+  // Some countries number their regions, but a number means a postal code.
+  if (region !== null && !/^\d+$/.test(text)) return { country, region, postalCodes: null }
+  const [, first = '', last = ''] = /^(\S+)\s*[-–…]\s*(\S+)$/.exec(text) ?? []
+  const isRange = first !== '' && (first.length === last.length || /[–…]/.test(text))
+  const hasLetters = /[A-Z]/.test(getAddressRules(country).postalCode?.pattern ?? '')
+  if (!/\d/.test(text) && !(hasLetters && /^[a-z]{1,2}\*?$/i.test(text))) return null
+  return { country, region: null, postalCodes: isRange ? `${first}${rangeMark}${last}` : text }
+}
+
+/** Reads `Alaska`, `27498` or `25980...25999`, which may follow a country and a colon, or else a whole country. */
+function parsePlace(entry: string, countries: readonly string[]): Place | null {
+  const findCountry = (name: string): string | undefined =>
+    isCountry(name.toUpperCase())
+      ? name.toUpperCase()
+      : listCountryChoices().find(([, label]) => label.toLowerCase() === name.toLowerCase())?.[0]
+  const [, prefix, rest = ''] = /^([^:]+):(.+)$/.exec(entry) ?? []
+  const implied = countries.length === 1 && countries[0] !== otherCountries ? countries[0] : undefined
+  const country = prefix === undefined ? implied : findCountry(prefix.trim())
+  const part = country === undefined ? null : parsePart(country, prefix === undefined ? entry : rest.trim())
+  const whole = part === null && prefix === undefined ? findCountry(entry) : undefined
+  return whole === undefined ? part : { country: whole, region: null, postalCodes: null }
+}
+
+/** Returns a place as staff type and read it. `isImplied` leaves out the country of a region or of postal codes. */
+export function formatPlace({ country, region, postalCodes }: Place, isImplied = false): string {
+  const part = postalCodes ?? (region === null ? null : regionName(country, region))
+  if (part === null) return englishName(country)
+  return isImplied ? part : `${country}: ${part}`
+}
+
+/** Returns the input of a list of places. `readCountries` returns the countries of the rate. */
+export function placeListInput(
+  input: InputTypes,
+  label: string,
+  hint: string,
+  readCountries: (typed: FormValues) => string[],
+): Input<Place[]> {
+  const parse = (text: string, typed: FormValues): Place[] | Invalid => {
+    const countries = readCountries(typed)
+    const entries = text
+      .split(/[\n,;]/)
+      .map((entry) => entry.trim())
+      .filter(Boolean)
+    const places = entries.map((entry) => parsePlace(entry, countries))
+    const unknown = entries[places.indexOf(null)]
+    if (unknown === undefined) return places as Place[]
+    const advice =
+      countries.length === 1 && countries[0] !== otherCountries
+        ? ''
+        : ' Begin with its country, as in “US: Alaska”.'
+    return new Invalid(`“${unknown}” is no region, postal code or country.${advice}`)
+  }
+  const format = (places: Place[]): string => places.map((place) => formatPlace(place)).join('\n')
+  return input.text(label, { rows: 3, lengthMax: textLengthMax, hint }).default('').convert(parse, format)
+}

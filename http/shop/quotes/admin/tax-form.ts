@@ -1,0 +1,160 @@
+/** The inputs of a tax rate. */
+
+import { html } from 'hono/html'
+import { exemptionNoteLengthMax } from '../../../../node/shop/quotes/exemption.ts'
+import { otherCountries } from '../../../../node/shop/quotes/places.ts'
+import { sumPercents } from '../../../../node/shop/quotes/rounding.ts'
+import { taxNameLengthMax, type TaxPart, type TaxRate } from '../../../../node/shop/quotes/tax-rate.ts'
+import type { AppContext } from '../../../core/context.ts'
+import { disclosure, pair, section, type Choice } from '../../../core/ui/forms/fields.ts'
+import { Input, Invalid } from '../../../core/ui/forms/input.ts'
+import type { InputTypes } from '../../../core/ui/forms/inputs.ts'
+import { getAddressRules } from '../../addresses/rules.ts'
+import { describeCountries, listRegionChoices, regionLabel } from './places.ts'
+
+/** The reasons for no tax, as staff read them. */
+export const exemptionLabels = {
+  export: 'Export',
+  'small-business': 'Small business',
+  'not-registered': 'Not registered there',
+  other: 'Another reason',
+} as const
+
+/** Returns the inputs of a further tax at the same place. */
+function furtherTaxInput(input: InputTypes, position: number): Input<TaxPart | null> {
+  const parts = {
+    name: input.text('Name', {
+      name: `name${position}`,
+      lengthMax: taxNameLengthMax,
+      placeholder: 'PST',
+      marker: '',
+    }),
+    rate: input.percent('Rate', { name: `rate${position}`, marker: '' }),
+    skipsShipping: input.checkbox('Not charged on shipping', { name: `skipsShipping${position}` }),
+  }
+  const optionalParts = { ...parts, name: parts.name.optional(), rate: parts.rate.optional() }
+  return input
+    .group(optionalParts, ({ name, rate, skipsShipping }) => [pair(rate, name), skipsShipping])
+    .convert<TaxPart | null>(
+      ({ name, rate, skipsShipping }) => {
+        if (name === null && rate === null) return null
+        if (name === null) return new Invalid({ [`name${position}`]: 'Enter a name.' })
+        if (rate === null) return new Invalid({ [`rate${position}`]: 'Enter a percentage.' })
+        return { name, rate, ...(skipsShipping && { skipsShipping }) }
+      },
+      (part) => (part === null ? undefined : { ...part, skipsShipping: part.skipsShipping === true }),
+    )
+}
+
+function exemptionInputs(input: InputTypes, { node }: AppContext) {
+  const hint =
+    'Without it, invoices give the reason in general words. Enter the section of the law if yours must name it.'
+  const deduction = input.checkbox('Take my own tax off the products’ prices', {
+    hint: 'A product at 119.00 with 19% included then costs 100.00. Shipping costs what its rate says.',
+  })
+  return {
+    reason: input.select('Reason', [['', ''], ...Object.entries(exemptionLabels)]).optional(),
+    note: input.text('Text on invoices', { lengthMax: exemptionNoteLengthMax, hint }).default(''),
+    deductsHomeTax: node.quotes.settings().value.pricesIncludeTax ? deduction : input.fixed(false),
+  }
+}
+
+function placeInputs(input: InputTypes, country: string, stored: TaxRate | undefined) {
+  const isCountry = country !== otherCountries
+  const choices: Choice[] = [['', 'Whole country'], ...(isCountry ? listRegionChoices(country) : [])]
+  const postalPrefix = input.text('Postal code starts with', { lengthMax: 12 }).optional()
+  return {
+    region: choices.length > 1 ? input.text(regionLabel(country), { choices }).optional() : input.fixed(null),
+    postalPrefix:
+      isCountry && getAddressRules(country).postalCode !== null ? postalPrefix : input.fixed(null),
+    // Only imported tables have cities.
+    city: stored?.city === undefined ? input.fixed('') : input.text('City', { lengthMax: 100 }).default(''),
+  }
+}
+
+/** Returns the input of a whole rate for a country. */
+export function taxRateInput(
+  input: InputTypes,
+  shop: AppContext,
+  country: string,
+  stored: TaxRate | undefined,
+) {
+  const [first, ...further] = stored?.parts ?? []
+  const furtherInputs = Array.from({ length: Math.max(1, further.length) }, (_, index) =>
+    furtherTaxInput(input, index + 2),
+  )
+  const parts = {
+    // The only possible error of the country is an overlap.
+    rate: input.percent('Rate', { errorPath: /^taxRates\.\d+\.(?:country|parts)/ }),
+    name: input
+      .text('Name', { lengthMax: taxNameLengthMax, placeholder: 'Tax', hint: 'Such as GST or HST.' })
+      .optional(),
+    further: input.group(Object.fromEntries(furtherInputs.entries()), (fields, { typed }) =>
+      disclosure(
+        'A second tax at this place',
+        Object.values(fields),
+        Boolean(typed['rate2'] || typed['name2']),
+      ),
+    ),
+    taxClass: input
+      .text('Tax class', {
+        lengthMax: 60,
+        placeholder: 'Standard',
+        suggestions: shop.node.quotes.taxClasses(),
+        hint: 'Empty for the standard rate. Enter a name, such as Reduced, and then choose it on your products.',
+      })
+      .optional(),
+    ...placeInputs(input, country, stored),
+    shipping: input.radios('Shipping to this place is', [
+      ['goods', 'Taxed like the goods', 'Split among the rates of the shipped products. Usual in the EU.'],
+      ['taxed', 'Taxed at this rate'],
+      ['untaxed', 'Not taxed'],
+    ]),
+    ...exemptionInputs(input, shop),
+  }
+  const { definition } = input.group(
+    parts,
+    ({
+      rate,
+      name,
+      further: more,
+      taxClass,
+      region,
+      postalPrefix,
+      city,
+      shipping,
+      reason,
+      note,
+      deductsHomeTax,
+    }) =>
+      html`${section(describeCountries([country], null), [pair(rate, name), more, taxClass])}
+      ${section('No tax', [reason, note, deductsHomeTax], 'For a standard rate of 0%, which exempts every class that has no rate for this very place.')}
+      ${(region || postalPrefix) && section('Place', pair(region, postalPrefix, city), 'Only the most specific rate applies. Rates are not added, so enter all taxes of a place in one rate.')}
+      ${section('Shipping', shipping, 'Only a rate of the standard class decides this.')}`,
+  )
+  return new Input({ ...definition, errorPath: /^taxRates\./ }).convert<TaxRate>(
+    ({ name, further: more, reason, note, ...rate }) => {
+      const others = Object.values(more).filter((part) => part !== null)
+      const named = [{ ...first, name: name ?? '', rate: rate.rate }, ...others]
+      const total = sumPercents(named)
+      if (name === null && others.length > 0) return new Invalid({ name: 'Enter a name for each tax.' })
+      const isExempt = total === '0' && rate.taxClass === null
+      if (isExempt && reason === null) return new Invalid({ reason: 'Choose why you charge no tax.' })
+      if (!isExempt && reason !== null)
+        return new Invalid({ reason: 'Only a standard rate of 0% has a reason.' })
+      const exemption =
+        reason === null ? {} : { exemption: { reason: reason as keyof typeof exemptionLabels, note } }
+      return { ...rate, country, rate: total, ...(name !== null && { parts: named }), ...exemption }
+    },
+    ({ parts: [named, ...others] = [], exemption, deductsHomeTax = false, city = '', ...rate }) => {
+      return {
+        ...rate,
+        ...named,
+        city,
+        further: Object.fromEntries(others.entries()),
+        ...exemption,
+        deductsHomeTax,
+      }
+    },
+  )
+}

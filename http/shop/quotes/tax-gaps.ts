@@ -1,0 +1,99 @@
+/** Finds the countries that the shop sells to without a decision on their tax. */
+
+import { html } from 'hono/html'
+import { getHome, type CheckoutSettings } from '../../../node/shop/quotes/checkout-settings.ts'
+import { otherCountries, type Destination } from '../../../node/shop/quotes/places.ts'
+import { findOtherMemberState, findTax, listCountryRates } from '../../../node/shop/quotes/tax.ts'
+import { countryCodes } from '../../../node/util/countries.ts'
+import type { Html } from '../../core/ui/layouts/layout.ts'
+import { listRegions } from '../addresses/regions.ts'
+import { describeCountries } from './admin/places.ts'
+
+/** What the merchant has yet to decide. */
+export type TaxGaps = {
+  /** Whether the shop ships to other member states of the EU, and the merchant has not said whose VAT applies there. */
+  readonly isEuOpen: boolean
+  /** The countries of which some part has neither a rate nor a reason for no tax. `otherCountries` is the rest of the world. */
+  readonly countries: readonly string[]
+}
+
+const gapsBySettings = new WeakMap<CheckoutSettings, TaxGaps>()
+
+/** Returns the regions of a country that deliveries go to. Undefined stands for a whole country without a list of regions. */
+function listServedRegions(settings: CheckoutSettings, country: string): (string | undefined)[] {
+  const hasRegionalTax = listCountryRates(settings, country).some(({ region }) => region !== null)
+  const regions = hasRegionalTax ? listRegions(country).map(({ code }) => code) : [undefined]
+  if (settings.shippingRates.length === 0) return regions
+  const deliveries = settings.shippingRates.filter(({ pickup }) => pickup === undefined)
+  const named = deliveries.filter(({ countries }) => countries.includes(country))
+  const isNamedWhole = named.some(({ only = [] }) => only.every((place) => place.country !== country))
+  const rates = isNamedWhole
+    ? named
+    : [...named, ...deliveries.filter(({ countries }) => countries.includes(otherCountries))]
+  return regions.filter((region) =>
+    rates.some(({ only = [], except = [] }) => {
+      const [within, outside] = [only, except].map((places) =>
+        places.filter((place) => place.country === country),
+      )
+      const isLeftOut = outside!.some(
+        (place) => place.postalCodes === null && (place.region ?? region) === region,
+      )
+      const isWithin = within!.some((place) => region === undefined || (place.region ?? region) === region)
+      return !isLeftOut && (within!.length === 0 || isWithin)
+    }),
+  )
+}
+
+function findGaps(settings: CheckoutSettings): TaxGaps {
+  // An imported table lacks the postal codes that were added since, so it decides no whole country.
+  const findStandard = (place: Destination) => findTax({ settings, postalRates: '' }, place).rates.get(null)
+  const isDecided = (place: Destination): boolean => {
+    const standard = findStandard(place)
+    return standard !== undefined && (standard.rate !== '0' || standard.exemption !== undefined)
+  }
+  const isHomeExempt = findStandard(getHome(settings))?.exemption !== undefined
+  const open = new Set<string>(isDecided(getHome(settings)) ? [] : [settings.country ?? otherCountries])
+  const named = new Set([...settings.shippingRates.flatMap(({ countries }) => countries), settings.country])
+  let isEuOpen = false
+  for (const country of countryCodes) {
+    const places = listServedRegions(settings, country).map((region) => ({ country, region }))
+    const member = findOtherMemberState(settings, country)
+    const lacksOwnRate =
+      member !== null && findTax({ settings, postalRates: '' }, { country }).country !== member
+    if (places.length > 0 && lacksOwnRate) {
+      if (settings.euVat === 'destination') open.add(member)
+      isEuOpen ||= settings.euVat === null && !isHomeExempt
+    } else if (!places.every(isDecided)) {
+      const isOwn = named.has(country) || listCountryRates(settings, country).length > 0
+      open.add(isOwn || settings.postalRates?.countries.includes(country) === true ? country : otherCountries)
+    }
+  }
+  return { isEuOpen, countries: [...open] }
+}
+
+/** Returns what the merchant has yet to decide about tax. */
+export function findTaxGaps(settings: CheckoutSettings): TaxGaps {
+  return gapsBySettings.getOrInsertComputed(settings, findGaps)
+}
+
+/** Returns the gaps in one or two sentences, or null if there are none. */
+export function describeTaxGaps(settings: CheckoutSettings): string | null {
+  if (settings.country === null) return 'Choose your shop’s country, and then its tax rates.'
+  const { isEuOpen, countries } = findTaxGaps(settings)
+  const texts = [
+    countries.length === 0
+      ? ''
+      : `${describeCountries(countries, settings.country)}: enter a tax rate, or say why you charge no tax.`,
+    isEuOpen ? 'Choose which VAT your customers in other EU countries pay.' : '',
+  ]
+  return texts.join(' ').trim() || null
+}
+
+/** Renders the gaps as a warning with a link to the tax settings, or nothing if there are none. */
+export function taxGapsNotice(settings: CheckoutSettings): Html | '' {
+  const text = settings.country === null ? null : describeTaxGaps(settings)
+  if (text === null) return ''
+  return html`<p class="notice warning">
+    Orders may get the wrong tax. ${text} <a href="/admin/tax">Set tax rates</a>
+  </p>`
+}

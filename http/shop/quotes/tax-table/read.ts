@@ -1,0 +1,101 @@
+/** Reads a table of tax rates in steps that keep the event loop free. */
+
+import { setImmediate } from 'node:timers/promises'
+import { taxRateSchema, toTaxRateKey, type TaxRate } from '../../../../node/shop/quotes/tax-rate.ts'
+import { checkTaxRate, normalizeTaxRate } from '../../../../node/shop/quotes/validation.ts'
+import { invalidField, toFieldErrors } from '../../../../node/util/field-errors.ts'
+import { checkTaxPlace, withRegionCode } from '../../addresses/tax-places.ts'
+import { columns, isHead, readRate, splitLine } from './lines.ts'
+import { isWooCommerceLine, PriorityIndex, readWooCommerceLine, type Row } from './woocommerce.ts'
+
+/** Largest table. */
+export const tableSizeBytesMax = 8 * 1024 * 1024
+/** The most rates in a table. The United States have about 41,000 ZIP codes. */
+const rowsMax = 100_000
+/** How many invalid lines the error names. */
+const linesNamedMax = 5
+/** How many rows are handled in one turn of the event loop. */
+const rowsPerTurn = 200
+
+/** Calls `visit` for each item, and yields to the event loop in between. */
+export async function forEachInTurns<Item>(
+  items: Iterable<Item>,
+  visit: (item: Item) => void,
+): Promise<void> {
+  let count = 0
+  for (const item of items) {
+    visit(item)
+    if (++count % rowsPerTurn === 0) await setImmediate()
+  }
+}
+
+/** Yields the unchecked rows of a table, the error of each line that has none, and null for a line without content. */
+function* readRows(text: string): Generator<Row | string | null> {
+  let line = 0
+  for (const [, content = ''] of text.replace(/^\uFEFF/, '').matchAll(/([^\r\n]*)(?:\r\n?|\n|$)/g)) {
+    line += 1
+    const cells = /^[\s,;]*$/.test(content) ? [] : splitLine(content)
+    if (cells === null) yield `Line ${line} must have the columns of Souk or of WooCommerce`
+    else if (cells.length === 0 || isHead(cells)) yield null
+    else if (!isWooCommerceLine(cells)) yield { line, rate: readRate(cells) }
+    else yield* readWooCommerceLine(cells, line) ?? [`Line ${line} lists too many places`]
+  }
+}
+
+function findErrors({ line, rate }: Row): string[] {
+  const { error } = taxRateSchema.safeParse(rate)
+  const [first] =
+    error === undefined ? [...checkTaxRate(rate), ...checkTaxPlace('', rate)] : toFieldErrors(error)
+  if (first === undefined) return []
+  const column = columns[first.path.split('.')[0] as keyof typeof columns]
+  return [`Line ${line}, ${column.toLowerCase()}: ${first.message}`]
+}
+
+/**
+ * Returns the checked rates of a table, and how many of WooCommerce's rows an earlier one overrules.
+ * @param field The field that errors name.
+ * @throws `invalid-request` with the first invalid lines
+ */
+export async function readTable(
+  text: string,
+  field: string,
+): Promise<{ rates: TaxRate[]; repeated: number }> {
+  const errors = new Set<string>()
+  const rates = new Map<string, TaxRate>()
+  const [index, prioritized] = [new PriorityIndex(), [] as Row[]]
+  let [count, repeated] = [0, 0]
+  const requireValid = (errorCountMin = 1): void => {
+    if (errors.size >= errorCountMin) throw invalidField(field, [...errors].join('. '))
+  }
+  const report = (messages: readonly string[]): boolean => {
+    for (const message of messages) errors.add(message)
+    requireValid(linesNamedMax)
+    return messages.length > 0
+  }
+  const keep = ({ line, rate }: Row): void => {
+    const key = toTaxRateKey(rate)
+    if (rates.has(key)) report([`Line ${line} overlaps another rate for the same place and tax class`])
+    rates.set(key, rate)
+  }
+  await forEachInTurns(readRows(text), (read) => {
+    if (++count > rowsMax) throw invalidField(field, `a table has at most ${rowsMax} rates and lines`)
+    if (read === null) return
+    if (typeof read === 'string') return void report([read])
+    const row = { ...read, rate: withRegionCode(normalizeTaxRate(read.rate)) }
+    if (report(findErrors(row))) return
+    if (row.priority === undefined) keep(row)
+    else if (index.add(row)) prioritized.push(row)
+    else repeated += 1
+  })
+  await forEachInTurns(prioritized, (row) => {
+    const missing = index.findMissing(row)
+    if (missing !== null)
+      report([`Line ${row.line} must name its ${missing}, so that it can be added to the other priorities`])
+  })
+  requireValid()
+  await forEachInTurns(index.combine(), (row) => {
+    if ((row.rate.parts?.length ?? 0) < 2 || !report(findErrors(row))) keep(row)
+  })
+  requireValid()
+  return { rates: [...rates.values()], repeated }
+}

@@ -1,0 +1,110 @@
+/** Stores the rates of a table. Many rates by postal code go into the compact form of `postal-rates.ts`. */
+
+import { hash } from 'node:crypto'
+import { setImmediate } from 'node:timers/promises'
+import type { CheckoutSettings } from '../../../../node/shop/quotes/checkout-settings.ts'
+import {
+  postalRatesSizeBytesMax,
+  readPostalKind,
+  toPostalLine,
+} from '../../../../node/shop/quotes/postal-rates.ts'
+import { taxRatesMax, toTaxRateKey, type TaxRate } from '../../../../node/shop/quotes/tax-rate.ts'
+import { SoukError } from '../../../../node/util/errors.ts'
+import { invalidField } from '../../../../node/util/field-errors.ts'
+import { requireRevision } from '../../../../node/util/revisions.ts'
+import type { AppContext } from '../../../core/context.ts'
+import { prepareSettings } from '../../addresses/tax-places.ts'
+import { forEachInTurns, readTable } from './read.ts'
+
+/** Up to this many rates by postal code stay in the settings, where each can be edited. */
+export const editableRatesMax = 1_000
+
+/** What an import did. `repeated` counts the rows that WooCommerce would never apply either. */
+export type ImportResult = { readonly rates: number; readonly postalRates: number; readonly repeated: number }
+
+const toKind = ({ country, taxClass }: Pick<TaxRate, 'country' | 'taxClass'>): string =>
+  `${country} ${taxClass}`
+
+/** Returns the stored table without the rates of some countries and classes, and with `added`. @throws `invalid-request` */
+async function rebuild(
+  stored: string,
+  replaced: ReadonlySet<string>,
+  added: readonly TaxRate[],
+  field: string,
+) {
+  // Sorting by the first characters in steps keeps each sort short.
+  const groups = new Map<string, string[]>()
+  const add = (line: string): void => void groups.getOrInsert(line.slice(0, 4), []).push(line)
+  await forEachInTurns(stored.matchAll(/[^\n]+/g), ([line]) => {
+    if (!replaced.has(toKind(readPostalKind(line)))) add(line)
+  })
+  await forEachInTurns(added, (rate) => add(toPostalLine(rate)))
+  const starts = [...groups.keys()].sort()
+  const texts: string[] = []
+  for (const start of starts) {
+    texts.push(groups.get(start)!.sort().join('\n'))
+    await setImmediate()
+  }
+  const text = texts.join('\n')
+  if (Buffer.byteLength(JSON.stringify(text)) > postalRatesSizeBytesMax)
+    throw invalidField(
+      field,
+      'the rates by postal code are too large; shorten or remove their names and cities',
+    )
+  const count = groups.values().reduce((total, lines) => total + lines.length, 0)
+  const countries = [...new Set(starts.map((start) => start.slice(0, 2)))]
+  return { text, summary: count === 0 ? null : { count, countries, hash: hash('sha256', text) } }
+}
+
+/** Returns the part of the settings that the table of rates edits. */
+export function pickRates({ taxRates }: CheckoutSettings) {
+  return { taxRates }
+}
+
+/**
+ * Saves a table. With `revision`, it replaces all editable rates. Without, it is an import, which replaces the rates of the
+ * countries and classes that it has, and keeps the merchant's reasons for no tax.
+ * @param field The field that errors name.
+ * @throws `invalid-request`, `precondition-failed`, `too-large`, `no-primary`, `outcome-unknown`
+ */
+export async function saveTable(
+  { node: { quotes } }: AppContext,
+  table: string,
+  field: string,
+  revision?: number,
+): Promise<ImportResult> {
+  const { rates, repeated } = await readTable(table, field)
+  if (rates.length === 0 && revision === undefined) throw invalidField(field, 'the file has no rates')
+  const isPostal = (rate: TaxRate): boolean =>
+    rate.postalPrefix !== null && rate.exemption === undefined && rate.deductsHomeTax !== true
+  const postal = rates.filter(isPostal).length > editableRatesMax ? rates.filter(isPostal) : []
+  const editable = postal.length === 0 ? rates : rates.filter((rate) => !isPostal(rate))
+  if (editable.length > taxRatesMax)
+    throw invalidField(field, `a shop has at most ${taxRatesMax} tax rates without a postal code`)
+  const replaced = new Set((revision === undefined ? rates : postal).map(toKind))
+  const before = quotes.taxRules()
+  const rebuilt = replaced.size === 0 ? null : await rebuild(before.postalRates, replaced, postal, field)
+  const byKey = new Map(editable.map((rate) => [toTaxRateKey(rate), rate]))
+  const merge = (current: readonly TaxRate[]): TaxRate[] => {
+    const kept = current.filter(
+      (rate) =>
+        !replaced.has(toKind(rate)) ||
+        (rate.exemption && (byKey.get(toTaxRateKey(rate))?.rate ?? '0') === '0'),
+    )
+    const keys = new Set(kept.map(toTaxRateKey))
+    return [...kept, ...editable.filter((rate) => !keys.has(toTaxRateKey(rate)))]
+  }
+  await quotes.update((settings) => {
+    if (settings.postalRates?.hash !== before.settings.postalRates?.hash)
+      throw new SoukError('precondition-failed', 'another table of tax rates was imported meanwhile')
+    const taxRates = revision === undefined ? merge(settings.taxRates) : editable
+    const next = prepareSettings({
+      ...settings,
+      taxRates,
+      postalRates: rebuilt ? rebuilt.summary : settings.postalRates,
+    })
+    requireRevision(pickRates(settings), pickRates(next), revision ?? null)
+    return next
+  }, rebuilt?.text)
+  return { rates: editable.length, postalRates: postal.length, repeated }
+}

@@ -1,0 +1,173 @@
+/**
+ * Converts WooCommerce's tax table. There, one rate of each priority applies, and they add up. In Souk, only the most specific
+ * rate applies, so each place gets one rate that names the taxes of all priorities.
+ */
+
+import { otherCountries, rangeMark } from '../../../../node/shop/quotes/places.ts'
+import {
+  formatPercent,
+  parsePercent,
+  scale,
+  sumPercents,
+  wholePercent,
+} from '../../../../node/shop/quotes/rounding.ts'
+import { foldCity, type TaxPart, type TaxRate } from '../../../../node/shop/quotes/tax-rate.ts'
+import { normalizePostalCode } from '../../addresses/postal-codes.ts'
+import { toPercent } from './lines.ts'
+
+/** A rate with the number of its line. Only one from WooCommerce has a priority. */
+export type Row = {
+  readonly line: number
+  readonly rate: TaxRate
+  readonly priority?: number
+  /** Whether it is charged on the taxes of the lower priorities too. */
+  readonly isCompound?: boolean
+}
+
+/** The most places that one line lists. */
+const placesMax = 10_000
+
+/** Returns whether a line has WooCommerce's columns: those of the priority, compound and shipping are numbers. */
+export function isWooCommerceLine(cells: readonly string[]): boolean {
+  return (
+    /^\d{1,9},[01]?,[01]?$/.test(cells.slice(6, 9).join()) && !/^(?:goods|taxed|untaxed)$/.test(cells[5]!)
+  )
+}
+
+/** Returns the fewest starts of postal codes that cover a range of numbers with the same count of digits. */
+function coverRange(first: string, last: string, start = ''): string[] {
+  const [least, most] = [start.padEnd(first.length, '0'), start.padEnd(first.length, '9')]
+  if (most < first || least > last) return []
+  if (least >= first && most <= last && start !== '') return [start]
+  return Array.from({ length: 10 }, (_, digit) => coverRange(first, last, `${start}${digit}`)).flat()
+}
+
+/** Spreadsheets drop the leading zeros of a postal code, such as those of New England. */
+function restoreZeros(country: string, code: string): string {
+  if (!/^\d{1,4}$/.test(code) || !/^[A-Z]{2}$/.test(country)) return code
+  return [code, `0${code}`, `00${code}`].find((one) => normalizePostalCode(country, one) !== null) ?? code
+}
+
+function readPostalCodes(country: string, entry: string): string[] {
+  const [first = '', last] = entry.split(rangeMark).map((code) => restoreZeros(country, code.trim()))
+  if (last === undefined) return [first]
+  const isRange = /^\d{2,20}$/.test(first + last) && first.length === last.length && first <= last
+  // What is no range of numbers stays, and gets the error of a postal code.
+  return isRange ? coverRange(first, last) : [entry]
+}
+
+function splitList(cell: string): string[] {
+  const entries = cell
+    .split(';')
+    .map((entry) => entry.trim())
+    .filter(Boolean)
+  return entries.length === 0 || entries.includes('*') ? [''] : entries
+}
+
+/** Returns the unchecked rows of a line, one for each of its postal codes and cities. Returns null if those are too many. */
+export function readWooCommerceLine(cells: readonly string[], line: number): Row[] | null {
+  const [code = '', state = '', postalCodes = '', cityList = '', percent = '', name = ''] = cells
+  const [priority, compound, shipping, taxClass = ''] = cells.slice(6)
+  const [country, rate, cities] = [
+    code.toUpperCase() || otherCountries,
+    toPercent(percent),
+    splitList(cityList),
+  ]
+  const entries = splitList(postalCodes)
+  const prefixes = entries.slice(0, placesMax + 1).flatMap((entry) => readPostalCodes(country, entry))
+  if (prefixes.length * cities.length > placesMax) return null
+  const common = {
+    country,
+    region: state === '*' ? null : state,
+    taxClass,
+    rate,
+    shipping: shipping === '1' ? 'goods' : 'untaxed',
+    ...(name !== '' && { parts: [{ name, rate }] }),
+  } as const
+  return prefixes.flatMap((postalPrefix) =>
+    cities.map((city) => {
+      return {
+        line,
+        rate: { ...common, postalPrefix, city },
+        priority: Number(priority),
+        isCompound: compound === '1',
+      }
+    }),
+  )
+}
+
+function toKey({ taxClass }: TaxRate, ...place: unknown[]): string {
+  return `${taxClass}\t${place.join('\t')}`
+}
+
+/** The checked rows of a WooCommerce table, by their places. */
+export class PriorityIndex {
+  readonly #rows = new Map<string, Row[]>()
+  /** The priorities that each kind of place has, by country and class. */
+  readonly #kinds = new Map<string, Set<number | undefined>>()
+
+  /** Adds a row. Returns false if an earlier one has its place and priority, which WooCommerce would prefer too. */
+  add(row: Row): boolean {
+    const { country, region, postalPrefix, city } = row.rate
+    const rows = this.#rows.getOrInsert(toKey(row.rate, country, region, postalPrefix, foldCity(city)), [])
+    if (rows.some(({ priority }) => priority === row.priority)) return false
+    rows.push(row)
+    const kind = postalPrefix === null ? (city === undefined ? 'region' : 'city') : 'postal'
+    if ((region ?? postalPrefix ?? city) !== undefined)
+      this.#kinds.getOrInsert(toKey(row.rate, country, kind), new Set()).add(row.priority)
+    return true
+  }
+
+  /** Returns what a row must name so that it can be added to the rows of the other priorities, or null. */
+  findMissing({ rate, priority }: Row): string | null {
+    const hasOther = (kind: string): boolean =>
+      this.#kinds
+        .get(toKey(rate, rate.country, kind))
+        ?.values()
+        .some((one) => one !== priority) ?? false
+    if (rate.region === null && (rate.postalPrefix ?? rate.city) !== undefined && hasOther('region'))
+      return 'state'
+    return rate.postalPrefix === null && rate.city !== undefined && hasOther('postal') ? 'postal codes' : null
+  }
+
+  /** Yields the first row of each place, with a rate that adds up the most specific row of each priority. */
+  *combine(): Generator<Row> {
+    for (const [first] of this.#rows.values()) {
+      const applying = new Map<number | undefined, Row>()
+      for (const key of listContainingKeys(first!.rate))
+        for (const row of this.#rows.get(key) ?? []) applying.getOrInsert(row.priority, row)
+      yield { line: first!.line, rate: addUp(first!.rate, [...applying.values()]) }
+    }
+  }
+}
+
+/** Yields the keys of the places that contain a rate's place, the most specific first. */
+function* listContainingKeys(rate: TaxRate): Generator<string> {
+  const { country, region, postalPrefix, city } = rate
+  for (let length = postalPrefix?.length ?? 0; length >= 0; length -= 1)
+    for (const town of city === undefined ? [''] : [foldCity(city), ''])
+      for (const state of region === null ? [''] : [region, ''])
+        yield toKey(rate, country, state, postalPrefix?.slice(0, length), town)
+  yield toKey(rate, otherCountries, '', '', '')
+}
+
+function addUp({ parts: _parts, ...place }: TaxRate, rows: readonly Row[]): TaxRate {
+  const charged = rows
+    .filter(({ rate }) => rate.rate !== '0')
+    .sort(
+      (one, other) => Number(one.isCompound) - Number(other.isCompound) || one.priority! - other.priority!,
+    )
+  const isOnShipping = charged.some(({ rate }) => rate.shipping === 'goods')
+  const parts: TaxPart[] = []
+  for (const { rate, isCompound } of charged) {
+    const base = wholePercent + (isCompound === true ? parsePercent(sumPercents(parts)) : 0)
+    parts.push({
+      name: rate.parts?.[0]?.name ?? 'Tax',
+      rate: formatPercent(scale(parsePercent(rate.rate), base, wholePercent)),
+      ...(isOnShipping && rate.shipping === 'untaxed' && { skipsShipping: true }),
+    })
+  }
+  const isNamed = parts.length > 1 || charged[0]?.rate.parts !== undefined
+  const shipping = charged.length === 0 ? place.shipping : isOnShipping ? 'goods' : 'untaxed'
+  return { ...place, rate: sumPercents(parts), shipping, ...(isNamed && { parts }) }
+}

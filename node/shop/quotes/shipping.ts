@@ -1,0 +1,124 @@
+/** Shipping rates, and the options that they give an order. */
+
+import { z } from 'zod'
+import { text } from '../../util/id-schemas.ts'
+import { priceAmountSchema } from '../../util/money.ts'
+import { countryOrOthersSchema, otherCountries, placeSchema, rankPlaces, type Destination } from './places.ts'
+
+/** Longest name of a shipping method, in characters. */
+export const shippingMethodLengthMax = 80
+/** The most shipping rates. */
+export const shippingRatesMax = 200
+/** The most places in each list of a shipping rate. */
+export const placesMax = 500
+/** Longest pickup instructions, in characters. */
+export const pickupInstructionsLengthMax = 500
+
+const weightSchema = z.int().min(0).max(1_000_000_000)
+const placesSchema = z.array(placeSchema).max(placesMax).optional()
+
+/** Schema of a shipping method with its price for one cart and destination. */
+export const shippingOptionSchema = z.object({
+  name: text().min(1).max(shippingMethodLengthMax),
+  price: priceAmountSchema,
+  /** The least and the most days that a delivery takes, or until a pickup is ready. */
+  deliveryDays: z.object({ min: z.int().min(0).max(365), max: z.int().min(0).max(365) }).nullable(),
+  /** Set if the shopper collects the goods. They are then taxed at the shop's location. */
+  pickup: z.object({ instructions: text().max(pickupInstructionsLengthMax) }).optional(),
+})
+/** A shipping method with its price for one cart and destination. */
+export type ShippingOption = z.infer<typeof shippingOptionSchema>
+
+/**
+ * Schema of a shipping rate. Rates with the same name are the tiers of one method, and must not overlap. Null conditions do
+ * not apply. Subtotals are after the discount.
+ */
+export const shippingRateSchema = shippingOptionSchema.extend({
+  countries: z.array(countryOrOthersSchema).min(1, 'must have at least one country').max(300),
+  /** In the countries of these places, the rate covers only them. There it replaces the method's less specific rates. */
+  only: placesSchema,
+  /** The places that the rate does not cover. */
+  except: placesSchema,
+  /** The subtotal from which the rate is free. */
+  freeFrom: priceAmountSchema.nullable(),
+  /** The rate covers weights above `weightGramsOver`, up to and including `weightGramsMax`. */
+  weightGramsOver: weightSchema.nullable(),
+  weightGramsMax: weightSchema.nullable(),
+  /** The rate covers subtotals from `subtotalMin` to just below `subtotalBelow`. */
+  subtotalMin: priceAmountSchema.nullable(),
+  subtotalBelow: priceAmountSchema.nullable(),
+})
+/** The price of a shipping method for some places, weights and subtotals. */
+export type ShippingRate = z.infer<typeof shippingRateSchema>
+
+/** Returns whether a rate covers only parts of a country. */
+export function isLimitedIn({ only = [] }: ShippingRate, country: string | undefined): boolean {
+  return only.some((place) => place.country === country)
+}
+
+/** Returns the rates for a destination: of each method those for the most specific place, in the merchant's order of methods. */
+export function findShippingRates(rates: readonly ShippingRate[], destination: Destination): ShippingRate[] {
+  const { country = '' } = destination
+  const ranked = rates
+    .map((rate) => ({ rate, rank: isLimitedIn(rate, country) ? rankPlaces(rate.only!, destination) : 0 }))
+    .filter(({ rank }) => rank >= 0)
+  // A place that is left out must not fall to the rates for other countries.
+  const isNamed = ranked.some(({ rate }) => rate.pickup === undefined && rate.countries.includes(country))
+  const covering = ranked.filter(
+    ({ rate: { countries, except, pickup } }) =>
+      (countries.includes(country) ||
+        (countries.includes(otherCountries) && (!isNamed || pickup !== undefined))) &&
+      (except === undefined || rankPlaces(except, destination) < 0),
+  )
+  const methods = Map.groupBy(covering, ({ rate }) => rate.name)
+  return listMethodNames(rates).flatMap((name) => {
+    const tiers = methods.get(name) ?? []
+    const best = Math.max(...tiers.map(({ rank }) => rank))
+    return tiers.filter(({ rank }) => rank === best).map(({ rate }) => rate)
+  })
+}
+
+/** Returns the names of the shipping methods, in the order in which the checkout lists them. */
+export function listMethodNames(rates: readonly ShippingRate[]): string[] {
+  return [...new Set(rates.map(({ name }) => name))]
+}
+
+function covers(rate: ShippingRate, weightGrams: number, subtotal: number): boolean {
+  return (
+    weightGrams > (rate.weightGramsOver ?? -1) &&
+    weightGrams <= (rate.weightGramsMax ?? Infinity) &&
+    subtotal >= (rate.subtotalMin ?? 0) &&
+    subtotal < (rate.subtotalBelow ?? Infinity)
+  )
+}
+
+/** Returns the options that the rates of a destination give a cart. Of two ranges of postal codes that overlap, the earlier wins. */
+export function listShippingOptions(
+  rates: readonly ShippingRate[],
+  weightGrams: number,
+  subtotal: number,
+): ShippingOption[] {
+  return rates
+    .filter((rate) => covers(rate, weightGrams, subtotal))
+    .filter(({ name }, index, covering) => covering[index - 1]?.name !== name)
+    .map(({ name, price, freeFrom, deliveryDays, pickup }) => ({
+      name,
+      price: subtotal >= (freeFrom ?? Infinity) ? 0 : price,
+      deliveryDays,
+      ...(pickup && { pickup }),
+    }))
+}
+
+/** Returns the next subtotal above this one at which a delivery is free, or Infinity. */
+export function findFreeThreshold(
+  rates: readonly ShippingRate[],
+  weightGrams: number,
+  subtotal: number,
+): number {
+  const thresholds = rates.map((rate) => {
+    const threshold = Math.max(rate.price === 0 ? 0 : (rate.freeFrom ?? Infinity), rate.subtotalMin ?? 0)
+    const isReached = threshold > subtotal && covers(rate, weightGrams, threshold)
+    return isReached && rate.pickup === undefined ? threshold : Infinity
+  })
+  return Math.min(...thresholds)
+}

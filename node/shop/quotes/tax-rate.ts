@@ -1,0 +1,59 @@
+import { z } from 'zod'
+import { text } from '../../util/id-schemas.ts'
+import { percentSchema } from '../../util/money.ts'
+import { taxClassSchema } from '../catalog/variant.ts'
+import { exemptionSchema } from './exemption.ts'
+import { countryOrOthersSchema, postalPrefixSchema, regionSchema } from './places.ts'
+
+/** The most tax rates in the settings. */
+export const taxRatesMax = 3_000
+/** The most named taxes in one rate. */
+export const taxPartsMax = 4
+/** Longest name of a tax, in characters. */
+export const taxNameLengthMax = 80
+
+const taxPartSchema = z.object({
+  name: text().min(1).max(taxNameLengthMax),
+  rate: percentSchema,
+  /** Set if this tax is not charged on shipping, although the others are. */
+  skipsShipping: z.boolean().optional(),
+})
+/** A named tax, such as GST. */
+export type TaxPart = z.infer<typeof taxPartSchema>
+
+/** Schema of a tax rate. */
+export const taxRateSchema = z.object({
+  country: countryOrOthersSchema,
+  region: regionSchema.nullable(),
+  postalPrefix: postalPrefixSchema.nullable(),
+  /** Beside a postal code, it only chooses among the rates of that code, because shoppers spell cities in many ways. */
+  city: text().min(1).max(100).optional(),
+  /** Null for the standard class. */
+  taxClass: taxClassSchema.nullable(),
+  rate: percentSchema,
+  /** The named taxes whose rates sum to `rate`. Each is rounded and shown separately. */
+  parts: z.array(taxPartSchema).min(1).max(taxPartsMax).optional(),
+  /** How shipping is taxed: at this rate, not at all, or at the rates of the goods. Only the standard class decides. */
+  shipping: z.enum(['taxed', 'untaxed', 'goods']),
+  /** For a standard rate of 0: why there is no tax. */
+  exemption: exemptionSchema.optional(),
+  /** For a standard rate of 0: whether the tax of the shop's own location comes off prices that include it. */
+  deductsHomeTax: z.boolean().optional(),
+})
+/** The tax rate of one class of goods at a destination. */
+export type TaxRate = z.infer<typeof taxRateSchema>
+
+/** Returns a city's name without what differs between its usual spellings: capitals, spaces and punctuation. */
+export function foldCity(city = ''): string {
+  return city.replace(/[\s.'’-]/g, '').toLowerCase()
+}
+
+/** Returns what identifies a tax rate: its place and class. */
+export function toTaxRateKey({ country, region, postalPrefix, city, taxClass }: TaxRate): string {
+  return JSON.stringify([country, region, postalPrefix, foldCity(city), taxClass])
+}
+
+/** Returns whether a rate is for a part of a country. */
+export function isLocal({ region, postalPrefix, city }: TaxRate): boolean {
+  return (region ?? postalPrefix ?? city) !== undefined
+}

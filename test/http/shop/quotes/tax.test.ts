@@ -1,0 +1,194 @@
+/** The merchant's decisions on tax, and tables of rates. */
+
+import { readFileSync } from 'node:fs'
+import { describe, expect, test } from 'vitest'
+import type { Destination } from '../../../../node/shop/quotes/places.ts'
+import { findTax } from '../../../../node/shop/quotes/tax.ts'
+import { shippingRate, taxRate } from '../../../fixtures/checkout.ts'
+import { contact, startPricedShop } from '../../priced-shop.ts'
+import { createClient, listErrors, openAdmin } from './clients.ts'
+
+const table = '/admin/tax/table'
+
+async function openShop() {
+  const admin = await openAdmin()
+  const call = createClient(admin.app, '')
+  const { quotes } = admin.app.node
+  return {
+    ...admin,
+    call,
+    shipTo: (...countries: string[]) =>
+      quotes.update((settings) => ({
+        ...settings,
+        shippingRates: [shippingRate('Post', 490, { countries })],
+      })),
+    readTodo: async () => (await call('GET', 'setup')).json['steps']!.find(({ id }) => id === 'tax')!['todo'],
+    importRates: (...lines: string[]) => call('POST', 'tax-rates/import', { csv: lines.join('\r\n') }),
+    findRate: (place: Destination) => findTax(quotes.taxRules(), place).rates.get(null),
+  }
+}
+
+describe('the checklist and the dashboard', () => {
+  test('stay open until each country has a rate or a reason, and the EU its answer', async () => {
+    const { clerk, call, fill, shipTo, readTodo, findRate } = await openShop()
+    await shipTo('DE', 'AT', 'CH')
+    await fill('/admin/tax/DE/new', { rate: '19' })
+    expect(await readTodo()).toMatch(/^Switzerland: enter a tax rate.*other EU countries pay\.$/)
+    expect((await clerk.get('/admin')).text).toContain('Orders may get the wrong tax. Switzerland')
+    expect((await call('POST', 'setup/skip', { step: 'tax', skipped: true })).status).toBe(400)
+    expect(listErrors(await fill('/admin/tax/CH/new', { rate: '0' }))).toEqual(['reason'])
+    await fill('/admin/tax/CH/new?exempt=true', { reason: 'export' })
+    expect(await readTodo()).toBe('Choose which VAT your customers in other EU countries pay.')
+    await fill('/admin/tax/eu', { euVat: 'destination' })
+    expect([await readTodo(), findRate({ country: 'AT' })?.rate]).toEqual([null, '20'])
+    expect(findRate({ country: 'ES', postalCode: '38001' })).toMatchObject({
+      exemption: { reason: 'export' },
+    })
+    expect((await clerk.get('/admin')).text).not.toContain('wrong tax')
+    await shipTo('DE', '*')
+    expect(await readTodo()).toMatch(/^All other countries: /)
+    await fill('/admin/tax/others/new?exempt=true', { reason: 'export' })
+    expect(await readTodo()).toBeNull()
+  })
+
+  test('ask a small business nothing more', async () => {
+    const { fill, readTodo } = await openShop()
+    await fill('/admin/tax/others/new?exempt=true', { reason: 'small-business' })
+    expect(await readTodo()).toBeNull()
+  })
+
+  test('ask for the regions that have no rate, unless the shop does not ship there', async () => {
+    const { app, readTodo } = await openShop()
+    const home = { country: 'CA', region: 'MB' }
+    const configure = (more: object) =>
+      app.node.quotes.update((settings) => ({
+        ...settings,
+        ...home,
+        taxRates: [taxRate('CA', '12', home)],
+        shippingRates: [shippingRate('Post', 0, { countries: ['CA'], ...more })],
+      }))
+    await configure({})
+    expect(await readTodo()).toMatch(/^Canada: /)
+    await configure({ only: [{ ...home, postalCodes: null }] })
+    expect(await readTodo()).toBeNull()
+  })
+})
+
+test('the form and the table keep two named taxes and a reason for no tax', async () => {
+  const { fill, settings, ratePaths } = await openShop()
+  const typed = { region: 'MB', rate: '5', rate2: '7', name2: 'RST', skipsShipping2: 'on' }
+  expect(listErrors(await fill('/admin/tax/CA/new', typed))).toEqual(['name'])
+  await fill('/admin/tax/CA/new', { ...typed, name: 'GST' })
+  await fill('/admin/tax/CH/new?exempt=true', { reason: 'other', note: 'Exempt; see § 4, "UStG"' })
+  const { taxRates } = settings()
+  expect(taxRates[0]).toMatchObject({
+    rate: '12',
+    parts: [{ rate: '5' }, { name: 'RST', skipsShipping: true }],
+  })
+  const paths = [...(await ratePaths('/admin/tax/CA')), ...(await ratePaths('/admin/tax/CH')), table]
+  for (const path of paths)
+    expect([(await fill(path, {})).status, settings().taxRates]).toEqual([303, taxRates])
+})
+
+describe('a table from WooCommerce', () => {
+  test('can be pasted as it is, also with translated titles', async () => {
+    const { fill, settings } = await openShop()
+    const csv = readFileSync(new URL('../../../cases/woocommerce-tax-rates.csv', import.meta.url), 'utf8')
+    await fill(table, { rates: csv.replace(/^.*/, 'Ländercode,Bundesland,PLZ,Stadt,Steuersatz %,,,,,') })
+    const ohio = { region: 'OH', rate: '7.5', shipping: 'untaxed' }
+    expect(settings().taxRates).toMatchObject([
+      { country: 'AT', rate: '20', taxClass: null, shipping: 'goods' },
+      { country: 'AT', rate: '10', taxClass: 'reduced-rate' },
+      { ...ohio, postalPrefix: '43004' },
+      { ...ohio, postalPrefix: '43016' },
+      { region: 'MB', rate: '12', parts: [{ name: 'GST' }, { name: 'RST' }] },
+    ])
+  })
+
+  test('has ranges, wildcards, cities, compound taxes and lost zeros', async () => {
+    const { importRates, findRate } = await openShop()
+    const response = await importRates(
+      'CA,*,*,*,5,GST,1,0,1,',
+      'CA,ON,,,13,HST,1,0,1,',
+      'CA,ON,,,99,HST,1,0,1,',
+      'CA,QC,,,9.5,QST,2,1,0,',
+      'US,CA,90208...90310;941*,,9.5,,1,0,0,',
+      'US,MA,1001,,6.25,,1,0,0,',
+      'US,AZ,,Mesa; Tempe,8.3,,1,0,0,',
+    )
+    expect(response.json).toMatchObject({ repeated: 1 })
+    expect(findRate({ country: 'CA', region: 'QC' })?.parts).toEqual([
+      { name: 'GST', rate: '5' },
+      { name: 'QST', rate: '9.975', skipsShipping: true },
+    ])
+    const california = ['90207', '90208', '90299', '90310', '90311', '94110'].map((postalCode) => ({
+      region: 'CA',
+      postalCode,
+    }))
+    const places = [...california, { region: 'MA', postalCode: '01001' }, { region: 'AZ', city: 'tempe' }]
+    expect(places.map((place) => findRate({ country: 'US', ...place })?.rate ?? '-').join(' ')).toBe(
+      '- 9.5 9.5 9.5 - 9.5 6.25 8.3',
+    )
+    expect(findRate({ country: 'CA', region: 'ON' })?.rate).toBe('13')
+  })
+
+  test.for([
+    [['US,OH,,,5,,1,0,0,', 'US,,43004,,1,,2,0,0,'], 'Line 2 must name its state'],
+    [['US,XX,,,5,,1,0,0,'], 'Line 1, region: XX is not a region'],
+    [['US,OH,43016...43004,,5,,1,0,0,'], 'Line 1, postal code'],
+    [['DE,,,,60,A,1,0,0,', 'DE,,,,60,B,2,0,0,'], 'Line 1, rate'],
+  ] as const)('%j changes nothing: %s', async ([lines, message]) => {
+    const { importRates, settings } = await openShop()
+    expect([(await importRates(...lines)).text, settings().taxRates]).toEqual([
+      expect.stringContaining(message),
+      [],
+    ])
+  })
+
+  test(
+    'with all ZIP codes replaces only its country, and outlasts other edits',
+    { tags: 'scale' },
+    async () => {
+      const { clerk, call, fill, importRates, findRate, settings } = await openShop()
+      await importRates('DE,,,,19', 'US,,,,0,,,,not-registered', 'US,OH,,,5')
+      const zip = (index: number): string => String(10_000 + 2 * index)
+      const lines = Array.from(
+        { length: 40_000 },
+        (_, index) =>
+          `US,OH,${zip(index)},TOWN OF ${index},${5 + (index % 4_000) / 1_000},County ${index},1,0,0,`,
+      )
+      expect((await importRates(...lines)).json).toMatchObject({ rates: 0, postalRates: 40_000 })
+      expect(settings().taxRates).toMatchObject([
+        { country: 'DE' },
+        { exemption: { reason: 'not-registered' } },
+      ])
+      await fill(table, {})
+      await call('PUT', 'checkout-settings', { country: 'US' })
+      const findZip = (postalCode: string) => findRate({ country: 'US', region: 'OH', postalCode })?.rate
+      expect([zip(0), zip(20_500), zip(39_999), '10001'].map(findZip)).toEqual([
+        '5',
+        '5.5',
+        '8.999',
+        undefined,
+      ])
+      expect((await clerk.get(`/admin/tax/US?q=${zip(20_500)}`)).text).toContain('County 20500')
+      await clerk.post('/admin/tax/import/delete', {})
+      expect([findZip(zip(0)), settings().postalRates]).toEqual([undefined, null])
+    },
+  )
+})
+
+test('a corrected address is refused if it has another tax', async () => {
+  const { app, send } = await startPricedShop()
+  await app.node.quotes.update((settings) => ({
+    ...settings,
+    taxRates: [taxRate('US', '10', { region: 'NY' })],
+  }))
+  const moved = await send(
+    '/contact',
+    { ...contact, region: 'OR', city: 'Portland', postalCode: '97201' },
+    'PUT',
+  )
+  expect([moved.status, moved.json['errors']]).toMatchObject([409, [{ path: 'region' }]])
+  expect((await send('/contact', { ...contact, postalCode: '10010' }, 'PUT')).status).toBe(200)
+})

@@ -1,0 +1,166 @@
+/** Which tax an order gets, and why it gets none. */
+
+import fc from 'fast-check'
+import { describe, expect, test } from 'vitest'
+import type { CheckoutSettings } from '../../../../node/shop/quotes/checkout-settings.ts'
+import type { Destination } from '../../../../node/shop/quotes/places.ts'
+import { findPostalRates, toPostalLine } from '../../../../node/shop/quotes/postal-rates.ts'
+import type { QuoteLine } from '../../../../node/shop/quotes/quote.ts'
+import type { TaxRate } from '../../../../node/shop/quotes/tax-rate.ts'
+import { listNamedTaxes } from '../../../../node/shop/quotes/totals.ts'
+import { shippingRate, taxRate } from '../../../fixtures/checkout.ts'
+import { line, price } from './pricing.ts'
+
+const [mug, lamp, book] = [line(1_190), line(11_900), line(1_070, { taxClass: 'Reduced' })]
+const course = line(11_900, { requiresShipping: false })
+const exported = { reason: 'export', note: '' } as const
+
+/** Prices lines in a German shop with these further rates. */
+function priceInGermany(
+  lines: QuoteLine[],
+  destination: Destination,
+  rates: TaxRate[] = [],
+  more: Partial<CheckoutSettings> = {},
+) {
+  const taxRates = [
+    taxRate('DE', '19', { shipping: 'goods' }),
+    taxRate('DE', '7', { taxClass: 'Reduced' }),
+    ...rates,
+  ]
+  return price({ country: 'DE', pricesIncludeTax: true, taxRates, ...more }, lines, { destination }).quote
+}
+
+const listRates = ({ lines }: { lines: { rate: string }[] }): string =>
+  lines.map(({ rate }) => rate).join(' ')
+
+test('only what is shipped decides the tax on shipping', () => {
+  const shippingRates = [shippingRate('Post', 490, { countries: ['DE'] })]
+  expect(priceInGermany([course, book], {}, [], { shippingRates })).toMatchObject({
+    shipping: [{ rate: '7', amount: 490 }],
+    taxes: [{ tax: 1_900 }, { tax: 102 }],
+  })
+})
+
+test('a place at 0% is exempt in every class that has no rate for that very place', () => {
+  const island = taxRate('DE', '0', { postalPrefix: '27498' })
+  const destination = { country: 'DE', postalCode: '27498' }
+  expect(priceInGermany([mug, book], destination, [island])).toMatchObject({
+    taxes: [{ tax: 0 }],
+    exemption: {},
+  })
+  expect(
+    listRates(
+      priceInGermany([mug, book], destination, [island, { ...island, taxClass: 'Reduced', rate: '3' }]),
+    ),
+  ).toBe('0 3')
+})
+
+describe('a shop in the EU', () => {
+  const rates = [
+    taxRate('AT', '20'),
+    taxRate('FR', '20'),
+    taxRate('ES', '0', { postalPrefix: '35', exemption: exported }),
+    taxRate('*', '0', { exemption: exported }),
+  ]
+
+  test.for([
+    [null, { country: 'AT' }, '20 20 AT'],
+    [null, { country: 'IT' }, '19 7 DE'],
+    ['home', { country: 'AT' }, '19 7 DE'],
+    ['home', { country: 'ES', postalCode: '35001' }, '0 0 ES'],
+    ['home', { country: 'ES', postalCode: '28001' }, '19 7 DE'],
+    ['home', { country: 'CH' }, '0 0 CH'],
+    ['destination', { country: 'AT' }, '20 20 AT'],
+    ['destination', { country: 'MC', postalCode: '98000' }, '20 20 FR'],
+    ['destination', { country: 'IT' }, '19 7 DE'],
+  ] as const)('that chose %s charges in %j: %s', ([euVat, destination, expected]) => {
+    const quote = priceInGermany([mug, book], destination, rates, { euVat })
+    expect(`${listRates(quote)} ${quote.taxCountry}`).toBe(expected)
+  })
+
+  test('is exempt everywhere as a small business, but never exports to itself', () => {
+    const findReason = (reason: 'export' | 'small-business', country: string) => {
+      const taxRates = [taxRate('*', '0', { exemption: { reason, note: '' } })]
+      return priceInGermany([mug], { country }, [], { taxRates }).exemption?.reason
+    }
+    expect(['DE', 'AT', 'US'].map((country) => findReason('small-business', country))).toEqual(
+      Array(3).fill('small-business'),
+    )
+    expect(['DE', 'AT', 'US'].map((country) => findReason('export', country))).toEqual([
+      undefined,
+      undefined,
+      'export',
+    ])
+  })
+
+  test('can take its own tax off each price of an export', () => {
+    const swiss = taxRate('CH', '0', { exemption: exported })
+    const lines = [lamp, book, line(500, { taxable: false })]
+    expect(priceInGermany(lines, { country: 'CH' }, [swiss])).toMatchObject({
+      total: 13_470,
+      exemption: exported,
+    })
+    expect(priceInGermany(lines, { country: 'CH' }, [{ ...swiss, deductsHomeTax: true }])).toMatchObject({
+      lines: [{ amount: 10_000 }, { amount: 1_000 }, { amount: 500 }],
+      isHomeTaxDeducted: true,
+    })
+  })
+})
+
+test('two named taxes are rounded separately, and one may skip the shipping', () => {
+  const gst = { name: 'GST', rate: '5' }
+  const taxRates = [
+    taxRate('CA', '12', {
+      region: 'MB',
+      shipping: 'goods',
+      parts: [gst, { name: 'RST', rate: '7', skipsShipping: true }],
+    }),
+    taxRate('CA', '5', { region: 'MB', taxClass: 'Books', parts: [gst] }),
+  ]
+  const shippingRates = [shippingRate('Post', 1_000, { countries: ['CA'] })]
+  const lines = [line(1_010), line(2_000, { taxClass: 'Books' })]
+  const { taxes, total } = price({ country: 'CA', region: 'MB', taxRates, shippingRates }, lines).quote
+  expect(listNamedTaxes(taxes)).toEqual([
+    { ...gst, tax: 51 + 150 },
+    { name: 'RST', rate: '7', tax: 71 },
+  ])
+  expect(total).toBe(4_010 + 272)
+})
+
+describe('imported rates', () => {
+  const imported = [
+    taxRate('US', '7.5', { region: 'OH', postalPrefix: '43004', city: 'Blacklick' }),
+    taxRate('US', '8', { region: 'OH', postalPrefix: '43004', city: 'St. Mary' }),
+    taxRate('US', '7', { region: 'OH', postalPrefix: '430' }),
+    taxRate('US', '6', { region: 'OH', postalPrefix: '43016' }),
+  ]
+  const taxRates = [
+    taxRate('US', '5.75', { region: 'OH' }),
+    taxRate('US', '6.5', { region: 'OH', city: 'Dayton' }),
+    taxRate('US', '9', { region: 'OH', postalPrefix: '43016' }),
+  ]
+
+  test.for([
+    ['43004-1234', 'st mary', '8'],
+    ['43004', 'Elsewhere', '7.5'],
+    ['43005', 'Dayton', '7'],
+    ['43016', '', '9'],
+    ['45402', 'DAYTON', '6.5'],
+    ['45402', '', '5.75'],
+  ] as const)('rank with the merchant’s own: %s %s is %s%%', ([postalCode, city, expected]) => {
+    const destination = { country: 'US', region: 'OH', postalCode, city }
+    const table = imported.map(toPostalLine).sort().join('\n')
+    expect(listRates(price({ taxRates }, [mug], { destination }, table).quote)).toBe(expected)
+  })
+
+  test('are found by binary search exactly as by a scan', () => {
+    const postalCode = fc.stringMatching(/^[0-2]{1,4}$/)
+    fc.assert(
+      fc.property(fc.uniqueArray(postalCode), postalCode, (codes, start) => {
+        const table = codes.map((postalPrefix) => toPostalLine(taxRate('US', '1', { postalPrefix })))
+        const found = findPostalRates(table.sort().join('\n'), `US${start}`).map((rate) => rate.postalPrefix)
+        expect(found).toEqual(codes.filter((one) => one.startsWith(start)).sort())
+      }),
+    )
+  })
+})

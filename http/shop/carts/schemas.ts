@@ -26,7 +26,9 @@ export const cartResponse = responseObject('Cart', {
     }),
   ),
   ...totalsFields,
-  total: moneyResponse.describe('An estimate: with the cheapest shipping and the tax at the shop’s location'),
+  total: moneyResponse.describe(
+    'An estimate: with the first shipping method and the tax at the shop’s location',
+  ),
   missingForFreeShipping: missingForFreeShippingField,
   hash: z.string().describe('Identifies these items, prices and this total, for `POST /api/orders`'),
   complete: z.boolean(),

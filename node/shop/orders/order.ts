@@ -200,7 +200,7 @@ export type OrderRequest = OrderDetails & {
   key: string
   /** The `hash` of the cart or quote that the shopper agreed to, or `*` for any cart and total. */
   hash: string
-  /** The name of a shipping option. Without it, the cheapest applies. */
+  /** The name of a shipping option. Without it, the first applies. */
   shippingMethod?: string | undefined
   /** From `normalizeCode`. */
   discountCode?: string | undefined

@@ -155,7 +155,7 @@ export function findSettingsErrors(settings: CheckoutSettings): FieldError[] {
 
 /** Other shops' tables write the start of a postal code as `100*`. */
 function normalizePostalCodes(typed: string | null): string | null {
-  return typed?.replace(/[\s-]|\*$/g, '').toUpperCase() || null
+  return typed?.replace(/\s|\*$/g, '').toUpperCase() || null
 }
 
 function normalizePlace({ country, region, postalCodes }: Place): Place {

@@ -11,16 +11,19 @@ import { englishName, listCountryChoices, regionName } from './places.ts'
 
 const textLengthMax = 10_000
 
-/** Reads a region or postal codes of a country. A hyphen between two numbers that rise and are equally long is a range. */
+/** Reads a region or postal codes of a country. A hyphen between two codes that are equally long is a range. */
 function parsePart(country: string, text: string): Place | null {
   const region = findRegion(country, text)?.code ?? null
   // Some countries number their regions, but a number means a postal code.
   if (region !== null && !/^\d+$/.test(text)) return { country, region, postalCodes: null }
   const [, first = '', last = ''] = /^(\S+)\s*[-–…]\s*(\S+)$/.exec(text) ?? []
   const isRange = first !== '' && (first.length === last.length || /[–…]/.test(text))
-  const hasLetters = /[A-Z]/.test(getAddressRules(country).postalCode?.pattern ?? '')
+  const { pattern = '', examples = [] } = getAddressRules(country).postalCode ?? {}
+  const hasLetters = /[A-Z]/.test(pattern)
   if (!/\d/.test(text) && !(hasLetters && /^[a-z]{1,2}\*?$/i.test(text))) return null
-  return { country, region: null, postalCodes: isRange ? `${first}${rangeMark}${last}` : text }
+  const codes = isRange ? `${first}${rangeMark}${last}` : text
+  const hasHyphens = examples.some((example) => example.includes('-'))
+  return { country, region: null, postalCodes: hasHyphens ? codes.replaceAll('-', '') : codes }
 }
 
 /** Reads `Alaska`, `27498` or `25980...25999`, which may follow a country and a colon, or else a whole country. */

@@ -49,7 +49,9 @@ function restoreZeros(country: string, code: string): string {
 }
 
 function readPostalCodes(country: string, entry: string): string[] {
-  const [first = '', last] = entry.split(rangeMark).map((code) => restoreZeros(country, code.trim()))
+  const [first = '', last] = entry
+    .split(rangeMark)
+    .map((code) => restoreZeros(country, code.replace(/[\s-]/g, '')))
   if (last === undefined) return [first]
   const isRange = /^\d{2,20}$/.test(first + last) && first.length === last.length && first <= last
   // What is no range of numbers stays, and gets the error of a postal code.

@@ -178,7 +178,7 @@ describe('tax rates', () => {
       'Germany, your own country, has no shipping rate',
     )
     expect((await clerk.get('/admin/tax')).text).toMatch(
-      /Germany, your own country, has no standard tax rate[^]*Austria: no standard tax rate[^]*France has a rate of only/,
+      /Other EU countries: [^]*Germany: [^]*France has a rate of only/,
     )
   })
 })

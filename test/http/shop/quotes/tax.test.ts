@@ -93,7 +93,10 @@ test('the form and the table keep two named taxes and a reason for no tax', asyn
 describe('a table from WooCommerce', () => {
   test('can be pasted as it is, also with translated titles', async () => {
     const { fill, settings } = await openShop()
-    const csv = readFileSync(new URL('../../../cases/woocommerce-tax-rates.csv', import.meta.url), 'utf8')
+    const csv = readFileSync(
+      new URL('../../../cases/import/woocommerce-tax-rates.csv', import.meta.url),
+      'utf8',
+    )
     await fill(table, { rates: csv.replace(/^.*/, 'Ländercode,Bundesland,PLZ,Stadt,Steuersatz %,,,,,') })
     const ohio = { region: 'OH', rate: '7.5', shipping: 'untaxed' }
     expect(settings().taxRates).toMatchObject([
@@ -155,7 +158,7 @@ describe('a table from WooCommerce', () => {
       const lines = Array.from(
         { length: 40_000 },
         (_, index) =>
-          `US,OH,${zip(index)},TOWN OF ${index},${5 + (index % 4_000) / 1_000},County ${index},1,0,0,`,
+          `US,OH,${zip(index)},TOWN OF ${index},${(5_000 + (index % 4_000)) / 1_000},County ${index},1,0,0,`,
       )
       expect((await importRates(...lines)).json).toMatchObject({ rates: 0, postalRates: 40_000 })
       expect(settings().taxRates).toMatchObject([

@@ -6,10 +6,12 @@ import { contentPagesSetting } from '../../../../node/shop/content/content-page.
 import { legalPageKinds, legalSetting } from '../../../../node/shop/content/legal.ts'
 import { sampleCollections, sampleHome } from '../../../../scripts/cluster/sample-collections.ts'
 import { createSampleSettings, samplePaymentMethods } from '../../../../scripts/cluster/sample-shop.ts'
+import { taxRate } from '../../../fixtures/checkout.ts'
 import { asAdmin, fetchFrom, lamp, startShop } from '../../../fixtures/shop.ts'
 import { AdminClient, readFormFields } from '../../admin-client.ts'
 
 const code = { value: { type: 'percent', percent: '10' } }
+const untaxedElsewhere = taxRate('*', '0', { exemption: { reason: 'not-registered', note: '' } })
 const product = { title: 'Sample', variants: [{ price: lamp.variants[0]!.price }] }
 
 async function openAdmin() {
@@ -124,7 +126,7 @@ test('sample rates count once they are kept, or deleted and entered again', asyn
   await clerk.post('/admin/setup/keep-rates', { rates: 'shippingRates' })
   await clerk.post('/admin/setup/delete-rates', { rates: 'taxRates' })
   expect(quotes.settings().value).toMatchObject({ taxRates: [own], shippingRates: { length: 3 } })
-  await quotes.update((now) => ({ ...now, taxRates }))
+  await quotes.update((now) => ({ ...now, taxRates: [...taxRates.slice(1), untaxedElsewhere] }))
   expect(await listOpen()).toEqual([
     'sample',
     'storefront',
@@ -148,6 +150,8 @@ test('the dashboard shows the checklist until every step is done or skipped', as
   await send('PUT', 'shop', { name: 'Kiln & Co' })
   await send('PUT', 'checkout-settings', createSampleSettings({ currency: 'USD', digits: 2 }))
   await send('PUT', 'payment-methods', { onDelivery: { enabled: true } })
+  expect(await listOpen()).toContain('tax')
+  await app.node.quotes.update((now) => ({ ...now, taxRates: [...now.taxRates.slice(1), untaxedElsewhere] }))
   await app.node.settings.update(contentPagesSetting, () => [{ name: 'law', title: 'Law', text: 'Text' }])
   const pages = Object.fromEntries(legalPageKinds.map((kind) => [kind, 'law']))
   await app.node.settings.update(legalSetting, (legal) => ({ ...legal, pages }))

@@ -67,6 +67,25 @@ test('a free order that was reported as paid and then canceled is refunded witho
   })
 })
 
+test('an amount can be for a line or the shipping, and staff can say later what one was for', async () => {
+  const { clerk, path, send, review, show, read, countLamps } = await setUp(31_089)
+  await send('', { status: 'shipped' }, 'PATCH')
+  const tooMuch = await review({ shippingAmount: '5.01' })
+  expect(tooMuch.summary).toContain('Enter at most $5.00, the rest of the shipping.')
+  const { summary, fields } = await review({ 'reduction-1': '10', shippingAmount: '2' })
+  expect(summary).toContain('Items $10.00 Shipping $2.00 Tax $1.00 Refund total $13.00')
+  await clerk.post(`${path}/refund`, { ...fields, reference: 'scratch' })
+  await send('/refunds', { reference: 'dashboard', amount: usd(12_869) })
+  expect(await show(path)).toContain('$128.69 of the credits names no item.')
+  const assignment = await review({ 'quantity-0': '1' }, '?assign=true')
+  expect(assignment.summary).toContain(
+    'Items $116.99 Tax $11.70 Credited earlier −$128.69 Credit total $0.00',
+  )
+  await clerk.post(`${path}/refund`, assignment.fields)
+  expect([await read(), await countLamps()]).toMatchObject([{ refunded: usd(14_169), balance: usd(0) }, 9])
+  expect(await show(path)).not.toContain('names no item')
+})
+
 test('a refund shows its amount first, applies once, and appears for the shopper and the accountant', async () => {
   const { app, clerk, path, id, token, review, show, read, countLamps } = await setUp(31_089)
   const { summary, fields } = await review({ 'quantity-0': '1', shipping: 'true', amount: '2' })
@@ -78,7 +97,7 @@ test('a refund shows its amount first, applies once, and appears for the shopper
     expect((await clerk.post(`${path}/refund`, { ...fields, reference: 're' })).status).toBe(303)
   expect([await read(), await countLamps()]).toMatchObject([{ refunded: usd(13_569), balance: usd(0) }, 9])
   expect(await show(path)).toMatch(
-    /Partially refunded[^]*1 returned[^]*1 × Brass Lamp, shipping, restocked −\$135.69/,
+    /Partially refunded[^]*1 returned[^]*1 × Brass Lamp, shipping \(\$5.00\), restocked −\$135.69/,
   )
   expect(await show(`${path}/slip`)).toMatch(/Shipping method: Ground[^]*Brass Lamp LAMP 1 /)
   const own = await fetchFrom(app, `/orders/${id}`, { token, headers: { accept: 'text/html' } })

@@ -73,7 +73,7 @@ test('only countries with a rate are offered, unless nothing is shipped', async 
   expect(countries()).toEqual(['DE', 'US'])
   expect(await send({ country: 'FR' })).toBe(422)
   expect([await send({ country: 'DE' }), orders()]).toEqual([409, []])
-  expect(read()).toContain('No shipping method is available for this cart and country (Germany)')
+  expect(read()).toContain('No shipping method is available for this cart and this address in Germany')
   const variants = [{ sku: 'PDF', requiresShipping: false, price: { amount: 900, currency: 'USD' } }]
   await fetchFrom(app, '/api/admin/products/pdf', {
     method: 'PUT',

@@ -70,8 +70,9 @@ test('the replicated modules use Unicode tables only where another version of th
       'node/process/stripe.ts',
       'node/shop/discounts/discounts-table.ts',
       'node/shop/invoices/invoices-table.ts',
-      'node/shop/quotes/quote.ts',
+      'node/shop/quotes/places.ts',
     ],
+    'only letters whose case is settled are converted': ['node/shop/quotes/tax-rate.ts'],
     'a code is normalized before it is proposed, and commands compare it exactly': [
       'node/shop/discounts/discount.ts',
     ],

@@ -152,7 +152,7 @@ const settingsBody = z.strictObject({
       'For a shop in the EU: whose rates apply in other member states. One without a rate gets the shop’s own',
     ),
   postalRates: z
-    .object({ count: z.int(), countries: z.array(z.string()) })
+    .strictObject({ count: z.int(), countries: z.array(z.string()) })
     .nullable()
     .default(null)
     .describe('The imported rates by postal code. Ignored in a request'),
@@ -170,6 +170,7 @@ function requireAll({ shape }: z.ZodObject, replaced: z.ZodRawShape = {}): z.Zod
 /** The response schema of the checkout settings. */
 const checkoutSettingsResponse = requireAll(settingsBody, {
   seller: requireAll(sellerBody).nullable(),
+  postalRates: z.object({ count: z.int(), countries: z.array(z.string()) }).nullable(),
   shippingRates: z.array(
     requireAll(shippingRateBody, {
       price: moneyResponse,

@@ -45,7 +45,8 @@ export type TaxRate = z.infer<typeof taxRateSchema>
 
 /** Returns a city's name without what differs between its usual spellings: capitals, spaces and punctuation. */
 export function foldCity(city = ''): string {
-  return city.replace(/[\s.'’-]/g, '').toLowerCase()
+  // Newer Unicode versions add capitals, but not among these Latin, Greek and Cyrillic letters.
+  return city.replace(/[ .'’-]/g, '').replace(/[A-Z\u00C0-\u052F]+/g, (letters) => letters.toLowerCase())
 }
 
 /** Returns what identifies a tax rate: its place and class. */

@@ -15,11 +15,11 @@ export const euVatPath = '/admin/tax/eu'
 
 const suggestedOn = 'December 2026'
 /** The standard rates as of `suggestedOn`. The merchant saves them, and keeps them current. */
-const standardRates = Object.entries({
-  ...{ AT: '20', BE: '21', BG: '20', CY: '19', CZ: '21', DE: '19', DK: '25', EE: '24', ES: '21' },
-  ...{ FI: '25.5', FR: '20', GR: '24', HR: '25', HU: '27', IE: '23', IT: '22', LT: '21', LU: '17' },
-  ...{ LV: '21', MT: '18', NL: '21', PL: '23', PT: '23', RO: '21', SE: '25', SI: '22', SK: '23' },
-})
+const standardRates =
+  `AT 20, BE 21, BG 20, CY 19, CZ 21, DE 19, DK 25, EE 24, ES 21, FI 25.5, FR 20, GR 24, HR 25, HU 27,
+  IE 23, IT 22, LT 21, LU 17, LV 21, MT 18, NL 21, PL 23, PT 23, RO 21, SE 25, SI 22, SK 23`
+    .split(/,\s+/)
+    .map((entry) => ({ country: entry.slice(0, 2), rate: entry.slice(3) }))
 
 /** The postal codes of member states that are outside the VAT area (Directive 2006/112, article 6). */
 const territories = Object.entries({
@@ -35,7 +35,7 @@ const territories = Object.entries({
 function listMissingRates(settings: CheckoutSettings, addsTerritories: boolean): TaxRate[] {
   const common = { region: null, postalPrefix: null, taxClass: null, shipping: 'goods' } as const
   const exemption = { reason: 'export', note: '' } as const
-  const standard = standardRates.map(([country, rate]) => ({ ...common, country, rate }))
+  const standard = standardRates.map((rate) => ({ ...common, ...rate }))
   const exempt = territories.flatMap(([country, codes]) =>
     codes.map((postalPrefix) => ({ ...common, country, postalPrefix, rate: '0', exemption })),
   )

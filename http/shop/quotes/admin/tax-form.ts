@@ -72,18 +72,12 @@ function placeInputs(input: InputTypes, country: string, stored: TaxRate | undef
   }
 }
 
-/** Returns the input of a whole rate for a country. */
-export function taxRateInput(
-  input: InputTypes,
-  shop: AppContext,
-  country: string,
-  stored: TaxRate | undefined,
-) {
-  const [first, ...further] = stored?.parts ?? []
+function rateInputs(input: InputTypes, shop: AppContext, country: string, stored: TaxRate | undefined) {
+  const further = stored?.parts?.slice(1) ?? []
   const furtherInputs = Array.from({ length: Math.max(1, further.length) }, (_, index) =>
     furtherTaxInput(input, index + 2),
   )
-  const parts = {
+  return {
     // The only possible error of the country is an overlap.
     rate: input.percent('Rate', { errorPath: /^taxRates\.\d+\.(?:country|parts)/ }),
     name: input
@@ -112,8 +106,17 @@ export function taxRateInput(
     ]),
     ...exemptionInputs(input, shop),
   }
+}
+
+/** Returns the input of a whole rate for a country. */
+export function taxRateInput(
+  input: InputTypes,
+  shop: AppContext,
+  country: string,
+  stored: TaxRate | undefined,
+) {
   const { definition } = input.group(
-    parts,
+    rateInputs(input, shop, country, stored),
     ({
       rate,
       name,
@@ -135,7 +138,7 @@ export function taxRateInput(
   return new Input({ ...definition, errorPath: /^taxRates\./ }).convert<TaxRate>(
     ({ name, further: more, reason, note, ...rate }) => {
       const others = Object.values(more).filter((part) => part !== null)
-      const named = [{ ...first, name: name ?? '', rate: rate.rate }, ...others]
+      const named = [{ ...stored?.parts?.[0], name: name ?? '', rate: rate.rate }, ...others]
       const total = sumPercents(named)
       if (name === null && others.length > 0) return new Invalid({ name: 'Enter a name for each tax.' })
       const isExempt = total === '0' && rate.taxClass === null

@@ -51,6 +51,7 @@ test('the OpenAPI document lists the roles of each endpoint, and they are enforc
     oc-- PUT /api/admin/synonyms
     ocor GET /api/admin/setup
     o--- POST /api/admin/setup/skip
+    o--- POST /api/admin/tax-rates/import
     o--- POST /api/admin/sample
     o--- POST /api/admin/sample/remove
     o--- POST /api/admin/sample/keep
@@ -286,12 +287,18 @@ test('admin pages have the same permissions as the API', () => {
     ocor GET /admin/shipping
     o--- GET /admin/shipping/new
     o--- POST /admin/shipping/new
+    o--- POST /admin/shipping/order
     ocor GET /admin/shipping/:id
     o--- POST /admin/shipping/:id
     o--- POST /admin/shipping/:id/delete
     ocor GET /admin/tax
     ocor GET /admin/tax/table
     o--- POST /admin/tax/table
+    ocor GET /admin/tax/eu
+    o--- POST /admin/tax/eu
+    o--- GET /admin/tax/import
+    o--- POST /admin/tax/import
+    o--- POST /admin/tax/import/delete
     o--- GET /admin/tax/new
     ocor GET /admin/tax/:country
     o--- GET /admin/tax/:country/new

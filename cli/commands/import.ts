@@ -45,6 +45,10 @@ function formatNotes(report: ImportResponse, isDryRun: boolean): string[] {
   if (columns.length > 0) notes.push(`ignored columns: ${columns.join(', ')}`)
   if (report.stockUpdated !== undefined)
     notes.push(`stock of ${formatCount(report.stockUpdated, 'variant')}: ${isDryRun ? 'to be ' : ''}set`)
+  if (report.variantsUntaxed !== undefined)
+    notes.push(
+      `${formatCount(report.variantsUntaxed, 'variant')}: ${isDryRun ? 'to be ' : ''}made untaxed; see /admin/products?untaxed=true`,
+    )
   if (variantsKept !== undefined)
     notes.push(
       `${formatCount(variantsKept, 'variant')} not in the file: kept; pass --delete-variants to delete`,

@@ -92,7 +92,7 @@ export type SharedContext = Pick<
     readonly search: Pick<NodeApi['search'], 'products' | 'facets' | 'categories' | 'preparingLists'>
     readonly stock: Pick<NodeApi['stock'], 'isSoldOut' | 'wasAnySoldOut'>
     readonly settings: Pick<NodeApi['settings'], 'read'>
-    readonly quotes: Pick<NodeApi['quotes'], 'settings'>
+    readonly quotes: Pick<NodeApi['quotes'], 'settings' | 'homeTaxRate'>
     /** These two read only settings. */
     readonly collections: NodeApi['collections']
     readonly content: NodeApi['content']

@@ -90,7 +90,9 @@ export const productRoutes = [
     query: adminProductsQuery,
     responses: { 200: productListResponse },
     handler: ({ shop, query }) =>
-      shop.responses.jsonText(serializeProductList(shop.node, query, toProductQuery(query, query.status))),
+      shop.responses.jsonText(
+        serializeProductList(shop.node, query, toProductQuery(query, query.status), 'staff'),
+      ),
   }),
   administrator('catalog:read').get('/api/admin/products/{handle}', {
     summary: 'Get a product of any status',
@@ -141,8 +143,7 @@ export const productRoutes = [
     },
   }),
   administrator('catalog:write').post('/api/admin/products/bulk', {
-    summary:
-      'Change the status, prices or tax class of many products. With `dryRun=true`, preview the changes',
+    summary: 'Change the status, prices or tax of many products. With `dryRun=true`, preview the changes',
     query: dryRunQuery,
     headers: changeHeaders,
     body: bulkBody,

@@ -4,7 +4,7 @@ import { randomUUID, hash } from 'node:crypto'
 import { setImmediate } from 'node:timers/promises'
 import { z } from '@hono/zod-openapi'
 import { productStatusSchema, type Product, type ProductChange } from '../../../node/shop/catalog/product.ts'
-import { describeVariant, type Variant } from '../../../node/shop/catalog/variant.ts'
+import { describeVariant, findFormerPrice, type Variant } from '../../../node/shop/catalog/variant.ts'
 import { SoukError } from '../../../node/util/errors.ts'
 import { invalidField } from '../../../node/util/field-errors.ts'
 import type { Handle } from '../../../node/util/ids.ts'
@@ -17,12 +17,20 @@ import { ImportTally, sendAll } from '../imports/batches.ts'
 import { importProductsMax } from '../imports/limits.ts'
 import { importResponse } from '../imports/schemas.ts'
 import { toProductQuery, parseProducts } from './actions.ts'
-import { findFormerPrice } from './prices.ts'
-import { handleField, filterText, filterName, taxClassField } from './schemas.ts'
+import { handleField, filterText, filterName, saleEndField, taxClassField } from './schemas.ts'
+import { addTax, findAddedRate, needsPriorPrice, removeTax } from './shown-prices.ts'
 
 /** The response schema of a bulk edit. */
 export const bulkResponse = importResponse
-  .pick({ created: true, updated: true, unchanged: true, catalogVersion: true, diff: true })
+  .pick({
+    created: true,
+    updated: true,
+    unchanged: true,
+    catalogVersion: true,
+    diff: true,
+    warnings: true,
+    variantsUntaxed: true,
+  })
   .extend({
     matched: z.int().describe('Products that match the filter or the handles'),
     rejected: z.array(z.object({ handle: z.string(), reason: z.string() })),
@@ -52,12 +60,14 @@ export const bulkBody = z
         minPrice: priceBody.shape.amount.optional(),
         maxPrice: priceBody.shape.amount.optional(),
         status: productStatusSchema.optional(),
+        untaxed: z.boolean().optional(),
       })
       .optional()
       .describe('The filters of the product list; `{}` matches all products'),
     change: z.discriminatedUnion('kind', [
       z.strictObject({ kind: z.literal('status'), status: productStatusSchema }),
       z.strictObject({ kind: z.literal('tax-class'), taxClass: taxClassField }),
+      z.strictObject({ kind: z.literal('taxable'), taxable: z.boolean() }),
       z.strictObject({
         kind: z.literal('price-percent'),
         percent: percent.describe('Applied to every variant’s price, rounded half up to a minor unit'),
@@ -69,6 +79,15 @@ export const bulkBody = z
         percent: percent
           .refine((value) => value > 0 && value <= 100, 'above 0 and at most 100')
           .describe('The discount on the regular price, which becomes the compare-at price'),
+        endsAt: saleEndField.optional().describe('When the regular price returns. Default: never'),
+        priceEnding: z
+          .int()
+          .min(0)
+          .max(999)
+          .optional()
+          .describe(
+            'Rounds down to a price that ends in these minor units, such as 99, unless that takes off over a tenth',
+          ),
       }),
       z
         .strictObject({ kind: z.literal('sale-end') })
@@ -88,8 +107,8 @@ export const bulkBody = z
   )
   .openapi('BulkChange')
 type BulkBody = z.output<typeof bulkBody>
-type VariantChange = Exclude<BulkBody['change'], { kind: 'status' | 'tax-class' }>
-type PriceChange = Exclude<VariantChange, { kind: `sale-${string}` }>
+type VariantChange = Exclude<BulkBody['change'], { kind: 'status' }>
+type PriceChange = Extract<VariantChange, { kind: `price-${string}` }>
 
 /** How many products a bulk change processes before it yields to the event loop. */
 const productsPerTick = 50
@@ -108,14 +127,37 @@ function computeAmount(amount: number, change: PriceChange): number {
   return Math.floor((scaled + 5_000) / 10_000)
 }
 
-/** Returns a variant's new prices, or null if they are out of range. A second sale replaces the first one's discount. */
-function changePrices(variant: Variant, change: VariantChange) {
+/** Returns the minor units after which a price ending repeats: one major unit, or 100 in a currency without decimals. */
+export function getEndingStep(digits: number): number {
+  return Math.max(100, 10 ** digits)
+}
+
+/** Rounds a price down to an ending, so that the discount is at least the announced one. A price that would lose over a tenth stays. */
+export function roundToEnding(amount: number, ending: number, step: number): number {
+  const rounded = Math.floor((amount - ending) / step) * step + ending
+  return (amount - rounded) * 10 > amount ? amount : rounded
+}
+
+/** Rounds the price that shoppers see, which may have tax added, and returns it as it is entered. */
+function roundSalePrice({ node }: AppContext, variant: Variant, amount: number, ending: number): number {
+  const rate = findAddedRate(node, variant)
+  const step = getEndingStep(node.catalog.currency().digits)
+  return removeTax(roundToEnding(addTax(amount, rate), ending, step), rate)
+}
+
+/** Returns a variant's patch, or null if its price is out of range. A second sale replaces the first one's discount and end. */
+function changeVariant(shop: AppContext, variant: Variant, change: VariantChange) {
+  if (change.kind === 'tax-class') return { taxClass: change.taxClass }
+  if (change.kind === 'taxable') return { taxable: change.taxable }
   const { price } = variant
   const regular = findFormerPrice(variant) ?? price
   if (change.kind === 'sale-end') return { price: regular, compareAtPrice: null }
   if (change.kind === 'sale-start') {
-    const amount = computeAmount(regular.amount, { kind: 'price-percent', percent: -change.percent })
-    return { price: { ...price, amount }, compareAtPrice: regular }
+    const { priceEnding, endsAt = null } = change
+    const exact = computeAmount(regular.amount, { kind: 'price-percent', percent: -change.percent })
+    const amount = priceEnding === undefined ? exact : roundSalePrice(shop, variant, exact, priceEnding)
+    const saleEndsAt = amount < regular.amount ? endsAt : null
+    return { price: { ...price, amount }, compareAtPrice: regular, saleEndsAt }
   }
   const amount = applyPriceChange(price.amount, change)
   return amount === null ? null : { price: { ...price, amount } }
@@ -123,6 +165,7 @@ function changePrices(variant: Variant, change: VariantChange) {
 
 /** Returns the change for one product, or the reason for skipping it. */
 function toProductChange(
+  shop: AppContext,
   product: Product | null,
   seen: number,
   change: BulkBody['change'],
@@ -133,8 +176,7 @@ function toProductChange(
   if (change.kind === 'status') return { op: 'merge', handle, fields: { status: change.status }, ifMatch }
   const variants = []
   for (const variant of product.variants) {
-    const changed =
-      change.kind === 'tax-class' ? { taxClass: change.taxClass } : changePrices(variant, change)
+    const changed = changeVariant(shop, variant, change)
     if (changed === null) return `the new price of ${describeVariant(variant)} is below zero or too high`
     variants.push({ id: variant.id, sku: variant.sku, ...changed })
   }
@@ -159,6 +201,16 @@ async function matchedHandles(shop: AppContext, { handles: listed, filter = {} }
   return [...handles]
 }
 
+/** @throws `invalid-request` if a sale has ended already, or its price ending does not fit the currency */
+function checkSale({ node }: AppContext, change: BulkBody['change']): void {
+  if (change.kind !== 'sale-start') return
+  const { endsAt, priceEnding = 0 } = change
+  if (endsAt && Date.parse(endsAt) <= node.clusterTime.calendarMs())
+    throw invalidField('change.endsAt', 'must be in the future')
+  const step = getEndingStep(node.catalog.currency().digits)
+  if (priceEnding >= step) throw invalidField('change.priceEnding', `must be less than ${step}`)
+}
+
 /**
  * Applies or previews a bulk change.
  * @throws `invalid-request` for a price change without `catalogVersion`, `behind`, `too-large`, or what a catalog change
@@ -170,20 +222,21 @@ export async function applyBulkChange(
   options: { dryRun: boolean; key: string | undefined; by: string },
 ): Promise<BulkResponse> {
   const { change, catalogVersion: seen = shop.node.catalog.version() } = body
-  const changesPrices = change.kind !== 'status' && change.kind !== 'tax-class'
+  const changesPrices = change.kind.startsWith('price-') || change.kind.startsWith('sale-')
   if (body.catalogVersion === undefined && changesPrices && !options.dryRun)
     throw invalidField(
       'catalogVersion',
       'missing',
       'catalogVersion: required; send the version that a dry run returned',
     )
+  checkSale(shop, change)
   await requireVersion(shop, seen)
   const handles = await matchedHandles(shop, body)
-  const tally = new ImportTally(seen)
+  const tally = new ImportTally(seen, needsPriorPrice(shop.node))
   const lines = async function* (): AsyncGenerator<string> {
     for (const [line, handle] of handles.entries()) {
       if (line % productsPerTick === 0) await setImmediate()
-      const changed = toProductChange(shop.node.catalog.product(handle), seen, change)
+      const changed = toProductChange(shop, shop.node.catalog.product(handle), seen, change)
       if (typeof changed === 'string') tally.reject({ line, reason: changed })
       else yield JSON.stringify([line, changed])
     }

@@ -1,6 +1,6 @@
 import { html } from 'hono/html'
 import type { Product } from '../../../node/shop/catalog/product.ts'
-import type { Variant } from '../../../node/shop/catalog/variant.ts'
+import { findFormerPrice, type Variant } from '../../../node/shop/catalog/variant.ts'
 import type { Money } from '../../../node/util/money.ts'
 import type { I18n } from '../../core/ui/i18n/messages.ts'
 import type { Html } from '../../core/ui/layouts/layout.ts'
@@ -20,11 +20,6 @@ export function formatListPrice(i18n: I18n, product: Product): string {
   const { price } = findCheapestVariant(product)
   const money = i18n.money(price.amount, price.currency)
   return hasOtherPrices(product) ? i18n.t('catalog.over', { price: money }) : money
-}
-
-/** Returns a variant's compare-at price if its price is lower, or null. */
-export function findFormerPrice({ price, compareAtPrice }: Variant): Money | null {
-  return compareAtPrice !== null && compareAtPrice.amount > price.amount ? compareAtPrice : null
 }
 
 /** Screen readers don't announce that text is struck out, so both prices get a label. */

@@ -18,7 +18,7 @@ function toMoney({ digits, ...money }: z.output<typeof priceBody>, path: string,
 }
 
 function toVariant(body: VariantBody, path: string, currency: Currency): VariantPatch {
-  const { available: _available, pricePerUnit: _perUnit, ...writable } = body
+  const { available: _available, pricePerUnit: _perUnit, priorPrice: _prior, ...writable } = body
   const { sku, title, options, price, compareAtPrice, ...rest } = writable
   return omitUndefined({
     sku,

@@ -39,7 +39,10 @@ export const productResponse = responseObject('Product', {
       available: z.boolean().describe('False if it is sold out. It follows the stock within a second'),
       options: z.record(z.string(), z.string()),
       price: moneyResponse,
-      compareAtPrice: optionalMoneyResponse.describe('The former price'),
+      compareAtPrice: optionalMoneyResponse.describe(
+        'The former price. In the EU, the public endpoints limit it to `priorPrice`',
+      ),
+      saleEndsAt: timeField.nullable().describe('When the price returns to the regular one'),
       image: z.string().nullable().describe('The URL of its own image'),
       barcode: z.string().nullable(),
       weightGrams: z.int().nullable(),
@@ -48,6 +51,11 @@ export const productResponse = responseObject('Product', {
       taxClass: z.string().nullable().describe('Null for the standard rate'),
       unitPriceMeasurement: measurementField,
       pricePerUnit: pricePerUnitField,
+      priorPrice: moneyResponse
+        .optional()
+        .describe(
+          'The lowest price in the 30 days before the reduction. Absent if it is not reduced, or was not offered then',
+        ),
     }),
   ),
   seoTitle: z.string(),

@@ -76,7 +76,10 @@ export const productsQuery = pageQuery.extend({
     .describe('Default: `relevance` with `q`, otherwise `title`. `price` uses the cheapest variant'),
 })
 /** The query of the admin's product list, which can also filter by status. */
-export const adminProductsQuery = productsQuery.extend({ status: productStatusSchema.optional() })
+export const adminProductsQuery = productsQuery.extend({
+  status: productStatusSchema.optional(),
+  untaxed: flagSchema.optional().describe('Only products with a variant that is not `taxable`'),
+})
 /** The query of the catalog's history. */
 export const historyQuery = pageQuery.extend({
   handle: idSchema(parseHandle)
@@ -90,6 +93,12 @@ const fields = productFieldsSchema.shape
 const attributes = variantSchema.shape
 /** A variant's tax class. */
 export const taxClassField = taxClassSchema.trim().min(1).nullable().describe('Null for the standard rate')
+/** The end of a sale, converted to UTC. */
+export const saleEndField = z.iso
+  .datetime({ offset: true, error: 'must be an RFC 3339 time, such as 2027-01-31T00:00:00+01:00' })
+  .startsWith('2', 'must be in the years 2000 to 2999')
+  .transform((time) => new Date(time).toISOString())
+  .nullable()
 /** A variant in a product patch. */
 export const variantPatchBody = z.strictObject({
   id: variantField
@@ -100,6 +109,10 @@ export const variantPatchBody = z.strictObject({
   options: z.record(name, name).optional(),
   price: priceBody.optional(),
   compareAtPrice: priceBody.nullable().optional().describe('The former price'),
+  saleEndsAt: saleEndField
+    .optional()
+    .describe('When `compareAtPrice` becomes the price again. Changing `price` without this field clears it'),
+  priorPrice: readOnlyField,
   image: z.string().trim().min(1).max(2_000).nullable().optional().describe('The URL of its own image'),
   barcode: name.nullable().optional(),
   weightGrams: attributes.weightGrams.optional(),

@@ -13,13 +13,14 @@ import { isUnchanged } from '../../core/routes/versions.ts'
 import { toProductQuery } from './actions.ts'
 import { productResponse } from './response-schemas.ts'
 import { productsQuery } from './schemas.ts'
+import { limitToPriorPrices, needsPriorPrice } from './shown-prices.ts'
 import { serializePricePerUnit } from './unit-price.ts'
 
 /**
  * Matches each price in a product's JSON. User input cannot match it: option values are strings, not objects, and
  * quotes inside strings are escaped.
  */
-const pricePattern = /"(?:price|compareAtPrice)":\{"amount":\d+,"currency":"[A-Z]{3}"/g
+const pricePattern = /"(?:price|compareAtPrice|priorPrice)":\{"amount":\d+,"currency":"[A-Z]{3}"/g
 
 /** Matches a variant up to its options, and captures its id. Only a variant has `options` that are an object. */
 const variantPattern =
@@ -70,41 +71,53 @@ export function toApiJson({ catalog, stock }: SharedContext['node'], json: strin
   )
 }
 
+/** Applies `limitToPriorPrices` to a product's JSON, without parsing one that has no compare-at price. */
+function toPublicJson(node: SharedContext['node'], json: string): string {
+  if (!json.includes('"compareAtPrice":{') || !needsPriorPrice(node)) return json
+  return JSON.stringify(limitToPriorPrices(node, JSON.parse(json) as Product))
+}
+
 /** Returns a page of products as JSON. Facets are opt-in, because they cost more than the page itself. */
 export function serializeProductList(
   node: SharedContext['node'],
   query: z.output<typeof productsQuery>,
   wanted = toProductQuery(query, 'active'),
+  audience: 'shoppers' | 'staff' = 'shoppers',
 ): string {
   const { items, next, total, nearest: found, matchedVariants } = node.search.products(wanted)
   const facets = query.facets === true ? `,"facets":${JSON.stringify(node.search.facets(wanted))}` : ''
   const nearest = query.nearest === true ? `,"nearest":${JSON.stringify(found)}` : ''
   const variants = wanted.q === undefined ? '' : `,"matchedVariants":${JSON.stringify(matchedVariants)}`
-  const products = toApiJson(node, items.join(','))
+  const texts = audience === 'staff' ? items : items.map((json) => toPublicJson(node, json))
+  const products = toApiJson(node, texts.join(','))
   return `{"items":[${products}],"next":${JSON.stringify(next)},"total":${total},"catalogVersion":${node.catalog.version()}${facets}${nearest}${variants}}`
 }
 
-/** Returns a product's ETag: the catalog version that last changed it and, if variants are sold out, a hash of their ids. */
-function formatProductEtag({ stock }: SharedContext['node'], { catalogVersion, variants }: Product): string {
+/** Returns a product's ETag: the catalog version that last changed it and a hash of what else decides its JSON, if anything. */
+function formatProductEtag(
+  { stock }: SharedContext['node'],
+  { catalogVersion, variants }: Product,
+  isLimited = false,
+): string {
   const soldOut = variants.map(({ id }) => id).filter((id) => stock.isSoldOut(id))
-  if (soldOut.length === 0) return `"${catalogVersion}"`
-  return `"${catalogVersion}-${hash('sha256', JSON.stringify(soldOut)).slice(0, 12)}"`
+  if (soldOut.length === 0 && !isLimited) return `"${catalogVersion}"`
+  return `"${catalogVersion}-${hash('sha256', JSON.stringify([soldOut, isLimited])).slice(0, 12)}"`
 }
 
-/** Returns a product's JSON with its ETag. */
-export function serializeProduct(
-  node: SharedContext['node'],
-  product: Product,
-  etag = formatProductEtag(node, product),
-) {
-  return new JsonText(toApiJson(node, JSON.stringify(product)), etag)
+/** Returns a product's JSON for shoppers, with its ETag. */
+export function serializeProduct(node: SharedContext['node'], product: Product) {
+  const limited = limitToPriorPrices(node, product)
+  return new JsonText(
+    toApiJson(node, JSON.stringify(limited)),
+    formatProductEtag(node, product, limited !== product),
+  )
 }
 
 /** Responds with the product and its ETag, or with 304 if the client's copy is current. */
 export function toProductResponse(shop: AppContext, context: Context, product: Product): Response {
   const headers = { ETag: formatProductEtag(shop.node, product) }
   if (isUnchanged(context, headers.ETag)) return shop.responses.empty(304, headers)
-  return shop.responses.jsonText(serializeProduct(shop.node, product, headers.ETag).text, 200, headers)
+  return shop.responses.jsonText(toApiJson(shop.node, JSON.stringify(product)), 200, headers)
 }
 
 /** The `data` of the `product.*` events. */

@@ -22,7 +22,7 @@ import { doneNotice } from '../../core/ui/forms/form-page.ts'
 import { Invalid } from '../../core/ui/forms/input.ts'
 import { InputTypes } from '../../core/ui/forms/inputs.ts'
 import { formatMoney } from '../../core/ui/forms/numbers.ts'
-import { toDay } from '../../core/ui/i18n/days.ts'
+import { toDay, toLastDay, toStartOfDay } from '../../core/ui/i18n/days.ts'
 import type { Html, View } from '../../core/ui/layouts/layout.ts'
 import { pathCode } from './actions.ts'
 
@@ -36,19 +36,6 @@ const badges: { readonly [status in DiscountStatus]: readonly [style: string, la
   expired: ['', 'Expired'],
   'used-up': ['', 'Used up'],
   disabled: ['', 'Disabled'],
-}
-
-/** Returns the last day of a discount that is valid until just before `endsAt`. */
-function toLastDay(endsAt: string, timeZone: string): string {
-  return toDay(new Date(Date.parse(endsAt) - 1).toISOString(), timeZone)
-}
-
-/** Returns the instant at which the day begins that is `daysLater` after `day`. */
-function toStartOfDay(day: string, timeZone: string, daysLater = 0): string {
-  const { epochMilliseconds } = Temporal.PlainDate.from(day)
-    .add({ days: daysLater })
-    .toZonedDateTime(timeZone)
-  return new Date(epochMilliseconds).toISOString()
 }
 
 /** Renders a discount's current status. */

@@ -36,6 +36,9 @@ const importRetryMs = 10_000
 /** The delay between retries of an import batch. */
 const importRetryPauseMs = 250
 
+const priorPriceWarning =
+  'Shoppers see a lower compare-at price, or none. In the EU it is at most the lowest price in the 30 days before the reduction.'
+
 /** An input line that was skipped, and why. */
 type RejectedLine = { readonly line: number; readonly reason: string }
 /** A product change with its stock, and the input line on which it starts. */
@@ -73,13 +76,16 @@ export class ImportTally {
   /** The number of values that were not kept, by the title of their CSV column. */
   readonly ignoredValues = new Map<string, number>()
   readonly warnings = new Warnings()
-  readonly #variantCounts = { variantsKept: 0, variantsDeleted: 0, stockUpdated: 0 }
+  readonly #variantCounts = { variantsKept: 0, variantsDeleted: 0, variantsUntaxed: 0, stockUpdated: 0 }
   readonly #rejected = new BoundedList<RejectedLine>(rejectedLinesMax)
   readonly #differences = new BoundedList<Difference>(importDiffMax)
   /** The highest catalog version among the results so far. */
   #newest = 0
+  readonly #needsPriorPrice: boolean
 
-  constructor(catalogVersion: number) {
+  /** With `needsPriorPrice`, it warns of compare-at prices that shoppers will not see. */
+  constructor(catalogVersion: number, needsPriorPrice = false) {
+    this.#needsPriorPrice = needsPriorPrice
     this.catalogVersion = catalogVersion
   }
 
@@ -110,10 +116,12 @@ export class ImportTally {
     return retries
   }
 
-  #count({ line }: LineChange, result: Result['outcomes'][number] | undefined): void {
+  #count({ line, change: { handle } }: LineChange, result: Result['outcomes'][number] | undefined): void {
     this.counts.done += 1
-    for (const name of ['variantsKept', 'variantsDeleted', 'stockUpdated'] as const)
+    for (const name of ['variantsKept', 'variantsDeleted', 'variantsUntaxed', 'stockUpdated'] as const)
       this.#variantCounts[name] += result?.[name] ?? 0
+    if (this.#needsPriorPrice && result?.exceedsPriorPrice)
+      this.warnings.add('prior-price', priorPriceWarning, { handle, line })
     const outcome = result?.outcome === 'unchanged' && result.stockUpdated ? 'updated' : result?.outcome
     if (outcome === 'rejected') this.reject({ line, reason: result?.reason ?? 'rejected' })
     else if (outcome === 'created' || outcome === 'updated') this.counts[outcome] += 1

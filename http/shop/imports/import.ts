@@ -3,6 +3,7 @@
 import { createHash, randomUUID } from 'node:crypto'
 import { z } from 'zod'
 import type { AppContext } from '../../core/context.ts'
+import { needsPriorPrice } from '../catalog/shown-prices.ts'
 import { ImportTally, sendAll, type SendOptions } from './batches.ts'
 import type { ImportTask } from './jobs.ts'
 import { spoolChanges, type ImportSource } from './read.ts'
@@ -56,7 +57,7 @@ async function importFile(
   options: SendOptions,
   onProgress: Parameters<ImportTask['run']>[0],
 ): Promise<ImportResponse> {
-  const tally = new ImportTally(shop.node.catalog.version())
+  const tally = new ImportTally(shop.node.catalog.version(), needsPriorPrice(shop.node))
   await using changes = await Spool.open()
   let read = 0
   await spoolChanges(shop, source, changes, tally, (count) => {

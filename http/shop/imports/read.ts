@@ -18,6 +18,7 @@ import { listFieldErrors, parseJson } from '../../core/routes/input.ts'
 import { findUnsupportedMarkup } from '../../core/ui/description/unsupported.ts'
 import { toProductPatch } from '../catalog/product-input.ts'
 import { handleField, productPatchBody, variantPatchBody } from '../catalog/schemas.ts'
+import { needsPriorPrice } from '../catalog/shown-prices.ts'
 import { changeSizeBytesMax, type ImportTally, type LineChange } from './batches.ts'
 import { readCsvProducts } from './csv/products.ts'
 import type { ProductLookup } from './formats/format.ts'
@@ -117,6 +118,14 @@ function warnOfUnused(change: ProductChange, taxClasses: ReadonlySet<string>, wa
   }
 }
 
+const priorPriceAssumption =
+  'The compare-at prices of new products are shown as they are. In the EU, each must be the lowest price at which you offered it in the 30 days before its reduction.'
+
+function hasReduction(change: ProductChange): boolean {
+  const variants = change.op === 'delete' ? [] : (change.fields.variants ?? [])
+  return variants.some(({ price, compareAtPrice }) => (compareAtPrice?.amount ?? 0) > (price?.amount ?? 0))
+}
+
 /** Writes the valid changes to `changes` as `[line, change, stock?]`, and reports their running count to `onProgress`. */
 export async function spoolChanges(
   shop: AppContext,
@@ -128,7 +137,12 @@ export async function spoolChanges(
   const taxClasses = new Set(shop.node.quotes.taxClasses())
   let count = 0
   for await (const { line, change, stock = [] } of readChanges(shop, source, tally)) {
-    const wanted = source.deletesVariants ? change : { ...change, keepsOtherVariants: true }
+    const isNewAndReduced = hasReduction(change) && !shop.node.catalog.hasProduct(change.handle)
+    const wanted = {
+      ...change,
+      ...(!source.deletesVariants && { keepsOtherVariants: true }),
+      ...(isNewAndReduced && { trustsCompareAtPrices: true }),
+    }
     const checked = compiled(productChangeSchema).safeParse(wanted)
     const kept = stock.some((one) => one !== null) ? [stock] : []
     const text = checked.success ? JSON.stringify([line, checked.data, ...kept]) : ''
@@ -138,6 +152,8 @@ export async function spoolChanges(
     else {
       const subject = { handle: change.handle, line }
       warnOfUnused(change, taxClasses, (code, message) => tally.warnings.add(code, message, subject))
+      if (isNewAndReduced && needsPriorPrice(shop.node))
+        tally.warnings.add('assumption', priorPriceAssumption, subject)
       await changes.appendLine(text)
       count += 1
       if (count % productsPerTick !== 0) continue

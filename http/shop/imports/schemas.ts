@@ -14,7 +14,15 @@ export const importQuery = dryRunQuery.extend({
 })
 
 const importWarningSchema = responseObject('ImportWarning', {
-  code: z.enum(['assumption', 'shortened', 'unreadable-value', 'unsupported', 'linked-options', 'markup']),
+  code: z.enum([
+    'assumption',
+    'shortened',
+    'unreadable-value',
+    'unsupported',
+    'linked-options',
+    'markup',
+    'prior-price',
+  ]),
   message: z.string(),
   count: z.int().describe('The products concerned; 0 if the warning is about the whole file'),
   products: z.array(z.object({ handle: z.string(), line: z.int() })).describe('The first of them'),
@@ -33,6 +41,10 @@ export const importResponse = responseObject('ImportAnswer', {
     .optional()
     .describe('Variants that the file does not name, and that stay. Absent if 0'),
   variantsDeleted: z.int().optional().describe('Variants that `deleteVariants` deletes. Absent if 0'),
+  variantsUntaxed: z
+    .int()
+    .optional()
+    .describe('Variants that become untaxed, or are new and untaxed. Absent if 0'),
   stockUpdated: z.int().optional().describe('Variants whose stock the file changes. Absent if 0'),
   ignoredColumns: z
     .array(z.string())

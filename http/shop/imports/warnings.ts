@@ -35,7 +35,7 @@ export class Warnings {
       message,
       count: 0,
       products: [],
-      lastLine: 0,
+      lastLine: -1,
     }))
     if (subject === undefined || subject.line === warning.lastLine) return
     warning.lastLine = subject.line

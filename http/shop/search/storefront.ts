@@ -11,6 +11,7 @@ import { productImage } from '../../core/ui/image.ts'
 import type { Html } from '../../core/ui/layouts/layout.ts'
 import { productPath } from '../catalog/paths.ts'
 import { formatListPrice } from '../catalog/prices.ts'
+import { toShownProduct } from '../catalog/shown-prices.ts'
 import { listNotes } from '../catalog/storefront/price-notes.ts'
 import { suggest, suggestionsQuery } from './actions.ts'
 
@@ -34,7 +35,8 @@ function option(href: string, ...content: Content[]): Html {
 function list(shop: SharedContext, q: string, found: ReturnType<typeof suggest>): Html {
   const { i18n } = shop
   const { total, nearest } = found
-  const products = found.products.map(({ product, variant, image }) => {
+  const products = found.products.map(({ product: stored, variant, image }) => {
+    const product = toShownProduct(shop.node, stored)
     const name = html`<span>${product.title} ${listNotes(shop, product)}</span>`
     const price = html`<strong class="nowrap">${formatListPrice(i18n, product)}</strong>`
     return option(

@@ -1,6 +1,6 @@
 import type { CatalogState } from '../../core/log/catalog-versions.ts'
 import { RunningDigest } from '../../util/digest.ts'
-import { decodeProduct, encodeProduct, parseProduct } from './canonical.ts'
+import { decodeProduct, encodeProduct, parseProduct, readPriceHistories } from './canonical.ts'
 import type { CatalogVersionRecord } from './product.ts'
 import type { CatalogRows } from './rows.ts'
 
@@ -56,7 +56,8 @@ export function applyVersion(tables: CatalogRows, record: CatalogVersionRecord):
       tables.products.delete(change.handle)
       continue
     }
-    const text = JSON.stringify(encodeProduct(product, change.product?.imageCopies))
+    const histories = change.product === null ? undefined : readPriceHistories(change.product)
+    const text = JSON.stringify(encodeProduct(product, change.product?.imageCopies, histories))
     digest.add(text)
     tables.products.put(product, text, before)
   }

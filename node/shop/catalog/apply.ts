@@ -1,8 +1,9 @@
+import { getTrustedMs } from '../../core/log/calendar.ts'
 import { formatInstant, type ApplyOutcome } from '../../core/log/outcome.ts'
 import { effect, failed, succeeded } from '../../core/module.ts'
 import { RunningDigest } from '../../util/digest.ts'
 import type { CatalogVersion, Handle, NodeName, VariantId } from '../../util/ids.ts'
-import { decodeProduct, encodeProduct, haveSameContent } from './canonical.ts'
+import { decodeProduct, encodeProduct, haveSameContent, readPriceHistories } from './canonical.ts'
 import { diffProducts } from './diff.ts'
 import { applyImageCopies, hasRemoteImages } from './image-urls.ts'
 import { keepsOtherVariants, mergeFields } from './merge.ts'
@@ -17,6 +18,7 @@ import type {
   StoredProduct,
 } from './product.ts'
 import type { CatalogRows } from './rows.ts'
+import { applySaleRules, exceedsPriorPrice } from './sales.ts'
 import { validateFields, type Rejection } from './validation.ts'
 import { formatVariantId, type Variant } from './variant.ts'
 
@@ -50,6 +52,8 @@ type Batch = {
   readonly currency: string
   readonly version: CatalogVersion
   readonly atMs: number
+  /** The calendar's time without a doubted jump, by which sales end and past prices age. */
+  readonly trustedMs: number
   readonly updatedAt: string
   readonly body: CatalogChange
   readonly digest: RunningDigest
@@ -118,6 +122,21 @@ function createVariantId(batch: Batch, created: Set<VariantId>): VariantId {
   }
 }
 
+/** Returns what staff may not expect of a change, for its outcome. */
+function describeSurprises(before: Product | null, { variants }: Product): Partial<ProductOutcome> {
+  const notable = variants.filter((variant) => !variant.taxable || exceedsPriorPrice(variant))
+  if (notable.length === 0) return {}
+  const earlier = new Map(before?.variants.map((variant) => [variant.id, variant]))
+  const isRepriced = ({ id, price, compareAtPrice }: Variant): boolean =>
+    price.amount !== earlier.get(id)?.price.amount ||
+    compareAtPrice?.amount !== earlier.get(id)?.compareAtPrice?.amount
+  const untaxed = notable.filter(({ id, taxable }) => !taxable && earlier.get(id)?.taxable !== false)
+  return {
+    ...(untaxed.length > 0 && { variantsUntaxed: untaxed.length }),
+    ...(notable.filter(exceedsPriorPrice).some(isRepriced) && { exceedsPriorPrice: true }),
+  }
+}
+
 function put(
   batch: Batch,
   change: Exclude<ProductChange, { op: 'delete' }>,
@@ -135,10 +154,21 @@ function put(
     created.has(id) ? null : variants.findOwner(id),
   )
   if (rejection !== null) return rejected(handle, rejection)
+  const earlier = before && { product: before.product, histories: readPriceHistories(before.stored) }
+  const trustsCompareAtPrices = change.op === 'merge' && change.trustsCompareAtPrices === true
+  const sales = applySaleRules(fields, earlier, { nowMs: batch.trustedMs, trustsCompareAtPrices })
+  if ('reason' in sales) return rejected(handle, sales)
   if (batch.body.copiesImages === true && hasRemoteImages(fields)) batch.toCopy.add(handle)
   const stored = encodeProduct(
-    { ...fields, handle, catalogVersion: batch.version, updatedAt: batch.updatedAt },
+    {
+      ...fields,
+      variants: sales.variants,
+      handle,
+      catalogVersion: batch.version,
+      updatedAt: batch.updatedAt,
+    },
     copies,
+    sales.histories,
   )
   const after = { product: decodeProduct(stored), stored, text: JSON.stringify(stored) }
   const counts =
@@ -150,7 +180,8 @@ function put(
   batch.accepted.set(change, merged.named)
   if (isUnchanged) return { handle, outcome: 'unchanged', ...counts }
   products.put(after.product, after.text, before?.product ?? null)
-  return { handle, outcome: before === null ? 'created' : 'updated', ...counts }
+  const surprises = describeSurprises(before?.product ?? null, after.product)
+  return { handle, outcome: before === null ? 'created' : 'updated', ...counts, ...surprises }
 }
 
 function parseRow(text: string): Row {
@@ -209,6 +240,7 @@ export function applyCatalogChange(
     currency,
     version: own.version + 1,
     atMs,
+    trustedMs: getTrustedMs(tables),
     updatedAt: formatInstant(atMs),
     body,
     digest: new RunningDigest(own.digest),

@@ -1,6 +1,7 @@
 import type { Money } from '../../util/money.ts'
 import type { ImageCopy, Product, StoredProduct } from './product.ts'
-import type { Variant } from './variant.ts'
+import type { PriceHistories } from './sales.ts'
+import type { PriceHistory, Variant } from './variant.ts'
 
 type StoredVariant = StoredProduct['variants'][number]
 
@@ -23,7 +24,11 @@ function canonicalOptions(
   )
 }
 
-function encodeVariant(variant: Variant, positions: ReadonlyMap<string, number>): StoredVariant {
+function encodeVariant(
+  variant: Variant,
+  positions: ReadonlyMap<string, number>,
+  history: PriceHistory | undefined,
+): StoredVariant {
   const { id, sku, title, options, price, compareAtPrice } = variant
   const stored: StoredVariant = {
     id,
@@ -33,6 +38,7 @@ function encodeVariant(variant: Variant, positions: ReadonlyMap<string, number>)
     price: copyMoney(price),
   }
   if (compareAtPrice !== null) stored.compareAtPrice = copyMoney(compareAtPrice)
+  if (variant.saleEndsAt !== null) stored.saleEndsAt = variant.saleEndsAt
   if (variant.image !== null) stored.image = variant.image
   if (variant.barcode !== null) stored.barcode = variant.barcode
   if (variant.weightGrams !== null) stored.weightGrams = variant.weightGrams
@@ -43,6 +49,8 @@ function encodeVariant(variant: Variant, positions: ReadonlyMap<string, number>)
     const { quantityValue, quantityUnit, referenceValue, referenceUnit } = variant.unitPriceMeasurement
     stored.unitPriceMeasurement = { quantityValue, quantityUnit, referenceValue, referenceUnit }
   }
+  if (variant.priorPrice !== undefined) stored.priorPrice = copyMoney(variant.priorPrice)
+  if (history !== undefined) stored.priceHistory = history
   return stored
 }
 
@@ -50,7 +58,11 @@ function encodeVariant(variant: Variant, positions: ReadonlyMap<string, number>)
  * Returns the canonical form of a product, whose JSON every node stores and hashes. Its keys have a fixed order. It omits
  * SEO texts and variant attributes that have their defaults, which keeps rows and broadcasts small.
  */
-export function encodeProduct(product: Product, imageCopies: readonly ImageCopy[] = []): StoredProduct {
+export function encodeProduct(
+  product: Product,
+  imageCopies: readonly ImageCopy[] = [],
+  histories?: PriceHistories,
+): StoredProduct {
   const positions = new Map(product.options.map(({ name }, position) => [name, position]))
   const { seoTitle, seoDescription } = product
   return {
@@ -63,7 +75,9 @@ export function encodeProduct(product: Product, imageCopies: readonly ImageCopy[
     images: product.images.map(({ src, alt }) => ({ src, alt })),
     status: product.status,
     options: product.options.map(({ name, values }) => ({ name, values: [...values] })),
-    variants: product.variants.map((variant) => encodeVariant(variant, positions)),
+    variants: product.variants.map((variant) =>
+      encodeVariant(variant, positions, histories?.get(variant.id)),
+    ),
     ...(seoTitle === '' ? {} : { seoTitle }),
     ...(seoDescription === '' ? {} : { seoDescription }),
     ...(imageCopies.length === 0 ? {} : { imageCopies: [...imageCopies] }),
@@ -72,14 +86,20 @@ export function encodeProduct(product: Product, imageCopies: readonly ImageCopy[
   }
 }
 
+/** Returns the price histories of a stored product. */
+export function readPriceHistories({ variants }: StoredProduct): PriceHistories {
+  return new Map(variants.flatMap(({ id, priceHistory }) => (priceHistory ? [[id, priceHistory]] : [])))
+}
+
 function decodeVariant(stored: StoredVariant): Variant {
-  return {
+  const variant: Variant = {
     id: stored.id,
     sku: stored.sku,
     title: stored.title,
     options: stored.options,
     price: stored.price,
     compareAtPrice: stored.compareAtPrice ?? null,
+    saleEndsAt: stored.saleEndsAt ?? null,
     image: stored.image ?? null,
     barcode: stored.barcode ?? null,
     weightGrams: stored.weightGrams ?? null,
@@ -88,9 +108,11 @@ function decodeVariant(stored: StoredVariant): Variant {
     taxClass: stored.taxClass ?? null,
     unitPriceMeasurement: stored.unitPriceMeasurement ?? null,
   }
+  if (stored.priorPrice !== undefined) variant.priorPrice = stored.priorPrice
+  return variant
 }
 
-/** Returns a stored product with the fields that `encodeProduct` omits, and without its image copies. */
+/** Returns a stored product with the fields that `encodeProduct` omits, and without its image copies and price histories. */
 export function decodeProduct(stored: StoredProduct): Product {
   const {
     seoTitle = '',

@@ -68,7 +68,7 @@ const newVariant = { sku: null, options: {}, ...variantDefaults }
 function patchVariant(
   base: Omit<Variant, 'id' | 'title' | 'price'>,
   patch: VariantPatch,
-  { id, title, price }: Pick<Variant, 'id' | 'title' | 'price'>,
+  { id, title, price, saleEndsAt }: Pick<Variant, 'id' | 'title' | 'price' | 'saleEndsAt'>,
 ): Variant {
   const {
     sku = base.sku,
@@ -89,6 +89,7 @@ function patchVariant(
     options,
     price,
     compareAtPrice,
+    saleEndsAt,
     image,
     barcode,
     weightGrams,
@@ -118,7 +119,9 @@ function mergeVariants(
     if (price === undefined) return invalid(`variant ${describeVariant(patch)} is new and has no price`)
     const id = patch.id ?? match?.id ?? createId()
     const title = patch.title ?? base?.title ?? variantTitle(patch.options ?? {})
-    named.push(patchVariant(base ?? newVariant, patch, { id, title, price }))
+    // Whoever sets a price without naming the end of the sale may not know of it, so the end must not overwrite that price.
+    const { saleEndsAt = price.amount === base?.price.amount ? base.saleEndsAt : null } = patch
+    named.push(patchVariant(base ?? newVariant, patch, { id, title, price, saleEndsAt }))
   }
   if (kept === undefined) return { variants: named, named, others }
   // Existing variants keep their positions, and new ones follow.

@@ -18,6 +18,7 @@ import {
 } from './messages.ts'
 import { ProductTable } from './products-table.ts'
 import { CatalogReplicator } from './replicator.ts'
+import { endDueSales } from './sale-expiry.ts'
 import { VariantTable } from './variants-table.ts'
 
 /** Products and their variants. The primary broadcasts each catalog version to every node. */
@@ -48,10 +49,12 @@ export const catalogModule = defineModule({
         price INTEGER NOT NULL,
         created_version INTEGER NOT NULL,
         tags TEXT NOT NULL,
+        sale_ends_ms INTEGER,
         row_hash INTEGER NOT NULL,
         json TEXT NOT NULL
       );
       CREATE INDEX products_hashes ON products (id, row_hash, created_version);
+      CREATE INDEX products_by_sale_end ON products (sale_ends_ms) WHERE sale_ends_ms IS NOT NULL;
       CREATE TABLE variants (
         id TEXT PRIMARY KEY,
         sku TEXT,
@@ -112,6 +115,7 @@ export const catalogModule = defineModule({
       problem: () => scrubber.problem(),
       reportCorruption: (reason) => scrubber.markDamaged(reason),
     })
-    return { catalogReplicator, catalog, imports: new ImportFinder(core) }
+    const saleExpiry = { start: () => endDueSales(core, catalog) }
+    return { catalogReplicator, catalog, saleExpiry, imports: new ImportFinder(core) }
   },
 })

@@ -2,7 +2,13 @@ import { z } from 'zod'
 import type { ErrorCode } from '../../util/errors.ts'
 import { digestSchema, handleSchema, text } from '../../util/id-schemas.ts'
 import type { Handle } from '../../util/ids.ts'
-import { variantPatchSchema, variantSchema, variantsMax, singleVariantTitle } from './variant.ts'
+import {
+  priceHistorySchema,
+  variantPatchSchema,
+  variantSchema,
+  variantsMax,
+  singleVariantTitle,
+} from './variant.ts'
 
 /** Maximum JSON size of one catalog change. It fits a product with 2,048 variants and all their attributes. */
 export const catalogChangeSizeBytesMax = 2 * 1024 * 1024
@@ -51,13 +57,10 @@ const imageCopySchema = z.tuple([text().max(16), text().max(100)])
 /** The hashed URL of an image at another host, and the URL of its copy in the cluster. */
 export type ImageCopy = z.infer<typeof imageCopySchema>
 
-const storedVariantSchema = variantPatchSchema.required({
-  id: true,
-  sku: true,
-  title: true,
-  options: true,
-  price: true,
-})
+const storedVariantSchema = variantSchema
+  .partial()
+  .required({ id: true, sku: true, title: true, options: true, price: true })
+  .extend({ priceHistory: priceHistorySchema.optional() })
 const storedProductSchema = productFieldsSchema.partial({ seoTitle: true, seoDescription: true }).extend({
   variants: z.array(storedVariantSchema).min(1).max(variantsMax),
   /** Every change is translated by these, so that importing a file again does not bring its remote URLs back. */
@@ -88,6 +91,8 @@ export const productChangeSchema = z.discriminatedUnion('op', [
     fields: productPatchSchema,
     /** If set, the variants that `fields.variants` does not name stay as they are. Otherwise they are deleted. */
     keepsOtherVariants: z.literal(true).optional(),
+    /** If set, a new product was sold at its compare-at prices in another shop. */
+    trustsCompareAtPrices: z.literal(true).optional(),
     ifMatch: ifMatchSchema,
   }),
   /** Omitted fields get their defaults. Variants keep their ids. */
@@ -117,6 +122,10 @@ export type ProductOutcome = {
   /** How many variants the change did not name, and therefore deleted or kept. Absent if 0. */
   variantsDeleted?: number
   variantsKept?: number
+  /** How many variants are new without tax, or were taxed before. Absent if 0. */
+  variantsUntaxed?: number
+  /** Set if the change starts or alters a reduction whose compare-at price exceeds its prior price. */
+  exceedsPriorPrice?: true
   /** How many variants got other stock from an import. Absent if 0. */
   stockUpdated?: number
 }

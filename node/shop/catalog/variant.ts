@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { skuSchema, text, variantIdSchema } from '../../util/id-schemas.ts'
 import type { VariantId } from '../../util/ids.ts'
-import { currencySchema, priceAmountMax } from '../../util/money.ts'
+import { currencySchema, priceAmountMax, type Money } from '../../util/money.ts'
 import { measurementSchema } from './unit-price.ts'
 
 /** Maximum variants of one product, as at Shopify. */
@@ -10,6 +10,13 @@ export const variantsMax = 2_048
 export const weightGramsMax = 1_000_000_000
 
 const priceSchema = z.object({ amount: z.int().min(0).max(priceAmountMax), currency: currencySchema })
+
+/** Maximum entries of a variant's price history. */
+export const pastPricesMax = 8
+/** Schema of a price history. */
+export const priceHistorySchema = z.array(z.tuple([priceSchema.shape.amount, z.int()])).max(pastPricesMax)
+/** A variant's past prices in minor units, each with the Unix time until which it was offered, oldest and lowest first. */
+export type PriceHistory = [amount: number, untilSeconds: number][]
 
 /** Schema of the name of a tax class. */
 export const taxClassSchema = text().min(1).max(60)
@@ -23,6 +30,8 @@ export const variantSchema = z.object({
   price: priceSchema,
   /** The former price. Pages show it only if it is higher than `price`. */
   compareAtPrice: priceSchema.nullable(),
+  /** When the compare-at price becomes the price again, in UTC. */
+  saleEndsAt: z.iso.datetime({ precision: 3 }).nullable(),
   /** The URL of the variant's own image. It need not be among the product's images. */
   image: text().min(1).max(2_000).nullable(),
   barcode: text().min(1).max(255).nullable(),
@@ -33,18 +42,21 @@ export const variantSchema = z.object({
   taxClass: taxClassSchema.nullable(),
   /** Null for a variant without a unit price. */
   unitPriceMeasurement: measurementSchema.nullable(),
+  /** The lowest price in the 30 days before the current reduction. The state machine sets it, if the variant had a price then. */
+  priorPrice: priceSchema.optional(),
 })
 /** A purchasable variant of a product. Carts and orders refer to its `id`. */
 export type Variant = z.infer<typeof variantSchema>
 
 /** Schema of a variant in a product change. */
-export const variantPatchSchema = variantSchema.partial()
+export const variantPatchSchema = variantSchema.omit({ priorPrice: true }).partial()
 /** A variant in a product change. Without an `id`, `matchVariants` decides which variant it is. */
 export type VariantPatch = z.infer<typeof variantPatchSchema>
 
 /** The defaults of a variant's optional attributes, in their canonical order. */
 export const variantDefaults = {
   compareAtPrice: null,
+  saleEndsAt: null,
   image: null,
   barcode: null,
   weightGrams: null,
@@ -55,6 +67,11 @@ export const variantDefaults = {
 } as const satisfies Partial<Variant>
 /** The names of a variant's optional attributes. */
 export const variantAttributes = Object.keys(variantDefaults) as (keyof typeof variantDefaults)[]
+
+/** Returns a variant's compare-at price if its price is lower, or null. */
+export function findFormerPrice({ price, compareAtPrice }: Variant): Money | null {
+  return compareAtPrice !== null && compareAtPrice.amount > price.amount ? compareAtPrice : null
+}
 
 /** Returns a name for a variant in a message: its SKU, or else its option values, title or id. */
 export function describeVariant({ id, sku, title, options = {} }: VariantPatch): string {

@@ -12,7 +12,7 @@ import type { SettingsService } from '../settings/settings.ts'
 import { listShippingCountries, type CheckoutSettings } from './checkout-settings.ts'
 import { configureCheckout } from './commands.ts'
 import type { QuoteRows } from './pricing-table.ts'
-import type { QuoteChoices, QuoteResult } from './quote.ts'
+import { quote, type QuoteChoices, type QuoteResult } from './quote.ts'
 import { findSettingsErrors } from './validation.ts'
 
 /** What a shopper enters for a quote. `discountCode` comes from `normalizeCode`. */
@@ -26,6 +26,8 @@ export type CartQuote = QuoteResult & {
   /** Why the code does not apply. The quote is then without it. */
   readonly discountRefusal: DiscountRefusal | null
 }
+
+const homeTaxRates = new WeakMap<CheckoutSettings, Map<string | null, string>>()
 
 /** Prices carts from this node's catalog and settings, and changes the settings. */
 export class QuoteService {
@@ -52,6 +54,22 @@ export class QuoteService {
   /** Returns the measurement from which a variant's unit price follows, or null. */
   measurement(variant: VariantId): Measurement | null {
     return this.#context.shop.pricing.measurement(variant)
+  }
+
+  /** Returns the tax rate of a class at the shop's own location, as a percentage. Null is the standard class. */
+  homeTaxRate(taxClass: string | null): string {
+    const { value } = this.settings()
+    const line = {
+      unitPrice: 0,
+      quantity: 1,
+      weightGrams: null,
+      requiresShipping: false,
+      taxable: true,
+      taxClass,
+    }
+    return homeTaxRates
+      .getOrInsertComputed(value, () => new Map())
+      .getOrInsertComputed(taxClass, () => quote([line], {}, value).quote.lines[0]!.rate)
   }
 
   /** Returns the tax classes that the tax rates name, sorted. */

@@ -84,6 +84,8 @@ export class ProductColumns implements Cacheable {
   created = new Float64Array(0)
   title: string[] = []
   titleLength = new Uint8Array(0)
+  /** 1 for a product with a variant that is not taxable. */
+  untaxed = new Uint8Array(0)
   tags = new ListColumn()
   categories = new StringPool()
   vendors = new StringPool()
@@ -128,6 +130,7 @@ export class ProductColumns implements Cacheable {
       this.price,
       this.created,
       this.titleLength,
+      this.untaxed,
     ])
       yield column.slice()
     for (const column of [this.title, this.#handle, this.#fingerprints.values]) yield column.slice()
@@ -150,6 +153,7 @@ export class ProductColumns implements Cacheable {
     this.price = take()
     this.created = take()
     this.titleLength = take()
+    this.untaxed = take()
     this.title = take()
     this.#handle = take()
     this.#fingerprints = new Fingerprints(take())
@@ -333,15 +337,14 @@ export class ProductColumns implements Cacheable {
     this.title[id] = title
     this.titleLength[id] = title.length
     this.#handle[id] = handle
-    this.tags.set(
-      id,
-      (JSON.parse(tags) as string[]).map((tag) => this.tagNames.intern(tag)),
-    )
+    this.untaxed[id] = +row.json.includes('"taxable":false', row.json.lastIndexOf('"variants":['))
+    this.tags.set(id, this.tagNames.internDistinct(JSON.parse(tags) as string[]))
   }
 
   #grow(end: number): void {
     this.status = ensureLength(this.status, end)
     this.titleLength = ensureLength(this.titleLength, end)
+    this.untaxed = ensureLength(this.untaxed, end)
     this.category = ensureLength(this.category, end)
     this.vendor = ensureLength(this.vendor, end)
     this.price = ensureLength(this.price, end)

@@ -44,6 +44,7 @@ export class ProductFacetCounts {
     const { categories, category } = this.#columns
     const misses = computeFilterMisses(this.#columns, { status: 'active' }, null)
     const counts = countValues(categories, category, { misses, ids: selectFound(misses) }, 0)
+    mergeSpellings(categories, counts)
     return categories.texts
       .map((name, code) => ({ name, count: counts[code] ?? 0 }))
       .filter(({ name, count }) => name !== '' && count > 0)
@@ -91,15 +92,28 @@ function countTags({ tags, tagNames }: ProductColumns, { misses, ids }: Found): 
   return counts
 }
 
+/** Moves the counts of names that differ only in case to the most frequent of them (ties by name), so that all nodes agree. */
+function mergeSpellings({ texts, spellings }: StringPool, counts: Int32Array): void {
+  for (const codes of spellings.values()) {
+    const [best] = codes.toSorted((a, b) => counts[b]! - counts[a]! || compareTexts(texts[a]!, texts[b]!))
+    const total = codes.reduce((sum, code) => sum + counts[code]!, 0)
+    for (const code of codes) counts[code] = code === best ? total : 0
+  }
+}
+
 /** Returns a facet's most frequent values (ties by name), plus the value that the query selects. Skips empty ones. */
 function listFacetValues(pool: StringPool, counts: Int32Array, chosen: string | undefined): FacetCount[] {
   const { texts } = pool
+  mergeSpellings(pool, counts)
   const best = new TopK(namesMax, (a, b) => counts[b]! - counts[a]! || compareTexts(texts[a]!, texts[b]!))
   for (let code = 0; code < counts.length; code += 1)
     if (counts[code]! > 0 && texts[code] !== '') best.add(code)
-  const top = best.toArray().map((code) => ({ name: texts[code]!, count: counts[code]! }))
+  const chosenCodes = chosen === undefined ? [] : pool.find(chosen)
+  const top = best
+    .toArray()
+    .map((code) => ({ name: chosenCodes.includes(code) ? chosen! : texts[code]!, count: counts[code]! }))
   if (chosen === undefined || chosen === '' || top.some(({ name }) => name === chosen)) return top
-  return [...top, { name: chosen, count: counts[pool.find(chosen) ?? -1] ?? 0 }]
+  return [...top, { name: chosen, count: Math.max(0, ...chosenCodes.map((code) => counts[code]!)) }]
 }
 
 /** Rounds to 1, 1.5, 2, 2.5 … 9.5 times a power of ten. */

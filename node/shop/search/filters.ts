@@ -5,7 +5,7 @@ import type { StringPool } from './string-pool.ts'
 
 type Filters = Pick<
   ProductQuery,
-  'scope' | 'category' | 'tag' | 'vendor' | 'status' | 'minPrice' | 'maxPrice'
+  'scope' | 'category' | 'tag' | 'tagHandles' | 'untaxed' | 'vendor' | 'status' | 'minPrice' | 'maxPrice'
 >
 
 /** One bit per filter that a product can fail. A row id that has no product, is out of scope, or was not found by a search fails `status`. */
@@ -26,10 +26,16 @@ export function computeFilterMisses(
   const { scope } = filters
   if (scope !== undefined && 'handles' in scope) markUnchosen(misses, columns.findIds(scope.handles))
   if (scope !== undefined && 'filter' in scope) markOutOfScope(misses, columns, scope.filter)
-  markMismatches(misses, filterBits.category, columns.category, columns.categories.find(filters.category))
-  markMismatches(misses, filterBits.vendor, columns.vendor, columns.vendors.find(filters.vendor))
-  const tag = columns.tagNames.find(filters.tag)
-  if (tag !== null) markOutside(misses, filterBits.tag, columns.tags, tag, tag)
+  if (filters.untaxed === true) markTaxed(misses, columns.untaxed)
+  const { categories, vendors, tagNames } = columns
+  for (const handle of filters.tagHandles ?? [])
+    markNoneAmong(misses, filterBits.status, columns.tags, toCodeSet(tagNames, tagNames.findByHandle(handle)))
+  const { category, vendor, tag } = filters
+  if (category !== undefined)
+    markNotAmong(misses, filterBits.category, columns.category, selectNames(categories, [category]))
+  if (vendor !== undefined)
+    markNotAmong(misses, filterBits.vendor, columns.vendor, selectNames(vendors, [vendor]))
+  if (tag !== undefined) markNoneAmong(misses, filterBits.tag, columns.tags, selectNames(tagNames, [tag]))
   const { minPrice = 0, maxPrice = Number.POSITIVE_INFINITY } = filters
   if (filters.minPrice !== undefined || filters.maxPrice !== undefined)
     markOutside(misses, filterBits.price, columns.prices, minPrice, maxPrice)
@@ -51,47 +57,52 @@ function markUnchosen(misses: Uint8Array, chosen: readonly number[]): void {
   for (const id of chosen) misses[id] = before[id]!
 }
 
-/** Returns, for each code of the pool, 1 if its text is among `names`. */
-function toCodeSet(pool: StringPool, names: readonly string[]): Uint8Array {
+function markTaxed(misses: Uint8Array, untaxed: Uint8Array): void {
+  for (let id = 0; id < misses.length; id += 1) if (untaxed[id] === 0) misses[id] = filterBits.status
+}
+
+/** Returns, for each code of the pool, 1 if it is among `wanted`. */
+function toCodeSet(pool: StringPool, wanted: readonly number[]): Uint8Array {
   const codes = new Uint8Array(pool.texts.length)
-  for (const name of names) {
-    const code = pool.find(name) ?? -1
-    if (code >= 0) codes[code] = 1
-  }
+  for (const code of wanted) codes[code] = 1
   return codes
+}
+
+/** Returns, for each code of the pool, 1 if its text is among `names`, in any case. */
+function selectNames(pool: StringPool, names: readonly string[]): Uint8Array {
+  return toCodeSet(
+    pool,
+    names.flatMap((name) => pool.find(name)),
+  )
 }
 
 function markOutOfScope(misses: Uint8Array, columns: ProductColumns, filter: ScopeFilter): void {
   const { categories, vendors, tags, minPrice, maxPrice } = filter
-  if (categories.length > 0) markNotAmong(misses, columns.category, toCodeSet(columns.categories, categories))
-  if (vendors.length > 0) markNotAmong(misses, columns.vendor, toCodeSet(columns.vendors, vendors))
-  if (tags.length > 0) markNoneAmong(misses, columns.tags, toCodeSet(columns.tagNames, tags))
+  const bit = filterBits.status
+  if (categories.length > 0)
+    markNotAmong(misses, bit, columns.category, selectNames(columns.categories, categories))
+  if (vendors.length > 0) markNotAmong(misses, bit, columns.vendor, selectNames(columns.vendors, vendors))
+  if (tags.length > 0) markNoneAmong(misses, bit, columns.tags, selectNames(columns.tagNames, tags))
   if (minPrice !== null || maxPrice !== null)
-    markOutside(
-      misses,
-      filterBits.status,
-      columns.prices,
-      minPrice ?? 0,
-      maxPrice ?? Number.POSITIVE_INFINITY,
-    )
+    markOutside(misses, bit, columns.prices, minPrice ?? 0, maxPrice ?? Number.POSITIVE_INFINITY)
 }
 
-function markNotAmong(misses: Uint8Array, column: Int32Array, codes: Uint8Array): void {
-  for (let id = 0; id < misses.length; id += 1) if (codes[column[id]!] !== 1) misses[id] = filterBits.status
+function markNotAmong(misses: Uint8Array, bit: number, column: Int32Array, codes: Uint8Array): void {
+  for (let id = 0; id < misses.length; id += 1) if (codes[column[id]!] !== 1) misses[id]! |= bit
 }
 
-function markNoneAmong(misses: Uint8Array, { starts, ends, values }: ListColumn, codes: Uint8Array): void {
+function markNoneAmong(
+  misses: Uint8Array,
+  bit: number,
+  { starts, ends, values }: ListColumn,
+  codes: Uint8Array,
+): void {
   for (let id = 0; id < misses.length; id += 1) {
     if (misses[id] === filterBits.status) continue
     let found = 0
     for (let at = starts[id]!, end = ends[id]!; at < end; at += 1) found |= codes[values[at]! | 0]!
-    if (found === 0) misses[id] = filterBits.status
+    if (found === 0) misses[id]! |= bit
   }
-}
-
-function markMismatches(misses: Uint8Array, bit: number, column: Int32Array, wanted: number | null): void {
-  if (wanted === null) return
-  for (let id = 0; id < misses.length; id += 1) if (column[id] !== wanted) misses[id]! |= bit
 }
 
 /** Marks the products that have no value within the bounds. */
@@ -126,6 +137,7 @@ export function selectIds(ids: Int32Array, misses: Uint8Array, ignoredBit = 0): 
 }
 
 /** Returns the cache key of a set of filters. */
-export function filtersKey({ scope, status, category, tag, vendor, minPrice, maxPrice }: Filters): string {
-  return JSON.stringify([scope?.key, status, category, tag, vendor, minPrice, maxPrice])
+export function filtersKey(filters: Filters): string {
+  const { scope, status, category, tag, tagHandles, untaxed, vendor, minPrice, maxPrice } = filters
+  return JSON.stringify([scope?.key, status, category, tag, tagHandles, untaxed, vendor, minPrice, maxPrice])
 }

@@ -23,9 +23,14 @@ export type ProductQuery = {
   /** If true, and no active product contains all words of `q`, returns near matches instead. It also accepts partial results. */
   nearest?: boolean
   scope?: ProductScope
+  /** These three ignore case. */
   category?: string
   tag?: string
   vendor?: string
+  /** Like `scope`, confines the query to the products that have a tag for each of these handles, such as `light-blue`. */
+  tagHandles?: readonly string[]
+  /** If true, confines the query to the products with a variant that is not taxable. */
+  untaxed?: boolean
   /** Inclusive bounds, in minor units. A product matches if the price of any variant is within them. */
   minPrice?: number
   maxPrice?: number

@@ -1,15 +1,44 @@
 import { restoredTextsPerStep } from './cache/parts.ts'
+import { fold, normalize } from './text/characters.ts'
 
-/** Interns the values of a column (category, vendor or tag) as small integer codes. */
+/** Returns a name as Shopify writes it in a path: `Men's Light Blue` is `mens-light-blue`. A name of only signs stays. */
+function toHandle(text: string): string {
+  const lower = normalize(text)
+  const words = fold(lower)
+    .replaceAll(/['"]/g, '')
+    .match(/[\p{L}\p{M}\p{N}]+/gu)
+  return words?.join('-') ?? lower
+}
+
+/** Interns the values of a column (category, vendor or tag) as small integer codes. Names that differ only in case are one value. */
 export class StringPool {
   readonly #codes = new Map<string, number>()
+  readonly #codesByHandle = new Map<string, number[]>()
   readonly texts: string[] = []
+  /** For each value with several spellings, their codes, by the first of them. */
+  readonly spellings = new Map<number, readonly number[]>()
+  /** By code, that of the value's first spelling. */
+  readonly #firstCodes: number[] = []
 
   intern(text: string): number {
     const known = this.#codes.get(text)
     if (known !== undefined) return known
-    this.#codes.set(text, this.texts.length)
-    return this.texts.push(text) - 1
+    const code = this.texts.push(text) - 1
+    this.#codes.set(text, code)
+    const handle = toHandle(text)
+    const alike = this.#codesByHandle.get(handle)
+    this.#codesByHandle.set(handle, [...(alike ?? []), code])
+    const codes = alike === undefined ? [code] : this.find(text)
+    this.#firstCodes.push(codes[0]!)
+    if (codes.length > 1) this.spellings.set(codes[0]!, codes)
+    return code
+  }
+
+  /** Returns one code for each value among `texts`. */
+  internDistinct(texts: readonly string[]): number[] {
+    const codes = texts.map((text) => this.intern(text))
+    if (this.spellings.size === 0) return codes
+    return [...new Map(codes.map((code) => [this.#firstCodes[code], code])).values()]
   }
 
   /** Fills an empty pool with the `texts` of another, and yields after each step. */
@@ -17,8 +46,14 @@ export class StringPool {
     for (const text of texts) if ((this.intern(text) + 1) % restoredTextsPerStep === 0) yield
   }
 
-  /** Returns the code to filter by: null if there is no filter value, and -1, which matches nothing, for an unknown value. */
-  find(text: string | undefined): number | null {
-    return text === undefined ? null : (this.#codes.get(text) ?? -1)
+  /** Returns the codes of all spellings of a name. */
+  find(text: string): number[] {
+    const lower = normalize(text)
+    return this.findByHandle(text).filter((code) => normalize(this.texts[code]!) === lower)
+  }
+
+  /** Returns the codes of the names that have the same handle as `text`. */
+  findByHandle(text: string): readonly number[] {
+    return this.#codesByHandle.get(toHandle(text)) ?? []
   }
 }

@@ -9,6 +9,7 @@ import {
   selectByLetters,
   toLetterMask,
 } from './text/edit-distance.ts'
+import { swapArticles } from './text/languages.ts'
 
 /** A word to look up. */
 export type QueryWord = {
@@ -44,11 +45,12 @@ function findForms(dictionary: TermDictionary, text: string): { spelled: number[
   const spelled = listSpellings(text).flatMap((spelling) => dictionary.findBySpelling(spelling))
   const folded = fold(text)
   if (!alphabetic.test(folded)) return { spelled, forms: [] }
-  const forms = inflect(folded).flatMap((form) => dictionary.findBySpelling(form))
+  const withArticles = swapArticles(folded)
+  const forms = [...inflect(folded), ...withArticles].flatMap((form) => dictionary.findBySpelling(form))
   if (stem === null) return { spelled, forms }
   // Stemmers need accents, so take them from the catalog if they were not typed.
   const accented = spelled.filter((id) => dictionary.activeCounts[id]! > 0).map((id) => dictionary.terms[id]!)
-  for (const root of new Set([folded, ...[text, ...accented].map(stem)]))
+  for (const root of new Set([folded, ...[text, ...accented, ...withArticles].map(stem)]))
     forms.push(...dictionary.findByStem(root), ...dictionary.findBySpelling(root))
   return { spelled, forms }
 }
@@ -120,7 +122,10 @@ function guessCompounds(dictionary: TermDictionary, text: string): WordMatch {
 function matchWord(dictionary: TermDictionary, { text, isPrefix, isPart }: QueryWord): WordMatch {
   const { spelled, forms } = findForms(dictionary, text)
   const typed = dictionary.find(text)
-  const prefixes = isPrefix === true ? listSpellings(text) : []
+  const prefixes =
+    isPrefix === true
+      ? [...listSpellings(text), ...swapArticles(fold(text)).filter(({ length }) => length > text.length)]
+      : []
   const findParts = dictionary.language.hasCompounds ? findCompounds : guessCompounds
   const parts = isPart === true ? findParts(dictionary, text) : []
   const all: WordMatch = [

@@ -7,6 +7,24 @@ export function toDay(iso: string, timeZone: string): string {
   return Temporal.Instant.from(iso).toZonedDateTimeISO(timeZone).toPlainDate().toString()
 }
 
+/** Returns the last instant of a period that lasts until just before `endsAt`. */
+export function toLastInstant(endsAt: string): string {
+  return new Date(Date.parse(endsAt) - 1).toISOString()
+}
+
+/** Returns the last day of a period that lasts until just before `endsAt`. */
+export function toLastDay(endsAt: string, timeZone: string): string {
+  return toDay(toLastInstant(endsAt), timeZone)
+}
+
+/** Returns the instant at which the day begins that is `daysLater` after `day`. */
+export function toStartOfDay(day: string, timeZone: string, daysLater = 0): string {
+  const { epochMilliseconds } = Temporal.PlainDate.from(day)
+    .add({ days: daysLater })
+    .toZonedDateTime(timeZone)
+  return new Date(epochMilliseconds).toISOString()
+}
+
 /** Returns an instant with the local time and offset of a time zone, such as `2026-12-24T19:00:00.000+01:00`. */
 export function toLocalTimestamp(iso: string, timeZone: string): string {
   if (timeZone === 'UTC') return iso

@@ -3,6 +3,7 @@ import { generateCookie } from 'hono/cookie'
 import { html } from 'hono/html'
 import type { CartItemView, CartView } from '../../../../node/shop/carts/cart.ts'
 import { hasRates } from '../../../../node/shop/quotes/checkout-settings.ts'
+import { sum } from '../../../../node/shop/quotes/rounding.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { sessionLifetimeMs } from '../../../core/limits.ts'
 import { getIncoming } from '../../../core/routes/input.ts'
@@ -10,6 +11,7 @@ import type { I18n } from '../../../core/ui/i18n/messages.ts'
 import { productImage } from '../../../core/ui/image.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
 import { countryName } from '../../addresses/countries.ts'
+import { toShownItems } from '../../catalog/shown-prices.ts'
 import { unitPriceNote } from '../../catalog/storefront/price-notes.ts'
 import type { CartQuote } from '../../quotes/serializers.ts'
 import { totalsHtml } from '../../quotes/totals.ts'
@@ -94,11 +96,12 @@ export function addedNotice(shop: AppContext, cart: CartView, selector: VariantS
   const item = findItem(cart, selector)
   const title = itemTitle(i18n, item)
   const totalKey = hasRates(shop.node.quotes.settings().value) ? 'cart.subtotalNow' : 'cart.totalNow'
+  const total = sum(toShownItems(shop.node, cart).map(({ lineTotal }) => lineTotal))
   const content = html`${productImage(item?.image, '', 'thumbnail')}
     <p>
       <strong>${i18n.t('cart.added')}</strong><br />
       ${quantity} × ${title}<br />
-      <small>${i18n.t(totalKey, { total: i18n.money(cart.total, cart.currency) })}</small>
+      <small>${i18n.t(totalKey, { total: i18n.money(total, cart.currency) })}</small>
     </p>
     <div class="next">
       <a role="button" class="secondary outline" href="/cart">${i18n.t('cart.show')}</a>

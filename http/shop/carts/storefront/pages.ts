@@ -27,6 +27,7 @@ import type { Html, View } from '../../../core/ui/layouts/layout.ts'
 import type { ErrorMessages } from '../../../core/ui/problem-view.ts'
 import { createGuest } from '../../accounts/actions.ts'
 import { productPath } from '../../catalog/paths.ts'
+import { toShownItems } from '../../catalog/shown-prices.ts'
 import { noTaxNote } from '../../catalog/storefront/price-notes.ts'
 import { resolveVariant } from '../../catalog/storefront/product-page.ts'
 import { deriveIdempotencyKey, quantityChange, toSelector } from '../actions.ts'
@@ -117,8 +118,10 @@ function quantityField(i18n: I18n, item: CartItemView, isEditable: boolean): Htm
   )
 }
 
-function itemRow(shop: AppContext, item: CartItemView, currency: string): Html {
+/** Renders an item. `shown` has the prices of the product's page. The line's sum is as entered, so that the totals add up. */
+function itemRow(shop: AppContext, item: CartItemView, shown: CartItemView, currency: string): Html {
   const { i18n } = shop
+  const prices = { price: i18n.money(shown.unitPrice, currency), net: i18n.money(item.unitPrice, currency) }
   const available = isAvailable(shop, item)
   const { variant, handle, forSale } = item
   const title = itemTitle(i18n, item)
@@ -128,8 +131,10 @@ function itemRow(shop: AppContext, item: CartItemView, currency: string): Html {
     ${forSale ? html`<a class="thumb" href="${href}" tabindex="-1" aria-hidden="true">${image}</a>` : html`<div class="thumb">${image}</div>`}
     <div class="item-details breakable">
       ${forSale ? html`<a href="${href}">${title}</a>` : html`<span>${title}</span>`}
-      <small class="subline">${i18n.t('cart.each', { price: i18n.money(item.unitPrice, currency) })}</small>
-      ${itemUnitPrice(shop, item, currency)} ${itemRemark(shop, item, currency)}
+      <small class="subline"
+        >${i18n.t(prices.price === prices.net ? 'cart.each' : 'cart.eachWithTax', prices)}</small
+      >
+      ${itemUnitPrice(shop, shown, currency)} ${itemRemark(shop, shown, currency)}
     </div>
     ${quantityField(i18n, item, available)}
     <strong class="sum">${i18n.money(item.lineTotal, currency)}</strong>
@@ -156,7 +161,7 @@ function emptyCart(i18n: I18n): Html {
 function cartList(shop: AppContext, cart: CartView): Html {
   const { i18n } = shop
   return html`<ul class="cart">
-      ${cart.items.map((item) => itemRow(shop, item, cart.currency))}
+      ${toShownItems(shop.node, cart).map((shown, index) => itemRow(shop, cart.items[index]!, shown, cart.currency))}
     </ul>
     <div class="cart-end">
       ${estimateHtml(shop, cart)} ${noTaxNote(shop)}

@@ -18,10 +18,12 @@ import { toQueryString } from '../../../core/ui/format.ts'
 import type { FormValues } from '../../../core/ui/forms/fields.ts'
 import { buttonForm } from '../../../core/ui/forms/form-page.ts'
 import { formatDecimal, getAmountFormat, readAmount, readPercent } from '../../../core/ui/forms/numbers.ts'
+import { formatPrice } from '../../../core/ui/i18n/price.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
-import { previewRowsMax, differenceTable } from '../../imports/admin/report.ts'
-import { type BulkResponse, applyBulkChange, bulkBody } from '../bulk.ts'
+import { previewRowsMax, differenceTable, warningTable } from '../../imports/admin/report.ts'
+import { type BulkResponse, applyBulkChange, bulkBody, getEndingStep } from '../bulk.ts'
 import { productLink } from '../paths.ts'
+import { readSaleEnd } from './sale-end.ts'
 import { listTaxClassChoices, parseTaxClassChoice } from './tax-classes.ts'
 
 const actions = [
@@ -33,7 +35,23 @@ const actions = [
   ['price-set', 'Set prices to'],
   ['sale-start', 'Start a sale by percent'],
   ['sale-end', 'End the sale'],
+  ['taxable', 'Charge tax'],
+  ['untaxed', 'Charge no tax'],
 ] as const
+
+/** Returns the usual price endings in minor units, with their labels. */
+function listEndings(shop: AppContext): [string, string][] {
+  const { digits, locale } = getAmountFormat(shop)
+  const step = getEndingStep(digits)
+  const endings = [99, 95, 90, 0].map((hundredths): [string, string] => {
+    const ending = (hundredths * step) / 100
+    return [
+      String(ending),
+      `Round down to …${formatDecimal(formatPrice(step + ending, digits).slice(1), locale)}`,
+    ]
+  })
+  return [['', 'No rounding'], ...endings]
+}
 
 /** Renders the toolbar that changes the selected products, or all products that match the filter. */
 export function bulkActions({ sort: _sort, ...filter }: FormValues, total: number, shop: AppContext): Html {
@@ -52,6 +70,10 @@ export function bulkActions({ sort: _sort, ...filter }: FormValues, total: numbe
       aria-label="Percentage, or amount in ${currency}"
       placeholder="e.g. -10 or ${formatDecimal('12.50', locale)}"
     />
+    <span class="sale-options inline">
+      ${select('ending', 'Rounding', listEndings(shop))}
+      <label class="inline">Last day <input type="date" name="lastDay" /></label>
+    </span>
     <button name="scope" value="ticked">Preview for selected</button>
     <button name="scope" value="all" class="secondary outline">
       Preview for all ${total.toLocaleString('en')}
@@ -67,7 +89,18 @@ function parseSignedAmount(shop: AppContext, text: string): number {
   return /^[-−]/.test(text) ? -amount : amount
 }
 
-function parseChange(shop: AppContext, action: string, value: string): unknown {
+/** Parses the options of a sale. @throws `invalid-request` */
+function parseSaleOptions(shop: AppContext, { lastDay, ending }: Action) {
+  const end = readSaleEnd(shop, lastDay)
+  if ('error' in end) throw invalidRequest(end.error)
+  return { endsAt: end.endsAt, ...(ending !== '' && { priceEnding: Number(ending) }) }
+}
+
+/** The inputs that say what to change. */
+type Action = Readonly<Record<'action' | 'value' | 'lastDay' | 'ending', string>>
+
+function parseChange(shop: AppContext, inputs: Action): unknown {
+  const { action, value } = inputs
   const taxClass = parseTaxClassChoice(action)
   if (taxClass !== null) return { kind: 'tax-class', taxClass: taxClass || null }
   const percent = readPercent(value)
@@ -78,9 +111,12 @@ function parseChange(shop: AppContext, action: string, value: string): unknown {
       return { kind: action, percent: Number(percent) }
     case 'sale-start':
       if (!/^-?\d+(\.\d+)?$/.test(percent)) throw invalidRequest('enter a discount in percent, such as 20')
-      return { kind: action, percent: Math.abs(Number(percent)) }
+      return { kind: action, percent: Math.abs(Number(percent)), ...parseSaleOptions(shop, inputs) }
     case 'sale-end':
       return { kind: action }
+    case 'taxable':
+    case 'untaxed':
+      return { kind: 'taxable', taxable: action === 'taxable' }
     case 'price-add':
     case 'price-set':
       return { kind: action, amount: parseSignedAmount(shop, value) }
@@ -92,6 +128,8 @@ function parseChange(shop: AppContext, action: string, value: string): unknown {
 const formSchema = z.looseObject({
   action: z.string().max(100),
   value: z.string().trim().max(20).default(''),
+  lastDay: z.string().max(20).default(''),
+  ending: z.string().max(3).default(''),
   scope: z.enum(['ticked', 'all']).default('all'),
   version: z
     .string()
@@ -99,25 +137,30 @@ const formSchema = z.looseObject({
     .optional(),
   key: z.string().max(200).optional(),
 })
-const priceFilters = ['minPrice', 'maxPrice']
+const filterParsers = new Map<string, (text: string) => unknown>([
+  ['minPrice', Number],
+  ['maxPrice', Number],
+  ['untaxed', (text) => text === 'true'],
+])
 
 /** Parses the form of a bulk product change. @throws `invalid-request` */
 function parseBulkForm(shop: AppContext, form: FormValues) {
-  const { action, value, scope, version, key, ...rest } = check(formSchema, form, 'form')
+  const { action, value, lastDay, ending, scope, version, key, ...rest } = check(formSchema, form, 'form')
   const handles = selectedIds(form)
   const filter = Object.fromEntries(
     Object.entries(rest as FormValues).filter(([name]) => !name.startsWith('pick.')),
   )
   if (scope === 'ticked' && handles.length === 0) throw invalidRequest('select at least one product')
-  const given = Object.entries(filter).map(([name, text]) => [
-    name,
-    priceFilters.includes(name) ? Number(text) : text,
-  ])
+  const given = Object.entries(filter).map(([name, text]) => [name, filterParsers.get(name)?.(text) ?? text])
   const selection = scope === 'ticked' ? { handles } : { filter: Object.fromEntries(given) as object }
   const seen = version === undefined ? {} : { catalogVersion: Number(version) }
   const label = actions.find(([name]) => name === action)?.[1] ?? 'Set tax class'
   return {
-    body: check(bulkBody, { ...selection, change: parseChange(shop, action, value), ...seen }, 'form'),
+    body: check(
+      bulkBody,
+      { ...selection, change: parseChange(shop, { action, value, lastDay, ending }), ...seen },
+      'form',
+    ),
     label: label.replace('by percent', () => `by ${formatDecimal(readPercent(value), shop.i18n.locale)}%`),
     scope,
     filter,
@@ -157,8 +200,8 @@ async function bulkView({ shop, context, staff }: AdminVisit): Promise<View> {
       title: label,
       body: html`<h1>${label}: ${isPreview ? 'preview' : 'done'}</h1>
         <p role="status">${counted.join(', ')}.</p>
-        ${isPreview && updated > 0 ? confirmForm : ''} ${skippedHtml(report)} ${differenceTable(shop, report)}
-        ${back(filter)}`,
+        ${isPreview && updated > 0 ? confirmForm : ''} ${skippedHtml(report)} ${warningTable(report, false)}
+        ${differenceTable(shop, report)} ${back(filter)}`,
     }
   } catch (error) {
     const isInvalid = isSoukError(error) && error.code === 'invalid-request'

@@ -9,6 +9,7 @@ import { tryParseJson } from '../../../../node/util/json.ts'
 import { capitalize } from '../../../core/ui/admin-components.ts'
 import { itemList } from '../../../core/ui/components.ts'
 import type { I18n } from '../../../core/ui/i18n/messages.ts'
+import { formatSaleEnd } from './sale-end.ts'
 
 const none = '(none)'
 const pricePattern = /^(\d+) ([A-Z]{3})$/
@@ -76,6 +77,7 @@ const variantFields: { readonly [field: string]: FieldFormat } = {
   price: { label: 'Price', format: formatMoney },
   sku: { label: 'SKU' },
   compareAtPrice: { label: 'Compare-at price', format: formatMoney },
+  saleEndsAt: { label: 'Sale end', format: (text, i18n) => formatSaleEnd(i18n, text) },
   image: { label: 'Image' },
   barcode: { label: 'Barcode' },
   weightGrams: { label: 'Weight', format: (text) => `${Number(text).toLocaleString('en')} g` },

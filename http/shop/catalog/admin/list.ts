@@ -1,5 +1,6 @@
 import { html } from 'hono/html'
 import { productStatusSchema, type Product } from '../../../../node/shop/catalog/product.ts'
+import { findFormerPrice } from '../../../../node/shop/catalog/variant.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { adminPage, type AdminVisit } from '../../../core/routes/admin-page.ts'
 import { checkQuery } from '../../../core/routes/input.ts'
@@ -20,10 +21,11 @@ import { productImage } from '../../../core/ui/image.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
 import { toProductQuery, parseProducts } from '../actions.ts'
 import { productHref } from '../paths.ts'
-import { findFormerPrice } from '../prices.ts'
 import { adminProductsQuery } from '../schemas.ts'
-import { activeFilters, facetPanel, parseFilterParams, toFilter } from '../storefront/filters.ts'
+import { limitToPriorPrices } from '../shown-prices.ts'
+import { activeFilters, facetPanel, parseFilterParams, removalLink, toFilter } from '../storefront/filters.ts'
 import { bulkActions } from './bulk-page.ts'
+import { formatSaleEnd } from './sale-end.ts'
 
 const pageLength = 50
 
@@ -33,26 +35,39 @@ function priceRange(shop: AppContext, { variants }: Product): string {
   return Array.from(bounds, (amount) => formatMoney(shop, amount)).join(' – ')
 }
 
+/** Returns what to note below a product's price: its sale, and a lack of tax. */
+function listPriceNotes(shop: AppContext, product: Product): string[] {
+  const { variants } = product
+  const [end] = variants.flatMap(({ saleEndsAt }) => saleEndsAt ?? []).sort()
+  const sale = end === undefined ? 'On sale' : `On sale until ${formatSaleEnd(shop.branding.english, end)}`
+  return [
+    ...(variants.some((variant) => findFormerPrice(variant) !== null) ? [sale] : []),
+    ...(limitToPriorPrices(shop.node, product) === product
+      ? []
+      : ['30-day rule limits the compare-at price']),
+    ...(variants.every(({ taxable }) => taxable) ? [] : ['Untaxed']),
+  ]
+}
+
 /** Returns the table cells that summarize a product in admin lists. */
 export function productRow(shop: AppContext, product: Product): Html[] {
   const { handle, title, status, category, variants, images, updatedAt } = product
   const skus = variants.length === 1 ? (variants[0]?.sku ?? '') : `${variants.length} variants`
   const image = images[0]?.src ?? variants.find((variant) => variant.image !== null)?.image
-  const isOnSale = variants.some((variant) => findFormerPrice(variant) !== null)
   return [
     html`<span class="thumb">${productImage(image, '')}</span>`,
     html`<a href="${productHref(handle)}">${title}</a><small>${skus}</small>`,
     html`<span class="badge ${status}">${status}</span>`,
     html`${category}`,
     relativeTime(shop, updatedAt),
-    html`${priceRange(shop, product)}${isOnSale ? html`<small>On sale</small>` : ''}`,
+    html`${priceRange(shop, product)}${listPriceNotes(shop, product).map((note) => html`<small>${note}</small>`)}`,
   ]
 }
 
 /** Renders the link that makes a collection of the active filters. A collection has no search text. */
-function saveFilterLink({ q, category, tag, vendor, minPrice, maxPrice }: FormValues): Html | '' {
+function saveFilterLink({ q, untaxed, category, tag, vendor, minPrice, maxPrice }: FormValues): Html | '' {
   const query = toQueryString({ category, tag, vendor, minPrice, maxPrice })
-  if (query === '' || q !== undefined) return ''
+  if (query === '' || q !== undefined || untaxed !== undefined) return ''
   return html`<p class="needs-write">
     <a href="/admin/add-collection${query}">Save this filter as a collection</a>
   </p>`
@@ -78,6 +93,8 @@ function productsView({ shop, context }: AdminVisit): View {
     ${table('list products amounts', [selectAllCheckbox, '', 'Product', 'Status', 'Category', 'Updated', 'Price'], rows)}
   </form>`
   const { q: _q, ...others } = filter
+  const isUntaxed = query.untaxed === true
+  const toggled = path + toQueryString({ ...filter, untaxed: isUntaxed ? '' : 'true' })
   const body = html`<header class="page-head">
       <h1>Products <small>${found.total.toLocaleString('en')}</small></h1>
       <div class="toolbar">
@@ -94,9 +111,11 @@ function productsView({ shop, context }: AdminVisit): View {
     <details class="filter-panel">
       <summary>Filter</summary>
       <div class="facets chips">${facetPanel(panel, search.facets(wanted))}</div>
+      ${isUntaxed ? '' : html`<p><a href="${toggled}">Products with untaxed variants</a></p>`}
     </details>
-    ${activeFilters(panel)} ${saveFilterLink(filter)}
-    ${rows.length === 0 ? emptyState('No products found.') : form} ${nextPageLink(path, filter, found.next)}`
+    ${activeFilters(panel, isUntaxed ? [removalLink(panel.i18n, toggled, 'Untaxed')] : [])}
+    ${saveFilterLink(filter)} ${rows.length === 0 ? emptyState('No products found.') : form}
+    ${nextPageLink(path, filter, found.next)}`
   return { title: 'Products', body }
 }
 

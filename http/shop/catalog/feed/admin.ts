@@ -3,17 +3,16 @@ import type { AppContext } from '../../../core/context.ts'
 import { adminPage, type AdminVisit } from '../../../core/routes/admin-page.ts'
 import { settingsHead } from '../../../core/ui/forms/form-page.ts'
 import type { View } from '../../../core/ui/layouts/layout.ts'
+import { expectsNetPrices } from '../shown-prices.ts'
 import { getBaseUrl } from '../storefront/sitemap.ts'
 import { feedPath } from './feed.ts'
 
 /** Returns the reasons for which Google would reject the whole feed. */
 function listWarnings({ publicUrl, node }: AppContext): string[] {
   const { country, pricesIncludeTax, taxRates } = node.quotes.settings().value
-  const expectsTax = country !== 'US' && country !== 'CA'
-  const isTaxWrong = pricesIncludeTax !== expectsTax && taxRates.some(({ rate }) => rate !== '0')
-  const taxWarning = expectsTax
-    ? 'Your prices exclude tax. Outside the US and Canada, Google requires prices that include it.'
-    : 'Your prices include tax. In the US and Canada, Google requires prices without it.'
+  const expectsTax = !expectsNetPrices(country)
+  const isTaxWrong = pricesIncludeTax && !expectsTax && taxRates.some(({ rate }) => rate !== '0')
+  const taxWarning = 'Your prices include tax. In the US and Canada, Google requires prices without it.'
   const urlWarning =
     'Google needs your shop’s public address. Start the servers with --public-url, so that the feed and its links have it.'
   return [...(publicUrl === null ? [urlWarning] : []), ...(isTaxWrong ? [taxWarning] : [])]

@@ -2,7 +2,7 @@
 
 import { fullTitle, type Product } from '../../../../node/shop/catalog/product.ts'
 import { convertMeasure, type Measure, type Unit } from '../../../../node/shop/catalog/unit-price.ts'
-import type { Variant } from '../../../../node/shop/catalog/variant.ts'
+import { findFormerPrice, type Variant } from '../../../../node/shop/catalog/variant.ts'
 import type { Money } from '../../../../node/util/money.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { plainText } from '../../../core/ui/description/plain-text.ts'
@@ -10,7 +10,7 @@ import { escapeHtml } from '../../../core/ui/format.ts'
 import { formatPrice } from '../../../core/ui/i18n/price.ts'
 import { findImageUrl, fullImageUrl } from '../../../core/ui/image.ts'
 import { variantPath } from '../paths.ts'
-import { findFormerPrice } from '../prices.ts'
+import { toShownProduct } from '../shown-prices.ts'
 import { createPhotoFinder } from '../storefront/gallery.ts'
 import { mapOptions, toFeedId, toGtin } from '../storefront/structured-data.ts'
 
@@ -89,6 +89,13 @@ function renderOffer({ node }: AppContext, variant: Variant): string {
   ].join('')
 }
 
+/** Google fetches the feed daily, so it needs to know when a sale ends. The sale has begun by the product's last change. */
+function renderSalePeriod({ updatedAt }: Product, variant: Variant): string {
+  if (variant.saleEndsAt === null || findFormerPrice(variant) === null) return ''
+  const times = [updatedAt, variant.saleEndsAt].map((time) => `${time.slice(0, 16)}Z`)
+  return attribute('sale_price_effective_date', times.join('/'))
+}
+
 /** An option that Google has no attribute for becomes a product detail. */
 function renderOptions({ options }: Variant, properties: ReadonlyMap<string, string>): string {
   const render = ([name, value]: [string, string]): string => {
@@ -120,7 +127,7 @@ export function* renderItems(shop: AppContext, product: Product, base: string): 
     attribute('product_type', category),
     attribute('condition', 'new'),
   ].join('')
-  for (const variant of variants) {
+  for (const variant of toShownProduct(shop.node, product).variants) {
     const image = toImageLink(findPhoto(variant)?.src, base) ?? links[0]
     const others = links.filter((link) => link !== image).slice(0, additionalImagesMax)
     const parts = [
@@ -131,6 +138,7 @@ export function* renderItems(shop: AppContext, product: Product, base: string): 
       ...others.map((link) => attribute('additional_image_link', link)),
       shared,
       renderOffer(shop, variant),
+      renderSalePeriod(product, variant),
       renderOptions(variant, properties),
     ]
     yield `<item>${parts.join('')}</item>\n`

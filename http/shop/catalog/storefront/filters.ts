@@ -118,18 +118,21 @@ function priceRange({ filter: { minPrice, maxPrice }, currency, i18n }: FacetPan
   return `${money(minPrice)} – ${money(maxPrice)}`
 }
 
-/** Renders the active filters, each as a link that removes it. */
-export function activeFilters(panel: FacetPanel): Html | '' {
+/** Renders an active filter as a link to the list without it. */
+export function removalLink(i18n: I18n, href: string, text: string): Html {
+  return html`<a href="${href}" aria-label="${i18n.t('catalog.without', { choice: text })}">${text} ×</a> `
+}
+
+/** Renders the active filters, each as a link that removes it, followed by the `others`. */
+export function activeFilters(panel: FacetPanel, others: readonly Html[] = []): Html | '' {
   const { path, filter, i18n } = panel
   const { category, vendor, tag } = filter
   const active = Object.entries({ category, vendor, tag, price: priceRange(panel) })
   const links = active.flatMap(([name, text]) => {
     if (text === undefined) return []
     const none = name === 'price' ? { minPrice: '', maxPrice: '' } : { [name]: '' }
-    const label = i18n.t('catalog.without', { choice: text })
-    return [
-      html`<a href="${path}${toQueryString({ ...filter, ...none })}" aria-label="${label}">${text} ×</a> `,
-    ]
+    return [removalLink(i18n, path + toQueryString({ ...filter, ...none }), text)]
   })
+  links.push(...others)
   return links.length === 0 ? '' : html`<p class="active-filters breakable">${links}</p>`
 }

@@ -25,15 +25,24 @@ import { toProductQuery, requirePathProduct } from '../actions.ts'
 import { productPath } from '../paths.ts'
 import { cardPrice } from '../prices.ts'
 import { productsQuery } from '../schemas.ts'
-import { activeFilters, facetPanel, parseFilterParams, toFilter, type FacetPanel } from './filters.ts'
+import { toEnteredBounds, toShownFacets, toShownProduct } from '../shown-prices.ts'
+import {
+  activeFilters,
+  facetPanel,
+  removalLink,
+  parseFilterParams,
+  toFilter,
+  type FacetPanel,
+} from './filters.ts'
 import { listNotes, listShippingLink } from './price-notes.ts'
 import { productPage } from './product-page.ts'
 
 const suggestedCategoriesMax = 12
 
 /** Renders a product of a list. */
-export function card(shop: SharedContext, { product, variant, image }: ListedProduct): Html {
+export function card(shop: SharedContext, { product: stored, variant, image }: ListedProduct): Html {
   const { i18n, node } = shop
+  const product = toShownProduct(node, stored)
   const isSoldOut = product.variants.every(({ id }) => node.stock.isSoldOut(id))
   return html`<a class="card" href="${productPath(product.handle, variant)}">
     ${productImage(image, '')}
@@ -114,9 +123,9 @@ export function categoryLinks(categories: readonly FacetCount[]): Html {
 /** Renders the empty state: a link to the search without filters, and suggested categories. */
 function noResults(shop: SharedContext, query: ProductQuery, { i18n, path, filter }: FacetPanel): Html {
   const { search } = shop.node
-  const { q, scope, sort, limit } = query
+  const { q, scope, tagHandles, sort, limit } = query
   const { total } = search.products(
-    omitUndefined({ q, scope, nearest: true, status: 'active', sort, limit } as const),
+    omitUndefined({ q, scope, tagHandles, nearest: true, status: 'active', sort, limit } as const),
   )
   const isTooNarrow = total > 0 && Object.keys(filter).some((name) => name !== 'q' && name !== 'sort')
   const message = q === undefined ? i18n.t('catalog.empty') : i18n.t('catalog.none', { q })
@@ -130,19 +139,31 @@ function noResults(shop: SharedContext, query: ProductQuery, { i18n, path, filte
   </div>`
 }
 
-/** Renders the parts of a product list with its filters: of the whole catalog, or of a collection. */
-export function productList({ shop, query: given }: SharedVisit, collection: Collection | null) {
+/** Renders the parts of a product list with its filters: of the whole catalog, or of a collection. The path may name `tagHandles`. */
+export function productList(
+  { shop, query: given }: SharedVisit,
+  collection: Collection | null,
+  tagHandles: string[] = [],
+) {
   const { i18n, node } = shop
   const { catalog, search } = node
   const currency = catalog.currency()
   const query = checkQuery(parseFilterParams(given, currency), productsQuery)
   const wanted = {
     ...(collection === null ? toProductQuery(query, 'active') : toScopedQuery(collection, query)),
+    ...toEnteredBounds(node, query),
+    ...(tagHandles.length > 0 && { tagHandles }),
     nearest: true,
   }
   const found = search.products(wanted)
   const filter = toFilter(query)
-  const path = collection === null ? '/products' : collectionPath(collection)
+  const listPath = collection === null ? '/products' : collectionPath(collection)
+  const tagsPath = `${collectionPath(collection ?? { handle: 'all' })}/${tagHandles.map(encodeURIComponent).join('+')}`
+  const path = tagHandles.length === 0 ? listPath : tagsPath
+  const pathFilters =
+    tagHandles.length === 0
+      ? []
+      : [removalLink(i18n, listPath + toQueryString(filter), tagHandles.join(' + '))]
   const panel = { path, filter, currency, i18n }
   const q = query.q?.trim() ?? ''
   const named = collection?.title ?? query.category ?? query.tag ?? query.vendor
@@ -156,10 +177,10 @@ export function productList({ shop, query: given }: SharedVisit, collection: Col
     </h1>
   </div>`
   const results = html`<section class="facets chips" aria-label="${i18n.t('catalog.filters')}">
-      ${facetPanel(panel, search.facets(wanted))}
+      ${facetPanel(panel, toShownFacets(node, search.facets(wanted)))}
       ${found.total === 0 ? '' : sortForm(panel, wanted.sort, collection?.sort === 'manual')}
     </section>
-    ${activeFilters(panel)} ${correction === '' ? '' : notice(correction)}
+    ${activeFilters(panel, pathFilters)} ${correction === '' ? '' : notice(correction)}
     ${found.total === 0 && found.nearest?.fits !== 'partial' ? noResults(shop, wanted, panel) : ''}
     <ul class="grid-cards plain-list">
       ${products.map((product, index) => html`<li id="product-${index}">${card(shop, product)}</li>`)}
@@ -168,15 +189,16 @@ export function productList({ shop, query: given }: SharedVisit, collection: Col
   // Only whole lists and categories are indexed by search engines, not searches or other filters.
   const isIndexable =
     Object.keys(filter).every((name) => name === 'category' && collection === null) &&
-    query.cursor === undefined
+    query.cursor === undefined &&
+    path === listPath
   const canonical = isIndexable ? { canonical: path + toQueryString(filter) } : {}
-  const menuPath = collection !== null || (q === '' && named === undefined) ? { menuPath: path } : {}
+  const menuPath = collection !== null || (q === '' && named === undefined) ? { menuPath: listPath } : {}
   return { view: { title, q, ...canonical, ...menuPath }, heading, results, products }
 }
 
 /** Renders the list of all products, or the results of a search. */
-export function browse(visit: SharedVisit): View {
-  const { view, heading, results } = productList(visit, null)
+export function browse(visit: SharedVisit, tagHandles: string[] = []): View {
+  const { view, heading, results } = productList(visit, null, tagHandles)
   return { ...view, body: html`<section id="results">${heading} ${results}</section>` }
 }
 

@@ -3,14 +3,16 @@
 import { html } from 'hono/html'
 import type { Product } from '../../../../node/shop/catalog/product.ts'
 import { computeUnitPrice, type Measurement, type Unit } from '../../../../node/shop/catalog/unit-price.ts'
-import type { Variant } from '../../../../node/shop/catalog/variant.ts'
+import { findFormerPrice, type Variant } from '../../../../node/shop/catalog/variant.ts'
 import { hasRates, type CheckoutSettings } from '../../../../node/shop/quotes/checkout-settings.ts'
 import type { Money } from '../../../../node/util/money.ts'
 import type { SharedContext } from '../../../core/context.ts'
+import { toLastInstant } from '../../../core/ui/i18n/days.ts'
 import type { I18n } from '../../../core/ui/i18n/messages.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
 import { contentPageHref } from '../../content/storefront.ts'
 import { findCheapestVariant } from '../prices.ts'
+import { addsTax, needsPriorPrice } from '../shown-prices.ts'
 import { formatUnit } from '../unit-price.ts'
 
 type Terms = {
@@ -25,7 +27,8 @@ const termsBySettings = new WeakMap<CheckoutSettings, Terms>()
 /** Returns the terms of an ordinary product, or null while the shop has neither a location nor rates. */
 function getTerms({ node }: SharedContext): Terms | null {
   const settings = node.quotes.settings().value
-  const { country, taxRates, shippingRates, pricesIncludeTax } = settings
+  const { country, taxRates, shippingRates } = settings
+  const pricesIncludeTax = settings.pricesIncludeTax || addsTax(node)
   if (country === null && !hasRates(settings)) return null
   return termsBySettings.getOrInsertComputed(settings, () => ({
     tax: taxRates.every(({ rate }) => rate === '0') ? 'noTax' : pricesIncludeTax ? 'taxIncluded' : 'taxAdded',
@@ -61,6 +64,18 @@ export function unitPriceNote(i18n: I18n, price: Money, measurement: Measurement
 function linkShipping({ node }: SharedContext, text: string): Html | null {
   const page = node.content.findLegalPage('shipping')
   return page === null ? null : html`<a href="${contentPageHref(page)}">${text}</a>`
+}
+
+/** Renders the prior price of a shown variant that is reduced, and the end of its sale. */
+export function saleNotes({ i18n, node }: SharedContext, variant: Variant): Html | '' {
+  const { priorPrice, saleEndsAt } = variant
+  if (findFormerPrice(variant) === null) return ''
+  const prior = needsPriorPrice(node) ? priorPrice : undefined
+  const notes = [
+    prior && i18n.t('product.priorPrice', { price: i18n.money(prior.amount, prior.currency) }),
+    saleEndsAt && i18n.t('product.saleEnds', { time: i18n.time(toLastInstant(saleEndsAt)) }),
+  ].filter(Boolean)
+  return notes.length === 0 ? '' : html`<p class="price-terms">${notes.join(' ')}</p>`
 }
 
 /** Renders the notes below the price on a product's page. */

@@ -17,6 +17,7 @@ import type { Html, View } from '../../../core/ui/layouts/layout.ts'
 import { requireActiveProduct } from '../actions.ts'
 import { productPath, variantPath } from '../paths.ts'
 import { variantPrice } from '../prices.ts'
+import { toShownProduct } from '../shown-prices.ts'
 import { gallery, listPhotos, zoomDialog, galleryScript, galleryStyles } from './gallery.ts'
 import {
   selectVariant,
@@ -25,7 +26,7 @@ import {
   type VariantSelection,
   type OptionChoice,
 } from './options.ts'
-import { productNotes } from './price-notes.ts'
+import { productNotes, saleNotes } from './price-notes.ts'
 import { toStructuredData } from './structured-data.ts'
 
 /** An option with more values is a menu, because its buttons would push "Add to cart" off the screen. */
@@ -107,7 +108,7 @@ function buyForm(shop: SharedContext, product: Product, chosen: VariantSelection
     <button class="link" formmethod="get" formaction="${path}">${i18n.t('product.showChoice')}</button>
   </noscript>`
   return html`<p class="price" aria-live="polite">${variantPrice(i18n, chosen.variant)}</p>
-    ${productNotes(shop, chosen.variant)}
+    ${saleNotes(shop, chosen.variant)} ${productNotes(shop, chosen.variant)}
     <form class="add" method="post" action="/cart/items" autocomplete="off">
       <div
         class="options"
@@ -149,8 +150,9 @@ function describeSubstitute(i18n: I18n, product: Product, variant: Variant, quer
 }
 
 /** Renders a product with the variant that the query selects. */
-export function productPage({ shop, query }: Omit<SharedVisit, 'params'>, product: Product): View {
+export function productPage({ shop, query }: Omit<SharedVisit, 'params'>, stored: Product): View {
   const { i18n } = shop
+  const product = toShownProduct(shop.node, stored)
   const { handle, title, category, tags, vendor } = product
   const chosen = selectVariant(product, query, ({ id }) => shop.node.stock.isSoldOut(id))
   const { variant } = chosen

@@ -6,18 +6,18 @@
 import { hash } from 'node:crypto'
 import { fullTitle, type Product } from '../../../../node/shop/catalog/product.ts'
 import type { Measurement, Unit } from '../../../../node/shop/catalog/unit-price.ts'
-import type { Variant } from '../../../../node/shop/catalog/variant.ts'
+import { findFormerPrice, type Variant } from '../../../../node/shop/catalog/variant.ts'
 import type { Collection } from '../../../../node/shop/collections/collection.ts'
 import type { Money } from '../../../../node/util/money.ts'
 import type { SharedContext } from '../../../core/context.ts'
 import { plainText } from '../../../core/ui/description/plain-text.ts'
 import { toQueryString } from '../../../core/ui/format.ts'
+import { toLastDay } from '../../../core/ui/i18n/days.ts'
 import { formatPrice } from '../../../core/ui/i18n/price.ts'
 import { fullImageUrl } from '../../../core/ui/image.ts'
 import { collectionPath } from '../../collections/actions.ts'
 import type { ListedProduct } from '../../search/actions.ts'
 import { productPath, variantPath } from '../paths.ts'
-import { findFormerPrice } from '../prices.ts'
 import { createPhotoFinder, listPhotos } from './gallery.ts'
 
 /** How many variants are described besides the chosen one. The others have only their URL, whose page describes them. */
@@ -134,6 +134,7 @@ function describeOffer(shop: SharedContext, variant: Variant, url: string): obje
     '@type': 'Offer',
     url,
     ...describePrice(variant.price),
+    priceValidUntil: variant.saleEndsAt ? toLastDay(variant.saleEndsAt, shop.i18n.timeZone) : undefined,
     priceSpecification: specifications.length > 1 ? specifications : specifications[0],
     availability: `https://schema.org/${shop.node.stock.isSoldOut(variant.id) ? 'OutOfStock' : 'InStock'}`,
   }

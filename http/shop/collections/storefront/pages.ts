@@ -3,7 +3,11 @@
 import { setImmediate } from 'node:timers/promises'
 import { html } from 'hono/html'
 import type { Product } from '../../../../node/shop/catalog/product.ts'
-import { type Collection, toCollectionQuery } from '../../../../node/shop/collections/collection.ts'
+import {
+  type Collection,
+  lengthsMax,
+  toCollectionQuery,
+} from '../../../../node/shop/collections/collection.ts'
 import type { ProductPage } from '../../../../node/shop/search/product-query.ts'
 import { SoukError } from '../../../../node/util/errors.ts'
 import { trackReads } from '../../../../node/util/read-set.ts'
@@ -17,7 +21,8 @@ import { safeDescription } from '../../../core/ui/description/sanitize.ts'
 import { toQueryString } from '../../../core/ui/format.ts'
 import { fullImageUrl, productImage } from '../../../core/ui/image.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
-import { productList } from '../../catalog/storefront/pages.ts'
+import { productPath } from '../../catalog/paths.ts'
+import { browse, productList } from '../../catalog/storefront/pages.ts'
 import { toCollectionData } from '../../catalog/storefront/structured-data.ts'
 import { collectionPath } from '../actions.ts'
 import { collectionStyles } from './menu.ts'
@@ -89,16 +94,44 @@ export function collectionTiles(tiles: readonly Tile[]): Html {
   return itemList(tiles.map(tile), 'tiles plain-list breakable')
 }
 
+/** The most tags in a path. Each costs a scan of the catalog. */
+const pathTagsMax = 5
+/** Shopify's built-in collections, with the filter that their parameter `q` stands for. */
+const builtInFilters = new Map([
+  ['vendors', 'vendor'],
+  ['types', 'category'],
+])
+
+/** Parses the tags of a path such as `/collections/sale/red+light-blue`. @throws `not-found` if they are too many */
+function parsePathTags(segment = ''): string[] {
+  const tags = segment.split('+').filter(Boolean)
+  if (tags.length > pathTagsMax || segment.length > pathTagsMax * lengthsMax.name)
+    throw new SoukError('not-found', 'there is no such page')
+  return tags
+}
+
+/** Serves the collections that every Shopify shop has, so that the links of a shop that has moved keep working. */
+function findBuiltIn(visit: SharedVisit, tags: string[]): View | { location: string } | null {
+  const {
+    params: { handle = '' },
+    query,
+  } = visit
+  const filter = builtInFilters.get(handle)
+  if (filter !== undefined) return { location: `/products${toQueryString({ [filter]: query['q'] })}` }
+  if (handle !== 'all') return null
+  return tags.length === 0 ? { location: `/products${toQueryString(query)}` } : browse(visit, tags)
+}
+
 function collectionPage(visit: SharedVisit): View | { location: string } {
-  const { shop, params, query } = visit
+  const { shop, params } = visit
   const { node } = shop
   const { handle } = params
-  // Shopify has all products at this path, so a shop that has moved gets links to it.
-  if (handle === 'all' && node.collections.find(handle)?.published !== true)
-    return { location: `/products${toQueryString(query)}` }
+  const tags = parsePathTags(params['tags'])
+  const builtIn = node.collections.find(handle)?.published === true ? null : findBuiltIn(visit, tags)
+  if (builtIn !== null) return builtIn
   const collection = node.collections.requirePublished(handle)
   const { description, image } = collection
-  const { view, heading, results, products } = productList(visit, collection)
+  const { view, heading, results, products } = productList(visit, collection, tags)
   const body = html`<section id="results">
     <header class="collection-head spread">
       <div>
@@ -140,4 +173,8 @@ function collectionsPage(visit: SharedVisit): View {
 export const collectionPages = [
   sharedPage('/collections', { cost: costs.search, prepare: prepareTiles }, collectionsPage),
   sharedPage('/collections/:handle', { cost: costs.search, search: 'nearest' }, collectionPage),
+  sharedPage('/collections/:handle/:tags', { cost: costs.search, search: 'nearest' }, collectionPage),
+  sharedPage('/collections/:handle/products/:product', { cost: costs.local }, ({ params, query }) => ({
+    location: productPath(params['product'] ?? '') + toQueryString(query),
+  })),
 ]

@@ -37,14 +37,35 @@ function warningHtml({ message, count, products }: ImportWarning, isDryRun: bool
   ${count === 0 ? '' : html`<small>${formatCount(count, 'product')}: ${names}${rest}</small>`}`
 }
 
+/** Renders the warnings of an import or a bulk change. A dry run of an import names lines, because its products may not exist. */
+export function warningTable(
+  { warnings = [] }: Pick<ImportResponse, 'warnings'>,
+  namesLines: boolean,
+): Html[] {
+  return titledTable(
+    'Warnings',
+    'list warnings',
+    [],
+    warnings.map((warning) => [warningHtml(warning, namesLines)]),
+  )
+}
+
+function untaxedHtml({ variantsUntaxed: count }: ImportResponse, isDryRun: boolean): Html | '' {
+  if (count === undefined) return ''
+  const list = html`<a href="/admin/products?untaxed=true">products with untaxed variants</a>`
+  return html`<p class="notice warning">
+    This file ${isDryRun ? 'makes' : 'made'} ${formatCount(count, 'variant')} untaxed. To change
+    that${isDryRun ? ' afterward' : ''}, open the ${list} and choose <strong>Charge tax</strong>.
+  </p>`
+}
+
 /** Renders what an import skips, what it does not keep, and what it changes. */
 export function reportHtml(shop: AppContext, report: ImportResponse, isDryRun: boolean): Html {
-  const { rejected, warnings = [], ignoredColumns = [], ignoredValues } = report
+  const { rejected, ignoredColumns = [], ignoredValues } = report
   const errorRows = rejected.slice(0, previewRowsMax).map(({ line, reason }) => [`Line ${line}`, reason])
-  const warningRows = warnings.map((warning) => [warningHtml(warning, isDryRun)])
   const columnRows = ignoredColumns.map((name) => [name, ignoredValues?.[name]?.toLocaleString('en') ?? ''])
-  return html`${titledTable('Errors', 'list mistakes', [], errorRows)}
-  ${titledTable('Warnings', 'list warnings', [], warningRows)}
+  return html`${untaxedHtml(report, isDryRun)} ${titledTable('Errors', 'list mistakes', [], errorRows)}
+  ${warningTable(report, isDryRun)}
   ${titledTable('Values that are not kept', 'list ignored', ['Column', 'Values'], columnRows)}
   ${differenceTable(shop, report)}`
 }

@@ -22,6 +22,8 @@ const plainNumber = /^(\d+)(?:\.(\d\d?))?$/
 const signedNumber = /^((?:[^\d.,]*\p{L}\.)?[^\d.,]*)([.,]?\d(?:[\d.,'’ ]*\d)?)(?:[.,][-–—]{0,2})?(\D*)$/u
 /** Digits in groups of three, or of two and three as in India. */
 const groupedDigits = /^(?:\d*|[1-9]\d{0,2}([.,'’ ])(?:\d{2,3}\1)*\d{3})$/
+/** The digits below the minor unit of a price that a program computed in binary, such as 12.340000000000002 or 19.989999771. */
+const floatingPointNoise = /^(?:0000|9999)\d\d/
 /** The Japanese and Korean code pages write their currency's sign with the byte of the backslash. */
 const currencySign = /^(?:[A-Z]{0,3}\p{Sc}|\\|kr|zł|kč|ft|lei|лв|руб|р|грн|rs|rp|rm|r|s?fr|tl|円|元|원)$/iu
 
@@ -98,8 +100,10 @@ export class NumberReader {
     }
     if (numeral.sign !== '' && numeral.sign !== code)
       warn('assumption', `Prices marked ${quote(numeral.sign)} were read as ${code}, without conversion.`)
-    const isRounded = rounds && /[^0]/.test(fraction.slice(digits))
-    if (isRounded) warn('shortened', `Prices were rounded to ${digits} decimal places.`)
+    const excess = fraction.slice(digits)
+    const isNoise = floatingPointNoise.test(excess)
+    const isRounded = (rounds || isNoise) && /[^0]/.test(excess)
+    if (isRounded && !isNoise) warn('shortened', `Prices were rounded to ${digits} decimal places.`)
     const parsed = parsePrice(`${whole}.${isRounded ? fraction.slice(0, digits) : fraction}`, digits)
     if (typeof parsed === 'string') return parsed
     const amount = parsed + (isRounded && Number(fraction[digits]) >= 5 ? 1 : 0)

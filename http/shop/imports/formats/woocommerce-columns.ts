@@ -94,9 +94,18 @@ function translateByOrder(header: Header): string[] {
   const weight = [name + 14, name + 15].find((at) =>
     [0, 1, 2, 3].every((step) => readUnit(titles[at + step])),
   )
-  const isComplete = weight !== undefined && /URL/i.test(titles[weight + 18] ?? '')
-  const isInOrder = header.find('ID') === 0 && (header.find(...translations.name.split('|')) ?? name) === name
-  if (!isComplete || !isInOrder) return names
+  if (weight === undefined) return names
+  // Any title may be translated, even "ID" and "URL". Those that are not must be in their places.
+  const own = titles.slice(0, weight + afterWeight.position + 1)
+  const isComplete = own.length > weight + afterWeight.position && !/[\d:]/.test(own.at(-1) ?? '')
+  const url = own.findIndex((title) => /URL/i.test(title))
+  const isAt = (field: Field, at: number): boolean =>
+    (header.find(...translations[field].split('|')) ?? at) === at
+  const isInOrder =
+    url === -1
+      ? isAt('regularPrice', weight + afterWeight.regularPrice) && isAt('position', own.length - 1)
+      : /URL/i.test(titles[weight + 18] ?? '')
+  if (!isComplete || !isInOrder || !isAt('id', 0) || !isAt('name', name)) return names
   const place = (start: number, distances: { readonly [field in Field]?: number }): void => {
     for (const [field, distance] of Object.entries(distances))
       names[start + distance] = translations[field as Field].split('|')[0] ?? ''

@@ -74,7 +74,10 @@ function readPrices(reading: WooReading, row: Row): Pick<VariantPatch, 'price' |
     return { price: regular, compareAtPrice: null }
   }
   if (row.isFilled(columns.saleEnd))
-    values.warn('unsupported', 'Sales have no end date in Souk. The sale price applies until you change it.')
+    values.warn(
+      'unsupported',
+      'The end dates of sales were not kept. The sale price applies until you set its last day.',
+    )
   return { price: sale, compareAtPrice: regular }
 }
 

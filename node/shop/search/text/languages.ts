@@ -118,6 +118,27 @@ const plurals = new Map<string, Endings>([
 const compounding = new Set('af da de et fi hu is lb nb nl nn no sv'.split(' '))
 const umlauts: { readonly [letters: string]: string } = { ae: 'ä', oe: 'ö', ue: 'ü' }
 
+/** The definite articles that are written as part of a noun, alone and after "and", "with" or "for": Arabic's and Hebrew's. */
+const attachedArticles = [
+  { script: /^\p{sc=Arabic}/u, articles: ['ال', 'وال', 'بال', 'لل'], nounLengthMin: 2 },
+  { script: /^\p{sc=Hebrew}/u, articles: ['ה'], nounLengthMin: 3 },
+]
+
+/** Returns a folded word with each other article, and without its own. The script decides, whatever the shop's language. */
+export function swapArticles(word: string): string[] {
+  const rules = attachedArticles.find(({ script }) => script.test(word))
+  if (rules === undefined) return []
+  const { articles, nounLengthMin } = rules
+  // The first letters may also belong to the noun, so the whole word is one candidate.
+  const nouns = ['', ...articles].flatMap((article) =>
+    word.startsWith(article) ? word.slice(article.length) : [],
+  )
+  return nouns
+    .filter(({ length }) => length >= nounLengthMin)
+    .flatMap((noun) => ['', ...articles].map((article) => article + noun))
+    .filter((form) => form !== word)
+}
+
 /** Returns the language subtag of a locale: `de` for `de-AT`. */
 export function toLanguageCode(locale: string): string {
   return locale.toLowerCase().replace(/-.*/, '')

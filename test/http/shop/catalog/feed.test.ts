@@ -175,6 +175,6 @@ test('the admin gives the URL, and warns of prices that Google would reject', as
   await configure(app.node)
   expect((await clerk.get('/admin/feed')).text).toContain(`https://shop.example${path}`)
   expect((await clerk.get('/admin/feed')).text).not.toContain('Google requires')
-  await configure(app.node, { country: 'DE', region: null })
-  expect((await clerk.get('/admin/feed')).text).toContain('Your prices exclude tax.')
+  await configure(app.node, { pricesIncludeTax: true })
+  expect((await clerk.get('/admin/feed')).text).toContain('Your prices include tax.')
 })

@@ -124,3 +124,53 @@ test('while the catalog keeps changing, the list of collections scans it only on
   expect(await page(app, '/collections')).toContain('shirt.jpg')
   expect(scans).toHaveBeenCalledTimes(3)
 })
+
+async function taggedShop(): Promise<TestNode> {
+  const { app } = await startShop()
+  const products = {
+    a: { tags: ['Sale', 'Red'], vendor: 'ACME' },
+    b: { tags: ['sale', 'Men’s Größe'], vendor: 'Acme' },
+    c: { tags: ['sale', 'SALE', 'red', 'Men’s Größe'], vendor: 'Acme' },
+    d: { tags: ['Red'] },
+  }
+  for (const [title, fields] of Object.entries(products))
+    await put(app, `products/${title}`, { ...shirt, title, vendor: '', ...fields })
+  await put(app, 'collections/sale', { title: 'Sale', filter: { tags: ['sale'] }, sort: 'title' })
+  return app
+}
+
+test('names that differ only in case are one filter value, with the most frequent spelling', async () => {
+  const app = await taggedShop()
+  expect(listCards(await page(app, '/collections/sale'))).toEqual(['a', 'b', 'c'])
+  expect(listCards(await page(app, '/products?tag=RED&vendor=acme'))).toEqual(['a', 'c'])
+  const { facets } = JSON.parse((await fetchFrom(app, '/api/products?facets=true')).text) as {
+    facets: object
+  }
+  expect(facets).toMatchObject({
+    vendor: [{ name: 'Acme', count: 3 }],
+    tag: [{ name: 'Red', count: 3 }, { name: expect.stringMatching(/^sale$/i), count: 3 }, { count: 2 }],
+  })
+})
+
+test('Shopify’s links to collections keep working', async () => {
+  const app = await taggedShop()
+  for (const [path, handles] of Object.entries({
+    'sale/red': 'ac',
+    'sale/mens-grosse?sort_by=manual': 'bc',
+    'sale/red+mens-grosse': 'c',
+    'sale/unknown': '',
+    'all/red': 'acd',
+  }))
+    expect([path, listCards(await page(app, `/collections/${path}`)).join('')]).toEqual([path, handles])
+  expect(await page(app, '/collections/sale/red')).toMatch(
+    /href="\/collections\/sale\/red\?vendor=.*href="\/collections\/sale"[^>]*>red ×/,
+  )
+  for (const [path, location] of Object.entries({
+    'sale/products/a?variant=1': '/products/a?variant=1',
+    'vendors?q=Acme': '/products?vendor=Acme',
+    'types?q=textiles': '/products?category=textiles',
+  }))
+    expect((await fetchFrom(app, `/collections/${path}`)).headers.get('location')).toBe(location)
+  for (const path of ['other/red', 'sale/a+b+c+d+e+f'])
+    expect((await fetchFrom(app, `/collections/${path}`)).status).toBe(404)
+})

@@ -152,3 +152,20 @@ test('WooCommerce’s export', async () => {
   expect([prices('cork-trivet'), prices('copper-ladle')]).toEqual([[750], [2_100]])
   expect([product('cork-trivet').status, product('copper-ladle').status]).toEqual(['active', 'draft'])
 })
+
+test.each(['Harici URL', 'Harici adres'])(
+  'WooCommerce’s Turkish export, with the title %s',
+  async (title) => {
+    const { load, app } = await startImportingShop()
+    expect(await load(read('woocommerce-turkish').replace('Harici URL', title))).toMatchObject({
+      created: 2,
+      rejected: [],
+    })
+    const variants = [...app.node.catalog.allProducts()].flatMap((product) => product.variants)
+    expect(variants).toMatchObject([
+      { price: { amount: 2_450 }, compareAtPrice: null },
+      { price: { amount: 3_500 }, compareAtPrice: { amount: 4_000 } },
+    ])
+    expect(await app.node.stock.getLevels([variants[0]!.id])).toMatchObject([{ level: { quantity: 4 } }])
+  },
+)

@@ -16,7 +16,10 @@ test.each([
   await load(hats)
   const { catalogVersion: _version, updatedAt: _at, variants, ...before } = product('hat')
   expect(await load(file)).toMatchObject({ updated: 1, variantsKept: 2 })
-  const repriced = variants.map((variant, at) => ({ ...variant, price: { amount: amounts[at] } }))
+  const repriced = variants.map(({ priorPrice: _prior, ...variant }, at) => ({
+    ...variant,
+    price: { amount: amounts[at] },
+  }))
   expect(product('hat')).toMatchObject({ ...before, variants: repriced })
 })
 
@@ -117,6 +120,7 @@ test('other formats are refused by name', async () => {
     Squarespace: 'Product ID [Non Editable],Title,SKU,Price,Sale Price\n',
     'Square export': 'Token,Item Name,Variation Name\n',
     Google: 'id\ttitle\tlink\timage_link\tprice\tsale_price\n',
+    Medusa: 'Product Id,Product Handle,Product Title,Variant SKU,Variant Price EUR\n',
     XLSX: 'PK\x03\x04....[Content_Types].xml',
     ZIP: 'PK\x03\x04....products_export_1.csv',
     'is JSON': '[{"title": "A"}]',
@@ -125,4 +129,14 @@ test('other formats are refused by name', async () => {
   for (const [name, file] of Object.entries(files))
     expect((await load(file)).detail).toMatch(new RegExp(`${name}.*Souk reads .*Shopify.*WooCommerce`))
   expect(app.node.catalog.version()).toBe(0)
+})
+
+test('a price that a program computed loses its noise, but a fraction of a cent is rejected', async () => {
+  const { load, prices } = await startImportingShop()
+  const cells = ['12.340000000000002', '12.339999999999998', '19.989999771118164', '12.3456', '12.3400001']
+  const report = await load(
+    `Handle,Title,Variant Price\n${cells.map((cell, at) => `p${at},P,${cell}\n`).join('')}`,
+  )
+  expect(['p0', 'p1', 'p2'].flatMap(prices)).toEqual([1_234, 1_234, 1_999])
+  expect([report.rejected.map(({ line }) => line), report.warnings]).toEqual([[5, 6], undefined])
 })

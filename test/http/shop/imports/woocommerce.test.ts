@@ -80,7 +80,7 @@ test('a sale price applies only between its dates', async () => {
   }))
   const report = await load(toCsv(...rows))
   expect(rows.flatMap(({ Name }) => prices(Name))).toEqual([550, 550, 1_000, 1_000, 1_000])
-  expect(listWarnings(report)).toMatch(/rounded.*\n.*no end date.* p1\n.*apply today.* p2,p3,p4/)
+  expect(listWarnings(report)).toMatch(/rounded.*\n.*end dates.* p1\n.*apply today.* p2,p3,p4/)
 })
 
 test('types, statuses and visibility', async () => {

@@ -4,6 +4,7 @@ import type { ProductFields } from '../../../../../node/shop/catalog/product.ts'
 import { variantTitle, type Variant } from '../../../../../node/shop/catalog/variant.ts'
 import type { VariantId } from '../../../../../node/util/ids.ts'
 import { formatAmount, type AmountFormat } from '../../../../core/ui/forms/numbers.ts'
+import { toLastDay } from '../../../../core/ui/i18n/days.ts'
 import type { Image } from '../../../images/admin/section.ts'
 import { formatMeasurement } from './measurement.ts'
 
@@ -32,6 +33,7 @@ const blankVariantTexts = {
   sku: '',
   price: '',
   compareAtPrice: '',
+  saleLastDay: '',
   image: '',
   barcode: '',
   weightGrams: '',
@@ -85,6 +87,7 @@ function toVariantDraft(
   variant: Variant,
   names: readonly string[],
   { locale, digits }: AmountFormat,
+  timeZone: string,
 ): VariantDraft {
   const { id, title, options, price, compareAtPrice } = variant
   return {
@@ -94,6 +97,7 @@ function toVariantDraft(
     sku: variant.sku ?? '',
     price: formatAmount(price.amount, locale, digits),
     compareAtPrice: compareAtPrice === null ? '' : formatAmount(compareAtPrice.amount, locale, digits),
+    saleLastDay: variant.saleEndsAt === null ? '' : toLastDay(variant.saleEndsAt, timeZone),
     image: variant.image ?? '',
     barcode: variant.barcode ?? '',
     weightGrams: String(variant.weightGrams ?? ''),
@@ -106,7 +110,7 @@ function toVariantDraft(
 }
 
 /** Returns the unedited form of a product, or the empty form for null. */
-export function toDraft(product: ProductFields | null, currency: AmountFormat): Draft {
+export function toDraft(product: ProductFields | null, currency: AmountFormat, timeZone: string): Draft {
   const view = { filter: '', page: 1 }
   if (product === null)
     return { texts: blankTexts, images: [], options: [], variants: [blankVariant], ...view }
@@ -117,7 +121,7 @@ export function toDraft(product: ProductFields | null, currency: AmountFormat): 
     texts: { title, description, vendor, category, tags, status, seoTitle, seoDescription, handle: '' },
     images,
     options: product.options.map(({ name, values }) => toOptionDraft(name, values)),
-    variants: product.variants.map((variant) => toVariantDraft(variant, names, currency)),
+    variants: product.variants.map((variant) => toVariantDraft(variant, names, currency, timeZone)),
     ...view,
   }
 }

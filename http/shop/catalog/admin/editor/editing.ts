@@ -39,18 +39,28 @@ export function parseVersion(text = ''): number {
 
 /** Returns the source of a form that edits `product`. */
 export function toSource(shop: AppContext, product: Product, version = product.catalogVersion): Source {
-  return { base: product, stored: toDraft(product, getAmountFormat(shop)), version, copyOf: null }
+  return {
+    base: product,
+    stored: toDraft(product, getAmountFormat(shop), shop.i18n.timeZone),
+    version,
+    copyOf: null,
+  }
 }
 
 /** Returns the source of a form for a new product. A duplicate starts as a draft, without SKUs and barcodes. */
 export function toNewSource(shop: AppContext, from: string | undefined): Source {
-  const currency = getAmountFormat(shop)
-  if (from === undefined) return { base: null, stored: toDraft(null, currency), version: null, copyOf: null }
+  const toStored = (base: ProductFields | null) => toDraft(base, getAmountFormat(shop), shop.i18n.timeZone)
+  if (from === undefined) return { base: null, stored: toStored(null), version: null, copyOf: null }
   const product = requireProduct(shop, parseHandle(from))
-  const variants = product.variants.map((variant) => ({ ...variant, sku: null, barcode: null }))
+  const variants = product.variants.map((variant) => ({
+    ...variant,
+    sku: null,
+    barcode: null,
+    priorPrice: undefined,
+  }))
   const title = `Copy of ${product.title}`.slice(0, 500).toWellFormed().trim()
   const base = { ...product, title, status: 'draft', variants } as const
-  return { base, stored: toDraft(base, currency), version: null, copyOf: product.handle }
+  return { base, stored: toStored(base), version: null, copyOf: product.handle }
 }
 
 /** Finds the version that a form was loaded from. If it is no longer retained, the current one stands in for it. */
@@ -85,7 +95,7 @@ export async function readEditing(visit: AdminVisit, handle: Handle | null): Pro
 /** Validates a form, and converts it to a patch. */
 export function validateEditing(shop: AppContext, { draft, errors, source }: Editing): PatchResult {
   if (hasErrors(errors)) return { errors }
-  return toPatch(draft, source.base && source.stored, getAmountFormat(shop))
+  return toPatch(shop, draft, source.base && source.stored, source.base)
 }
 
 /** Image copies change a product only every few seconds, so one retry is nearly always enough. */

@@ -8,20 +8,24 @@ import {
   variantSchema,
   variantTitle,
   variantsMax,
+  type Variant,
   type VariantPatch,
 } from '../../../../../node/shop/catalog/variant.ts'
 import { invalidRequest } from '../../../../../node/util/field-errors.ts'
 import type { Handle, VariantId } from '../../../../../node/util/ids.ts'
 import { priceAmountMax } from '../../../../../node/util/money.ts'
+import type { AppContext } from '../../../../core/context.ts'
 import { type Errors, hasErrors } from '../../../../core/ui/forms/fields.ts'
 import {
   formatAmount,
+  getAmountFormat,
   readAmount,
   readDecimal,
   type AmountFormat,
 } from '../../../../core/ui/forms/numbers.ts'
 import { markdownToHtml, tooComplex } from '../../../../core/ui/markdown.ts'
 import { productPatchBody } from '../../schemas.ts'
+import { readSaleEnd } from '../sale-end.ts'
 import { toCombinationKey, type Draft, type VariantDraft } from './draft.ts'
 import { readMeasurement } from './measurement.ts'
 import { optionLengthMax, tooManyVariants } from './option-edits.ts'
@@ -29,9 +33,11 @@ import type { Row } from './paging.ts'
 
 /** What a conversion reads, and the errors that it collects by input name. */
 type Conversion = {
+  readonly shop: AppContext
   readonly draft: Draft
   readonly stored: Draft | null
   readonly storedById: ReadonlyMap<VariantId | null, VariantDraft>
+  readonly baseById: ReadonlyMap<VariantId | null, Variant>
   readonly currency: AmountFormat
   readonly errors: { [name: string]: string }
 }
@@ -104,6 +110,21 @@ function convertAttributes({ currency, errors, storedById }: Conversion, [index,
   return patch as VariantPatch
 }
 
+/** Returns the end of a variant's sale, if the patch must name it. The form shows it beside the price, so a new price keeps it. */
+function convertSaleEnd(conversion: Conversion, [index, variant]: Row, patch: VariantPatch): VariantPatch {
+  const { shop, errors, storedById, baseById } = conversion
+  const base = baseById.get(variant.id)
+  if (variant.saleLastDay === (storedById.get(variant.id)?.saleLastDay ?? ''))
+    return patch.price && base?.saleEndsAt ? { saleEndsAt: base.saleEndsAt } : {}
+  const end = readSaleEnd(shop, variant.saleLastDay)
+  const { price, compareAtPrice } = { ...base, ...patch }
+  if ('error' in end) errors[`saleLastDay.${index}`] = end.error
+  else if (end.endsAt === null || (compareAtPrice?.amount ?? 0) > (price?.amount ?? 0))
+    return { saleEndsAt: end.endsAt }
+  else errors[`compareAtPrice.${index}`] ??= 'Enter the price after the sale. It must be above the price.'
+  return {}
+}
+
 function toOptionValues({ options }: Draft, { values }: VariantDraft): [string, string][] {
   return options.flatMap(({ name }, column): [string, string][] => {
     const value = values[column] ?? null
@@ -116,6 +137,7 @@ function convertVariant(conversion: Conversion, row: Row): VariantPatch {
   const [index, variant] = row
   const before = storedById.get(variant.id)
   const patch = convertAttributes(conversion, row)
+  Object.assign(patch, convertSaleEnd(conversion, row, patch))
   if (variant.id !== null) patch.id = variant.id
   const entries = toOptionValues(draft, variant)
   const earlier = stored === null || before === undefined ? null : toOptionValues(stored, before)
@@ -168,12 +190,19 @@ function convertOptions({ draft, stored, errors }: Conversion): ProductFields['o
 }
 
 /**
- * Converts a draft without pending option edits to a patch of the `stored` draft, which is null for a new product. Only
+ * Converts a draft without pending option edits to a patch of `base` and its `stored` draft, which are null for a new product. Only
  * edited inputs are validated and converted, so everything else stays exactly as it is.
  */
-export function toPatch(draft: Draft, stored: Draft | null, currency: AmountFormat): PatchResult {
+export function toPatch(
+  shop: AppContext,
+  draft: Draft,
+  stored: Draft | null,
+  base: ProductFields | null,
+): PatchResult {
   const storedById = new Map(stored?.variants.map((variant) => [variant.id, variant]))
-  const conversion: Conversion = { draft, stored, storedById, currency, errors: {} }
+  const baseById = new Map(base?.variants.map((variant) => [variant.id, variant]))
+  const currency = getAmountFormat(shop)
+  const conversion: Conversion = { shop, draft, stored, storedById, baseById, currency, errors: {} }
   const { errors } = conversion
   const rows = [...draft.variants.entries()].filter(([, { remove }]) => remove === '')
   const fields = {

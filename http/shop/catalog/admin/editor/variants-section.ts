@@ -1,4 +1,5 @@
 import { html } from 'hono/html'
+import { exceedsPriorPrice } from '../../../../../node/shop/catalog/sales.ts'
 import { variantsMax } from '../../../../../node/shop/catalog/variant.ts'
 import { formatCount } from '../../../../../node/util/format-count.ts'
 import { priceAmountMax } from '../../../../../node/util/money.ts'
@@ -11,9 +12,15 @@ import {
   disclosure,
   fieldError,
 } from '../../../../core/ui/forms/fields.ts'
-import { readAmount, type AmountFormat, getAmountFormat } from '../../../../core/ui/forms/numbers.ts'
+import {
+  readAmount,
+  type AmountFormat,
+  formatMoney,
+  getAmountFormat,
+} from '../../../../core/ui/forms/numbers.ts'
 import { productImage } from '../../../../core/ui/image.ts'
 import type { Html } from '../../../../core/ui/layouts/layout.ts'
+import { needsPriorPrice } from '../../shown-prices.ts'
 import { formatUnitPrice } from '../../storefront/price-notes.ts'
 import { listTaxClassChoices } from '../tax-classes.ts'
 import { checked, nameVariant, type Draft, type VariantDraft, type VariantTexts } from './draft.ts'
@@ -74,10 +81,26 @@ function checkbox([index, variant]: Row, name: keyof VariantTexts, label: string
   return checkable('checkbox', `${name}.${index}`, [checked, label], variant[name] !== '')
 }
 
-function getCompareAtHint({ price, compareAtPrice }: VariantDraft, { locale, digits }: AmountFormat): string {
+/** Says why shoppers don't see the saved compare-at price, unless they do or it is being edited. */
+function explainPriorPrice({ shop, source }: List, { id, price, compareAtPrice }: VariantDraft): string {
+  const index = source.stored.variants.findIndex((stored) => stored.id === id)
+  const [stored, variant] = [source.stored.variants[index], source.base?.variants[index]]
+  if (variant === undefined || stored?.price !== price || stored.compareAtPrice !== compareAtPrice) return ''
+  if (!needsPriorPrice(shop.node) || !exceedsPriorPrice(variant)) return ''
+  if (variant.priorPrice === undefined)
+    return 'Not shown: EU law requires that you offered it at a higher price before.'
+  const { amount } = variant.priorPrice
+  const reason = 'the lowest price in the 30 days before the reduction (EU law).'
+  return amount > variant.price.amount
+    ? `Shown as ${formatMoney(shop, amount)}, ${reason}`
+    : `Not shown: ${formatMoney(shop, amount)} was ${reason}`
+}
+
+function getCompareAtHint(variant: VariantDraft, list: List): string {
+  const [{ price, compareAtPrice }, { locale, digits }] = [variant, list.currency]
   const [now, former] = [readAmount(price, locale, digits), readAmount(compareAtPrice, locale, digits)]
   const isHidden = typeof now === 'number' && typeof former === 'number' && former <= now
-  return isHidden ? 'Shown only if above the price.' : ''
+  return isHidden ? 'Shown only if above the price.' : explainPriorPrice(list, variant)
 }
 
 function getUnitPriceHint(variant: VariantDraft, { currency, shop }: List): string {
@@ -98,6 +121,10 @@ function detailsHtml(list: List, row: Row, isOnly: boolean): Html {
     }),
   )
   const fields = [
+    text('saleLastDay', 'Last day of the sale', {
+      type: 'date',
+      hint: 'After it, the compare-at price becomes the price.',
+    }),
     ...values,
     isOnly && variant.image === '' ? '' : imageField(list, row),
     text('barcode', 'Barcode'),
@@ -121,13 +148,18 @@ function detailsHtml(list: List, row: Row, isOnly: boolean): Html {
     <div class="checks">${boxes}</div>`
 }
 
-function needsDetails({ errors, draft }: List, [index, { id, values, remove }]: Row): boolean {
+function needsDetails({ errors, draft }: List, [index, { id, values, remove, saleLastDay }]: Row): boolean {
   const inputs = ['name', 'image', 'barcode', 'weightGrams', 'quantity', 'reference', 'taxClass'].map(
     (name) => `${name}.${index}`,
   )
   const valueInputs = draft.options.map((_, column) => `value.${index}.${column}`)
   const isBlank = id === null && values.every((value) => value === null)
-  return isBlank || remove !== '' || [...inputs, ...valueInputs].some((name) => name in errors)
+  return (
+    isBlank ||
+    remove !== '' ||
+    saleLastDay !== '' ||
+    [...inputs, ...valueInputs].some((name) => name in errors)
+  )
 }
 
 function rowHtml(list: List, row: Row): Html {
@@ -139,7 +171,7 @@ function rowHtml(list: List, row: Row): Html {
   const amount = { inputMode: 'decimal', attributes: html`class="amount"` } as const
   const main = [
     text('price', `Price in ${currency.code}`, { ...amount, hint: getUnitPriceHint(variant, list) }),
-    text('compareAtPrice', 'Compare-at price', { ...amount, hint: getCompareAtHint(variant, currency) }),
+    text('compareAtPrice', 'Compare-at price', { ...amount, hint: getCompareAtHint(variant, list) }),
     text('sku', 'SKU', { hint: skuCount < 2 ? '' : `Used by ${formatCount(skuCount, 'variant')}.` }),
   ]
   const details = detailsHtml(list, row, isOnly)

@@ -1,0 +1,27 @@
+/** The end of a sale as staff enter and read it. */
+
+import { z } from 'zod'
+import type { AppContext } from '../../../core/context.ts'
+import { toLastInstant, toStartOfDay } from '../../../core/ui/i18n/days.ts'
+import type { I18n } from '../../../core/ui/i18n/messages.ts'
+
+const daySchema = z.iso.date().startsWith('2')
+
+/** Returns when a sale ends that lasts through `lastDay` in the shop's time zone. An empty day means never. */
+export function readSaleEnd(
+  { i18n, node }: AppContext,
+  lastDay: string,
+): { readonly endsAt: string | null } | { readonly error: string } {
+  if (lastDay === '') return { endsAt: null }
+  if (!daySchema.safeParse(lastDay).success)
+    return { error: 'Enter the last day as a date, such as 2027-01-31.' }
+  const endsAt = toStartOfDay(lastDay, i18n.timeZone, 1)
+  return Date.parse(endsAt) > node.clusterTime.calendarMs()
+    ? { endsAt }
+    : { error: 'The last day of the sale has passed.' }
+}
+
+/** Formats the last minute of a sale, which is clearer than midnight. */
+export function formatSaleEnd(i18n: I18n, endsAt: string): string {
+  return i18n.time(toLastInstant(endsAt))
+}

@@ -1,0 +1,117 @@
+/** The prices that shoppers see, which the law may make differ from those that staff enter (Directive 98/6/EC, articles 2 and 6a). */
+
+import type { CartItemView, CartView } from '../../../node/shop/carts/cart.ts'
+import type { Product } from '../../../node/shop/catalog/product.ts'
+import { exceedsPriorPrice } from '../../../node/shop/catalog/sales.ts'
+import type { Variant } from '../../../node/shop/catalog/variant.ts'
+import { parsePercent, scale, wholePercent } from '../../../node/shop/quotes/rounding.ts'
+import type { ProductFacets, ProductQuery } from '../../../node/shop/search/product-query.ts'
+import { isInEuropeanUnion } from '../../../node/util/european-union.ts'
+import type { Money } from '../../../node/util/money.ts'
+import type { AppContext, SharedContext } from '../../core/context.ts'
+
+type Node = SharedContext['node']
+
+/** Returns whether a struck-through price may not exceed the lowest price of the 30 days before the reduction. */
+export function needsPriorPrice(node: Node): boolean {
+  return isInEuropeanUnion(node.quotes.settings().value.country)
+}
+
+/** Lowers or clears the compare-at prices that the shop may not show. Returns `product` itself if there are none. */
+export function limitToPriorPrices(node: Node, product: Product): Product {
+  if (!product.variants.some(exceedsPriorPrice) || !needsPriorPrice(node)) return product
+  const variants = product.variants.map((variant) => {
+    const { price, priorPrice = price } = variant
+    const compareAtPrice = priorPrice.amount > price.amount ? priorPrice : null
+    return exceedsPriorPrice(variant) ? { ...variant, compareAtPrice } : variant
+  })
+  return { ...product, variants }
+}
+
+/** Returns whether shoppers and Google expect prices without tax in a country. */
+export function expectsNetPrices(country: string | null): boolean {
+  return country === 'US' || country === 'CA'
+}
+
+/** Returns whether the shop enters prices without tax, but must show them with it. */
+export function addsTax(node: Node): boolean {
+  const { country, pricesIncludeTax } = node.quotes.settings().value
+  return !pricesIncludeTax && country !== null && !expectsNetPrices(country)
+}
+
+/** Returns the percentage that the storefront adds to a variant's prices. */
+export function findAddedRate(
+  node: Node,
+  { taxable, taxClass }: Pick<Variant, 'taxable' | 'taxClass'>,
+): string {
+  return taxable && addsTax(node) ? node.quotes.homeTaxRate(taxClass) : '0'
+}
+
+/** Returns an amount with tax, rounded as in an order of only this amount. `rate` is a percentage. */
+export function addTax(amount: number, rate: string): number {
+  return amount + scale(amount, parsePercent(rate), wholePercent)
+}
+
+/** Returns the highest amount that is at most `gross` with tax. `gross` must not be negative. */
+export function removeTax(gross: number, rate: string): number {
+  const nearest = scale(gross, wholePercent, wholePercent + parsePercent(rate))
+  return addTax(nearest, rate) > gross ? nearest - 1 : nearest
+}
+
+/** Returns a product with the prices that pages, structured data and the feed show. Convert a product only once. */
+export function toShownProduct(node: Node, stored: Product): Product {
+  const product = limitToPriorPrices(node, stored)
+  if (!addsTax(node)) return product
+  const variants = product.variants.map((variant) => {
+    const rate = findAddedRate(node, variant)
+    const toGross = ({ amount, currency }: Money): Money => ({ amount: addTax(amount, rate), currency })
+    const { price, compareAtPrice, priorPrice } = variant
+    return {
+      ...variant,
+      price: toGross(price),
+      compareAtPrice: compareAtPrice && toGross(compareAtPrice),
+      priorPrice: priorPrice && toGross(priorPrice),
+    }
+  })
+  return { ...product, variants }
+}
+
+/** Returns a cart's items with the prices that their products' pages show. */
+export function toShownItems(node: AppContext['node'], cart: CartView): readonly CartItemView[] {
+  if (!addsTax(node)) return cart.items
+  const { lines } = node.quotes.estimate(cart).quote
+  return cart.items.map((item, index) => {
+    const toGross = (amount: number): number => addTax(amount, lines[index]!.rate)
+    const { unitPrice, lineTotal, previousPrice } = item
+    const previous = previousPrice === undefined ? {} : { previousPrice: toGross(previousPrice) }
+    return { ...item, unitPrice: toGross(unitPrice), lineTotal: toGross(lineTotal), ...previous }
+  })
+}
+
+/** The search knows only entered prices, so its bounds are converted at this class's rate. */
+const standardGoods = { taxable: true, taxClass: null }
+
+/** Converts the bounds of a shopper's price filter to entered prices. */
+export function toEnteredBounds(
+  node: Node,
+  { minPrice, maxPrice }: { readonly [bound in 'minPrice' | 'maxPrice']?: number | undefined },
+): Pick<ProductQuery, 'minPrice' | 'maxPrice'> {
+  const rate = findAddedRate(node, standardGoods)
+  return {
+    ...(minPrice !== undefined && minPrice > 0 && { minPrice: removeTax(minPrice - 1, rate) + 1 }),
+    ...(maxPrice !== undefined && { maxPrice: removeTax(maxPrice, rate) }),
+  }
+}
+
+/** Converts the price bands of facets to shown prices. `toEnteredBounds` reverses it. */
+export function toShownFacets(node: Node, facets: ProductFacets): ProductFacets {
+  if (facets.price === null || !addsTax(node)) return facets
+  const toGross = (amount: number): number => addTax(amount, findAddedRate(node, standardGoods))
+  const { min, max, bands } = facets.price
+  const shown = bands.map((band) => ({
+    ...band,
+    minPrice: toGross(band.minPrice),
+    maxPrice: toGross(band.maxPrice),
+  }))
+  return { ...facets, price: { min: toGross(min), max: toGross(max), bands: shown } }
+}

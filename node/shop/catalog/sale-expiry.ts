@@ -1,0 +1,35 @@
+import { getTrustedMs } from '../../core/log/calendar.ts'
+import type { Core } from '../../core/wiring.ts'
+import { isSoukError } from '../../util/errors.ts'
+import { repeatingTask } from '../../util/timing.ts'
+import type { CatalogService } from './catalog.ts'
+import type { CatalogRows } from './rows.ts'
+
+const pollIntervalMs = 1_000
+/** The products of one log entry, as in an import. */
+const batchLimits = { countMax: 100, sizeBytesMax: 256 * 1024 }
+/** The author that the history names. */
+const author = 'End of sale'
+
+/**
+ * While this node is the primary, sends an empty change for each product whose sale is due. The state machine ends the sale from
+ * the product as it then is, so a change that is late or repeated does no harm.
+ */
+export function endDueSales(context: Core<CatalogRows>, catalog: CatalogService): void {
+  const { clusterTime, log, shop } = context
+  const endDue = async (): Promise<void> => {
+    while (log.isPrimary()) {
+      const due = shop.products.listDueSales(getTrustedMs(clusterTime), batchLimits)
+      if (due.length === 0) return
+      const changes = due.map((handle) => ({ op: 'merge', handle, fields: {}, ifMatch: '*' }) as const)
+      const { outcomes } = await catalog.change(changes, author)
+      if (!outcomes.some(({ outcome }) => outcome === 'updated')) return
+    }
+  }
+  const poll = (): Promise<void> =>
+    endDue().catch((error: unknown) => {
+      // The next poll repeats a command that failed for lack of a primary or of disk space.
+      if (!isSoukError(error)) throw error
+    })
+  repeatingTask(context, pollIntervalMs, poll, 'failed to end sales; retrying')
+}

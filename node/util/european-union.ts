@@ -1,0 +1,8 @@
+/** The member states of the European Union, as ISO 3166-1 alpha-2 codes. */
+export const memberStates: readonly string[] =
+  'AT BE BG CY CZ DE DK EE ES FI FR GR HR HU IE IT LT LU LV MT NL PL PT RO SE SI SK'.split(' ')
+
+/** Returns whether a country is a member state of the European Union. */
+export function isInEuropeanUnion(country: string | null): boolean {
+  return country !== null && memberStates.includes(country)
+}

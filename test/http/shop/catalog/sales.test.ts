@@ -1,0 +1,223 @@
+/** Sales and shown prices: what staff enter, and what pages, structured data, the feed, the cart and the API show. */
+
+import fc from 'fast-check'
+import { expect, test, vi } from 'vitest'
+import { roundToEnding } from '../../../../http/shop/catalog/bulk.ts'
+import { addTax, removeTax } from '../../../../http/shop/catalog/shown-prices.ts'
+import type { CheckoutSettings } from '../../../../node/shop/quotes/checkout-settings.ts'
+import { configure, taxRate } from '../../../fixtures/checkout.ts'
+import { asAdmin, fetchFrom, guest, startShop } from '../../../fixtures/shop.ts'
+import { AdminClient, readFormFields } from '../../admin-client.ts'
+
+const usd = (amount: number) => ({ amount, currency: 'USD' })
+const taxRates = [taxRate('DE', '19'), taxRate('DE', '7', { taxClass: 'Reduced' })]
+const german = {
+  country: 'DE',
+  region: null,
+  timeZone: 'Europe/Berlin',
+  pricesIncludeTax: true,
+  shippingRates: [],
+  taxRates,
+}
+const editor = '/admin/products/lamp'
+
+async function setUp(settings: Partial<CheckoutSettings> = {}) {
+  const { app } = await startShop()
+  await configure(app.node, { ...german, ...settings })
+  const clerk = await AdminClient.at(app)
+  const put = (variant: object, handle = 'lamp') => {
+    const json = { title: handle, variants: [{ sku: handle.toUpperCase(), ...variant }] }
+    return fetchFrom(app, `/api/admin/products/${handle}`, { method: 'PUT', headers: asAdmin, json })
+  }
+  const bulk = async (change: object, query = '') => {
+    const json = { handles: ['lamp'], change, catalogVersion: app.node.catalog.version() }
+    return (await fetchFrom(app, `/api/admin/products/bulk${query}`, { headers: asAdmin, json })).json
+  }
+  const read = async (path: string) => (await clerk.get(path)).text.replace(/\s+/g, ' ')
+  const stored = async () =>
+    (await fetchFrom(app, '/api/admin/products/lamp', { headers: asAdmin })).json['variants']?.[0]
+  /** Returns the price and the struck-through one, after checking that all places agree on them. */
+  const shown = async () => {
+    const find = (text: string, pattern: RegExp) => Array.from(text.matchAll(pattern), ([, price]) => price)
+    const visible = (text: string) =>
+      find(/class="(?:card-)?price".*?<(?:small|\/p)/.exec(text)?.[0] ?? '', /\$([\d.]+)/g)
+    const page = await read('/products/lamp')
+    const prices = visible(page)
+    expect(visible(await read('/products?q=lamp'))).toEqual(prices)
+    expect(find(page, /"price":"([\d.]+)"/g)).toEqual(prices)
+    const item = /<g:title>lamp<.*?<\/item>/.exec(await read('/feeds/google.xml'))?.[0] ?? ''
+    expect(find(item, /price>([\d.]+) USD/g).reverse()).toEqual(prices)
+    expect(await read('/suggestions?q=lamp')).toContain(`$${prices[0]}`)
+    return prices
+  }
+  return { app, clerk, put, bulk, read, stored, shown }
+}
+
+test('a sale ends by itself, everywhere', async () => {
+  const { app, put, bulk, read, shown } = await setUp()
+  await put({ price: usd(9_900) })
+  const start = (inMs: number) => {
+    const endsAt = new Date(app.node.clusterTime.calendarMs() + inMs).toISOString()
+    return bulk({ kind: 'sale-start', percent: 20, priceEnding: 99, endsAt })
+  }
+  const orderTotal = async () => {
+    const { token } = await guest(app)
+    const cart = await fetchFrom(app, '/api/cart/items', { token, json: { sku: 'LAMP', quantity: 2 } })
+    const contact = {
+      name: 'Ada',
+      email: 'ada@example.org',
+      address: 'Weg 1',
+      city: 'Berlin',
+      postalCode: '10115',
+      country: 'DE',
+    }
+    const request = { token, headers: { 'idempotency-key': 'k' }, json: { hash: cart.json['hash'], contact } }
+    const { json } = await fetchFrom(app, '/api/orders', request)
+    return json['total']?.['amount'] ?? json
+  }
+  expect((await start(-1))['errors']).toMatchObject([{ path: 'change.endsAt' }])
+  expect((await bulk({ kind: 'sale-start', percent: 20, priceEnding: 100 }))['errors']).toMatchObject([
+    { path: 'change.priceEnding' },
+  ])
+  await start(86_400_000)
+  expect([await shown(), await orderTotal()]).toEqual([['78.99', '99.00'], 2 * 7_899])
+  expect(await read('/products/lamp')).toMatch(/"priceValidUntil":"\d{4}-/)
+  expect(await read('/products/lamp')).toContain('before the reduction: $99.00. Sale ends ')
+  expect(await read('/feeds/google.xml')).toMatch(/effective_date>[\dT:-]{16}Z\/[\dT:-]{16}Z</)
+  await start(5_000)
+  await vi.waitFor(async () => expect(await shown()).toEqual(['99.00']), { timeout: 10_000 })
+  expect(await orderTotal()).toBe(2 * 9_900)
+})
+
+test.each([
+  [7_920, 99, 7_899],
+  [7_999, 99, 7_999],
+  [7_920, 0, 7_900],
+  [196, 99, 196],
+  [80, 99, 80],
+  [0, 95, 0],
+])('%i rounded to the ending %i is %i', (amount, ending, expected) => {
+  expect(roundToEnding(amount, ending, 100)).toBe(expected)
+})
+
+test('in the EU, shoppers see at most the lowest price of 30 days, and staff see why', async () => {
+  const { app, put, bulk, read, stored, shown } = await setUp()
+  const readApi = async () => {
+    const [one, list] = [await fetchFrom(app, '/api/products/lamp'), await fetchFrom(app, '/api/products')]
+    expect(list.json['items']).toEqual([one.json])
+    return [one.json['variants']?.[0]?.['compareAtPrice']?.['amount'], one.headers.get('etag')]
+  }
+  await put({ price: usd(9_000), compareAtPrice: usd(20_000) })
+  expect(await shown()).toEqual(['90.00'])
+  expect(await read(editor)).toContain('Not shown: EU law')
+  await put({ price: usd(12_000) })
+  const sale = { kind: 'sale-start', percent: 30 }
+  const warnings = [{ code: 'prior-price', count: 1, products: [{ handle: 'lamp' }] }]
+  expect(await bulk(sale, '?dryRun=true')).toMatchObject({ warnings })
+  expect(await bulk(sale)).toMatchObject({ warnings })
+  expect(await shown()).toEqual(['84.00', '90.00'])
+  expect(await stored()).toMatchObject({
+    compareAtPrice: usd(12_000),
+    priorPrice: { amount: 9_000, digits: 2 },
+  })
+  expect(await read(editor)).toContain('Shown as $90.00, the lowest price in the 30 days')
+  expect(await read('/admin/products')).toContain('30-day rule')
+  const [limited, etag] = await readApi()
+  expect(limited).toBe(9_000)
+  await configure(app.node, { ...german, country: 'CH', taxRates: [taxRate('CH', '8.1')] })
+  await vi.waitFor(async () => expect(await shown()).toEqual(['84.00', '120.00']))
+  expect(await readApi()).toEqual([12_000, expect.not.stringContaining(String(etag))])
+  expect(await bulk({ ...sale, percent: 40 })).not.toHaveProperty('warnings')
+})
+
+test('an import is trusted for the products that it creates, and says so', async () => {
+  const { app, shown } = await setUp()
+  const load = async (prices: string) => {
+    const body = `Handle,Title,Variant Price,Variant Compare At Price\nlamp,lamp,${prices}\n`
+    return (await fetchFrom(app, '/api/admin/import', { headers: asAdmin, type: 'text/csv', body })).json[
+      'warnings'
+    ]
+  }
+  expect([await load('35,40'), await shown()]).toMatchObject([[{ code: 'assumption' }], ['35.00', '40.00']])
+  expect([await load('35,40'), await shown()]).toEqual([undefined, ['35.00', '40.00']])
+  expect([await load('30,60'), await shown()]).toMatchObject([[{ code: 'prior-price' }], ['30.00', '35.00']])
+})
+
+test('the admin sets the last day in the shop’s time zone, and a new price in the editor keeps it', async () => {
+  const { app, clerk, put, read, stored } = await setUp()
+  await put({ price: usd(10_000) })
+  const save = async (fields: { [name: string]: string }) =>
+    await clerk.post(editor, { ...readFormFields((await clerk.get(editor)).text, 'product-edit'), ...fields })
+  expect((await save({ 'saleLastDay.0': '2099-01-31' })).text).toContain('id="error-compareAtPrice-0"')
+  const form = { action: 'sale-start', value: '15', ending: '95', lastDay: '2099-07-31' }
+  expect((await clerk.post('/admin/bulk', { ...form, lastDay: '2020-01-01' })).status).toBe(400)
+  await clerk.post('/admin/bulk', { ...form, version: String(app.node.catalog.version()), key: 'k' })
+  expect(await stored()).toMatchObject({ price: usd(8_495), saleEndsAt: '2099-07-31T22:00:00.000Z' })
+  expect(await read('/admin/products')).toMatch(/On sale until [^<]*31[^<]*11:59/)
+  await save({ 'price.0': '80' })
+  expect(await stored()).toMatchObject({ price: usd(8_000), saleEndsAt: '2099-07-31T22:00:00.000Z' })
+  for (const day of ['2020-01-01', 'soon'])
+    expect((await save({ 'saleLastDay.0': day })).text).toContain('id="error-saleLastDay-0"')
+  await save({ 'saleLastDay.0': '' })
+  expect(await stored()).toMatchObject({ price: usd(8_000), saleEndsAt: null })
+})
+
+test('a German shop that enters net prices shows gross ones', async () => {
+  const { app, clerk, put, bulk, read, shown } = await setUp({ pricesIncludeTax: false })
+  const unitPriceMeasurement = {
+    quantityValue: 500,
+    quantityUnit: 'g',
+    referenceValue: 1,
+    referenceUnit: 'kg',
+  }
+  await put({ price: usd(1_000), taxClass: 'Reduced', unitPriceMeasurement }, 'book')
+  await put({ price: usd(500), taxable: false }, 'stamp')
+  await put({ price: usd(1_000) })
+  expect(await shown()).toEqual(['11.90'])
+  expect(await read('/products')).toMatch(/\$10\.70.*\$21\.40\/kg.*incl\. tax.*\$11\.90.*\$5\.00/)
+  expect(await read('/products/lamp')).toContain('Tax included.')
+  for (const [range, isFound] of [
+    ['from=11.90&to=11.90', true],
+    ['to=11.89', false],
+    ['from=11.91', false],
+  ] as const)
+    expect((await read(`/products?q=lamp&${range}`)).includes('class="card"')).toBe(isFound)
+  await clerk.post('/cart/items', { key: 'the-key-of-the-form', sku: 'LAMP', quantity: '2' })
+  expect(await read('/cart')).toMatch(/\$11\.90 each with tax, \$10\.00 without.*id="total">\$23\.80/)
+  await bulk({ kind: 'sale-start', percent: 10, priceEnding: 0 })
+  expect(await shown()).toEqual(['10.00', '11.90'])
+  await configure(app.node)
+  await vi.waitFor(async () => expect(await shown()).toEqual(['8.40', '10.00']))
+})
+
+test('removeTax returns the highest amount that stays within a gross one', () => {
+  fc.assert(
+    fc.property(fc.nat(1_000_000_000), fc.constantFrom('0', '7', '8.875', '19', '100'), (gross, rate) => {
+      const net = removeTax(gross, rate)
+      return addTax(net, rate) <= gross && addTax(net + 1, rate) > gross
+    }),
+  )
+})
+
+test('an import counts the variants that it makes untaxed, and a bulk action taxes them', async () => {
+  const { app, clerk, put, read } = await setUp()
+  await put({ price: usd(100) })
+  await put({ price: usd(100) }, 'mug')
+  const body =
+    'Handle,Title,Option1 Name,Option1 Value,Variant Price,Variant Taxable\nhat,Hat,Size,S,1,FALSE\nhat,,,M,1,FALSE\nhat,,,L,1,TRUE\nlamp,lamp,,,1,FALSE\n'
+  const load = async (query: string) =>
+    (await fetchFrom(app, `/api/admin/import${query}`, { headers: asAdmin, type: 'text/csv', body })).json[
+      'variantsUntaxed'
+    ]
+  expect([await load('?dryRun=true'), await load(''), await load('')]).toEqual([3, 3, undefined])
+  const countUntaxed = async () =>
+    (await fetchFrom(app, '/api/admin/products?untaxed=true', { headers: asAdmin })).json['total']
+  expect(await countUntaxed()).toBe(2)
+  const form = {
+    ...readFormFields(await read('/admin/products?untaxed=true'), 'selectable'),
+    action: 'taxable',
+  }
+  expect((await clerk.post('/admin/bulk', form)).text).toContain('2 products to update.')
+  await clerk.post('/admin/bulk', { ...form, version: String(app.node.catalog.version()), key: 'k' })
+  expect(await countUntaxed()).toBe(0)
+})

@@ -1,0 +1,156 @@
+/** The end of a sale, and the prior price. */
+
+import fc from 'fast-check'
+import { describe, expect, test } from 'vitest'
+import { applyVersion } from '../../../../node/shop/catalog/apply-broadcast.ts'
+import type { ProductChange, ProductStatus } from '../../../../node/shop/catalog/product.ts'
+import { addPastPrice } from '../../../../node/shop/catalog/sales.ts'
+import { pastPricesMax, type PriceHistory, type VariantPatch } from '../../../../node/shop/catalog/variant.ts'
+import { dayMs } from '../../../../node/util/durations.ts'
+import { restoredCluster, takeBackup } from '../../../fixtures/backups.ts'
+import { startCluster, type SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
+import { createStateMachine, handle, merge, variantId } from '../../../fixtures/stores.ts'
+
+const usd = (amount: number) => ({ amount, currency: 'USD' })
+const prices = (price: number, compareAt?: number): VariantPatch => ({
+  price: usd(price),
+  compareAtPrice: compareAt === undefined ? null : usd(compareAt),
+})
+const change = (patch: VariantPatch, status?: ProductStatus): ProductChange =>
+  merge('lamp', { title: 'Lamp', variants: [{ id: variantId('L'), ...patch }], ...(status && { status }) })
+
+function setUp() {
+  const machine = createStateMachine()
+  const read = () => machine.shop.products.get(handle('lamp'))!.variants[0]!
+  const set = (day: number, patch: VariantPatch, status?: ProductStatus) => {
+    machine.extraTimeMs = day * dayMs
+    return machine.change(change(patch, status))
+  }
+  return { machine, read, set }
+}
+
+describe('the prior price', () => {
+  type Step = [day: number, patch: VariantPatch, status?: ProductStatus]
+  // prettier-ignore
+  const cases: [string, number | undefined, ...Step[]][] = [
+    ['a plain sale', 100, [0, prices(100)], [1, prices(80, 100)]],
+    ['a price raised before the sale', 90, [0, prices(90)], [40, prices(120)], [69, prices(80, 120)]],
+    ['a price raised over 30 days before', 120, [0, prices(90)], [40, prices(120)], [71, prices(80, 120)]],
+    ['a sale that has run for long', 90, [0, prices(90)], [1, prices(120)], [2, prices(80, 120)], [99, { sku: null }]],
+    ['a higher compare-at price during the sale', 100, [0, prices(100)], [1, prices(80, 100)], [50, prices(80, 150)]],
+    ['a further reduction', 80, [0, prices(100)], [1, prices(80, 100)], [9, prices(70, 100)]],
+    ['a second sale', 70, [0, prices(100)], [1, prices(70, 100)], [9, prices(100)], [20, prices(80, 100)]],
+    ['a compare-at price added at once', 100, [0, prices(100)], [5, prices(80)], [5.5, prices(80, 100)]],
+    ['a compare-at price added later', 80, [0, prices(100)], [5, prices(80)], [7, prices(80, 100)]],
+    ['a compare-at price alone', undefined, [0, prices(80)], [5, prices(80, 100)]],
+    ['a new product', undefined, [0, prices(80, 100)]],
+    ['a price that only a draft had', undefined, [0, prices(100), 'draft'], [1, prices(80, 100), 'active']],
+    ['a typo in a draft', 100, [0, prices(1), 'draft'], [1, prices(100), 'active'], [2, prices(80, 100)]],
+    ['a price raised in a draft', 50, [0, prices(50)], [1, {}, 'draft'], [2, prices(100), 'active'], [3, prices(80, 100)]],
+    ['an interrupted sale', 100, [0, prices(100)], [1, prices(80, 100)], [2, {}, 'draft'], [3, {}, 'active']],
+    ['an ended sale', undefined, [0, prices(100)], [1, prices(80, 100)], [2, prices(100)]],
+  ]
+  test.each(cases)('of %s is %s', (_name, expected, ...steps) => {
+    const { read, set } = setUp()
+    for (const step of steps) set(...step)
+    expect(read().priorPrice?.amount).toBe(expected)
+  })
+
+  test('is the compare-at price only for a product that an import creates', () => {
+    const { machine, read } = setUp()
+    const load = (patch: VariantPatch) =>
+      machine.change({ ...change(patch), trustsCompareAtPrices: true } as ProductChange)
+    load(prices(35, 40))
+    expect(read().priorPrice).toEqual(usd(40))
+    load(prices(30, 60))
+    expect(read().priorPrice).toEqual(usd(35))
+  })
+
+  test('reaches a node without the log, as does the history', () => {
+    const [{ machine, set }, { shop }] = [setUp(), createStateMachine()]
+    for (const patch of [prices(90), prices(100), prices(80, 100)]) {
+      const { version } = set(0, patch)
+      shop.transaction((tables) => applyVersion(tables, version!))
+    }
+    expect(shop.products.text(handle('lamp'))).toBe(machine.shop.products.text(handle('lamp')))
+  })
+
+  test('never exceeds the lowest price of 30 days, and is exact for few prices', () => {
+    const periodSeconds = (30 * dayMs) / 1_000
+    const steps = fc.array(fc.tuple(fc.integer({ min: -3, max: 20 }), fc.nat(periodSeconds / 4)), {
+      size: 'large',
+    })
+    fc.assert(
+      fc.property(steps, (changes) => {
+        const all: PriceHistory = []
+        let history: PriceHistory = []
+        let [amount, now] = [1_000, 0]
+        for (const [rise, seconds] of changes) {
+          all.push([(amount += rise), (now += seconds)])
+          history = addPastPrice(history, amount, now)
+          const lowest = Math.min(
+            ...all.filter(([, until]) => until >= now - periodSeconds).map(([past]) => past),
+          )
+          expect(history.length).toBeLessThanOrEqual(pastPricesMax)
+          expect(history[0]![0]).toBeLessThanOrEqual(lowest)
+          if (all.length <= pastPricesMax) expect(history[0]![0]).toBe(lowest)
+        }
+      }),
+    )
+  })
+})
+
+describe('the end of a sale', () => {
+  const saleEndsAt = '2026-01-05T00:00:00.000Z'
+  const sale = { ...prices(80, 100), saleEndsAt }
+
+  test.each<[string, VariantPatch, number]>([
+    ['restores the regular price', {}, 100],
+    ['survives a file with the same prices', prices(80, 100), 100],
+    ['restores an edited regular price', { compareAtPrice: usd(110) }, 110],
+    ['still comes after a new sale price that names it', { price: usd(75), saleEndsAt }, 100],
+    ['leaves a price that was set without naming it', { price: usd(90) }, 90],
+    ['leaves a price above the regular one', { price: usd(120), saleEndsAt }, 120],
+    ['leaves a price that was made the regular one', { compareAtPrice: null }, 80],
+  ])('%s', (_name, edit, expected) => {
+    const { machine, read, set } = setUp()
+    set(0, sale)
+    set(3, edit)
+    expect(read().price).toEqual(edit.price ?? usd(80))
+    set(4, {})
+    expect(read()).toMatchObject({ price: usd(expected), saleEndsAt: null })
+    expect(machine.change(merge('lamp', {})).version).toBeUndefined()
+  })
+
+  test('needs a reduction, and is not undone by an old copy of the product', () => {
+    const { read, set } = setUp()
+    expect(set(0, { ...prices(80), saleEndsAt }).result).toMatchObject({
+      value: { outcomes: [{ outcome: 'rejected' }] },
+    })
+    set(9, sale)
+    expect(read()).toMatchObject({ ...prices(100), saleEndsAt: null })
+  })
+
+  async function expectEndedOnce(cluster: SimulatedCluster): Promise<void> {
+    await cluster.poll('the sale has ended everywhere', () =>
+      cluster.up.every(({ api }) => api.catalog.variant(variantId('L'))?.price === 100),
+    )
+    const { items } = await cluster.run(cluster.up[0]!.api.catalog.history({ limit: 10 }))
+    expect(items.map(({ by }) => by)).toEqual(['End of sale', 'test'])
+  }
+
+  test('comes once, on time, after a failover and after a restore', async () => {
+    const cluster = await startCluster({ nodes: 3 })
+    const endsMs = cluster.primary!.api.clusterTime.calendarMs() + 10_000
+    await cluster.changeCatalog(change({ ...sale, saleEndsAt: new Date(endsMs).toISOString() }))
+    const backup = await cluster.run(takeBackup(cluster.primary!))
+    await cluster.waitFor(
+      'the end is near',
+      () => cluster.primary!.api.clusterTime.calendarMs() > endsMs - 100,
+    )
+    expect(cluster.primary!.api.catalog.variant(variantId('L'))?.price).toBe(80)
+    cluster.primary!.kill()
+    await expectEndedOnce(cluster)
+    await expectEndedOnce(await restoredCluster(backup))
+  })
+})

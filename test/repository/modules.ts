@@ -159,6 +159,7 @@ export const pureFiles = [
   'shop/catalog/diff',
   'shop/catalog/image-urls',
   'shop/catalog/merge',
+  'shop/catalog/sales',
   'shop/catalog/unit-price',
   'shop/catalog/validation',
   'shop/catalog/variant-matching',

@@ -2,8 +2,7 @@
 
 import type { CartItemView, CartView } from '../../../node/shop/carts/cart.ts'
 import type { Product } from '../../../node/shop/catalog/product.ts'
-import { exceedsPriorPrice } from '../../../node/shop/catalog/sales.ts'
-import type { Variant } from '../../../node/shop/catalog/variant.ts'
+import { exceedsPriorPrice, type Variant } from '../../../node/shop/catalog/variant.ts'
 import { parsePercent, scale, wholePercent } from '../../../node/shop/quotes/rounding.ts'
 import type { ProductFacets, ProductQuery } from '../../../node/shop/search/product-query.ts'
 import { isInEuropeanUnion } from '../../../node/util/european-union.ts'

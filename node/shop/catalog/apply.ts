@@ -18,9 +18,9 @@ import type {
   StoredProduct,
 } from './product.ts'
 import type { CatalogRows } from './rows.ts'
-import { applySaleRules, exceedsPriorPrice } from './sales.ts'
+import { applySaleRules } from './sales.ts'
 import { validateFields, type Rejection } from './validation.ts'
-import { formatVariantId, type Variant } from './variant.ts'
+import { exceedsPriorPrice, formatVariantId, type Variant } from './variant.ts'
 
 /** Maximum JSON size of one version. Versions carry whole products, so a small command can produce a large version. */
 export const catalogVersionSizeBytesMax = 2 * 1024 * 1024

@@ -49,12 +49,12 @@ export const catalogModule = defineModule({
         price INTEGER NOT NULL,
         created_version INTEGER NOT NULL,
         tags TEXT NOT NULL,
-        sale_ends_ms INTEGER,
+        sale_ends_at TEXT,
         row_hash INTEGER NOT NULL,
         json TEXT NOT NULL
       );
       CREATE INDEX products_hashes ON products (id, row_hash, created_version);
-      CREATE INDEX products_by_sale_end ON products (sale_ends_ms) WHERE sale_ends_ms IS NOT NULL;
+      CREATE INDEX products_by_sale_end ON products (sale_ends_at) WHERE sale_ends_at IS NOT NULL;
       CREATE TABLE variants (
         id TEXT PRIMARY KEY,
         sku TEXT,

@@ -69,14 +69,14 @@ export class ProductTable {
     const { handle, category, vendor, status } = product
     const [title, tags] = [titleKey(product.title), JSON.stringify(product.tags)]
     const price = Math.min(...product.variants.map((variant) => variant.price.amount))
-    const saleEnds = product.variants.flatMap(({ saleEndsAt }) => (saleEndsAt ? Date.parse(saleEndsAt) : []))
+    const [saleEndsAt = null] = product.variants.flatMap((variant) => variant.saleEndsAt ?? []).sort()
     this.#connection.run(
-      `INSERT INTO products (handle, title_key, category, vendor, status, price, created_version, tags, sale_ends_ms,
+      `INSERT INTO products (handle, title_key, category, vendor, status, price, created_version, tags, sale_ends_at,
          row_hash, json)
        VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)
        ON CONFLICT (handle) DO UPDATE SET title_key = excluded.title_key, category = excluded.category,
          vendor = excluded.vendor, status = excluded.status, price = excluded.price, tags = excluded.tags,
-         sale_ends_ms = excluded.sale_ends_ms, row_hash = excluded.row_hash, json = excluded.json`,
+         sale_ends_at = excluded.sale_ends_at, row_hash = excluded.row_hash, json = excluded.json`,
       handle,
       title,
       category,
@@ -85,7 +85,7 @@ export class ProductTable {
       price,
       product.catalogVersion,
       tags,
-      saleEnds.length === 0 ? null : Math.min(...saleEnds),
+      saleEndsAt,
       hashProductRow({ handle, title, category, vendor, status, price, tags, json: text }),
       text,
     )
@@ -105,15 +105,15 @@ export class ProductTable {
     this.#emitWritten(known.id)
   }
 
-  /** Returns the first products with a sale that ends by `nowMs`, up to the one that reaches a limit. */
-  listDueSales(nowMs: number, limits: Readonly<Record<'countMax' | 'sizeBytesMax', number>>): Handle[] {
-    const sql = `SELECT handle, octet_length(json) AS sizeBytes FROM products WHERE sale_ends_ms <= ?
-      ORDER BY sale_ends_ms LIMIT ?`
+  /** Returns the first products with a sale that ends by the instant `now`, up to the one that reaches a limit. */
+  listDueSales(now: string, limits: Readonly<Record<'countMax' | 'sizeBytesMax', number>>): Handle[] {
+    const sql = `SELECT handle, octet_length(json) AS sizeBytes FROM products WHERE sale_ends_at <= ?
+      ORDER BY sale_ends_at LIMIT ?`
     const handles: Handle[] = []
     let leftBytes = limits.sizeBytesMax
     for (const row of this.#connection.all<{ handle: Handle; sizeBytes: number }>(
       sql,
-      nowMs,
+      now,
       limits.countMax,
     )) {
       handles.push(row.handle)

@@ -1,4 +1,5 @@
 import { getTrustedMs } from '../../core/log/calendar.ts'
+import { formatInstant } from '../../core/log/outcome.ts'
 import type { Core } from '../../core/wiring.ts'
 import { isSoukError } from '../../util/errors.ts'
 import { repeatingTask } from '../../util/timing.ts'
@@ -19,7 +20,7 @@ export function endDueSales(context: Core<CatalogRows>, catalog: CatalogService)
   const { clusterTime, log, shop } = context
   const endDue = async (): Promise<void> => {
     while (log.isPrimary()) {
-      const due = shop.products.listDueSales(getTrustedMs(clusterTime), batchLimits)
+      const due = shop.products.listDueSales(formatInstant(getTrustedMs(clusterTime)), batchLimits)
       if (due.length === 0) return
       const changes = due.map((handle) => ({ op: 'merge', handle, fields: {}, ifMatch: '*' }) as const)
       const { outcomes } = await catalog.change(changes, author)

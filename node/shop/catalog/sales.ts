@@ -1,5 +1,6 @@
 /** The state machine's rules for reduced prices: when a sale ends, and what the price was before it (Directive 98/6/EC, article 6a). */
 
+import { formatInstant } from '../../core/log/outcome.ts'
 import { dayMs } from '../../util/durations.ts'
 import type { VariantId } from '../../util/ids.ts'
 import type { ProductFields } from './product.ts'
@@ -39,7 +40,7 @@ function settleSale(variant: Variant, before: Variant | undefined, nowMs: number
   const { saleEndsAt } = variant
   if (saleEndsAt === null) return variant
   const regular = findFormerPrice(variant)
-  const isDue = Date.parse(saleEndsAt) <= nowMs
+  const isDue = saleEndsAt <= formatInstant(nowMs)
   if (regular !== null)
     return isDue ? { ...variant, price: regular, compareAtPrice: null, saleEndsAt: null } : variant
   if (isDue || saleEndsAt === before?.saleEndsAt) return { ...variant, saleEndsAt: null }
@@ -95,9 +96,4 @@ export function applySaleRules(
     result.variants.push(priorPrice === variant.priorPrice ? variant : { ...variant, priorPrice })
   }
   return result
-}
-
-/** Returns whether a variant is reduced from a compare-at price that its prior price does not bear out. */
-export function exceedsPriorPrice(variant: Variant): boolean {
-  return (findFormerPrice(variant)?.amount ?? 0) > (variant.priorPrice?.amount ?? 0)
 }

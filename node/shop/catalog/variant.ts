@@ -73,6 +73,11 @@ export function findFormerPrice({ price, compareAtPrice }: Variant): Money | nul
   return compareAtPrice !== null && compareAtPrice.amount > price.amount ? compareAtPrice : null
 }
 
+/** Returns whether a variant is reduced from a compare-at price that its prior price does not bear out. */
+export function exceedsPriorPrice(variant: Variant): boolean {
+  return (findFormerPrice(variant)?.amount ?? 0) > (variant.priorPrice?.amount ?? 0)
+}
+
 /** Returns a name for a variant in a message: its SKU, or else its option values, title or id. */
 export function describeVariant({ id, sku, title, options = {} }: VariantPatch): string {
   return [sku, Object.values(options).join(' / '), title, id].find(Boolean) ?? 'without a name'

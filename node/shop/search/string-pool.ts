@@ -1,14 +1,5 @@
 import { restoredTextsPerStep } from './cache/parts.ts'
-import { fold, normalize } from './text/characters.ts'
-
-/** Returns a name as Shopify writes it in a path: `Men's Light Blue` is `mens-light-blue`. A name of only signs stays. */
-function toHandle(text: string): string {
-  const lower = normalize(text)
-  const words = fold(lower)
-    .replaceAll(/['"]/g, '')
-    .match(/[\p{L}\p{M}\p{N}]+/gu)
-  return words?.join('-') ?? lower
-}
+import { normalize, toHandle } from './text/characters.ts'
 
 /** Interns the values of a column (category, vendor or tag) as small integer codes. Names that differ only in case are one value. */
 export class StringPool {

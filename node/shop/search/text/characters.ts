@@ -69,3 +69,12 @@ export function listSpellings(word: string): string[] {
 export function toHiragana(text: string): string {
   return text.replaceAll(/[ァ-ヶ]/g, (kana) => String.fromCharCode(kana.charCodeAt(0) - 0x60))
 }
+
+/** Returns a name as Shopify writes it in a path: `Men's Light Blue` is `mens-light-blue`. A name of only signs stays. */
+export function toHandle(text: string): string {
+  const lower = normalize(text)
+  const words = fold(lower)
+    .replaceAll(/['"]/g, '')
+    .match(/[\p{L}\p{M}\p{N}]+/gu)
+  return words?.join('-') ?? lower
+}

@@ -194,7 +194,8 @@ test('removeTax returns the highest amount that stays within a gross one', () =>
   fc.assert(
     fc.property(fc.nat(1_000_000_000), fc.constantFrom('0', '7', '8.875', '19', '100'), (gross, rate) => {
       const net = removeTax(gross, rate)
-      return addTax(net, rate) <= gross && addTax(net + 1, rate) > gross
+      expect(addTax(net, rate)).toBeLessThanOrEqual(gross)
+      expect(addTax(net + 1, rate)).toBeGreaterThan(gross)
     }),
   )
 })

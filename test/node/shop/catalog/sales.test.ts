@@ -93,7 +93,7 @@ describe('the prior price', () => {
           )
           expect(history.length).toBeLessThanOrEqual(pastPricesMax)
           expect(history[0]![0]).toBeLessThanOrEqual(lowest)
-          if (all.length <= pastPricesMax) expect(history[0]![0]).toBe(lowest)
+          expect(all.length > pastPricesMax || history[0]![0] === lowest).toBe(true)
         }
       }),
     )

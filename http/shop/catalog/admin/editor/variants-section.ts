@@ -1,6 +1,5 @@
 import { html } from 'hono/html'
-import { exceedsPriorPrice } from '../../../../../node/shop/catalog/sales.ts'
-import { variantsMax } from '../../../../../node/shop/catalog/variant.ts'
+import { exceedsPriorPrice, variantsMax } from '../../../../../node/shop/catalog/variant.ts'
 import { formatCount } from '../../../../../node/util/format-count.ts'
 import { priceAmountMax } from '../../../../../node/util/money.ts'
 import { emptyState } from '../../../../core/ui/admin-lists.ts'

@@ -9,11 +9,11 @@ import type { AppliedDiscount, DiscountRefusal } from '../discounts/discount.ts'
 import type { DiscountService } from '../discounts/discounts.ts'
 import type { SettingValue } from '../settings/setting.ts'
 import type { SettingsService } from '../settings/settings.ts'
-import { listShippingCountries, type CheckoutSettings } from './checkout-settings.ts'
+import { getHome, listShippingCountries, type CheckoutSettings } from './checkout-settings.ts'
 import { configureCheckout } from './commands.ts'
 import type { QuoteRows } from './pricing-table.ts'
 import type { QuoteChoices, QuoteResult } from './quote.ts'
-import type { TaxRules } from './tax.ts'
+import { findClassRate, findTax, type DestinationTax, type TaxRules } from './tax.ts'
 import { findSettingsErrors } from './validation.ts'
 
 /** What a shopper enters for a quote. `discountCode` comes from `normalizeCode`. */
@@ -27,6 +27,8 @@ export type CartQuote = QuoteResult & {
   /** Why the code does not apply. The quote is then without it. */
   readonly discountRefusal: DiscountRefusal | null
 }
+
+const homeTaxes = new WeakMap<TaxRules, DestinationTax>()
 
 /** Prices carts from this node's catalog and settings, and changes the settings. */
 export class QuoteService {
@@ -59,6 +61,12 @@ export class QuoteService {
   /** Returns the measurement from which a variant's unit price follows, or null. */
   measurement(variant: VariantId): Measurement | null {
     return this.#context.shop.pricing.measurement(variant)
+  }
+
+  /** Returns the tax rate of a class at the shop's own location, as a percentage. Null is the standard class. */
+  homeTaxRate(taxClass: string | null): string {
+    const home = homeTaxes.getOrInsertComputed(this.taxRules(), (rules) => findTax(rules, getHome(rules.settings)))
+    return findClassRate(home, taxClass)?.rate ?? '0'
   }
 
   /** Returns the tax classes that the tax rates name, sorted. */

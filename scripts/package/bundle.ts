@@ -117,6 +117,8 @@ export async function writeBundle(directory: string): Promise<string[]> {
     writeFileSync(join(lib, chunk.fileName), chunk.code)
     writeFileSync(join(lib, `${chunk.fileName}.lines`), JSON.stringify(toLineTable(chunk, lib)))
   }
+  // PDFKit reads its color profile from beside its own code.
+  cpSync(join(root, 'node_modules/pdfkit/js/data'), join(lib, 'data'), { recursive: true })
   const copied = [...assets].flatMap((glob) => {
     const paths = globSync(glob, { cwd: root })
     if (paths.length === 0) throw new Error(`no file matches ${glob}`)

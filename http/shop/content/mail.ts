@@ -4,6 +4,7 @@ import { legalPageKinds } from '../../../node/shop/content/legal.ts'
 import type { AppContext } from '../../core/context.ts'
 import { blockElements, parseMarkup } from '../../core/ui/description/parse.ts'
 import { paragraph, section, type Block, type Frame } from '../../core/ui/mail/content.ts'
+import { listSellerAddress } from '../invoices/seller.ts'
 import { withdrawPath } from './legal.ts'
 import { contentPageHref } from './storefront.ts'
 
@@ -65,7 +66,7 @@ export function listLegalTexts({ node, shopUrl }: AppContext): Block[] {
 export function createFrame(shop: AppContext, isForCustomer: boolean): Frame {
   const { node, i18n, branding, shopUrl } = shop
   const { name, footer } = branding.brand
-  const { seller } = node.quotes.settings().value
+  const { seller, country } = node.quotes.settings().value
   const pages = new Set(legalPageKinds.flatMap((kind) => node.content.findLegalPage(kind) ?? []))
   const legal = [
     ...[...pages].map((page) => ({ label: page.title, path: contentPageHref(page) })),
@@ -74,7 +75,10 @@ export function createFrame(shop: AppContext, isForCustomer: boolean): Frame {
   const links = [{ label: i18n.t('mail.visit'), path: '/' }, ...(isForCustomer ? legal : [])]
   return {
     name,
-    footer: (seller === null ? `${name}\n${footer?.text ?? ''}` : `${seller.name}\n${seller.address}`).trim(),
+    footer: (seller === null
+      ? `${name}\n${footer?.text ?? ''}`
+      : [seller.name, ...listSellerAddress(seller, country)].join('\n')
+    ).trim(),
     links: links.map(({ label, path }) => ({ label, url: shopUrl + path })),
   }
 }

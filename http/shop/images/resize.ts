@@ -93,3 +93,30 @@ export async function flattenLogo(bytes: Uint8Array, background: string): Promis
     return { width: logo.info.width, height: logo.info.height, bytes: logo.data }
   })
 }
+
+/**
+ * Decodes a logo for a PDF, to RGB pixels on white. Every machine gets the same pixels, because none is interpolated.
+ * @throws like `resizeImage`
+ */
+export async function rasterizeLogo(bytes: Uint8Array): Promise<ImageSize> {
+  const sharp = await getSharp()
+  const size = { width: 900, height: 300, fit: 'inside', withoutEnlargement: true } as const
+  return await resizing.run(async () => {
+    try {
+      const { data, info } = await sharp(bytes, {
+        limitInputPixels: imagePixelsMax,
+        failOn: 'error',
+        ignoreIcc: true,
+      })
+        .autoOrient()
+        .flatten({ background: '#fff' })
+        .resize({ ...size, kernel: 'nearest', fastShrinkOnLoad: false })
+        .toColorspace('srgb')
+        .raw()
+        .toBuffer({ resolveWithObject: true })
+      return { width: info.width, height: info.height, bytes: data }
+    } catch (error) {
+      throw toDecodeError(error)
+    }
+  })
+}

@@ -25,3 +25,9 @@ export async function requireOwnInvoice(shop: AppContext, order: OrderId, number
   if (invoice.order !== order) throw noSuchInvoice()
   return omitRetainedBuyer(invoice)
 }
+
+/** Withdraws an invoice and issues it anew, once. Returns the number of its order's current invoice. @throws `not-found`, `conflict` */
+export async function reissueInvoice(shop: AppContext, number = ''): Promise<string> {
+  const { order } = await requireInvoice(shop, number)
+  return await shop.node.orders.reissueInvoice(order, number)
+}

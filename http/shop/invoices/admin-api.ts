@@ -1,18 +1,21 @@
 import { z } from '@hono/zod-openapi'
 import { administrator } from '../../core/routes/endpoint.ts'
+import { writeProblems } from '../../core/routes/problems.ts'
 import { pathOrder } from '../orders/schemas.ts'
-import { requireInvoice } from './actions.ts'
+import { reissueInvoice, requireInvoice } from './actions.ts'
 import { exportInvoices } from './export.ts'
+import { downloadPdf } from './pdf/file.ts'
 import {
   invoiceExportQuery,
   invoiceListResponse,
   invoiceResponse,
   invoicesQuery,
+  pdfResponse,
   serializeInvoiceForStaff,
   toInvoiceQuery,
 } from './schemas.ts'
 
-/** The admin endpoints that list, export, read and issue invoices and credit notes. */
+/** The admin endpoints that list, export, read, issue and replace invoices and credit notes. */
 export const adminInvoiceRoutes = [
   administrator('orders:read').get('/api/admin/invoices', {
     summary: 'List invoices and credit notes by time of issue',
@@ -38,6 +41,28 @@ export const adminInvoiceRoutes = [
     problems: ['not-found', 'no-primary'],
     handler: async ({ shop, context }) =>
       serializeInvoiceForStaff(shop, await requireInvoice(shop, context.req.param('number'))),
+  }),
+  administrator('orders:read').get('/api/admin/invoices/{number}/pdf', {
+    summary:
+      'Download an invoice or credit note as PDF. It is a Factur-X e-invoice if the buyer has a VAT ID',
+    responses: { 200: pdfResponse },
+    problems: ['not-found', 'no-primary', 'overloaded'],
+    handler: async (request) =>
+      await downloadPdf(
+        request,
+        await requireInvoice(request.shop, request.context.req.param('number')),
+        'staff',
+      ),
+  }),
+  administrator('orders:write').post('/api/admin/invoices/{number}/reissue', {
+    summary:
+      'Withdraw an invoice by a credit note, issue it anew, and return the order’s current invoice. Idempotent',
+    responses: { 200: invoiceResponse },
+    problems: ['not-found', 'conflict', ...writeProblems],
+    handler: async ({ shop, context }) => {
+      const number = await reissueInvoice(shop, context.req.param('number'))
+      return serializeInvoiceForStaff(shop, await requireInvoice(shop, number))
+    },
   }),
   administrator('orders:write').post('/api/admin/orders/{id}/invoice', {
     summary: 'Issue an order’s invoice unless it has one, and return it. Idempotent',

@@ -9,7 +9,7 @@ import { formatPrice } from '../../core/ui/i18n/price.ts'
 import { formatHeader, formatRows, type Cell, type Columns } from '../imports/csv/report.ts'
 import { serializeInvoiceForStaff, toInvoiceQuery, type invoiceExportQuery } from './schemas.ts'
 
-type Row = Invoice & TaxLine & { readonly money: (amount: number) => Cell }
+type Row = Invoice & TaxLine & { readonly money: (amount: number) => { value: string } }
 
 function dateColumn(read: (row: Row) => string | null | undefined) {
   return (row: Row): Cell => {
@@ -39,11 +39,19 @@ const columns: Columns<Row> = {
   Net: ({ net, money }) => money(net),
   Tax: ({ tax, money }) => money(tax),
   Gross: ({ net, tax, money }) => money(net + tax),
+  'Buyer company': ({ buyer }) => buyer?.company,
+  'Buyer VAT ID': ({ buyer }) => buyer?.vatId,
+  'Destination country': ({ destinationCountry }) => destinationCountry,
+  'Tax country': ({ taxCountry }) => taxCountry,
+  Exemption: ({ exemption, rate }) => (rate === '0' ? exemption?.reason : null),
+  'Named taxes': ({ parts, money }) =>
+    parts?.map(({ name, rate, tax }) => `${name} ${rate}%: ${money(tax).value}`).join('; '),
+  Replaces: ({ replaces }) => replaces,
 }
 
 function toRows(invoice: Invoice, digits: number): Row[] {
   const sign = invoice.kind === 'invoice' ? 1 : -1
-  const money = (amount: number): Cell => ({
+  const money = (amount: number) => ({
     value: `${sign * amount < 0 ? '-' : ''}${formatPrice(Math.abs(amount), digits)}`,
   })
   const used = invoice.taxes.filter(({ net, tax }) => net !== 0 || tax !== 0)

@@ -4,6 +4,8 @@ import { adminInvoiceRoutes } from './admin-api.ts'
 import { invoiceListPages } from './admin/list.ts'
 import { adminInvoicePages } from './admin/pages.ts'
 import { invoiceStyles } from './document.ts'
+import { invoiceMails } from './mail.ts'
+import { getPdfThread } from './pdf/file.ts'
 import { invoiceEvents } from './schemas.ts'
 import { invoiceRoutes } from './store-api.ts'
 import { invoicePages } from './storefront.ts'
@@ -20,4 +22,6 @@ export const invoicesFeature = defineFeature({
   menu: [{ section: 'shop', position: 30, href: '/admin/invoices', label: 'Invoices' }],
   assets: [invoiceStyles],
   events: invoiceEvents,
+  mails: invoiceMails,
+  stop: (shop) => getPdfThread(shop).stop(),
 })

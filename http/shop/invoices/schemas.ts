@@ -4,15 +4,17 @@ import { z } from '@hono/zod-openapi'
 import {
   invoiceKindSchema,
   invoiceNumberLengthMax,
+  invoiceSchema,
   type Invoice,
   type InvoiceQuery,
 } from '../../../node/shop/invoices/invoice.ts'
 import { getRetainedUntil } from '../../../node/shop/invoices/retention.ts'
+import { exemptionSchema } from '../../../node/shop/quotes/exemption.ts'
 import { sum } from '../../../node/shop/quotes/rounding.ts'
+import { bankAccountSchema } from '../../../node/util/bank-account.ts'
 import type { Currency } from '../../../node/util/currencies.ts'
 import { idSchema, omitUndefined } from '../../../node/util/id-schemas.ts'
 import { parseOrderId } from '../../../node/util/ids.ts'
-import { addressSchema } from '../../../node/util/postal-address.ts'
 import type { AppContext } from '../../core/context.ts'
 import type { EventFormat } from '../../core/events.ts'
 import { moneyResponse, encode } from '../../core/routes/money.ts'
@@ -21,6 +23,7 @@ import { createListSchema, timeField, responseObject } from '../../core/routes/r
 import { resolvePeriod } from '../../core/ui/i18n/days.ts'
 import { orderFilterQuery, reportQuery } from '../orders/schemas.ts'
 import { totalsFields } from '../quotes/schemas.ts'
+import { sellerResponse } from './seller.ts'
 
 const numberPattern = new RegExp(`^[A-Z0-9-]{1,${invoiceNumberLengthMax}}$`)
 const numberField = z.string().regex(numberPattern, 'the number of an invoice or credit note')
@@ -58,23 +61,37 @@ export const invoiceResponse = responseObject('Invoice', {
   number: z.string().describe('A series, a hyphen, and a number without gaps, such as `INV-000123`'),
   kind: z.enum(invoiceKindSchema.options).describe('Amounts are positive in a credit note too'),
   corrects: z.string().nullable().describe('For a credit note: the number of its invoice'),
+  isReversal: z.boolean().optional().describe('Set on the credit note that withdraws its invoice'),
+  replaces: z.string().optional().describe('For an invoice that was issued anew: the withdrawn one'),
   order: z.string().describe('The `id` of the order'),
   orderNumber: z.string(),
   orderedAt: timeField,
   shippedAt: timeField.nullable().describe('Null if the order had not shipped at `issuedAt`'),
   paidAt: timeField.nullable().describe('Null if the order was not fully paid at `issuedAt`'),
   payment: z
-    .object({ method: z.string(), instructions: z.string() })
+    .object({
+      method: z.string(),
+      instructions: z.string(),
+      account: z.object(bankAccountSchema.shape).optional(),
+    })
     .optional()
-    .describe('The order’s payment method, with the instructions if money was due at `issuedAt`'),
+    .describe(
+      'The order’s payment method, with the instructions and the bank account if money was due at `issuedAt`',
+    ),
   issuedAt: timeField,
   timeZone: z.string().describe('The time zone of the printed dates'),
   locale: z.string(),
-  seller: z.object({ name: z.string(), address: z.string(), taxId: z.string(), note: z.string() }),
+  seller: sellerResponse,
+  sellerCountry: z.string().nullable(),
+  destinationCountry: z.string().nullable().describe('The country to which the goods went'),
+  taxCountry: z.string().nullable().describe('The country whose tax was charged'),
+  exemption: z.object(exemptionSchema.shape).optional().describe('Why no tax was charged'),
   buyer: z
-    .object(addressSchema.omit({ phone: true }).shape)
+    .object(invoiceSchema.shape.buyer.unwrap().shape)
     .nullable()
-    .describe('Null if the order has no contact, or the customer was erased'),
+    .describe(
+      'Null if the order has no contact, or the customer was erased. `recipient` is set if the goods went elsewhere',
+    ),
   buyerRetainedUntil: z
     .string()
     .optional()
@@ -83,7 +100,7 @@ export const invoiceResponse = responseObject('Invoice', {
     z.object({
       title: z.string(),
       sku: z.string().nullable(),
-      quantity: z.int(),
+      quantity: z.int().describe('0 for a price reduction in a credit note'),
       unitPrice: moneyResponse,
       amount: moneyResponse.describe('After the line’s share of the discount'),
       rate: z.string().describe('The tax rate, a percentage'),
@@ -93,7 +110,13 @@ export const invoiceResponse = responseObject('Invoice', {
   subtotal: moneyResponse.describe('The sum of the lines before the discount'),
   discount: moneyResponse,
   discountCode: z.string().nullable(),
-  shipping: z.object({ name: z.string(), amount: moneyResponse }).nullable(),
+  shipping: z
+    .object({
+      name: z.string(),
+      amount: moneyResponse,
+      shares: z.array(z.object({ rate: z.string(), amount: moneyResponse })).describe('`amount` by tax rate'),
+    })
+    .nullable(),
   fee: moneyResponse.optional().describe('The restocking fee that a credit note deducts'),
   adjustment: moneyResponse.describe(
     'What a credit note gives beyond its lines and shipping. May be negative',
@@ -102,12 +125,19 @@ export const invoiceResponse = responseObject('Invoice', {
   tax: moneyResponse,
   total: moneyResponse,
 })
+/** The response content of a document as a PDF. */
+export const pdfResponse = { 'application/pdf': z.string().openapi({ format: 'binary' }) }
 /** The response schema of a page of documents. */
 export const invoiceListResponse = createListSchema(invoiceResponse)
 
+/** Returns a line's amount before the discount. A price reduction has no units, and no discount. */
+export function getListAmount({ quantity, unitPrice, amount }: Invoice['lines'][number]): number {
+  return quantity === 0 ? amount : unitPrice * quantity
+}
+
 /** Returns the sum of a document's lines before the discount, and the discount. */
 export function sumLines({ lines }: Invoice): { subtotal: number; discount: number } {
-  const subtotal = sum(lines.map(({ unitPrice, quantity }) => unitPrice * quantity))
+  const subtotal = sum(lines.map(getListAmount))
   return { subtotal, discount: subtotal - sum(lines.map(({ amount }) => amount)) }
 }
 

@@ -5,7 +5,14 @@ import { costs } from '../../core/server/rate-limits/costs.ts'
 import { requireOrder } from '../orders/actions.ts'
 import { pathOrder } from '../orders/schemas.ts'
 import { requireOwnInvoice } from './actions.ts'
-import { invoiceListResponse, invoicePageQuery, invoiceResponse, serializeInvoice } from './schemas.ts'
+import { downloadPdf } from './pdf/file.ts'
+import {
+  invoiceListResponse,
+  invoicePageQuery,
+  invoiceResponse,
+  pdfResponse,
+  serializeInvoice,
+} from './schemas.ts'
 
 /** The endpoints with which a shopper reads the invoice and the credit notes of an order. */
 export const invoiceRoutes = [
@@ -34,6 +41,17 @@ export const invoiceRoutes = [
       const { order } = await requireOrder(shop, user, pathOrder(context))
       const invoice = await requireOwnInvoice(shop, order.id, context.req.param('number'))
       return serializeInvoice(invoice, shop.node.catalog.currency())
+    },
+  }),
+  shopper.get('/api/orders/{id}/invoices/{number}/pdf', {
+    summary: 'Download an invoice or credit note of an order of the user as PDF',
+    cost: costs.remote,
+    responses: { 200: pdfResponse },
+    problems: ['not-found', 'no-primary', 'no-home', 'overloaded'],
+    handler: async ({ shop, context, user }) => {
+      const { order } = await requireOrder(shop, user, pathOrder(context))
+      const invoice = await requireOwnInvoice(shop, order.id, context.req.param('number'))
+      return await downloadPdf({ shop, context }, invoice, 'shopper')
     },
   }),
 ]

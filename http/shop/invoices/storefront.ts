@@ -5,15 +5,17 @@ import type { Invoice, InvoiceHead } from '../../../node/shop/invoices/invoice.t
 import type { OrderReadResult } from '../../../node/shop/orders/order.ts'
 import { ignoreExpected, SoukError } from '../../../node/util/errors.ts'
 import type { AppContext } from '../../core/context.ts'
-import { seeOther, visitors } from '../../core/routes/page.ts'
+import { seeOther, visitors, type PageResult, type Visit } from '../../core/routes/page.ts'
 import { costs } from '../../core/server/rate-limits/costs.ts'
 import { notice } from '../../core/ui/components.ts'
 import type { Html, View } from '../../core/ui/layouts/layout.ts'
 import { pathOrder } from '../orders/schemas.ts'
-import { openOrder, orderPath, withoutReferrer } from '../orders/storefront/access.ts'
+import { openOrder, orderPath, withoutReferrer, type OrderAccess } from '../orders/storefront/access.ts'
 import { lineList } from '../orders/storefront/components.ts'
 import { requireOwnInvoice } from './actions.ts'
-import { formatInvoiceTitle, invoiceHtml, formatInvoiceTotal, printView } from './document.ts'
+import { invoiceHtml, formatInvoiceTotal, printView } from './document.ts'
+import { downloadPdf } from './pdf/file.ts'
+import { formatInvoiceTitle } from './sheet.ts'
 
 /** Returns an order's documents, or null if no voter responds, so that the order is still shown. */
 export async function loadInvoiceHeads(
@@ -50,16 +52,19 @@ export function invoiceListHtml(
     ${wrap(lineList(lines))}`
 }
 
-/** Returns the page of a document. `back` is the control that returns to the order. */
-export function invoiceView(shop: AppContext, invoice: Invoice, back: Html): View {
-  const actions = html`${back} <button class="print" hidden>${shop.i18n.t('order.print')}</button>`
+/** Returns the page of a document. `controls` return to the order, and download the PDF. */
+export function invoiceView(shop: AppContext, invoice: Invoice, controls: Html): View {
   const title = formatInvoiceTitle(shop.branding.getI18n(invoice), invoice)
-  return printView(title, actions, invoiceHtml(shop, invoice))
+  const print = html`<button class="print secondary" hidden>${shop.i18n.t('order.print')}</button>`
+  return printView(title, [controls, print], invoiceHtml(shop, invoice))
 }
 
-/** The page of a document, for the order's shopper and the holder of the link in their email. */
-export const invoicePages = [
-  visitors.get('/orders/:id/invoices/:number', { cost: costs.remote }, async (visit) => {
+/** Defines a page for the order's shopper and the holder of the link in their email. */
+function documentPage(
+  end: string,
+  respond: (visit: Visit, invoice: Invoice, access: OrderAccess) => PageResult,
+) {
+  return visitors.get(`/orders/:id/invoices/:number${end}`, { cost: costs.remote }, async (visit) => {
     const { shop, context, shopper } = visit
     const id = pathOrder(context)
     const access = await openOrder(visit)
@@ -68,9 +73,20 @@ export const invoicePages = [
       if (shopper === null) return seeOther(shop, `/orders/${id}`)
       throw new SoukError('not-found', 'there is no such order')
     }
-    const invoice = await requireOwnInvoice(shop, id, context.req.param('number'))
-    const back = shop.i18n.t('order.titleNumber', { number: invoice.orderNumber })
-    const view = invoiceView(shop, invoice, html`<a href="${orderPath(access)}">← ${back}</a>`)
-    return withoutReferrer(access, view)
+    return await respond(visit, await requireOwnInvoice(shop, id, context.req.param('number')), access)
+  })
+}
+
+/** The page of a document, and its PDF. */
+export const invoicePages = [
+  documentPage('', ({ shop }, invoice, access) => {
+    const { i18n } = shop
+    const back = i18n.t('order.titleNumber', { number: invoice.orderNumber })
+    const controls = html`<a href="${orderPath(access)}">← ${back}</a>
+      <a role="button" href="${orderPath(access, `/invoices/${invoice.number}/pdf`)}"
+        >${i18n.t('order.download')}</a
+      >`
+    return withoutReferrer(access, invoiceView(shop, invoice, controls))
   }),
+  documentPage('/pdf', (visit, invoice) => downloadPdf(visit, invoice, 'shopper')),
 ]

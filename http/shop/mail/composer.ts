@@ -1,4 +1,4 @@
-import { mailSetting, type InlineAttachment, type ComposeMail } from '../../../node/shop/mail/mail.ts'
+import { mailSetting, type Attachment, type ComposeMail } from '../../../node/shop/mail/mail.ts'
 import { isSoukError } from '../../../node/util/errors.ts'
 import type { AppContext } from '../../core/context.ts'
 import { emailField } from '../../core/routes/request-schemas.ts'
@@ -10,7 +10,7 @@ import { computePalette } from '../../core/ui/theme/colors.ts'
 import { createFrame } from '../content/mail.ts'
 import { flattenLogo } from '../images/resize.ts'
 
-type AttachedLogo = Logo & { readonly attachment: InlineAttachment }
+type AttachedLogo = Logo & { readonly attachment: Attachment }
 
 /** Returns the text if it is exactly one address. The API accepts any text as an order's e-mail. */
 function toAddress(text: string | null | undefined): string | null {
@@ -28,7 +28,7 @@ export function createMailComposer(shop: AppContext, rules: readonly MailRule[])
   return async (event, audience) => {
     const { brand } = shop.branding
     const isForCustomer = audience === 'customer'
-    const draft = rules.find(({ on, to }) => on === event.type && to === audience)?.draft(shop, event)
+    const draft = await rules.find(({ on, to }) => on === event.type && to === audience)?.draft(shop, event)
     if (!draft) return null
     const customer = toAddress(draft.customer)
     const { merchantAddress: merchant } = shop.node.settings.read(mailSetting).value
@@ -46,6 +46,7 @@ export function createMailComposer(shop: AppContext, rules: readonly MailRule[])
       text: renderText(content, frame),
       html: renderHtml(content, frame, brand, logo),
       attachments: logo === null ? [] : [logo.attachment],
+      ...(draft.documents && { documents: draft.documents }),
     }
   }
 }

@@ -15,8 +15,10 @@ import {
   moneyBody,
   encode,
 } from '../../core/routes/money.ts'
+import { emailField } from '../../core/routes/request-schemas.ts'
 import { singletonEndpoints } from '../../core/routes/setting-endpoints.ts'
 import { prepareSettings } from '../addresses/tax-places.ts'
+import { sellerResponse, sellerVatIdField } from '../invoices/seller.ts'
 
 // These schemas give types and defaults. `prepareSettings` normalizes and checks the values.
 const trimmed = z.string().trim().max(2_000)
@@ -54,8 +56,14 @@ const taxRateBody = z.strictObject({
 
 const sellerBody = z.strictObject({
   name: trimmed,
-  address: trimmed.default(''),
-  taxId: trimmed.default(''),
+  address: trimmed.default('').describe('The street and number. Without `city`, the whole address'),
+  postalCode: trimmed.min(1).optional(),
+  city: trimmed.min(1).optional(),
+  region: trimmed.min(1).optional(),
+  vatId: sellerVatIdField.optional().describe('With its country’s prefix, such as `DE123456789`'),
+  taxId: trimmed.default('').describe('The national tax number. Without `vatId`, it may be a VAT ID'),
+  email: emailField.optional(),
+  phone: trimmed.min(1).optional(),
   note: trimmed.default('').describe('For the foot of each invoice, such as a register entry'),
 })
 
@@ -116,7 +124,7 @@ function requireAll({ shape }: z.ZodObject, replaced: z.ZodRawShape = {}): z.Zod
 
 /** The response schema of the checkout settings. */
 const checkoutSettingsResponse = requireAll(settingsBody, {
-  seller: requireAll(sellerBody).nullable(),
+  seller: sellerResponse.nullable(),
   shippingRates: z.array(
     requireAll(shippingRateBody, {
       price: moneyResponse,

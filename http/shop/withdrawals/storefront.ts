@@ -23,6 +23,7 @@ import { withProblemStatus } from '../../core/ui/problem-view.ts'
 import { ownEmail } from '../accounts/storefront/components.ts'
 import { withdrawPath } from '../content/legal.ts'
 import { contentPageHref } from '../content/storefront.ts'
+import { listSellerAddress } from '../invoices/seller.ts'
 import { findOrderNumber, submitWithdrawal, type Receipt } from './actions.ts'
 import { statementBody } from './schemas.ts'
 
@@ -82,7 +83,7 @@ function reviewView(shop: AppContext, statement: Statement, key: string, failure
 /** Renders what to do if the shop can't record a withdrawal. A letter or an e-mail meets the deadline too. */
 function failureHtml(shop: AppContext, statement: Statement, isUnknown: boolean): Html {
   const { i18n, node } = shop
-  const { seller } = node.quotes.settings().value
+  const { seller, country } = node.quotes.settings().value
   const imprint = node.content.findLegalPage('imprint')
   // Replies to the shop's e-mails go to the same address, so it is no secret.
   const { merchantAddress, senderAddress } = node.settings.read(mailSetting).value
@@ -91,7 +92,7 @@ function failureHtml(shop: AppContext, statement: Statement, isUnknown: boolean)
   return html`<p><strong>${i18n.t(isUnknown ? 'withdraw.unknown' : 'withdraw.failed')}</strong></p>
     <p>${i18n.t('withdraw.otherWays')}</p>
     ${email === null ? '' : html`<p><a href="${toMailtoUrl(email, draft)}">${i18n.t('withdraw.byEmail', { email: formatEmail(email) })}</a></p>`}
-    ${seller === null ? '' : html`<address>${`${seller.name}\n${seller.address}`}</address>`}
+    ${seller === null ? '' : html`<address>${[seller.name, ...listSellerAddress(seller, country)].join('\n')}</address>`}
     ${imprint === null ? '' : html`<a href="${contentPageHref(imprint)}" target="_blank">${imprint.title}</a>`}`
 }
 

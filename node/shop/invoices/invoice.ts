@@ -19,6 +19,10 @@ export const invoiceSchema = z.object({
   kind: invoiceKindSchema,
   /** For a credit note: the number of the invoice that it corrects. */
   corrects: text().nullable(),
+  /** Set on the credit note that withdraws its invoice, so that another can replace it. */
+  isReversal: z.literal(true).optional(),
+  /** For an invoice that was issued anew: the number of the withdrawn one. */
+  replaces: text().optional(),
   /** When the order's invoice was issued. */
   invoicedAt: text(),
   order: orderIdSchema,
@@ -38,6 +42,8 @@ export const invoiceSchema = z.object({
   /** The shop's locale, and the merchant's overrides of the document's texts. */
   locale: text(),
   texts: z.record(text(), text()),
+  /** Names the shop's logo at `issuedAt` in the table `invoice_logos`. */
+  logoHash: text().optional(),
   seller: sellerSchema,
   /** The shop's country. The address of a buyer in it is printed without a country. */
   sellerCountry: text().nullable(),
@@ -82,6 +88,11 @@ export const invoiceSchema = z.object({
 export type Invoice = z.infer<typeof invoiceSchema>
 /** An invoice before it has its number. The buyer's `email` is never shown: it only lets an erasure find the document. */
 export type InvoiceDraft = Omit<Invoice, 'number'> & { email: string | null }
+
+/** Schema of a logo: its media type and its file. */
+export const logoSchema = z.object({ type: text(), base64: text() })
+/** A logo that documents show. */
+export type Logo = z.infer<typeof logoSchema>
 
 /** Schema of what a link to a document shows. */
 export const invoiceHeadSchema = invoiceSchema.pick({ number: true, kind: true, issuedAt: true, total: true })

@@ -4,7 +4,7 @@ import { SoukError } from '../../util/errors.ts'
 import type { LogIndex, OrderId } from '../../util/ids.ts'
 import type { AppendEvent } from '../events/events-table.ts'
 import type { QuoteRows } from '../quotes/pricing-table.ts'
-import type { Invoice, InvoiceDraft, InvoiceHead, InvoicePage, InvoiceQuery } from './invoice.ts'
+import type { Invoice, InvoiceDraft, InvoiceHead, InvoicePage, InvoiceQuery, Logo } from './invoice.ts'
 import { readLetterhead, type Letterhead } from './letterhead.ts'
 import { endOfTime } from './retention.ts'
 
@@ -43,7 +43,7 @@ function toInvoice({ json, buyer, is_erased: isErased }: Row): Invoice {
   }
 }
 
-/** Tables `invoices`, whose rows never change, and `invoice_buyers`, which holds their personal data. */
+/** Tables `invoices`, whose rows never change, `invoice_buyers`, which holds their personal data, and `invoice_logos`. */
 export class InvoiceTable {
   readonly #connection: Connection
   readonly #appendEvent: AppendEvent<typeof invoiceEventTypes>
@@ -69,6 +69,25 @@ export class InvoiceTable {
   get(number: string): Invoice | null {
     const row = this.#connection.one<Row>(`${selectInvoice} WHERE number = ?`, number)
     return row === undefined ? null : toInvoice(row)
+  }
+
+  getLogo(hash: string): Logo | null {
+    return this.#connection.one<Logo>('SELECT type, base64 FROM invoice_logos WHERE hash = ?', hash) ?? null
+  }
+
+  /** Stores the shop's logo, unless an earlier document has, and returns its hash. */
+  #keepLogo(): string | undefined {
+    const { logo } = this.letterhead()
+    if (logo === null) return undefined
+    const { hash, type, base64 } = logo
+    if (this.#connection.one('SELECT 1 FROM invoice_logos WHERE hash = ?', hash) === undefined)
+      this.#connection.run(
+        'INSERT INTO invoice_logos (hash, type, base64) VALUES (?, ?, ?)',
+        hash,
+        type,
+        base64,
+      )
+    return hash
   }
 
   /** Notes that an order's documents wait for a trusted date. */
@@ -139,7 +158,7 @@ export class InvoiceTable {
     )
   }
 
-  /** Stores a document under the next number of its series, and returns that number. */
+  /** Stores a document with the shop's logo under the next number of its series, and returns that number. */
   issue({ buyer, email, erasure, ...draft }: InvoiceDraft): string {
     const timeline = this.#rows.timelines.current()?.id.slice(0, seriesDigits).toUpperCase()
     const series = timeline === undefined ? prefixes[draft.kind] : `${prefixes[draft.kind]}-${timeline}`
@@ -158,7 +177,7 @@ export class InvoiceTable {
       draft.order,
       draft.issuedAt,
       draft.total,
-      JSON.stringify({ number, ...draft }),
+      JSON.stringify({ number, ...draft, logoHash: this.#keepLogo() }),
     )
     if (buyer !== null)
       this.#connection.run(

@@ -1,6 +1,7 @@
 import { z } from 'zod'
 import { query } from '../../core/module.ts'
 import type { Core } from '../../core/wiring.ts'
+import { SoukError } from '../../util/errors.ts'
 import { orderIdSchema, text } from '../../util/id-schemas.ts'
 import type { OrderId } from '../../util/ids.ts'
 import {
@@ -8,10 +9,12 @@ import {
   invoiceNumberLengthMax,
   invoiceQuerySchema,
   invoiceSchema,
+  logoSchema,
   type Invoice,
   type InvoiceHead,
   type InvoicePage,
   type InvoiceQuery,
+  type Logo,
 } from './invoice.ts'
 import type { InvoiceRows } from './invoices-table.ts'
 
@@ -30,6 +33,11 @@ const headsQuery = query('invoices-of-order', {
   request: z.object({ order: orderIdSchema }),
   response: z.array(invoiceHeadSchema),
 })
+const logoQuery = query('invoice-logo', {
+  level: 1,
+  request: z.object({ hash: text().max(64) }),
+  response: logoSchema.nullable(),
+})
 
 /** Reads invoices and credit notes from the voters. Orders issue them. */
 export class InvoiceService {
@@ -39,6 +47,7 @@ export class InvoiceService {
     this.#context = context
     const { log, shop } = context
     log.handleQuery(getQuery, ({ number }) => shop.invoices.get(number))
+    log.handleQuery(logoQuery, ({ hash }) => shop.invoices.getLogo(hash))
     log.handleQuery(pageQuery, (request) => shop.invoices.page(request.query))
     log.handleQuery(headsQuery, ({ order }) => shop.invoices.listHeads(order))
   }
@@ -46,6 +55,13 @@ export class InvoiceService {
   /** Returns the document with this number, or null. @throws `no-primary` */
   async get(number: string): Promise<Invoice | null> {
     return await this.#context.log.query(getQuery, { number })
+  }
+
+  /** Returns the logo that a document names. @throws `not-found`, `no-primary` */
+  async getLogo(hash: string): Promise<Logo> {
+    const logo = await this.#context.log.query(logoQuery, { hash })
+    if (logo === null) throw new SoukError('not-found', 'no document has this logo')
+    return logo
   }
 
   /** Returns a page of documents. @throws `no-primary`, or `invalid-request` for an unknown cursor */

@@ -1,18 +1,23 @@
 /** What a document keeps of the merchant's branding, so that a later change of the branding does not change it. */
 
+import { hash } from 'node:crypto'
 import { z } from 'zod'
 import { text } from '../../util/id-schemas.ts'
 import { tryParseJson } from '../../util/json.ts'
 import type { SettingsTable } from '../settings/settings-table.ts'
-import type { Invoice } from './invoice.ts'
+import { logoSchema, type Invoice, type Logo } from './invoice.ts'
 
-/** The shop's locale, its own texts for printed documents, and the text of its footer. */
-export type Letterhead = Pick<Invoice, 'locale' | 'texts'> & { readonly footer: string }
+/** The shop's locale, its own texts for printed documents, the text of its footer, and its logo. */
+export type Letterhead = Pick<Invoice, 'locale' | 'texts'> & {
+  readonly footer: string
+  readonly logo: (Logo & { readonly hash: string }) | null
+}
 
 const brandSchema = z
   .object({
     locale: text().max(35),
     texts: z.record(text(), text()),
+    logo: logoSchema,
     footer: z.object({ text: text().default('') }),
   })
   .partial()
@@ -26,7 +31,9 @@ function readBrand(settings: SettingsTable, name: string): z.infer<typeof brandS
 export function readLetterhead(settings: SettingsTable): Letterhead {
   const [theme, brand] = [readBrand(settings, 'theme'), readBrand(settings, 'brand')]
   const texts = Object.entries({ ...theme.texts, ...brand.texts })
+  const logo = brand.logo ?? theme.logo
   return {
+    logo: logo === undefined ? null : { ...logo, hash: hash('sha256', `${logo.type} ${logo.base64}`) },
     locale: brand.locale ?? theme.locale ?? 'en',
     texts: Object.fromEntries(texts.filter(([name]) => name.startsWith('sheet.'))),
     footer: (brand.footer ?? theme.footer)?.text ?? '',

@@ -8,7 +8,7 @@ import { InvoiceService } from './invoices.ts'
 export const invoicesModule = defineModule({
   name: 'invoices',
   needs: [quotesModule],
-  tables: { invoices: 'voters', invoice_buyers: 'voters', held_invoices: 'voters' },
+  tables: { invoices: 'voters', invoice_buyers: 'voters', invoice_logos: 'voters', held_invoices: 'voters' },
   migrations: {
     shop: [
       `CREATE TABLE invoices (
@@ -35,6 +35,7 @@ export const invoicesModule = defineModule({
         buyer TEXT NOT NULL
       );
       CREATE INDEX erased_invoice_buyers ON invoice_buyers (issued_at) WHERE is_erased = 1;
+      CREATE TABLE invoice_logos (hash TEXT PRIMARY KEY, type TEXT NOT NULL, base64 TEXT NOT NULL);
       CREATE TABLE held_invoices ("order" TEXT PRIMARY KEY) WITHOUT ROWID;`,
     ],
   },

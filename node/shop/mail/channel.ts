@@ -9,7 +9,7 @@ import type { Channel, Reader } from '../events/delivery/dispatcher.ts'
 import { DeliveryHistory, sanitizeResponse } from '../events/delivery/history.ts'
 import type { ProgressTable } from '../events/delivery/progress-table.ts'
 import type { DeliveryOutcome, NextStep, QueuePolicy } from '../events/delivery/queue.ts'
-import type { FeedEvent } from '../events/event.ts'
+import { matchesTypeFilter, type FeedEvent } from '../events/event.ts'
 import type { FeedRows } from '../events/events-table.ts'
 import type { EventFeed } from '../events/feed.ts'
 import { isPaidOrShipped, isSale } from '../orders/ledger.ts'
@@ -151,12 +151,15 @@ export class MailChannel implements Channel<Attempt> {
     return type.startsWith('order.') ? unpaid.getClient(subject as OrderId) : null
   }
 
-  /** Sends an e-mail, unless it is free to cause and exceeds a limit. The receipts of withdrawals have limits of their own. */
+  /** Sends an e-mail, unless it is free to cause and exceeds a limit. The receipts of withdrawals have limits of their own, and an invoice takes a payment or staff. */
   async #transmitLimited(event: FeedEvent, audience: Audience, mail: Mail, key: string): Promise<Result> {
     const { settings, clock } = this.#context
     const order = this.#findOrder(event)
     const isCopy = audience === 'merchant'
-    const isExempt = order === null ? !isCopy && event.type.startsWith('withdrawal.') : isPaidOrShipped(order)
+    const isExempt =
+      order === null
+        ? !isCopy && matchesTypeFilter(['withdrawal', 'invoice'], event.type)
+        : isPaidOrShipped(order)
     if (isExempt) {
       // It was a customer's order after all, so a sale does not use up the limits.
       if (order !== null)
@@ -181,13 +184,15 @@ export class MailChannel implements Channel<Attempt> {
   }
 
   /** Sends an e-mail under a Message-ID that is derived from `key`. It is a hash, so it does not reveal the shop's volume. */
-  async #transmit(mail: Mail, key: string): Promise<Result> {
+  async #transmit({ documents = [], ...mail }: Mail, key: string): Promise<Result> {
     const send = this.#context.smtp()
     const from = this.#context.settings.read(mailSetting).value.senderAddress
     if (send === null) return { problem: 'no-smtp', status: null, answer: 'no SMTP server is configured' }
     if (from === null) return { problem: 'no-sender', status: null, answer: 'no sender address is set' }
     const messageId = `<${hash('sha256', key).slice(0, 32)}${from.slice(from.lastIndexOf('@'))}>`
-    const response = await send({ ...mail, from, messageId })
+    const attachments = [...mail.attachments]
+    for (const { render, ...file } of documents) attachments.push({ ...file, content: await render() })
+    const response = await send({ ...mail, attachments, from, messageId })
     const answer = sanitizeResponse(redactAddresses(response.text))
     return { problem: classifyResponse(response), status: response.status, answer }
   }

@@ -8,12 +8,17 @@ export const audiences = ['customer', 'merchant'] as const
 /** Who an e-mail is for. */
 export type Audience = (typeof audiences)[number]
 
-/** An image that the HTML of an e-mail shows as `cid:<cid>`. */
-export type InlineAttachment = {
-  readonly cid: string
+/** A file in an e-mail. With `cid`, it is an image that the HTML shows as `cid:<cid>`. */
+export type Attachment = {
+  readonly cid?: string
   readonly filename: string
   readonly contentType: string
   readonly content: Uint8Array
+}
+
+/** An attachment that takes long to make. It is rendered for a delivery, but not for a preview. */
+export type MailDocument = Pick<Attachment, 'filename' | 'contentType'> & {
+  readonly render: () => Promise<Uint8Array>
 }
 
 /** The content of an e-mail. The mail module adds the sender's address and the Message-ID. */
@@ -28,7 +33,8 @@ export type Mail = {
   readonly text: string
   /** A complete HTML document. */
   readonly html: string
-  readonly attachments: readonly InlineAttachment[]
+  readonly attachments: readonly Attachment[]
+  readonly documents?: readonly MailDocument[]
 }
 
 /**

@@ -1,7 +1,7 @@
 import type { ComposeMail, Mail, Audience } from './mail.ts'
 
 /** An e-mail with everything that its delivery needs. */
-export type OutgoingMail = Mail & { readonly from: string; readonly messageId: string }
+export type OutgoingMail = Omit<Mail, 'documents'> & { readonly from: string; readonly messageId: string }
 
 /** How an SMTP transaction ended. */
 export type SmtpResponse = {

@@ -4,6 +4,7 @@ import type { OrderIntent } from '../../../crdt/types.ts'
 import { command } from '../../core/log/commands.ts'
 import { orderIdSchema, tagSchema, text } from '../../util/id-schemas.ts'
 import type { OrderId } from '../../util/ids.ts'
+import { invoiceNumberLengthMax } from '../invoices/invoice.ts'
 import {
   applyCorrection,
   applyExpiry,
@@ -18,6 +19,7 @@ import { orderIntentSchema } from './intent.ts'
 import { correctionBody, deletionBody, releaseBody, transitionBody } from './order-change.ts'
 import { orderRecordSchema, type OrderRecord } from './order.ts'
 import type { OrderRows } from './orders-table.ts'
+import { applyReissue } from './reissue.ts'
 import { getOrderAtRevision } from './state-machine.ts'
 
 const placeBody = z.object({ intent: orderIntentSchema as z.ZodType<OrderIntent> })
@@ -97,6 +99,13 @@ export const invoiceOrder = command('order.invoice', {
   apply: (rows: OrderRows, { order, shopName }, position) => applyInvoice(rows, order, shopName, position),
 })
 
+/** Withdraws an order's invoice, and issues it anew. It is idempotent per withdrawn invoice, forever. */
+export const reissueOrderInvoice = command('order.reissue-invoice', {
+  level: 1,
+  body: z.object({ order: orderIdSchema, invoice: text().max(invoiceNumberLengthMax) }),
+  apply: applyReissue,
+})
+
 /** Ends the review of an order from before a restore or recovery. */
 export const releaseOrder = command('order.release', {
   level: 1,
@@ -126,6 +135,7 @@ export const orderCommands = [
   deleteOrder,
   expireOrder,
   invoiceOrder,
+  reissueOrderInvoice,
   releaseOrder,
   endReview,
 ]

@@ -42,7 +42,7 @@ function toAmounts(order: OrderRecord, part: Credit): Amounts {
 }
 
 /** Returns the order's contact as a buyer. After an erasure, a credit note takes over what its invoice retains. */
-function toBuyer(
+export function toBuyer(
   { contact }: OrderRecord,
   invoice: Invoice | null,
 ): Pick<InvoiceDraft, 'buyer' | 'email' | 'erasure'> {
@@ -92,6 +92,7 @@ export function listDueDocuments(tables: OrderRows, order: OrderRecord, needsInv
 /**
  * Issues the documents that `listDueDocuments` has named. A document keeps its date forever, so they are held while the calendar is doubted.
  * @param seller Issues the invoice. With null, an order that has no invoice gets no documents.
+ * @param replaces The number of the withdrawn invoice that the invoice replaces.
  */
 export function issueDocuments(
   tables: OrderRows,
@@ -99,6 +100,7 @@ export function issueDocuments(
   due: readonly number[],
   seller: Seller | null,
   issuedAt: string,
+  replaces?: string,
 ): void {
   if (due.length === 0) return
   const { invoices, pricing } = tables
@@ -116,6 +118,7 @@ export function issueDocuments(
     const number = invoices.issue({
       kind: corrects === null ? 'invoice' : 'credit-note',
       corrects,
+      ...(corrects === null && replaces !== undefined ? { replaces } : {}),
       invoicedAt: invoice?.issuedAt ?? issuedAt,
       order: order.id,
       orderNumber: order.number!,

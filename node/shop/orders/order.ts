@@ -148,7 +148,7 @@ export const orderRecordSchema = z.object({
   publishedRevision: z.int().optional(),
   /** The documents that were not issued, because the lost data may have had them. 0 is the invoice, and N the Nth credit note. */
   withheldDocuments: z.array(z.int()).optional(),
-  /** How many documents the order had when it was reopened. They add up to nothing, and the next one is an invoice again. */
+  /** How many documents the order had when it was reopened, or its invoice withdrawn. They add up to nothing, and the next one is an invoice again. */
   voidedDocuments: z.int().optional(),
   catalogVersion: z.int(),
   createdAt: text(),

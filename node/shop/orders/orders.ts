@@ -21,7 +21,7 @@ import {
   pendingOrder,
   withContact,
 } from './checkout.ts'
-import { correctOrder, deleteOrder, invoiceOrder, transitionOrder } from './commands.ts'
+import { correctOrder, deleteOrder, invoiceOrder, reissueOrderInvoice, transitionOrder } from './commands.ts'
 import { expireUnpaidOrders, issueHeldInvoices } from './expiry.ts'
 import { isInReview } from './holds.ts'
 import { findImpliedStatus, isOpenStatus } from './ledger.ts'
@@ -363,6 +363,11 @@ export class OrderService {
    */
   async issueInvoice(id: OrderId, shopName: string): Promise<string[]> {
     return await this.#context.log.submit(invoiceOrder, { order: id, shopName })
+  }
+
+  /** Replaces an order's invoice, once, and returns the new number. @throws like `issueInvoice` */
+  async reissueInvoice(id: OrderId, invoice: string): Promise<string> {
+    return await this.#context.log.submit(reissueOrderInvoice, { order: id, invoice })
   }
 
   /** Adds the personal data that command results omit. If that read fails, the committed change is returned without it. */

@@ -1,13 +1,21 @@
 import { z } from 'zod'
 import { text } from '../../util/id-schemas.ts'
 
-/** Schema of the seller as invoices name it. */
+/** Schema of the seller as invoices name it. Its country is the shop's. */
 export const sellerSchema = z.object({
   name: text().min(1).max(200),
-  /** The postal address, with line breaks. */
+  /** The street and number, with line breaks. Without `city`, it is the whole address. */
   address: text().max(1_000),
+  postalCode: text().max(20).optional(),
+  city: text().max(100).optional(),
+  region: text().max(100).optional(),
+  /** With its country's prefix and without spaces, such as `DE123456789`. */
+  vatId: text().max(30).optional(),
+  /** The national tax number, such as a Steuernummer or an EIN. */
   taxId: text().max(100),
-  /** Text for the foot of each invoice, such as a register entry or the reason why no tax is charged. */
+  email: text().max(254).optional(),
+  phone: text().max(40).optional(),
+  /** Text for the foot of each invoice, such as a register entry. */
   note: text().max(2_000),
 })
 /** The seller as invoices name it. */

@@ -1,7 +1,7 @@
 /** What an e-mail says, without markup. Its HTML and its text are both rendered from this, so they can't disagree. */
 
 import type { EventType, ShopEvent } from '../../../../node/api.ts'
-import type { Audience } from '../../../../node/shop/mail/mail.ts'
+import type { Audience, MailDocument } from '../../../../node/shop/mail/mail.ts'
 import type { AppContext } from '../../context.ts'
 import { type MessageKey, I18n } from '../i18n/messages.ts'
 
@@ -64,11 +64,14 @@ export function table(kind: 'items' | 'amounts' | 'facts', all: readonly Row[]):
 }
 
 /** An e-mail with the customer's address, if it is known. The merchant's e-mails have it as Reply-To. */
-export type MailDraft = Content & { readonly customer: string | undefined }
+export type MailDraft = Content & {
+  readonly customer: string | undefined
+  readonly documents?: readonly MailDocument[]
+}
 
 /** Declares that an audience gets an e-mail about each event of a type, unless `draft` returns null. */
 export type MailRule = {
   readonly on: EventType
   readonly to: Audience
-  readonly draft: (shop: AppContext, event: ShopEvent) => MailDraft | null
+  readonly draft: (shop: AppContext, event: ShopEvent) => MailDraft | null | Promise<MailDraft | null>
 }

@@ -18,10 +18,14 @@ import type { I18n } from '../../../core/ui/i18n/messages.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
 import { formatOrderNumber, orderHref } from '../../orders/admin/components.ts'
 import { pathOrder } from '../../orders/schemas.ts'
-import { requireInvoice } from '../actions.ts'
-import { formatInvoiceTitle, invoiceHtml, formatInvoiceTotal, printView } from '../document.ts'
+import { reissueInvoice, requireInvoice } from '../actions.ts'
+import { invoiceHtml, formatInvoiceTotal, printView } from '../document.ts'
+import { findEInvoiceProblem } from '../e-invoice.ts'
+import { downloadPdf } from '../pdf/file.ts'
 import { findBuyerRetainedUntil } from '../schemas.ts'
+import { formatInvoiceTitle } from '../sheet.ts'
 import { loadInvoiceHeads } from '../storefront.ts'
+import { reissueForm } from './reissue.ts'
 
 const kindLabels = { invoice: 'Invoice', 'credit-note': 'Credit note' } as const
 const issueConcurrency = 20
@@ -73,10 +77,13 @@ export async function invoicesCard(shop: AppContext, found: OrderReadResult): Pr
   const heads = await loadInvoiceHeads(shop, found)
   const rows = (heads ?? []).map((head) => [
     invoiceLink(shop.branding.english, head),
-    formatInvoiceTotal(shop.i18n, head, order.currency),
+    html`${formatInvoiceTotal(shop.i18n, head, order.currency)}<small
+        ><a href="/admin/invoices/${head.number}/pdf" aria-label="${head.number} as PDF">PDF</a></small
+      >`,
   ])
   const list = rows.length === 0 ? '' : table('list amounts', [], rows)
-  const form = rows.length === 0 || rows.length === order.voidedDocuments ? issueForm(shop, order) : ''
+  const current = heads?.[order.voidedDocuments ?? 0]
+  const form = current === undefined ? issueForm(shop, order) : await reissueForm(shop, order, current.number)
   const content = heads === null ? html`<p>Invoices are temporarily unavailable.</p>` : [list, form]
   return await section('Invoices', [content, withheldNotesForm(order)])
 }
@@ -95,12 +102,29 @@ function retentionNotice(shop: AppContext, invoice: Invoice): Html | '' {
   </p>`
 }
 
+function eInvoiceNotice({ node }: AppContext, invoice: Invoice): Html | '' {
+  const problem = invoice.buyer?.vatId ? findEInvoiceProblem(invoice, node.catalog.currency().digits) : null
+  if (problem === null) return ''
+  return html`<p class="notice invoice-notice no-print">
+    The buyer has a VAT ID, but the PDF of ${invoice.number} is not an e-invoice, because ${problem}.
+  </p>`
+}
+
 function documentsView(shop: AppContext, invoices: readonly Invoice[], heading: Html): View {
   const [first] = invoices
   const title =
     first && invoices.length === 1 ? formatInvoiceTitle(shop.branding.getI18n(first), first) : 'Invoices'
-  const documents = invoices.map((invoice) => [retentionNotice(shop, invoice), invoiceHtml(shop, invoice)])
-  const actions = html`${heading} ${first && html`<button class="print" hidden>Print</button>`}`
+  const documents = invoices.map((invoice) => [
+    retentionNotice(shop, invoice),
+    eInvoiceNotice(shop, invoice),
+    invoiceHtml(shop, invoice),
+  ])
+  const download =
+    invoices.length === 1
+      ? html`<a role="button" href="/admin/invoices/${first!.number}/pdf">Download PDF</a>`
+      : ''
+  const actions = html`${heading} ${download}
+  ${first && html`<button class="print secondary" hidden>Print</button>`}`
   return printView(title, actions, documents)
 }
 
@@ -131,12 +155,18 @@ export async function printInvoices(shop: AppContext, orders: readonly OrderReco
   return documentsView(shop, invoices, html`<p>${count} ${missing}</p>`)
 }
 
-/** The pages of one document and of all documents of an order, and the form that issues an invoice. */
+/** The pages of one document and of all documents of an order, its PDF, and the forms that issue an invoice and replace one. */
 export const adminInvoicePages = [
   adminPage('orders:read').get('/admin/invoices/:number', async ({ shop, context }) => {
     const invoice = await requireInvoice(shop, context.req.param('number'))
     return documentsView(shop, [invoice], backToOrder(invoice.order, invoice.orderNumber))
   }),
+  adminPage('orders:read').get('/admin/invoices/:number/pdf', async (visit) =>
+    downloadPdf(visit, await requireInvoice(visit.shop, visit.context.req.param('number')), 'staff'),
+  ),
+  adminPage('orders:write').post('/admin/invoices/:number/reissue', async ({ shop, context }) =>
+    seeOther(shop, `/admin/invoices/${await reissueInvoice(shop, context.req.param('number'))}`),
+  ),
   adminPage('orders:read').get('/admin/orders/:id/invoice', async ({ shop, context }) => {
     const { order } = await shop.node.orders.get(pathOrder(context))
     const number = formatOrderNumber(order)

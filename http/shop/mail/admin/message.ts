@@ -37,6 +37,7 @@ async function messageView({ shop, context, staff }: AdminVisit, message: Conten
   const { order } = event
   const facts = descriptionList({
     To: formatEmail(mail.to),
+    ...(mail.documents && { Attached: mail.documents.map(({ filename }) => filename).join(', ') }),
     Event: html`${event.type}, ${relativeTime(shop, event.at)}`,
     ...(order && { Order: html`<a href="/admin/orders/${order.id}">${order.number ?? 'View order'}</a>` }),
   })

@@ -17,6 +17,7 @@ import type { I18n } from '../../../core/ui/i18n/messages.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
 import { ownEmail } from '../../accounts/storefront/components.ts'
 import { requireOwnInvoice } from '../../invoices/actions.ts'
+import { downloadPdf } from '../../invoices/pdf/file.ts'
 import { invoiceListHtml, invoiceView, loadInvoiceHeads } from '../../invoices/storefront.ts'
 import { paymentNotice, paymentStyles } from '../../payments/storefront.ts'
 import { orderHistory, staleNotice, headline, orderContents } from './components.ts'
@@ -93,9 +94,12 @@ const foundForm = shopperForm({
     shop.attempts.withOrderNumber(shop.clientIps.of(context), async () => {
       requireProof(order, proof)
       const invoice = await requireOwnInvoice(shop, order.id, typed['invoice'])
+      if (typed['format'] === 'pdf') return await downloadPdf({ shop, context }, invoice, 'shopper')
       const label = shop.i18n.t('order.titleNumber', { number: invoice.orderNumber })
       const back = html`${hidden({ proof })}<button class="link">← ${label}</button>`
-      return invoiceView(shop, invoice, repeatForm(typed, back))
+      const fields = hidden({ proof, invoice: invoice.number, format: 'pdf' })
+      const download = html`${fields}<button>${shop.i18n.t('order.download')}</button>`
+      return invoiceView(shop, invoice, html`${repeatForm(typed, back)} ${repeatForm(typed, download)}`)
     }),
   errors: { 'not-found': ['proof', 'find.proofWrong'] },
   async view({ proof }, { shop, found, typed }) {

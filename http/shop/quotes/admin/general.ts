@@ -22,6 +22,7 @@ import {
 import { Input, Invalid } from '../../../core/ui/forms/input.ts'
 import { InputTypes } from '../../../core/ui/forms/inputs.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
+import { sellerVatIdField } from '../../invoices/seller.ts'
 import { replacePart } from './editing.ts'
 import { listCountryChoices, listRegionChoices, regionLabel } from './places.ts'
 
@@ -105,11 +106,24 @@ function transferDeadlineInput(input: InputTypes) {
 
 function sellerInput(input: InputTypes) {
   const missing = 'Enter the name that invoices show.'
-  const hint = 'Printed at the foot of each invoice, such as your register entry or why you charge no tax.'
+  const hint = 'Printed at the foot of each invoice, such as your register entry.'
+  const vatIdOptions = { name: 'sellerVatId', lengthMax: 30, hint: 'E-invoices need this or a tax number.' }
+  const wrongVatId = new Invalid('Enter a VAT ID with its country code, such as DE123456789.')
   return input.group({
     name: input.text('Business name', { name: 'sellerName', lengthMax: 200, missing }),
-    address: input.text('Address', { name: 'sellerAddress', lengthMax: 1_000, rows: 3 }).default(''),
-    taxId: input.text('VAT or tax number', { name: 'sellerTaxId', lengthMax: 100 }).default(''),
+    address: input
+      .text('Street and number', { name: 'sellerAddress', lengthMax: 1_000, rows: 2 })
+      .default(''),
+    postalCode: input.text('Postal code', { name: 'sellerPostalCode', lengthMax: 20 }).default(undefined),
+    city: input.text('City', { name: 'sellerCity', lengthMax: 100 }).default(undefined),
+    region: input.text('State or province', { name: 'sellerRegion', lengthMax: 100 }).default(undefined),
+    vatId: input
+      .text('VAT ID', vatIdOptions)
+      .convert<string>((text) => sellerVatIdField.safeParse(text).data ?? wrongVatId, String)
+      .default(undefined),
+    taxId: input.text('Tax number', { name: 'sellerTaxId', lengthMax: 100 }).default(''),
+    email: input.email('Email', { name: 'sellerEmail' }).default(undefined),
+    phone: input.text('Phone', { name: 'sellerPhone', lengthMax: 40 }).default(undefined),
     note: input.text('Note', { name: 'sellerNote', lengthMax: 2_000, rows: 3, hint }).default(''),
   })
 }

@@ -1,0 +1,40 @@
+/** The form on an order's page that withdraws its invoice and issues it anew. */
+
+import { isDeepStrictEqual } from 'node:util'
+import { html } from 'hono/html'
+import { toBuyer } from '../../../../node/shop/orders/invoicing.ts'
+import { isSale } from '../../../../node/shop/orders/ledger.ts'
+import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
+import { ignoreExpected } from '../../../../node/util/errors.ts'
+import { omitUndefined } from '../../../../node/util/id-schemas.ts'
+import type { AppContext } from '../../../core/context.ts'
+import { disclosure } from '../../../core/ui/forms/fields.ts'
+import type { Html } from '../../../core/ui/layouts/layout.ts'
+
+/** Returns whether the order has another buyer or recipient than its invoice. */
+async function isOutdated({ node }: AppContext, order: OrderRecord, number: string): Promise<boolean> {
+  if (!order.history.some(({ status }) => status === 'changed')) return false
+  const invoice = await node.invoices.get(number).catch(ignoreExpected)
+  return (
+    invoice !== null && !isDeepStrictEqual(invoice.buyer, omitUndefined(toBuyer(order, invoice).buyer ?? {}))
+  )
+}
+
+/** Renders the form for the order's current invoice. It is folded away, unless staff have corrected the order since. */
+export async function reissueForm(shop: AppContext, order: OrderRecord, number: string): Promise<Html | ''> {
+  if (!isSale(order.status) || order.contact === undefined) return ''
+  const form = html`<form method="post" action="/admin/invoices/${number}/reissue">
+    <p>
+      <small>
+        A credit note withdraws ${number}, and a new invoice names the current buyer and seller. The customer
+        gets both. No money and no stock move. This can’t be undone.
+      </small>
+    </p>
+    <button class="secondary">Withdraw and issue anew</button>
+  </form>`
+  const content = (await isOutdated(shop, order, number))
+    ? html`<p class="notice">${number} has the name and address from before your correction.</p>
+        ${form}`
+    : disclosure('Is the invoice wrong?', form)
+  return html`<div class="needs-write">${content}</div>`
+}

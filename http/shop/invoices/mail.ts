@@ -1,0 +1,28 @@
+import type { MailRule } from '../../core/ui/mail/content.ts'
+import { orderLink } from '../orders/mail/blocks.ts'
+import { formatPdfName, renderInvoicePdf } from './pdf/file.ts'
+import { formatInvoiceTitle } from './sheet.ts'
+
+/** Every document has an e-mail of its own, whatever caused it. It goes to the order's current address. */
+const describeDocument: MailRule['draft'] = async (shop, { invoice }) => {
+  if (invoice === undefined) return null
+  const { i18n, node } = shop
+  const { order } = await node.orders.get(invoice.order)
+  const { number, corrects, replaces, isReversal, orderNumber } = invoice
+  const title = formatInvoiceTitle(i18n, invoice)
+  const text = isReversal ? 'withdrawn' : corrects !== null ? 'corrected' : replaces ? 'replaced' : 'text'
+  const render = async () => (await renderInvoicePdf(shop, invoice)).bytes
+  return {
+    customer: order.contact?.email,
+    subject: i18n.t('mail.invoice.subject', { title, number: orderNumber }),
+    title,
+    intro: i18n.t(`mail.invoice.${text}`, { number: orderNumber, invoice: corrects ?? replaces ?? number }),
+    blocks: orderLink(shop, order, 'button'),
+    documents: [{ filename: formatPdfName(invoice), contentType: 'application/pdf', render }],
+  }
+}
+
+/** The e-mail with an invoice or credit note. */
+export const invoiceMails: readonly MailRule[] = [
+  { on: 'invoice.issued', to: 'customer', draft: describeDocument },
+]

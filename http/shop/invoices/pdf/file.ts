@@ -1,0 +1,100 @@
+/** The PDF of an invoice or credit note. It follows from the stored document alone, so every node renders the same bytes. */
+
+import type { Invoice } from '../../../../node/shop/invoices/invoice.ts'
+import { isSoukError } from '../../../../node/util/errors.ts'
+import { LruMap } from '../../../../node/util/lru.ts'
+import { defineService, type AppContext, type AppRequest } from '../../../core/context.ts'
+import type { I18n } from '../../../core/ui/i18n/messages.ts'
+import { rasterizeLogo } from '../../images/resize.ts'
+import { toEInvoice } from '../e-invoice.ts'
+import { toSheet } from '../sheet.ts'
+import { PdfThread, type PdfLogo } from './thread.ts'
+
+/** The most documents that may wait before a shopper's is refused. It leaves room for those of staff and of e-mails. */
+const shopperWaitingMax = 8
+const waitingMax = 64
+/** Matches the letters and digits of a script that the font lacks. */
+const otherScript = /(?![\p{sc=Latin}\p{sc=Greek}\p{sc=Cyrillic}\p{sc=Arabic}\p{sc=Hebrew}0-9])[\p{L}\p{N}]/u
+
+/** Returns the node's PDF thread. */
+export const getPdfThread = defineService(() => new PdfThread())
+const getLogos = defineService(() => new LruMap<string, PdfLogo | null>(2))
+
+/** Returns null if the logo is damaged, which it is on every node. Any other failure must not change the document, so it throws. */
+async function readLogo(shop: AppContext, hash: string): Promise<PdfLogo | null> {
+  const { type, base64 } = await shop.node.invoices.getLogo(hash)
+  const bytes = Buffer.from(base64, 'base64')
+  if (type === 'image/svg+xml') return { svg: bytes.toString() }
+  try {
+    return await rasterizeLogo(bytes)
+  } catch (error) {
+    if (!isSoukError(error) || error.code === 'overloaded') throw error
+    shop.logger.warn({ reason: error.message }, 'failed to read the logo; invoices have none')
+    return null
+  }
+}
+
+async function loadLogo(shop: AppContext, { logoHash }: Invoice): Promise<PdfLogo | null> {
+  if (logoHash === undefined) return null
+  const cached = getLogos(shop).get(logoHash)
+  const logo = cached === undefined ? await readLogo(shop, logoHash) : cached
+  getLogos(shop).set(logoHash, logo)
+  return logo
+}
+
+/** Returns a document's messages. Its dates and amounts are in English if the font can't print those of its locale. */
+function getPrintableI18n({ branding }: AppContext, invoice: Invoice): I18n {
+  const own = branding.getI18n(invoice)
+  const isPrintable = !otherScript.test(own.day(invoice.issuedAt) + own.money(1, invoice.currency))
+  return isPrintable ? own : branding.getI18n({ ...invoice, locale: 'en' })
+}
+
+/** Returns the file name of a document's PDF, such as `INV-000001.pdf`. */
+export function formatPdfName({ number }: Invoice): string {
+  return `${number}.pdf`
+}
+
+/**
+ * Renders a document as PDF/A-3, and as Factur-X if its buyer has a VAT ID. To render many, await one after the other.
+ * @throws `overloaded` if `queueLengthMax` documents are waiting, or `no-primary`
+ */
+export async function renderInvoicePdf(
+  shop: AppContext,
+  invoice: Invoice,
+  queueLengthMax = waitingMax,
+): Promise<{ name: string; bytes: Uint8Array }> {
+  const logo = await loadLogo(shop, invoice)
+  const i18n = getPrintableI18n(shop, invoice)
+  const sheet = toSheet(i18n, invoice)
+  const request = {
+    sheet,
+    logo,
+    eInvoice: toEInvoice(i18n, invoice, sheet, shop.node.catalog.currency().digits),
+    issuedAt: invoice.issuedAt,
+    locale: i18n.locale,
+    paper: ['US', 'CA', 'MX'].includes(invoice.sellerCountry ?? '') ? 'LETTER' : 'A4',
+    unprintableNotice: i18n.t('sheet.unprintable'),
+  }
+  return { name: formatPdfName(invoice), bytes: await getPdfThread(shop).render(request, queueLengthMax) }
+}
+
+/** Responds with a document's PDF. A shopper's request counts against a rate limit. @throws like `renderInvoicePdf`, `too-many-requests` */
+export async function downloadPdf(
+  { shop, context }: AppRequest,
+  invoice: Invoice,
+  caller: 'shopper' | 'staff',
+): Promise<Response> {
+  if (caller === 'shopper') {
+    const client = { address: shop.clientIps.of(context) }
+    shop.limiter.require('documents', client)
+    shop.limiter.charge('documents', client, 1)
+  }
+  const { name, bytes } = await renderInvoicePdf(
+    shop,
+    invoice,
+    caller === 'shopper' ? shopperWaitingMax : waitingMax,
+  )
+  return shop.responses.download(context, name, ReadableStream.from([bytes]), {
+    'Content-Type': 'application/pdf',
+  })
+}

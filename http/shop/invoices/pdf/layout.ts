@@ -1,0 +1,268 @@
+/** Places the texts of a document on pages. Lengths are in points. */
+
+import drawSvg from 'svg-to-pdfkit'
+import { sum } from '../../../../node/shop/quotes/rounding.ts'
+import { toQrPath, type Party, type Sheet, type SheetRow } from '../sheet.ts'
+import type { PdfLogo, PdfRequest } from './thread.ts'
+import { fonts, getLineHeight, Typesetter, type Line, type Style } from './typesetter.ts'
+
+const margin = 56
+const gap = 14
+const logoBox = { width: 170, height: 56 }
+const qrCodeSize = 84
+const [ink, muted, hairline] = ['#1a1a1a', '#5c5c5c', '#d4d4d4']
+const plain: Style = { font: 'regular', size: 8.5, color: ink }
+const small: Style = { font: 'regular', size: 7.5, color: muted }
+const strong: Style = { font: 'bold', size: 10, color: ink }
+const heading: Style = { font: 'bold', size: 15, color: ink }
+
+/** A column's part of a row. Its lines start at `x`, or end there. */
+type Cell = { readonly x: number; readonly anchor: 'start' | 'end'; readonly lines: readonly Line[] }
+type Text = readonly [text: string, style: Style]
+
+function getHeight(cells: readonly Cell[]): number {
+  return Math.max(0, ...cells.map(({ lines }) => sum(lines.map(getLineHeight))))
+}
+
+/** Fills pages from top to bottom. */
+class Flow {
+  y = margin
+  /** Draws what a page repeats, such as the head of a table. */
+  onPage = (): void => {}
+  readonly pdf: PDFKit.PDFDocument
+  readonly typesetter: Typesetter
+  readonly right: number
+  readonly #bottom: number
+
+  constructor(pdf: PDFKit.PDFDocument) {
+    this.pdf = pdf
+    this.typesetter = new Typesetter(pdf)
+    this.right = pdf.page.width - margin
+    this.#bottom = pdf.page.height - margin - gap
+  }
+
+  /** Returns a cell with texts below each other, between `from` and `to`. */
+  cell(from: number, to: number, anchor: Cell['anchor'], ...texts: readonly Text[]): Cell {
+    const lines = texts.flatMap(([text, style]) => this.typesetter.wrap(text, style, to - from))
+    return { x: anchor === 'start' ? from : to, anchor, lines }
+  }
+
+  /** Starts a new page unless `height` fits on this one. What needs over half a page may be split instead. */
+  reserve(height: number): void {
+    if (this.y + height > this.#bottom && height < this.#bottom / 2) this.#addPage()
+  }
+
+  /** Draws cells side by side. What does not fit continues on the next page. */
+  row(cells: readonly Cell[]): void {
+    this.reserve(getHeight(cells))
+    const top = this.y
+    const rest = cells.map((cell) => {
+      let [y, count] = [top, 0]
+      for (const line of cell.lines) {
+        if (y + getLineHeight(line) > this.#bottom) break
+        this.typesetter.draw(line, cell.x, y, cell.anchor)
+        y += getLineHeight(line)
+        count += 1
+      }
+      this.y = Math.max(this.y, y)
+      return { ...cell, lines: cell.lines.slice(count) }
+    })
+    if (getHeight(rest) === 0) return
+    this.#addPage()
+    this.row(rest)
+  }
+
+  /** Draws a text over the whole width, after a space. */
+  paragraph(text: string, style: Style, space = gap / 2): void {
+    if (text === '') return
+    this.y += space
+    this.row([this.cell(margin, this.right, 'start', [text, style])])
+  }
+
+  rule(color: string, from = margin): void {
+    this.pdf
+      .moveTo(from, this.y + 3)
+      .lineTo(this.right, this.y + 3)
+      .lineWidth(0.5)
+      .stroke(color)
+    this.y += 8
+  }
+
+  #addPage(): void {
+    this.pdf.addPage()
+    this.y = margin
+    this.onPage()
+  }
+}
+
+function drawLogo(pdf: PDFKit.PDFDocument, logo: PdfLogo): void {
+  if ('svg' in logo) {
+    // Without its own size, the image is scaled to the box.
+    const svg = logo.svg.replace(/<svg\b[^>]*>/, (tag) => {
+      const [width, height] = ['width', 'height'].map(
+        (name) => new RegExp(`\\s${name}=["']([\\d.]+)`).exec(tag)?.[1],
+      )
+      const viewBox = tag.includes('viewBox') || !width || !height ? '' : ` viewBox="0 0 ${width} ${height}"`
+      return tag.replaceAll(/\s(width|height)=("[^"]*"|'[^']*')/g, '').replace('<svg', `<svg${viewBox}`)
+    })
+    return drawSvg(pdf, svg, margin, margin, {
+      ...logoBox,
+      assumePt: true,
+      preserveAspectRatio: 'xMinYMin meet',
+      fontCallback: (_family, isBold) => fonts[isBold ? 'bold' : 'regular'],
+      // Any other link would be read from this node's disk.
+      imageCallback: (link) => (link.startsWith('data:image/') ? link.replaceAll(/\s/g, '') : ''),
+      warningCallback: () => {},
+    })
+  }
+  const { width, height, bytes } = logo
+  const format = { Type: 'XObject', Subtype: 'Image', ColorSpace: 'DeviceRGB', BitsPerComponent: 8 }
+  const obj = pdf.ref({ ...format, Width: width, Height: height })
+  obj.end(bytes)
+  // PDFKit takes an image that is already embedded, and reads pixels in no other way.
+  const image = { obj, label: 'Logo', width, height } as unknown as Buffer
+  pdf.image(image, margin, margin, { fit: [logoBox.width, logoBox.height] })
+}
+
+/** Returns a cell of labels and one of values, in which each pair starts on the same line. */
+function toFactCells(flow: Flow, rows: readonly SheetRow[], from: number, to: number): Cell[] {
+  const label = { ...plain, color: muted }
+  const widest = Math.max(0, ...rows.map((row) => flow.typesetter.measure(row.label, label)))
+  const middle = from + Math.min(widest + 1, (to - from) / 2)
+  const pairs = rows.map((row) => [
+    flow.typesetter.wrap(row.label, label, middle - from),
+    flow.typesetter.wrap(row.value, plain, to - middle - gap),
+  ])
+  return [from, middle + gap].map((x, side) => {
+    const lines = pairs.flatMap((pair) => {
+      const length = Math.max(...pair.map((own) => own.length))
+      return Array.from({ length }, (_, index) => pair[side]![index] ?? { text: '', style: plain })
+    })
+    return { x, anchor: 'start', lines }
+  })
+}
+
+function drawHead(flow: Flow, { seller, parties, facts, title, intro }: Sheet): void {
+  const middle = flow.right - 220
+  flow.row([flow.cell(middle, flow.right, 'start', [seller.label, strong], [seller.lines.join('\n'), small])])
+  // A buyer's address is then in the window of an envelope.
+  flow.y = Math.max(flow.y + gap, 150)
+  const toTexts = ({ label, lines }: Party, index: number): Text[] => [
+    [index === 0 ? label : `\n${label}`, small],
+    [lines.join('\n'), plain],
+  ]
+  const addresses = flow.cell(margin, middle - 2 * gap, 'start', ...parties.flatMap(toTexts))
+  flow.row([addresses, ...toFactCells(flow, facts, middle, flow.right)])
+  flow.paragraph(title, heading, 2 * gap)
+  flow.paragraph(intro, plain, 2)
+}
+
+/** Draws a table from `left` to the right margin. The first column gets the width that the others leave. */
+function drawTable(
+  flow: Flow,
+  left: number,
+  heads: readonly string[],
+  rows: readonly { first: Text[]; cells: readonly string[] }[],
+): void {
+  const widths = heads.slice(1).map((head, column) => {
+    const cells = rows.map((row) => flow.typesetter.measure(row.cells[column]!, plain))
+    return Math.max(Math.min(flow.typesetter.measure(head, small), 70), ...cells) + gap
+  })
+  const getEdge = (column: number): number => flow.right - sum(widths.slice(column))
+  const toCells = (first: readonly Text[], cells: readonly string[], style: Style): Cell[] => [
+    flow.cell(left, getEdge(0), 'start', ...first),
+    ...cells.map((text, column) =>
+      flow.cell(getEdge(column) + gap / 2, getEdge(column + 1), 'end', [text, style]),
+    ),
+  ]
+  const drawHeads = (): void => {
+    flow.row(toCells([[heads[0]!, small]], heads.slice(1), small))
+    flow.rule(ink, left)
+  }
+  flow.reserve(4 * gap)
+  drawHeads()
+  flow.onPage = drawHeads
+  for (const { first, cells } of rows) {
+    flow.row(toCells(first, cells, plain))
+    flow.rule(hairline, left)
+  }
+  flow.onPage = () => {}
+}
+
+function drawAmounts(flow: Flow, { goods, sums, taxes }: Sheet): void {
+  flow.y += gap
+  const rows = goods.rows.map(({ title, sku, cells }) => ({
+    first: [
+      [title, plain],
+      [sku, small],
+    ] satisfies Text[],
+    cells,
+  }))
+  if (rows.length > 0) drawTable(flow, margin, goods.heads, rows)
+  const left = flow.right - 290
+  const sumRows = sums.map(({ label, value, detail = '' }, index) => {
+    const style = index === sums.length - 1 ? strong : plain
+    const edge = flow.right - flow.typesetter.measure(value, style) - gap
+    return [
+      flow.cell(left, edge, 'start', [label, style], [detail, small]),
+      flow.cell(edge, flow.right, 'end', [value, style]),
+    ]
+  })
+  flow.reserve(sum(sumRows.map((cells) => getHeight(cells) + 3)) + gap)
+  for (const cells of sumRows) {
+    if (cells === sumRows.at(-1)) flow.rule(ink, left)
+    else flow.y += 3
+    flow.row(cells)
+  }
+  if (taxes.rows.length === 0) return
+  flow.y += gap
+  flow.reserve((taxes.rows.length + 3) * 20)
+  drawTable(
+    flow,
+    left,
+    taxes.heads,
+    taxes.rows.map(([rate, ...cells]) => ({ first: [[rate!, plain]], cells })),
+  )
+  flow.row([flow.cell(left, flow.right, 'start', [taxes.caption, small])])
+}
+
+function drawPayment(flow: Flow, { remarks, account, qrCode }: Sheet): void {
+  flow.y += gap / 2
+  for (const remark of remarks) flow.paragraph(remark, plain)
+  if (account.length === 0) return
+  flow.y += gap
+  const left = flow.right - qrCodeSize
+  const cells = toFactCells(flow, account, margin, left - 2 * gap)
+  if (qrCode === null) return flow.row(cells)
+  const label = flow.cell(left, flow.right, 'start', [qrCode.label, small])
+  flow.reserve(Math.max(getHeight(cells), qrCodeSize + gap + getHeight([label])))
+  const top = flow.y
+  const { modules } = qrCode
+  flow.pdf
+    .save()
+    .translate(left, top)
+    .scale(qrCodeSize / modules.length)
+    .path(toQrPath(modules))
+    .fill('#000')
+    .restore()
+  flow.row(cells)
+  flow.y = Math.max(flow.y, top + qrCodeSize + 10)
+  flow.row([label])
+}
+
+/** Draws a document on as many pages as it needs. `pdf` must buffer its pages. */
+export function drawSheet(pdf: PDFKit.PDFDocument, { sheet, logo, unprintableNotice }: PdfRequest): void {
+  const flow = new Flow(pdf)
+  if (logo !== null) drawLogo(pdf, logo)
+  drawHead(flow, sheet)
+  drawAmounts(flow, sheet)
+  drawPayment(flow, sheet)
+  flow.paragraph(sheet.finePrint, small, gap)
+  if (flow.typesetter.hasReplaced) flow.paragraph(unprintableNotice, plain, gap)
+  const { count } = pdf.bufferedPageRange()
+  for (let page = 0; page < count; page += 1) {
+    pdf.switchToPage(page)
+    const [line] = flow.typesetter.wrap(`${sheet.title} · ${page + 1}/${count}`, small, Infinity)
+    flow.typesetter.draw(line!, flow.right, pdf.page.height - margin, 'end')
+  }
+}

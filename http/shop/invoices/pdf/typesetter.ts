@@ -1,0 +1,112 @@
+/** Breaks text into lines and draws them. PDFKit alone would print blanks for missing characters, and Arabic words in reverse order. */
+
+import { fileURLToPath } from 'node:url'
+import bidiPackage from 'bidi-js'
+
+/** The paths of the fonts. They have Latin, Greek, Cyrillic, Armenian, Georgian, Hebrew and Arabic letters. */
+export const fonts = {
+  regular: fileURLToPath(import.meta.resolve('dejavu-fonts-ttf/ttf/DejaVuSans.ttf')),
+  bold: fileURLToPath(import.meta.resolve('dejavu-fonts-ttf/ttf/DejaVuSans-Bold.ttf')),
+}
+
+/** How a text looks. `size` is in points. */
+export type Style = { readonly font: keyof typeof fonts; readonly size: number; readonly color: string }
+/** A line that fits its column. */
+export type Line = { readonly text: string; readonly style: Style }
+
+/** The part of fontkit's font that PDFKit does not expose. */
+type Face = { hasGlyphForCodePoint(code: number): boolean; layout(text: string): { direction: string } }
+
+// Its types describe an ES module, but Node.js loads it as CommonJS.
+const bidi = (bidiPackage as unknown as typeof bidiPackage.default)()
+const rightToLeft = /[\p{sc=Arabic}\p{sc=Hebrew}]/u
+
+/** Returns the height of a line, in points. */
+export function getLineHeight({ style }: Line): number {
+  return style.size * 1.4
+}
+
+/** Sets the text of one PDF. */
+export class Typesetter {
+  /** Whether a character was replaced with U+FFFD, because the font lacks it. */
+  hasReplaced = false
+  readonly #pdf: PDFKit.PDFDocument
+
+  constructor(pdf: PDFKit.PDFDocument) {
+    this.#pdf = pdf
+  }
+
+  /** Returns the width of a text on one line, in points. */
+  measure(text: string, style: Style): number {
+    return this.#pdf.widthOfString(this.#toPrintable(text, this.#use(style)))
+  }
+
+  /** Breaks a text at its spaces, and inside a word that is wider than a line. An empty text has no lines. */
+  wrap(text: string, style: Style, width: number): Line[] {
+    if (text === '') return []
+    const fits = (part: string): boolean => this.#pdf.widthOfString(part.trimEnd()) <= width
+    return text.split('\n').flatMap((paragraph) => {
+      const words = this.#toPrintable(paragraph, this.#use(style)).split(/(?<=[ -])/)
+      const lines = ['']
+      for (const part of words.flatMap((word) => (fits(word) ? [word] : Array.from(word))))
+        if (fits(lines.at(-1) + part)) lines[lines.length - 1] += part
+        else lines.push(part)
+      return lines.map((line) => ({ text: line.trimEnd(), style }))
+    })
+  }
+
+  /** Draws a line that starts at `x`, or ends there. */
+  draw({ text, style }: Line, x: number, y: number, anchor: 'start' | 'end'): void {
+    const face = this.#use(style)
+    const runs = rightToLeft.test(text) ? toVisualRuns(text, face) : [text]
+    // With `features`, PDFKit shapes a run as a whole, and not word by word.
+    const options = { lineBreak: false, ...(rightToLeft.test(text) && { features: [] }) }
+    const widths = runs.map((run) => this.#pdf.widthOfString(run, options))
+    let left = anchor === 'start' ? x : widths.reduce((rest, width) => rest - width, x)
+    for (const [index, run] of runs.entries()) {
+      this.#pdf.fillColor(style.color).text(run, left, y, options)
+      left += widths[index]!
+    }
+  }
+
+  #use({ font, size }: Style): Face {
+    this.#pdf.font(fonts[font]).fontSize(size)
+    return (this.#pdf as unknown as { _font: { font: Face } })._font.font
+  }
+
+  #toPrintable(text: string, face: Face): string {
+    const plain = text
+      .normalize('NFC')
+      // Versions of ICU differ in the spaces that they put into amounts and dates.
+      .replaceAll(/[\u2009\u202F]/g, '\u00A0')
+      .replaceAll(/[\p{Cc}\p{Zl}\p{Zp}]/gu, ' ')
+      .replaceAll(/(?!\u200C)\p{Default_Ignorable_Code_Point}/gu, '')
+    return plain.replaceAll(/[^ -~]/gu, (character) => {
+      if (face.hasGlyphForCodePoint(character.codePointAt(0)!)) return character
+      this.hasReplaced = true
+      return '\uFFFD'
+    })
+  }
+}
+
+/** Splits a line into runs of one direction, from left to right (UAX #9). */
+function toVisualRuns(text: string, face: Face): string[] {
+  const embedding = bidi.getEmbeddingLevels(text)
+  const { levels } = embedding
+  const mirrored = bidi.getMirroredCharactersMap(text, levels)
+  const runs: number[][] = []
+  for (const index of bidi.getReorderedIndices(text, embedding)) {
+    const previous = runs.at(-1)?.at(-1)
+    if (previous !== undefined && levels[previous] === levels[index]) runs.at(-1)!.push(index)
+    else runs.push([index])
+  }
+  return runs.map((indexes) => {
+    const logical = indexes
+      .toSorted((one, other) => one - other)
+      .map((at) => mirrored.get(at) ?? text[at])
+      .join('')
+    // fontkit reverses a run by its script, which is wrong for Arabic digits and for punctuation alone.
+    const isRight = (face.layout(logical).direction === 'rtl') === (levels[indexes[0]!]! % 2 === 1)
+    return isRight ? logical : Array.from(logical).toReversed().join('')
+  })
+}

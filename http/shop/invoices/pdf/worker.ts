@@ -1,0 +1,51 @@
+/** The worker thread that renders PDFs. Only it loads the libraries. An error ends it. */
+
+import { on } from 'node:events'
+import { buffer } from 'node:stream/consumers'
+import { parentPort } from 'node:worker_threads'
+import zlib from 'node:zlib'
+import { zlibSync } from 'fflate'
+import PDFDocument from 'pdfkit'
+import { assert } from '../../../../node/util/errors.ts'
+import { attachEInvoice } from './factur-x.ts'
+import { drawSheet } from './layout.ts'
+import type { PdfRequest } from './thread.ts'
+import { fonts } from './typesetter.ts'
+
+// The output of zlib depends on the build of Node.js, and PDFKit has no option for another compressor. This thread has its own copy.
+Object.assign(zlib, { deflateSync: (bytes: Uint8Array) => Buffer.from(zlibSync(bytes)) })
+
+async function render(request: PdfRequest): Promise<Uint8Array> {
+  const { sheet, eInvoice, locale, paper } = request
+  // The file's ID is a hash of `info`, so nothing in the file depends on the clock.
+  const issuedAt = new Date(request.issuedAt)
+  const pdf = new PDFDocument({
+    pdfVersion: '1.7',
+    subset: 'PDF/A-3b',
+    size: paper,
+    margin: 0,
+    lang: locale,
+    font: fonts.regular,
+    bufferPages: true,
+    displayTitle: true,
+    info: { Title: sheet.title, Author: sheet.seller.label, Creator: 'Souk', CreationDate: issuedAt },
+  })
+  drawSheet(pdf, request)
+  if (eInvoice !== null) await attachEInvoice(pdf, eInvoice, issuedAt)
+  pdf.end()
+  return await buffer(pdf)
+}
+
+/** Renders a document without its SVG logo if that is damaged, which it is on every node. */
+async function renderLeniently(request: PdfRequest): Promise<Uint8Array> {
+  try {
+    return await render(request)
+  } catch (error) {
+    if (request.logo === null || !('svg' in request.logo)) throw error
+    return await render({ ...request, logo: null })
+  }
+}
+
+assert(parentPort !== null, 'this file is started as a thread')
+for await (const [request] of on(parentPort, 'message') as AsyncIterable<[PdfRequest]>)
+  parentPort.postMessage(await renderLeniently(request))

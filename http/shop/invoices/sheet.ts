@@ -1,0 +1,246 @@
+/** What an invoice or credit note says, as plain texts. Its HTML and its PDF are both rendered from this, so they can't disagree. */
+
+import type { Invoice, InvoiceHead } from '../../../node/shop/invoices/invoice.ts'
+import { sum } from '../../../node/shop/quotes/rounding.ts'
+import type { I18n } from '../../core/ui/i18n/messages.ts'
+import { addressLines } from '../addresses/address.ts'
+import { countryName } from '../addresses/countries.ts'
+import { createEpcMatrix } from '../payments/epc-qr.ts'
+import { getListAmount, sumLines } from './schemas.ts'
+import { getTaxIds, listSellerAddress } from './seller.ts'
+
+/** A labeled value. `detail` is a second line below the label. */
+export type SheetRow = { readonly label: string; readonly value: string; readonly detail?: string }
+/** An address under its heading. */
+export type Party = { readonly label: string; readonly lines: readonly string[] }
+
+/** The texts of a document, from top to bottom. They may have line breaks, and an empty one is not shown. */
+export type Sheet = {
+  readonly seller: Party
+  /** The buyer and the recipient. */
+  readonly parties: readonly Party[]
+  readonly facts: readonly SheetRow[]
+  readonly title: string
+  readonly intro: string
+  /** `brief` says in one line what the columns between the first and the last do. */
+  readonly goods: {
+    readonly heads: readonly string[]
+    readonly rows: readonly { title: string; sku: string; brief: string; cells: readonly string[] }[]
+  }
+  /** The last one is the total. */
+  readonly sums: readonly SheetRow[]
+  readonly taxes: { caption: string; heads: readonly string[]; rows: readonly (readonly string[])[] }
+  readonly remarks: readonly string[]
+  /** The account to pay into, and the modules of its EPC QR code. */
+  readonly account: readonly SheetRow[]
+  readonly qrCode: { readonly label: string; readonly modules: boolean[][] } | null
+  readonly finePrint: string
+}
+
+type Source = Invoice & {
+  readonly i18n: I18n
+  readonly money: (amount: number) => string
+  /** A seller who charges no tax must not state any. */
+  readonly isTaxed: boolean
+}
+
+function compact<Item>(items: readonly (Item | false | null | undefined | '')[]): Item[] {
+  return items.filter(Boolean) as Item[]
+}
+
+function toSeller({ i18n, seller, sellerCountry, buyer }: Source): Party {
+  const { vatId, taxId } = getTaxIds(seller)
+  const isAbroad = sellerCountry !== null && (buyer?.country ?? sellerCountry) !== sellerCountry
+  const lines = compact([
+    ...listSellerAddress(seller, sellerCountry),
+    isAbroad && seller.city !== undefined && countryName(i18n, sellerCountry),
+    seller.email,
+    seller.phone,
+    vatId && `${i18n.t('sheet.vatId')}: ${vatId}`,
+    taxId && `${i18n.t('sheet.taxId')}: ${taxId}`,
+  ])
+  return { label: seller.name, lines }
+}
+
+function listParties({ i18n, buyer, sellerCountry }: Source): Party[] {
+  if (buyer === null) return []
+  const { company, vatId, recipient } = buyer
+  const vatIdLine = vatId && `${i18n.t('sheet.vatId')}: ${vatId}`
+  const lines = compact([company, ...addressLines(i18n, buyer, sellerCountry), vatIdLine])
+  return compact([
+    { label: i18n.t('sheet.buyer'), lines },
+    recipient && { label: i18n.t('sheet.recipient'), lines: addressLines(i18n, recipient, sellerCountry) },
+  ])
+}
+
+function listFacts({ i18n, kind, number, issuedAt, orderNumber, orderedAt, shippedAt }: Source): SheetRow[] {
+  const name = kind === 'invoice' ? 'invoice' : 'credit'
+  return compact([
+    { label: i18n.t(`sheet.${name}Number`), value: number },
+    { label: i18n.t(`sheet.${name}Date`), value: i18n.day(issuedAt) },
+    { label: i18n.t('sheet.orderNumber'), value: orderNumber },
+    { label: i18n.t('sheet.orderDate'), value: i18n.day(orderedAt) },
+    shippedAt !== null && { label: i18n.t('sheet.shippedDate'), value: i18n.day(shippedAt) },
+  ])
+}
+
+function formatIntro({ i18n, corrects, isReversal, replaces, invoicedAt }: Source): string {
+  if (corrects === null) return replaces === undefined ? '' : i18n.t('sheet.replaces', { number: replaces })
+  const values = { number: corrects, day: i18n.day(invoicedAt) }
+  return i18n.t(isReversal ? 'sheet.withdraws' : 'sheet.corrects', values)
+}
+
+/** Returns the title of a line. One without units is a price reduction. */
+export function formatLineTitle(i18n: I18n, { title, quantity }: Invoice['lines'][number]): string {
+  return quantity === 0 ? `${i18n.t('sheet.reduction')}: ${title}` : title
+}
+
+function toGoods({ i18n, money, lines, isTaxed }: Source): Sheet['goods'] {
+  const heads = compact(['item', 'quantity', 'price', isTaxed && 'tax', 'amount'] as const)
+  const rows = lines.map((line) => {
+    const [quantity, price] = line.quantity === 0 ? ['', ''] : [String(line.quantity), money(line.unitPrice)]
+    const rate = isTaxed ? [i18n.percent(line.rate)] : []
+    const brief = [quantity && `${quantity} × ${price}`, isTaxed && `${i18n.t('sheet.tax')} ${rate[0]}`]
+    return {
+      title: formatLineTitle(i18n, line),
+      sku: line.sku ?? '',
+      brief: compact(brief).join(' · '),
+      cells: [quantity, price, ...rate, money(getListAmount(line))],
+    }
+  })
+  return { heads: heads.map((name) => i18n.t(`sheet.${name}`)), rows }
+}
+
+/** Sums the taxes by name and rate, so GST is one row although it is part of several rates. An unnamed tax has the name ''. */
+function listNamedTaxes({ taxes }: Source): { name: string; rate: string; net: number; tax: number }[] {
+  const parts = taxes.flatMap(({ rate, net, tax, parts: named = [{ name: '', rate, tax }] }) =>
+    named.map((part) => ({ ...part, net })),
+  )
+  return [...Map.groupBy(parts, ({ name, rate }) => `${rate} ${name}`).values()]
+    .map((same) => ({
+      ...same[0]!,
+      net: sum(same.map(({ net }) => net)),
+      tax: sum(same.map(({ tax }) => tax)),
+    }))
+    .filter(({ net, tax }) => net !== 0 || tax !== 0)
+}
+
+/** Returns the label of what a credit note gives beyond its lines and shipping, or deducts from them. */
+export function formatAdjustmentLabel(i18n: I18n, amount: number): string {
+  return i18n.t(amount > 0 ? 'sheet.reduction' : 'sheet.credited')
+}
+
+/** Returns the label of the difference between the lines' prices and their amounts. Without a code, it was credited before. */
+export function formatDiscountLabel(i18n: I18n, { discountCode: code }: Invoice): string {
+  return code === null ? i18n.t('sheet.credited') : i18n.t('sheet.discount', { code })
+}
+
+function toShippingRow({ i18n, money, shipping, isTaxed }: Source): SheetRow | null {
+  if (shipping === null) return null
+  const rates = shipping.shares.filter(({ amount }) => amount !== 0).map(({ rate }) => i18n.percent(rate))
+  const detail = isTaxed && rates.length > 0 ? `${i18n.t('sheet.tax')} ${rates.join(', ')}` : ''
+  return {
+    label: i18n.t('sheet.shippingCost', { name: shipping.name }),
+    value: money(shipping.amount),
+    detail,
+  }
+}
+
+function listSums(source: Source): SheetRow[] {
+  const { i18n, money, fee, adjustment } = source
+  const row = (label: string, amount: number): SheetRow => ({ label, value: money(amount) })
+  const { subtotal, discount } = sumLines(source)
+  const added = source.pricesIncludeTax ? [] : listNamedTaxes(source).filter(({ tax }) => tax !== 0)
+  const steps = compact([
+    discount !== 0 && row(formatDiscountLabel(i18n, source), -discount),
+    toShippingRow(source),
+    fee !== undefined && row(i18n.t('sheet.fee'), -fee),
+    adjustment !== 0 && row(formatAdjustmentLabel(i18n, adjustment), adjustment),
+    ...added.map(({ name, rate, tax }) => row(`${name || i18n.t('sheet.tax')} ${i18n.percent(rate)}`, tax)),
+  ])
+  return compact([
+    source.lines.length > 0 && steps.length > 0 && row(i18n.t('sheet.subtotal'), subtotal),
+    ...steps,
+    row(i18n.t(source.kind === 'invoice' ? 'sheet.total' : 'sheet.creditTotal'), source.total),
+  ])
+}
+
+function toTaxes(source: Source): Sheet['taxes'] {
+  const { i18n, money, taxes, isTaxed, pricesIncludeTax } = source
+  // Two taxes on the same net amount have no gross amount each.
+  const hasGross = taxes.every(({ parts = [] }) => parts.length < 2)
+  const heads = compact(['rate', 'net', 'tax', hasGross && 'gross'] as const)
+  return {
+    caption: i18n.t(pricesIncludeTax ? 'sheet.taxIncluded' : 'sheet.taxAdded'),
+    heads: heads.map((name) => i18n.t(`sheet.${name}`)),
+    rows: (isTaxed ? listNamedTaxes(source) : []).map(({ name, rate, net, tax }) =>
+      compact([`${name} ${i18n.percent(rate)}`.trim(), money(net), money(tax), hasGross && money(net + tax)]),
+    ),
+  }
+}
+
+/** Returns why a document has no tax, or '' if it does not say. */
+export function formatExemption(i18n: I18n, { exemption }: Invoice): string {
+  return exemption === undefined ? '' : exemption.note || i18n.t(`sheet.exempt.${exemption.reason}`)
+}
+
+/** States payment and delivery as they were at the time of issue. */
+function formatTerms({ i18n, money, kind, paidAt, amountDue, shippedAt }: Source): string {
+  if (kind !== 'invoice') return ''
+  return compact([
+    paidAt !== null && i18n.t('sheet.paid', { day: i18n.day(paidAt) }),
+    amountDue !== 0 && i18n.t('sheet.due', { amount: money(amountDue) }),
+    shippedAt === null && i18n.t('sheet.unshipped'),
+  ]).join(' ')
+}
+
+/** States how to pay what was due at the time of issue. */
+function formatInstructions({ i18n, payment, amountDue, orderNumber: reference }: Source): string {
+  if (payment === undefined || payment.method === 'online' || amountDue === 0) return ''
+  const name = payment.method === 'bank-transfer' ? 'sheet.transfer' : 'sheet.onDelivery'
+  return `${i18n.t(name, { reference })}\n${payment.instructions}`.trim()
+}
+
+function toAccount(source: Source): Pick<Sheet, 'account' | 'qrCode'> {
+  const { i18n, payment, amountDue, currency, orderNumber } = source
+  if (payment?.account === undefined || amountDue === 0) return { account: [], qrCode: null }
+  const { holder, iban, bic, bank } = payment.account
+  const account = [
+    { label: i18n.t('sheet.holder'), value: holder },
+    { label: 'IBAN', value: iban.replaceAll(/.{4}(?!$)/g, '$& ') },
+    { label: 'BIC', value: bic },
+    { label: i18n.t('sheet.bank'), value: bank },
+  ].filter(({ value }) => value !== '')
+  const modules = currency === 'EUR' ? createEpcMatrix(payment.account, amountDue, orderNumber) : null
+  return { account, qrCode: modules && { label: i18n.t('sheet.scan'), modules } }
+}
+
+/** Returns the heading of a document, such as `Invoice INV-000001`. */
+export function formatInvoiceTitle(i18n: I18n, { kind, number }: InvoiceHead): string {
+  return `${i18n.t(kind === 'invoice' ? 'sheet.invoice' : 'sheet.creditNote')} ${number}`
+}
+
+/** Returns the texts of a document. It reads no setting: `i18n` must be that of the document. */
+export function toSheet(i18n: I18n, invoice: Invoice): Sheet {
+  const money = (amount: number): string =>
+    `${amount < 0 ? '−' : ''}${i18n.money(Math.abs(amount), invoice.currency)}`
+  const source = { ...invoice, i18n, money, isTaxed: invoice.taxes.some(({ rate }) => rate !== '0') }
+  return {
+    seller: toSeller(source),
+    parties: listParties(source),
+    facts: listFacts(source),
+    title: formatInvoiceTitle(i18n, invoice),
+    intro: formatIntro(source),
+    goods: toGoods(source),
+    sums: listSums(source),
+    taxes: toTaxes(source),
+    remarks: compact([formatExemption(i18n, invoice), formatTerms(source), formatInstructions(source)]),
+    ...toAccount(source),
+    finePrint: invoice.seller.note,
+  }
+}
+
+/** Returns the dark modules of a QR code as an SVG path, in which a module is one unit wide. */
+export function toQrPath(modules: readonly (readonly boolean[])[]): string {
+  return modules.flatMap((row, y) => row.map((isDark, x) => (isDark ? `M${x} ${y}h1v1h-1z` : ''))).join('')
+}

@@ -1,0 +1,27 @@
+/** The amounts of the credit note that withdraws an invoice. They follow from the documents alone, so its order may have changed. */
+
+import { sum } from '../quotes/rounding.ts'
+import { sumGross, type TaxLine } from '../quotes/totals.ts'
+import type { Invoice } from './invoice.ts'
+
+/** Returns what is left of an invoice after its credit notes. `adjustment` deducts them from its lines and shipping. */
+export function computeReversal(
+  invoice: Invoice,
+  creditNotes: readonly Invoice[],
+): Pick<Invoice, 'taxes' | 'adjustment' | 'total'> {
+  const credited = creditNotes.flatMap(({ taxes }) => taxes)
+  const taxes = invoice.taxes.map(({ rate, net, tax, parts }): TaxLine => {
+    const own = credited.filter((line) => line.rate === rate)
+    const left = parts?.map((part, index) => {
+      return { ...part, tax: part.tax - sum(own.map((line) => line.parts?.[index]?.tax ?? 0)) }
+    })
+    return {
+      rate,
+      net: net - sum(own.map((line) => line.net)),
+      tax: tax - sum(own.map((line) => line.tax)),
+      ...(left === undefined ? {} : { parts: left }),
+    }
+  })
+  const deducted = invoice.pricesIncludeTax ? sumGross(credited) : sum(credited.map(({ net }) => net))
+  return { taxes, adjustment: invoice.adjustment - deducted, total: sumGross(taxes) }
+}

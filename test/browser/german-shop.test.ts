@@ -15,8 +15,10 @@ async function setUpShop(page: Page): Promise<void> {
     'Include tax': true,
     'Bank transfer': '7',
     'Business name': 'Töpferei Weiß GmbH',
-    Address: 'Torstraße 1\n10119 Berlin',
-    'VAT or tax number': 'DE123456789',
+    'Street and number': 'Torstraße 1',
+    'Postal code': '10119',
+    City: 'Berlin',
+    'VAT ID': 'DE123456789',
     Note: 'Amtsgericht Berlin HRB 1',
   })
   await inspect(page, 'de-settings')

@@ -15,7 +15,7 @@ async function setUpShop(page: Page): Promise<void> {
     'Time zone': 'America/New_York',
     'Exclude tax': true,
     'Business name': 'Hudson Goods LLC',
-    Address: '5 Warren St\nHudson, NY 12534',
+    'Street and number': '5 Warren St\nHudson, NY 12534',
   })
   const country = { 'United States': true } as const
   await save(page, '/admin/shipping/new', { Name: 'Ground', Price: '7.95', 'To (days)': '5', ...country })

@@ -6,6 +6,7 @@ import { once } from 'node:events'
 import { globSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { Worker } from 'node:worker_threads'
 import { afterAll, beforeAll, expect, onTestFailed, onTestFinished, test } from 'vitest'
 import { ClusterClient } from '../../cli/client.ts'
 import { addSampleCheckout } from '../../scripts/cluster/sample-shop.ts'
@@ -13,6 +14,7 @@ import { claimBasePort } from '../fixtures/ports.ts'
 import { until } from '../fixtures/real-cluster.ts'
 import { linux, needs, program } from '../harness/requirements.ts'
 import { runProgram } from '../harness/run-program.ts'
+import { toPdfRequest } from '../http/shop/invoices/documents.ts'
 
 const root = join(import.meta.dirname, '../..')
 const out = mkdtempSync(join(tmpdir(), 'souk package '))
@@ -135,6 +137,19 @@ test('every chunk that is loaded on first use can be loaded', async () => {
     '--eval',
     chunks.map((name) => `await import('./${name}')`).join('\n'),
   )
+})
+
+test('the bundle renders the same e-invoice as the checkout', async () => {
+  const logo = { svg: '<svg viewBox="0 0 90 20"><text y="15">Souk</text></svg>' }
+  const render = async (path: string): Promise<Buffer> => {
+    const worker = new Worker(path)
+    onTestFinished(() => worker[Symbol.asyncDispose]())
+    worker.postMessage({ ...toPdfRequest(), logo })
+    return Buffer.from((await once(worker, 'message'))[0] as Uint8Array)
+  }
+  const bundled = await render(join(out, 'bundle/lib/http-shop-invoices-pdf-worker.js'))
+  expect(bundled.includes('factur-x.xml')).toBe(true)
+  expect(bundled.equals(await render(join(root, 'http/shop/invoices/pdf/worker.ts')))).toBe(true)
 })
 
 test('every chunk is ASCII, which V8 keeps in one byte per character', () => {

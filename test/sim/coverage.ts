@@ -92,6 +92,7 @@ const requiredResponses = [
   'orders shipped done',
   'orders credited done',
   'orders refunded done',
+  'invoices issued anew done',
   'registrations done',
   'logouts done',
   'logouts everywhere done',

@@ -195,7 +195,7 @@ function toTotals(source: Source, taxes: readonly TaxLine[]) {
   }
 }
 
-/** Removes what is empty, because the library would write an empty element, and the characters that XML forbids. */
+/** Removes what is empty, because the library would write an empty element, and the control characters. */
 function prune(value: unknown): unknown {
   if (typeof value === 'string')
     return value.replaceAll(/(?![\t\n])[\p{Cc}\uFFFE\uFFFF]/gu, ' ').trim() || undefined

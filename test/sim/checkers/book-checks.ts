@@ -21,9 +21,9 @@ import { allOrders, voters } from './convergence.ts'
 
 /** Converts an invoice or credit note for the checks. The mark of a retained buyer is not part of the document. */
 export function toBookedDocument({ erasure: _erasure, ...invoice }: Invoice): BookedDocument {
-  const { number, kind, order, taxes } = invoice
+  const { number, kind, order, corrects, replaces, taxes } = invoice
   const fields = Object.entries(invoice).sort(([one], [other]) => (one < other ? -1 : 1))
-  return { number, kind, order, taxes, content: JSON.stringify(fields) }
+  return { number, kind, order, corrects, replaces, taxes, content: JSON.stringify(fields) }
 }
 
 function toBookedOrder({ id, status, lines, quote, total, history }: OrderRecord): BookedOrder {

@@ -45,6 +45,9 @@ export type BookedDocument = {
   readonly number: string
   readonly kind: string
   readonly order: string
+  /** The invoice that a credit note corrects, and the one that an invoice replaces. */
+  readonly corrects?: string | null
+  readonly replaces?: string | undefined
   readonly taxes: readonly BookedTax[]
   readonly content: string
 }
@@ -194,7 +197,16 @@ function* checkRefunds(balance: Balance): Generator<string> {
 }
 
 function* checkOrderDocuments({ documents }: Books, { order, credits }: Balance): Generator<string> {
-  const own = documents.filter((document) => document.order === order.id)
+  const all = documents.filter((document) => document.order === order.id)
+  const withdrawn = all.flatMap(({ replaces }) => replaces ?? [])
+  for (const number of withdrawn) {
+    const [charged, credited] = (['number', 'corrects'] as const).map((name) =>
+      formatTaxes(all.filter((document) => document[name] === number).flatMap(({ taxes }) => taxes)),
+    )
+    if (charged !== credited)
+      yield `the withdrawn ${number} is of ${charged}, and its credit notes of ${credited}`
+  }
+  const own = all.filter(({ number, corrects }) => !withdrawn.includes(corrects ?? number))
   if (own.length === 0) return
   const invoices = own.filter(({ kind }) => kind === 'invoice')
   const invoiced = invoices.flatMap(({ taxes }) => taxes)

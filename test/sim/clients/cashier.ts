@@ -50,6 +50,20 @@ export class Cashier {
     for (let left = 1 + this.#random.below(4); left > 0 && shouldContinue(); left -= 1)
       await this.send(order.id, drawTransition(this.#random, order))
     if (shouldContinue() && this.#random.chance(0.3)) await this.readDocuments(order.id)
+    if (shouldContinue() && this.#random.chance(0.15)) await this.#reissue(order.id)
+  }
+
+  /** Has an order's invoice issued anew, twice as by a double click. The second must find the first one's invoice. */
+  async #reissue(order: OrderId): Promise<void> {
+    const { outcome } = await this.#client.callAnyNode(async ({ orders }) => {
+      const [number] = await orders.issueInvoice(order, 'Sim')
+      return number === undefined
+        ? []
+        : await Promise.all([1, 2].map(() => orders.reissueInvoice(order, number)))
+    })
+    this.#client.count(`invoices issued anew ${outcome.kind}`)
+    if (outcome.kind === 'done' && new Set(outcome.value).size > 1)
+      this.#cluster.violation(`P20: an invoice of ${order} was replaced by ${outcome.value.join(' and ')}`)
   }
 
   /** Sends a transition with a new reference. Returns true if it was acknowledged. */

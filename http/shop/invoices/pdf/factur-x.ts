@@ -3,6 +3,8 @@
 import type { Invoice as Ubl } from '@e-invoice-eu/core'
 
 const fileName = 'factur-x.xml'
+/** Stands in for `&`, which the library does not always escape (findings/xmlbuilder2-entity-text.sh). No text has it. */
+const ampersand = '\u0080'
 const namespace = 'urn:factur-x:pdfa:CrossIndustryDocument:invoice:1p0#'
 const properties = Object.entries({
   DocumentType: 'INVOICE',
@@ -39,7 +41,11 @@ export async function attachEInvoice(pdf: PDFKit.PDFDocument, invoice: Ubl, issu
   const { FormatFactoryService } = await import('@e-invoice-eu/core')
   // Its `InvoiceService` compiles a schema for every invoice, and refuses currencies that are newer than the library.
   const format = new FormatFactoryService().createFormatService('CII', console)
-  const xml = await format.generate(invoice, { format: 'CII', lang: 'en' })
+  const masked = JSON.parse(JSON.stringify(invoice).replaceAll('&', ampersand)) as Ubl
+  const xml = String(await format.generate(masked, { format: 'CII', lang: 'en' })).replaceAll(
+    ampersand,
+    '&amp;',
+  )
   const dates = { creationDate: issuedAt, modifiedDate: issuedAt }
   const options = {
     name: fileName,

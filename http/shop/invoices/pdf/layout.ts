@@ -9,7 +9,8 @@ import { fonts, getLineHeight, Typesetter, type Line, type Style } from './types
 const margin = 56
 const gap = 14
 const logoBox = { width: 170, height: 56 }
-const qrCodeSize = 84
+const qrCodeSize = 76
+const quietZone = 8
 const [ink, muted, hairline] = ['#1a1a1a', '#5c5c5c', '#d4d4d4']
 const plain: Style = { font: 'regular', size: 8.5, color: ink }
 const small: Style = { font: 'regular', size: 7.5, color: muted }
@@ -226,28 +227,38 @@ function drawAmounts(flow: Flow, { goods, sums, taxes }: Sheet): void {
   flow.row([flow.cell(left, flow.right, 'start', [taxes.caption, small])])
 }
 
+/** Draws the remarks and the account, with the QR code beside them. */
 function drawPayment(flow: Flow, { remarks, account, qrCode }: Sheet): void {
-  flow.y += gap / 2
-  for (const remark of remarks) flow.paragraph(remark, plain)
-  if (account.length === 0) return
-  flow.y += gap
   const left = flow.right - qrCodeSize
-  const cells = toFactCells(flow, account, margin, left - 2 * gap)
-  if (qrCode === null) return flow.row(cells)
-  const label = flow.cell(left, flow.right, 'start', [qrCode.label, small])
-  flow.reserve(Math.max(getHeight(cells), qrCodeSize + gap + getHeight([label])))
-  const top = flow.y
-  const { modules } = qrCode
-  flow.pdf
-    .save()
-    .translate(left, top)
-    .scale(qrCodeSize / modules.length)
-    .path(toQrPath(modules))
-    .fill('#000')
-    .restore()
-  flow.row(cells)
-  flow.y = Math.max(flow.y, top + qrCodeSize + 10)
-  flow.row([label])
+  const right = qrCode === null ? flow.right : left - gap
+  const rows = [
+    ...remarks.map((remark) => [flow.cell(margin, right, 'start', [remark, plain])]),
+    toFactCells(flow, account, margin, right),
+  ]
+  const label = flow.cell(left, flow.right, 'start', [qrCode?.label ?? '', small])
+  const codeHeight = qrCode === null ? 0 : qrCodeSize + quietZone + getHeight([label])
+  flow.y += gap
+  flow.reserve(codeHeight)
+  flow.reserve(sum(rows.map((cells) => getHeight(cells) + gap / 2)))
+  const [top, page] = [flow.y, flow.pdf.page]
+  if (qrCode !== null) {
+    const { modules } = qrCode
+    flow.pdf
+      .save()
+      .translate(left, top)
+      .scale(qrCodeSize / modules.length)
+      .path(toQrPath(modules))
+      .fill('#000')
+      .restore()
+    flow.y += qrCodeSize + quietZone
+    flow.row([label])
+    flow.y = top
+  }
+  for (const cells of rows) {
+    flow.row(cells)
+    flow.y += gap / 2
+  }
+  if (flow.pdf.page === page) flow.y = Math.max(flow.y, top + codeHeight)
 }
 
 /** Draws a document on as many pages as it needs. `pdf` must buffer its pages. */
@@ -257,7 +268,7 @@ export function drawSheet(pdf: PDFKit.PDFDocument, { sheet, logo, unprintableNot
   drawHead(flow, sheet)
   drawAmounts(flow, sheet)
   drawPayment(flow, sheet)
-  flow.paragraph(sheet.finePrint, small, gap)
+  flow.paragraph(sheet.finePrint, small, 0)
   if (flow.typesetter.hasReplaced) flow.paragraph(unprintableNotice, plain, gap)
   const { count } = pdf.bufferedPageRange()
   for (let page = 0; page < count; page += 1) {

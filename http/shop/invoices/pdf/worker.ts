@@ -1,6 +1,7 @@
 /** The worker thread that renders PDFs. Only it loads the libraries. An error ends it. */
 
 import { on } from 'node:events'
+import { constants, getPriority, setPriority } from 'node:os'
 import { buffer } from 'node:stream/consumers'
 import { parentPort } from 'node:worker_threads'
 import zlib from 'node:zlib'
@@ -14,6 +15,10 @@ import { fonts } from './typesetter.ts'
 
 // The output of zlib depends on the build of Node.js, and PDFKit has no option for another compressor. This thread has its own copy.
 Object.assign(zlib, { deflateSync: (bytes: Uint8Array) => Buffer.from(zlibSync(bytes)) })
+
+// Orders come first. Only Linux has per-thread priorities.
+if (process.platform === 'linux')
+  setPriority(Math.max(getPriority(), constants.priority.PRIORITY_BELOW_NORMAL))
 
 async function render(request: PdfRequest): Promise<Uint8Array> {
   const { sheet, eInvoice, locale, paper } = request

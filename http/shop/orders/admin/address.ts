@@ -54,7 +54,7 @@ const editor = new Editor({
     isWide: true,
     formClass: 'box correction',
     fields: html`<p>
-        Shipping, tax and issued invoices stay as they are.
+        Shipping and tax stay as they are. If the order has an invoice, its page then offers a new one.
         ${toOptions(order).countries && 'For another country, cancel the order and place a new one.'}
       </p>
       ${address} ${email} <button>Save</button>`,

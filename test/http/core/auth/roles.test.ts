@@ -78,6 +78,8 @@ test('the OpenAPI document lists the roles of each endpoint, and they are enforc
     o-or GET /api/admin/invoices
     o-or GET /api/admin/invoices/export
     o-or GET /api/admin/invoices/{number}
+    o-or GET /api/admin/invoices/{number}/pdf
+    o-o- POST /api/admin/invoices/{number}/reissue
     o-o- POST /api/admin/orders/{id}/invoice
     o-or GET /api/admin/withdrawals
     o-or GET /api/admin/withdrawals/export
@@ -243,6 +245,8 @@ test('admin pages have the same permissions as the API', () => {
     o-or GET /admin/invoices
     o-or GET /admin/invoices/export
     o-or GET /admin/invoices/:number
+    o-or GET /admin/invoices/:number/pdf
+    o-o- POST /admin/invoices/:number/reissue
     o-or GET /admin/orders/:id/invoice
     o-o- POST /admin/orders/:id/invoice
     o-or GET /admin/withdrawals

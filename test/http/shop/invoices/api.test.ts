@@ -58,8 +58,10 @@ test('the export has a row per document and rate, with negative credit notes and
   await returnLamp(app, id)
   const rows = (await get('/api/admin/invoices/export')).text.trim().split('\n')
   expect(rows).toHaveLength(3)
-  expect(rows[1]).toMatch(/^INV-000001,invoice,.*,'=1\+1,.*,USD,19,222\.59,42\.29,264\.88$/)
-  expect(rows[2]).toMatch(/^CN-000001,credit-note,[\d-]+,INV-000001,.*,19,-109\.24,-20\.75,-129\.99$/)
+  expect(rows[1]).toMatch(/^INV-000001,invoice,.*,'=1\+1,.*,USD,19,222\.59,42\.29,264\.88,,,DE,DE,,,$/)
+  expect(rows[2]).toMatch(
+    /^CN-000001,credit-note,[\d-]+,INV-000001,.*,19,-109\.24,-20\.75,-129\.99,,,DE,DE,,,$/,
+  )
   const { text } = await get('/api/admin/invoices/export?format=jsonl&kind=invoice')
   expect(text.trim()).toBe((await get('/api/admin/invoices/INV-000001')).text)
 })

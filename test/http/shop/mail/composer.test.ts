@@ -35,7 +35,7 @@ test('no typed text adds markup or a header', async () => {
   await app.node.orders.change(id, { to: 'shipped', shipment: { carrier: 'UPS', tracking: markup } })
 
   const mails = [...(await readMails(app)), ...(await readMails(app, 'merchant'))]
-  expect(mails).toHaveLength(3)
+  expect(mails).toHaveLength(4)
   for (const { html, subject, senderName } of mails) {
     expect(html).toContain('&lt;script&gt;')
     expect(html).not.toContain('<script')

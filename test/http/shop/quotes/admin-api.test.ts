@@ -62,6 +62,8 @@ describe('the checkout settings', () => {
       [{ timeZone: '+01:00' }, 'timeZone'],
       [{ payWithinHours: 0 }, 'payWithinHours'],
       [{ seller: { name: ' ' } }, 'seller.name'],
+      [{ seller: { name: 'A', vatId: '123456789' } }, 'seller.vatId'],
+      [{ seller: { name: 'A', email: 'a' } }, 'seller.email'],
       [shipping({ price: usd(-1) }), 'shippingRates.0.price.amount'],
       [shipping({ freeFrom: { amount: 1, currency: 'EUR' } }), 'shippingRates.0.freeFrom.currency'],
       [shipping({ countries: [] }), 'shippingRates.0.countries'],

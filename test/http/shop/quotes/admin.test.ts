@@ -13,10 +13,12 @@ describe('the general settings', () => {
       prices: 'gross',
       payWithin: '7',
       sellerName: 'Kiln',
+      sellerCity: 'Seattle',
+      sellerVatId: 'de 123 456 789',
       sellerAddress: 'A\r\nB',
     })
     await fill(path, { region: 'WA' })
-    const seller = { name: 'Kiln', address: 'A\nB' }
+    const seller = { name: 'Kiln', address: 'A\nB', city: 'Seattle', vatId: 'DE123456789' }
     expect(settings()).toMatchObject({
       country: 'US',
       region: 'WA',

@@ -9,6 +9,24 @@ async function listNumbers(cluster: SimulatedCluster): Promise<string[]> {
   return (await listInvoices(cluster)).map(({ number }) => number)
 }
 
+test('an invoice is issued anew once, although the requests race and lose their primary', async () => {
+  const cluster = await stockedCluster(3)
+  await setInvoicing(cluster)
+  const id = await sell(cluster)
+  const primary = cluster.primary!
+  const others = cluster.up.filter((host) => host !== primary)
+  const send = () => others.map(({ api }) => api.orders.reissueInvoice(id, 'INV-000001'))
+  const early = Promise.allSettled(send())
+  await cluster.waitFor(
+    'the primary has applied it',
+    () => primary.stores.shop.invoices.get('CN-000001') !== null,
+  )
+  primary.kill()
+  await cluster.run(early)
+  expect(await cluster.run(Promise.all(send()))).toEqual(['INV-000002', 'INV-000002'])
+  expect(await listNumbers(cluster)).toEqual(['INV-000001', 'CN-000001', 'INV-000002'])
+})
+
 test('requests that race, repeat and lose their primary leave no gap and no twin', async () => {
   const cluster = await stockedCluster(3)
   await setInvoicing(cluster)

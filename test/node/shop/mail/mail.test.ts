@@ -304,3 +304,19 @@ test('two shops never share a Message-ID', async () => {
   }
   expect(ids.size).toBe(4)
 })
+
+test('an e-mail whose document fails to render is retried, and delays no other', async () => {
+  const cluster = await switchOn(await stockedCluster(1))
+  cluster.mayLog = /failed to render an e-mail/
+  let render = (): Promise<Uint8Array> => Promise.reject(new Error('bug'))
+  first(cluster).composeMail = async (event, audience) => {
+    const mail = (await composePlainMail(event, audience))!
+    const documents = [{ filename: 'a.pdf', contentType: 'application/pdf', render }]
+    return mail.to === 'bob@sim.test' ? { ...mail, documents } : mail
+  }
+  const [stuck, other] = [await order(cluster, 'bob@sim.test'), await order(cluster)]
+  await cluster.waitFor('the other e-mail has arrived', () => received(cluster).includes(other))
+  expect(received(cluster, 'bob@sim.test')).toEqual([])
+  render = () => Promise.resolve(new Uint8Array(1))
+  await cluster.waitFor('the e-mail has arrived', () => received(cluster, 'bob@sim.test').includes(stuck))
+})

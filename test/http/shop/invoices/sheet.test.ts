@@ -1,0 +1,70 @@
+import { expect, test } from 'vitest'
+import { I18n } from '../../../../http/core/ui/i18n/messages.ts'
+import { toSheet } from '../../../../http/shop/invoices/sheet.ts'
+import type { Invoice } from '../../../../node/shop/invoices/invoice.ts'
+import { buyer } from '../../../fixtures/invoices.ts'
+import { company, issueRandomDocuments, transfer } from './documents.ts'
+
+const { exemption: _exemption, ...base } = issueRandomDocuments(1, 1)[0]!
+const read = (changes: Partial<Invoice>) => toSheet(new I18n('en', () => 2), { ...base, ...changes })
+
+test('a document names the seller’s IDs, the company, its VAT ID and the recipient', () => {
+  const { seller, parties } = read({
+    buyer: { ...company, recipient: { ...buyer, name: 'Max', country: 'AT' } },
+  })
+  expect(seller.lines.join('|')).toMatch(/^Marktstraße 1\|10115 Berlin\|shop@.*Tax ID: 30\/123/)
+  expect(parties.map(({ lines }) => [lines[0], lines.at(-1)])).toEqual([
+    [company.company, 'VAT ID: DE811569869'],
+    ['Max', 'Austria'],
+  ])
+})
+
+test('a named tax has one row, although it is part of two rates', () => {
+  const gst = (tax: number) => ({ name: 'GST', rate: '5', tax })
+  const taxes = [
+    { rate: '12', net: 10_000, tax: 1_200, parts: [gst(500), { name: 'RST', rate: '7', tax: 700 }] },
+    { rate: '5', net: 2_000, tax: 100, parts: [gst(100)] },
+  ]
+  const sheet = read({ taxes, pricesIncludeTax: false })
+  expect(sheet.sums.slice(-3, -1).map(({ label, value }) => `${label} ${value}`)).toEqual([
+    'GST 5% €6.00',
+    'RST 7% €7.00',
+  ])
+  expect(sheet.taxes.rows).toEqual([
+    ['GST 5%', '€120.00', '€6.00'],
+    ['RST 7%', '€100.00', '€7.00'],
+  ])
+})
+
+test('the reason for no tax is the merchant’s note, or else a standard text', () => {
+  const reasons = ['', '§ 6 UStG'].map((note) => read({ exemption: { reason: 'export', note } }).remarks[0])
+  expect(reasons).toEqual(['Tax-exempt export.', '§ 6 UStG'])
+})
+
+test('a price reduction has its amount, and is no discount', () => {
+  const lines = [{ title: 'Lamp', sku: null, quantity: 0, unitPrice: 11_900, amount: 3_000, rate: '19' }]
+  const taxes = [{ rate: '19', net: 2_521, tax: 479 }]
+  const { goods, sums } = read({
+    kind: 'credit-note',
+    lines,
+    taxes,
+    shipping: null,
+    pricesIncludeTax: true,
+    total: 3_000,
+  })
+  expect(goods.rows).toMatchObject([{ title: 'Price reduction: Lamp', cells: ['', '', '19%', '€30.00'] }])
+  expect(sums).toEqual([{ label: 'Total credit', value: '€30.00' }])
+})
+
+test('the account is shown while money is due, and its QR code only for euros', () => {
+  const shown = [{}, { currency: 'CHF' }, { amountDue: 0 }].map((changes) => {
+    const { account, qrCode } = read({ payment: transfer, amountDue: 100, ...changes })
+    return [account[1]?.value, qrCode !== null]
+  })
+  const iban = 'DE02 1203 0000 0000 2020 51'
+  expect(shown).toEqual([
+    [iban, true],
+    [iban, false],
+    [undefined, false],
+  ])
+})

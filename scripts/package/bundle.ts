@@ -10,6 +10,8 @@ import type { LineTable } from './stack-traces.ts'
 export const root = resolve(import.meta.dirname, '../..')
 /** The packages with native code, which are installed next to the bundle. */
 export const nativePackages = ['better-sqlite3', 'sharp']
+/** The files that bundled packages read from beside their own code, with their paths in `lib/`. */
+const packageFiles = { 'pdfkit/js/data': 'data', 'unicode-properties/data.trie': 'data.trie' }
 
 /**
  * Rewrites each use of `import.meta` in the source file `id` for a chunk in `lib/`, and adds globs for the files that it
@@ -117,8 +119,8 @@ export async function writeBundle(directory: string): Promise<string[]> {
     writeFileSync(join(lib, chunk.fileName), chunk.code)
     writeFileSync(join(lib, `${chunk.fileName}.lines`), JSON.stringify(toLineTable(chunk, lib)))
   }
-  // PDFKit reads its color profile from beside its own code.
-  cpSync(join(root, 'node_modules/pdfkit/js/data'), join(lib, 'data'), { recursive: true })
+  for (const [path, name] of Object.entries(packageFiles))
+    cpSync(join(root, 'node_modules', path), join(lib, name), { recursive: true })
   const copied = [...assets].flatMap((glob) => {
     const paths = globSync(glob, { cwd: root })
     if (paths.length === 0) throw new Error(`no file matches ${glob}`)

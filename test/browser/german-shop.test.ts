@@ -16,8 +16,8 @@ async function setUpShop(page: Page): Promise<void> {
     'Bank transfer': '7',
     'Business name': 'Töpferei Weiß GmbH',
     'Street and number': 'Torstraße 1',
-    'Postal code': '10119',
-    City: 'Berlin',
+    'Business postal code': '10119',
+    'Business city': 'Berlin',
     'VAT ID': 'DE123456789',
     Note: 'Amtsgericht Berlin HRB 1',
   })
@@ -138,10 +138,29 @@ async function readDocuments(page: Page): Promise<void> {
     'Gesamt 96,25 €',
   )
   await inspect(page, 'de-invoice', '19 % 39,76 € 7,56 € 47,32 €', '7 % 45,73 € 3,20 € 48,93 €')
+  const [file] = await Promise.all([
+    page.waitForEvent('download'),
+    page.getByText('PDF herunterladen').click(),
+  ])
+  expect(file.suggestedFilename()).toBe('INV-000001.pdf')
   await follow(page, '← Bestellung S-000001')
   await follow(page, 'Rechnungskorrektur CN-000001')
   // 37.32 remain at 7 %, and include 2.44 of the 3.20.
   await inspect(page, 'de-credit-note', 'Korrektur zur Rechnung INV-000001', '7 % 10,85 € 0,76 € 11,61 €')
+}
+
+async function correctInvoice(page: Page): Promise<void> {
+  await follow(page, 'Order S-000001')
+  await follow(page, 'Edit address')
+  await fillIn(page, '.correction', { name: 'Jürgen Klein' })
+  await follow(page, 'Save')
+  await inspect(
+    page,
+    'de-outdated-invoice',
+    'INV-000001 has the name and address from before your correction.',
+  )
+  await follow(page, 'Withdraw and issue anew')
+  await inspect(page, 'de-new-invoice', 'Jürgen Klein', 'Diese Rechnung ersetzt die Rechnung INV-000001.')
 }
 
 describe('a German shop', needs(chromium), () => {
@@ -155,6 +174,7 @@ describe('a German shop', needs(chromium), () => {
     await recordPayment(merchant.page)
     await refundBook(merchant.page)
     await readDocuments(shopper.page)
+    await correctInvoice(merchant.page)
     await shopper.page.goto('/products/vase')
     await inspect(shopper.page, 'de-sold-out', '49,90 € Inkl. MwSt. Zzgl. Versandkosten.', 'Ausverkauft')
     expect(await shopper.page.isDisabled('#add')).toBe(true)

@@ -176,7 +176,8 @@ export const pureFiles = [
   'shop/orders/invoicing',
   'shop/orders/outbox-plan',
   'shop/orders/pending-erasure',
-  'shop/orders/reissue|reopening',
+  'shop/orders/reissue',
+  'shop/orders/reopening',
   'shop/orders/state-machine',
   'shop/orders/unpaid-limits',
 ].map((name) => `node/${name}.ts`)

@@ -133,6 +133,12 @@ export const bookCorruptions: CorruptionCase[] = [
     corrupt: corruptDocument(0, { content: 'renamed' }),
   },
   {
+    what: 'an invoice is replaced, but not withdrawn',
+    guarantee: 'P20',
+    words: /the withdrawn INV-000001 is of/,
+    corrupt: corruptDocument(1, { replaces: 'INV-000001' }),
+  },
+  {
     what: 'a refund has no credit note',
     guarantee: 'P20',
     words: /its credit notes are of 900/,

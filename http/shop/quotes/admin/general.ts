@@ -114,9 +114,13 @@ function sellerInput(input: InputTypes) {
     address: input
       .text('Street and number', { name: 'sellerAddress', lengthMax: 1_000, rows: 2 })
       .default(''),
-    postalCode: input.text('Postal code', { name: 'sellerPostalCode', lengthMax: 20 }).default(undefined),
-    city: input.text('City', { name: 'sellerCity', lengthMax: 100 }).default(undefined),
-    region: input.text('State or province', { name: 'sellerRegion', lengthMax: 100 }).default(undefined),
+    postalCode: input
+      .text('Business postal code', { name: 'sellerPostalCode', lengthMax: 20 })
+      .default(undefined),
+    city: input.text('Business city', { name: 'sellerCity', lengthMax: 100 }).default(undefined),
+    region: input
+      .text('Business state or province', { name: 'sellerRegion', lengthMax: 100 })
+      .default(undefined),
     vatId: input
       .text('VAT ID', vatIdOptions)
       .convert<string>((text) => sellerVatIdField.safeParse(text).data ?? wrongVatId, String)

@@ -177,6 +177,7 @@ export const pureFiles = [
   'shop/orders/invoicing',
   'shop/orders/outbox-plan',
   'shop/orders/pending-erasure',
+  'shop/orders/reissue',
   'shop/orders/reopening',
   'shop/orders/state-machine',
   'shop/orders/unpaid-limits',

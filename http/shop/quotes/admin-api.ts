@@ -14,10 +14,11 @@ import {
   moneyBody,
   encode,
 } from '../../core/routes/money.ts'
-import { requestObject } from '../../core/routes/request-schemas.ts'
+import { emailField, requestObject } from '../../core/routes/request-schemas.ts'
 import { responseObject } from '../../core/routes/response-schemas.ts'
 import { singletonEndpoints } from '../../core/routes/setting-endpoints.ts'
 import { prepareSettings } from '../addresses/tax-places.ts'
+import { sellerResponse, sellerVatIdField } from '../invoices/seller.ts'
 import { tableSizeBytesMax } from './tax-table/read.ts'
 import { saveTable } from './tax-table/save.ts'
 
@@ -92,8 +93,14 @@ const taxRateBody = z.strictObject({
 
 const sellerBody = z.strictObject({
   name: trimmed,
-  address: trimmed.default(''),
-  taxId: trimmed.default(''),
+  address: trimmed.default('').describe('The street and number. Without `city`, the whole address'),
+  postalCode: trimmed.min(1).optional(),
+  city: trimmed.min(1).optional(),
+  region: trimmed.min(1).optional(),
+  vatId: sellerVatIdField.optional().describe('With its country’s prefix, such as `DE123456789`'),
+  taxId: trimmed.default('').describe('The national tax number. Without `vatId`, it may be a VAT ID'),
+  email: emailField.optional(),
+  phone: trimmed.min(1).optional(),
   note: trimmed.default('').describe('For the foot of each invoice, such as a register entry'),
 })
 
@@ -169,7 +176,7 @@ function requireAll({ shape }: z.ZodObject, replaced: z.ZodRawShape = {}): z.Zod
 
 /** The response schema of the checkout settings. */
 const checkoutSettingsResponse = requireAll(settingsBody, {
-  seller: requireAll(sellerBody).nullable(),
+  seller: sellerResponse.nullable(),
   postalRates: z.object({ count: z.int(), countries: z.array(z.string()) }).nullable(),
   shippingRates: z.array(
     requireAll(shippingRateBody, {

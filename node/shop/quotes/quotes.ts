@@ -65,7 +65,9 @@ export class QuoteService {
 
   /** Returns the tax rate of a class at the shop's own location, as a percentage. Null is the standard class. */
   homeTaxRate(taxClass: string | null): string {
-    const home = homeTaxes.getOrInsertComputed(this.taxRules(), (rules) => findTax(rules, getHome(rules.settings)))
+    const home = homeTaxes.getOrInsertComputed(this.taxRules(), (rules) =>
+      findTax(rules, getHome(rules.settings)),
+    )
     return findClassRate(home, taxClass)?.rate ?? '0'
   }
 

@@ -4,7 +4,11 @@ import { html } from 'hono/html'
 import type { Product } from '../../../../node/shop/catalog/product.ts'
 import { computeUnitPrice, type Measurement, type Unit } from '../../../../node/shop/catalog/unit-price.ts'
 import { findFormerPrice, type Variant } from '../../../../node/shop/catalog/variant.ts'
-import { chargesTax, hasRates, type CheckoutSettings } from '../../../../node/shop/quotes/checkout-settings.ts'
+import {
+  chargesTax,
+  hasRates,
+  type CheckoutSettings,
+} from '../../../../node/shop/quotes/checkout-settings.ts'
 import type { Money } from '../../../../node/util/money.ts'
 import type { SharedContext } from '../../../core/context.ts'
 import { toLastInstant } from '../../../core/ui/i18n/days.ts'

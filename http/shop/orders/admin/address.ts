@@ -54,7 +54,8 @@ const editor = new Editor({
     isWide: true,
     formClass: 'box correction',
     fields: html`<p>
-        Shipping, tax and issued invoices stay as they are, so the new address must have the same tax.
+        Shipping and tax stay as they are, so the new address must have the same tax. If the order has an
+        invoice, its page then offers a new one.
         ${toOptions(order).countries && 'For another country, cancel the order and place a new one.'}
       </p>
       ${address} ${email} <button>Save</button>`,

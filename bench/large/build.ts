@@ -10,6 +10,7 @@ import { accountText } from '../../node/shop/accounts/digest.ts'
 import { applyCatalogChange } from '../../node/shop/catalog/apply.ts'
 import { catalogChangeItemsMax } from '../../node/shop/catalog/product.ts'
 import { application, type ShopStores } from '../../node/shop/modules.ts'
+import { issueDocuments, listDueDocuments } from '../../node/shop/orders/invoicing.ts'
 import { closing } from '../../node/util/closing.ts'
 import { RunningDigest } from '../../node/util/digest.ts'
 import { dayMs } from '../../node/util/durations.ts'
@@ -32,6 +33,7 @@ const firstIndex = 10_000
 const documentCount = 1_000
 /** Guests expire, so an older shop would have too many that are due for deletion. */
 const ageMsMax = 7 * dayMs
+const seller = { name: 'Large Inc.', address: '1 Main Street', taxId: '', note: '' }
 
 function addProducts({ shop }: ShopStores, { size, nowMs }: BuiltShop): void {
   for (let first = 0; first < size.products; first += catalogChangeItemsMax) {
@@ -54,8 +56,9 @@ function addAccounts({ shop }: ShopStores, { size, nowMs }: BuiltShop): void {
   shop.accounts.setDigest(digest.toDigest())
 }
 
-/** Stores each order in its final status. Applying every transition would take three times as long. */
-function addOrders({ shop: { orders } }: ShopStores, { size, nowMs }: BuiltShop): void {
+/** Stores each order in its final status, with its documents. Applying every transition would take three times as long. */
+function addOrders({ shop }: ShopStores, { size, nowMs }: BuiltShop): void {
+  const { orders } = shop
   for (let number = 0; number < size.orders; number += 1) {
     const order = createOrder(number, size, nowMs)
     const index = firstIndex + 2 * number
@@ -64,6 +67,8 @@ function addOrders({ shop: { orders } }: ShopStores, { size, nowMs }: BuiltShop)
     for (const tag of tags) orders.insertSold(tag, index)
     orders.insert(order, index, tags)
     if (order.shipment !== undefined) orders.setShipment(order)
+    const isPaid = order.history.some(({ status }) => status === 'paid')
+    issueDocuments(shop, order, listDueDocuments(shop, order, isPaid), seller, order.createdAt)
   }
   orders.skipTo(size.orders)
 }

@@ -15,9 +15,9 @@ import { createStateMachine, memoryStores, orderId, user, type ShopDatabase } fr
 import { repositoryFiles, root } from './sources.ts'
 import { findStatements, unknownPart } from './statements.ts'
 
-/** Files that run in a snapshot or integrity thread, or while the node serves no requests. */
+/** Files that run in a snapshot, integrity or report thread, or while the node serves no requests. */
 const offTheEventLoop =
-  /schema\.ts$|\/snapshots\/(copy|jobs|public-rows)\.ts$|\/(recover|recovery|(bucket-)?restore|open|integrity-thread|free-pages)\.ts$/
+  /schema\.ts$|\/snapshots\/(copy|jobs|public-rows)\.ts$|\/(recover|recovery|(bucket-)?restore|open|integrity-thread|free-pages|(month|balance)-report)\.ts$/
 /** Tables with a small fixed bound on their rows. */
 const smallTables =
   /^SCAN (sqlite_schema|migrations|node|incarnations|peer_incarnations|members|removed_members|settings|outbox|catalog_versions)\b/
@@ -50,6 +50,7 @@ async function runBuiltStatements(shop: ShopDatabase): Promise<void> {
     { payment: 'paid' },
     { open: 'any' },
     { open: 'to-ship' },
+    { open: 'shipped-unpaid' },
     { number: 'S-1' },
     { q: '1' },
     { oldest: true },

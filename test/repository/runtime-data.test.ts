@@ -39,6 +39,7 @@ test('Temporal comes from one file, because the other entry points of its packag
 
 test('the replicated modules use time zone rules only before a command is proposed, or to answer a read', () => {
   expect(findFiles(replicated, /\/temporal\.ts'/)).toEqual([
+    'node/shop/invoices/month-report.ts',
     'node/shop/invoices/retention.ts',
     'node/shop/quotes/validation.ts',
   ])

@@ -62,6 +62,7 @@ export const invoiceResponse = responseObject('Invoice', {
   kind: z.enum(invoiceKindSchema.options).describe('Amounts are positive in a credit note too'),
   corrects: z.string().nullable().describe('For a credit note: the number of its invoice'),
   isReversal: z.boolean().optional().describe('Set on the credit note that withdraws its invoice'),
+  isRepeat: z.boolean().optional().describe('Set on a credit note that repeats one of a withdrawn invoice'),
   replaces: z.string().optional().describe('For an invoice that was issued anew: the withdrawn one'),
   order: z.string().describe('The `id` of the order'),
   orderNumber: z.string(),

@@ -49,7 +49,7 @@ export const orderFilterQuery = z.object({
   open: openOrdersSchema
     .optional()
     .describe(
-      'Only open orders. `paid` includes free ones, and `to-ship` also those paid on delivery. An order with `holds` is only in `on-hold` and `any`',
+      'Only open orders. `paid` includes free ones, and `to-ship` also those paid on delivery. An order with `holds` is only in `on-hold` and `any`. `shipped-unpaid` has shipped orders with an amount due',
     ),
   review: z.literal('true').optional().describe('Only the orders that await review after a restore'),
   user: idSchema(parseUserId).optional().openapi({ type: 'string' }),

@@ -21,6 +21,8 @@ export const invoiceSchema = z.object({
   corrects: text().nullable(),
   /** Set on the credit note that withdraws its invoice, so that another can replace it. */
   isReversal: z.literal(true).optional(),
+  /** Set on a credit note that repeats one of a withdrawn invoice for the new invoice. */
+  isRepeat: z.literal(true).optional(),
   /** For an invoice that was issued anew: the number of the withdrawn one. */
   replaces: text().optional(),
   /** When the order's invoice was issued. */

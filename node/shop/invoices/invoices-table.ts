@@ -4,6 +4,7 @@ import { SoukError } from '../../util/errors.ts'
 import type { LogIndex, OrderId } from '../../util/ids.ts'
 import type { AppendEvent } from '../events/events-table.ts'
 import type { QuoteRows } from '../quotes/pricing-table.ts'
+import { addToTotals } from './invoice-totals.ts'
 import type { Invoice, InvoiceDraft, InvoiceHead, InvoicePage, InvoiceQuery, Logo } from './invoice.ts'
 import { readLetterhead, type Letterhead } from './letterhead.ts'
 import { endOfTime } from './retention.ts'
@@ -167,6 +168,7 @@ export class InvoiceTable {
       series,
     )
     const number = `${series}-${String(last + 1).padStart(sequenceDigits, '0')}`
+    addToTotals(this.#connection, draft)
     this.#connection.run(
       `INSERT INTO invoices (number, series, sequence, kind, "order", issued_at, total, json)
         VALUES (?, ?, ?, ?, ?, ?, ?, ?)`,

@@ -17,6 +17,8 @@ import {
   type Logo,
 } from './invoice.ts'
 import type { InvoiceRows } from './invoices-table.ts'
+import { monthReport } from './month-report.ts'
+import { monthPattern, monthSummarySchema, type MonthSummary } from './month.ts'
 
 const getQuery = query('invoice', {
   level: 1,
@@ -38,6 +40,11 @@ const logoQuery = query('invoice-logo', {
   request: z.object({ hash: text().max(64) }),
   response: logoSchema.nullable(),
 })
+const monthQuery = query('invoice-month', {
+  level: 1,
+  request: z.object({ month: text().regex(monthPattern) }),
+  response: monthSummarySchema,
+})
 
 /** Reads invoices and credit notes from the voters. Orders issue them. */
 export class InvoiceService {
@@ -45,11 +52,12 @@ export class InvoiceService {
 
   constructor(context: Core<InvoiceRows>) {
     this.#context = context
-    const { log, shop } = context
+    const { log, shop, reports } = context
     log.handleQuery(getQuery, ({ number }) => shop.invoices.get(number))
     log.handleQuery(logoQuery, ({ hash }) => shop.invoices.getLogo(hash))
     log.handleQuery(pageQuery, (request) => shop.invoices.page(request.query))
     log.handleQuery(headsQuery, ({ order }) => shop.invoices.listHeads(order))
+    log.handleQuery(monthQuery, (request) => reports.run(monthReport, request))
   }
 
   /** Returns the document with this number, or null. @throws `no-primary` */
@@ -67,6 +75,11 @@ export class InvoiceService {
   /** Returns a page of documents. @throws `no-primary`, or `invalid-request` for an unknown cursor */
   async list(wanted: InvoiceQuery): Promise<InvoicePage> {
     return await this.#context.log.query(pageQuery, { query: wanted })
+  }
+
+  /** Returns the sums of the documents whose printed date is in a month (`YYYY-MM`). @throws `no-primary`, `overloaded` */
+  async summarizeMonth(month: string): Promise<MonthSummary> {
+    return await this.#context.log.query(monthQuery, { month }, { isReport: true })
   }
 
   /**

@@ -8,7 +8,13 @@ import { InvoiceService } from './invoices.ts'
 export const invoicesModule = defineModule({
   name: 'invoices',
   needs: [quotesModule],
-  tables: { invoices: 'voters', invoice_buyers: 'voters', invoice_logos: 'voters', held_invoices: 'voters' },
+  tables: {
+    invoices: 'voters',
+    invoice_buyers: 'voters',
+    invoice_logos: 'voters',
+    invoice_totals: 'voters',
+    held_invoices: 'voters',
+  },
   migrations: {
     shop: [
       `CREATE TABLE invoices (
@@ -36,6 +42,13 @@ export const invoicesModule = defineModule({
       );
       CREATE INDEX erased_invoice_buyers ON invoice_buyers (issued_at) WHERE is_erased = 1;
       CREATE TABLE invoice_logos (hash TEXT PRIMARY KEY, type TEXT NOT NULL, base64 TEXT NOT NULL);
+      CREATE TABLE invoice_totals (
+        period TEXT NOT NULL, time_zone TEXT NOT NULL, kind TEXT NOT NULL, destination_country TEXT NOT NULL,
+        tax_country TEXT NOT NULL, rate TEXT NOT NULL, exemption TEXT NOT NULL, scope TEXT NOT NULL, name TEXT NOT NULL,
+        documents INTEGER NOT NULL, net INTEGER NOT NULL, tax INTEGER NOT NULL,
+        shipping_net INTEGER NOT NULL, shipping_gross INTEGER NOT NULL,
+        PRIMARY KEY (period, time_zone, kind, destination_country, tax_country, rate, exemption, scope, name)
+      ) WITHOUT ROWID;
       CREATE TABLE held_invoices ("order" TEXT PRIMARY KEY) WITHOUT ROWID;`,
     ],
   },

@@ -129,7 +129,7 @@ export function issueDocuments(
     const number = invoices.issue({
       kind: corrects === null ? 'invoice' : 'credit-note',
       corrects,
-      ...(corrects === null && replaces !== undefined ? { replaces } : {}),
+      ...(replaces === undefined ? {} : corrects === null ? { replaces } : { isRepeat: true }),
       invoicedAt: invoice?.issuedAt ?? issuedAt,
       order: order.id,
       orderNumber: order.number!,

@@ -6,6 +6,7 @@ import { discountsModule } from '../discounts/module.ts'
 import { invoicesModule } from '../invoices/module.ts'
 import { quotesModule } from '../quotes/module.ts'
 import { stockModule } from '../stock/module.ts'
+import { BalanceService } from './balance-service.ts'
 import { orderCommands } from './commands.ts'
 import { DeadlineTable } from './deadlines-table.ts'
 import { orderOutcomeChanges, orderPlaceRpc, pendingOrdersRpc } from './messages.ts'
@@ -58,13 +59,18 @@ export const ordersModule = defineModule({
         WHERE status IN ('placed', 'paid');
       CREATE INDEX orders_in_review ON orders (json_type(json, '$.publishedRevision'))
         WHERE json_type(json, '$.publishedRevision') IS NOT NULL;
+      CREATE INDEX shipped_unpaid_orders ON orders (status)
+        WHERE status = 'shipped' AND ifnull(json_extract(json, '$.payment'), 'partially-paid') = 'partially-paid';
       CREATE TABLE restored_intents ("order" TEXT PRIMARY KEY) WITHOUT ROWID;
       CREATE TABLE order_contacts (
         log_index INTEGER PRIMARY KEY, contact TEXT, note TEXT, shipment TEXT, is_erasure_pending INTEGER
       );
       CREATE TABLE sold (tag TEXT PRIMARY KEY, log_index INTEGER NOT NULL) WITHOUT ROWID;
       CREATE TABLE order_hours (
-        hour TEXT PRIMARY KEY, placed INTEGER NOT NULL, refused INTEGER NOT NULL, total INTEGER NOT NULL
+        hour TEXT PRIMARY KEY, placed INTEGER NOT NULL, refused INTEGER NOT NULL, total INTEGER NOT NULL,
+        unpaid INTEGER NOT NULL, unpaid_amount INTEGER NOT NULL,
+        shipped_unpaid INTEGER NOT NULL, shipped_unpaid_amount INTEGER NOT NULL,
+        refund_due INTEGER NOT NULL, refund_due_amount INTEGER NOT NULL, withheld INTEGER NOT NULL
       ) WITHOUT ROWID;
       CREATE TABLE payment_deadlines (
         "order" TEXT PRIMARY KEY,
@@ -127,6 +133,10 @@ export const ordersModule = defineModule({
     core.metrics.collect(({ gauge }) =>
       gauge('outbox_orders', 'Pending orders in this node’s outbox.', outbox.summary().count),
     )
-    return { orders: new OrderService(core, carts), review: new ReviewService(core) }
+    return {
+      orders: new OrderService(core, carts),
+      review: new ReviewService(core),
+      balances: new BalanceService(core),
+    }
   },
 })

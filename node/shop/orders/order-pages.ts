@@ -81,7 +81,7 @@ export function toOrder(row: OrderRow): OrderRecord {
   return order
 }
 
-function toOpenFilter(open: OpenOrders, hasProvider: boolean): Filter {
+function toOpenFilter(open: Exclude<OpenOrders, 'shipped-unpaid'>, hasProvider: boolean): Filter {
   const unpaid = [...paymentMethodSchema.options, 'none']
   const awaited = ['online', 'bank-transfer', ...(hasProvider ? ['none'] : [])]
   const keys = {
@@ -95,6 +95,16 @@ function toOpenFilter(open: OpenOrders, hasProvider: boolean): Filter {
   const expression = `${isOpen} AND ${dueMethod}`
   const check = `${expression} IN (${keys.map(() => '?').join(', ')})`
   return { index: 'open_orders', expression, keys, check, values: keys }
+}
+
+const isShippedUnpaid = `status = 'shipped' AND ifnull(json_extract(json, '$.payment'), 'partially-paid') = 'partially-paid'`
+/** The index also has the unpaid orders that were free, or credited in full. */
+const shippedUnpaidFilter: Filter = {
+  index: 'shipped_unpaid_orders',
+  expression: `${isShippedUnpaid} AND status`,
+  keys: ['shipped'],
+  check: `${isShippedUnpaid} AND orders.json ->> 'total' > (SELECT total(value ->> '$.credit.total') FROM json_each(orders.json, '$.history'))`,
+  values: [],
 }
 
 /** Returns the filters of a query that have an index. */
@@ -113,7 +123,8 @@ function toFilters(reader: Reader, query: FilterQuery): Filter[] {
       values: [user, user],
     })
   }
-  if (open !== undefined) filters.push(toOpenFilter(open, hasProvider))
+  if (open === 'shipped-unpaid') filters.push(shippedUnpaidFilter)
+  else if (open !== undefined) filters.push(toOpenFilter(open, hasProvider))
   if (query.review === true) add('orders_in_review', `json_type(json, '$.publishedRevision')`, 'integer')
   if (payment !== undefined) add('orders_by_payment', `json_extract(json, '$.payment')`, payment)
   if (status !== undefined) add('orders_by_status', 'status', status)

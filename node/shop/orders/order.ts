@@ -73,8 +73,17 @@ export type UnpaidLimit = z.infer<typeof unpaidLimitSchema>
 /**
  * Schema of the filter on open (placed or paid) orders. `on-hold` has those with a hold. `unpaid` and `paid` divide the others by
  * their balance. `awaiting-payment` has the unpaid ones that must be paid before they ship, and `to-ship` the rest.
+ * `shipped-unpaid` has the orders that have shipped, and of which only the payment is open.
  */
-export const openOrdersSchema = z.enum(['any', 'unpaid', 'paid', 'awaiting-payment', 'to-ship', 'on-hold'])
+export const openOrdersSchema = z.enum([
+  'any',
+  'unpaid',
+  'paid',
+  'awaiting-payment',
+  'to-ship',
+  'on-hold',
+  'shipped-unpaid',
+])
 /** A filter on open orders by whether they await payment. */
 export type OpenOrders = z.infer<typeof openOrdersSchema>
 

@@ -14,7 +14,7 @@ import type { InvoiceRows } from '../invoices/invoices-table.ts'
 import type { StockRows } from '../stock/stock-table.ts'
 import type { DeadlineTable } from './deadlines-table.ts'
 import { isInReview, toReviewed } from './holds.ts'
-import { isSale, sumCredits } from './ledger.ts'
+import { addToHour } from './order-hours.ts'
 import { formatOrderNumber } from './order-number.ts'
 import { readFirstSlice, toOrder, type OrderRow } from './order-pages.ts'
 import {
@@ -84,9 +84,6 @@ type UpdateRow = Omit<OrderUpdate, 'tags'> & { tags: string }
 const selectOrder = `SELECT o.json, o.changed_index, c.contact, c.note, c.shipment, c.is_erasure_pending FROM orders o
   LEFT JOIN order_contacts c USING (log_index)`
 
-/** The length of the hour in an instant, such as `2026-12-24T08`. */
-const hourLength = 13
-
 type OrdersState = { readonly count: number; readonly digest: Digest }
 const noOrders: OrdersState = { count: 0, digest: emptyDigest }
 
@@ -117,21 +114,13 @@ export class OrderTable {
     return this.#meta.get('orders_digest', noOrders)
   }
 
-  /** Adds a stored order to the running digest and to the sales of its hour, or with a `sign` of -1 takes it out. */
+  /** Adds a stored order to the running digest and to the sums of its hour, or with a `sign` of -1 takes it out. */
   #tally(order: OrderRecord, json: string, sign: 1 | -1): void {
     const before = this.state()
     const digest = new RunningDigest(before.digest)
     digest[sign === 1 ? 'add' : 'remove'](json)
     this.#meta.setAtCommit('orders_digest', { count: before.count + sign, digest: digest.toDigest() })
-    const placed = isSale(order.status) ? sign : 0
-    this.#connection.run(
-      `INSERT INTO order_hours (hour, placed, refused, total) VALUES (?, ?, ?, ?) ON CONFLICT (hour) DO UPDATE
-        SET placed = placed + excluded.placed, refused = refused + excluded.refused, total = total + excluded.total`,
-      order.createdAt.slice(0, hourLength),
-      placed,
-      order.status === 'refused' ? sign : 0,
-      placed * (order.total - sumCredits(order)),
-    )
+    addToHour(this.#connection, order, sign)
   }
 
   nextNumber(): string {

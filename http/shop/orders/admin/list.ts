@@ -50,6 +50,7 @@ function listTabs({ node }: AppContext): readonly (readonly [string, FormValues]
     ...(node.payments.mayAwaitPayment() ? [['Awaiting payment', { open: 'awaiting-payment' }] as const] : []),
     ['On hold', { open: 'on-hold' }],
     ['Shipped', { status: 'shipped' }],
+    ['Shipped, unpaid', { open: 'shipped-unpaid' }],
     ['Canceled', { status: 'cancelled' }],
     ['Refund due', { payment: 'refund-due' }],
     ['Refunded', { status: 'refunded' }],

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest'
+import { toDay } from '../../../../http/core/ui/i18n/days.ts'
 import type { OrderId } from '../../../../node/util/ids.ts'
 import { restoredCluster, takeBackup } from '../../../fixtures/backups.ts'
 import { stockedCluster, type SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
@@ -85,6 +86,10 @@ test('each restore keeps the documents of its backup, and begins a series of its
     const series = /^INV-([0-9A-F]{8})-/.exec(numbers[0]!)?.[1]
     expect(numbers).toEqual([`INV-${series}-000001`, `INV-${series}-000002`, `CN-${series}-000001`])
     later.push(...numbers)
+    const { total } = await restored.run(
+      restored.primary!.api.invoices.summarizeMonth(toDay(kept!.issuedAt, kept!.timeZone).slice(0, 7)),
+    )
+    expect(total.gross).toBe(3 * kept!.total - 1)
   }
   expect(new Set(later).size).toBe(7)
 })

@@ -1,0 +1,58 @@
+/** Writes the table `invoice_totals`: running sums of the documents, without personal data. `month-report.ts` reads it. */
+
+import type { Connection } from '../../core/sqlite/connection.ts'
+import { sum } from '../quotes/rounding.ts'
+import { computeTaxes } from '../quotes/totals.ts'
+import type { Invoice } from './invoice.ts'
+import { toPeriod } from './periods.ts'
+
+type Document = Omit<Invoice, 'number' | 'buyer'>
+
+const upsert = `INSERT INTO invoice_totals (period, time_zone, kind, destination_country, tax_country, rate, exemption, scope, name,
+    documents, net, tax, shipping_net, shipping_gross) VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)
+  ON CONFLICT DO UPDATE SET documents = documents + excluded.documents, net = net + excluded.net, tax = tax + excluded.tax,
+    shipping_net = shipping_net + excluded.shipping_net, shipping_gross = shipping_gross + excluded.shipping_gross`
+
+function classify({ kind, isReversal, isRepeat, replaces }: Document): string {
+  if ((isReversal ?? isRepeat ?? replaces) !== undefined) return 'reissues'
+  return kind === 'invoice' ? 'sales' : 'refunds'
+}
+
+/** Returns the shipping that a document has at one rate. */
+function getShipping({ shipping, pricesIncludeTax, taxes }: Document, rate: string) {
+  const shares = shipping?.shares.filter((share) => share.rate === rate) ?? []
+  const [line] = computeTaxes(shares, pricesIncludeTax, new Map(taxes.map((one) => [one.rate, one.parts])))
+  return { net: line?.net ?? 0, gross: line === undefined ? 0 : line.net + line.tax }
+}
+
+/** Returns the credit notes that a reversal deducts. It prints all the shipping of its invoice, although they may have given some back. */
+function listDeducted(connection: Connection, { isReversal, order, corrects }: Document): Document[] {
+  if (isReversal === undefined) return []
+  const sql = `SELECT json FROM invoices INDEXED BY invoices_by_order WHERE "order" = ? AND json ->> 'corrects' = ?`
+  return connection
+    .all<{ json: string }>(sql, order, corrects)
+    .map(({ json }) => JSON.parse(json) as Document)
+}
+
+/** Adds a document that is about to be stored to the sums. A rate with named taxes has a row for their `sum`, and one for each `part`. */
+export function addToTotals(connection: Connection, document: Document): void {
+  const { issuedAt, timeZone, destinationCountry, taxCountry, exemption, taxes } = document
+  const key = [toPeriod(issuedAt), timeZone, classify(document), destinationCountry ?? '', taxCountry ?? '']
+  const sign = document.kind === 'invoice' ? 1 : -1
+  const deducted = listDeducted(connection, document)
+  for (const [index, { rate, net, tax, parts }] of taxes.entries()) {
+    const reason = rate === '0' ? (exemption?.reason ?? '') : ''
+    const [own, ...earlier] = [document, ...deducted].map((one) => getShipping(one, rate))
+    const shipping = (['net', 'gross'] as const).map(
+      (side) => own![side] - sum(earlier.map((one) => one[side])),
+    )
+    const add = (labels: readonly string[], count: number, amounts: readonly number[]) =>
+      connection.run(upsert, ...key, ...labels, count, ...amounts.map((amount) => sign * amount))
+    add([rate, reason, parts === undefined ? 'unnamed' : 'sum', ''], Number(index === 0), [
+      net,
+      tax,
+      ...shipping,
+    ])
+    for (const part of parts ?? []) add([part.rate, reason, 'part', part.name], 0, [net, part.tax, 0, 0])
+  }
+}

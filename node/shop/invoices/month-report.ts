@@ -1,0 +1,60 @@
+import type { Reader, Report } from '../../core/state/reports/report.ts'
+import { Temporal } from '../../util/temporal.ts'
+import { addMonths, type MonthAmounts, type MonthSummary } from './month.ts'
+import { getWidestRange } from './periods.ts'
+
+const monthsShown = 12
+
+const sumOf = (column: string, kind: string): string =>
+  `ifnull(sum(${column}) FILTER (WHERE kind = '${kind}'), 0) AS ${kind}`
+const byKind = (column: string): string =>
+  ['sales', 'refunds', 'reissues'].map((kind) => sumOf(column, kind)).join(', ')
+const amounts = `${byKind('net')}, ifnull(sum(net), 0) AS net, ifnull(sum(tax), 0) AS tax, ifnull(sum(net + tax), 0) AS gross,
+  ifnull(sum(shipping_net), 0) AS shippingNet, ifnull(sum(shipping_gross), 0) AS shippingGross`
+const rate = `nullif(tax_country, '') AS taxCountry, rate, nullif(exemption, '') AS exemption`
+const ofMonth = `FROM invoice_totals WHERE (period, time_zone) IN (SELECT value ->> 0, value ->> 1 FROM json_each(?))`
+/** A credit note lists every rate of its invoice, also those of which it credits nothing. */
+const isUsed = 'HAVING max(net != 0 OR tax != 0 OR shipping_gross != 0)'
+
+const totalSql = `SELECT ${amounts} ${ofMonth} AND scope != 'part'`
+const countsSql = `SELECT ${byKind('documents')} ${ofMonth}`
+const rowsSql = `SELECT nullif(destination_country, '') AS destinationCountry, ${rate}, ${amounts} ${ofMonth} AND scope != 'part'
+  GROUP BY destination_country, tax_country, rate, exemption ${isUsed}
+  ORDER BY destination_country, tax_country, CAST(rate AS REAL) DESC, exemption`
+const taxesSql = `SELECT ${rate}, nullif(name, '') AS name, sum(net) AS net, sum(tax) AS tax ${ofMonth} AND scope != 'sum'
+  GROUP BY tax_country, name, rate, exemption ${isUsed} ORDER BY tax_country, name, CAST(rate AS REAL) DESC, exemption`
+
+/** Returns, as JSON, the pairs of a period and a time zone whose documents are dated in a month. */
+function findPeriods(reader: Reader, month: string): string {
+  const { from, to } = getWidestRange(month)
+  const sql = 'SELECT DISTINCT period, time_zone AS zone FROM invoice_totals WHERE period >= ? AND period < ?'
+  const own = reader
+    .all<{ period: string; zone: string }>(sql, from, to)
+    .filter(({ period, zone }) =>
+      Temporal.Instant.from(period).toString({ timeZone: zone }).startsWith(month),
+    )
+  return JSON.stringify(own.map(({ period, zone }) => [period, zone]))
+}
+
+/** Sums the documents whose printed date is in a month. All sums of that month are read in one step, so they agree. */
+export const monthReport: Report<{ readonly month: string }, MonthSummary> = {
+  url: import.meta.url,
+  *read(reader, { month }) {
+    const months: MonthSummary['months'] = []
+    for (let count = 1 - monthsShown; count < 0; count += 1) {
+      const earlier = addMonths(month, count)
+      months.push({ month: earlier, ...reader.one<MonthAmounts>(totalSql, findPeriods(reader, earlier))! })
+      yield
+    }
+    const periods = findPeriods(reader, month)
+    const total = reader.one<MonthAmounts>(totalSql, periods)!
+    return {
+      month,
+      documents: reader.one<MonthSummary['documents']>(countsSql, periods)!,
+      total,
+      rows: reader.all<MonthSummary['rows'][number]>(rowsSql, periods),
+      taxes: reader.all<MonthSummary['taxes'][number]>(taxesSql, periods),
+      months: [...months, { month, ...total }],
+    }
+  },
+}

@@ -1,0 +1,53 @@
+/** The sums of a month's documents. Amounts are in minor units, and those of credit notes are negative. */
+
+import { z } from 'zod'
+import { text } from '../../util/id-schemas.ts'
+import { exemptionSchema } from '../quotes/exemption.ts'
+
+/** Matches a month, such as `2026-12`. */
+export const monthPattern = /^2\d{3}-(?:0[1-9]|1[0-2])$/
+
+/** Returns the month (`YYYY-MM`) that is `count` months after `month`. */
+export function addMonths(month: string, count: number): string {
+  const months = 12 * Number(month.slice(0, 4)) + Number(month.slice(5)) - 1 + count
+  return `${Math.floor(months / 12)}-${String((months % 12) + 1).padStart(2, '0')}`
+}
+
+const rateShape = {
+  taxCountry: text().nullable(),
+  rate: text(),
+  /** Why the rate is 0, if the documents say so. */
+  exemption: exemptionSchema.shape.reason.nullable(),
+}
+
+const amountsSchema = z.object({
+  /** Net amounts: of invoices, of credit notes, and of all documents that withdraw an invoice and issue it anew. */
+  sales: z.int(),
+  refunds: z.int(),
+  reissues: z.int(),
+  /** The sum of those three. */
+  net: z.int(),
+  tax: z.int(),
+  gross: z.int(),
+  /** The parts of `net` and `gross` that are shipping. A document prints one, and the other is rounded for each document. */
+  shippingNet: z.int(),
+  shippingGross: z.int(),
+})
+/** The sums of some documents. */
+export type MonthAmounts = z.infer<typeof amountsSchema>
+
+/** Schema of the sums of the documents whose printed date is in a month. */
+export const monthSummarySchema = z.object({
+  month: text(),
+  /** The numbers of documents that count as `sales`, `refunds` and `reissues`. */
+  documents: z.object({ sales: z.int(), refunds: z.int(), reissues: z.int() }),
+  total: amountsSchema,
+  /** By destination, tax country and combined rate. */
+  rows: z.array(amountsSchema.extend({ destinationCountry: text().nullable(), ...rateShape })),
+  /** By tax country and tax. Named taxes that are charged together each have the whole `net`. */
+  taxes: z.array(z.object({ ...rateShape, name: text().nullable(), net: z.int(), tax: z.int() })),
+  /** The twelve months through this one, oldest first. */
+  months: z.array(amountsSchema.extend({ month: text() })),
+})
+/** The sums of the documents whose printed date is in a month. */
+export type MonthSummary = z.infer<typeof monthSummarySchema>

@@ -14,6 +14,7 @@ import { imagesFeature } from './images/feature.ts'
 import { importsFeature } from './imports/feature.ts'
 import { invoicesFeature } from './invoices/feature.ts'
 import { mailFeature } from './mail/feature.ts'
+import { monthEndFeature } from './month-end/feature.ts'
 import { ordersFeature } from './orders/feature.ts'
 import { paymentsFeature } from './payments/feature.ts'
 import { quotesFeature } from './quotes/feature.ts'
@@ -38,6 +39,7 @@ export const features = [
   cartsFeature,
   ordersFeature,
   invoicesFeature,
+  monthEndFeature,
   withdrawalsFeature,
   paymentsFeature,
   accountsFeature,

@@ -25,7 +25,7 @@ import { countSampleItems } from '../setup/sample.ts'
 import { soldOutSection } from '../stock/admin/summaries.ts'
 import { isFailing } from '../webhooks/admin.ts'
 import { openWithdrawalItems } from '../withdrawals/admin.ts'
-import { barChart } from './bars.ts'
+import { barChart, figureHtml } from './bars.ts'
 import { groupByDay, firstHour, sumSales, type DailySales } from './days.ts'
 
 const daysShown = 30
@@ -89,27 +89,26 @@ function figuresHtml(shop: AppContext, { days, summary }: Sales): Html {
   const thisWeek = sumSales(days.slice(-week))
   const lastWeek = sumSales(days.slice(-2 * week, -week))
   const { toShip, awaitingPayment: unpaid, onHold } = summary
-  const figure = (name: string, value: string, more: string | Html): Html =>
-    html`<div class="panel">
-      <dt class="muted">${name}</dt>
-      <dd>${value} <small>${more}</small></dd>
-    </div>`
   return html`<dl class="figures">
-    ${figure(
+    ${figureHtml(
       'To ship',
       toShip.toLocaleString('en'),
       html`${toShip === 0 ? 'Nothing to ship' : html`<a href="${listHref('to-ship')}">View orders</a>`}
       ${unpaid === 0 ? '' : html`· <a href="${listHref('awaiting-payment')}">${unpaid.toLocaleString('en')} awaiting payment</a>`}
       ${onHold === 0 ? '' : html`· <a href="${listHref('on-hold')}">${onHold.toLocaleString('en')} on hold</a>`}`,
     )}
-    ${figure('Today', money(today.total), formatCount(today.placed, 'order'))}
-    ${figure('Last 7 days', money(thisWeek.total), html`${formatCount(thisWeek.placed, 'order')} ${changeText(thisWeek.total, lastWeek.total)}`)}
+    ${figureHtml('Today', money(today.total), formatCount(today.placed, 'order'))}
+    ${figureHtml('Last 7 days', money(thisWeek.total), html`${formatCount(thisWeek.placed, 'order')} ${changeText(thisWeek.total, lastWeek.total)}`)}
   </dl>`
 }
 
 function chartsHtml(shop: AppContext, { days }: Sales): Html {
-  const sales = days.map(({ day, total }) => ({ day, value: total, text: formatMoney(shop, total) }))
-  const orders = days.map(({ day, placed }) => ({ day, value: placed, text: formatCount(placed, 'order') }))
+  const sales = days.map(({ day, total }) => ({ date: day, value: total, text: formatMoney(shop, total) }))
+  const orders = days.map(({ day, placed }) => ({
+    date: day,
+    value: placed,
+    text: formatCount(placed, 'order'),
+  }))
   return html`<div class="columns even">${barChart('Sales', sales)} ${barChart('Orders', orders)}</div>`
 }
 

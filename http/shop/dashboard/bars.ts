@@ -7,31 +7,46 @@ const gap = 2
 /** The minimum height of a nonzero bar, so that small values stay visible. */
 const heightMin = 1.5
 
-type Bar = { readonly day: string; readonly value: number; readonly text: string }
+type Bar = { readonly date: string; readonly value: number; readonly text: string }
+/** What one bar stands for, how its date is written, and what the last one is called. */
+type Scale = { readonly unit: string; readonly format: (date: string) => string; readonly end: string }
 
 const dayStyle = { weekday: 'short', month: 'short', day: 'numeric', timeZone: 'UTC' } as const
 
-function formatDay(day: string): string {
-  return new Date(day).toLocaleDateString('en', dayStyle)
+const days: Scale = {
+  unit: 'day',
+  format: (day) => new Date(day).toLocaleDateString('en', dayStyle),
+  end: 'today',
 }
 
-/** Renders an SVG bar chart with one bar per day, the last bar being today. */
-export function barChart(title: string, bars: readonly Bar[]): Html {
+/** Renders one figure of a `<dl class="figures">`. */
+export function figureHtml(name: string, value: string, more: string | Html): Html {
+  return html`<div class="panel">
+    <dt class="muted">${name}</dt>
+    <dd>${value} <small>${more}</small></dd>
+  </div>`
+}
+
+/** Renders an SVG bar chart of days through today, or of another scale. A negative value has no bar. */
+export function barChart(title: string, bars: readonly Bar[], { unit, format, end } = days): Html {
   const top = Math.max(1, ...bars.map(({ value }) => value))
   const highest = bars.find(({ value }) => value === top)
-  const peak = highest === undefined ? 'no data yet' : `highest on ${formatDay(highest.day)}: ${highest.text}`
+  const peak =
+    highest === undefined
+      ? 'no data yet'
+      : `highest ${unit === 'day' ? 'on' : 'in'} ${format(highest.date)}: ${highest.text}`
   return html`<figure class="bars panel">
     <figcaption>${title}</figcaption>
     <svg
       viewBox="0 0 ${bars.length * step} ${height}"
       preserveAspectRatio="none"
       role="img"
-      aria-label="${title} by day; ${peak}"
+      aria-label="${title} by ${unit}; ${peak}"
     >
-      ${bars.map(({ day, value, text }, index) => {
-        const barHeight = value === 0 ? 0 : Math.max(heightMin, Math.round((value / top) * height * 10) / 10)
+      ${bars.map(({ date, value, text }, index) => {
+        const barHeight = value <= 0 ? 0 : Math.max(heightMin, Math.round((value / top) * height * 10) / 10)
         return html`<g>
-          <title>${formatDay(day)}: ${text}</title>
+          <title>${format(date)}: ${text}</title>
           <rect class="day" x="${index * step}" y="0" width="${step}" height="${height}" />
           <rect
             class="${index === bars.length - 1 ? 'bar now' : 'bar'}"
@@ -43,6 +58,6 @@ export function barChart(title: string, bars: readonly Bar[]): Html {
         </g>`
       })}
     </svg>
-    <small class="scale spread muted"><span>${formatDay(bars[0]!.day)}</span> <span>today</span></small>
+    <small class="scale spread muted"><span>${format(bars[0]!.date)}</span> <span>${end}</span></small>
   </figure>`
 }

@@ -1,12 +1,12 @@
 import type { z } from '@hono/zod-openapi'
 import type { Invoice } from '../../../node/shop/invoices/invoice.ts'
 import type { TaxLine } from '../../../node/shop/quotes/totals.ts'
-import type { AppRequest } from '../../core/context.ts'
+import type { AppContext, AppRequest } from '../../core/context.ts'
 import { listLimitMax } from '../../core/limits.ts'
 import { formatPages } from '../../core/routes/responses.ts'
 import { toDay } from '../../core/ui/i18n/days.ts'
 import { formatPrice } from '../../core/ui/i18n/price.ts'
-import { formatHeader, formatRows, type Cell, type Columns } from '../imports/csv/report.ts'
+import { formatHeader, formatRows, type Cell, type Columns, type DecimalMark } from '../imports/csv/report.ts'
 import { serializeInvoiceForStaff, toInvoiceQuery, type invoiceExportQuery } from './schemas.ts'
 
 type Row = Invoice & TaxLine & { readonly money: (amount: number) => { value: string } }
@@ -49,15 +49,29 @@ const columns: Columns<Row> = {
   Replaces: ({ replaces }) => replaces,
 }
 
+/** Returns the cell of an amount in minor units, which may be negative. */
+export function toMoneyCell(amount: number, digits: number): { value: string } {
+  return { value: `${amount < 0 ? '-' : ''}${formatPrice(Math.abs(amount), digits)}` }
+}
+
 function toRows(invoice: Invoice, digits: number): Row[] {
   const sign = invoice.kind === 'invoice' ? 1 : -1
-  const money = (amount: number) => ({
-    value: `${sign * amount < 0 ? '-' : ''}${formatPrice(Math.abs(amount), digits)}`,
-  })
+  const money = (amount: number) => toMoneyCell(sign * amount, digits)
   const used = invoice.taxes.filter(({ net, tax }) => net !== 0 || tax !== 0)
   // An invoice for nothing keeps a row, or its number would seem to be missing.
   const shown = used.length > 0 ? used : invoice.taxes.slice(0, 1)
   return shown.map((taxLine) => ({ ...invoice, ...taxLine, money }))
+}
+
+/** Yields the CSV export of some documents. */
+export async function* formatInvoicesCsv(
+  { node }: AppContext,
+  invoices: AsyncIterable<Invoice>,
+  decimalMark: DecimalMark,
+): AsyncGenerator<string> {
+  yield formatHeader(columns, decimalMark)
+  for await (const invoice of invoices)
+    yield formatRows(columns, toRows(invoice, node.catalog.currency().digits), decimalMark)
 }
 
 /** Streams the matching documents as CSV or JSON Lines. A failure to read the first page still gets an error response. */

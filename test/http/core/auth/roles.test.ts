@@ -82,6 +82,9 @@ test('the OpenAPI document lists the roles of each endpoint, and they are enforc
     o-or GET /api/admin/invoices/{number}/pdf
     o-o- POST /api/admin/invoices/{number}/reissue
     o-o- POST /api/admin/orders/{id}/invoice
+    o-or GET /api/admin/month-end
+    o-or GET /api/admin/month-end/export
+    o-or GET /api/admin/month-end/documents
     o-or GET /api/admin/withdrawals
     o-or GET /api/admin/withdrawals/export
     o-or GET /api/admin/withdrawals/{id}
@@ -250,6 +253,9 @@ test('admin pages have the same permissions as the API', () => {
     o-o- POST /admin/invoices/:number/reissue
     o-or GET /admin/orders/:id/invoice
     o-o- POST /admin/orders/:id/invoice
+    o-or GET /admin/month-end
+    o-or GET /admin/month-end/export
+    o-or GET /admin/month-end/documents
     o-or GET /admin/withdrawals
     o-o- POST /admin/withdrawals
     o-or GET /admin/withdrawals/export

@@ -1,0 +1,33 @@
+import { z } from '@hono/zod-openapi'
+import { administrator } from '../../core/routes/endpoint.ts'
+import { encode } from '../../core/routes/money.ts'
+import { downloadArchive } from './archive.ts'
+import { exportSums } from './export.ts'
+import { archiveQuery, monthEndResponse, monthQuery, sumsExportQuery } from './schemas.ts'
+import { loadMonthEnd } from './summary.ts'
+
+/** The endpoints of a month's sums, their export, and the archive of its documents. */
+export const monthEndRoutes = [
+  administrator('orders:read').get('/api/admin/month-end', {
+    summary: 'Get the sums of a month’s invoices and credit notes by country and rate, and the open balances',
+    query: monthQuery,
+    responses: { 200: monthEndResponse },
+    problems: ['no-primary', 'overloaded'],
+    handler: async ({ shop, query }) =>
+      encode(monthEndResponse, await loadMonthEnd(shop, query.month), shop.node.catalog.currency()),
+  }),
+  administrator('orders:read').get('/api/admin/month-end/export', {
+    summary: 'Export a month’s sums as CSV',
+    query: sumsExportQuery,
+    responses: { 200: { 'text/csv': z.string() } },
+    problems: ['no-primary', 'overloaded'],
+    handler: (request) => exportSums(request, request.query),
+  }),
+  administrator('orders:read').get('/api/admin/month-end/documents', {
+    summary: 'Download a month’s invoices and credit notes as a ZIP archive of PDFs, with their CSV exports',
+    query: archiveQuery,
+    responses: { 200: { 'application/zip': z.string().openapi({ format: 'binary' }) } },
+    problems: ['no-primary', 'overloaded'],
+    handler: (request) => downloadArchive(request, request.query),
+  }),
+]

@@ -1,0 +1,79 @@
+import { z } from '@hono/zod-openapi'
+import { monthPattern } from '../../../node/shop/invoices/month.ts'
+import { exemptionSchema } from '../../../node/shop/quotes/exemption.ts'
+import { moneyResponse } from '../../core/routes/money.ts'
+import { responseObject } from '../../core/routes/response-schemas.ts'
+import { reportQuery } from '../orders/schemas.ts'
+
+/** The query that chooses a month. */
+export const monthQuery = z.object({
+  month: z
+    .string()
+    .regex(monthPattern, 'a month, such as 2026-12')
+    .optional()
+    .openapi({ description: 'By default, the current month', example: '2026-12' }),
+})
+const csvQuery = monthQuery.extend({ decimalMark: reportQuery.shape.decimalMark })
+/** The query of the export of a month's sums. */
+export const sumsExportQuery = csvQuery.extend({
+  table: z.enum(['sales', 'taxes']).default('sales').describe('`sales` has the `rows` of the month-end'),
+})
+/** The query of the archive of a month's documents. */
+export const archiveQuery = csvQuery.extend({
+  day: z.coerce
+    .number()
+    .int()
+    .min(1)
+    .max(31)
+    .optional()
+    .describe('Only the documents of this day of the month'),
+})
+
+const amountFields = {
+  sales: moneyResponse.describe('The net amount of invoices'),
+  refunds: moneyResponse.describe('The net amount of credit notes. It is negative'),
+  reissues: moneyResponse.describe(
+    'The net amount of the documents that withdraw an invoice and issue it anew',
+  ),
+  net: moneyResponse.describe('`sales` + `refunds` + `reissues`'),
+  tax: moneyResponse,
+  gross: moneyResponse,
+  shippingNet: moneyResponse.describe('The part of `net` that is shipping'),
+  shippingGross: moneyResponse.describe('The part of `gross` that is shipping'),
+}
+const rateFields = {
+  taxCountry: z.string().nullable().describe('The country whose tax was charged'),
+  rate: z.string().describe('A percentage'),
+  exemption: z.enum(exemptionSchema.shape.reason.options).nullable().describe('Why the rate is 0'),
+}
+const balance = z.object({ orders: z.int(), amount: moneyResponse })
+
+/** The response schema of a month's sums and the open balances. */
+export const monthEndResponse = responseObject('MonthEnd', {
+  month: z.string().describe('A document belongs to the month of its printed date'),
+  documents: z
+    .object({ sales: z.int(), refunds: z.int(), reissues: z.int() })
+    .describe('The number of documents behind each amount'),
+  total: z.object(amountFields),
+  rows: z
+    .array(z.object({ destinationCountry: z.string().nullable(), ...rateFields, ...amountFields }))
+    .describe('By destination, tax country and combined rate'),
+  taxes: z
+    .array(z.object({ ...rateFields, name: z.string().nullable(), net: moneyResponse, tax: moneyResponse }))
+    .describe('By tax country and tax. Named taxes that are charged together each have the whole `net`'),
+  months: z
+    .array(z.object({ month: z.string(), ...amountFields }))
+    .describe('The twelve months through this one, oldest first'),
+  balances: z
+    .object({
+      unpaid: balance.describe('Owed for orders that have not shipped'),
+      shippedUnpaid: balance.describe('Owed for orders that have shipped'),
+      refundsDue: balance,
+      uninvoiced: balance
+        .extend({ first: z.array(z.object({ id: z.string(), number: z.string() })) })
+        .describe('The paid or shipped orders of this month that have no invoice, and the first ten of them'),
+      held: z.int().describe('Orders whose documents wait, because the servers’ clocks have jumped'),
+      withheld: z.int().describe('Orders whose documents were withheld after a restore'),
+    })
+    .describe('As of now, not as of the end of the month'),
+})

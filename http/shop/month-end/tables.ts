@@ -1,0 +1,117 @@
+/** The tables of the month-end page. */
+
+import { html } from 'hono/html'
+import type { MonthAmounts, MonthSummary } from '../../../node/shop/invoices/month.ts'
+import type { AppContext } from '../../core/context.ts'
+import type { Cells } from '../../core/ui/components.ts'
+import { formatMoney } from '../../core/ui/forms/numbers.ts'
+import type { Html } from '../../core/ui/layouts/layout.ts'
+import { countryName } from '../addresses/countries.ts'
+import { exemptionLabels } from '../quotes/admin/tax-form.ts'
+
+type Rate = Pick<MonthSummary['rows'][number], 'rate' | 'exemption'>
+type Column = readonly [title: string, field: keyof MonthAmounts]
+
+/** Formats a month (`YYYY-MM`) in English. */
+export function formatMonth(month: string): string {
+  return new Date(month).toLocaleDateString('en', { month: 'long', year: 'numeric', timeZone: 'UTC' })
+}
+
+function formatCountry({ branding }: AppContext, code: string | null): string {
+  return code === null ? 'No country' : countryName(branding.english, code)
+}
+
+function sortByCountry<Row>(
+  shop: AppContext,
+  rows: readonly Row[],
+  getCode: (row: Row) => string | null,
+): Row[] {
+  const toName = (row: Row): string => formatCountry(shop, getCode(row))
+  return rows.toSorted((one, other) => toName(one).localeCompare(toName(other), 'en'))
+}
+
+function formatRate({ rate, exemption }: Rate): string {
+  return rate === '0' ? `0% · ${exemption === null ? 'Untaxed' : exemptionLabels[exemption]}` : `${rate}%`
+}
+
+function rowHtml([head = '', ...cells]: Cells): Html {
+  return html`<tr>
+    <th scope="row">${head}</th>
+    ${cells.map((cell) => html`<td>${cell}</td>`)}
+  </tr>`
+}
+
+/** Renders a table whose first column stays in view while a keyboard or a finger scrolls the others. */
+function sumsTable(label: string, heads: Cells, rows: readonly Cells[], total?: Cells): Html {
+  return html`<div class="overflow-auto" role="region" aria-label="${label}" tabindex="0">
+    <table class="month-sums">
+      <thead>
+        <tr>
+          ${heads.map((title) => html`<th scope="col">${title}</th>`)}
+        </tr>
+      </thead>
+      <tbody>
+        ${rows.map(rowHtml)}
+      </tbody>
+      ${
+        total &&
+        html`<tfoot>
+          ${rowHtml(total)}
+        </tfoot>`
+      }
+    </table>
+  </div>`
+}
+
+/** Returns the columns of amounts. Shipping is with tax if prices are, so that it is the sum of what the documents print. */
+function listColumns(shop: AppContext, hasReissues: boolean) {
+  const { pricesIncludeTax } = shop.node.quotes.settings().value
+  const columns: Column[] = [
+    ['Sales', 'sales'],
+    ['Refunds', 'refunds'],
+    ...(hasReissues ? [['Reissues', 'reissues'] as const] : []),
+    ['Net', 'net'],
+    ['Tax', 'tax'],
+    ['Gross', 'gross'],
+    pricesIncludeTax ? ['Shipping in gross', 'shippingGross'] : ['Shipping in net', 'shippingNet'],
+  ]
+  return {
+    titles: columns.map(([title]) => title),
+    toCells: (amounts: MonthAmounts) => columns.map(([, field]) => formatMoney(shop, amounts[field])),
+  }
+}
+
+/** Renders a month's sums by destination and rate. */
+export function salesTable(shop: AppContext, { rows, total, documents }: MonthSummary): Html {
+  const { titles, toCells } = listColumns(shop, documents.reissues > 0)
+  const body = sortByCountry(shop, rows, (row) => row.destinationCountry).map((row) => {
+    const { destinationCountry, taxCountry } = row
+    const taxed = taxCountry === destinationCountry ? '' : `, taxed in ${formatCountry(shop, taxCountry)}`
+    return [
+      html`${formatCountry(shop, destinationCountry)} <small>${formatRate(row)}${taxed}</small>`,
+      ...toCells(row),
+    ]
+  })
+  return sumsTable('Sales by destination', ['Destination', ...titles], body, ['Total', ...toCells(total)])
+}
+
+/** Renders a month's tax by tax country, name and rate. */
+export function taxesTable(shop: AppContext, { taxes, total }: MonthSummary): Html {
+  const body = sortByCountry(shop, taxes, (row) => row.taxCountry).map((row) => [
+    html`${formatCountry(shop, row.taxCountry)} <small>${row.name} ${formatRate(row)}</small>`,
+    formatMoney(shop, row.net),
+    formatMoney(shop, row.tax),
+  ])
+  const foot = ['Total', '', formatMoney(shop, total.tax)]
+  return sumsTable('Tax by country', ['Tax country', 'Net', 'Tax'], body, foot)
+}
+
+/** Renders the sums of twelve months, newest first, with links to their pages. */
+export function monthsTable(shop: AppContext, { months }: MonthSummary): Html {
+  const hasReissues = months.some(({ reissues }) => reissues !== 0)
+  const { titles, toCells } = listColumns(shop, hasReissues)
+  const body = months
+    .toReversed()
+    .map((row) => [html`<a href="?month=${row.month}">${formatMonth(row.month)}</a>`, ...toCells(row)])
+  return sumsTable('Sums by month', ['Month', ...titles], body)
+}

@@ -1,0 +1,60 @@
+import { setImmediate as nextTurn } from 'node:timers/promises'
+
+/** A file of an archive. */
+export type ZipEntry = {
+  readonly name: string
+  readonly input: string | Uint8Array | AsyncIterable<string>
+}
+
+/** The most entries that the classic end record can count. */
+const classicEntriesMax = 0xffff
+const zip64EndLength = 76
+const chunkLengthMin = 64 * 1024
+
+/** Returns the ZIP64 end record and its locator for a classic end record (APPNOTE.TXT, 4.3.14 to 4.3.16). */
+function toZip64End(end: Buffer, entries: number): Buffer {
+  const [size, offset] = [end.readUInt32LE(12), end.readUInt32LE(16)]
+  const record = Buffer.alloc(zip64EndLength)
+  record.write('PK\x06\x06', 0)
+  record.writeUInt32LE(44, 4)
+  record.writeUInt16LE(45, 12)
+  record.writeUInt16LE(45, 14)
+  for (const [index, value] of [entries, entries, size, offset].entries())
+    record.writeBigUInt64LE(BigInt(value), 24 + 8 * index)
+  record.write('PK\x06\x07', 56)
+  record.writeBigUInt64LE(BigInt(offset + size), 64)
+  record.writeUInt32LE(1, 72)
+  return record
+}
+
+/**
+ * Streams an uncompressed ZIP archive, and asks for each entry only when the one before it has been read. If `entries` throws,
+ * so does the stream, before the directory that makes an archive readable.
+ */
+export async function* streamZip(entries: AsyncIterable<ZipEntry>): AsyncGenerator<Uint8Array> {
+  const { makeZip } = await import('client-zip')
+  let count = 0
+  async function* counted() {
+    for await (const entry of entries) {
+      count += 1
+      yield entry
+    }
+  }
+  const pieces: Uint8Array[] = []
+  let length = 0
+  // Canceling would throw into `entries`. They hold nothing, and stop when nobody reads.
+  for await (const piece of makeZip(counted()).values({ preventCancel: true })) {
+    pieces.push(piece)
+    length += piece.length
+    // The last two pieces stay, because they may be the end records.
+    if (length < chunkLengthMin || pieces.length <= 2) continue
+    const chunk = Buffer.concat(pieces.splice(0, pieces.length - 2))
+    length -= chunk.length
+    yield chunk
+    await nextTurn()
+  }
+  // client-zip turns to ZIP64 for the size of an archive, but not for its number of entries: findings/client-zip-many-entries.sh.
+  if (count >= classicEntriesMax && pieces.at(-2)!.length !== zip64EndLength)
+    pieces.splice(-1, 0, toZip64End(Buffer.from(pieces.at(-1)!), count))
+  yield Buffer.concat(pieces)
+}

@@ -1,0 +1,152 @@
+import { strFromU8, unzipSync } from 'fflate'
+import { expect, onTestFinished, test, vi } from 'vitest'
+import { PdfThread } from '../../../../http/shop/invoices/pdf/thread.ts'
+import { streamZip } from '../../../../http/shop/month-end/zip.ts'
+import { SoukError } from '../../../../node/util/errors.ts'
+import { buyerContact, buyLamps, configure, returnLamp } from '../../../fixtures/invoices.ts'
+import { asAdmin, fetchFrom, stockedShop, type TestNode } from '../../../fixtures/shop.ts'
+import { AdminClient } from '../../admin-client.ts'
+import { download } from '../invoices/documents.ts'
+
+const path = '/api/admin/month-end'
+const scale = { tags: 'scale' } as const
+
+const get = (app: TestNode, rest = '') => fetchFrom(app, path + rest, { headers: asAdmin })
+const openArchive = async ({ app, url }: TestNode, query = '') =>
+  await app.fetch(new Request(`${url}${path}/documents${query}`, { headers: asAdmin }), {})
+const unzip = async (response: Response) => unzipSync(await response.bytes())
+
+/** Returns a shop with two invoices and a credit note. */
+async function setUp(nodes = 1) {
+  const { app, apps } = await stockedShop({ nodes })
+  await configure(app)
+  const { id } = await buyLamps(app)
+  await buyLamps(app)
+  await returnLamp(app, id)
+  const month = String((await get(app)).json['month'])
+  return { app, apps, id, month }
+}
+
+/** Replaces each PDF with enough bytes to fill a chunk of the archive. */
+function stubPdfs() {
+  const render = vi.spyOn(PdfThread.prototype, 'render').mockResolvedValue(new Uint8Array(100_000))
+  onTestFinished(() => render.mockRestore())
+  return render
+}
+
+test('every node has the same sums as JSON, as CSV and on the page, and an erasure changes none', async () => {
+  const { app, apps, id, month } = await setUp(2)
+  await app.node.orders.change(id, { to: 'shipped' })
+  const { json, text } = await get(apps[1]!)
+  expect(json).toMatchObject({
+    documents: { sales: 2, refunds: 1, reissues: 0 },
+    total: { sales: { amount: 44_518 }, refunds: { amount: -10_924 }, gross: { amount: 39_977 } },
+  })
+  expect((await get(app, '/export')).text.split('\n')[1]).toBe(
+    `${month},DE,DE,19,,USD,445.18,-109.24,0.00,335.94,63.83,399.77,8.24,9.80`,
+  )
+  expect((await get(app, '/export?table=taxes&decimalMark=comma')).text.split('\n')[1]).toBe(
+    `${month};;DE;19;;USD;"335,94";"63,83"`,
+  )
+  expect((await (await AdminClient.at(app)).get('/admin/month-end')).text).toMatch(/Germany[^]*\$399\.77/)
+  await fetchFrom(app, '/api/admin/erasures', { headers: asAdmin, json: { email: buyerContact.email } })
+  expect((await app.node.invoices.get('INV-000001'))!.erasure).toBe('retained')
+  expect((await get(app)).text).toBe(text)
+})
+
+test('the page names the orders without an invoice, and links to those that are unpaid', async () => {
+  const { app } = await stockedShop()
+  await configure(app, { seller: null })
+  const [, { id }] = [await buyLamps(app), await buyLamps(app, { isPaid: false })]
+  await app.node.orders.change(id, { to: 'shipped' })
+  const clerk = await AdminClient.at(app)
+  const { text } = await clerk.get('/admin/month-end')
+  expect(text).toMatch(/2 paid or shipped orders[^]*\$529\.76[^]*S-000001[^]*add the seller/)
+  expect(text).toMatch(/\$264\.88 <small><a href="[^"]*open=shipped-unpaid">1 order/)
+  const list = await clerk.get('/admin/orders?status=&open=shipped-unpaid')
+  expect([list.text.includes('S-000001'), list.text.includes('S-000002')]).toEqual([false, true])
+})
+
+test.for(['?month=2026-13', '/export?month=x', '/documents?month=2026-02&day=30'])(
+  '%s is refused',
+  async (rest) => {
+    expect((await get((await stockedShop()).app, rest)).status).toBe(400)
+  },
+)
+
+test(
+  'the archive has each PDF and the exports, but no document that is issued meanwhile',
+  scale,
+  async () => {
+    const { app, month } = await setUp()
+    const csv = await fetchFrom(app, '/api/admin/invoices/export', { headers: asAdmin })
+    const response = await openArchive(app)
+    await buyLamps(app)
+    const files = await unzip(response)
+    expect(Object.keys(files)).toEqual([
+      ...['sales', 'taxes', 'documents'].map((name) => `${name}-${month}.csv`),
+      ...['INV-000001', 'INV-000002', 'CN-000001'].map((number) => `${number}.pdf`),
+    ])
+    expect(strFromU8(files[`documents-${month}.csv`]!).trim()).toBe(csv.text.trim())
+    expect((await download(app, '/api/admin/invoices/CN-000001/pdf')).equals(files['CN-000001.pdf']!)).toBe(
+      true,
+    )
+  },
+)
+
+test('the archive of a day has the documents with that printed date', async () => {
+  stubPdfs()
+  const { app } = await stockedShop()
+  // These time zones are 26 hours apart, so they never have the same date.
+  for (const timeZone of ['Pacific/Kiritimati', 'Etc/GMT+12']) {
+    await configure(app, { timeZone })
+    await buyLamps(app)
+  }
+  for (const { number, issuedAt, timeZone } of (await app.node.invoices.list({ limit: 2 })).items) {
+    const day = new Date(issuedAt).toLocaleDateString('sv', { timeZone })
+    const files = await unzip(await openArchive(app, `?month=${day.slice(0, 7)}&day=${Number(day.slice(8))}`))
+    expect(Object.keys(files)).toEqual([`documents-${day}.csv`, `${number}.pdf`])
+  }
+})
+
+test('a PDF that fails, or a document that is missing, fails the download', async () => {
+  const { app } = await setUp()
+  stubPdfs().mockRejectedValueOnce(new Error('broken'))
+  await expect((await openArchive(app)).bytes()).rejects.toThrow('failed to render INV-000001')
+  stubPdfs()
+    .mockResolvedValueOnce(new Uint8Array(100_000))
+    .mockResolvedValueOnce(new Uint8Array(100_000))
+    .mockRejectedValueOnce(new Error('broken'))
+  const { port } = await app.app.listen('127.0.0.1', 0)
+  const response = await fetch(`http://127.0.0.1:${port}${path}/documents`, { headers: asAdmin })
+  await expect(response.bytes()).rejects.toThrow('terminated')
+  vi.spyOn(app.node.invoices, 'list').mockResolvedValueOnce({ items: [], next: null })
+  await expect((await openArchive(app)).bytes()).rejects.toThrow('differ from their sums')
+})
+
+test('a download outlasts a failover', scale, async () => {
+  const { app } = await setUp()
+  stubPdfs()
+  vi.spyOn(app.node.invoices, 'list').mockRejectedValueOnce(new SoukError('no-primary', 'election'))
+  expect(Object.keys(await unzip(await openArchive(app)))).toHaveLength(6)
+})
+
+test('PDFs are rendered only as fast as they are read, for at most two downloads', async () => {
+  const { app } = await setUp()
+  for (let count = 0; count < 3; count += 1) await buyLamps(app)
+  const render = stubPdfs()
+  const readers = [(await openArchive(app)).body!.getReader(), (await openArchive(app)).body!.getReader()]
+  for (const reader of readers) await reader.read()
+  expect((await openArchive(app)).status).toBe(503)
+  expect(render.mock.calls.length).toBeLessThanOrEqual(4)
+  await readers[0]!.cancel()
+  expect(Object.keys(await unzip(await openArchive(app)))).toHaveLength(9)
+})
+
+test('an archive can have more entries than a classic ZIP file counts', scale, async () => {
+  async function* entries() {
+    for (let number = 0; number < 65_540; number += 1) yield { name: `${number}`, input: `${number}` }
+  }
+  const files = unzipSync(Buffer.concat(await Array.fromAsync(streamZip(entries()))))
+  expect([Object.keys(files).length, strFromU8(files['65539']!)]).toEqual([65_540, '65539'])
+})

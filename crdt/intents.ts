@@ -11,7 +11,7 @@ import {
 } from '../node/util/ids.ts'
 import { invalidDocument } from './encoding.ts'
 import { dotPattern, tagPattern } from './names.ts'
-import { contactSchema, orderDetailFields, type OrderDetails } from './order-details.ts'
+import { contactFields, contactSchema, orderDetailFields, type OrderDetails } from './order-details.ts'
 import type { IntentLine, OrderIntent, OrderOutcome, OrderTerms } from './types.ts'
 
 /** An order outcome as the cart stores it. The entries that a placed order bought are stored as separate operations. */
@@ -64,18 +64,22 @@ function parseLine(value: unknown): IntentLine {
   }
 }
 
-/** The fields of a contact, in canonical order. */
-const contactFields = contactSchema.keyof().options
+/** The checkout fields that are objects, with their own fields. */
+const nestedFields: { readonly [field: string]: readonly string[] } = {
+  contact: contactFields,
+  billingAddress: contactSchema.shape.billingAddress.unwrap().keyof().options,
+}
 
-/** Parses the named checkout fields, skipping absent ones. All are strings, except for `contact`. */
+/** Parses the named checkout fields, skipping absent ones. All are strings, except for the nested ones. */
 function parseDetails(raw: Raw, fields: readonly string[]): OrderDetails {
   const details: { [field: string]: unknown } = {}
   for (const field of fields) {
     if (raw[field] === undefined) continue
+    const nested = nestedFields[field]
     details[field] =
-      field === 'contact'
-        ? parseDetails(parseObject(raw[field], field), contactFields)
-        : parseText(raw[field], field, textLengthMax)
+      nested === undefined
+        ? parseText(raw[field], field, textLengthMax)
+        : parseDetails(parseObject(raw[field], field), nested)
   }
   return details
 }

@@ -1,11 +1,32 @@
 import { z } from 'zod'
 import { text } from '../node/util/id-schemas.ts'
-import { addressSchema } from '../node/util/postal-address.ts'
+import { addressSchema, billingAddressSchema, type Address } from '../node/util/postal-address.ts'
 
-/** Schema of an order's contact: a shipping address and an e-mail. */
-export const contactSchema = addressSchema.extend({ email: text().max(254).optional() })
-/** The recipient, shipping address and e-mail of an order. */
+/** Schema of an order's contact. Its own address is the destination, which decides shipping and tax. */
+export const contactSchema = addressSchema.extend({
+  email: text().max(254).optional(),
+  /** The buyer's. */
+  company: billingAddressSchema.shape.company,
+  vatId: billingAddressSchema.shape.vatId,
+  /** The buyer, if that is not the recipient. */
+  billingAddress: addressSchema.omit({ phone: true }).optional(),
+})
+/** The recipient, the buyer and the e-mail of an order. */
 export type Contact = z.infer<typeof contactSchema>
+
+/** The fields of a contact and of its billing address, in canonical order. */
+export const contactFields = contactSchema.keyof().options
+
+/** Returns whether two contacts are equal. */
+export function isSameContact(one: Contact, other: Contact): boolean {
+  return JSON.stringify(one, contactFields) === JSON.stringify(other, contactFields)
+}
+
+/** Returns a contact's own address, without its e-mail and its buyer. */
+export function pickAddress(contact: Contact): Address {
+  const { email: _email, company: _company, vatId: _vatId, billingAddress: _billing, ...address } = contact
+  return address
+}
 
 /** Longest order note, in characters. */
 export const noteLengthMax = 2_000

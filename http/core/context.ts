@@ -90,7 +90,7 @@ export type SharedContext = Pick<
   readonly node: {
     readonly catalog: Pick<NodeApi['catalog'], 'product' | 'currency' | 'version' | 'generation'>
     readonly search: Pick<NodeApi['search'], 'products' | 'facets' | 'categories' | 'preparingLists'>
-    readonly stock: Pick<NodeApi['stock'], 'isSoldOut' | 'wasAnySoldOut'>
+    readonly stock: Pick<NodeApi['stock'], 'isSoldOut' | 'isBackordered' | 'wasAnySoldOut' | 'todayMs'>
     readonly settings: Pick<NodeApi['settings'], 'read'>
     readonly quotes: Pick<NodeApi['quotes'], 'settings'>
     /** These two read only settings. */

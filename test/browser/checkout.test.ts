@@ -62,6 +62,25 @@ describe('the checkout', needs(chromium), () => {
     expect(errors.filter((error) => !error.includes('net::ERR_'))).toEqual([])
   })
 
+  test('unfolds a billing address, follows its country, and keeps it across a reload', async () => {
+    const { page } = await atCheckout()
+    await fillIn(page, '.checkout', ada)
+    await page.click('#billing summary')
+    await page.fill('#vatId', 'DE136695977')
+    await page.waitForSelector('#vat-id-warning :text("typing error")')
+    await page.check('[name=hasBilling]')
+    await page.selectOption('#billing-country', 'DE')
+    await page.waitForSelector('#billing-region', { state: 'detached' })
+    const typed = { name: 'Max Zahler', address: 'Ring 5', postalCode: '51147', city: 'Köln' }
+    for (const [name, value] of Object.entries(typed)) await page.fill(`#billing-${name}`, value)
+    await page.reload()
+    await page.waitForSelector('#billing-city')
+    await expectTotal(page, '$58.90')
+    expect(await findings(page)).toEqual([])
+    await page.click('#order')
+    await page.waitForSelector(`${placed}:has-text("51147 Köln")`)
+  })
+
   test('keeps what is typed while an update is on its way, and never shows an outdated one', async () => {
     const { page } = await atCheckout()
     const held: (() => void)[] = []

@@ -22,7 +22,8 @@ async function setUpShop(page: Page): Promise<void> {
   await inspect(page, 'de-settings')
   await save(page, '/admin/payments', {
     'Offer bank transfer': true,
-    'Bank details': 'Töpferei Weiß GmbH\nIBAN DE02 1203 0000 0000 2020 51',
+    'Account holder': 'Töpferei Weiß GmbH',
+    IBAN: 'DE02 1203 0000 0000 2020 51',
     'Offer payment on delivery': true,
   })
   await inspect(page, 'de-payments')

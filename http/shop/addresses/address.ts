@@ -45,6 +45,16 @@ export type AddressFormOptions = {
   readonly countries?: readonly string[] | undefined
   /** Rendered after the country, such as a button that shows its fields without JavaScript. */
   readonly afterCountry?: Html | ''
+  /** Whether it is a form's second address. The names of its fields then start with `billing.`, and it has no phone. */
+  readonly isBilling?: boolean
+}
+
+const billingPrefix = 'billing.'
+
+/** Returns the values of the billing address under the names of a plain address. */
+function pickBilling(typed: FormValues): FormValues {
+  const entries = Object.entries(typed).filter(([name]) => name.startsWith(billingPrefix))
+  return Object.fromEntries(entries.map(([name, value]) => [name.slice(billingPrefix.length), value]))
 }
 
 function isLocalLanguage({ locale }: I18n, { language }: AddressRules): boolean {
@@ -75,9 +85,10 @@ function describeProblem(i18n: I18n, rules: AddressRules, name: PlaceField, isMi
  */
 export function validateAddress(
   i18n: I18n,
-  typed: FormValues,
-  { countries }: AddressFormOptions = {},
+  form: FormValues,
+  { countries, isBilling = false }: AddressFormOptions = {},
 ): { address: Address; errors: Errors } {
+  const typed: FormValues = isBilling ? { ...pickBilling(form), phone: '' } : form
   const read = (name: FieldName): string => (typed[name] ?? '').trim()
   const country = read('country')
   const rules = getAddressRules(country)
@@ -109,15 +120,18 @@ export function validateAddress(
   for (const name of ['country', 'name', ...orderFields(i18n, rules), 'phone'] as const) {
     const error = findError(name)
     if (error === null) continue
-    errors[name] = error
+    errors[isBilling ? billingPrefix + name : name] = error
     if (name !== 'country') delete address[name]
   }
   return { address, errors }
 }
 
 /** Converts an address to form field values. */
-export function addressToFormValues(address: Address): FormValues {
-  return omitUndefined(address) as FormValues
+export function addressToFormValues(address: Address, isBilling = false): FormValues {
+  const entries = Object.entries(address).filter(([, value]) => typeof value === 'string')
+  return Object.fromEntries(
+    entries.map(([name, value]) => [isBilling ? billingPrefix + name : name, value]),
+  ) as FormValues
 }
 
 const regionsByLocale = new WeakMap<I18n, Map<AddressRules, RenderedOptions>>()
@@ -147,12 +161,20 @@ export function shownCountry(i18n: I18n, typed: FormValues, { countries }: Addre
 
 /** Renders the fields of the chosen country, in its order and under its labels, with their values and errors. */
 export function addressFields(i18n: I18n, filled: FormState, options: AddressFormOptions = {}): Html {
-  const country = shownCountry(i18n, filled.typed, options)
+  const { isBilling = false } = options
+  const [prefix, typed] = isBilling ? [billingPrefix, pickBilling(filled.typed)] : ['', filled.typed]
+  const country = shownCountry(i18n, typed, options)
   const rules = getAddressRules(country)
-  const region = readRegion(filled.typed, country)
-  const state = { ...filled, typed: { ...filled.typed, region } }
+  const region = readRegion(typed, country)
+  const state = { ...filled, typed: { ...filled.typed, [`${prefix}region`]: region } }
   const input = (name: FieldName, more: Partial<Field> = {}): Html =>
-    field(state, { name, label: i18n.t(`address.${name}`), ...inputs[name], ...more })
+    field(state, {
+      name: prefix + name,
+      label: i18n.t(`address.${name}`),
+      ...inputs[name],
+      ...(isBilling && { autocomplete: `billing ${inputs[name].autocomplete}` }),
+      ...more,
+    })
   const placeInput = (name: PlaceField): Html =>
     input(name, {
       label: i18n.t(`address.${rules.labels[name]}`),
@@ -162,17 +184,17 @@ export function addressFields(i18n: I18n, filled: FormState, options: AddressFor
         : {}),
     })
   return html`<div class="fields address">
-    ${hidden({ [renderedFor]: country })}
+    ${hidden({ [prefix + renderedFor]: country })}
     ${input('country', { options: countryOptions(i18n, country, options.countries) })}
     ${options.afterCountry ?? ''} ${input('name')} ${orderFields(i18n, rules).map(placeInput)}
-    ${input('phone')}
+    ${isBilling ? '' : input('phone')}
   </div>`
 }
 
 /** Returns the input for a whole address. */
 export function addressInput(i18n: I18n, options: AddressFormOptions): Input<Address> {
   return new Input<Address>({
-    format: addressToFormValues,
+    format: (address) => addressToFormValues(address),
     parse(typed) {
       const { address, errors } = validateAddress(i18n, typed, options)
       return hasErrors(errors) ? new Invalid(errors) : address

@@ -5,10 +5,12 @@ import type { TaxRate } from '../../../node/shop/quotes/checkout-settings.ts'
 import { isEmail, toStoredEmail } from '../../../node/util/email.ts'
 import type { SoukError } from '../../../node/util/errors.ts'
 import { type FieldError, invalidRequest } from '../../../node/util/field-errors.ts'
+import { omitUndefined } from '../../../node/util/id-schemas.ts'
 import type { Address } from '../../../node/util/postal-address.ts'
 import type { AppContext } from '../../core/context.ts'
 import { getAddressRules } from './rules.ts'
 import { checkAddress, normalizePhone } from './validation.ts'
+import { normalizeVatId } from './vat-id.ts'
 
 /** How to read an address. */
 export type ReadOptions = {
@@ -69,6 +71,34 @@ export function readAddress<Given extends Contact>(
       message: problem === 'missing' ? `required in ${country}` : describeInvalid(name, country),
     }))
   return { address: address as Given, errors }
+}
+
+/** Like `readAddress`, for a contact with its company, VAT ID and billing address. Empty ones are left out. */
+export function readContactFields(
+  shop: AppContext,
+  given: Contact,
+  options: ReadOptions = {},
+): { address: Contact; errors: FieldError[] } {
+  const { prefix = '' } = options
+  const { company = '', vatId: typedVatId = '', billingAddress = {}, ...rest } = given
+  const { address, errors } = readAddress(shop, rest, options)
+  // The tax does not depend on the billing address.
+  const billing = Object.values(billingAddress).some(Boolean)
+    ? readAddress(shop, billingAddress, { prefix: `${prefix}billingAddress.`, isForQuote: true })
+    : undefined
+  const vatId =
+    typedVatId.trim() === '' ? undefined : normalizeVatId(typedVatId, billingAddress.country ?? given.country)
+  if (vatId === null)
+    errors.push({
+      path: `${prefix}vatId`,
+      message: 'not a VAT ID with its country code, such as DE123456789',
+    })
+  const buyer = {
+    company: company.trim() || undefined,
+    vatId: vatId ?? undefined,
+    billingAddress: billing?.address,
+  }
+  return { address: { ...address, ...omitUndefined(buyer) }, errors: [...errors, ...(billing?.errors ?? [])] }
 }
 
 /** Returns the `invalid-request` error for the errors of `readAddress`. */

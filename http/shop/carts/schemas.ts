@@ -20,6 +20,12 @@ export const cartResponse = responseObject('Cart', {
       lineTotal: moneyResponse,
       forSale: z.boolean(),
       available: z.boolean().describe('For sale, and not sold out'),
+      backorder: z
+        .enum(['all', 'part'])
+        .optional()
+        .describe(
+          'How much of the quantity is not in stock. The cart then ships later, and has no `deliveryDays`',
+        ),
       previousPrice: moneyResponse
         .optional()
         .describe('The previous unit price, after an order was refused for a price change'),

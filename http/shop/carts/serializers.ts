@@ -6,6 +6,7 @@ import { toVisibleAddress } from '../../core/routes/audience.ts'
 import { serializeMoney, encode } from '../../core/routes/money.ts'
 import { serializePricePerUnit } from '../catalog/unit-price.ts'
 import { serializeCartQuote } from '../quotes/serializers.ts'
+import { findBackorder, omitDelayedDelivery } from '../stock/backorders.ts'
 import { type cartResponse, priceChangesResponse } from './schemas.ts'
 
 /** Returns whether a cart item is for sale and not sold out. */
@@ -28,12 +29,16 @@ export function serializeCart(shop: AppContext, cart: CartView): z.input<typeof 
     lineTotal: serializeMoney(item.lineTotal, currency),
     forSale: item.forSale,
     available: isAvailable(shop, item),
+    backorder: findBackorder(shop, item) ?? undefined,
     previousPrice:
       item.previousPrice === undefined ? undefined : serializeMoney(item.previousPrice, currency),
   }))
   const { user, complete, ordering, merged, catalogVersion } = cart
   const home = toVisibleAddress(shop, cart.home)
-  const estimate = serializeCartQuote(shop.node.quotes.estimate(cart), currency)
+  const estimate = serializeCartQuote(
+    omitDelayedDelivery(shop, cart, shop.node.quotes.estimate(cart)),
+    currency,
+  )
   return { user, items, ...estimate, complete, ordering, merged, home, catalogVersion }
 }
 

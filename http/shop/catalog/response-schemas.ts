@@ -45,6 +45,10 @@ export const productResponse = responseObject('Product', {
       weightGrams: z.int().nullable(),
       taxable: z.boolean(),
       requiresShipping: z.boolean(),
+      backordered: z
+        .literal(true)
+        .optional()
+        .describe('It sells although none are in stock, and ships later'),
       taxClass: z.string().nullable().describe('Null for the standard rate'),
       unitPriceMeasurement: measurementField,
       pricePerUnit: pricePerUnitField,

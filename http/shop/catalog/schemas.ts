@@ -106,6 +106,7 @@ export const variantPatchBody = z.strictObject({
   taxable: attributes.taxable.optional(),
   requiresShipping: attributes.requiresShipping.optional(),
   available: readOnlyField,
+  backordered: readOnlyField,
   taxClass: taxClassField.optional(),
   unitPriceMeasurement: measurementField.optional(),
   pricePerUnit: readOnlyField,

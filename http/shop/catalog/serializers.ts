@@ -42,32 +42,34 @@ function addPricesPerUnit(json: string, currency: Currency): string {
   })
 }
 
+type Availability = Pick<SharedContext['node']['stock'], 'isSoldOut' | 'isBackordered'>
+
+/** Matches like `variantPattern`, or else the field of a variant that is shipped. */
+const stockPattern = new RegExp(`${variantPattern.source}|"requiresShipping":true`, 'g')
+
+/** Adds `available` to each variant, and `backordered` to those that ship later. */
+function addAvailability(json: string, stock: Availability | null): string {
+  if (stock === null) return json.replaceAll(',"options":{', ',"available":true,"options":{')
+  let id = '' as VariantId
+  return json.replace(stockPattern, (match, idJson?: string) => {
+    if (idJson === undefined) return stock.isBackordered(id) ? `${match},"backordered":true` : match
+    id = JSON.parse(idJson) as VariantId
+    return `${match},"available":${!stock.isSoldOut(id)}`
+  })
+}
+
 /**
  * Adds `digits` (the currency's decimal places) to each price in product JSON, and `available` and `pricePerUnit` to each variant.
  * Storing them would change the catalog's digest. A regex is used, because parsing the JSON would dominate the cost of a product list.
  */
-function addDerivedFields(
-  json: string,
-  currency: Currency,
-  isSoldOut: ((id: VariantId) => boolean) | null,
-): string {
-  const marked =
-    isSoldOut === null
-      ? json.replaceAll(',"options":{', ',"available":true,"options":{')
-      : json.replace(
-          variantPattern,
-          (start, id: string) => `${start},"available":${!isSoldOut(JSON.parse(id) as VariantId)}`,
-        )
+function addDerivedFields(json: string, currency: Currency, stock: Availability | null): string {
+  const marked = addAvailability(json, stock)
   return addPricesPerUnit(marked.replace(pricePattern, `$&,"digits":${currency.digits}`), currency)
 }
 
 /** Returns the JSON of one or more products as the API shows it, with this node's currency and stock. */
 export function toApiJson({ catalog, stock }: SharedContext['node'], json: string): string {
-  return addDerivedFields(
-    json,
-    catalog.currency(),
-    stock.wasAnySoldOut() ? (id) => stock.isSoldOut(id) : null,
-  )
+  return addDerivedFields(json, catalog.currency(), stock.wasAnySoldOut() ? stock : null)
 }
 
 /** Returns a page of products as JSON. Facets are opt-in, because they cost more than the page itself. */
@@ -84,11 +86,13 @@ export function serializeProductList(
   return `{"items":[${products}],"next":${JSON.stringify(next)},"total":${total},"catalogVersion":${node.catalog.version()}${facets}${nearest}${variants}}`
 }
 
-/** Returns a product's ETag: the catalog version that last changed it and, if variants are sold out, a hash of their ids. */
+/** Returns a product's ETag: the catalog version that last changed it and, if variants are sold out or on backorder, a hash of their ids. */
 function formatProductEtag({ stock }: SharedContext['node'], { catalogVersion, variants }: Product): string {
-  const soldOut = variants.map(({ id }) => id).filter((id) => stock.isSoldOut(id))
-  if (soldOut.length === 0) return `"${catalogVersion}"`
-  return `"${catalogVersion}-${hash('sha256', JSON.stringify(soldOut)).slice(0, 12)}"`
+  const lacking = variants.flatMap(({ id }) =>
+    stock.isSoldOut(id) ? id : stock.isBackordered(id) ? `+${id}` : [],
+  )
+  if (lacking.length === 0) return `"${catalogVersion}"`
+  return `"${catalogVersion}-${hash('sha256', JSON.stringify(lacking)).slice(0, 12)}"`
 }
 
 /** Returns a product's JSON with its ETag. */
@@ -116,9 +120,10 @@ export const productEvents: EventFormat = {
       .optional()
       .describe('`now` is the current product, or null if it was deleted'),
   },
-  serialize: ({ subject, product, soldOut }, currency) => {
-    const ids = new Set(soldOut)
-    const json = product && addDerivedFields(expandProductJson(product), currency, (id) => ids.has(id))
+  serialize: ({ subject, product, soldOut, backordered }, currency) => {
+    const [gone, later] = [new Set(soldOut), new Set(backordered)]
+    const stock: Availability = { isSoldOut: (id) => gone.has(id), isBackordered: (id) => later.has(id) }
+    const json = product && addDerivedFields(expandProductJson(product), currency, stock)
     return { product: { handle: subject, now: JSON.parse(json ?? 'null') as unknown } }
   },
 }

@@ -2,7 +2,7 @@ import { mailSetting, type InlineAttachment, type ComposeMail } from '../../../n
 import { isSoukError } from '../../../node/util/errors.ts'
 import type { AppContext } from '../../core/context.ts'
 import { emailField } from '../../core/routes/request-schemas.ts'
-import type { MailRule } from '../../core/ui/mail/content.ts'
+import type { Block, MailRule } from '../../core/ui/mail/content.ts'
 import { renderHtml, type Logo } from '../../core/ui/mail/html.ts'
 import { renderText } from '../../core/ui/mail/text.ts'
 import type { ResolvedBrand } from '../../core/ui/theme/brand.ts'
@@ -19,6 +19,13 @@ function toAddress(text: string | null | undefined): string | null {
 
 function toHeaderText(text: string): string {
   return text.replaceAll(/[\p{Cc}\p{Zl}\p{Zp}]+/gu, ' ').trim()
+}
+
+function attachImages(block: Block): InlineAttachment[] {
+  if (block.kind === 'panel') return block.blocks.flatMap(attachImages)
+  if (block.kind !== 'image') return []
+  const { name, png } = block
+  return [{ cid: `${name}@shop`, filename: `${name}.png`, contentType: 'image/png', content: png }]
 }
 
 const logos = new WeakMap<ResolvedBrand, Promise<AttachedLogo | null>>()
@@ -45,7 +52,7 @@ export function createMailComposer(shop: AppContext, rules: readonly MailRule[])
       subject: toHeaderText(content.subject),
       text: renderText(content, frame),
       html: renderHtml(content, frame, brand, logo),
-      attachments: logo === null ? [] : [logo.attachment],
+      attachments: [...(logo === null ? [] : [logo.attachment]), ...content.blocks.flatMap(attachImages)],
     }
   }
 }

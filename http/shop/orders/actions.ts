@@ -1,4 +1,5 @@
 import { z } from '@hono/zod-openapi'
+import type { CartView } from '../../../node/shop/carts/cart.ts'
 import type { OrderRecord, PlaceOrderResult, OrderReadResult } from '../../../node/shop/orders/order.ts'
 import { shortageSchema, type Shortage } from '../../../node/shop/stock/stock.ts'
 import { SoukError, isSoukError, type ErrorData } from '../../../node/util/errors.ts'
@@ -13,10 +14,8 @@ import { explainNotShippable } from '../quotes/actions.ts'
 import { discountRefusalResponse } from '../quotes/schemas.ts'
 import { requireRecipient, type Attempt } from './order-contact.ts'
 import { getOrderLimiter } from './order-limiter.ts'
-import { orderBody } from './schemas.ts'
+import type { OrderBody } from './schemas.ts'
 import { serializeOrderForShopper } from './serializers.ts'
-
-type OrderBody = z.output<typeof orderBody>
 
 /** Returns the shortages of an `out-of-stock` error, and none for any other error. */
 export function readShortages({ data }: SoukError): Shortage[] {
@@ -67,12 +66,17 @@ async function toRefusalError({ shop, user }: Attempt, body: OrderBody, { order,
 
 /**
  * Places an order for the user's cart, once per idempotency `key`. The returned order may still be pending.
+ * @param cart The user's cart, if the caller has read it.
  * @throws the reason of a refusal (such as `price-changed`), `invalid-request` for a payment method that is not offered or lacks an address, or `too-many-requests`
  */
-export async function placeOrder(attempt: Attempt & AppRequest, body: OrderBody): Promise<OrderRecord> {
+export async function placeOrder(
+  attempt: Attempt & AppRequest,
+  body: OrderBody,
+  cart?: CartView,
+): Promise<OrderRecord> {
   const { shop, context, user, key } = attempt
   const address = shop.clientIps.of(context)
-  const defaultPaymentMethod = await requireOfferedMethod(attempt, body.paymentMethod)
+  const defaultPaymentMethod = await requireOfferedMethod(attempt, body, cart)
   const defaults = omitUndefined({ defaultPaymentMethod })
   if ((body.paymentMethod ?? defaults.defaultPaymentMethod) === 'on-delivery')
     await requireRecipient(attempt, body.contact)

@@ -110,6 +110,16 @@ const columns: Columns<Row> = {
   'Line returned': ({ accounts, index }) => accounts && { value: String(accounts.returned[index]) },
   'Payment method': ({ order }) => order.paymentMethod,
   Holds: ({ order }) => order.holds?.join(', '),
+  Company: ({ order }) => order.contact?.company,
+  'VAT ID': ({ order }) => order.contact?.vatId,
+  'Billing name': ({ order }) => order.contact?.billingAddress?.name,
+  'Billing address': ({ order }) => order.contact?.billingAddress?.address,
+  'Billing postal code': ({ order }) => order.contact?.billingAddress?.postalCode,
+  'Billing city': ({ order }) => order.contact?.billingAddress?.city,
+  'Billing region': ({ order }) => order.contact?.billingAddress?.region,
+  'Billing country': ({ order }) => order.contact?.billingAddress?.country,
+  'Line requires shipping': ({ line }) => line && String(line.requiresShipping ?? true),
+  'Line backordered': ({ line }) => line && { value: String(line.backordered ?? 0) },
 }
 
 function toRows(order: OrderRecord, { digits }: Currency, timeZone: string): Row[] {

@@ -6,7 +6,7 @@ import { hasRates } from '../../../node/shop/quotes/checkout-settings.ts'
 import { ignoreNotFound } from '../../../node/util/errors.ts'
 import type { UserId } from '../../../node/util/ids.ts'
 import type { AppContext } from '../../core/context.ts'
-import { invalidAddress, readAddress, type ReadOptions } from '../addresses/api-input.ts'
+import { invalidAddress, readContactFields, type ReadOptions } from '../addresses/api-input.ts'
 
 /** An attempt to order. Its retries have the same idempotency `key`. */
 export type Attempt = { readonly shop: AppContext; readonly user: UserId; readonly key: string }
@@ -18,11 +18,12 @@ export async function findOrderByKey({ shop, user, key }: Attempt): Promise<Orde
   return found?.order ?? null
 }
 
-/** Reads a contact like `readAddress`. In a shop with rates, an address needs a country, or it would be priced as domestic. */
+/** Reads a contact like `readContactFields`. In a shop with rates, an address needs a country, or it would be priced as domestic. */
 export function readContact(shop: AppContext, contact: Contact, options: Omit<ReadOptions, 'prefix'> = {}) {
-  const { country, address, postalCode, city, region } = contact
-  const lacksCountry = country === undefined && [address, postalCode, city, region].some(Boolean)
-  const read = readAddress(shop, contact, { ...options, prefix: 'contact.' })
+  const { country, address, postalCode, city, region, billingAddress } = contact
+  const lacksCountry =
+    country === undefined && [address, postalCode, city, region, billingAddress?.country].some(Boolean)
+  const read = readContactFields(shop, contact, { ...options, prefix: 'contact.' })
   if (!lacksCountry || !hasRates(shop.node.quotes.settings().value)) return read
   const error = { path: 'contact.country', message: 'required, because shipping and tax depend on it' }
   return { ...read, errors: [error] }

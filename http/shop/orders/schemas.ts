@@ -14,6 +14,7 @@ import {
 } from '../../../node/shop/orders/order.ts'
 import { paymentMethodSchema } from '../../../node/shop/orders/payment-methods.ts'
 import { lowQuantityMax } from '../../../node/shop/stock/stock.ts'
+import { bankAccountSchema } from '../../../node/util/bank-account.ts'
 import { idSchema, omitUndefined } from '../../../node/util/id-schemas.ts'
 import { parseUserId, parseOrderId, type OrderId } from '../../../node/util/ids.ts'
 import type { AppContext } from '../../core/context.ts'
@@ -85,7 +86,19 @@ export function toOrderQuery(
   }
 }
 
-const contactBody = requestObject('Contact', { ...contactSchema.shape, ...addressShape })
+const contactBody = requestObject('Contact', {
+  ...contactSchema.shape,
+  ...addressShape,
+  company: contactSchema.shape.company.describe('The buyer’s company, for the invoice'),
+  vatId: contactSchema.shape.vatId.describe(
+    'The buyer’s VAT ID, for the invoice. It does not change the tax',
+  ),
+  billingAddress: z
+    .strictObject(addressShape)
+    .omit({ phone: true })
+    .optional()
+    .describe('The buyer, if that is not the recipient. It does not change the tax'),
+})
 
 /** The body that places an order. */
 export const orderBody = requestObject('NewOrder', {
@@ -99,8 +112,14 @@ export const orderBody = requestObject('NewOrder', {
     .optional()
     .describe('The recipient. The built-in checkout requires name, email and address'),
   ...choiceFields,
-  paymentMethod: z.enum(paymentMethodSchema.options).optional().describe('Default: the first one offered'),
+  paymentMethod: z
+    .enum(paymentMethodSchema.options)
+    .optional()
+    .describe('Default: the first of the quote’s `paymentMethods`'),
 })
+
+/** A request to place an order. */
+export type OrderBody = z.output<typeof orderBody>
 
 /** The reference of a payment, refund or other change. */
 export const referenceBody = z.string().trim().min(1).max(referenceLengthMax)
@@ -164,8 +183,17 @@ export const orderResponse = responseObject('Order', {
       taxRate: z.string().describe('A percentage'),
       tax: moneyResponse.describe('Its share of the tax at that rate'),
       returned: z.int().describe('Units that were returned or canceled'),
+      requiresShipping: z.literal(false).optional().describe('The line goes into no parcel'),
+      backordered: z
+        .int()
+        .optional()
+        .describe('Units that were not in stock when ordered, and ship later. Absent if there were none'),
     }),
   ),
+  requiresShipping: z
+    .literal(false)
+    .optional()
+    .describe('No line goes into a parcel. The order becomes `shipped` by itself once nothing is due'),
   ...totalsFields,
   paid: moneyResponse,
   refunded: moneyResponse,
@@ -201,7 +229,16 @@ export const orderResponse = responseObject('Order', {
     .optional()
     .describe('The payment link, valid for 30 days. Only on a single order that awaits an online payment'),
   paymentInstructions: z
-    .object({ amount: moneyResponse, reference: z.string(), text: z.string() })
+    .object({
+      amount: moneyResponse,
+      reference: z.string(),
+      text: z.string(),
+      account: bankAccountSchema.optional().describe('Where a transfer goes. Without it, `text` says so'),
+      qrCode: z
+        .string()
+        .optional()
+        .describe('For euros: the text of the EPC QR code. Encode it at the level M'),
+    })
     .optional()
     .describe(
       'Show these to the shopper. Only on a single order that is to be paid by transfer or on delivery',

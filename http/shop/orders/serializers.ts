@@ -1,3 +1,4 @@
+import { isBackordered } from '../../../node/shop/orders/fulfillment.ts'
 import { countReturned, getLedger, getQuote } from '../../../node/shop/orders/ledger.ts'
 import type { OrderRecord, OrderReadResult, OrderPage } from '../../../node/shop/orders/order.ts'
 import { allocateTaxes } from '../../../node/shop/quotes/totals.ts'
@@ -8,6 +9,7 @@ import { serializeMoney, encode } from '../../core/routes/money.ts'
 import { type Read, staleHeaders, pickFields } from '../../core/routes/response-schemas.ts'
 import type { HeaderList } from '../../core/routes/responses.ts'
 import { unmatchedRevision } from '../../core/routes/versions.ts'
+import { createEpcPayload } from '../payments/epc-qr.ts'
 import { findWayToPay } from '../payments/provider.ts'
 import { serializeTotals } from '../quotes/serializers.ts'
 import { trackingUrl } from './carriers.ts'
@@ -51,7 +53,11 @@ export function serializeOrder(order: OrderRecord, currency: Currency) {
     taxRate: quote.lines[index]!.rate,
     tax: serializeMoney(taxes[index]!, currency),
     returned: returned[index],
+    requiresShipping: line.requiresShipping,
+    backordered: line.backordered,
   }))
+  const method = quote.shippingMethod
+  const shippingMethod = method && isBackordered(order) ? { ...method, deliveryDays: null } : method
   const url = trackingUrl(order.shipment ?? {})
   const shipment = url === null ? order.shipment : { ...order.shipment, url }
   const { paid, refunded, refunding, credited, balance } = getLedger(order)
@@ -60,7 +66,7 @@ export function serializeOrder(order: OrderRecord, currency: Currency) {
     lines,
     shipment,
     // A pending or refused order has no quote, and its total is the one that the shopper saw.
-    ...serializeTotals({ ...quote, total: order.total }, currency),
+    ...serializeTotals({ ...quote, shippingMethod, total: order.total }, currency),
     paid: serializeMoney(paid, currency),
     refunded: serializeMoney(refunded, currency),
     refunding: refunding === 0 ? undefined : serializeMoney(refunding, currency),
@@ -87,8 +93,10 @@ export function withHowToPay(shop: AppContext, order: OrderRecord, body: object)
   const way = findWayToPay(shop, order)
   if (way === null) return body
   if (way.url !== null) return { ...body, paymentUrl: way.url }
+  const { reference, instructions: text, account } = way
   const amount = serializeMoney(way.amount, node.catalog.currency())
-  return { ...body, paymentInstructions: { amount, reference: way.reference, text: way.instructions } }
+  const qrCode = account && order.currency === 'EUR' ? createEpcPayload(account, way.amount, reference) : null
+  return { ...body, paymentInstructions: { amount, reference, text, account, qrCode: qrCode ?? undefined } }
 }
 
 /** Returns the ETag header of an order, which is its revision. */

@@ -1,11 +1,16 @@
 import type { Context } from 'hono'
-import type { PaymentMethod } from '../../../node/shop/orders/payment-methods.ts'
+import type { CartView } from '../../../node/shop/carts/cart.ts'
+import { readShownTotal } from '../../../node/shop/carts/pricing.ts'
+import type { PaymentMethod, Purchase } from '../../../node/shop/orders/payment-methods.ts'
 import { stripeIdSchema } from '../../../node/shop/payments/payment.ts'
 import { isSoukError } from '../../../node/util/errors.ts'
 import { type FieldError, invalidField } from '../../../node/util/field-errors.ts'
-import type { AppContext } from '../../core/context.ts'
+import type { AppContext, AppRequest } from '../../core/context.ts'
 import { pathId } from '../../core/routes/input.ts'
+import { bestEffort } from '../../core/routes/page.ts'
 import { findOrderByKey, type Attempt } from '../orders/order-contact.ts'
+import type { OrderBody } from '../orders/schemas.ts'
+import { quoteCart } from '../quotes/actions.ts'
 
 /** Describes a method to a shopper who has yet to order. Bank details come with the order, when there is a reference. */
 export function describeMethod({ i18n, node }: AppContext, id: PaymentMethod) {
@@ -13,24 +18,63 @@ export function describeMethod({ i18n, node }: AppContext, id: PaymentMethod) {
   return { id, name: i18n.t(`pay.method.${id}`), description: own || i18n.t(`pay.about.${id}`) }
 }
 
+/** Describes a cart, with its total and the country of its order, for choosing a payment method. */
+export function toPurchase({ node }: AppContext, cart: CartView, total?: number, country?: string): Purchase {
+  const requiresShipping = node.quotes.requiresShipping(cart)
+  return { total, requiresShipping, country: country ?? node.quotes.settings().value.country }
+}
+
+/** Returns the total at which an order would be placed. It is unknown if the order will be refused for another reason. */
+async function findTotal({ shop, context }: AppRequest, cart: CartView, body: OrderBody) {
+  const { hash } = body
+  if (hash === cart.hash || hash.startsWith(`${cart.hash}.`)) return readShownTotal(hash) ?? cart.total
+  const quoted = hash === '*' ? await bestEffort(quoteCart(shop, context, cart, body)) : null
+  return quoted?.discountRefusal === null && quoted.shippingProblem === null ? quoted.quote.total : undefined
+}
+
+/** Returns what decides an order's methods. It reads the cart only if the wanted method may depend on it. */
+async function readPurchase(
+  attempt: Attempt & AppRequest,
+  body: OrderBody,
+  known?: CartView,
+): Promise<Purchase> {
+  const { shop, user } = attempt
+  const { payments, stripe, carts } = shop.node
+  const wanted = body.paymentMethod ?? payments.listMethods()[0]
+  const total = readShownTotal(body.hash)
+  const mayExceedLimits = stripe.hasKey && (total === null || payments.listMethods({ total })[0] !== 'online')
+  if (wanted !== 'on-delivery' && !(wanted === 'online' && mayExceedLimits)) return {}
+  const cart = known ?? (await carts.view(user))
+  // An empty cart gets its own error later.
+  if (cart.items.length === 0) return {}
+  return toPurchase(shop, cart, await findTotal(attempt, cart, body), body.contact?.country)
+}
+
+function explainRefusal({ node }: AppContext, method: PaymentMethod | undefined, purchase: Purchase): string {
+  if (method === undefined) return 'no payment method can take this order'
+  if (!node.payments.listMethods().includes(method)) return 'must be one of GET /api/payment-methods'
+  if (method === 'online') return 'the total is too small or too large for an online payment'
+  return purchase.requiresShipping === false
+    ? 'needs an item that is shipped'
+    : 'is not offered for this country'
+}
+
 /**
- * Checks that the shop offers a method for the user's cart, and returns the default method. The retry of an order passes, even
- * if the shop has disabled its method since.
+ * Checks that the order's method, or else any, can take the user's cart, and returns the default method. The retry of an order
+ * passes, whatever has changed since.
+ * @param cart The user's cart, if the caller has read it.
  * @throws `invalid-request`, `no-primary`
  */
-export async function requireOfferedMethod(attempt: Attempt, method: PaymentMethod | undefined) {
-  const { node } = attempt.shop
-  const cart =
-    (method ?? node.payments.listMethods()[0]) === 'on-delivery' ? await node.carts.view(attempt.user) : null
-  // An empty cart gets its own error later.
-  const isShipped = cart === null || cart.items.length === 0 || node.quotes.requiresShipping(cart)
-  const methods = node.payments.listMethods(isShipped)
-  if (method === undefined || methods.includes(method) || (await findOrderByKey(attempt)) !== null)
-    return methods[0]
-  const message = node.payments.listMethods().includes(method)
-    ? 'needs an item that is shipped'
-    : 'must be one of GET /api/payment-methods'
-  throw invalidField('paymentMethod', message, 'the shop does not offer this payment method')
+export async function requireOfferedMethod(attempt: Attempt & AppRequest, body: OrderBody, cart?: CartView) {
+  const { shop } = attempt
+  const { paymentMethod: method } = body
+  const purchase = await readPurchase(attempt, body, cart)
+  // A free order is placed without its method.
+  if (purchase.total === 0) return undefined
+  const methods = shop.node.payments.listMethods(purchase)
+  const isOffered = method === undefined ? shop.node.payments.isPayable(purchase) : methods.includes(method)
+  if (isOffered || (await findOrderByKey(attempt)) !== null) return methods[0]
+  throw invalidField('paymentMethod', explainRefusal(shop, method, purchase))
 }
 
 /** Returns whether an error rejects an order's payment method. */

@@ -1,6 +1,8 @@
 import { z } from '@hono/zod-openapi'
 import { instructionsLengthMax } from '../../../node/shop/orders/payment-methods.ts'
 import { connectionSchema } from '../../../node/shop/payments/payment.ts'
+import { bankAccountSchema } from '../../../node/util/bank-account.ts'
+import { countryCodes } from '../../../node/util/countries.ts'
 import { administrator } from '../../core/routes/endpoint.ts'
 import { moneyResponse, encode } from '../../core/routes/money.ts'
 import { responseObject } from '../../core/routes/response-schemas.ts'
@@ -8,6 +10,7 @@ import { singletonEndpoints } from '../../core/routes/setting-endpoints.ts'
 import { orderChangeSpec, pathOrder } from '../orders/schemas.ts'
 import { respondWithOrder } from '../orders/serializers.ts'
 import { pathPayment } from './actions.ts'
+import { preparePaymentSettings } from './settings.ts'
 
 const ordersField = z.array(z.object({ order: z.string(), number: z.string(), amount: moneyResponse }))
 
@@ -109,17 +112,30 @@ export const stripeRoutes = [
   }),
 ]
 
-const methodBody = z
-  .strictObject({
-    enabled: z.boolean(),
-    instructions: z
-      .string()
-      .trim()
-      .max(instructionsLengthMax)
-      .default('')
-      .describe('Plain text for the order page, the confirmation and the invoice. Bank transfer requires it'),
-  })
-  .default({ enabled: false, instructions: '' })
+const methodFields = {
+  enabled: z.boolean(),
+  instructions: z
+    .string()
+    .trim()
+    .max(instructionsLengthMax)
+    .default('')
+    .describe(
+      'Plain text for the order page, the confirmation and the invoice. Bank transfer requires it or `account`',
+    ),
+}
+const accountBody = z.strictObject({
+  holder: z.string().trim().min(1).max(70),
+  iban: z.string().max(50).describe('Spaces are ignored'),
+  bic: z.string().max(20).default(''),
+  bank: z.string().trim().max(100).default(''),
+})
+const countriesField = z
+  .array(z.string())
+  .min(1)
+  .max(countryCodes.length)
+  .optional()
+  .describe('ISO 3166-1 codes. Without them, the method is offered for every country')
+const disabled = { enabled: false, instructions: '' }
 const methodResponse = z.object({ enabled: z.boolean(), instructions: z.string() })
 
 /** The endpoints for the manual payment methods. Only operators write them, because they say where the money goes. */
@@ -129,11 +145,17 @@ export const paymentMethodRoutes = singletonEndpoints('/api/admin/payment-method
     permission: 'system',
     summary: 'Replace the settings for bank transfer and payment on delivery. An omitted method is disabled',
   },
-  body: z.strictObject({ bankTransfer: methodBody, onDelivery: methodBody }),
-  response: responseObject('PaymentSettings', { bankTransfer: methodResponse, onDelivery: methodResponse }),
-  read: ({ node }) => node.payments.settings(),
-  write: async ({ shop, body }, ifMatch) => ({
-    value: body,
-    revision: await shop.node.payments.configure(body, ifMatch),
+  body: z.strictObject({
+    bankTransfer: z.strictObject({ ...methodFields, account: accountBody.optional() }).default(disabled),
+    onDelivery: z.strictObject({ ...methodFields, countries: countriesField }).default(disabled),
   }),
+  response: responseObject('PaymentSettings', {
+    bankTransfer: methodResponse.extend({ account: bankAccountSchema.optional() }),
+    onDelivery: methodResponse.extend({ countries: countriesField }),
+  }),
+  read: ({ node }) => node.payments.settings(),
+  write: async ({ shop, body }, ifMatch) => {
+    const value = preparePaymentSettings(body)
+    return { value, revision: await shop.node.payments.configure(value, ifMatch) }
+  },
 })

@@ -34,5 +34,8 @@ export function createEpcMatrix(
   reference: string,
 ): boolean[][] | null {
   const payload = createEpcPayload(account, amountCents, reference)
-  return payload === null ? null : encode(payload, { ecc: 'M', boostEcc: false, border: 0 }).data
+  // Scanners read every mask, and choosing the best one takes most of the time.
+  return payload === null
+    ? null
+    : encode(payload, { ecc: 'M', boostEcc: false, maskPattern: 2, border: 0 }).data
 }

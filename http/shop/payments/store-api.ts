@@ -15,7 +15,7 @@ import { serializeOrder } from '../orders/serializers.ts'
 import { describeMethod } from './actions.ts'
 
 /** The response schema of a payment method. */
-const methodResponse = responseObject('PaymentMethod', {
+export const methodResponse = responseObject('PaymentMethod', {
   id: z.enum(paymentMethodSchema.options).describe('The `paymentMethod` of an order'),
   name: z.string().describe('In the shop’s language'),
   description: z.string().describe('Plain text with line breaks'),
@@ -46,7 +46,7 @@ const eventSizeBytesMax = 512 * 1024
 /** The endpoints for the shop's payment methods, for the payment page, and for Stripe's events, which any node takes. */
 export const paymentRoutes = [
   anybody.get('/api/payment-methods', {
-    summary: 'List the payment methods that an order can choose. The first is the default',
+    summary: 'List the payment methods that the shop has. A cart’s quote lists those that can take it',
     cost: costs.local,
     responses: { 200: z.object({ methods: z.array(methodResponse) }) },
     handler: ({ shop }) => ({

@@ -22,6 +22,7 @@ import {
   getPaymentProvider,
   type PaymentProvider,
 } from './provider.ts'
+import { createTransferQr, listTransferFacts } from './transfer.ts'
 
 /** The styles of a page with `paymentNotice`. */
 export const paymentStyles = defineAsset('payment.css', new URL('./storefront.css', import.meta.url))
@@ -47,15 +48,27 @@ function deadlineHtml(i18n: I18n, order: OrderRecord): Html | '' {
   return html`<p>${i18n.write('order.payByText', { time })}</p>`
 }
 
-/** Renders the amount, the reference and the merchant's instructions for a manual method. */
+/** Renders the amount, the details of a transfer and the merchant's instructions for a manual method. */
 function instructionsHtml(i18n: I18n, { currency }: OrderRecord, way: HowToPay): Html {
   const isTransfer = way.method === 'bank-transfer'
   const facts = factList('totals', [
     [i18n.t('pay.due'), i18n.money(way.amount, currency)],
-    isTransfer && [i18n.t('pay.reference'), way.reference],
+    ...listTransferFacts(i18n, way),
   ])
+  const qr = createTransferQr(way, currency)
+  const qrHtml =
+    qr &&
+    html`<p class="transfer-qr">
+      <img
+        src="data:image/png;base64,${qr.png.toString('base64')}"
+        width="${qr.size}"
+        height="${qr.size}"
+        alt="${i18n.t('pay.qr')}"
+      />
+      ${i18n.t('pay.qrText')}
+    </p>`
   return html`<p>${i18n.t(isTransfer ? 'pay.transferText' : 'pay.onDeliveryText')}</p>
-    ${facts} ${way.instructions === '' ? '' : html`<p class="instructions">${way.instructions}</p>`}`
+    ${facts} ${qrHtml} ${way.instructions === '' ? '' : html`<p class="instructions">${way.instructions}</p>`}`
 }
 
 /**

@@ -6,6 +6,7 @@ import type { AppContext } from '../../core/context.ts'
 import { requestObject } from '../../core/routes/request-schemas.ts'
 import { isFailedGuess } from '../orders/order-limiter.ts'
 import { orderBody } from '../orders/schemas.ts'
+import { omitDelayedDelivery } from '../stock/backorders.ts'
 import { choiceFields, shippingRefusalResponse } from './schemas.ts'
 import { serializeShippingOption, type CartQuote } from './serializers.ts'
 
@@ -33,14 +34,15 @@ export async function quoteCart(
   body: QuoteBody,
 ): Promise<CartQuote> {
   const { limiter, node } = shop
-  if (body.discountCode === undefined) return node.quotes.estimate(cart, toQuoteRequest(body))
+  if (body.discountCode === undefined)
+    return omitDelayedDelivery(shop, cart, node.quotes.estimate(cart, toQuoteRequest(body)))
   const client = { address: shop.clientIps.of(context), user: cart.user }
   limiter.require('discountCodes', client)
   const quoted = await node.quotes.quote(cart, toQuoteRequest(body))
   // Check again, or concurrent guesses would all be answered.
   limiter.require('discountCodes', client)
   if (isFailedGuess(quoted.discountRefusal)) limiter.charge('discountCodes', client, 1)
-  return quoted
+  return omitDelayedDelivery(shop, cart, quoted)
 }
 
 /** Returns why a quote for a country, by default the shop's, can't be ordered, or null if it can. */

@@ -6,7 +6,10 @@ import { encode } from '../../core/routes/money.ts'
 import { responseObject } from '../../core/routes/response-schemas.ts'
 import { costs } from '../../core/server/rate-limits/costs.ts'
 import { invalidAddress } from '../addresses/api-input.ts'
+import { isVatIdSuspect } from '../addresses/vat-id.ts'
 import { readContact } from '../orders/order-contact.ts'
+import { describeMethod, toPurchase } from '../payments/actions.ts'
+import { methodResponse } from '../payments/store-api.ts'
 import { quoteBody, quoteCart, findShippingRefusal } from './actions.ts'
 import {
   missingForFreeShippingField,
@@ -30,6 +33,15 @@ const quoteResponse = responseObject('Quote', {
   discountRefusal: z
     .union([discountRefusalResponse, z.null()])
     .describe('Why the code does not apply. The totals are without it'),
+  paymentMethods: z
+    .array(methodResponse)
+    .describe('The methods that can take this total, these items and this country'),
+  isPayable: z
+    .boolean()
+    .describe('False if the order would be refused, because none of the shop’s methods can take it'),
+  isVatIdSuspect: z
+    .boolean()
+    .describe('Whether `contact.vatId` fails its check digit. Warn the shopper; the order is accepted'),
 })
 
 const countriesResponse = responseObject('ShippingCountries', {
@@ -49,7 +61,9 @@ export const quoteRoutes = [
     handler: async ({ shop, context, user, body }) => {
       const { address: contact, errors } = readContact(shop, body.contact ?? {}, { isForQuote: true })
       if (errors.length > 0) throw invalidAddress(errors)
-      const quoted = await quoteCart(shop, context, await shop.node.carts.view(user), { ...body, contact })
+      const cart = await shop.node.carts.view(user)
+      const quoted = await quoteCart(shop, context, cart, { ...body, contact })
+      const purchase = toPurchase(shop, cart, quoted.quote.total, contact.country)
       const currency = shop.node.catalog.currency()
       const { shippingOptions, discountRefusal } = quoted
       return {
@@ -57,6 +71,9 @@ export const quoteRoutes = [
         shippingOptions: shippingOptions.map((option) => serializeShippingOption(option, currency)),
         shippingRefusal: findShippingRefusal(shop, quoted, contact.country),
         discountRefusal: discountRefusal && encode(discountRefusalResponse, discountRefusal, currency),
+        paymentMethods: shop.node.payments.listMethods(purchase).map((id) => describeMethod(shop, id)),
+        isPayable: shop.node.payments.isPayable(purchase),
+        isVatIdSuspect: await isVatIdSuspect(contact.vatId),
       } satisfies z.input<typeof quoteResponse>
     },
   }),

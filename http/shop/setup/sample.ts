@@ -227,10 +227,13 @@ async function removeContent(shop: AppContext, part: ContentPart): Promise<void>
     await settings.update(showcaseSetting, (showcase) => clear(showcase, isSample))
   } else if (part === 'payments') {
     await settings.update(paymentSetting, (current) => {
+      // An account that the merchant has entered is no sample, so its method stays on.
+      const clear = (method: (typeof current)['bankTransfer']) =>
+        method.account === undefined ? { enabled: false, instructions: '' } : { ...method, instructions: '' }
       const cleared = methods.filter((name) => isSample(current[name].instructions))
       return {
         ...current,
-        ...Object.fromEntries(cleared.map((name) => [name, paymentSetting.initial[name]])),
+        ...Object.fromEntries(cleared.map((name) => [name, clear(current[name])])),
       }
     })
   } else {

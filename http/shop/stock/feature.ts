@@ -1,11 +1,15 @@
 import { defineFeature } from '../../core/feature.ts'
+import { backorderPages, backorderRoutes } from './admin/backorders.ts'
 import { stockPages, stockStyles, stockScript } from './admin/page.ts'
 import { stockRoutes, stockEvents, stockProblemFields } from './api.ts'
 
 /** The stock of variants. */
 export const stockFeature = defineFeature({
-  routes: [stockRoutes, stockPages],
-  menu: [{ section: 'shop', position: 70, href: '/admin/stock', label: 'Stock' }],
+  routes: [stockRoutes, stockPages, backorderRoutes, backorderPages],
+  menu: [
+    { section: 'shop', position: 70, href: '/admin/stock', label: 'Stock' },
+    { section: 'settings', position: 65, href: '/admin/backorders', label: 'Backorders' },
+  ],
   assets: [stockStyles, stockScript],
   events: stockEvents,
   problemFields: stockProblemFields,

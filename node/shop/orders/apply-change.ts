@@ -1,6 +1,6 @@
 /** Applies the commands that change a placed order. */
 
-import { contactSchema } from '../../../crdt/order-details.ts'
+import { isSameContact } from '../../../crdt/order-details.ts'
 import { getTrustedMs } from '../../core/log/calendar.ts'
 import type { EntryPosition } from '../../core/log/commands.ts'
 import { formatInstant, type ApplyOutcome } from '../../core/log/outcome.ts'
@@ -9,9 +9,10 @@ import { normalizeEmail } from '../../util/email.ts'
 import { omitUndefined } from '../../util/id-schemas.ts'
 import type { LogIndex, OrderId, UserId } from '../../util/ids.ts'
 import { insert, isErased, orderChanged } from './apply.ts'
+import { hasParcel, isReadyToComplete } from './fulfillment.ts'
 import { isInReview, withHold } from './holds.ts'
 import { issueDocuments, listDocuments, listDueDocuments } from './invoicing.ts'
-import { countRestocked, findImpliedStatus, isAborted, isSale } from './ledger.ts'
+import { countRestocked, findImpliedStatus, isAborted, isPaidOrShipped, isSale } from './ledger.ts'
 import type { CorrectionBody, TransitionBody } from './order-change.ts'
 import { omitPersonalData, type HistoryEntry, type Hold, type OrderRecord } from './order.ts'
 import type { OrderRows } from './orders-table.ts'
@@ -77,11 +78,13 @@ function update(
   tables: OrderRows,
   before: OrderRecord,
   changed: OrderRecord,
-  { index, atMs }: EntryPosition,
+  position: EntryPosition,
 ): Changed {
+  const { index, atMs } = position
   const { status, withheldDocuments: withheld = [] } = changed
   const { seller } = tables.pricing.settings().value
-  const isBillable = status !== before.status && (status === 'paid' || status === 'shipped')
+  const isBillable =
+    status !== before.status && (status === 'paid' || (status === 'shipped' && isPaidOrShipped(changed)))
   const due = listDueDocuments(tables, changed, isBillable && seller !== null)
   // A credit note needs the number of its invoice.
   const isWithheld = due.length > 0 && (isInReview(changed) || withheld.includes(0))
@@ -90,7 +93,21 @@ function update(
   publishEntry(tables, before.status, after)
   release(tables, before, after, index)
   if (!isWithheld) issueDocuments(tables, after, due, seller, formatInstant(atMs))
-  return toOutcome(after, completeErasure(tables, after, index))
+  const kept = completeErasure(tables, after, index)
+  return toOutcome(completeIfReady(tables, kept, position) ?? after, kept)
+}
+
+/** Records an order as `shipped` if it needs no parcel and nothing is due, which closes it. Returns it then, and otherwise null. */
+export function completeIfReady(
+  tables: OrderRows,
+  order: OrderRecord,
+  position: EntryPosition,
+): OrderRecord | null {
+  if (!isReadyToComplete(order)) return null
+  const entry = { status: 'shipped', at: formatInstant(position.atMs), by: 'system' } as const
+  const completed = withHistory(order, [...order.history, entry])
+  update(tables, order, completed, position)
+  return completed
 }
 
 /** Appends an entry that the caller has planned to an order's history, and stores all that follows from it. */
@@ -164,6 +181,8 @@ export function applyTransition(tables: OrderRows, change: TransitionBody, posit
     )
   if (known >= 0) return toOutcome(getOrderAtRevision(before, known + 1), null)
   if (user !== undefined && status === 'cancelled') return toOutcome(before, null)
+  // An integration may report every paid order as shipped.
+  if (to === 'shipped' && status === to && !hasParcel(before)) return toOutcome(before, null)
   if (user !== undefined && isInReview(before)) return reject({ problem: inReviewProblem }, before)
   if (to === 'reopened' && isSale(status) && history.some((entry) => entry.status === to))
     return toOutcome(before, null)
@@ -194,9 +213,7 @@ export function applyCorrection(
   const before = tables.orders.get(correction.order)
   if (before === null) return failed('not-found', 'no such order')
   const { status, history, quote } = before
-  const fields = contactSchema.keyof().options
-  if (before.contact !== undefined && fields.every((field) => before.contact?.[field] === contact[field]))
-    return toOutcome(before, null)
+  if (before.contact !== undefined && isSameContact(before.contact, contact)) return toOutcome(before, null)
   if (revision !== undefined && revision !== history.length)
     return failed('precondition-failed', 'the order has changed since', { status })
   if (!isSale(status)) return reject({ problem: `an order that is ${status} can't be corrected` }, before)

@@ -10,6 +10,7 @@ import { checkConditions, type Discount, type DiscountRefusal } from '../discoun
 import type { Customer } from '../discounts/discounts-table.ts'
 import { hasRates } from '../quotes/checkout-settings.ts'
 import { canSell, lowQuantityMax, type Shortage } from '../stock/stock.ts'
+import { planFulfillment } from './fulfillment.ts'
 import { toReviewed } from './holds.ts'
 import { computeSubtotal, getShownTotal, pickPaymentMethod } from './intent.ts'
 import { isClosed, pickPersonalData, omitPersonalData, type OrderRecord } from './order.ts'
@@ -312,6 +313,7 @@ export function applyOrderPlace(tables: OrderRows, intent: OrderIntent, position
   const pending = { status: 'pending', at: base.createdAt, by: 'user' } as const
   const placed: OrderRecord = {
     ...base,
+    ...planFulfillment(tables, base.lines),
     number: tables.orders.nextNumber(),
     status: 'placed',
     ...amounts,

@@ -1,6 +1,6 @@
 import { hash as hashOnce } from 'node:crypto'
 import { titleLengthMax, type CartDocument } from '../../../crdt/cart.ts'
-import { contactSchema, orderDetailFields } from '../../../crdt/order-details.ts'
+import { contactFields, orderDetailFields } from '../../../crdt/order-details.ts'
 import type { CartLine, IntentLine, OrderIntent, OrderOutcome } from '../../../crdt/types.ts'
 import { formatInstant } from '../../core/log/outcome.ts'
 import { SoukError, assert } from '../../util/errors.ts'
@@ -33,12 +33,7 @@ export function computeOrderId(user: UserId, key: string): OrderId {
 }
 
 /** The fields of a checkout request that its hash covers, in canonical order. */
-const hashedFields = [
-  'hash',
-  ...orderDetailFields,
-  ...contactSchema.keyof().options,
-  ...Object.keys(choiceFields),
-]
+const hashedFields = ['hash', ...orderDetailFields, ...contactFields, ...Object.keys(choiceFields)]
 
 /** Hashes a checkout request to detect a reused idempotency key. The hash is stored, and absent fields don't affect it. */
 function requestHash(request: OrderRequest): string {

@@ -6,6 +6,7 @@ import { orderIdSchema, tagSchema, text } from '../../util/id-schemas.ts'
 import type { OrderId } from '../../util/ids.ts'
 import {
   applyCorrection,
+  completeIfReady,
   applyExpiry,
   applyHeldInvoice,
   applyInvoice,
@@ -28,7 +29,13 @@ export const placeOrder = command('order.place', {
   level: 1,
   body: placeBody,
   result: placeResult,
-  apply: (rows: OrderRows, { intent }, position) => applyOrderPlace(rows, intent, position),
+  apply(rows: OrderRows, { intent }, position) {
+    const outcome = applyOrderPlace(rows, intent, position)
+    // A free order without a parcel is complete at once.
+    if (outcome.result.ok && outcome.result.value.requiresShipping === false)
+      completeIfReady(rows, rows.orders.get(intent.id)!, position)
+    return outcome
+  },
   derive: (rows, { intent }) => findPlaceResult(rows, intent.id),
 })
 

@@ -1,5 +1,6 @@
 /** Turns an order and its credits into an invoice and credit notes. */
 
+import { omitUndefined } from '../../util/id-schemas.ts'
 import { tryParseJson } from '../../util/json.ts'
 import type { Invoice, InvoiceDraft } from '../invoices/invoice.ts'
 import { allocate, sum } from '../quotes/rounding.ts'
@@ -43,12 +44,13 @@ function toAmounts(order: OrderRecord, part: Credit): Amounts {
 
 /** Returns the order's contact as a buyer. After an erasure, a credit note takes over what its invoice retains. */
 function toBuyer(
-  { contact }: OrderRecord,
+  { contact, requiresShipping }: OrderRecord,
   invoice: Invoice | null,
 ): Pick<InvoiceDraft, 'buyer' | 'email' | 'erasure'> {
   if (contact === undefined) return { buyer: invoice?.buyer ?? null, email: null, erasure: 'retained' }
-  const { email = null, phone: _phone, ...buyer } = contact
-  return { buyer, email }
+  const { email = null, phone: _phone, company, vatId, billingAddress, ...address } = contact
+  const recipient = billingAddress === undefined || requiresShipping === false ? undefined : address
+  return { buyer: { ...(billingAddress ?? address), ...omitUndefined({ company, vatId, recipient }) }, email }
 }
 
 function toPayment({ settings }: OrderRows, order: OrderRecord): Pick<InvoiceDraft, 'payment'> {
@@ -57,7 +59,9 @@ function toPayment({ settings }: OrderRows, order: OrderRecord): Pick<InvoiceDra
   const { name, schema, initial } = paymentSetting
   // `setting.set` stores any text, which must not stop the state machine.
   const current = schema.safeParse(tryParseJson(settings.get(name)?.json ?? '{}')).data ?? initial
-  return { payment: { method, instructions: isUnpaid(order) ? getInstructions(current, method) : '' } }
+  return {
+    payment: { method, ...(isUnpaid(order) ? getInstructions(current, method) : { instructions: '' }) },
+  }
 }
 
 function findPaidAt(order: OrderRecord): string | null {

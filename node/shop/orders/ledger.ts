@@ -37,7 +37,10 @@ type Step = Ledger & {
 
 /** Returns whether money has arrived or goods have left. Until then, anybody may have placed the order in any name, for free. */
 export function isPaidOrShipped(order: LedgerOrder): boolean {
-  return getLedger(order).paid > 0 || order.history.some(({ status }) => status === 'shipped')
+  return (
+    getLedger(order).paid > 0 ||
+    order.history.some(({ status, by }) => status === 'shipped' && by !== 'system')
+  )
 }
 
 /** Returns whether an order with this status has yet to ship. */

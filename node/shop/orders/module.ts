@@ -54,7 +54,8 @@ export const ordersModule = defineModule({
         WHERE json_extract(json, '$.payment') IS NOT NULL;
       -- The orders that need action, by whether they have a hold and how they have yet to be paid.
       CREATE INDEX open_orders ON orders (iif(json_type(json, '$.holds') IS NOT NULL, 'held', iif(status = 'placed'
-        AND json_extract(json, '$.total') > 0, ifnull(json_extract(json, '$.paymentMethod'), 'none'), 'paid')))
+        AND json_extract(json, '$.total') > 0, iif(json_type(json, '$.requiresShipping') IS NOT NULL, 'no-parcel',
+        ifnull(json_extract(json, '$.paymentMethod'), 'none')), 'paid')))
         WHERE status IN ('placed', 'paid');
       CREATE INDEX orders_in_review ON orders (json_type(json, '$.publishedRevision'))
         WHERE json_type(json, '$.publishedRevision') IS NOT NULL;

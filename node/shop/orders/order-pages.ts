@@ -27,9 +27,10 @@ const pageSizeBytesMax = 2_000_000
 /** These expressions must match those of the SQL indexes, or SQLite can't use them. */
 const createdAt = `json_extract(json, '$.createdAt')`
 const isOpen = `status IN ('placed', 'paid')`
-/** `held` for an open order with a hold, or else how it has yet to be paid: its method, `none` without one, or `paid` if nothing is due. */
+/** `held` for an open order with a hold, or else how it has yet to be paid: `no-parcel`, its method, `none` without one, or `paid` if nothing is due. */
 const dueMethod = `iif(json_type(json, '$.holds') IS NOT NULL, 'held', iif(status = 'placed'
-  AND json_extract(json, '$.total') > 0, ifnull(json_extract(json, '$.paymentMethod'), 'none'), 'paid'))`
+  AND json_extract(json, '$.total') > 0, iif(json_type(json, '$.requiresShipping') IS NOT NULL, 'no-parcel',
+  ifnull(json_extract(json, '$.paymentMethod'), 'none')), 'paid'))`
 /** A deleted order is listed only if the shop owes something for it after all. The status spares most orders the parsing. */
 const isListed = `(status NOT IN ('cancelled', 'refused') OR json ->> 'isDeleted' IS NULL OR json ->> 'payment' IS NOT NULL)`
 
@@ -82,8 +83,8 @@ export function toOrder(row: OrderRow): OrderRecord {
 }
 
 function toOpenFilter(open: OpenOrders, hasProvider: boolean): Filter {
-  const unpaid = [...paymentMethodSchema.options, 'none']
-  const awaited = ['online', 'bank-transfer', ...(hasProvider ? ['none'] : [])]
+  const unpaid = [...paymentMethodSchema.options, 'none', 'no-parcel']
+  const awaited = ['online', 'bank-transfer', 'no-parcel', ...(hasProvider ? ['none'] : [])]
   const keys = {
     any: [...unpaid, 'paid', 'held'],
     unpaid,

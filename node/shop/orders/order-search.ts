@@ -1,5 +1,6 @@
 /** The text search of order lists. It compiles the words to patterns, because normalizing each order takes several times as long. */
 
+import type { Contact } from '../../../crdt/order-details.ts'
 import type { Reader } from '../../core/state/reports/report.ts'
 import { toAsciiDomain, toComparableEmail, toStoredEmail } from '../../util/email.ts'
 import type { OrderRecord } from './order.ts'
@@ -86,7 +87,8 @@ export type Search = {
 }
 
 function joinDetails(contact: string, note: string): string {
-  return [...Object.values(JSON.parse(contact || '{}') as Record<string, string>), note].join('\n')
+  const { billingAddress = {}, ...texts } = JSON.parse(contact || '{}') as Contact
+  return [...Object.values(texts), ...Object.values(billingAddress), note].join('\n')
 }
 
 /**

@@ -128,8 +128,19 @@ export const orderRecordSchema = z.object({
   bodyHash: text(),
   currency: currencySchema,
   lines: z.array(
-    z.object({ ...variantReferenceShape, title: text(), quantity: z.int(), unitPrice: z.int() }),
+    z.object({
+      ...variantReferenceShape,
+      title: text(),
+      quantity: z.int(),
+      unitPrice: z.int(),
+      /** Set for a line that goes into no parcel. */
+      requiresShipping: z.literal(false).optional(),
+      /** The units that were not in stock when the order took them. Absent if there were none. */
+      backordered: z.int().optional(),
+    }),
   ),
+  /** Set if no line goes into a parcel. The order is then `shipped` by `system` as soon as nothing is due. */
+  requiresShipping: z.literal(false).optional(),
   /** With shipping, tax and discount. Credits do not change it. */
   total: z.int(),
   /** Absent if the order has no code and the shop had no rates. Read it with `getQuote`. */

@@ -1,6 +1,7 @@
 /** The ways to pay for an order, and the merchant's setting for those that need no provider. */
 
 import { z } from 'zod'
+import { bankAccountSchema, type BankAccount } from '../../util/bank-account.ts'
 import { hourMs } from '../../util/durations.ts'
 import { text } from '../../util/id-schemas.ts'
 import type { CheckoutSettings } from '../quotes/checkout-settings.ts'
@@ -22,8 +23,10 @@ const manualMethodSchema = z.object({
 
 /** Schema of the manual payment methods. The state machine copies instructions into invoices, so never narrow it. */
 const paymentSettingsSchema = z.object({
-  bankTransfer: manualMethodSchema,
-  onDelivery: manualMethodSchema,
+  /** Without `account`, the instructions name it, as in countries that have no IBAN. */
+  bankTransfer: manualMethodSchema.extend({ account: bankAccountSchema.optional() }),
+  /** Without `countries`, the method is offered for all. */
+  onDelivery: manualMethodSchema.extend({ countries: z.array(text().length(2)).optional() }),
 })
 /** The payment methods whose payments staff record by hand. */
 export type PaymentSettings = z.infer<typeof paymentSettingsSchema>
@@ -47,14 +50,23 @@ export function getTimeToPayMs(
   return method === 'on-delivery' || hours === null ? null : hours * hourMs
 }
 
-/** Returns the merchant's instructions for a method. The provider has none. */
+/** Returns the merchant's instructions for a method, and the account for a transfer. The provider has neither. */
 export function getInstructions(
   { bankTransfer, onDelivery }: PaymentSettings,
   method: PaymentMethod,
-): string {
-  return { online: '', 'bank-transfer': bankTransfer.instructions, 'on-delivery': onDelivery.instructions }[
-    method
-  ]
+): Pick<WayToPay, 'instructions' | 'account'> {
+  if (method !== 'bank-transfer') return { instructions: method === 'online' ? '' : onDelivery.instructions }
+  const { instructions, account } = bankTransfer
+  return account === undefined ? { instructions } : { instructions, account }
+}
+
+/** What decides the payment methods of an order. An absent field rules out none. */
+export type Purchase = {
+  /** In minor units. */
+  readonly total?: number | undefined
+  readonly requiresShipping?: boolean
+  /** Null if neither the order nor the shop names one. */
+  readonly country?: string | null
 }
 
 /** A way to pay what is due for an order. */
@@ -66,6 +78,8 @@ export type WayToPay = {
   readonly reference: string
   /** The merchant's plain text, with line breaks. It may be empty. */
   readonly instructions: string
+  /** Where a transfer goes, unless only the instructions say so. */
+  readonly account?: BankAccount
   /** When the order expires without a payment. */
   readonly payBy: string | null
 }

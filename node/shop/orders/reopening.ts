@@ -3,6 +3,7 @@
 import { omitUndefined } from '../../util/id-schemas.ts'
 import { canSell } from '../stock/stock.ts'
 import { isErased, startDeadline, toCustomer } from './apply.ts'
+import { withBackorder } from './fulfillment.ts'
 import { isInReview } from './holds.ts'
 import { countRestocked } from './ledger.ts'
 import type { OrderRecord } from './order.ts'
@@ -67,5 +68,6 @@ export function reopen(
   if (discount !== null)
     tables.discounts.use(discount, order.id, discount.isOncePerCustomer ? toCustomer(tables, order) : null)
   const voidedDocuments = tables.invoices.listNumbers(order.id).length
-  return restartDeadline(tables, { ...order, voidedDocuments }, atMs)
+  const lines = order.lines.map((line) => withBackorder(tables, line))
+  return restartDeadline(tables, { ...order, lines, voidedDocuments }, atMs)
 }

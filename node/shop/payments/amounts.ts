@@ -25,3 +25,30 @@ export function toStripeAmount(amount: number, currency: Currency): number | nul
 export function fromStripeAmount(amount: number, currency: Currency): number {
   return Math.ceil(shift(amount, -countExtraDigits(currency)))
 }
+
+/** The smallest charge in Stripe's units, where it is not 50. */
+const chargesMin: { readonly [code: string]: number } = {
+  AED: 200,
+  BGN: 100,
+  CZK: 1_500,
+  DKK: 250,
+  GBP: 30,
+  HKD: 400,
+  HUF: 17_500,
+  MXN: 1_000,
+  MYR: 200,
+  NOK: 300,
+  PLN: 200,
+  RON: 200,
+  SEK: 300,
+  THB: 1_000,
+}
+/** The digits of the largest charge that every payment method takes, where they are not 8. */
+const chargeDigitsMax: { readonly [code: string]: number } = { COP: 10, IDR: 12, INR: 9 }
+
+/** Returns whether Stripe charges an amount in the shop's minor units. An account that settles in another currency may need more. */
+export function canChargeAtStripe(amount: number, currency: Currency): boolean {
+  const units = toStripeAmount(amount, currency)
+  const { code } = currency
+  return units !== null && units >= (chargesMin[code] ?? 50) && units < 10 ** (chargeDigitsMax[code] ?? 8)
+}

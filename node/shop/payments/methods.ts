@@ -6,20 +6,27 @@ import {
   type PaymentSettings,
   paymentSetting,
   getInstructions,
+  type Purchase,
   type WayToPay,
 } from '../orders/payment-methods.ts'
 import type { SettingValue } from '../settings/setting.ts'
 import type { SettingsService } from '../settings/settings.ts'
+
+/** Returns whether the payment provider takes an amount in minor units. */
+type CanCharge = (amount: number) => boolean
 
 /** The shop's payment methods, and how an order is paid with them. */
 export class PaymentMethodService {
   /** Whether the shop takes online payments. */
   readonly hasProvider: boolean
   readonly #settings: SettingsService
+  readonly #canCharge: CanCharge
 
-  constructor(settings: SettingsService, hasProvider: boolean) {
+  /** @param canCharge Null if the shop has no provider. */
+  constructor(settings: SettingsService, canCharge: CanCharge | null) {
     this.#settings = settings
-    this.hasProvider = hasProvider
+    this.hasProvider = canCharge !== null
+    this.#canCharge = canCharge ?? (() => false)
   }
 
   settings(): SettingValue<PaymentSettings> {
@@ -32,8 +39,9 @@ export class PaymentMethodService {
    */
   async configure(value: PaymentSettings, revision: number | null): Promise<number> {
     const settings = this.#settings
-    if (value.bankTransfer.enabled && value.bankTransfer.instructions === '')
-      throw invalidRequest('bank transfer needs instructions', [
+    const { enabled, account, instructions } = value.bankTransfer
+    if (enabled && account === undefined && instructions === '')
+      throw invalidRequest('bank transfer needs an account or instructions', [
         { path: 'bankTransfer.instructions', message: 'enter the account that shoppers should pay into' },
       ])
     if (revision !== null) return await settings.write(paymentSetting, value, revision)
@@ -43,14 +51,21 @@ export class PaymentMethodService {
     )
   }
 
-  /** Returns the methods that the checkout offers. The first is the default. `isDelivered` is false if nothing is shipped. */
-  listMethods(isDelivered = true): PaymentMethod[] {
+  /** Returns the methods that the checkout offers. The first is the default. */
+  listMethods({ total, requiresShipping = true, country }: Purchase = {}): PaymentMethod[] {
     const { bankTransfer, onDelivery } = this.settings().value
+    const isCharged = total === undefined ? this.hasProvider : this.#canCharge(total)
+    const isServed = country === undefined || (onDelivery.countries?.includes(country ?? '') ?? true)
     return [
-      ...(this.hasProvider ? ['online' as const] : []),
+      ...(isCharged ? ['online' as const] : []),
       ...(bankTransfer.enabled ? ['bank-transfer' as const] : []),
-      ...(onDelivery.enabled && isDelivered ? ['on-delivery' as const] : []),
+      ...(onDelivery.enabled && requiresShipping && isServed ? ['on-delivery' as const] : []),
     ]
+  }
+
+  /** Returns whether a purchase can be ordered: it is free, a method can take it, or the shop has none and collects money itself. */
+  isPayable(purchase: Purchase): boolean {
+    return purchase.total === 0 || this.listMethods(purchase).length > 0 || this.listMethods().length === 0
   }
 
   /** Returns an order's method. An order that was placed without one is paid online if the shop has a provider. */
@@ -60,30 +75,32 @@ export class PaymentMethodService {
 
   /** Returns whether an order must be paid before it ships, and is not. */
   isAwaited(order: OrderRecord): boolean {
-    return (this.getMethod(order) ?? 'on-delivery') !== 'on-delivery' && isUnpaid(order)
-  }
-
-  /** Returns whether an order may have to be paid before it ships: the shop has a provider, or has set up a manual method. */
-  mayAwaitPayment(): boolean {
-    return this.hasProvider || this.settings().revision > 0
+    const isPrepaid = (this.getMethod(order) ?? 'on-delivery') !== 'on-delivery'
+    return (isPrepaid || order.requiresShipping === false) && isUnpaid(order)
   }
 
   /**
    * Returns the ways to pay for an order, its own method first. An order by transfer can also be paid online. The reverse is
-   * not offered, because a transfer would miss the deadline of an online payment.
+   * not offered, because a transfer would miss the deadline of an online payment, unless the provider can't take what is due.
    */
   listWays(order: OrderRecord): WayToPay[] {
     const own = this.getMethod(order)
     const amount = getAmountDue(order)
     if (own === null || amount === 0 || order.isPaymentProcessing === true) return []
-    const methods: PaymentMethod[] = own === 'bank-transfer' ? [own, 'online'] : [own]
+    const offered = this.listMethods({ total: amount })
+    const isOnline = offered.includes('online')
+    const first =
+      own === 'online' && !isOnline && offered.includes('bank-transfer') && this.hasProvider
+        ? 'bank-transfer'
+        : own
+    const methods: PaymentMethod[] = first === 'bank-transfer' && isOnline ? [first, 'online'] : [first]
     return methods
       .filter((method) => method !== 'online' || this.hasProvider)
       .map((method) => ({
         method,
         amount,
         reference: order.number ?? '',
-        instructions: getInstructions(this.settings().value, method),
+        ...getInstructions(this.settings().value, method),
         payBy: getDeadline(order),
       }))
   }

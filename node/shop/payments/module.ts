@@ -2,6 +2,7 @@ import { defineModule } from '../../core/module.ts'
 import { catalogModule } from '../catalog/module.ts'
 import { ordersModule } from '../orders/module.ts'
 import { settingsModule } from '../settings/module.ts'
+import { canChargeAtStripe } from './amounts.ts'
 import { paymentCommands } from './commands.ts'
 import { connectionRpc } from './messages.ts'
 import { PaymentMethodService } from './methods.ts'
@@ -55,8 +56,13 @@ export const paymentsModule = defineModule({
     stripe_requests_total: 'Requests that this node made to Stripe.',
     stripe_requests_failed_total: 'Requests to Stripe that failed.',
   },
-  create: (core, { settings, catalog, orders }, { stripeGateway, hasPaymentPage }: PaymentPorts) => ({
-    payments: new PaymentMethodService(settings, stripeGateway !== null || hasPaymentPage === true),
-    stripe: new StripeService(core, orders, () => catalog.currency(), stripeGateway),
-  }),
+  create: (core, { settings, catalog, orders }, { stripeGateway, hasPaymentPage }: PaymentPorts) => {
+    const canCharge = (amount: number) =>
+      stripeGateway === null || canChargeAtStripe(amount, catalog.currency())
+    const hasProvider = stripeGateway !== null || hasPaymentPage === true
+    return {
+      payments: new PaymentMethodService(settings, hasProvider ? canCharge : null),
+      stripe: new StripeService(core, orders, () => catalog.currency(), stripeGateway),
+    }
+  },
 })

@@ -80,7 +80,7 @@ export class QuoteService {
   }
 
   /** Returns whether a cart has an item that is shipped. */
-  requiresShipping({ items }: CartView): boolean {
+  requiresShipping({ items }: Pick<CartView, 'items'>): boolean {
     return items.some(({ variant }) => this.#context.shop.pricing.requiresShipping(variant))
   }
 

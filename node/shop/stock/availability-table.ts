@@ -6,15 +6,19 @@ import { variantIdSchema } from '../../util/id-schemas.ts'
 import type { LogIndex, VariantId } from '../../util/ids.ts'
 import { LruMap } from '../../util/lru.ts'
 import { variantsMax } from '../catalog/variant.ts'
+import { canSell, getBackorderThreshold, type StockLevel } from './stock.ts'
 
 const rowSchema = z.object({
   variant: variantIdSchema,
   isSoldOut: z.literal([0, 1]),
+  /** The log index at which the variant last sold out or became available again, or 0. */
+  soldOutIndex: z.int().min(0),
+  backorderThreshold: z.int().min(0).nullable(),
   revision: z.int().min(0),
 })
 type Row = z.infer<typeof rowSchema>
 
-/** Replicates to non-voters which variants are sold out. A page holds every variant of the largest order, update or import. */
+/** Replicates to non-voters which variants are sold out or on backorder. A page holds every variant of the largest order, update or import. */
 export const availabilityChanges = tableChanges({
   kind: 'availability',
   label: 'sold-out variants',
@@ -27,11 +31,12 @@ export const availabilityChanges = tableChanges({
 /** Capacity of the row cache (a few megabytes). */
 const cachedMax = 20_000
 
-const select = 'SELECT variant, is_sold_out AS isSoldOut, revision FROM availability'
+const select = `SELECT variant, is_sold_out AS isSoldOut, sold_out_index AS soldOutIndex,
+  backorder_threshold AS backorderThreshold, revision FROM availability`
 
 /**
- * The `availability` table, which every node has. It has a row for each variant that was ever sold out. `revision` is the
- * log index at which the variant last sold out or became available again.
+ * The `availability` table, which every node has. It has a row for each variant that was ever sold out or allowed
+ * overselling. `revision` is the log index of the row's last change.
  */
 export class AvailabilityTable {
   readonly #connection: Connection
@@ -56,7 +61,26 @@ export class AvailabilityTable {
 
   /** Returns whether the variant sold out or became available again after a log index. */
   hasChangedSince(variant: VariantId, index: LogIndex): boolean {
-    return this.newestIndex() > index && (this.#get(variant)?.revision ?? 0) > index
+    return this.newestIndex() > index && (this.#get(variant)?.soldOutIndex ?? 0) > index
+  }
+
+  /** Returns the units beyond which a variant is on backorder, or null if it never is. */
+  getBackorderThreshold(variant: VariantId): number | null {
+    return this.newestIndex() > 0 ? (this.#get(variant)?.backorderThreshold ?? null) : null
+  }
+
+  /** Stores what the entry at `index` made of a variant's stock. */
+  set(variant: VariantId, level: StockLevel | null, index: LogIndex): void {
+    const before = this.#get(variant)
+    const isSoldOut = canSell(level) ? 0 : 1
+    const soldOutIndex = isSoldOut === (before?.isSoldOut ?? 0) ? (before?.soldOutIndex ?? 0) : index
+    this.put({
+      variant,
+      isSoldOut,
+      soldOutIndex,
+      backorderThreshold: getBackorderThreshold(level),
+      revision: index,
+    })
   }
 
   #get(variant: VariantId): Row | null {
@@ -67,9 +91,10 @@ export class AvailabilityTable {
     return row
   }
 
-  put({ variant, isSoldOut, revision }: Row): void {
-    const sql = 'INSERT OR REPLACE INTO availability (variant, is_sold_out, revision) VALUES (?, ?, ?)'
-    this.#connection.run(sql, variant, isSoldOut, revision)
+  put({ variant, isSoldOut, soldOutIndex, backorderThreshold, revision }: Row): void {
+    const sql = `INSERT OR REPLACE INTO availability (variant, is_sold_out, sold_out_index, backorder_threshold, revision)
+      VALUES (?, ?, ?, ?, ?)`
+    this.#connection.run(sql, variant, isSoldOut, soldOutIndex, backorderThreshold, revision)
     this.#cache.delete(variant)
     this.#newest.invalidate()
     this.generation += 1

@@ -30,6 +30,8 @@ export const stockModule = defineModule({
       CREATE TABLE availability (
         variant TEXT PRIMARY KEY,
         is_sold_out INTEGER NOT NULL,
+        sold_out_index INTEGER NOT NULL,
+        backorder_threshold INTEGER,
         revision INTEGER NOT NULL
       ) WITHOUT ROWID;
       CREATE INDEX availability_by_revision ON availability (revision);`,
@@ -49,13 +51,17 @@ export const stockModule = defineModule({
       stock: stockItemSchema,
       /** For an event about a product: its variants that are sold out, if any. */
       soldOut: z.array(variantIdSchema),
+      /** Likewise, those that sell although none are in stock. */
+      backordered: z.array(variantIdSchema),
     },
     load: ({ stock, availability, products }, { type, subject }) => {
       if (type.startsWith('stock.')) return { stock: stock.getItem(subject as VariantId) }
       const product = availability.newestIndex() === 0 ? null : products.text(subject as Handle)
       const variants = product === null ? [] : parseProduct(product).variants
-      const soldOut = variants.map(({ id }) => id).filter((id) => availability.isSoldOut(id))
-      return soldOut.length === 0 ? {} : { soldOut }
+      const ids = variants.map(({ id }) => id)
+      const soldOut = ids.filter((id) => availability.isSoldOut(id))
+      const backordered = ids.filter((id) => availability.getBackorderThreshold(id) === 0)
+      return { ...(soldOut.length > 0 && { soldOut }), ...(backordered.length > 0 && { backordered }) }
     },
   },
   digest: ({ availability }) => availability.newestIndex(),

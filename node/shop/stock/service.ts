@@ -2,6 +2,7 @@ import { z } from 'zod'
 import type { QueryOptions } from '../../core/log/reads.ts'
 import { query } from '../../core/module.ts'
 import type { Core } from '../../core/wiring.ts'
+import { dayMs } from '../../util/durations.ts'
 import { text, variantIdSchema } from '../../util/id-schemas.ts'
 import type { CommandId, VariantId } from '../../util/ids.ts'
 import { trackReads, trackValue } from '../../util/read-set.ts'
@@ -12,6 +13,7 @@ import { availabilityChanges } from './availability-table.ts'
 import { importProducts, updateStock } from './commands.ts'
 import type { StockRows } from './stock-table.ts'
 import {
+  countBackordered,
   stockChangesMax,
   stockItemSchema,
   trackedFilterSchema,
@@ -57,6 +59,10 @@ export class StockService {
     version: () => this.#context.shop.availability.generation,
     read: (variant: VariantId) => this.#context.shop.availability.isSoldOut(variant),
   })
+  readonly #isBackordered = trackReads({
+    version: () => this.#context.shop.availability.generation,
+    read: (variant: VariantId) => this.#context.shop.availability.getBackorderThreshold(variant) === 0,
+  })
   readonly #wasAnySoldOut = trackValue(() => this.#context.shop.availability.newestIndex() > 0)
 
   constructor(context: Core<StockRows>, catalog: CatalogService) {
@@ -75,7 +81,20 @@ export class StockService {
     return this.#isSoldOut(variant)
   }
 
-  /** Returns whether any variant was ever sold out. If not, there is no need to ask `isSoldOut`. */
+  /** Returns whether a variant sells although none are in stock. It reads the local replica. */
+  isBackordered(variant: VariantId): boolean {
+    return this.#isBackordered(variant)
+  }
+
+  /** Returns how many of `quantity` units would be on backorder. It reads the local replica, and is not for cached pages. */
+  countBackordered(variant: VariantId, quantity: number): number {
+    return countBackordered(this.#context.shop.availability.getBackorderThreshold(variant), quantity)
+  }
+
+  /** Returns today's start in UTC, in Unix milliseconds. A cached page that reads it lasts until the day ends. */
+  readonly todayMs = trackValue(() => Math.floor(this.#context.clusterTime.calendarMs() / dayMs) * dayMs)
+
+  /** Returns whether any variant was ever sold out or allowed overselling. If not, none is sold out or on backorder. */
   wasAnySoldOut(): boolean {
     return this.#wasAnySoldOut()
   }

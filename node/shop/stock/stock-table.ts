@@ -10,6 +10,7 @@ import type { AvailabilityTable } from './availability-table.ts'
 import {
   applyImportedStock,
   canSell,
+  getBackorderThreshold,
   isSameLevel,
   toStockItem,
   type ImportedStock,
@@ -121,7 +122,7 @@ export class StockTable {
 
   /**
    * Deletes the stock of deleted variants. Their availability stays, because one entry may delete more variants than a page
-   * of it holds. So an id that was sold out when it was deleted is sold out when a client uses it again.
+   * of it holds. So an id that was sold out or allowed overselling when it was deleted is the same when a client uses it again.
    */
   #followCatalog(before: Product | null, after: Product | null): void {
     if (this.#isUsed.get() === 0 && this.#availability.newestIndex() === 0) return
@@ -134,11 +135,10 @@ export class StockTable {
       this.#isUsed.invalidate()
     }
     for (const id of later.difference(earlier)) {
-      if (!this.#availability.isSoldOut(id)) continue
-      this.#connection.run(
-        'INSERT OR IGNORE INTO stock (variant, quantity, allows_oversell) VALUES (?, 0, 0)',
-        id,
-      )
+      const threshold = this.#availability.getBackorderThreshold(id)
+      if (threshold === null && !this.#availability.isSoldOut(id)) continue
+      const sql = 'INSERT OR IGNORE INTO stock (variant, quantity, allows_oversell) VALUES (?, ?, ?)'
+      this.#connection.run(sql, id, threshold ?? 0, Number(threshold !== null))
       this.#isUsed.invalidate()
     }
   }
@@ -149,8 +149,9 @@ export class StockTable {
     if (after === null) this.#connection.run('DELETE FROM stock WHERE variant = ?', variant)
     else this.#connection.run(sql, variant, after.quantity, Number(after.allowsOversell))
     const isAvailable = canSell(after)
-    if (canSell(before) === isAvailable) return
-    this.#availability.put({ variant, isSoldOut: isAvailable ? 0 : 1, revision: index })
-    this.#appendEvent(isAvailable ? 'stock.available' : 'stock.sold-out', variant)
+    const hasFlipped = canSell(before) !== isAvailable
+    if (hasFlipped || getBackorderThreshold(before) !== getBackorderThreshold(after))
+      this.#availability.set(variant, after, index)
+    if (hasFlipped) this.#appendEvent(isAvailable ? 'stock.available' : 'stock.sold-out', variant)
   }
 }

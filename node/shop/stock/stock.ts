@@ -119,3 +119,13 @@ export type Shortage = z.infer<typeof shortageSchema>
 export function canSell(level: StockLevel | null, quantity = 1): boolean {
   return level === null || level.allowsOversell || level.quantity >= quantity
 }
+
+/** Returns the units in stock of a variant that is sold beyond them, and null for any other variant. */
+export function getBackorderThreshold(level: StockLevel | null): number | null {
+  return level?.allowsOversell === true ? Math.max(0, level.quantity) : null
+}
+
+/** Returns how many of `quantity` units exceed those `inStock`. Null stands for no limit. */
+export function countBackordered(inStock: number | null, quantity: number): number {
+  return inStock === null ? 0 : Math.max(0, quantity - inStock)
+}

@@ -22,6 +22,14 @@ export type Block =
   | ({ readonly kind: 'button' | 'link' } & Link)
   /** `items` and `amounts` have their values on the right, and `facts` below the label. */
   | { readonly kind: 'items' | 'amounts' | 'facts'; readonly rows: readonly Row[] }
+  /** A square PNG file, `size` CSS pixels wide. It is attached under its `name`, and the plain text leaves it out. */
+  | {
+      readonly kind: 'image'
+      readonly name: string
+      readonly alt: string
+      readonly png: Uint8Array
+      readonly size: number
+    }
   | { readonly kind: 'panel'; readonly blocks: readonly Block[] }
 
 /** An e-mail without the shop's header and footer. */

@@ -84,6 +84,8 @@ function renderBlock(palette: Palette, block: Block): string {
       return `<p style="margin:12px 0 0">${renderLink(palette, block)}</p>`
     case 'button':
       return renderButton(palette, block)
+    case 'image':
+      return `<img src="cid:${block.name}@shop" alt="${escapeHtml(block.alt)}" width="${block.size}" height="${block.size}" style="display:block;margin-top:12px">`
     case 'facts':
       return block.rows.map((row) => renderFact(palette, row)).join('\n')
     case 'items':

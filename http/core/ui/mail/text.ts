@@ -11,7 +11,8 @@ function renderRow({ label, value, detail }: Row): string {
 }
 
 function renderBlock(block: Block): string {
-  if ('blocks' in block) return block.blocks.map(renderBlock).join('\n\n')
+  if ('png' in block) return ''
+  if ('blocks' in block) return block.blocks.map(renderBlock).filter(Boolean).join('\n\n')
   if ('rows' in block) return block.rows.map(renderRow).join('\n')
   if ('url' in block) return renderLink(block)
   return block.kind === 'heading' ? `${block.text}\n${'-'.repeat(block.text.length)}` : block.text

@@ -13,6 +13,7 @@ import { countryName } from '../../addresses/countries.ts'
 import { unitPriceNote } from '../../catalog/storefront/price-notes.ts'
 import type { CartQuote } from '../../quotes/serializers.ts'
 import { totalsHtml } from '../../quotes/totals.ts'
+import { findBackorder } from '../../stock/backorders.ts'
 import type { VariantSelector } from '../actions.ts'
 import { isAvailable } from '../serializers.ts'
 
@@ -33,13 +34,19 @@ export function itemUnitPrice({ i18n, node }: AppContext, item: CartItemView, cu
   return unitPriceNote(i18n, { amount: item.unitPrice, currency }, node.quotes.measurement(item.variant))
 }
 
-/** Renders the remark on an item that is unavailable, or whose price has changed. */
+function backorderRemark(shop: AppContext, item: CartItemView | undefined): Html | '' {
+  const extent = item && findBackorder(shop, item)
+  return extent ? html`<small class="remark subline">${shop.i18n.t(`backorder.${extent}`)}</small>` : ''
+}
+
+/** Renders the remark on an item that is unavailable or on backorder, or whose price has changed. */
 export function itemRemark(shop: AppContext, item: CartItemView, currency: string): Html | '' {
   const { i18n } = shop
   const remark = (text: string): Html => html`<small class="remark subline">${text}</small>`
   if (!isAvailable(shop, item)) return remark(i18n.t(item.forSale ? 'cart.soldOut' : 'cart.gone'))
-  if (item.previousPrice === undefined) return ''
-  return remark(i18n.t('cart.priceWas', { price: i18n.money(item.previousPrice, currency) }))
+  const backorder = backorderRemark(shop, item)
+  if (item.previousPrice === undefined) return backorder
+  return html`${backorder}${remark(i18n.t('cart.priceWas', { price: i18n.money(item.previousPrice, currency) }))}`
 }
 
 /** Renders how much is missing for free shipping, if that can be reached. */
@@ -98,6 +105,7 @@ export function addedNotice(shop: AppContext, cart: CartView, selector: VariantS
     <p>
       <strong>${i18n.t('cart.added')}</strong><br />
       ${quantity} × ${title}<br />
+      ${backorderRemark(shop, item)}
       <small>${i18n.t(totalKey, { total: i18n.money(cart.total, cart.currency) })}</small>
     </p>
     <div class="next">

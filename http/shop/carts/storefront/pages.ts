@@ -29,6 +29,7 @@ import { createGuest } from '../../accounts/actions.ts'
 import { productPath } from '../../catalog/paths.ts'
 import { noTaxNote } from '../../catalog/storefront/price-notes.ts'
 import { resolveVariant } from '../../catalog/storefront/product-page.ts'
+import { unpaidOrderNotices } from '../../orders/storefront/unpaid.ts'
 import { deriveIdempotencyKey, quantityChange, toSelector } from '../actions.ts'
 import { isAvailable } from '../serializers.ts'
 import {
@@ -181,6 +182,7 @@ function cartView(shop: AppContext, cart: CartView, { error, done = '' }: CartMe
     <h1 tabindex="-1">${i18n.t('cart.title')}</h1>
     <div class="cart-status breakable" role="status">${done}</div>
     ${alert(error ?? null)} ${notices(i18n, cart)}
+    <form method="post">${unpaidOrderNotices(shop, cart, { page: 'cart' })}</form>
     ${cart.items.length === 0 ? emptyCart(i18n) : cartList(shop, cart)}
   </section>`
   return { title: i18n.t('cart.title'), body }

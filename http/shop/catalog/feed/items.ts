@@ -9,6 +9,7 @@ import { plainText } from '../../../core/ui/description/plain-text.ts'
 import { escapeHtml } from '../../../core/ui/format.ts'
 import { formatPrice } from '../../../core/ui/i18n/price.ts'
 import { findImageUrl, fullImageUrl } from '../../../core/ui/image.ts'
+import { findBackorderDate } from '../../stock/backorders.ts'
 import { variantPath } from '../paths.ts'
 import { findFormerPrice } from '../prices.ts'
 import { createPhotoFinder } from '../storefront/gallery.ts'
@@ -77,16 +78,21 @@ function renderUnitPricing({ unitPriceMeasurement: measurement }: Variant): stri
 function renderOffer({ node }: AppContext, variant: Variant): string {
   const money = ({ amount, currency }: Money): string =>
     `${formatPrice(amount, node.catalog.currency().digits)} ${currency}`
-  const { id, price, barcode, weightGrams, requiresShipping } = variant
+  const { price, barcode, weightGrams, requiresShipping } = variant
   const former = findFormerPrice(variant)
   return [
-    attribute('availability', node.stock.isSoldOut(id) ? 'out_of_stock' : 'in_stock'),
     attribute('price', money(former ?? price)),
     attribute('sale_price', former === null ? '' : money(price)),
     renderUnitPricing(variant),
     barcode ? attribute('gtin', toGtin(barcode)) : attribute('identifier_exists', 'no'),
     attribute('shipping_weight', requiresShipping && weightGrams ? `${weightGrams} g` : ''),
   ].join('')
+}
+
+function renderAvailability(shop: AppContext, variant: Variant): string {
+  const date = findBackorderDate(shop, variant)
+  if (date !== null) return attribute('availability', 'backorder') + attribute('availability_date', date)
+  return attribute('availability', shop.node.stock.isSoldOut(variant.id) ? 'out_of_stock' : 'in_stock')
 }
 
 /** An option that Google has no attribute for becomes a product detail. */
@@ -130,6 +136,7 @@ export function* renderItems(shop: AppContext, product: Product, base: string): 
       attribute('image_link', image),
       ...others.map((link) => attribute('additional_image_link', link)),
       shared,
+      renderAvailability(shop, variant),
       renderOffer(shop, variant),
       renderOptions(variant, properties),
     ]

@@ -14,6 +14,7 @@ import type { FormValues } from '../../../core/ui/forms/fields.ts'
 import type { I18n } from '../../../core/ui/i18n/messages.ts'
 import { fullImageUrl } from '../../../core/ui/image.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
+import { findBackorderDate } from '../../stock/backorders.ts'
 import { requireActiveProduct } from '../actions.ts'
 import { productPath, variantPath } from '../paths.ts'
 import { variantPrice } from '../prices.ts'
@@ -94,6 +95,13 @@ function variantChoice(
   return chooser({ name: i18n.t('product.choose'), field: 'variant', values })
 }
 
+function backorderNote(shop: SharedContext, variant: Variant): Html | '' {
+  const { i18n } = shop
+  const date = findBackorderDate(shop, variant)
+  if (date === null) return ''
+  return html`<p class="remark">${i18n.t('backorder.expected', { day: i18n.day(date) })}</p>`
+}
+
 /**
  * Renders the add-to-cart form. With JavaScript, changing an option updates the price and image at once. Without it, a
  * button does, and the server resolves the variant on submit. The form has no idempotency key, because all visitors get the same
@@ -121,6 +129,7 @@ function buyForm(shop: SharedContext, product: Product, chosen: VariantSelection
       >
         ${variantChoice(shop, product, chosen)}
       </div>
+      ${backorderNote(shop, chosen.variant)}
       <div class="buy row">
         <input
           type="number"

@@ -16,6 +16,7 @@ import { formatPrice } from '../../../core/ui/i18n/price.ts'
 import { fullImageUrl } from '../../../core/ui/image.ts'
 import { collectionPath } from '../../collections/actions.ts'
 import type { ListedProduct } from '../../search/actions.ts'
+import { findBackorderDate } from '../../stock/backorders.ts'
 import { productPath, variantPath } from '../paths.ts'
 import { findFormerPrice } from '../prices.ts'
 import { createPhotoFinder, listPhotos } from './gallery.ts'
@@ -119,6 +120,14 @@ function describeQuantity(measurement: Measurement): object {
   return { ...describeMeasure(measurement.quantityValue, measurement.quantityUnit), valueReference }
 }
 
+function describeAvailability(shop: SharedContext, variant: Variant): object {
+  const date = findBackorderDate(shop, variant)
+  if (date !== null) return { availability: 'https://schema.org/BackOrder', availabilityStarts: date }
+  return {
+    availability: `https://schema.org/${shop.node.stock.isSoldOut(variant.id) ? 'OutOfStock' : 'InStock'}`,
+  }
+}
+
 function describeOffer(shop: SharedContext, variant: Variant, url: string): object {
   const describePrice = ({ amount, currency }: Money) => ({
     price: formatPrice(amount, shop.node.catalog.currency().digits),
@@ -135,7 +144,7 @@ function describeOffer(shop: SharedContext, variant: Variant, url: string): obje
     url,
     ...describePrice(variant.price),
     priceSpecification: specifications.length > 1 ? specifications : specifications[0],
-    availability: `https://schema.org/${shop.node.stock.isSoldOut(variant.id) ? 'OutOfStock' : 'InStock'}`,
+    ...describeAvailability(shop, variant),
   }
 }
 

@@ -1,6 +1,7 @@
 /** The page on which staff correct the recipient and address of an order. */
 
 import { html } from 'hono/html'
+import { pickAddress } from '../../../../crdt/order-details.ts'
 import { isSale } from '../../../../node/shop/orders/ledger.ts'
 import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
 import { adminPage } from '../../../core/routes/admin-page.ts'
@@ -8,6 +9,7 @@ import { seeOther } from '../../../core/routes/page.ts'
 import { Editor } from '../../../core/ui/forms/editor.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
 import { type AddressFormOptions, addressInput } from '../../addresses/address.ts'
+import { billingInput } from '../../addresses/billing.ts'
 import { pathOrder } from '../schemas.ts'
 import { formatRevision } from '../serializers.ts'
 import { formatOrderNumber, orderHref, readRevision } from './components.ts'
@@ -36,19 +38,21 @@ const editor = new Editor({
   noun: 'order',
   load: async ({ shop, context }) => {
     const { order } = await shop.node.orders.get(pathOrder(context))
-    const { email, ...address } = order.contact ?? {}
-    return { order, value: { address, email }, revision: Number(formatRevision(shop, order)) }
+    const { contact = {} } = order
+    const value = { address: pickAddress(contact), email: contact.email, billing: contact }
+    return { order, value, revision: Number(formatRevision(shop, order)) }
   },
   inputs: (input, { shop, stored }) => ({
     address: addressInput(shop.branding.english, toOptions(stored.order)),
     email: input.email('Email').default(undefined),
+    billing: billingInput(shop.branding.english),
   }),
-  save: ({ address, email }, { shop, staff, stored, typed }) => {
-    const contact = email === undefined ? address : { ...address, email }
+  save: ({ address, email, billing }, { shop, staff, stored, typed }) => {
+    const contact = { ...address, ...(email === undefined ? {} : { email }), ...billing }
     const revision = readRevision(shop, typed)
     return shop.node.orders.correctContact(stored.order.id, { contact, revision, by: staff.name })
   },
-  layout: ({ address, email }, { stored: { order } }) => ({
+  layout: ({ address, email, billing }, { stored: { order } }) => ({
     title: 'Edit address',
     listLabel: `Order ${formatOrderNumber(order)}`,
     isWide: true,
@@ -57,7 +61,7 @@ const editor = new Editor({
         Shipping, tax and issued invoices stay as they are.
         ${toOptions(order).countries && 'For another country, cancel the order and place a new one.'}
       </p>
-      ${address} ${email} <button>Save</button>`,
+      ${address} ${email} ${billing} <button formnovalidate>Save</button>`,
     buttons: '',
   }),
 })

@@ -2,12 +2,14 @@
 
 import { randomUUID } from 'node:crypto'
 import { html, raw } from 'hono/html'
+import { hasParcel, isBackordered, listParcelLines } from '../../../../node/shop/orders/fulfillment.ts'
 import {
   countReturned,
   getAmountDue,
   getExpectedLedger,
   isExpired,
   isOpenStatus,
+  isSale,
   listShippedLines,
 } from '../../../../node/shop/orders/ledger.ts'
 import type { Hold, OrderRecord, OrderStatus } from '../../../../node/shop/orders/order.ts'
@@ -24,7 +26,7 @@ import { notice, table, hidden } from '../../../core/ui/components.ts'
 import type { Content, Errors, FormValues } from '../../../core/ui/forms/fields.ts'
 import { formatMoney } from '../../../core/ui/forms/numbers.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
-import { addressLines } from '../../addresses/address.ts'
+import { recipientLines } from '../../addresses/billing.ts'
 import { trackingUrl } from '../carriers.ts'
 import { parseRevision, formatRevision } from '../serializers.ts'
 
@@ -55,6 +57,7 @@ const holdLabels = {
 /** Returns why an order must not be packed now, or null if it may. An order that has shipped keeps its packing slip. */
 export function explainNotPacked(order: OrderRecord): string | null {
   const { status, holds = [] } = order
+  if (isSale(status) && !hasParcel(order)) return 'Nothing to ship'
   if (status === 'shipped') return null
   if (!isOpenStatus(status)) return statusLabels[status]
   return holds.length === 0 ? null : holds.map((hold) => holdLabels[hold]).join(', ')
@@ -98,7 +101,8 @@ function nameStatus(shop: AppContext, order: OrderRecord): string {
   if (isExpired(order)) return 'Expired'
   const isReturned =
     status === 'shipped' && countReturned(order).every((units, line) => units === lines[line]?.quantity)
-  return isReturned ? 'Returned' : statusLabels[status]
+  if (isReturned) return 'Returned'
+  return status === 'shipped' && !hasParcel(order) ? 'Completed' : statusLabels[status]
 }
 
 /** Renders an order's status badge, plus badges for its holds, for a payment that is not simply whole or is due on delivery, and for a pending erasure. */
@@ -109,6 +113,7 @@ export function statusBadge(shop: AppContext, order: OrderRecord): Html {
   return html`<span class="badge ${status}">${nameStatus(shop, order)}</span>
     ${order.holds?.map((hold) => html`<span class="badge hold">${holdLabels[hold]}</span> `)}
     ${isPlain ? '' : html`<span class="badge ${payment}">${isRefunding ? 'Refund pending' : paymentLabels[payment]}</span>`}
+    ${isBackordered(order) ? html`<span class="badge">Backorder</span>` : ''}
     ${getAmountToCollect(order) > 0 ? html`<span class="badge">Due on delivery</span>` : ''}
     ${order.erasure === undefined ? '' : html`<span class="badge">Erasure pending</span>`}`
 }
@@ -135,15 +140,15 @@ export function formatCustomer({ contact }: OrderRecord): string {
 
 /** Renders the shipping address as lines separated by `<br>`. */
 export function addressHtml({ i18n }: Pick<AppContext, 'i18n'>, { contact = {} }: OrderRecord): Html {
-  const lines = addressLines(i18n, contact)
+  const lines = recipientLines(i18n, contact)
   return html`${lines.map((line, index) => html`${index === 0 ? '' : html`<br />`}${line}`)}`
 }
 
 const itemsShownMax = 3
 
-/** Renders the first three lines of the parcel and a count of the rest. */
+/** Renders the first three lines of the parcel, or of an order without one, and a count of the rest. */
 export function itemsHtml(order: OrderRecord): Html {
-  const lines = listShippedLines(order)
+  const lines = hasParcel(order) ? listParcelLines(order) : listShippedLines(order)
   const rest = lines.length - itemsShownMax
   return html`<ul class="items plain-list">
     ${lines.slice(0, itemsShownMax).map(({ quantity, title }) => html`<li class="truncated">${quantity} × ${title}</li>`)}

@@ -22,6 +22,7 @@ const actorLabels = { user: 'the customer', admin: 'staff', system: null } as co
 function describeEvent(entry: HistoryEntry, hasShipped: boolean): string {
   const { status, by, name } = entry
   if (status === 'cancelled' && by === 'system') return 'Expired without payment'
+  if (status === 'shipped' && by === 'system') return 'Completed, with nothing to ship'
   if (by === 'system' && name !== undefined) return `${historyLabels[status]} at ${name}`
   const labels = {
     ...historyLabels,

@@ -44,19 +44,17 @@ const filterCookie = 'souk_admin_orders'
 const filterNames = ['status', 'payment', 'open', 'q', 'user', 'from', 'to', 'sort']
 const pageLength = 50
 
-function listTabs({ node }: AppContext): readonly (readonly [string, FormValues])[] {
-  return [
-    ['To ship', { open: 'to-ship' }],
-    ...(node.payments.mayAwaitPayment() ? [['Awaiting payment', { open: 'awaiting-payment' }] as const] : []),
-    ['On hold', { open: 'on-hold' }],
-    ['Shipped', { status: 'shipped' }],
-    ['Canceled', { status: 'cancelled' }],
-    ['Refund due', { payment: 'refund-due' }],
-    ['Refunded', { status: 'refunded' }],
-    ['Rejected', { status: 'refused' }],
-    ['All', {}],
-  ]
-}
+const statusTabs: readonly (readonly [string, FormValues])[] = [
+  ['To ship', { open: 'to-ship' }],
+  ['Awaiting payment', { open: 'awaiting-payment' }],
+  ['On hold', { open: 'on-hold' }],
+  ['Shipped', { status: 'shipped' }],
+  ['Canceled', { status: 'cancelled' }],
+  ['Refund due', { payment: 'refund-due' }],
+  ['Refunded', { status: 'refunded' }],
+  ['Rejected', { status: 'refused' }],
+  ['All', {}],
+]
 
 /** The query parameters that the order list's tabs set. */
 const tabParams = ['status', 'payment', 'open'] as const
@@ -122,17 +120,16 @@ const actions = ({ status = '', payment }: FormValues): Html =>
     ${['', 'placed', 'cancelled', 'refused'].includes(status) && payment === undefined ? actionButton('delete', 'Delete as spam…') : ''}
   </div>`
 
-function emptyText({ node }: AppContext, { next }: OrderPage, filter: FormValues): Html | string {
+function emptyText({ next }: OrderPage, filter: FormValues): Html | string {
   if (next !== null) return 'No orders found so far. The next page searches further.'
   const { open, sort: _sort, ...others } = filter
-  if (open !== 'to-ship' || !node.payments.mayAwaitPayment() || Object.keys(others).length > 0)
-    return 'No orders found.'
+  if (open !== 'to-ship' || Object.keys(others).length > 0) return 'No orders found.'
   return html`Nothing to ship.
     <a href="${listHref(filter, { open: 'awaiting-payment' })}">View orders that await payment</a>`
 }
 
 function listHtml(shop: AppContext, found: OrderPage, filter: FormValues): Html {
-  if (found.items.length === 0) return emptyState(emptyText(shop, found, filter))
+  if (found.items.length === 0) return emptyState(emptyText(found, filter))
   const rows = found.items.map((order) => orderRow(shop, order))
   return html`<form method="post" class="selectable" action="/admin/orders/ship">
     ${noImplicitSubmit} ${hidden({ key: randomUUID(), back: listHref(filter) })} ${actions(filter)}
@@ -164,7 +161,7 @@ async function ordersView({ shop, context }: AdminVisit): Promise<View | Respons
   // Only one payment state has a tab. The others narrow down the current tab.
   const tabFilter: Partial<FormValues> =
     filter['payment'] === 'refund-due' ? filter : { ...filter, payment: undefined }
-  const links = listTabs(shop).map(([text, list]) => ({
+  const links = statusTabs.map(([text, list]) => ({
     href: listHref(filter, { status: '', payment: '', open: '', ...list }),
     text,
     isCurrent: tabParams.every((name) => tabFilter[name] === list[name]),

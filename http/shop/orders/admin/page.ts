@@ -1,5 +1,6 @@
 import { html } from 'hono/html'
 import { z } from 'zod'
+import { hasParcel } from '../../../../node/shop/orders/fulfillment.ts'
 import { isInReview } from '../../../../node/shop/orders/holds.ts'
 import { countReturned, getDeadline, getQuote, isOpenStatus } from '../../../../node/shop/orders/ledger.ts'
 import { orderStepSchema, referenceLengthMax, type OrderRecord } from '../../../../node/shop/orders/order.ts'
@@ -16,6 +17,7 @@ import { formatEmail, toMailtoUrl } from '../../../core/ui/email.ts'
 import { toQueryString } from '../../../core/ui/format.ts'
 import { section, hasErrors, type FormValues } from '../../../core/ui/forms/fields.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
+import { buyerLines, hasBuyerDetails, vatIdWarning } from '../../addresses/billing.ts'
 import { hasZipOfOtherState } from '../../addresses/validation.ts'
 import { invoicesCard } from '../../invoices/admin/pages.ts'
 import {
@@ -74,8 +76,10 @@ function itemsTable(shop: AppContext, order: OrderRecord): Html | '' {
   const { lines, total, currency } = order
   if (lines.length === 0) return changesTable(shop, order)
   const returned = countReturned(order)
-  const rows = lines.map(({ title, sku, quantity, unitPrice }, line) => [
-    html`${title}<small>${sku}</small>`,
+  const rows = lines.map(({ title, sku, quantity, unitPrice, requiresShipping, backordered }, line) => [
+    html`${title}<small>${sku}</small>
+      ${requiresShipping === false ? html`<small>No shipping required</small>` : ''}
+      ${backordered !== undefined && isOpenStatus(order.status) ? html`<small>${backordered} on backorder when ordered</small>` : ''}`,
     html`<span class="number">${quantity} × ${i18n.money(unitPrice, currency)}</span>
       ${returned[line] === 0 || order.status === 'cancelled' ? '' : html`<small>${returned[line]} returned</small>`}`,
     i18n.money(unitPrice * quantity, currency),
@@ -93,10 +97,21 @@ function itemsTable(shop: AppContext, order: OrderRecord): Html | '' {
   </section>`
 }
 
+/** Renders the form for a merchant who provides a service before it is paid. */
+function completionForm(shop: AppContext, order: OrderRecord): Html {
+  const button = html`<button class="secondary needs-write">Complete without payment</button>`
+  return section(
+    'Nothing to ship',
+    stepForm(shop, order, 'shipped', button),
+    'The order is completed once it is paid.',
+  )
+}
+
 function shipForm(shop: AppContext, order: OrderRecord, typed: FormValues): Html | '' {
   const { status, shipment } = order
   if (!isOpenStatus(order.status) && status !== 'shipped') return ''
   const isFirst = status !== 'shipped'
+  if (!hasParcel(order)) return isFirst ? completionForm(shop, order) : ''
   const isEarly = isFirst && shop.node.payments.isAwaited(order)
   const isHeld = isFirst && order.holds !== undefined && !isInReview(order)
   const action = isInReview(order) ? 'Record shipment' : isEarly ? 'Ship without payment' : 'Ship'
@@ -120,6 +135,13 @@ function shipForm(shop: AppContext, order: OrderRecord, typed: FormValues): Html
   </section>`
 }
 
+function buyerHtml({ i18n, branding: { english } }: AppContext, { contact = {} }: OrderRecord): Html | '' {
+  if (!hasBuyerDetails(contact)) return ''
+  const lines = buyerLines(i18n, contact, english.t('billing.vatId'))
+  return html`<address><strong>Billing address</strong>${lines.map((line) => html`<br />${line}`)}</address>
+    ${vatIdWarning(english, contact.vatId)}`
+}
+
 function customerCard(shop: AppContext, order: OrderRecord): Html {
   const { contact, note, user } = order
   const email = contact?.email
@@ -127,7 +149,7 @@ function customerCard(shop: AppContext, order: OrderRecord): Html {
   const card = html`<address>${addressHtml(shop, order)}</address>
     ${hasZipOfOtherState(contact ?? {}) ? html`<p class="notice">This ZIP code is unusual for the state. Check the address and the tax before you ship.</p>` : ''}
     ${email === undefined ? '' : html`<p><a href="${toMailtoUrl(email)}">${formatEmail(email)}</a></p>`}
-    ${contact?.phone === undefined ? '' : html`<p>${contact.phone}</p>`}
+    ${contact?.phone === undefined ? '' : html`<p>${contact.phone}</p>`} ${buyerHtml(shop, order)}
     ${note === undefined ? '' : html`<p class="notice">${note}</p>`} ${addressLink(order)}
     <p><a href="/admin/orders${all}">View this customer’s orders</a></p>`
   return section('Customer', card)

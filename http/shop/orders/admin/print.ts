@@ -1,6 +1,6 @@
 import { html } from 'hono/html'
 import { z } from 'zod'
-import { listShippedLines } from '../../../../node/shop/orders/ledger.ts'
+import { listParcelLines } from '../../../../node/shop/orders/fulfillment.ts'
 import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { adminPage } from '../../../core/routes/admin-page.ts'
@@ -25,7 +25,7 @@ const sheetSchema = z.enum(['slip', 'invoice'])
 
 function packingTable({ i18n }: AppContext, order: OrderRecord): Html {
   const method = order.quote?.shippingMethod?.name
-  const rows = listShippedLines(order).map(({ title, sku, quantity }) => [
+  const rows = listParcelLines(order).map(({ title, sku, quantity }) => [
     html`${title}<small>${sku}</small>`,
     quantity,
     '☐',

@@ -13,7 +13,7 @@ import { priceBody, moneyResponse, createMoneyCodec, encode } from '../../../cor
 import { requestObject } from '../../../core/routes/request-schemas.ts'
 import { responseObject } from '../../../core/routes/response-schemas.ts'
 import { readIfMatch } from '../../../core/routes/versions.ts'
-import { invalidAddress, readAddress } from '../../addresses/api-input.ts'
+import { invalidAddress, readContactFields } from '../../addresses/api-input.ts'
 import {
   pathOrder,
   orderBody,
@@ -172,7 +172,7 @@ export const orderChangeRoutes = [
     summary: 'Replace the recipient and address of an order. Its shipping and tax stay the same',
     body: orderBody.shape.contact.unwrap(),
     handler: async (request) => {
-      const { address: contact, errors } = readAddress(request.shop, request.body)
+      const { address: contact, errors } = readContactFields(request.shop, request.body)
       if (errors.length > 0) throw invalidAddress(errors)
       const correction = { contact, ...readAuthorship(request) }
       const order = await request.shop.node.orders.correctContact(pathOrder(request.context), correction)

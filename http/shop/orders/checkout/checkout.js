@@ -64,10 +64,12 @@ function patch(old, fresh) {
 /** Shows the parts of `fresh` that depend on the input. What the shopper has typed since the values were `sent` stays. */
 function show(fresh, sent, step) {
   const [now, rendered] = [readValues(), Object.fromEntries(new FormData(fresh))]
-  const parts = ['#shipping', '#payment', '#lines', '#totals']
+  const parts = ['#shipping', '#payment', '#payment-remark', '#lines', '#totals', '#vat-id-warning']
   if (rendered.fieldsCountry !== now.fieldsCountry) parts.push('.address')
+  if (rendered['billing.fieldsCountry'] !== now['billing.fieldsCountry']) parts.push('#other-address')
   if (step !== 'update' || rendered.code || rendered.discountCode !== now.discountCode)
     parts.push('#discount')
+  if (rendered.code) parts.push('#unpaid')
   if (step === 'update' && !rendered.code) rendered.code = now.code ?? ''
   const { id } = document.activeElement
   for (const part of parts) {
@@ -171,10 +173,13 @@ function restoreDraft() {
   for (const [name, value] of Object.entries(draft))
     if (form.elements[name] !== undefined && typed[name] === rendered[name])
       setValue(form.elements[name], value)
+  const { country, company, vatId, hasBilling } = readValues()
+  if (company || vatId || hasBilling) form.querySelector('#billing').open = true
   if (liveNames.length === 0) return
-  const { country } = readValues()
   if (country !== rendered.country && country === draft.country)
     restored = { ...draft, fieldsCountry: country }
+  if (hasBilling && !rendered.hasBilling)
+    for (const [name, value] of Object.entries(draft)) if (name.startsWith('billing.')) restored[name] = value
   if (rendered.discountCode !== undefined) saveDraft({ discountCode: rendered.discountCode })
   else if (discountCode) restored.discountCode = discountCode
   requested = describeLive(readValues())

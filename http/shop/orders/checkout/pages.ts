@@ -3,7 +3,7 @@
 import { randomUUID } from 'node:crypto'
 import { html } from 'hono/html'
 import { z } from 'zod'
-import type { Contact } from '../../../../crdt/order-details.ts'
+import { pickAddress, type Contact } from '../../../../crdt/order-details.ts'
 import { orderLinesMax, quantityMax } from '../../../../node/shop/carts/cart.ts'
 import { unpaidLimitSchema } from '../../../../node/shop/orders/order.ts'
 import { isSoukError, type SoukError } from '../../../../node/util/errors.ts'
@@ -25,6 +25,7 @@ import type { View } from '../../../core/ui/layouts/layout.ts'
 import { withProblemStatus, type ErrorMessages } from '../../../core/ui/problem-view.ts'
 import { lastContact, savedAddresses } from '../../accounts/storefront/prefill.ts'
 import { addressToFormValues } from '../../addresses/address.ts'
+import { billingToFormValues } from '../../addresses/billing.ts'
 import { quantityChange } from '../../carts/actions.ts'
 import { itemCountCookie } from '../../carts/storefront/components.ts'
 import { wantsFragment } from '../../carts/storefront/pages.ts'
@@ -44,6 +45,7 @@ import {
   type Checkout,
   type PricedCheckout,
 } from './state.ts'
+import { paymentRefusalText } from './summary.ts'
 import { checkoutView, type Feedback } from './view.ts'
 
 const controlFields = z.object({
@@ -111,7 +113,12 @@ async function failureView(before: Checkout, hash: string, error: SoukError): Pr
     total: formatTotal(priced),
     reason: limit === undefined ? '' : unpaidLimitText(shop.i18n, limit),
   })
-  const feedback = { message, shortages: readShortages(error), ...(isFinal ? {} : { attemptedHash: hash }) }
+  const feedback = {
+    message,
+    shortages: readShortages(error),
+    isLimited: limit !== undefined,
+    ...(isFinal ? {} : { attemptedHash: hash }),
+  }
   return withProblemStatus(checkoutView(priced, feedback), error)
 }
 
@@ -134,9 +141,8 @@ async function findObjection(checkout: Checkout, hash: string): Promise<View | n
 
 /** Saves the checkout address to the address book. A failure is only logged, because the order is already placed. */
 async function saveAddress({ shop, cart, key }: Checkout, contact: Contact): Promise<void> {
-  const { email: _email, ...address } = contact
   try {
-    await shop.node.addresses.save(cart.user, { ...address, id: key })
+    await shop.node.addresses.save(cart.user, { ...pickAddress(contact), id: key })
   } catch (error) {
     if (!isSoukError(error)) throw error
     shop.logger.info({ code: error.code }, 'an address could not be saved')
@@ -155,7 +161,7 @@ async function submitOrder(checkout: Checkout, hash: string): Promise<View | Res
     .map((name) => [name, typed[name]] as const)
   try {
     const body = check(orderBody, { hash, contact, ...Object.fromEntries(choices) }, 'form')
-    const placed = await placeOrder({ shop, context, user, key }, body)
+    const placed = await placeOrder({ shop, context, user, key }, body, checkout.cart)
     if (typed['save'] === 'true' && typed['to'] === newAddress && !isGuest(user))
       await saveAddress(checkout, contact)
     const isPayable = findPaymentUrl(shop, placed) !== null
@@ -163,8 +169,12 @@ async function submitOrder(checkout: Checkout, hash: string): Promise<View | Res
     return seeOther(shop, next, itemCountCookie(shop, context, { items: [] }))
   } catch (error) {
     if (isMethodRefusal(error)) {
-      const message = shop.i18n.t('checkout.paymentChanged')
-      return { ...(await pricedView(checkout, { message })), status: 409 }
+      const priced = await priceCheckout(checkout)
+      const refusal = paymentRefusalText(priced)
+      const message = shop.i18n.t(refusal === '' ? 'checkout.paymentChanged' : 'checkout.notPayable', {
+        reason: refusal,
+      })
+      return { ...checkoutView(priced, { message }), status: 409 }
     }
     if (!isSoukError(error) || error.code === 'invalid-request') throw error
     return await failureView(checkout, hash, error)
@@ -243,6 +253,7 @@ async function show({ shop, context, shopper }: Visit): Promise<View | Response>
   const contact: Contact = isOffered(last) ? last : { name: last.name, email: last.email }
   const typed = {
     ...addressToFormValues(contact),
+    ...billingToFormValues(shop.node.quotes.requiresShipping(cart) ? contact : {}),
     ...(profile.email === undefined ? {} : { email: profile.email }),
     to: saved.find(isOffered)?.id ?? newAddress,
   }

@@ -4,18 +4,20 @@ import { noteLengthMax, type Contact } from '../../../../crdt/order-details.ts'
 import type { SavedAddress } from '../../../../node/shop/accounts/account.ts'
 import type { CartView } from '../../../../node/shop/carts/cart.ts'
 import { normalizeCode, type DiscountRefusal } from '../../../../node/shop/discounts/discount.ts'
-import { isUnpaid } from '../../../../node/shop/orders/ledger.ts'
+import type { Purchase } from '../../../../node/shop/orders/payment-methods.ts'
 import { isSoukError, type SoukError } from '../../../../node/util/errors.ts'
 import type { OrderId } from '../../../../node/util/ids.ts'
 import type { AppContext, AppRequest } from '../../../core/context.ts'
-import { bestEffort } from '../../../core/routes/page.ts'
 import { emailField } from '../../../core/routes/request-schemas.ts'
 import type { Errors, FormValues } from '../../../core/ui/forms/fields.ts'
 import { addressToFormValues, shownCountry, validateAddress } from '../../addresses/address.ts'
+import { validateBilling } from '../../addresses/billing.ts'
+import { toPurchase } from '../../payments/actions.ts'
 import { quoteCart } from '../../quotes/actions.ts'
 import type { CartQuote } from '../../quotes/serializers.ts'
 import { readContact } from '../order-contact.ts'
 import { discountRefusalText } from '../storefront/explanations.ts'
+import { listUnpaidOrders } from '../storefront/unpaid.ts'
 
 /** The value of the checkout form's `to` field that selects a new address. No saved address id contains a `+`. */
 export const newAddress = '+'
@@ -38,13 +40,11 @@ type CodeError = {
   readonly order?: OrderId
 }
 
-/** How many of a shopper's newest orders are searched for the one that holds a code. */
-const recentOrdersMax = 10
-
 /** A checkout with the quote for its form. */
 export type PricedCheckout = Checkout & {
   readonly quoted: CartQuote
   readonly destination: Contact
+  readonly purchase: Purchase
   readonly codeError: CodeError | null
 }
 
@@ -65,11 +65,13 @@ export function validateContact(checkout: Checkout): { contact: Contact; errors:
       ? validateAddress(i18n, typed, { countries: listOfferedCountries(checkout) })
       : fromSavedAddress(chosen)
   const note = typed['note'] ?? ''
+  const billed = validateBilling(i18n, typed, address.country)
   return {
-    contact: { ...address, ...(email.success ? { email: email.data } : {}) },
+    contact: { ...address, ...(email.success ? { email: email.data } : {}), ...billed.billing },
     errors: {
       ...(email.success ? {} : { email: i18n.t(emailError) }),
       ...errors,
+      ...billed.errors,
       ...(note.length > noteLengthMax ? { note: i18n.t('address.tooLong', { length: noteLengthMax }) } : {}),
     },
   }
@@ -98,13 +100,9 @@ async function toRefusalError(
   code: string,
   refusal: DiscountRefusal,
 ): Promise<CodeError> {
-  const recent =
-    refusal.reason === 'already-used'
-      ? await bestEffort(shop.node.orders.list({ user: cart.user, limit: recentOrdersMax }))
-      : null
-  const order = recent?.items.find(
-    (one) => one.quote?.discountCode?.code === code && one.status === 'placed' && isUnpaid(one),
-  )
+  const isTaken = refusal.reason === 'already-used' || refusal.reason === 'used-up'
+  const unpaid = isTaken ? await listUnpaidOrders(shop, cart) : []
+  const order = unpaid.find(({ quote }) => quote?.discountCode?.code === code)
   if (order === undefined) return { code, text: discountRefusalText(shop.i18n, refusal, cart.currency) }
   return { code, text: shop.i18n.t('discount.unpaidOrder', { number: order.number ?? '' }), order: order.id }
 }
@@ -119,16 +117,20 @@ export async function priceCheckout(checkout: Checkout): Promise<PricedCheckout>
   const applied = typed['step'] === 'remove' ? '' : normalizeCode(typed['discountCode'] ?? '')
   let codeError: CodeError | null =
     newCode === '' ? { code: '', text: shop.i18n.t('discount.missing') } : null
+  const toPriced = (quoted: CartQuote): PricedCheckout => {
+    const purchase = toPurchase(shop, cart, quoted.quote.total, destination.country)
+    return { ...checkout, quoted, destination, purchase, codeError }
+  }
   for (const code of new Set([newCode ?? '', applied].filter((text) => text !== ''))) {
     try {
       const quoted = await quoteCart(shop, context, cart, { ...choices, discountCode: code })
-      if (quoted.discountRefusal === null) return { ...checkout, quoted, destination, codeError }
+      if (quoted.discountRefusal === null) return toPriced(quoted)
       codeError ??= await toRefusalError(checkout, code, quoted.discountRefusal)
     } catch (error) {
       codeError ??= toUncheckedError(shop, code, error)
     }
   }
-  return { ...checkout, quoted: await quoteCart(shop, context, cart, choices), destination, codeError }
+  return toPriced(await quoteCart(shop, context, cart, choices))
 }
 
 /** Moves the chosen saved address into the form's fields if it is not valid for an order, so the shopper can correct it. */

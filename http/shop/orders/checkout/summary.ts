@@ -55,19 +55,37 @@ export function shippingFields(checkout: PricedCheckout): Html {
   return html`<div id="shipping">${refusal === '' && quoted.shippingOptions.length === 0 ? '' : fields}</div>`
 }
 
-function listMethods({ shop, cart }: Checkout): PaymentMethod[] {
-  return shop.node.payments.listMethods(shop.node.quotes.requiresShipping(cart))
+/** Returns whether the provider is the shop's only payment method, so that the checkout has nothing to ask or explain. */
+function isOnlineOnly({ shop }: Checkout): boolean {
+  return shop.node.payments.listMethods().join() === 'online'
 }
 
-/** Returns whether the provider is the cart's only payment method, so that the checkout has nothing to ask or explain. */
-export function isOnlineOnly(checkout: Checkout): boolean {
-  return listMethods(checkout).join() === 'online'
+/** Returns why no payment method can take the order, or an empty text. */
+export function paymentRefusalText({ shop, cart, purchase }: PricedCheckout): string {
+  const { i18n, node } = shop
+  if (node.payments.isPayable(purchase)) return ''
+  const reason = node.payments.hasProvider
+    ? 'amount'
+    : purchase.requiresShipping === true
+      ? 'country'
+      : 'items'
+  return i18n.t(`pay.none.${reason}`, { total: i18n.money(purchase.total ?? 0, cart.currency) })
+}
+
+/** Renders what follows the order button if the form has no choice of a payment method. */
+export function paymentRemark(checkout: PricedCheckout): Html {
+  const refusal = paymentRefusalText(checkout)
+  const isNext = isOnlineOnly(checkout) && checkout.quoted.quote.total > 0
+  const next = isNext ? html`<p class="pay-next">${checkout.shop.i18n.t('checkout.payNext')}</p>` : ''
+  return html`<div id="payment-remark">
+    ${refusal === '' ? next : html`<p class="pay-next error">${refusal}</p>`}
+  </div>`
 }
 
 /** Renders the choice of a payment method, unless the order is free. `checkout.js` replaces it by its id. */
 export function paymentFields(checkout: PricedCheckout): Html {
-  const { shop, typed, quoted } = checkout
-  const methods = listMethods(checkout)
+  const { shop, typed, quoted, purchase } = checkout
+  const methods = shop.node.payments.listMethods(purchase)
   if (methods.length === 0 || isOnlineOnly(checkout) || quoted.quote.total === 0)
     return html`<div id="payment"></div>`
   const chosen = methods.find((method) => method === typed['paymentMethod']) ?? methods[0]
@@ -175,7 +193,12 @@ export function updateStatus(checkout: PricedCheckout): Html {
   const applied =
     quote.discountCode === null ? '' : `${i18n.t('discount.applied', { code: quote.discountCode.code })}.`
   const total = i18n.t('checkout.totalNow', { total: i18n.money(quote.total, cart.currency) })
-  const texts = [checkout.codeError?.text ?? applied, shippingRefusalText(checkout), total]
+  const texts = [
+    checkout.codeError?.text ?? applied,
+    shippingRefusalText(checkout),
+    paymentRefusalText(checkout),
+    total,
+  ]
   return html`<p id="checkout-status" class="visually-hidden" role="status">
     ${texts.filter(Boolean).join(' ')}
   </p>`

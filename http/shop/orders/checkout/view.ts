@@ -9,16 +9,18 @@ import { isGuest } from '../../../../node/util/ids.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { defineAsset } from '../../../core/ui/assets/sources.ts'
 import { alert, hidden } from '../../../core/ui/components.ts'
-import { field, type Errors, type FormState } from '../../../core/ui/forms/fields.ts'
+import { checkbox, field, type Errors, type FormState } from '../../../core/ui/forms/fields.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
 import { addressFields, addressLines } from '../../addresses/address.ts'
+import { companyFields, vatIdWarning } from '../../addresses/billing.ts'
 import { isAvailable } from '../../carts/serializers.ts'
 import { itemTitle } from '../../carts/storefront/components.ts'
 import { contentPageHref } from '../../content/storefront.ts'
 import { shortageText } from '../storefront/explanations.ts'
+import { unpaidOrderNotices } from '../storefront/unpaid.ts'
 import { listOfferedCountries, newAddress, type Checkout, type PricedCheckout } from './state.ts'
 import {
-  isOnlineOnly,
+  paymentRemark,
   paymentFields,
   discountFields,
   shippingFields,
@@ -42,6 +44,8 @@ export type Feedback = {
   readonly errors?: Errors
   readonly message?: Html | string
   readonly shortages?: readonly Shortage[]
+  /** Whether the limits on unpaid orders refused it. */
+  readonly isLimited?: boolean
   /** The hash of a submission that may still become an order. A retry must send the same, or it would reuse the key. */
   readonly attemptedHash?: string
 }
@@ -64,9 +68,31 @@ function updateButton(text: string, anchor: string): Html {
   </p>`
 }
 
-function contactFields(checkout: Checkout, filled: FormState): Html {
+/** Renders what only an invoice needs. Few shoppers want it, so it is folded, and its address is rendered on request. */
+function billingFields(
+  { shop, typed, destination }: PricedCheckout,
+  filled: FormState,
+  isShipped: boolean,
+): Html {
+  const { i18n } = shop
+  const hasBilling = Boolean(typed['hasBilling'])
+  const isOpen = hasBilling || Boolean(typed['company']) || Boolean(typed['vatId'])
+  const form = { ...filled, typed: { 'billing.country': destination.country ?? '', ...typed } }
+  const choice = html`${checkbox(form, 'hasBilling', i18n.t('billing.other'))}
+  ${updateButton(i18n.t('billing.showFields'), 'billing')}`
+  return html`<details id="billing" ${isOpen ? 'open' : ''}>
+    <summary>${i18n.t(isShipped ? 'billing.add' : 'billing.addCompany')}</summary>
+    ${companyFields(i18n, form)}
+    <div id="vat-id-warning" role="status">${vatIdWarning(i18n, destination.vatId)}</div>
+    ${isShipped || hasBilling ? choice : ''}
+    <div id="other-address">${hasBilling ? addressFields(i18n, form, { isBilling: true }) : ''}</div>
+  </details>`
+}
+
+function contactFields(checkout: PricedCheckout, filled: FormState): Html {
   const { shop, cart, typed } = checkout
   const { i18n } = shop
+  const isShipped = cart.items.length === 0 || shop.node.quotes.requiresShipping(cart)
   const isForGuest = isGuest(cart.user)
   const save = html`<label>
     <input type="checkbox" name="save" value="true" ${raw(typed['save'] === 'true' ? 'checked' : '')} />
@@ -83,9 +109,10 @@ function contactFields(checkout: Checkout, filled: FormState): Html {
       ${field(filled, { name: 'email', type: 'email', autocomplete: 'email', lengthMax: 254, label: i18n.t('checkout.email'), hint: i18n.t('checkout.emailHint') })}
     </fieldset>
     <fieldset id="destination">
-      <legend>${i18n.t('checkout.address')}</legend>
+      <legend>${i18n.t(isShipped ? 'checkout.address' : 'billing.address')}</legend>
       ${addressChoice(checkout, html`${address} ${isForGuest ? '' : save}`)}
-    </fieldset>`
+    </fieldset>
+    ${billingFields(checkout, filled, isShipped)}`
 }
 
 /** Renders what is left of the items that can't be ordered in full, with a button that lowers their quantities. */
@@ -141,14 +168,21 @@ function defaultButton({ shop }: Checkout): Html {
 }
 
 function checkoutForm(checkout: PricedCheckout, feedback: Feedback): Html {
-  const { shop, typed, key } = checkout
+  const { shop, cart, typed, key, codeError } = checkout
   const { i18n, node } = shop
-  const { errors = {}, shortages = [], attemptedHash: hash = checkout.quoted.hash } = feedback
+  const {
+    errors = {},
+    shortages = [],
+    isLimited = false,
+    attemptedHash: hash = checkout.quoted.hash,
+  } = feedback
   const filled: FormState = { typed, errors, optional: i18n.t('address.optional') }
   // The attempt may have emptied the cart or used up the code. The form then only repeats it, and shows no other total.
   const isRepeat = hash !== checkout.quoted.hash
   const isPriced = !isRepeat && hasRates(node.quotes.settings().value)
-  const live = isRepeat ? '' : `country${isPriced ? ' to region postalCode shippingMethod' : ''}`
+  const live = isRepeat
+    ? ''
+    : `country to vatId hasBilling billing.country${isPriced ? ' region postalCode shippingMethod' : ''}`
   const { shippingMethod, discountCode, paymentMethod } = typed
   const totals = isRepeat
     ? hidden({ hash, shippingMethod, discountCode, paymentMethod })
@@ -156,6 +190,9 @@ function checkoutForm(checkout: PricedCheckout, feedback: Feedback): Html {
   const note = { name: 'note', lengthMax: noteLengthMax, rows: 2, isOptional: true }
   return html`<form class="checkout" method="post" action="/checkout" novalidate data-live="${live}">
     ${hidden({ key })} ${defaultButton(checkout)} ${shortageNotice(checkout, shortages)}
+    <div id="unpaid">
+      ${unpaidOrderNotices(shop, cart, { page: 'checkout', shortages, isLimited, codeOrder: codeError?.order })}
+    </div>
     <div class="checkout-fields">
       ${contactFields(checkout, filled)} ${isRepeat ? '' : shippingFields(checkout)}
       ${isPriced ? updateButton(i18n.t('checkout.update'), 'shipping') : ''}
@@ -170,7 +207,7 @@ function checkoutForm(checkout: PricedCheckout, feedback: Feedback): Html {
       <p id="update-failed" class="error" role="alert" data-text="${i18n.t('checkout.updateFailed')}"></p>
       ${legalLinks(checkout.shop)}
       <button id="order">${orderButtonLabel(checkout.shop)}</button>
-      ${isOnlineOnly(checkout) ? html`<p class="pay-next">${i18n.t('checkout.payNext')}</p>` : ''}
+      ${isRepeat ? '' : paymentRemark(checkout)}
     </aside>
   </form>`
 }

@@ -5,11 +5,11 @@ import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
 import type { AppContext } from '../../../core/context.ts'
 import type { I18n } from '../../../core/ui/i18n/messages.ts'
 import { paragraph, section, table, type Block } from '../../../core/ui/mail/content.ts'
-import { addressLines } from '../../addresses/address.ts'
 import { findWayToPay, findPaymentUrl } from '../../payments/provider.ts'
+import { createTransferQr, listTransferFacts } from '../../payments/transfer.ts'
 import { listTotals } from '../../quotes/totals.ts'
 import { isLinkable, getOrderLinks } from '../order-links.ts'
-import { shippingMethodText } from '../storefront/components.ts'
+import { describeLine, listAddresses, shippingMethodText } from '../storefront/components.ts'
 
 /** The reader may be in another time zone than the shop. */
 const zonedTime = {
@@ -41,10 +41,10 @@ export function quantities(lines: readonly { title: string; quantity: number }[]
 /** Lists the lines and totals as they were ordered. */
 export function orderSummary(i18n: I18n, order: OrderRecord): Block[] {
   const { lines, total, currency } = order
-  const items = lines.map(({ title, quantity, unitPrice }) => ({
-    label: title,
-    detail: `${quantity} × ${i18n.money(unitPrice, currency)}`,
-    value: i18n.money(unitPrice * quantity, currency),
+  const items = lines.map((line) => ({
+    label: line.title,
+    detail: describeLine(i18n, order, line),
+    value: i18n.money(line.unitPrice * line.quantity, currency),
   }))
   const { before, included } = listTotals(i18n, getQuote(order), currency)
   const totalRow = { label: i18n.t('cart.total'), value: i18n.money(total, currency), isTotal: true }
@@ -54,10 +54,10 @@ export function orderSummary(i18n: I18n, order: OrderRecord): Block[] {
 
 /** Lists the address, the shipping and payment methods, the note and the date. */
 export function orderDetails({ i18n, node }: AppContext, order: OrderRecord): Block[] {
-  const { contact, note = '', placedAt, total } = order
+  const { note = '', placedAt, total } = order
   const method = total === 0 ? null : node.payments.getMethod(order)
   const facts = table('facts', [
-    { label: i18n.t('order.for'), value: addressLines(i18n, contact ?? {}).join('\n') },
+    ...listAddresses(i18n, order).map(({ title, lines }) => ({ label: title, value: lines.join('\n') })),
     { label: i18n.t('shipping.method'), value: shippingMethodText(i18n, order) },
     { label: i18n.t('pay.method'), value: method === null ? '' : i18n.t(`pay.method.${method}`) },
     { label: i18n.t('checkout.note'), value: note },
@@ -73,14 +73,16 @@ export function howToPay(shop: AppContext, order: OrderRecord): Block[] {
   const deadline = paragraph(payBy ? i18n.t('order.payByText', { time: formatZonedTime(i18n, payBy) }) : '')
   const way = findWayToPay(shop, order)
   if (way === null) return deadline
-  const { method, amount, reference, instructions, url } = way
-  const blocks = [
+  const { method, amount, instructions, url } = way
+  const qr = createTransferQr(way, order.currency)
+  const blocks: Block[] = [
     ...paragraph(i18n.t(`mail.pay.${method}`, { amount: i18n.money(amount, order.currency) })),
     ...paragraph(instructions),
     ...table(
       'facts',
-      method === 'bank-transfer' ? [{ label: i18n.t('pay.reference'), value: reference }] : [],
+      listTransferFacts(i18n, way).map(([label, value]) => ({ label, value })),
     ),
+    ...(qr === null ? [] : [{ kind: 'image', name: 'payment-qr', alt: i18n.t('pay.qr'), ...qr } as const]),
     ...deadline,
   ]
   if (url !== null && isLinkable(order)) blocks.push({ kind: 'button', label: i18n.t('pay.now'), url })

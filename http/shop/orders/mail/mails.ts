@@ -2,8 +2,9 @@
 
 import { orderDetailFields } from '../../../../crdt/order-details.ts'
 import type { ShopEvent } from '../../../../node/api.ts'
+import { hasParcel, isBackordered, listParcelLines } from '../../../../node/shop/orders/fulfillment.ts'
 import { hasHold } from '../../../../node/shop/orders/holds.ts'
-import { getLedger, isAborted, listShippedLines } from '../../../../node/shop/orders/ledger.ts'
+import { getLedger, isAborted } from '../../../../node/shop/orders/ledger.ts'
 import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { formatEmail } from '../../../core/ui/email.ts'
@@ -18,7 +19,7 @@ import {
   type MailRule,
   opening,
 } from '../../../core/ui/mail/content.ts'
-import { addressLines } from '../../addresses/address.ts'
+import { recipientLines } from '../../addresses/billing.ts'
 import { listLegalTexts } from '../../content/mail.ts'
 import { trackingUrl } from '../carriers.ts'
 import { isLinkable } from '../order-links.ts'
@@ -38,8 +39,12 @@ const placed: Compose = (shop, order, number) => {
   return {
     subject: i18n.t('mail.placed.subject', { number }),
     title: i18n.t('mail.placed.title'),
-    intro: i18n.t(node.payments.isAwaited(order) ? 'mail.placed.unpaid' : 'mail.placed.text', { number }),
+    intro: i18n.t(
+      `mail.placed.${node.payments.isAwaited(order) ? 'unpaid' : hasParcel(order) ? 'text' : 'noParcel'}`,
+      { number },
+    ),
     blocks: [
+      ...paragraph(isBackordered(order) ? i18n.t('backorder.order') : ''),
       ...nextSteps(shop, order),
       ...orderSummary(i18n, order),
       ...orderDetails(shop, order),
@@ -58,7 +63,8 @@ const paid: Compose = (shop, order, number) => {
   if (entry?.status !== 'paid' || amount === 0) return null
   const { balance } = getLedger(order)
   const remarks = [
-    status === 'paid' ? i18n.t('mail.paid.next') : '',
+    status === 'paid' && hasParcel(order) ? i18n.t('mail.paid.next') : '',
+    isBackordered(order) ? i18n.t('backorder.order') : '',
     status === 'cancelled' || status === 'refunded' ? i18n.t('mail.paid.late') : '',
     balance > 0 ? i18n.t('mail.paid.rest', { amount: i18n.money(balance, currency) }) : '',
   ]
@@ -74,7 +80,7 @@ function shipment(shop: AppContext, order: OrderRecord): Block[] {
   const { i18n } = shop
   const { shipment: { carrier = '', tracking = '' } = {}, contact = {} } = order
   const url = trackingUrl(order.shipment ?? {})
-  const address = paragraph(addressLines(i18n, contact).join('\n'))
+  const address = paragraph(recipientLines(i18n, contact).join('\n'))
   return [
     ...table('facts', [
       { label: i18n.t('mail.shipped.carrier'), value: carrier },
@@ -83,15 +89,13 @@ function shipment(shop: AppContext, order: OrderRecord): Block[] {
     ...(url === null ? [] : [{ kind: 'button', label: i18n.t('mail.shipped.track'), url } as const]),
     ...orderLink(shop, order, url === null ? 'button' : 'link'),
     ...howToPay(shop, order),
-    ...section(i18n.t('mail.shipped.items'), quantities(listShippedLines(order))),
+    ...section(i18n.t('mail.shipped.items'), quantities(listParcelLines(order))),
     ...section(i18n.t('order.for'), address),
   ]
 }
 
-const shipped: Compose = (shop, order, number) => ({
-  ...opening(shop.i18n, 'shipped', { number }),
-  blocks: shipment(shop, order),
-})
+const shipped: Compose = (shop, order, number) =>
+  hasParcel(order) ? { ...opening(shop.i18n, 'shipped', { number }), blocks: shipment(shop, order) } : null
 
 const trackingChanged: Compose = (shop, order, number) => {
   const { history, shipment: { tracking } = {} } = order

@@ -1,11 +1,13 @@
 /** Storefront components that display an order. */
 
 import { html } from 'hono/html'
+import { hasParcel, isBackordered } from '../../../../node/shop/orders/fulfillment.ts'
 import { isInReview } from '../../../../node/shop/orders/holds.ts'
 import {
   countReturned,
   getQuote,
   isExpired,
+  isOpenStatus,
   sumCredits,
   getLedger,
 } from '../../../../node/shop/orders/ledger.ts'
@@ -15,20 +17,22 @@ import { notice, factList } from '../../../core/ui/components.ts'
 import { formatEmail } from '../../../core/ui/email.ts'
 import type { I18n, MessageKey } from '../../../core/ui/i18n/messages.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
-import { addressHtml } from '../../addresses/address.ts'
+import { buyerLines, hasBuyerDetails, recipientLines, vatIdWarning } from '../../addresses/billing.ts'
 import { itemTitle } from '../../carts/storefront/components.ts'
 import { totalsHtml } from '../../quotes/totals.ts'
 import { trackingUrl } from '../carriers.ts'
 import { deliveryText, discountRefusalText, shortageText, unpaidLimitText } from './explanations.ts'
 
-function nameEntry({ status, by }: HistoryEntry) {
+function nameEntry(order: OrderRecord, { status, by }: HistoryEntry) {
+  if (status === 'shipped' && !hasParcel(order)) return 'completed'
   if (status === 'cancelled' && by === 'system') return 'expired'
   return status === 'refund-failed' && by === 'admin' ? 'refund-withdrawn' : status
 }
 
 /** Renders an order's status as a badge. */
 export function statusBadge(i18n: I18n, order: OrderRecord): Html {
-  const label = i18n.t(isExpired(order) ? 'order.expired' : `order.${order.status}`)
+  const isCompleted = order.status === 'shipped' && !hasParcel(order)
+  const label = i18n.t(`order.${isExpired(order) ? 'expired' : isCompleted ? 'completed' : order.status}`)
   return html`<span class="badge ${order.status}">${label}</span>`
 }
 
@@ -53,13 +57,28 @@ export function statusNotice({ i18n }: AppContext, order: OrderRecord): Html | '
       <p><a href="/cart">${i18n.t('cart.show')}</a></p>
     </div>`
   if (isInReview(order)) return html`<p class="notice">${i18n.t('order.inReview')}</p>`
+  if (isBackordered(order)) return html`<p class="notice">${i18n.t('backorder.order')}</p>`
   return isExpired(order) ? html`<p class="notice">${i18n.t('order.expiredText')}</p>` : ''
 }
 
-/** Returns an order's shipping method with its delivery time, or an empty text. */
-export function shippingMethodText(i18n: I18n, { quote }: OrderRecord): string {
-  const method = quote?.shippingMethod ?? null
-  return method === null ? '' : [method.name, deliveryText(i18n, method)].filter(Boolean).join(' · ')
+/** Returns an order's shipping method with its delivery time, which a backorder voids, or an empty text. */
+export function shippingMethodText(i18n: I18n, order: OrderRecord): string {
+  const method = order.quote?.shippingMethod ?? null
+  if (method === null) return ''
+  return [method.name, isBackordered(order) ? '' : deliveryText(i18n, method)].filter(Boolean).join(' · ')
+}
+
+/** Returns a line's quantity and unit price, and until the order ships, its units on backorder. */
+export function describeLine(
+  i18n: I18n,
+  { status, currency }: OrderRecord,
+  line: OrderRecord['lines'][number],
+): string {
+  const { quantity, unitPrice, backordered = 0 } = line
+  const text = `${quantity} × ${i18n.money(unitPrice, currency)}`
+  return backordered > 0 && isOpenStatus(status)
+    ? `${text} · ${i18n.t('backorder.units', { units: backordered })}`
+    : text
 }
 
 /** Renders a warning if the order was read without a quorum and may be stale. */
@@ -108,10 +127,10 @@ function orderLines(i18n: I18n, order: OrderRecord): Html | '' {
   const returned = sumCredits(order) === 0 || order.status === 'cancelled' ? [] : countReturned(order)
   const remark = (count = 0): string =>
     count === 0 ? '' : ` · ${i18n.t('order.returned', { quantity: String(count) })}`
-  const rows = lines.map(({ title, quantity, unitPrice }, line) => ({
-    title,
-    detail: `${quantity} × ${i18n.money(unitPrice, currency)}${remark(returned[line])}`,
-    sum: i18n.money(unitPrice * quantity, currency),
+  const rows = lines.map((line, index) => ({
+    title: line.title,
+    detail: `${describeLine(i18n, order, line)}${remark(returned[index])}`,
+    sum: i18n.money(line.unitPrice * line.quantity, currency),
   }))
   return html`${lineList(rows)} ${totalsHtml(i18n, { ...getQuote(order), total }, currency)}
   ${balanceHtml(i18n, order)}`
@@ -128,19 +147,32 @@ export function orderHistory(i18n: I18n, order: OrderRecord): Html {
       ${shown.map(
         (entry) =>
           html`<li>
-            ${i18n.t(`order.${nameEntry(entry)}`)}${amountSuffix(i18n, order, entry)}
+            ${i18n.t(`order.${nameEntry(order, entry)}`)}${amountSuffix(i18n, order, entry)}
             <small><time datetime="${entry.at}">${i18n.time(entry.at)}</time></small>
           </li>`,
       )}
     </ol>`
 }
 
-/** Renders the recipient and the shopper's note. */
-export function orderContact(i18n: I18n, { contact, note }: OrderRecord): Html {
-  const { email, phone, ...address } = contact ?? {}
+/** Returns the shipping address and the billing address with their titles, as far as the order has and needs them. */
+export function listAddresses(i18n: I18n, { contact = {}, requiresShipping }: OrderRecord) {
+  const shipping = { title: i18n.t('order.for'), lines: recipientLines(i18n, contact) }
+  const billing = () => ({ title: i18n.t('billing.address'), lines: buyerLines(i18n, contact) })
+  if (requiresShipping === false) return [billing()]
+  return hasBuyerDetails(contact) ? [shipping, billing()] : [shipping]
+}
+
+/** Renders the recipient, the buyer and the shopper's note. */
+export function orderContact(i18n: I18n, order: OrderRecord): Html {
+  const { contact, note } = order
+  const { email, phone, vatId } = contact ?? {}
   const contacts = [email && formatEmail(email), phone].filter((text) => text !== undefined)
-  const recipient = html`<h2>${i18n.t('order.for')}</h2>
-    ${addressHtml(i18n, address)}
+  const addresses = listAddresses(i18n, order).map(
+    ({ title, lines }) =>
+      html`<h2>${title}</h2>
+        <address>${lines.map((line) => html`${line}<br />`)}</address>`,
+  )
+  const recipient = html`${addresses} ${vatId && vatIdWarning(i18n, vatId)}
     <p>${contacts.join(' · ')}</p>`
   return html`${contact && recipient}
   ${note === undefined ? '' : html`<p class="note">${i18n.t('order.note', { note })}</p>`}`

@@ -2,6 +2,7 @@ import { randomUUID } from 'node:crypto'
 import { html, raw } from 'hono/html'
 import { z } from 'zod'
 import { quantityMax } from '../../../../node/shop/carts/cart.ts'
+import { hasParcel } from '../../../../node/shop/orders/fulfillment.ts'
 import { isInReview } from '../../../../node/shop/orders/holds.ts'
 import { getDeadline } from '../../../../node/shop/orders/ledger.ts'
 import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
@@ -44,6 +45,7 @@ import {
   orderContents,
 } from './components.ts'
 import { lookupForm, lookupPages } from './lookup.ts'
+import { isResumable } from './unpaid.ts'
 
 /** Who is looking: the shopper with or without an account, or the holder of a link. */
 type Viewer = 'account' | 'guest' | 'link'
@@ -57,6 +59,13 @@ function confirmation(shop: AppContext, order: OrderRecord, viewer: Viewer, payi
   const name = contact?.name
   const isPending = status === 'pending'
   const isMailed = (contact?.email ?? '') !== '' && shop.node.mail.isConfigured()
+  const news = hasParcel(order)
+    ? isMailed
+      ? 'order.nextMail'
+      : 'order.nextShip'
+    : isMailed
+      ? 'order.nextConfirm'
+      : null
   const register = html`<a href="/register?next=/orders/${id}">${i18n.t('order.registerLink')}</a>`
   return html`<h1>${name === undefined ? i18n.t('order.thanksAll') : i18n.t('order.thanks', { name })}</h1>
     <p role="status">
@@ -66,7 +75,7 @@ function confirmation(shop: AppContext, order: OrderRecord, viewer: Viewer, payi
     <h2>${i18n.t('order.next')}</h2>
     <ol>
       <li>${i18n.t(node.payments.isAwaited(order) ? 'order.nextPay' : 'order.nextPack')}</li>
-      <li>${i18n.t(isMailed ? 'order.nextMail' : 'order.nextShip')}</li>
+      ${news && html`<li>${i18n.t(news)}</li>`}
       <li>${i18n.t(viewer === 'account' ? 'order.nextList' : 'order.nextFind')}</li>
     </ol>
     ${viewer === 'guest' ? html`<p class="notice no-print">${i18n.write('order.register', { link: register })}</p>` : ''}`
@@ -130,7 +139,8 @@ async function orderPage({ shop, context, shopper }: Visit, access: OrderAccess,
   const invoices = omitsInvoices ? [] : await loadInvoiceHeads(shop, found)
   // The confirmation's URL stays in the browser's history. After a payment, only the return from the payment page shows it.
   const isPaidEarlier = order.payment !== undefined && order.total > 0 && paying === 0
-  const isNew = wantsConfirmation && isOpen(order) && !isPaidEarlier
+  const isNew =
+    wantsConfirmation && (isOpen(order) || (status === 'shipped' && !hasParcel(order))) && !isPaidEarlier
   const open = (invoice: string, label: string): Html =>
     html`<a href="${orderPath(access, `/invoices/${invoice}`)}">${label}</a>`
   const body = html`<section
@@ -269,9 +279,13 @@ export const orderPages = [
     const { shop, context } = visit
     const shopper = shop.auth.requireShopper(context)
     const id = pathOrder(context)
+    const back = ['cart', 'checkout'].find((page) => page === context.req.query('from'))
+    // Those pages offer an unpaid order, which may have been paid since.
+    if (back !== undefined && !isResumable((await requireOrder(shop, shopper.claims.user, id)).order))
+      return seeOther(shop, `/orders/${id}`)
     try {
       await shop.node.orders.cancel(shopper.claims.user, id)
-      return seeOther(shop, `/orders/${id}`)
+      return seeOther(shop, back === undefined ? `/orders/${id}` : `/${back}`)
     } catch (error) {
       if (!isSoukError(error) || error.code !== 'conflict') throw error
       const access = { found: await requireOrder(shop, shopper.claims.user, id), link: null }

@@ -7,10 +7,11 @@ import { hasPermission } from '../../../core/auth/roles.ts'
 import type { AppContext } from '../../../core/context.ts'
 import type { AdminVisit } from '../../../core/routes/admin-page.ts'
 import { editPages } from '../../../core/ui/forms/editor.ts'
-import { section } from '../../../core/ui/forms/fields.ts'
-import { InputTypes, type InputOptions } from '../../../core/ui/forms/inputs.ts'
+import { pair, section } from '../../../core/ui/forms/fields.ts'
+import type { InputTypes } from '../../../core/ui/forms/inputs.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
 import { getPaymentProvider } from '../provider.ts'
+import { preparePaymentSettings } from '../settings.ts'
 import { stripeSection } from './stripe.ts'
 
 /** Renders the status of the payment provider, which the operator sets with flags. */
@@ -50,23 +51,39 @@ const noMethodWarning = html`<p class="notice warning">
 </p>`
 
 function methodInputs(input: InputTypes) {
-  const method = (name: string, offer: string, label: string, options: InputOptions) => {
-    const text = input.text(label, {
-      name: `${name}Instructions`,
-      lengthMax: instructionsLengthMax,
-      ...options,
-    })
-    return input.group({ enabled: input.checkbox(offer, { name }), instructions: text.default('') })
+  const instructions = (name: string, hint: string) =>
+    input.text('Instructions', { name, lengthMax: instructionsLengthMax, rows: 3, hint }).default('')
+  const account = {
+    holder: input.text('Account holder', { lengthMax: 70, marker: '' }).default(''),
+    iban: input.text('IBAN', { lengthMax: 50, marker: '' }).default(''),
+    bic: input.text('BIC', { lengthMax: 20 }).default(''),
+    bank: input.text('Bank', { lengthMax: 100 }).default(''),
   }
+  const countriesHint = 'Country codes, such as DE, AT. Leave it empty for all countries.'
   return {
-    bankTransfer: method('bankTransfer', 'Offer bank transfer at checkout', 'Bank details', {
-      rows: 4,
-      marker: '',
-      hint: 'The account holder, and the IBAN and BIC or the routing and account numbers. Shoppers see them after they order, with the amount and the order number as the reference.',
+    bankTransfer: input.group({
+      enabled: input.checkbox('Offer bank transfer at checkout', { name: 'bankTransfer' }),
+      account: input
+        .group(account, ({ holder, iban, bic, bank }) => [pair(holder, iban), pair(bic, bank)])
+        .default(undefined),
+      instructions: instructions(
+        'bankTransferInstructions',
+        'If your account has no IBAN, enter its holder and numbers here. Shoppers see all this after they order, with the amount and the order number as the reference.',
+      ),
     }),
-    onDelivery: method('onDelivery', 'Offer payment on delivery at checkout', 'Instructions', {
-      rows: 2,
-      hint: 'Such as “Please have the exact amount ready in cash.” Shoppers see them at checkout and after they order.',
+    onDelivery: input.group({
+      enabled: input.checkbox('Offer payment on delivery at checkout', { name: 'onDelivery' }),
+      countries: input
+        .text('Only for these countries', { lengthMax: 1_000, hint: countriesHint })
+        .convert<string[]>(
+          (text) => [...new Set(text.toUpperCase().match(/[^\s,;]+/g) ?? [text])],
+          (codes) => codes.join(', '),
+        )
+        .default(undefined),
+      instructions: instructions(
+        'onDeliveryInstructions',
+        'Such as “Please have the exact amount ready in cash.” Shoppers see them at checkout and after they order.',
+      ),
     }),
   }
 }
@@ -77,7 +94,8 @@ export const paymentPages = editPages({
   noun: 'payment methods',
   load: ({ shop }) => shop.node.payments.settings(),
   inputs: methodInputs,
-  save: (methods, { shop, revision }) => shop.node.payments.configure(methods, revision),
+  save: (methods, { shop, revision }) =>
+    shop.node.payments.configure(preparePaymentSettings(methods), revision),
   layout: async ({ bankTransfer, onDelivery }, visit) => ({
     title: 'Payments',
     intro: html`${visit.shop.node.payments.listMethods().length === 0 ? noMethodWarning : ''}

@@ -60,6 +60,8 @@ test('the OpenAPI document lists the roles of each endpoint, and they are enforc
     oc-- DELETE /api/admin/collections/{handle}
     ocor GET /api/admin/home
     oc-- PUT /api/admin/home
+    ocor GET /api/admin/backorders
+    o--- PUT /api/admin/backorders
     ocor GET /api/admin/stock
     oc-- POST /api/admin/stock
     ocor GET /api/admin/stock/{variant}
@@ -219,6 +221,8 @@ test('admin pages have the same permissions as the API', () => {
     ocor GET /admin/home
     oc-- POST /admin/home
     ocor GET /admin/feed
+    ocor GET /admin/backorders
+    o--- POST /admin/backorders
     ocor GET /admin/stock
     oc-- POST /admin/stock
     o-or GET /admin/orders

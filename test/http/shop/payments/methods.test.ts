@@ -4,7 +4,7 @@ import { describe, expect, test } from 'vitest'
 import type { OrderId } from '../../../../node/util/ids.ts'
 import { putCode } from '../../../fixtures/checkout.ts'
 import { buyerContact, configure } from '../../../fixtures/invoices.ts'
-import { asAdmin, fetchFrom, guest, stockedShop, type TestNode } from '../../../fixtures/shop.ts'
+import { addCourse, asAdmin, fetchFrom, guest, stockedShop, type TestNode } from '../../../fixtures/shop.ts'
 import { Shopper, ada } from '../../../fixtures/shopper.ts'
 import { AdminClient, readFormFields } from '../../admin-client.ts'
 
@@ -116,19 +116,33 @@ describe('the checkout', () => {
 
   test('offers no payment on delivery if nothing is delivered', async () => {
     const app = await openShop()
-    const variants = [{ sku: 'COURSE', price: { amount: 900, currency: 'USD' }, requiresShipping: false }]
-    const json = { title: 'Course', status: 'active', variants }
-    await fetchFrom(app, '/api/admin/products/course', { method: 'PUT', headers: asAdmin, json })
+    await addCourse(app)
     const shopper = new Shopper(app)
     await shopper.post('/cart/items', { sku: 'COURSE', quantity: '1', key: 'a' })
     expect((await shopper.open('/checkout')).text).not.toContain('on-delivery')
     expect((await shopper.send('/checkout', { ...ada, paymentMethod: 'on-delivery' })).status).toBe(409)
     await put(app, { bankTransfer: { ...bankTransfer, enabled: false }, onDelivery })
-    await shopper.open('/checkout')
-    await shopper.send('/checkout', ada)
-    const id = /o\w{32}/.exec(shopper.path)![0] as OrderId
-    const { json: placed } = await fetchFrom(app, `/api/admin/orders/${id}`, { headers: asAdmin })
-    expect([placed['paymentMethod'], placed['payBy']]).toEqual([undefined, expect.any(String)])
+    expect((await shopper.open('/checkout')).text).toContain('nothing in your cart is delivered')
+    expect([(await shopper.send('/checkout', ada)).status, await listNumbers(app, 'any')]).toEqual([409, []])
+  })
+
+  test('offers payment on delivery only for its countries', async () => {
+    const app = await openShop()
+    await put(app, { bankTransfer, onDelivery: { ...onDelivery, countries: ['US'] } })
+    const shopper = await atCheckout(app)
+    expect(shopper.text).toContain('on-delivery')
+    expect((await shopper.send('/checkout', { country: 'DE', step: 'update' })).text).not.toContain(
+      'on-delivery',
+    )
+    expect(await order(app, 'on-delivery')).toMatchObject({
+      status: 400,
+      errors: [{ path: 'paymentMethod' }],
+    })
+    await put(app, { onDelivery: { ...onDelivery, countries: ['US'] } })
+    expect((await shopper.send('/checkout', { step: 'update' })).text).toContain('available for this country')
+    expect(await order(app)).toMatchObject({ status: 400, errors: [{ path: 'paymentMethod' }] })
+    await put(app, { onDelivery: { ...onDelivery, countries: ['DE'] } })
+    expect(await order(app)).toMatchObject({ paymentMethod: 'on-delivery' })
   })
 
   test('leads to the provider only if it was chosen, and offers no transfer within the deadline of a card', async () => {
@@ -200,7 +214,7 @@ describe('the admin', () => {
       (await clerk.post('/admin/orders/ship', { [`pick.${String(id)}`]: 'on', key: 'k' })).status
     expect([await ship(transfer), await ship(cash)]).toEqual([409, 303])
     const csv = await clerk.get('/admin/orders/export?format=csv')
-    expect(csv.text).toMatch(/Payment method,Holds\n[^]*on-delivery,\n[^]*bank-transfer,\n/)
+    expect(csv.text).toMatch(/Payment method,Holds,[^]*,on-delivery,,[^]*,bank-transfer,,/)
   })
 
   test('issues an invoice that keeps its instructions, while the order shows the current ones', async () => {

@@ -15,6 +15,9 @@ test('the checkout offers the enabled methods, and a transfer needs instructions
   expect(payments.listMethods()).toEqual([])
   await enable('Account 1')
   expect(payments.listMethods()).toEqual(['bank-transfer', 'on-delivery'])
-  expect(payments.listMethods(false)).toEqual(['bank-transfer'])
-  expect(new PaymentMethodService(settings, true).listMethods(false)).toEqual(['online', 'bank-transfer'])
+  expect(payments.listMethods({ requiresShipping: false })).toEqual(['bank-transfer'])
+  expect(new PaymentMethodService(settings, () => true).listMethods({ requiresShipping: false })).toEqual([
+    'online',
+    'bank-transfer',
+  ])
 })

@@ -1,7 +1,11 @@
 /** Payments through Stripe: the real SDK and a fake account, on a simulated cluster. */
 
 import { expect, test } from 'vitest'
-import { fromStripeAmount, toStripeAmount } from '../../../../node/shop/payments/amounts.ts'
+import {
+  canChargeAtStripe,
+  fromStripeAmount,
+  toStripeAmount,
+} from '../../../../node/shop/payments/amounts.ts'
 import { hourMs } from '../../../../node/util/durations.ts'
 import { errorResponse } from '../../../fixtures/stripe/account.ts'
 import { signEvent } from '../../../fixtures/stripe/connection.ts'
@@ -307,4 +311,16 @@ test('a session is not recorded if the calendar passes the deadline while Stripe
     return null
   }
   await expect(shop.checkOut()).rejects.toMatchObject({ code: 'conflict' })
+})
+
+test.each([
+  ['EUR', 2, 50, 99_999_999],
+  ['GBP', 2, 30, 99_999_999],
+  ['CZK', 2, 1_500, 99_999_999],
+  ['JPY', 0, 50, 99_999_999],
+  ['ISK', 0, 1, 999_999],
+  ['IDR', 2, 50, 999_999_999_999],
+])('Stripe charges %s with %i digits from %i through %i', (code, digits, min, max) => {
+  const results = [min - 1, min, max, max + 1].map((amount) => canChargeAtStripe(amount, { code, digits }))
+  expect(results).toEqual([false, true, true, false])
 })

@@ -219,6 +219,29 @@ test('a recovered non-voter keeps a variant sold out until it is restocked', asy
   expect(survivor.api.stock.isSoldOut(lamp)).toBe(false)
 })
 
+test('every node knows what is on backorder, also after a recovery, and a sale of such a variant fences no order', async () => {
+  const cluster = await stockedCluster(4, { eligible: 3 })
+  const survivor = cluster.hosts[3]!
+  const expectBackordered = (units: number) =>
+    cluster.waitFor('all nodes agree', () =>
+      cluster.up.every(({ api }) => api.stock.countBackordered(lamp, 12) === units),
+    )
+  await setLamps(cluster, 10, true)
+  await expectBackordered(2)
+  const customer = new Customer(cluster, 1)
+  await customer.add('LAMP', 4)
+  expect((await customer.place('a')).order.lines[0]).not.toHaveProperty('backordered')
+  await expectBackordered(6)
+  expect(cluster.primary!.stores.shop.availability.hasChangedSince(lamp, 0)).toBe(false)
+  for (const host of cluster.up) host.kill()
+  recoverHost(cluster, survivor)
+  survivor.start()
+  await cluster.waitFor('the survivor is primary', () => cluster.primary === survivor)
+  expect(await countLamps(cluster)).toBe(6)
+  await setLamps(cluster, 6)
+  await expectBackordered(0)
+})
+
 test('a node that has not joined yet does not call a variant untracked', async () => {
   const cluster = await stockedCluster(3)
   await setLamps(cluster, 7)

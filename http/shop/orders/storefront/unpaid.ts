@@ -1,0 +1,85 @@
+/** Offers a shopper the orders that they left unpaid. Only the session finds them, never a typed e-mail address. */
+
+import { html } from 'hono/html'
+import type { CartView } from '../../../../node/shop/carts/cart.ts'
+import { isInReview } from '../../../../node/shop/orders/holds.ts'
+import { isUnpaid } from '../../../../node/shop/orders/ledger.ts'
+import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
+import { isGuest, type OrderId, type VariantId } from '../../../../node/util/ids.ts'
+import type { AppContext } from '../../../core/context.ts'
+import { bestEffort } from '../../../core/routes/page.ts'
+import type { Html } from '../../../core/ui/layouts/layout.ts'
+
+/** The page that asks, and what stops its new order besides sold-out items. */
+type Situation = {
+  readonly page: 'cart' | 'checkout'
+  readonly shortages?: readonly { readonly variant: VariantId }[]
+  /** Whether the limits on unpaid orders refused it. */
+  readonly isLimited?: boolean
+  /** The order that holds the code which the shopper entered. */
+  readonly codeOrder?: OrderId | undefined
+}
+
+const searchedMax = 10
+const shownMax = 3
+
+/** Returns whether nothing of an order is paid or being paid, so that its shopper can pay or cancel it without harm. */
+export function isResumable(order: OrderRecord): boolean {
+  const { status, payment, isPaymentProcessing } = order
+  return (
+    status === 'placed' &&
+    payment === undefined &&
+    isPaymentProcessing !== true &&
+    isUnpaid(order) &&
+    !isInReview(order)
+  )
+}
+
+/** Returns the shopper's newest orders that await their first payment, or none if they can't be read in time. */
+export async function listUnpaidOrders({ node }: AppContext, cart: CartView): Promise<OrderRecord[]> {
+  if (isGuest(cart.user) && cart.complete && cart.neverOrdered) return []
+  const page = await bestEffort(node.orders.list({ user: cart.user, status: 'placed', limit: searchedMax }))
+  return page?.items.filter(isResumable) ?? []
+}
+
+function noticeHtml(
+  { i18n, node }: AppContext,
+  order: OrderRecord,
+  { page }: Situation,
+  isHolding: boolean,
+): Html {
+  const path = `/orders/${order.id}`
+  const values = {
+    number: html`<a href="${path}">${order.number}</a>`,
+    total: i18n.money(order.total, order.currency),
+  }
+  const isOnline = node.payments.getMethod(order) === 'online'
+  return html`<div class="notice unpaid-order">
+    <p>${i18n.write('order.unpaid', values)} ${isHolding ? i18n.t('order.unpaidHolds') : ''}</p>
+    <p class="toolbar">
+      <a role="button" href="${path}${isOnline ? '/pay' : ''}"
+        >${i18n.t(isOnline ? 'pay.now' : 'checkout.orderedLink')}</a
+      >
+      <button class="secondary outline" formaction="${path}/cancel?from=${page}">
+        ${i18n.t('order.cancel')}
+      </button>
+    </p>
+  </div>`
+}
+
+/**
+ * Renders the orders that await an online payment, and those that hold what the cart needs. The buttons need a POST form
+ * around them. It asks no voter if there can be no such order.
+ */
+export async function unpaidOrderNotices(shop: AppContext, cart: CartView, situation: Situation) {
+  const { payments, stock } = shop.node
+  const { shortages = [], isLimited = false, codeOrder } = situation
+  const soldOut = cart.items.filter(({ variant }) => stock.isSoldOut(variant))
+  const lacking = new Set([...soldOut, ...shortages].map(({ variant }) => variant))
+  if (!payments.hasProvider && lacking.size === 0 && !isLimited && codeOrder === undefined) return ''
+  const isHolding = ({ lines }: OrderRecord): boolean => lines.some(({ variant }) => lacking.has(variant))
+  const unpaid = await listUnpaidOrders(shop, cart)
+  const blocking = unpaid.filter((order) => isLimited || order.id === codeOrder || isHolding(order))
+  const orders = new Set([...blocking, ...unpaid.filter((order) => payments.getMethod(order) === 'online')])
+  return await html`${[...orders].slice(0, shownMax).map((order) => noticeHtml(shop, order, situation, isHolding(order)))}`
+}

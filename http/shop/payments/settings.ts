@@ -1,0 +1,38 @@
+/** Checks the settings of the manual payment methods, for the admin page and the API. */
+
+import { isValidBIC, isValidIBAN } from 'ibantools'
+import type { PaymentSettings } from '../../../node/shop/orders/payment-methods.ts'
+import type { BankAccount } from '../../../node/util/bank-account.ts'
+import { isCountry } from '../../../node/util/countries.ts'
+import { requireValid, type FieldError } from '../../../node/util/field-errors.ts'
+import { toPlainText } from '../../core/ui/forms/typed-text.ts'
+
+function normalizeAccount({ holder, iban, bic, bank }: BankAccount): BankAccount {
+  const toLine = (text: string): string => text.replaceAll(/\s+/g, ' ')
+  const toCode = (text: string): string => toPlainText(text).replaceAll(/[\s-]/g, '').toUpperCase()
+  return { holder: toLine(holder), iban: toCode(iban), bic: toCode(bic), bank: toLine(bank) }
+}
+
+function* findErrors({ bankTransfer: { account }, onDelivery }: PaymentSettings): Generator<FieldError> {
+  if (account?.holder === '')
+    yield { path: 'bankTransfer.account.holder', message: 'enter the name exactly as the bank has it' }
+  if (account !== undefined && !isValidIBAN(account.iban))
+    yield { path: 'bankTransfer.account.iban', message: 'not a valid IBAN; check it for a typing error' }
+  if (account !== undefined && account.bic !== '' && !isValidBIC(account.bic))
+    yield { path: 'bankTransfer.account.bic', message: 'not a valid BIC, which has 8 or 11 characters' }
+  const unknown = onDelivery.countries?.find((code) => !isCountry(code))
+  if (unknown !== undefined)
+    yield {
+      path: 'onDelivery.countries',
+      message: `${unknown.slice(0, 40)} is not a country code, such as DE or US`,
+    }
+}
+
+/** Returns typed settings as they are stored. @throws `invalid-request` with `errors` by field */
+export function preparePaymentSettings(typed: PaymentSettings): PaymentSettings {
+  const { account } = typed.bankTransfer
+  const bankTransfer = { ...typed.bankTransfer, ...(account && { account: normalizeAccount(account) }) }
+  const settings = { ...typed, bankTransfer }
+  requireValid([...findErrors(settings)])
+  return settings
+}

@@ -1,0 +1,31 @@
+import { settingEndpoints } from '../../../core/routes/setting-endpoints.ts'
+import { editPages } from '../../../core/ui/forms/editor.ts'
+import { section } from '../../../core/ui/forms/fields.ts'
+import { backorderDaysMax, backorderSchema, backorderSetting } from '../backorders.ts'
+
+/** The endpoints that read and replace the backorder settings. */
+export const backorderRoutes = settingEndpoints('/api/admin/backorders', backorderSetting, {
+  get: { permission: 'settings:read', summary: 'Get the backorder settings' },
+  put: { permission: 'settings:write', summary: 'Replace the backorder settings' },
+  name: 'BackorderSettings',
+  fields: backorderSchema.shape,
+})
+
+/** The admin page of the backorder settings. */
+export const backorderPages = editPages({
+  route: { path: '/admin/backorders', read: 'settings:read', write: 'settings:write' },
+  noun: 'backorder settings',
+  load: ({ shop }) => shop.node.settings.read(backorderSetting),
+  inputs: (input) => ({
+    shipsWithinDays: input.integer('Expected to ship within (days)', 1, backorderDaysMax, {
+      hint: 'The product page and the product feed show the date. Google requires one.',
+    }),
+  }),
+  save: (values, { shop, revision }) => shop.node.settings.write(backorderSetting, values, revision),
+  layout: (fields) =>
+    section(
+      'Backorders',
+      Object.values(fields),
+      'A variant with “Sell when out of stock” is on backorder once its stock is gone.',
+    ),
+})

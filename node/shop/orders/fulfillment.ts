@@ -1,0 +1,52 @@
+/** What goes into an order's parcel, and what must wait for stock. */
+
+import { countBackordered } from '../stock/stock.ts'
+import { hasHold } from './holds.ts'
+import { isOpenStatus, isUnpaid, listShippedLines } from './ledger.ts'
+import type { OrderRecord } from './order.ts'
+import type { OrderRows } from './orders-table.ts'
+
+type Line = OrderRecord['lines'][number]
+
+/** Returns a line with the units that its stock lacks now. Call it before the order takes them. */
+export function withBackorder({ availability }: OrderRows, { backordered: _before, ...line }: Line): Line {
+  if (line.requiresShipping === false) return line
+  const backordered = countBackordered(availability.getBackorderThreshold(line.variant), line.quantity)
+  return backordered === 0 ? line : { ...line, backordered }
+}
+
+/** Returns a new order's lines with what needs no parcel and what is on backorder. Later changes of the catalog don't affect it. */
+export function planFulfillment(
+  tables: OrderRows,
+  plain: readonly Line[],
+): Pick<OrderRecord, 'lines' | 'requiresShipping'> {
+  const lines = plain.map((line): Line =>
+    tables.pricing.requiresShipping(line.variant)
+      ? withBackorder(tables, line)
+      : { ...line, requiresShipping: false },
+  )
+  return lines.every((line) => line.requiresShipping === false)
+    ? { lines, requiresShipping: false }
+    : { lines }
+}
+
+/** Returns the lines with the units that go or went into the parcel. */
+export function listParcelLines(order: OrderRecord): Line[] {
+  return listShippedLines(order).filter((line) => line.requiresShipping !== false)
+}
+
+/** Returns whether an order has a parcel. One whose physical goods were all credited before shipping has none. */
+export function hasParcel(order: OrderRecord): boolean {
+  return order.lines.every((line) => line.requiresShipping !== false) || listParcelLines(order).length > 0
+}
+
+/** Returns whether an open order has nothing to ship and nothing to pay, so that nobody needs to act on it. */
+export function isReadyToComplete(order: OrderRecord): boolean {
+  return isOpenStatus(order.status) && !hasParcel(order) && !isUnpaid(order) && !hasHold(order, 'credited')
+}
+
+/** Returns whether an order that has yet to ship has units on backorder. */
+export function isBackordered(order: OrderRecord): boolean {
+  const isWaiting = (line: Line): boolean => line.backordered !== undefined
+  return isOpenStatus(order.status) && order.lines.some(isWaiting) && listParcelLines(order).some(isWaiting)
+}

@@ -1,0 +1,161 @@
+/** Items that need no parcel, and items on backorder. */
+
+import { describe, expect, test, vi } from 'vitest'
+import { dayMs } from '../../../../node/util/durations.ts'
+import type { OrderId, Sku, UserId } from '../../../../node/util/ids.ts'
+import { allowBackorders, setStock } from '../../../fixtures/checkout.ts'
+import { configure as issueInvoices } from '../../../fixtures/invoices.ts'
+import { addCourse, asAdmin, fetchFrom, guest, stockedShop, type TestNode } from '../../../fixtures/shop.ts'
+import { Shopper, ada } from '../../../fixtures/shopper.ts'
+import { AdminClient } from '../../admin-client.ts'
+import { contact, mailingShop, readMails } from '../mail/mailbox.ts'
+
+async function order(app: TestNode, ...skus: string[]): Promise<OrderId> {
+  const { token, user } = await guest(app)
+  for (const sku of skus) await fetchFrom(app, '/api/cart/items', { token, json: { sku, quantity: 1 } })
+  return (await app.node.orders.place(user as UserId, { key: 'k', hash: '*', contact })).order.id
+}
+
+const read = async (app: TestNode, path: string) =>
+  (await fetchFrom(app, `/api/admin/${path}`, { headers: asAdmin })).json
+const pay = (app: TestNode, id: OrderId) => app.node.orders.change(id, { to: 'paid', reference: 'a' })
+
+describe('what needs no shipping', () => {
+  test('is never to ship, also without rates and methods, and its payment closes the order', async () => {
+    const { app } = await stockedShop()
+    await addCourse(app)
+    await setStock(app.node, 'COURSE', 1)
+    const id = await order(app, 'COURSE')
+    expect((await read(app, 'orders?open=to-ship'))['items']).toEqual([])
+    expect((await read(app, 'orders?open=awaiting-payment'))['items']).toMatchObject([
+      { id, requiresShipping: false },
+    ])
+    expect(await pay(app, id)).toMatchObject({ status: 'shipped', payment: 'paid' })
+    expect((await app.node.orders.change(id, { to: 'shipped' })).history).toHaveLength(4)
+    const clerk = await AdminClient.at(app)
+    const { text } = await clerk.get(`/admin/orders/${id}`)
+    expect([text.includes('Completed'), /Packing slip|Tracking number/.test(text)]).toEqual([true, false])
+    const refund = {
+      to: 'refunded',
+      reference: 'b',
+      lines: [{ line: 0, quantity: 1 }],
+      restock: true,
+    } as const
+    expect((await app.node.orders.change(id, { ...refund, lines: [...refund.lines] })).status).toBe(
+      'refunded',
+    )
+    expect(app.node.stock.isSoldOut(app.node.catalog.variantsBySku('COURSE' as Sku, 1)[0]!.id)).toBe(false)
+  })
+
+  test('has a billing address, no word of shipping, and is erased once it is paid', async () => {
+    const app = await mailingShop()
+    await addCourse(app)
+    const shopper = new Shopper(app)
+    await shopper.post('/cart/items', { sku: 'COURSE', quantity: '1', key: 'a' })
+    const pages = [(await shopper.open('/checkout')).text]
+    await shopper.send('/checkout', { ...ada, step: 'update' })
+    pages.push((await shopper.send('/checkout')).text)
+    for (const text of pages) expect(text).toContain('Billing address')
+    await pay(app, /o\w{32}/.exec(shopper.path)![0] as OrderId)
+    const mails = await readMails(app)
+    expect(mails).toHaveLength(2)
+    pages.push(
+      (await shopper.open(shopper.path.replace('?new=true', ''))).text,
+      ...mails.map(({ text }) => text),
+    )
+    for (const text of pages) expect(text).not.toMatch(/Shipping address|[Ss]hipped[ .<]|ships|Delivery in/)
+    const id = await order(app, 'COURSE')
+    await fetchFrom(app, '/api/admin/erasures', { headers: asAdmin, json: { email: contact.email } })
+    expect((await app.node.orders.get(id)).order.erasure).toBe('pending')
+    await pay(app, id)
+    expect((await app.node.orders.get(id)).order.contact).toBeUndefined()
+  })
+
+  test('completes a free order at once, without spending an invoice number on it', async () => {
+    const { app } = await stockedShop()
+    await issueInvoices(app)
+    await addCourse(app, 0)
+    const id = await order(app, 'COURSE')
+    expect([
+      (await app.node.orders.get(id)).order.status,
+      app.host.stores.shop.invoices.listNumbers(id),
+    ]).toEqual(['shipped', []])
+  })
+
+  test('is not in the parcel of a mixed order, which completes if its goods are refunded', async () => {
+    const app = await mailingShop()
+    await addCourse(app)
+    const [sent, emptied] = [await order(app, 'COURSE', 'LAMP'), await order(app, 'COURSE', 'LAMP')]
+    for (const id of [sent, emptied]) expect((await pay(app, id)).status).toBe('paid')
+    await app.node.orders.change(sent, { to: 'shipped' })
+    const slip = await (await AdminClient.at(app)).get(`/admin/orders/${sent}/slip`)
+    for (const { text } of [slip, (await readMails(app)).at(-1)!])
+      expect(text.match(/Brass Lamp|Course/g)).toEqual(['Brass Lamp'])
+    await app.node.orders.change(emptied, {
+      to: 'refunded',
+      reference: 'b',
+      lines: [{ line: 1, quantity: 1 }],
+    })
+    expect((await read(app, 'orders?open=any'))['items']).toEqual([])
+    expect((await readMails(app)).filter(({ subject }) => subject.includes('on the way'))).toHaveLength(1)
+  })
+})
+
+describe('a backorder', () => {
+  test('is on the product page, in its API and in the feed, with a date that moves with the day', async () => {
+    const { app } = await stockedShop()
+    const get = async (path: string) => await fetchFrom(app, path)
+    const now = vi
+      .spyOn(app.host.parts.clusterTime, 'calendarMs')
+      .mockReturnValue(Date.parse('2027-01-01T08:00Z'))
+    await allowBackorders(app.node, 'LAMP', 1)
+    const before = await get('/api/products/lamp')
+    for (const _ of [1, 2]) expect((await get('/products/lamp')).text).not.toMatch(/backorder/i)
+    await allowBackorders(app.node, 'LAMP', 0)
+    for (const _ of [1, 2])
+      expect((await get('/products/lamp')).text).toMatch(/ships later[^<]*Jan\w* 31, 2027/)
+    expect((await get('/products/lamp')).text).toContain('schema.org/BackOrder')
+    const { json, headers } = await get('/api/products/lamp')
+    expect(json['variants']).toMatchObject([{ available: true, backordered: true }])
+    expect(headers.get('etag')).not.toBe(before.headers.get('etag'))
+    expect((await get('/feeds/google.xml')).text).toContain(
+      'backorder</g:availability><g:availability_date>2027-01-31T12:00:00Z<',
+    )
+    now.mockReturnValue(Date.parse('2027-01-01T08:00Z') + dayMs)
+    expect((await get('/products/lamp')).text).toMatch(/Feb\w* 1, 2027/)
+    now.mockRestore()
+  })
+
+  test.each([
+    [0, 'all', 8],
+    [7, 'part', 1],
+  ])(
+    'with %i in stock is said from the cart to the admin, without a delivery time',
+    async (inStock, extent, units) => {
+      const app = await mailingShop()
+      await allowBackorders(app.node, 'SHIRT-S', inStock)
+      const shopper = new Shopper(app)
+      const pages = [
+        await shopper.post('/cart/items', { sku: 'SHIRT-S', quantity: '8', key: 'a' }),
+        await shopper.open('/checkout'),
+      ]
+      expect((await shopper.open('/api/cart')).json).toMatchObject({
+        items: [{ backorder: extent }],
+        shipping: { deliveryDays: null },
+      })
+      await shopper.open('/checkout')
+      await shopper.send('/checkout', { ...ada, step: 'update' })
+      pages.push(await shopper.send('/checkout'))
+      for (const { text } of [...pages, ...(await readMails(app))])
+        expect([text.includes('ships later'), text.includes('Delivery in')]).toEqual([true, false])
+      const id = /o\w{32}/.exec(shopper.path)![0]
+      expect(await read(app, `orders/${id}`)).toMatchObject({
+        lines: [{ backordered: units }],
+        shipping: { deliveryDays: null },
+      })
+      expect((await (await AdminClient.at(app)).get(`/admin/orders/${id}`)).text).toContain(
+        `${units} on backorder`,
+      )
+    },
+  )
+})

@@ -1,0 +1,101 @@
+/** Orders at Stripe that could not go on: amounts that it refuses, and shoppers who leave its page. */
+
+import { expect, test } from 'vitest'
+import type { OrderId } from '../../../../node/util/ids.ts'
+import { putCode, setStock } from '../../../fixtures/checkout.ts'
+import { asAdmin, fetchFrom, guest, stockedShop, type TestNode } from '../../../fixtures/shop.ts'
+import { Shopper, ada } from '../../../fixtures/shopper.ts'
+import { StripeConnection } from '../../../fixtures/stripe/connection.ts'
+
+async function openShop(): Promise<TestNode> {
+  const { gateway } = new StripeConnection()
+  await gateway.load()
+  const { app } = await stockedShop({ stripe: gateway })
+  await putCode(app.node, 'MOST', { value: { type: 'amount', amount: 12_969 } })
+  await putCode(app.node, 'ONCE', { isOncePerCustomer: true })
+  return app
+}
+
+async function enableTransfer(app: TestNode, enabled = true): Promise<void> {
+  const json = { bankTransfer: { enabled, instructions: 'Transit 12345' } }
+  await fetchFrom(app, '/api/admin/payment-methods', { method: 'PUT', headers: asAdmin, json })
+}
+
+async function applyCode(shopper: Shopper, code: string): Promise<string> {
+  await shopper.post('/cart/items', { sku: 'LAMP', quantity: '1', key: crypto.randomUUID() })
+  await shopper.open('/checkout')
+  return (await shopper.send('/checkout', { ...ada, code, step: 'apply' })).text
+}
+
+async function leaveStripe(shopper: Shopper): Promise<OrderId> {
+  await applyCode(shopper, 'ONCE')
+  await shopper.send('/checkout')
+  return /o\w{32}/.exec(shopper.path)![0] as OrderId
+}
+
+test('the checkout says that no method takes 30 cents, and offers the one that does', async () => {
+  const app = await openShop()
+  const shopper = new Shopper(app)
+  expect(await applyCode(shopper, 'MOST')).toContain('A total of $0.30 can’t be paid online')
+  expect((await shopper.send('/checkout')).status).toBe(409)
+  expect((await app.node.orders.list({ limit: 1 })).items).toEqual([])
+  await enableTransfer(app)
+  expect((await shopper.send('/checkout', { step: 'update' })).text).not.toContain('value="online"')
+  expect((await shopper.send('/checkout')).text).toContain('Transit 12345')
+  expect(shopper.text).not.toContain('Pay online instead')
+})
+
+test.each(['*', 'quoted'])(
+  'the API refuses such an order with the hash %s, but not a retry',
+  async (kind) => {
+    const app = await openShop()
+    const { token } = await guest(app)
+    await fetchFrom(app, '/api/cart/items', { token, json: { sku: 'LAMP', quantity: 1 } })
+    const { json: quote } = await fetchFrom(app, '/api/cart/quote', { token, json: { discountCode: 'MOST' } })
+    expect(quote).toMatchObject({ paymentMethods: [], isPayable: false })
+    const json = { hash: kind === '*' ? kind : quote['hash'], discountCode: 'MOST' }
+    const order = async () =>
+      (await fetchFrom(app, '/api/orders', { token, headers: { 'idempotency-key': 'k' }, json })).json
+    expect(await order()).toMatchObject({ status: 400, errors: [{ path: 'paymentMethod' }] })
+    await enableTransfer(app)
+    expect(await order()).toMatchObject({ number: 'S-000001', paymentMethod: 'bank-transfer' })
+    await enableTransfer(app, false)
+    await fetchFrom(app, '/api/cart/items', { token, json: { sku: 'LAMP', quantity: 1 } })
+    expect(await order()).toMatchObject({ number: 'S-000001' })
+  },
+)
+
+test('the cart and the checkout offer an unpaid order, and canceling it frees its code and stock', async () => {
+  const app = await openShop()
+  await setStock(app.node, 'LAMP', 1)
+  const shopper = new Shopper(app)
+  const id = await leaveStripe(shopper)
+  const offer = new RegExp(`S-000001[^]*href="/orders/${id}/pay"[^]*formaction="/orders/${id}/cancel`)
+  expect((await shopper.open('/cart')).text).toMatch(offer)
+  expect(await applyCode(shopper, 'ONCE')).toMatch(offer)
+  expect(shopper.text).toContain('It reserves items')
+  await shopper.post(`/orders/${id}/cancel?from=checkout`, {})
+  expect([shopper.path, shopper.text.includes('S-000001')]).toEqual(['/checkout', false])
+  await shopper.send('/checkout', { ...ada, code: 'ONCE', step: 'apply' })
+  expect((await shopper.send('/checkout')).text).toContain('S-000002')
+})
+
+test('the offer does not cancel an order that was paid since', async () => {
+  const app = await openShop()
+  const shopper = new Shopper(app)
+  const id = await leaveStripe(shopper)
+  await app.node.orders.change(id, { to: 'paid', reference: 'a' })
+  await shopper.post(`/orders/${id}/cancel?from=cart`, {})
+  expect((await app.node.orders.get(id)).order.status).toBe('paid')
+  expect((await shopper.open('/cart')).text).not.toContain('S-000001')
+})
+
+test('somebody who only types the e-mail address learns nothing of the order', async () => {
+  const app = await openShop()
+  const id = await leaveStripe(new Shopper(app))
+  const stranger = new Shopper(app)
+  const pages = [await applyCode(stranger, 'ONCE'), (await stranger.send('/checkout')).text]
+  pages.push((await stranger.open('/cart')).text)
+  expect(stranger.text).toContain('S-000002')
+  for (const text of pages) expect(text).not.toMatch(new RegExp(`S-000001|${id}`))
+})

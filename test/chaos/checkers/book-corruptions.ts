@@ -136,7 +136,7 @@ export const bookCorruptions: CorruptionCase[] = [
     what: 'an invoice is replaced, but not withdrawn',
     guarantee: 'P20',
     words: /the withdrawn INV-000001 is of/,
-    corrupt: corruptDocument(1, { replaces: 'INV-000001' }),
+    corrupt: corruptDocument(0, { replaces: 'INV-000001' }),
   },
   {
     what: 'a refund has no credit note',

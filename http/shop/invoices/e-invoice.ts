@@ -67,13 +67,14 @@ function listItems(source: Source, { rate, net, tax }: TaxLine): Item[] {
   const nets = allocate(isItemized ? net : toNet(sum(amounts)), amounts)
   const items: Item[] = named.map((item, index) => ({ ...item, net: nets[index]! }))
   const rest = net - sum(nets)
-  if (rest === 0) return items
+  // A cent of tax without a net amount still needs a line (BR-S-01).
+  if (rest === 0 && (items.length > 0 || tax === 0)) return items
   const labels = [
     ...(fee === undefined ? [] : [i18n.t('sheet.fee')]),
     ...(fee !== undefined && adjustment === 0 ? [] : [formatAdjustmentLabel(i18n, rest)]),
   ]
   // A price can't be negative (BR-27), but a quantity can.
-  return [...items, { ...single, name: labels.join(', '), quantity: Math.sign(rest), net: rest }]
+  return [...items, { ...single, name: labels.join(', '), quantity: rest < 0 ? -1 : 1, net: rest }]
 }
 
 /** Returns a rate's category from UNTDID 5305. `O` is never used, because it forbids the VAT IDs (BR-O-02). */
@@ -223,7 +224,7 @@ export function toEInvoice(i18n: I18n, invoice: Invoice, sheet: Sheet, digits: n
     discount: 0,
   }
   const items = found.length > 0 ? found : [empty]
-  const taxes = invoice.taxes.filter((line) => line.tax !== 0 || items.some(({ rate }) => rate === line.rate))
+  const taxes = invoice.taxes.filter((line) => items.some(({ rate }) => rate === line.rate))
   const preceding = {
     'cbc:ID': corrects ?? replaces,
     'cbc:IssueDate': corrects && toDay(invoice.invoicedAt, timeZone),

@@ -74,6 +74,7 @@ const sale = fc.record({
   isPaid: fc.constantFrom(true, true, true, false),
   isGift: fc.boolean(),
   isReissued: fc.constantFrom(false, false, false, true),
+  isExplainedLater: fc.constantFrom(false, false, true),
   credits: fc.array(credit, { maxLength: 5 }),
 })
 type Sale = typeof sale extends fc.Arbitrary<infer Value> ? Value : never
@@ -116,8 +117,13 @@ function issue({ pricesIncludeTax, tax, shipping, goods, ...choices }: Sale): In
   voter.place({ lines, terms, tags: [tag('w.1')], contact: buyerContact })
   if (choices.isPaid) voter.run({ kind: 'order.transition', order, to: 'paid', reference: 'payment' })
   voter.run({ kind: 'order.transition', order, to: 'shipped' })
+  const explained = [
+    { amount: 2 * goods[0]![0] },
+    { lines: [{ line: 0, quantity: 1 }], alreadyCredited: true },
+  ]
+  const credits = [...(choices.isExplainedLater ? explained : []), ...choices.credits]
   // A credit that the order does not allow is refused, and leaves no document.
-  for (const [index, change] of choices.credits.entries())
+  for (const [index, change] of credits.entries())
     voter.run({ kind: 'order.transition', order, to: 'credited', reference: String(index), ...change })
   if (choices.isReissued) voter.run({ kind: 'order.reissue-invoice', order, invoice: 'INV-000001' })
   return voter.shop.invoices.page({ oldest: true, limit: 200 }).items.map((invoice) => ({

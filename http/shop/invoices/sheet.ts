@@ -1,7 +1,7 @@
 /** What an invoice or credit note says, as plain texts. Its HTML and its PDF are both rendered from this, so they can't disagree. */
 
 import type { Invoice, InvoiceHead } from '../../../node/shop/invoices/invoice.ts'
-import { sum } from '../../../node/shop/quotes/rounding.ts'
+import { listNamedTaxes } from '../../../node/shop/quotes/totals.ts'
 import type { I18n } from '../../core/ui/i18n/messages.ts'
 import { addressLines } from '../addresses/address.ts'
 import { countryName } from '../addresses/countries.ts'
@@ -111,18 +111,8 @@ function toGoods({ i18n, money, lines, isTaxed }: Source): Sheet['goods'] {
   return { heads: heads.map((name) => i18n.t(`sheet.${name}`)), rows }
 }
 
-/** Sums the taxes by name and rate, so GST is one row although it is part of several rates. An unnamed tax has the name ''. */
-function listNamedTaxes({ taxes }: Source): { name: string; rate: string; net: number; tax: number }[] {
-  const parts = taxes.flatMap(({ rate, net, tax, parts: named = [{ name: '', rate, tax }] }) =>
-    named.map((part) => ({ ...part, net })),
-  )
-  return [...Map.groupBy(parts, ({ name, rate }) => `${rate} ${name}`).values()]
-    .map((same) => ({
-      ...same[0]!,
-      net: sum(same.map(({ net }) => net)),
-      tax: sum(same.map(({ tax }) => tax)),
-    }))
-    .filter(({ net, tax }) => net !== 0 || tax !== 0)
+function listTaxes({ taxes }: Source) {
+  return listNamedTaxes(taxes).filter(({ net, tax }) => net !== 0 || tax !== 0)
 }
 
 /** Returns the label of what a credit note gives beyond its lines and shipping, or deducts from them. */
@@ -150,7 +140,7 @@ function listSums(source: Source): SheetRow[] {
   const { i18n, money, fee, adjustment } = source
   const row = (label: string, amount: number): SheetRow => ({ label, value: money(amount) })
   const { subtotal, discount } = sumLines(source)
-  const added = source.pricesIncludeTax ? [] : listNamedTaxes(source).filter(({ tax }) => tax !== 0)
+  const added = source.pricesIncludeTax ? [] : listTaxes(source).filter(({ tax }) => tax !== 0)
   const steps = compact([
     discount !== 0 && row(formatDiscountLabel(i18n, source), -discount),
     toShippingRow(source),
@@ -173,7 +163,7 @@ function toTaxes(source: Source): Sheet['taxes'] {
   return {
     caption: i18n.t(pricesIncludeTax ? 'sheet.taxIncluded' : 'sheet.taxAdded'),
     heads: heads.map((name) => i18n.t(`sheet.${name}`)),
-    rows: (isTaxed ? listNamedTaxes(source) : []).map(({ name, rate, net, tax }) =>
+    rows: (isTaxed ? listTaxes(source) : []).map(({ name, rate, net, tax }) =>
       compact([`${name} ${i18n.percent(rate)}`.trim(), money(net), money(tax), hasGross && money(net + tax)]),
     ),
   }

@@ -21,7 +21,7 @@ function toHeaderText(text: string): string {
   return text.replaceAll(/[\p{Cc}\p{Zl}\p{Zp}]+/gu, ' ').trim()
 }
 
-function attachImages(block: Block): InlineAttachment[] {
+function attachImages(block: Block): Attachment[] {
   if (block.kind === 'panel') return block.blocks.flatMap(attachImages)
   if (block.kind !== 'image') return []
   const { name, png } = block

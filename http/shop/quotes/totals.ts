@@ -19,14 +19,16 @@ export function listTotals(
 ): { before: Amount[]; included: Amount[] } {
   const { pricesIncludeTax, discountCode, shippingMethod } = quote
   const money = (amount: number): string => i18n.money(amount, currency)
-  const taxes = listNamedTaxes(quote.taxes).map(({ name, rate, tax }) => {
-    const key = pricesIncludeTax ? 'taxIncluded' : 'tax'
-    const label = i18n.t(name === null ? `totals.${key}` : `totals.${key}Named`, {
-      name: name ?? '',
-      rate: i18n.percent(rate),
+  const taxes = listNamedTaxes(quote.taxes)
+    .filter(({ rate }) => rate !== '0')
+    .map(({ name, rate, tax }) => {
+      const key = pricesIncludeTax ? 'taxIncluded' : 'tax'
+      const label = i18n.t(name === '' ? `totals.${key}` : `totals.${key}Named`, {
+        name,
+        rate: i18n.percent(rate),
+      })
+      return { label, value: money(tax) }
     })
-    return { label, value: money(tax) }
-  })
   const added: Amount[] = []
   if (discountCode !== null) {
     const withoutAmount = shippingMethod?.price === 0 ? 'totals.freeShipping' : 'totals.noEffect'

@@ -33,8 +33,12 @@ export const placeOrder = command('order.place', {
   result: placeResult,
   apply(rows: OrderRows, { intent }, position) {
     const outcome = applyOrderPlace(rows, intent, position)
-    // A free order without a parcel is complete at once.
-    if (outcome.result.ok && outcome.result.value.requiresShipping === false)
+    // A free order without a parcel is complete at once, unless it takes what can run out: it must stay within the limits.
+    if (
+      outcome.result.ok &&
+      outcome.result.value.requiresShipping === false &&
+      !rows.unpaid.hasItems(position.index)
+    )
       completeIfReady(rows, rows.orders.get(intent.id)!, position)
     return outcome
   },

@@ -40,6 +40,16 @@ export function hasParcel(order: OrderRecord): boolean {
   return order.lines.every((line) => line.requiresShipping !== false) || listParcelLines(order).length > 0
 }
 
+/** Returns whether the customer collects an order. It is then `shipped` once it is ready for pickup. */
+export function isPickup({ quote }: OrderRecord): boolean {
+  return quote?.shippingMethod?.pickup !== undefined
+}
+
+/** Returns whether an order has a parcel that goes to its address. */
+export function isDelivered(order: OrderRecord): boolean {
+  return hasParcel(order) && !isPickup(order)
+}
+
 /** Returns whether an open order has nothing to ship and nothing to pay, so that nobody needs to act on it. */
 export function isReadyToComplete(order: OrderRecord): boolean {
   return isOpenStatus(order.status) && !hasParcel(order) && !isUnpaid(order) && !hasHold(order, 'credited')

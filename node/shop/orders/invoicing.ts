@@ -6,6 +6,7 @@ import type { Invoice, InvoiceDraft } from '../invoices/invoice.ts'
 import { computeCredit, computeRemainder, requestAll, type Credit } from '../quotes/credits.ts'
 import { sum } from '../quotes/rounding.ts'
 import type { Seller } from '../quotes/seller.ts'
+import { isDelivered } from './fulfillment.ts'
 import { getAmountDue, getLedger, getQuote, isUnpaid, listCredits } from './ledger.ts'
 import type { OrderRecord } from './order.ts'
 import type { OrderRows } from './orders-table.ts'
@@ -40,12 +41,13 @@ function toAmounts(order: OrderRecord, part: Credit): Amounts {
 
 /** Returns the order's contact as a buyer. After an erasure, a credit note takes over what its invoice retains. */
 export function toBuyer(
-  { contact, requiresShipping }: OrderRecord,
+  order: OrderRecord,
   invoice: Invoice | null,
 ): Pick<InvoiceDraft, 'buyer' | 'email' | 'erasure'> {
+  const { contact } = order
   if (contact === undefined) return { buyer: invoice?.buyer ?? null, email: null, erasure: 'retained' }
   const { email = null, phone: _phone, company, vatId, billingAddress, ...address } = contact
-  const recipient = billingAddress === undefined || requiresShipping === false ? undefined : address
+  const recipient = billingAddress !== undefined && isDelivered(order) ? address : undefined
   return { buyer: { ...(billingAddress ?? address), ...omitUndefined({ company, vatId, recipient }) }, email }
 }
 

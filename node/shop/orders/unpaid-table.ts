@@ -33,6 +33,12 @@ export class UnpaidTable {
     return this.#connection.one<{ client: string }>(sql, order)?.client ?? null
   }
 
+  /** Returns whether the order with a log index takes anything. */
+  hasItems(index: LogIndex): boolean {
+    const sql = `SELECT 1 FROM unpaid_orders WHERE log_index = ? AND json != '[]'`
+    return this.#connection.one(sql, index) !== undefined
+  }
+
   /** Records what the order with a log index takes. */
   put(index: LogIndex, client: string, items: readonly UnpaidItem[]): void {
     const sql = 'INSERT INTO unpaid_orders (log_index, client, json) VALUES (?, ?, ?)'

@@ -144,14 +144,16 @@ export function allocateTaxes({ lines, shipping, taxes }: Totals): { lines: numb
   return { lines: shares.slice(0, lines.length), shipping: sum(shares.slice(lines.length)) }
 }
 
-type NamedTax = { name: string | null; rate: string; tax: number }
+type NamedTax = { name: string; rate: string; net: number; tax: number }
 
-/** Returns each tax as shoppers see it: named ones summed over all rates, and the others by their rate. Rates of 0 are left out. */
+/** Sums the taxes by name and rate, so GST is one entry although it is part of several rates. An unnamed tax has the name ''. */
 export function listNamedTaxes(taxes: readonly TaxLine[]): NamedTax[] {
-  const parts = taxes.flatMap<NamedTax>(({ rate, tax, parts: named }) => named ?? { name: null, rate, tax })
-  const charged = parts.filter(({ rate }) => rate !== '0')
-  return Array.from(Map.groupBy(charged, ({ name, rate }) => `${rate} ${name}`).values(), (same) => ({
+  const parts = taxes.flatMap(({ rate, net, tax, parts: named = [{ name: '', rate, tax }] }) =>
+    named.map((part) => ({ ...part, net })),
+  )
+  return Array.from(Map.groupBy(parts, ({ name, rate }) => `${rate} ${name}`).values(), (same) => ({
     ...same[0]!,
+    net: sum(same.map(({ net }) => net)),
     tax: sum(same.map(({ tax }) => tax)),
   }))
 }

@@ -1,5 +1,6 @@
 /** Places the texts of a document on pages. Lengths are in points. */
 
+import { zlibSync } from 'fflate'
 import drawSvg from 'svg-to-pdfkit'
 import { sum } from '../../../../node/shop/quotes/rounding.ts'
 import { toQrPath, type Party, type Sheet, type SheetRow } from '../sheet.ts'
@@ -118,8 +119,8 @@ function drawLogo(pdf: PDFKit.PDFDocument, logo: PdfLogo): void {
   }
   const { width, height, bytes } = logo
   const format = { Type: 'XObject', Subtype: 'Image', ColorSpace: 'DeviceRGB', BitsPerComponent: 8 }
-  const obj = pdf.ref({ ...format, Width: width, Height: height })
-  obj.end(bytes)
+  const obj = pdf.ref({ ...format, Width: width, Height: height, Filter: 'FlateDecode' })
+  obj.end(zlibSync(bytes))
   // PDFKit takes an image that is already embedded, and reads pixels in no other way.
   const image = { obj, label: 'Logo', width, height } as unknown as Buffer
   pdf.image(image, margin, margin, { fit: [logoBox.width, logoBox.height] })

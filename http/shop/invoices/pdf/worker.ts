@@ -4,17 +4,12 @@ import { on } from 'node:events'
 import { constants, getPriority, setPriority } from 'node:os'
 import { buffer } from 'node:stream/consumers'
 import { parentPort } from 'node:worker_threads'
-import zlib from 'node:zlib'
-import { zlibSync } from 'fflate'
 import PDFDocument from 'pdfkit'
 import { assert } from '../../../../node/util/errors.ts'
 import { attachEInvoice } from './factur-x.ts'
 import { drawSheet } from './layout.ts'
 import type { PdfRequest } from './thread.ts'
 import { fonts } from './typesetter.ts'
-
-// The output of zlib depends on the build of Node.js, and PDFKit has no option for another compressor. This thread has its own copy.
-Object.assign(zlib, { deflateSync: (bytes: Uint8Array) => Buffer.from(zlibSync(bytes)) })
 
 // Orders come first. Only Linux has per-thread priorities.
 if (process.platform === 'linux')
@@ -31,6 +26,8 @@ async function render(request: PdfRequest): Promise<Uint8Array> {
     margin: 0,
     lang: locale,
     font: fonts.regular,
+    // The output of zlib depends on the build of Node.js.
+    compress: false,
     bufferPages: true,
     displayTitle: true,
     info: { Title: sheet.title, Author: sheet.seller.label, Creator: 'Souk', CreationDate: issuedAt },

@@ -2,7 +2,12 @@
 
 import { randomUUID } from 'node:crypto'
 import { html, raw } from 'hono/html'
-import { hasParcel, isBackordered, listParcelLines } from '../../../../node/shop/orders/fulfillment.ts'
+import {
+  hasParcel,
+  isBackordered,
+  isPickup,
+  listParcelLines,
+} from '../../../../node/shop/orders/fulfillment.ts'
 import {
   countReturned,
   getAmountDue,
@@ -102,7 +107,8 @@ function nameStatus(shop: AppContext, order: OrderRecord): string {
   const isReturned =
     status === 'shipped' && countReturned(order).every((units, line) => units === lines[line]?.quantity)
   if (isReturned) return 'Returned'
-  return status === 'shipped' && !hasParcel(order) ? 'Completed' : statusLabels[status]
+  if (status === 'shipped' && !hasParcel(order)) return 'Completed'
+  return status === 'shipped' && isPickup(order) ? 'Ready for pickup' : statusLabels[status]
 }
 
 /** Renders an order's status badge, plus badges for its holds, for a payment that is not simply whole or is due on delivery, and for a pending erasure. */

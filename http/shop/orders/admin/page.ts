@@ -1,6 +1,6 @@
 import { html } from 'hono/html'
 import { z } from 'zod'
-import { hasParcel } from '../../../../node/shop/orders/fulfillment.ts'
+import { hasParcel, isPickup } from '../../../../node/shop/orders/fulfillment.ts'
 import { isInReview } from '../../../../node/shop/orders/holds.ts'
 import { countReturned, getDeadline, getQuote, isOpenStatus } from '../../../../node/shop/orders/ledger.ts'
 import { orderStepSchema, referenceLengthMax, type OrderRecord } from '../../../../node/shop/orders/order.ts'
@@ -112,22 +112,25 @@ function shipForm(shop: AppContext, order: OrderRecord, typed: FormValues): Html
   if (!isOpenStatus(order.status) && status !== 'shipped') return ''
   const isFirst = status !== 'shipped'
   if (!hasParcel(order)) return isFirst ? completionForm(shop, order) : ''
+  if (isPickup(order) && !isFirst) return ''
   const isEarly = isFirst && shop.node.payments.isAwaited(order)
   const isHeld = isFirst && order.holds !== undefined && !isInReview(order)
-  const action = isInReview(order) ? 'Record shipment' : isEarly ? 'Ship without payment' : 'Ship'
+  const verb = isPickup(order) ? 'Ready for pickup' : 'Ship'
+  const action = isInReview(order) ? 'Record shipment' : isEarly ? `${verb} without payment` : verb
   const { carrier, tracking } = typed['status'] === 'shipped' ? typed : { ...shipment }
   const method = order.quote?.shippingMethod?.name
   const collect = isFirst ? getAmountToCollect(order) : 0
-  const fields = html`${carrierField(carrier)}
+  const parcel = html`${carrierField(carrier)}
     <label
       >Tracking number <input name="tracking" value="${tracking ?? ''}" maxlength="100" autocomplete="off"
-    /></label>
+    /></label>`
+  const fields = html`${isPickup(order) ? '' : parcel}
     ${isHeld ? html`<label><input type="checkbox" name="ignoreHolds" value="true" required /> Ship although it is on hold</label>` : ''}
     <button ${isReadyToShip(shop, order) ? '' : html`class="secondary"`}>
       ${isFirst ? action : 'Save'}
     </button>`
   return html`<section class="box ${isFirst ? 'needs-write' : ''}">
-    <h2>${isFirst ? 'Ship order' : 'Shipment'}</h2>
+    <h2>${isPickup(order) ? 'Pickup' : isFirst ? 'Ship order' : 'Shipment'}</h2>
     ${method === undefined ? '' : html`<p>Shipping method: <strong>${method}</strong></p>`}
     ${collect === 0 ? '' : html`<p>Collect on delivery: <strong>${shop.i18n.money(collect, order.currency)}</strong></p>`}
     ${isEarly || getDeadline(order) !== null ? html`<p>This order has not been paid${order.payment === undefined ? '' : ' in full'}.</p>` : ''}

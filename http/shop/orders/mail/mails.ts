@@ -2,7 +2,12 @@
 
 import { orderDetailFields } from '../../../../crdt/order-details.ts'
 import type { ShopEvent } from '../../../../node/api.ts'
-import { hasParcel, isBackordered, listParcelLines } from '../../../../node/shop/orders/fulfillment.ts'
+import {
+  hasParcel,
+  isBackordered,
+  isPickup,
+  listParcelLines,
+} from '../../../../node/shop/orders/fulfillment.ts'
 import { hasHold } from '../../../../node/shop/orders/holds.ts'
 import { getLedger, isAborted } from '../../../../node/shop/orders/ledger.ts'
 import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
@@ -40,7 +45,7 @@ const placed: Compose = (shop, order, number) => {
     subject: i18n.t('mail.placed.subject', { number }),
     title: i18n.t('mail.placed.title'),
     intro: i18n.t(
-      `mail.placed.${node.payments.isAwaited(order) ? 'unpaid' : hasParcel(order) ? 'text' : 'noParcel'}`,
+      `mail.placed.${node.payments.isAwaited(order) ? 'unpaid' : hasParcel(order) ? (isPickup(order) ? 'pickup' : 'text') : 'noParcel'}`,
       { number },
     ),
     blocks: [
@@ -63,7 +68,9 @@ const paid: Compose = (shop, order, number) => {
   if (entry?.status !== 'paid' || amount === 0) return null
   const { balance } = getLedger(order)
   const remarks = [
-    status === 'paid' && hasParcel(order) ? i18n.t('mail.paid.next') : '',
+    status === 'paid' && hasParcel(order)
+      ? i18n.t(isPickup(order) ? 'mail.paid.nextPickup' : 'mail.paid.next')
+      : '',
     isBackordered(order) ? i18n.t('backorder.order') : '',
     status === 'cancelled' || status === 'refunded' ? i18n.t('mail.paid.late') : '',
     balance > 0 ? i18n.t('mail.paid.rest', { amount: i18n.money(balance, currency) }) : '',
@@ -94,8 +101,21 @@ function shipment(shop: AppContext, order: OrderRecord): Block[] {
   ]
 }
 
-const shipped: Compose = (shop, order, number) =>
-  hasParcel(order) ? { ...opening(shop.i18n, 'shipped', { number }), blocks: shipment(shop, order) } : null
+const shipped: Compose = (shop, order, number) => {
+  const { i18n } = shop
+  const pickup = order.quote?.shippingMethod?.pickup
+  if (!hasParcel(order)) return null
+  if (pickup === undefined) return { ...opening(i18n, 'shipped', { number }), blocks: shipment(shop, order) }
+  return {
+    ...opening(i18n, 'ready', { number }),
+    blocks: [
+      ...paragraph(pickup.instructions),
+      ...orderLink(shop, order, 'button'),
+      ...howToPay(shop, order),
+      ...section(i18n.t('mail.ready.items'), quantities(listParcelLines(order))),
+    ],
+  }
+}
 
 const trackingChanged: Compose = (shop, order, number) => {
   const { history, shipment: { tracking } = {} } = order

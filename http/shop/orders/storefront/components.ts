@@ -1,7 +1,7 @@
 /** Storefront components that display an order. */
 
 import { html } from 'hono/html'
-import { hasParcel, isBackordered } from '../../../../node/shop/orders/fulfillment.ts'
+import { hasParcel, isBackordered, isPickup } from '../../../../node/shop/orders/fulfillment.ts'
 import { isInReview } from '../../../../node/shop/orders/holds.ts'
 import {
   countReturned,
@@ -23,16 +23,20 @@ import { totalsHtml } from '../../quotes/totals.ts'
 import { trackingUrl } from '../carriers.ts'
 import { deliveryText, discountRefusalText, shortageText, unpaidLimitText } from './explanations.ts'
 
+function nameShipped(order: OrderRecord) {
+  return hasParcel(order) ? (isPickup(order) ? 'ready' : 'shipped') : 'completed'
+}
+
 function nameEntry(order: OrderRecord, { status, by }: HistoryEntry) {
-  if (status === 'shipped' && !hasParcel(order)) return 'completed'
+  if (status === 'shipped') return nameShipped(order)
   if (status === 'cancelled' && by === 'system') return 'expired'
   return status === 'refund-failed' && by === 'admin' ? 'refund-withdrawn' : status
 }
 
 /** Renders an order's status as a badge. */
 export function statusBadge(i18n: I18n, order: OrderRecord): Html {
-  const isCompleted = order.status === 'shipped' && !hasParcel(order)
-  const label = i18n.t(`order.${isExpired(order) ? 'expired' : isCompleted ? 'completed' : order.status}`)
+  const name = order.status === 'shipped' ? nameShipped(order) : order.status
+  const label = i18n.t(`order.${isExpired(order) ? 'expired' : name}`)
   return html`<span class="badge ${order.status}">${label}</span>`
 }
 
@@ -158,10 +162,11 @@ export function orderHistory(i18n: I18n, order: OrderRecord): Html {
 }
 
 /** Returns the shipping address and the billing address with their titles, as far as the order has and needs them. */
-export function listAddresses(i18n: I18n, { contact = {}, requiresShipping }: OrderRecord) {
+export function listAddresses(i18n: I18n, order: OrderRecord) {
+  const { contact = {}, requiresShipping } = order
   const shipping = { title: i18n.t('order.for'), lines: recipientLines(i18n, contact) }
   const billing = () => ({ title: i18n.t('billing.address'), lines: buyerLines(i18n, contact) })
-  if (requiresShipping === false) return [billing()]
+  if (requiresShipping === false || isPickup(order)) return [billing()]
   return hasBuyerDetails(contact) ? [shipping, billing()] : [shipping]
 }
 

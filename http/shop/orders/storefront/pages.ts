@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto'
 import { html, raw } from 'hono/html'
 import { z } from 'zod'
 import { quantityMax } from '../../../../node/shop/carts/cart.ts'
-import { hasParcel } from '../../../../node/shop/orders/fulfillment.ts'
+import { hasParcel, isPickup } from '../../../../node/shop/orders/fulfillment.ts'
 import { isInReview } from '../../../../node/shop/orders/holds.ts'
 import { getDeadline } from '../../../../node/shop/orders/ledger.ts'
 import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
@@ -59,13 +59,11 @@ function confirmation(shop: AppContext, order: OrderRecord, viewer: Viewer, payi
   const name = contact?.name
   const isPending = status === 'pending'
   const isMailed = (contact?.email ?? '') !== '' && shop.node.mail.isConfigured()
-  const news = hasParcel(order)
+  const news = !hasParcel(order)
     ? isMailed
-      ? 'order.nextMail'
-      : 'order.nextShip'
-    : isMailed
       ? 'order.nextConfirm'
       : null
+    : (`order.${isMailed ? 'nextMail' : 'nextShip'}${isPickup(order) ? 'Pickup' : ''}` as const)
   const register = html`<a href="/register?next=/orders/${id}">${i18n.t('order.registerLink')}</a>`
   return html`<h1>${name === undefined ? i18n.t('order.thanksAll') : i18n.t('order.thanks', { name })}</h1>
     <p role="status">

@@ -1,6 +1,5 @@
 /** Documents for tests of their PDFs: random ones that the order code has issued, and the means to read a PDF. */
 
-import { inflateSync } from 'node:zlib'
 import fc from 'fast-check'
 import { vi } from 'vitest'
 import { I18n } from '../../../../http/core/ui/i18n/messages.ts'
@@ -177,5 +176,5 @@ export async function renderPdf(app: TestNode, invoice: Invoice): Promise<Buffer
 export function readAttachedXml(bytes: Uint8Array): string | undefined {
   const [, stream] =
     /\/Type \/EmbeddedFile[^]*?stream\n([^]*?)\nendstream/.exec(Buffer.from(bytes).toString('latin1')) ?? []
-  return stream === undefined ? undefined : inflateSync(Buffer.from(stream, 'latin1')).toString()
+  return stream === undefined ? undefined : Buffer.from(stream, 'latin1').toString()
 }

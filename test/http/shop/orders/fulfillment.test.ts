@@ -3,7 +3,7 @@
 import { describe, expect, test, vi } from 'vitest'
 import { dayMs } from '../../../../node/util/durations.ts'
 import type { OrderId, Sku, UserId } from '../../../../node/util/ids.ts'
-import { allowBackorders, setStock } from '../../../fixtures/checkout.ts'
+import { allowBackorders, configure, setStock, shippingRate } from '../../../fixtures/checkout.ts'
 import { configure as issueInvoices } from '../../../fixtures/invoices.ts'
 import { addCourse, asAdmin, fetchFrom, guest, stockedShop, type TestNode } from '../../../fixtures/shop.ts'
 import { Shopper, ada } from '../../../fixtures/shopper.ts'
@@ -82,6 +82,17 @@ describe('what needs no shipping', () => {
     ]).toEqual(['shipped', []])
   })
 
+  test('keeps a free order within the limits on unpaid orders if it takes tracked stock', async () => {
+    const { app } = await stockedShop()
+    await addCourse(app, 0)
+    await setStock(app.node, 'COURSE', 9)
+    const { token } = await guest(app)
+    await fetchFrom(app, '/api/cart/items', { token, json: { sku: 'COURSE', quantity: 1 } })
+    const headers = { 'idempotency-key': 'k' }
+    const { json } = await fetchFrom(app, '/api/orders', { token, headers, json: { hash: '*', contact } })
+    expect((await read(app, `orders/${String(json['id'])}`))['status']).toBe('placed')
+  })
+
   test('is not in the parcel of a mixed order, which completes if its goods are refunded', async () => {
     const app = await mailingShop()
     await addCourse(app)
@@ -158,4 +169,21 @@ describe('a backorder', () => {
       )
     },
   )
+})
+
+test('a pickup is never said to ship, and its e-mail says where it is ready', async () => {
+  const app = await mailingShop()
+  const pickup = { instructions: 'Market Street 1, from 9 to 5' }
+  await configure(app.node, { shippingRates: [shippingRate('Store', 0, { countries: ['*'], pickup })] })
+  const id = await order(app, 'LAMP')
+  await pay(app, id)
+  const page = await (await AdminClient.at(app)).get(`/admin/orders/${id}`)
+  expect([page.text.includes('Ready for pickup'), page.text.includes('Tracking number')]).toEqual([
+    true,
+    false,
+  ])
+  await app.node.orders.change(id, { to: 'shipped' })
+  const mails = await readMails(app)
+  for (const { text } of mails) expect(text).not.toMatch(/Shipping address|shipped|ships|on the way/)
+  expect(mails.at(-1)!.text).toMatch(/You can now pick up[^]*Market Street 1/)
 })

@@ -121,8 +121,8 @@ test('two named taxes are rounded separately, and one may skip the shipping', ()
   const lines = [line(1_010), line(2_000, { taxClass: 'Books' })]
   const { taxes, total } = price({ country: 'CA', region: 'MB', taxRates, shippingRates }, lines).quote
   expect(listNamedTaxes(taxes)).toEqual([
-    { ...gst, tax: 51 + 150 },
-    { name: 'RST', rate: '7', tax: 71 },
+    { ...gst, net: 4_010, tax: 51 + 150 },
+    { name: 'RST', rate: '7', net: 1_010, tax: 71 },
   ])
   expect(total).toBe(4_010 + 272)
 })

@@ -7,6 +7,7 @@ import type { OrderId } from '../../util/ids.ts'
 import { invoiceNumberLengthMax } from '../invoices/invoice.ts'
 import {
   applyCorrection,
+  completeIfReady,
   applyExpiry,
   applyHeldInvoice,
   applyInvoice,
@@ -30,7 +31,17 @@ export const placeOrder = command('order.place', {
   level: 1,
   body: placeBody,
   result: placeResult,
-  apply: (rows: OrderRows, { intent }, position) => applyOrderPlace(rows, intent, position),
+  apply(rows: OrderRows, { intent }, position) {
+    const outcome = applyOrderPlace(rows, intent, position)
+    // A free order without a parcel is complete at once, unless it takes what can run out: it must stay within the limits.
+    if (
+      outcome.result.ok &&
+      outcome.result.value.requiresShipping === false &&
+      !rows.unpaid.hasItems(position.index)
+    )
+      completeIfReady(rows, rows.orders.get(intent.id)!, position)
+    return outcome
+  },
   derive: (rows, { intent }) => findPlaceResult(rows, intent.id),
 })
 

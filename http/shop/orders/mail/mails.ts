@@ -2,8 +2,14 @@
 
 import { orderDetailFields } from '../../../../crdt/order-details.ts'
 import type { ShopEvent } from '../../../../node/api.ts'
+import {
+  hasParcel,
+  isBackordered,
+  isPickup,
+  listParcelLines,
+} from '../../../../node/shop/orders/fulfillment.ts'
 import { hasHold } from '../../../../node/shop/orders/holds.ts'
-import { getLedger, isAborted, listShippedLines } from '../../../../node/shop/orders/ledger.ts'
+import { getLedger, isAborted } from '../../../../node/shop/orders/ledger.ts'
 import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { formatEmail } from '../../../core/ui/email.ts'
@@ -18,7 +24,7 @@ import {
   type MailRule,
   opening,
 } from '../../../core/ui/mail/content.ts'
-import { addressLines } from '../../addresses/address.ts'
+import { recipientLines } from '../../addresses/billing.ts'
 import { listLegalTexts } from '../../content/mail.ts'
 import { trackingUrl } from '../carriers.ts'
 import { isLinkable } from '../order-links.ts'
@@ -38,8 +44,12 @@ const placed: Compose = (shop, order, number) => {
   return {
     subject: i18n.t('mail.placed.subject', { number }),
     title: i18n.t('mail.placed.title'),
-    intro: i18n.t(node.payments.isAwaited(order) ? 'mail.placed.unpaid' : 'mail.placed.text', { number }),
+    intro: i18n.t(
+      `mail.placed.${node.payments.isAwaited(order) ? 'unpaid' : hasParcel(order) ? (isPickup(order) ? 'pickup' : 'text') : 'noParcel'}`,
+      { number },
+    ),
     blocks: [
+      ...paragraph(isBackordered(order) ? i18n.t('backorder.order') : ''),
       ...nextSteps(shop, order),
       ...orderSummary(i18n, order),
       ...orderDetails(shop, order),
@@ -58,7 +68,10 @@ const paid: Compose = (shop, order, number) => {
   if (entry?.status !== 'paid' || amount === 0) return null
   const { balance } = getLedger(order)
   const remarks = [
-    status === 'paid' ? i18n.t('mail.paid.next') : '',
+    status === 'paid' && hasParcel(order)
+      ? i18n.t(isPickup(order) ? 'mail.paid.nextPickup' : 'mail.paid.next')
+      : '',
+    isBackordered(order) ? i18n.t('backorder.order') : '',
     status === 'cancelled' || status === 'refunded' ? i18n.t('mail.paid.late') : '',
     balance > 0 ? i18n.t('mail.paid.rest', { amount: i18n.money(balance, currency) }) : '',
   ]
@@ -74,7 +87,7 @@ function shipment(shop: AppContext, order: OrderRecord): Block[] {
   const { i18n } = shop
   const { shipment: { carrier = '', tracking = '' } = {}, contact = {} } = order
   const url = trackingUrl(order.shipment ?? {})
-  const address = paragraph(addressLines(i18n, contact).join('\n'))
+  const address = paragraph(recipientLines(i18n, contact).join('\n'))
   return [
     ...table('facts', [
       { label: i18n.t('mail.shipped.carrier'), value: carrier },
@@ -83,15 +96,26 @@ function shipment(shop: AppContext, order: OrderRecord): Block[] {
     ...(url === null ? [] : [{ kind: 'button', label: i18n.t('mail.shipped.track'), url } as const]),
     ...orderLink(shop, order, url === null ? 'button' : 'link'),
     ...howToPay(shop, order),
-    ...section(i18n.t('mail.shipped.items'), quantities(listShippedLines(order))),
+    ...section(i18n.t('mail.shipped.items'), quantities(listParcelLines(order))),
     ...section(i18n.t('order.for'), address),
   ]
 }
 
-const shipped: Compose = (shop, order, number) => ({
-  ...opening(shop.i18n, 'shipped', { number }),
-  blocks: shipment(shop, order),
-})
+const shipped: Compose = (shop, order, number) => {
+  const { i18n } = shop
+  const pickup = order.quote?.shippingMethod?.pickup
+  if (!hasParcel(order)) return null
+  if (pickup === undefined) return { ...opening(i18n, 'shipped', { number }), blocks: shipment(shop, order) }
+  return {
+    ...opening(i18n, 'ready', { number }),
+    blocks: [
+      ...paragraph(pickup.instructions),
+      ...orderLink(shop, order, 'button'),
+      ...howToPay(shop, order),
+      ...section(i18n.t('mail.ready.items'), quantities(listParcelLines(order))),
+    ],
+  }
+}
 
 const trackingChanged: Compose = (shop, order, number) => {
   const { history, shipment: { tracking } = {} } = order

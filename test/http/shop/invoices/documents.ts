@@ -1,6 +1,5 @@
 /** Documents for tests of their PDFs: random ones that the order code has issued, and the means to read a PDF. */
 
-import { inflateSync } from 'node:zlib'
 import fc from 'fast-check'
 import { vi } from 'vitest'
 import { I18n } from '../../../../http/core/ui/i18n/messages.ts'
@@ -74,6 +73,7 @@ const sale = fc.record({
   isPaid: fc.constantFrom(true, true, true, false),
   isGift: fc.boolean(),
   isReissued: fc.constantFrom(false, false, false, true),
+  isExplainedLater: fc.constantFrom(false, false, true),
   credits: fc.array(credit, { maxLength: 5 }),
 })
 type Sale = typeof sale extends fc.Arbitrary<infer Value> ? Value : never
@@ -116,8 +116,13 @@ function issue({ pricesIncludeTax, tax, shipping, goods, ...choices }: Sale): In
   voter.place({ lines, terms, tags: [tag('w.1')], contact: buyerContact })
   if (choices.isPaid) voter.run({ kind: 'order.transition', order, to: 'paid', reference: 'payment' })
   voter.run({ kind: 'order.transition', order, to: 'shipped' })
+  const explained = [
+    { amount: 2 * goods[0]![0] },
+    { lines: [{ line: 0, quantity: 1 }], alreadyCredited: true },
+  ]
+  const credits = [...(choices.isExplainedLater ? explained : []), ...choices.credits]
   // A credit that the order does not allow is refused, and leaves no document.
-  for (const [index, change] of choices.credits.entries())
+  for (const [index, change] of credits.entries())
     voter.run({ kind: 'order.transition', order, to: 'credited', reference: String(index), ...change })
   if (choices.isReissued) voter.run({ kind: 'order.reissue-invoice', order, invoice: 'INV-000001' })
   return voter.shop.invoices.page({ oldest: true, limit: 200 }).items.map((invoice) => ({
@@ -171,5 +176,5 @@ export async function renderPdf(app: TestNode, invoice: Invoice): Promise<Buffer
 export function readAttachedXml(bytes: Uint8Array): string | undefined {
   const [, stream] =
     /\/Type \/EmbeddedFile[^]*?stream\n([^]*?)\nendstream/.exec(Buffer.from(bytes).toString('latin1')) ?? []
-  return stream === undefined ? undefined : inflateSync(Buffer.from(stream, 'latin1')).toString()
+  return stream === undefined ? undefined : Buffer.from(stream, 'latin1').toString()
 }

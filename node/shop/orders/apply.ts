@@ -226,7 +226,8 @@ function baseRecord(tables: OrderRows, intent: OrderIntent) {
   }
 }
 
-function withQuotedPrices(lines: OrderRecord['lines'], quote: Quote): OrderRecord['lines'] {
+function withQuotedPrices(lines: OrderRecord['lines'], quote: Quote | undefined): OrderRecord['lines'] {
+  if (quote?.isHomeTaxDeducted !== true) return lines
   return lines.map((line, index) => ({ ...line, unitPrice: quote.lines[index]!.amount / line.quantity }))
 }
 
@@ -318,11 +319,10 @@ export function applyOrderPlace(tables: OrderRows, intent: OrderIntent, position
   const pending = { status: 'pending', at: base.createdAt, by: 'user' } as const
   const placed: OrderRecord = {
     ...base,
-    ...planFulfillment(tables, base.lines),
+    ...planFulfillment(tables, withQuotedPrices(base.lines, amounts.quote)),
     number: tables.orders.nextNumber(),
     status: 'placed',
     ...amounts,
-    ...(amounts.quote?.isHomeTaxDeducted && { lines: withQuotedPrices(base.lines, amounts.quote) }),
     placedAt: at,
     ...pickPaymentMethod(intent, priced.total),
     ...startDeadline(tables, intent, priced.total, atMs),

@@ -3,7 +3,7 @@
 import { describe, expect, test, vi } from 'vitest'
 import { dayMs } from '../../../../node/util/durations.ts'
 import type { OrderId, Sku, UserId } from '../../../../node/util/ids.ts'
-import { allowBackorders, configure, setStock, shippingRate } from '../../../fixtures/checkout.ts'
+import { allowBackorders, configure, setStock, shippingRate, taxRate } from '../../../fixtures/checkout.ts'
 import { configure as issueInvoices } from '../../../fixtures/invoices.ts'
 import { addCourse, asAdmin, fetchFrom, guest, stockedShop, type TestNode } from '../../../fixtures/shop.ts'
 import { Shopper, ada } from '../../../fixtures/shopper.ts'
@@ -186,4 +186,22 @@ test('a pickup is never said to ship, and its e-mail says where it is ready', as
   const mails = await readMails(app)
   for (const { text } of mails) expect(text).not.toMatch(/Shipping address|shipped|ships|on the way/)
   expect(mails.at(-1)!.text).toMatch(/You can now pick up[^]*Market Street 1/)
+})
+
+test('an export without the home tax still knows what needs no parcel, and what is on backorder', async () => {
+  const { app } = await stockedShop()
+  await addCourse(app, 1_190)
+  await allowBackorders(app.node, 'LAMP', 0)
+  const taxRates = [taxRate('DE', '19'), taxRate('*', '0', { deductsHomeTax: true })]
+  const home = { country: 'DE', region: null, pricesIncludeTax: true }
+  await configure(app.node, { ...home, shippingRates: [], taxRates })
+  const { token, user } = await guest(app)
+  for (const sku of ['COURSE', 'LAMP'])
+    await fetchFrom(app, '/api/cart/items', { token, json: { sku, quantity: 1 } })
+  const request = { key: 'k', hash: '*', contact: { country: 'CH' } }
+  const { lines } = (await app.node.orders.place(user as UserId, request)).order
+  expect(Object.fromEntries(lines.map((line) => [line.sku, line]))).toMatchObject({
+    COURSE: { unitPrice: 1_000, requiresShipping: false },
+    LAMP: { backordered: 1 },
+  })
 })

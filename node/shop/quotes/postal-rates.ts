@@ -59,7 +59,8 @@ export function findPostalRates(table: string, start: string, limit = 100): TaxR
   const endOfLine = (at: number): number => (table.indexOf('\n', at) + 1 || table.length + 1) - 1
   let [low, high] = [0, table.length]
   while (low < high) {
-    const line = Math.max(low, table.lastIndexOf('\n', ((low + high) >>> 1) - 1) + 1)
+    const middle = (low + high) >>> 1
+    const line = middle === 0 ? 0 : table.lastIndexOf('\n', middle - 1) + 1
     if (table.slice(line, line + start.length) < start) low = endOfLine(line) + 1
     else high = line
   }

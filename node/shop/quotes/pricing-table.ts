@@ -79,8 +79,13 @@ export class PricingTable {
     const newestIndex = this.#rows.settings.newestIndex()
     if (this.#cached?.newestIndex !== newestIndex) {
       const row = this.#rows.settings.get(settingName)
-      const value = row === null ? initialCheckoutSettings : (JSON.parse(row.json) as CheckoutSettings)
-      this.#cached = { newestIndex, settings: { value, revision: row?.revision ?? 0 } }
+      const revision = row?.revision ?? 0
+      const parse = () =>
+        row === null ? initialCheckoutSettings : (JSON.parse(row.json) as CheckoutSettings)
+      this.#cached =
+        this.#cached?.settings.revision === revision
+          ? { ...this.#cached, newestIndex }
+          : { newestIndex, settings: { value: parse(), revision } }
     }
     return this.#cached.settings
   }
@@ -105,16 +110,21 @@ export class PricingTable {
     return quote(this.#withAttributes(lines), choices, this.rules())
   }
 
-  /** Returns whether an order's lines and shipping would now be taxed at a destination as its quote taxes them. */
-  isTaxedAlike(lines: readonly PricedLine[], placed: Quote, destination: Destination): boolean {
+  /**
+   * Returns whether an order's quote holds for another destination: it would now be taxed there as it was. Within a region, it
+   * is enough that both addresses now have the same tax, so a later change of a rate or a product blocks no correction.
+   */
+  isTaxedAlike(lines: readonly PricedLine[], placed: Quote, from: Destination, to: Destination): boolean {
     const describe = ({ lines: taxed, shipping, taxes }: Omit<Quote, 'discountCode'>): string =>
       JSON.stringify([
         taxed.map(({ rate }) => rate),
         shipping.map(({ rate }) => rate),
         taxes.flatMap(({ parts = [] }) => (parts.length > 1 ? parts.map(({ rate }) => rate) : [])),
       ])
-    const now = priceLines(this.#withAttributes(lines), destination, placed.shippingMethod, this.rules())
-    return describe(now) === describe(placed)
+    const describeAt = (destination: Destination): string =>
+      describe(priceLines(this.#withAttributes(lines), destination, placed.shippingMethod, this.rules()))
+    const isSameRegion = from.country === to.country && from.region === to.region
+    return [describe(placed), isSameRegion && describeAt(from)].includes(describeAt(to))
   }
 
   #withAttributes(lines: readonly PricedLine[]): QuoteLine[] {

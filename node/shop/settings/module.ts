@@ -10,7 +10,9 @@ export const settingsModule = defineModule({
   tables: { settings: 'every-node' },
   migrations: {
     shop: [
-      `CREATE TABLE settings (name TEXT PRIMARY KEY, revision INTEGER NOT NULL, json TEXT NOT NULL) WITHOUT ROWID`,
+      // Without rowids, SQLite would read a large row whole whenever it compares that row's name.
+      `CREATE TABLE settings (name TEXT PRIMARY KEY, revision INTEGER NOT NULL, json TEXT NOT NULL);
+      CREATE INDEX settings_by_revision ON settings (revision, name);`,
     ],
   },
   rows: ({ connection }) => ({ settings: new SettingsTable(connection) }),

@@ -34,7 +34,7 @@ export class SettingsTable {
 
   /** Returns the settings changed after a log index, in log order. */
   since(afterIndex: LogIndex, limit: number): SettingRow[] {
-    const sql = 'SELECT * FROM settings WHERE revision > ? ORDER BY revision LIMIT ?'
+    const sql = 'SELECT * FROM settings WHERE revision > ? ORDER BY revision, name LIMIT ?'
     return this.#connection.all<SettingRow>(sql, afterIndex, limit)
   }
 }

@@ -195,3 +195,13 @@ test('a corrected address is refused if it has another tax', async () => {
   expect([moved.status, moved.json['errors']]).toMatchObject([409, [{ path: 'region' }]])
   expect((await send('/contact', { ...contact, postalCode: '10010' }, 'PUT')).status).toBe(200)
 })
+
+test('a typing error in the city can be corrected after the rate has changed', async () => {
+  const { app, send } = await startPricedShop()
+  const taxRates = [taxRate('US', '11'), taxRate('US', '12', { postalPrefix: '10010' })]
+  await app.node.quotes.update((settings) => ({ ...settings, taxRates }))
+  const correct = async (fields: object) => (await send('/contact', { ...contact, ...fields }, 'PUT')).status
+  expect(await correct({ city: 'New York City' })).toBe(200)
+  expect(await correct({ postalCode: '10010' })).toBe(409)
+  expect(await correct({ region: 'OR', city: 'Portland', postalCode: '97201' })).toBe(409)
+})

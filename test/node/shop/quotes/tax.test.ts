@@ -153,6 +153,15 @@ describe('imported rates', () => {
     expect(listRates(price({ taxRates }, [mug], { destination }, table).quote)).toBe(expected)
   })
 
+  test('are searched to an end in any text, which the command does not check', () => {
+    const text = fc.string({ unit: fc.constantFrom('\n', '\t', 'US1', 'ZA') })
+    fc.assert(
+      fc.property(text, (table) => {
+        expect(findPostalRates(table, 'US1')).toEqual([])
+      }),
+    )
+  })
+
   test('are found by binary search exactly as by a scan', () => {
     const postalCode = fc.stringMatching(/^[0-2]{1,4}$/)
     fc.assert(

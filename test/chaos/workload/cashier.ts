@@ -1,6 +1,7 @@
 /** An admin client that pays, credits and refunds the newest orders, and reads their invoices. */
 
 import { setTimeout as sleep } from 'node:timers/promises'
+import type { OrderChange } from '../../../node/shop/orders/order-change.ts'
 import type { BookedDocument } from '../../sim/checkers/books.ts'
 import { drawTransition } from '../../sim/clients/transitions.ts'
 import type { Kind, OrderSeen } from '../history.ts'
@@ -13,6 +14,24 @@ import type { StaffOptions } from './store-manager.ts'
 const [thinkMinMs, thinkMaxMs] = [150, 900]
 const timeoutMs = 3_000
 const resources = { paid: 'payments', refunded: 'refunds', credited: 'credits' } as const
+
+/** Returns a change as the API takes it. One that names nothing is for the order's total. */
+export function toChangeBody(
+  { to: _to, amount, lines, shippingAmount, ...rest }: OrderChange,
+  total: number,
+) {
+  const money = (value: number | undefined) => (value === undefined ? undefined : toMoney(value))
+  return {
+    ...rest,
+    amount: money(amount ?? ((lines ?? shippingAmount) === undefined ? Math.max(1, total) : undefined)),
+    lines: lines?.map((one) => ({
+      line: one.line,
+      quantity: one.quantity || undefined,
+      amount: money(one.amount),
+    })),
+    shippingAmount: money(shippingAmount),
+  }
+}
 
 export class Cashier {
   /** The invoices and credit notes as they were read during the run. */
@@ -39,13 +58,13 @@ export class Cashier {
   }
 
   async #change(order: OrderSeen): Promise<void> {
-    const { to, amount, ...goods } = drawTransition(this.#options.random, order)
+    const change = drawTransition(this.#options.random, order)
+    const { to } = change
     // The administrators ship and cancel.
     if (to === 'shipped' || to === 'cancelled' || to === 'reopened') return
     const reference = `${to}-${this.restocks.size + 1}`
-    this.restocks.set(reference, goods.restock)
-    const money = amount ?? (goods.lines === undefined ? Math.max(1, order.total) : undefined)
-    const json = { reference, ...goods, amount: money === undefined ? undefined : toMoney(money) }
+    this.restocks.set(reference, change.restock)
+    const json = { reference, ...toChangeBody(change, order.total) }
     const path = `/api/admin/orders/${order.id}/${resources[to]}`
     await this.#send('order.change', path, { method: 'POST', json }, 'order')
   }

@@ -39,7 +39,12 @@ export type BookedOrderDocument = OrderDocument & {
     by: string
     reference?: string
     amount?: Money
-    credit?: { lines: { line: number; quantity: number }[]; taxes: TaxDocument[] }
+    credit?: {
+      lines: { line: number; quantity: number }[]
+      taxes: TaxDocument[]
+      shipping: Money | null
+      unassigned?: TaxDocument[]
+    }
   }[]
 }
 export type InvoiceDocument = { number: string; kind: string; order: string; taxes: TaxDocument[] }
@@ -109,7 +114,12 @@ export function toBookedOrder(
       status,
       amount: amount?.amount,
       restock: getRestock(reference),
-      credit: credit && { lines: credit.lines, taxes: toTaxes(credit.taxes) },
+      credit: credit && {
+        lines: credit.lines,
+        taxes: toTaxes(credit.taxes),
+        shipping: credit.shipping?.amount,
+        unassigned: toTaxes(credit.unassigned ?? []),
+      },
     })),
   }
 }

@@ -16,6 +16,10 @@ export type BookedEntry = {
     | {
         readonly lines: readonly { readonly line: number; readonly quantity: number }[]
         readonly taxes: readonly BookedTax[]
+        /** What is credited of the shipping. */
+        readonly shipping?: number | null | undefined
+        /** The part of `taxes` that names nothing. */
+        readonly unassigned?: readonly BookedTax[] | undefined
       }
     | undefined
 }
@@ -257,6 +261,15 @@ export function checkBooks(books: Books, earlier: readonly BookedDocument[]): Fi
   return Object.entries(texts).flatMap(([guarantee, found]) => found.map((text) => ({ guarantee, text })))
 }
 
+/** Returns whether a credit took over an amount that named nothing. The last one does so anyway, so something must remain. */
+function hasAssignment({ history, total }: BookedOrder): boolean {
+  const credits = history.flatMap(({ credit }) => credit ?? [])
+  return credits.some(
+    ({ unassigned = [] }, index) =>
+      sumGross(unassigned) < 0 && sumGross(credits.slice(0, index + 1).flatMap(({ taxes }) => taxes)) < total,
+  )
+}
+
 /** Counts the situations in the books that the checks are about. Books without them pass, but prove nothing. */
 export function countCoverage({ orders, stock, codes, documents }: Books) {
   const balances = orders.map(computeBalance)
@@ -265,6 +278,10 @@ export function countCoverage({ orders, stock, codes, documents }: Books) {
     order.lines.some(({ variant, quantity }, line) => isTracked(variant) && taken[line]! < quantity)
   const hasParts = ({ status, history }: BookedOrder): boolean =>
     status === 'refunded' && history.filter(({ credit }) => credit !== undefined).length > 1
+  const countCredits = (
+    isMeant: (credit: NonNullable<BookedEntry['credit']>, order: BookedOrder) => boolean,
+  ) =>
+    orders.flatMap((order) => order.history.filter(({ credit }) => credit && isMeant(credit, order))).length
   return {
     'orders with tax': orders.filter(({ taxes }) => taxes.some(({ tax }) => tax > 0)).length,
     'tracked units sold': sum(stock.map(({ variant }) => countTaken(balances, variant))),
@@ -276,6 +293,11 @@ export function countCoverage({ orders, stock, codes, documents }: Books) {
     'orders paid too much': balances.filter(({ order, paid }) => paid > order.total).length,
     'orders with a refund': balances.filter(({ refunded }) => refunded > 0).length,
     'orders refunded in parts': orders.filter(hasParts).length,
+    'price reductions': countCredits(({ lines }) => lines.some(({ quantity }) => quantity === 0)),
+    'parts of shipping credited': countCredits(
+      ({ shipping }, order) => (shipping ?? Infinity) < order.shipping,
+    ),
+    'amounts assigned afterwards': orders.filter(hasAssignment).length,
     invoices: documents.filter(({ kind }) => kind === 'invoice').length,
     'credit notes': documents.filter(({ kind }) => kind !== 'invoice').length,
   }

@@ -49,8 +49,20 @@ export class Cashier {
   async #handle(order: OrderRecord, shouldContinue: () => boolean): Promise<void> {
     for (let left = 1 + this.#random.below(4); left > 0 && shouldContinue(); left -= 1)
       await this.send(order.id, drawTransition(this.#random, order))
+    if (shouldContinue() && this.#random.chance(0.15)) await this.#assign(order.id)
     if (shouldContinue() && this.#random.chance(0.3)) await this.readDocuments(order.id)
     if (shouldContinue() && this.#random.chance(0.15)) await this.#reissue(order.id)
+  }
+
+  /** Credits a small amount, and then says that it was for a line. Drawn transitions seldom come in that order. */
+  async #assign(order: OrderId): Promise<void> {
+    const amount = 1 + this.#random.below(100)
+    if (await this.send(order, { to: 'credited', amount }))
+      await this.send(order, {
+        to: 'credited',
+        lines: [{ line: 0, quantity: 0, amount }],
+        alreadyCredited: true,
+      })
   }
 
   /** Has an order's invoice issued anew, twice as by a double click. The second must find the first one's invoice. */

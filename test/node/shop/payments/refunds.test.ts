@@ -138,6 +138,24 @@ test('refunds in Stripe’s dashboard are recorded once, even if their event pre
   expect(shop.steps).toEqual(['paid 2000', 'refunded 100', 'refunded 200'])
 })
 
+test('a refund that takes over one from the dashboard sends only the rest, also after a retry and a failure', async () => {
+  const { shop, payment } = await startPaid()
+  const { account } = shop
+  account.refundInDashboard(payment, 300)
+  await shop.deliver(account.events.at(-1)!)
+  const reduction = { lines: [{ line: 0, quantity: 0, amount: 500 }], alreadyCredited: true }
+  await shop.refund('a', reduction)
+  await shop.settle()
+  await shop.refund('a', reduction)
+  await expect(shop.refund('a', { ...reduction, alreadyCredited: false })).rejects.toMatchObject({
+    code: 'conflict',
+  })
+  expect(account.refunds.map(({ amount }) => amount)).toEqual([300, 200])
+  account.settleRefund(account.refunds[1]!, 'failed')
+  await shop.deliver(account.events.at(-1)!)
+  expect(getLedger(shop.order)).toMatchObject({ credited: 500, refunded: 300, balance: -200 })
+})
+
 test('a refund in the dashboard that overtakes the shop’s own takes its place', async () => {
   const { shop, payment } = await startPaid()
   shop.lose = () => 'request'

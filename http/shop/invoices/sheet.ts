@@ -175,12 +175,12 @@ export function formatExemption(i18n: I18n, { exemption }: Invoice): string {
 }
 
 /** States payment and delivery as they were at the time of issue. */
-function formatTerms({ i18n, money, kind, paidAt, amountDue, shippedAt }: Source): string {
+function formatTerms({ i18n, money, kind, paidAt, amountDue, shippedAt, requiresShipping }: Source): string {
   if (kind !== 'invoice') return ''
   return compact([
     paidAt !== null && i18n.t('sheet.paid', { day: i18n.day(paidAt) }),
     amountDue !== 0 && i18n.t('sheet.due', { amount: money(amountDue) }),
-    shippedAt === null && i18n.t('sheet.unshipped'),
+    shippedAt === null && requiresShipping !== false && i18n.t('sheet.unshipped'),
   ]).join(' ')
 }
 

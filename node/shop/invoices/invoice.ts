@@ -31,6 +31,8 @@ export const invoiceSchema = z.object({
   orderNumber: text(),
   orderedAt: text(),
   shippedAt: text().nullable(),
+  /** Set if the order has nothing to ship. */
+  requiresShipping: z.literal(false).optional(),
   /** When the order was fully paid. Like `shippedAt` and `amountDue`, it is as of `issuedAt`. */
   paidAt: text().nullable(),
   amountDue: z.int(),

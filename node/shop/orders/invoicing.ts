@@ -142,6 +142,7 @@ export function issueDocuments(
       orderedAt: cap(order.placedAt ?? order.createdAt),
       shippedAt: cap(order.history.find(({ status }) => status === 'shipped')?.at ?? null),
       paidAt: cap(findPaidAt(order)),
+      ...omitUndefined({ requiresShipping: order.requiresShipping }),
       amountDue: getAmountDue(order),
       ...(corrects === null ? toPayment(tables, order) : {}),
       issuedAt,

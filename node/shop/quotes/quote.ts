@@ -3,7 +3,7 @@
 import { z } from 'zod'
 import { text } from '../../util/id-schemas.ts'
 import type { AppliedDiscount, FreeShipping } from '../discounts/discount.ts'
-import { getHome } from './checkout-settings.ts'
+import { chargesTax, getHome } from './checkout-settings.ts'
 import { exemptionSchema } from './exemption.ts'
 import type { Destination } from './places.ts'
 import { parsePercent, scale, sum, sumPercents, wholePercent } from './rounding.ts'
@@ -26,6 +26,8 @@ export const quoteSchema = totalsSchema.extend({
   taxCountry: text().optional(),
   /** Why the destination has no tax. */
   exemption: exemptionSchema.optional(),
+  /** Set if the shop charges tax, but had neither a rate nor an exemption for the destination. */
+  lacksTaxRate: z.literal(true).optional(),
   /** Set if the lines cost less than in the catalog, because the tax of the shop's location came off. */
   isHomeTaxDeducted: z.literal(true).optional(),
 })
@@ -114,9 +116,10 @@ function applyTax(lines: readonly QuoteLine[], destination: Destination, rules: 
   })
   const rule = standard?.shipping ?? 'untaxed'
   const shippingRate = rule === 'goods' ? rule : charge(rule === 'taxed' ? standard : undefined, true)
-  const facts: Pick<Quote, 'taxCountry' | 'exemption' | 'isHomeTaxDeducted'> = {
+  const facts: Pick<Quote, 'taxCountry' | 'exemption' | 'lacksTaxRate' | 'isHomeTaxDeducted'> = {
     ...(tax.country !== null && { taxCountry: tax.country }),
     ...(standard?.rate === '0' && { exemption: standard.exemption ?? { reason: 'other', note: '' } }),
+    ...(standard === undefined && chargesTax(rules.settings) && { lacksTaxRate: true }),
     ...(taxed.some((line, index) => line.unitPrice !== lines[index]!.unitPrice) && {
       isHomeTaxDeducted: true,
     }),

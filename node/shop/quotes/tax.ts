@@ -54,9 +54,10 @@ function matchRates(rules: TaxRules, country: string | undefined, destination: D
   return new Map(matching.filter((match) => match.rank >= rankMin).map(({ rate }) => [rate.taxClass, rate]))
 }
 
-/** Returns the member state whose VAT a shop in another one must consider. Monaco counts as France (Directive 2006/112, article 7). */
+/** Returns the member state whose VAT a shop in another one must consider. Without a rate, Monaco counts as France (Directive 2006/112, article 7). */
 export function findOtherMemberState(settings: CheckoutSettings, country: string | undefined): string | null {
-  const member = country === 'MC' ? 'FR' : (country ?? null)
+  const member =
+    country === 'MC' && listCountryRates(settings, country).length === 0 ? 'FR' : (country ?? null)
   const isWithinUnion = isInEuropeanUnion(settings.country) && isInEuropeanUnion(member)
   return isWithinUnion && country !== settings.country ? member : null
 }

@@ -150,6 +150,7 @@ function customerCard(shop: AppContext, order: OrderRecord): Html {
   const email = contact?.email
   const all = toQueryString({ user, sort: 'newest' })
   const card = html`<address>${addressHtml(shop, order)}</address>
+    ${order.quote?.lacksTaxRate ? html`<p class="notice warning">This place had no tax rate, so the order was not taxed. <a href="/admin/tax">Set tax rates</a></p>` : ''}
     ${hasZipOfOtherState(contact ?? {}) ? html`<p class="notice">This ZIP code is unusual for the state. Check the address and the tax before you ship.</p>` : ''}
     ${email === undefined ? '' : html`<p><a href="${toMailtoUrl(email)}">${formatEmail(email)}</a></p>`}
     ${contact?.phone === undefined ? '' : html`<p>${contact.phone}</p>`} ${buyerHtml(shop, order)}

@@ -82,6 +82,15 @@ describe('what needs no shipping', () => {
     ]).toEqual(['shipped', []])
   })
 
+  test('has an invoice that says nothing of a shipment', async () => {
+    const { app } = await stockedShop()
+    await issueInvoices(app)
+    await addCourse(app)
+    await pay(app, await order(app, 'COURSE'))
+    const { text } = await (await AdminClient.at(app)).get('/admin/invoices/INV-000001')
+    expect([text.includes('Paid on'), text.includes('before shipment')]).toEqual([true, false])
+  })
+
   test('keeps a free order within the limits on unpaid orders if it takes tracked stock', async () => {
     const { app } = await stockedShop()
     await addCourse(app, 0)

@@ -4,7 +4,10 @@ import { readFileSync } from 'node:fs'
 import { describe, expect, test } from 'vitest'
 import type { Destination } from '../../../../node/shop/quotes/places.ts'
 import { findTax } from '../../../../node/shop/quotes/tax.ts'
-import { shippingRate, taxRate } from '../../../fixtures/checkout.ts'
+import type { UserId } from '../../../../node/util/ids.ts'
+import { configure, shippingRate, taxRate } from '../../../fixtures/checkout.ts'
+import { fetchFrom, guest, stockedShop } from '../../../fixtures/shop.ts'
+import { AdminClient } from '../../admin-client.ts'
 import { contact, startPricedShop } from '../../priced-shop.ts'
 import { createClient, listErrors, openAdmin } from './clients.ts'
 
@@ -204,4 +207,18 @@ test('a typing error in the city can be corrected after the rate has changed', a
   expect(await correct({ city: 'New York City' })).toBe(200)
   expect(await correct({ postalCode: '10010' })).toBe(409)
   expect(await correct({ region: 'OR', city: 'Portland', postalCode: '97201' })).toBe(409)
+})
+
+test('the page of an order says that its place had no rate', async () => {
+  const { app } = await stockedShop()
+  await configure(app.node)
+  const clerk = await AdminClient.at(app)
+  const isWarned = async (place: object): Promise<boolean> => {
+    const { token, user } = await guest(app)
+    await fetchFrom(app, '/api/cart/items', { token, json: { sku: 'LAMP', quantity: 1 } })
+    const request = { key: 'k', hash: '*', contact: { ...contact, ...place } }
+    const { order } = await app.node.orders.place(user as UserId, request)
+    return (await clerk.get(`/admin/orders/${order.id}`)).text.includes('This place had no tax rate')
+  }
+  expect([await isWarned({}), await isWarned({ region: 'OR' })]).toEqual([false, true])
 })

@@ -113,6 +113,11 @@ async function recordPayment(page: Page): Promise<void> {
 async function refundBook(page: Page): Promise<void> {
   await follow(page, 'Refund')
   await enter(page, { 'Quantity of Kochbuch': '1' })
+  await page.setViewportSize({ width: 360, height: 800 })
+  const hiddenWidth = await page
+    .locator('.returns')
+    .evaluate((table) => table.scrollWidth - table.parentElement!.clientWidth)
+  expect(hiddenWidth, 'the part of the table that a phone cuts off').toBeLessThanOrEqual(0)
   await inspect(page, 'de-refund', 'Refund total 11,61 €')
   await enter(page, { Reference: 'Erstattung 1' })
   await follow(page, 'Record refund of 11,61 €')

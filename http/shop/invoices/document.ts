@@ -96,7 +96,7 @@ function accountHtml({ account, qrCode }: Sheet): Html | '' {
 
 /** Formats a document's total. That of a credit note is negative. */
 export function formatInvoiceTotal(i18n: I18n, { kind, total }: InvoiceHead, currency: string): string {
-  return `${kind === 'invoice' ? '' : '−'}${i18n.money(total, currency)}`
+  return `${kind === 'invoice' || total === 0 ? '' : '−'}${i18n.money(total, currency)}`
 }
 
 /** Renders a document for `printView`. */

@@ -3,6 +3,8 @@ import type { CartView } from '../../../node/shop/carts/cart.ts'
 import { readShownTotal } from '../../../node/shop/carts/pricing.ts'
 import type { PaymentMethod, Purchase } from '../../../node/shop/orders/payment-methods.ts'
 import { stripeIdSchema } from '../../../node/shop/payments/payment.ts'
+import type { Destination } from '../../../node/shop/quotes/places.ts'
+import { findShippingRates } from '../../../node/shop/quotes/shipping.ts'
 import { isSoukError } from '../../../node/util/errors.ts'
 import { type FieldError, invalidField } from '../../../node/util/field-errors.ts'
 import type { AppContext, AppRequest } from '../../core/context.ts'
@@ -18,10 +20,21 @@ export function describeMethod({ i18n, node }: AppContext, id: PaymentMethod) {
   return { id, name: i18n.t(`pay.method.${id}`), description: own || i18n.t(`pay.about.${id}`) }
 }
 
-/** Describes a cart, with its total and the country of its order, for choosing a payment method. */
-export function toPurchase({ node }: AppContext, cart: CartView, total?: number, country?: string): Purchase {
-  const requiresShipping = node.quotes.requiresShipping(cart)
-  return { total, requiresShipping, country: country ?? node.quotes.settings().value.country }
+/** Describes a cart, with its total and its delivery, for choosing a payment method. A pickup is paid in the shop's country. */
+export function toPurchase(
+  { node }: AppContext,
+  cart: CartView,
+  total: number | undefined,
+  destination: Destination = {},
+  shippingMethod?: string,
+): Purchase {
+  const { country: home, shippingRates } = node.quotes.settings().value
+  const rates = findShippingRates(shippingRates, destination).filter(
+    ({ name }) => name === (shippingMethod ?? name),
+  )
+  const isPickup = rates.length > 0 && rates.every(({ pickup }) => pickup !== undefined)
+  const country = isPickup ? home : (destination.country ?? home)
+  return { total, requiresShipping: node.quotes.requiresShipping(cart), country }
 }
 
 /** Returns the total at which an order would be placed. It is unknown if the order will be refused for another reason. */
@@ -47,7 +60,7 @@ async function readPurchase(
   const cart = known ?? (await carts.view(user))
   // An empty cart gets its own error later.
   if (cart.items.length === 0) return {}
-  return toPurchase(shop, cart, await findTotal(attempt, cart, body), body.contact?.country)
+  return toPurchase(shop, cart, await findTotal(attempt, cart, body), body.contact, body.shippingMethod)
 }
 
 function explainRefusal({ node }: AppContext, method: PaymentMethod | undefined, purchase: Purchase): string {

@@ -63,7 +63,7 @@ export const quoteRoutes = [
       if (errors.length > 0) throw invalidAddress(errors)
       const cart = await shop.node.carts.view(user)
       const quoted = await quoteCart(shop, context, cart, { ...body, contact })
-      const purchase = toPurchase(shop, cart, quoted.quote.total, contact.country)
+      const purchase = toPurchase(shop, cart, quoted.quote.total, contact, body.shippingMethod)
       const currency = shop.node.catalog.currency()
       const { shippingOptions, discountRefusal } = quoted
       return {

@@ -76,7 +76,22 @@ export function findTaxGaps(settings: CheckoutSettings): TaxGaps {
   return gapsBySettings.getOrInsertComputed(settings, findGaps)
 }
 
-/** Returns the gaps in one or two sentences, or null if there are none. */
+/** Returns what the shop's location lacks to tax a pickup, as a sentence, or ''. */
+export function describeLocationGap(settings: CheckoutSettings): string {
+  const { country, region, postalCode, postalRates, shippingRates } = settings
+  if (country === null || shippingRates.every(({ pickup }) => pickup === undefined)) return ''
+  const missing = [
+    region === null && listCountryRates(settings, country).some((rate) => rate.region !== null)
+      ? 'state or province'
+      : [],
+    postalCode === null && postalRates?.countries.includes(country) === true ? 'postal code' : [],
+  ].flat()
+  return missing.length === 0
+    ? ''
+    : `Pickups are taxed at your location, so enter its ${missing.join(' and ')} under Settings → Checkout.`
+}
+
+/** Returns the gaps in a few sentences, or null if there are none. */
 export function describeTaxGaps(settings: CheckoutSettings): string | null {
   if (settings.country === null) return 'Choose your shop’s country, and then its tax rates.'
   const { isEuOpen, countries } = findTaxGaps(settings)
@@ -85,8 +100,9 @@ export function describeTaxGaps(settings: CheckoutSettings): string | null {
       ? ''
       : `${describeCountries(countries, settings.country)}: enter a tax rate, or say why you charge no tax.`,
     isEuOpen ? 'Choose which VAT your customers in other EU countries pay.' : '',
+    describeLocationGap(settings),
   ]
-  return texts.join(' ').trim() || null
+  return texts.filter(Boolean).join(' ') || null
 }
 
 /** Renders the gaps as a warning with a link to the tax settings, or nothing if there are none. */

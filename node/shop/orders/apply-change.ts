@@ -213,7 +213,7 @@ function checkDestination({ pricing }: OrderRows, order: OrderRecord, contact: C
   const advice = 'cancel the order, and place a new one'
   if (path === 'country' && before.country !== undefined)
     return { problem: `shipping and tax depend on the country; ${advice}`, path }
-  return pricing.isTaxedAlike(lines, quote, contact)
+  return pricing.isTaxedAlike(lines, quote, before, contact)
     ? null
     : { problem: `this address has another tax than the order was charged; ${advice}`, path }
 }

@@ -105,16 +105,22 @@ export class PricingTable {
     return quote(this.#withAttributes(lines), choices, this.rules())
   }
 
-  /** Returns whether an order's lines and shipping would now be taxed at a destination as its quote taxes them. */
-  isTaxedAlike(lines: readonly PricedLine[], placed: Quote, destination: Destination): boolean {
+  /**
+   * Returns whether an order that moves to another address keeps its tax. The rates may have changed since its quote, so within
+   * a region it is enough that both addresses have the same tax now.
+   */
+  isTaxedAlike(lines: readonly PricedLine[], placed: Quote, from: Destination, to: Destination): boolean {
     const describe = ({ lines: taxed, shipping, taxes }: Omit<Quote, 'discountCode'>): string =>
       JSON.stringify([
         taxed.map(({ rate }) => rate),
         shipping.map(({ rate }) => rate),
         taxes.flatMap(({ parts = [] }) => (parts.length > 1 ? parts.map(({ rate }) => rate) : [])),
       ])
-    const now = priceLines(this.#withAttributes(lines), destination, placed.shippingMethod, this.rules())
-    return describe(now) === describe(placed)
+    const describeAt = (destination: Destination): string =>
+      describe(priceLines(this.#withAttributes(lines), destination, placed.shippingMethod, this.rules()))
+    const now = describeAt(to)
+    const isSameRegion = from.country === to.country && from.region === to.region
+    return now === describe(placed) || (isSameRegion && now === describeAt(from))
   }
 
   #withAttributes(lines: readonly PricedLine[]): QuoteLine[] {

@@ -70,7 +70,7 @@ export function historyHtml(shop: AppContext, order: OrderRecord): Html {
         ${reference === undefined || status === 'refund-requested' ? '' : html`<small>· ${reference}</small>`}
         ${goods === '' ? '' : html`<br /><small>${goods}</small>`}
       </span>
-      ${amount === undefined ? '' : html`<span class="number">${status === 'paid' || status === 'refund-failed' ? '' : '−'}${shop.i18n.money(amount, currency)}</span>`}
+      ${amount === undefined ? '' : html`<span class="number">${status === 'paid' || status === 'refund-failed' || amount === 0 ? '' : '−'}${shop.i18n.money(amount, currency)}</span>`}
     </li>`
   })
   const card = html`<ol class="history ledger">

@@ -118,7 +118,8 @@ export async function priceCheckout(checkout: Checkout): Promise<PricedCheckout>
   let codeError: CodeError | null =
     newCode === '' ? { code: '', text: shop.i18n.t('discount.missing') } : null
   const toPriced = (quoted: CartQuote): PricedCheckout => {
-    const purchase = toPurchase(shop, cart, quoted.quote.total, destination.country)
+    const { total, shippingMethod } = quoted.quote
+    const purchase = toPurchase(shop, cart, total, destination, shippingMethod?.name)
     return { ...checkout, quoted, destination, purchase, codeError }
   }
   for (const code of new Set([newCode ?? '', applied].filter((text) => text !== ''))) {

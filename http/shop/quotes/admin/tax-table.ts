@@ -19,7 +19,7 @@ import { editableRatesMax, pickRates, saveTable, type ImportResult } from '../ta
 import { countryReminder } from './editing.ts'
 
 const listPath = '/admin/tax'
-const limits = { bodySizeBytesMax: tableSizeBytesMax }
+const limits = { bodySizeBytesMax: tableSizeBytesMax, uploadSizeBytesMax: tableSizeBytesMax }
 
 function toDoneHref({ rates, postalRates, repeated }: ImportResult): string {
   return `${listPath}?imported=${rates + postalRates}&repeated=${repeated}`

@@ -203,7 +203,9 @@ function countryView(visit: AdminVisit, message: Content): View {
   const title = `Tax: ${nameCountry(country)}`
   const body = html`${breadcrumb(path, 'Tax')} ${pageHead(title, addLink(`${listPath}/new`, 'Add rate'))}
     ${message} ${all.length + imported.length > 20 || q !== '' ? search : ''}
-    <section class="box">${listTable('list amounts', heads, rows, 'No rates found.')}</section>
+    <section class="box">
+      ${listTable('list amounts', heads, rows, imported.length > 0 ? 'No rates of your own found.' : 'No rates found.')}
+    </section>
     ${nextPageLink(listPath, { q }, found.length > start + pageSize ? String(start + pageSize) : null)}
     ${imported.length > 0 ? importedHtml : ''}`
   return settingsView(title, body)

@@ -10,6 +10,7 @@ import { toSubtotals, toWeights, type Range } from '../../../../node/shop/quotes
 import type { AppContext } from '../../../core/context.ts'
 import { formatMoney } from '../../../core/ui/forms/numbers.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
+import { describeLocationGap } from '../tax-gaps.ts'
 import { describeCountries, englishName } from './places.ts'
 
 /** Returns the smallest number from 0 that no range covers, or Infinity. */
@@ -67,7 +68,7 @@ export function findTaxWarnings({ i18n }: AppContext, settings: CheckoutSettings
       rates.map(({ country }) => country),
       home,
     )
-  const warnings: string[] = []
+  const warnings = [describeLocationGap(settings)].filter(Boolean)
   if (euVat === 'home' && members.length > 0)
     warnings.push(`${name(members)}: these rates are not used, because you charge your own VAT in the EU.`)
   const exports = euVat === 'home' ? [] : members.filter(({ exemption }) => exemption?.reason === 'export')

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest'
 import { I18n } from '../../../../http/core/ui/i18n/messages.ts'
+import { formatInvoiceTotal } from '../../../../http/shop/invoices/document.ts'
 import { toSheet } from '../../../../http/shop/invoices/sheet.ts'
 import type { Invoice } from '../../../../node/shop/invoices/invoice.ts'
 import { buyer } from '../../../fixtures/invoices.ts'
@@ -67,4 +68,10 @@ test('the account is shown while money is due, and its QR code only for euros', 
     [iban, false],
     [undefined, false],
   ])
+})
+
+test('a credit note is listed with a minus, unless it only moves tax', () => {
+  const format = (total: number) =>
+    formatInvoiceTotal(new I18n('en', () => 2), { ...base, kind: 'credit-note', total }, 'EUR')
+  expect([format(100), format(0)]).toEqual(['−€1.00', '€0.00'])
 })

@@ -134,7 +134,10 @@ test('the confirmation and the shipping notice follow the payment method', async
 
   const [online, ...onDelivery] = await readMails(app)
   expectTexts(online?.text, 'Pay now:\nhttps://pay.example/?reference=')
-  expect(onDelivery.map(({ text }) => text.includes('Please pay $112.80 on delivery'))).toEqual([true, true])
+  expect(onDelivery.map(({ text }) => text.includes('Please pay $112.80 when you receive'))).toEqual([
+    true,
+    true,
+  ])
 })
 
 test('only a late refusal is mailed', async () => {

@@ -2,7 +2,7 @@
 
 import { describe, expect, test } from 'vitest'
 import type { OrderId } from '../../../../node/util/ids.ts'
-import { putCode } from '../../../fixtures/checkout.ts'
+import { putCode, shippingRate } from '../../../fixtures/checkout.ts'
 import { buyerContact, configure } from '../../../fixtures/invoices.ts'
 import { addCourse, asAdmin, fetchFrom, guest, stockedShop, type TestNode } from '../../../fixtures/shop.ts'
 import { Shopper, ada } from '../../../fixtures/shopper.ts'
@@ -143,6 +143,20 @@ describe('the checkout', () => {
     expect(await order(app)).toMatchObject({ status: 400, errors: [{ path: 'paymentMethod' }] })
     await put(app, { onDelivery: { ...onDelivery, countries: ['DE'] } })
     expect(await order(app)).toMatchObject({ paymentMethod: 'on-delivery' })
+  })
+
+  test('lets a shopper from another country pay at the pickup', async () => {
+    const app = await openShop()
+    await put(app, { bankTransfer, onDelivery: { ...onDelivery, countries: ['CA'] } })
+    const countries = ['CA', 'US']
+    const pickup = shippingRate('Pickup', 0, { countries, pickup: { instructions: 'At the shop' } })
+    const shippingRates = [shippingRate('Post', 0, { countries }), pickup]
+    await app.node.quotes.update((settings) => ({ ...settings, country: 'CA', shippingRates }))
+    const shopper = await atCheckout(app)
+    expect((await shopper.send('/checkout', { ...ada, step: 'update' })).text).not.toContain('on-delivery')
+    const picked = await shopper.send('/checkout', { shippingMethod: 'Pickup', step: 'update' })
+    expect(picked.text).toContain('on-delivery')
+    expect((await shopper.send('/checkout', { paymentMethod: 'on-delivery' })).text).toContain('S-000001')
   })
 
   test('leads to the provider only if it was chosen, and offers no transfer within the deadline of a card', async () => {

@@ -2,9 +2,11 @@
 
 import { readFileSync } from 'node:fs'
 import { describe, expect, test } from 'vitest'
+import { jsonSizeBytesMax } from '../../../../http/core/limits.ts'
 import type { Destination } from '../../../../node/shop/quotes/places.ts'
 import { findTax } from '../../../../node/shop/quotes/tax.ts'
 import { shippingRate, taxRate } from '../../../fixtures/checkout.ts'
+import { fetchFrom } from '../../../fixtures/shop.ts'
 import { contact, startPricedShop } from '../../priced-shop.ts'
 import { createClient, listErrors, openAdmin } from './clients.ts'
 
@@ -72,6 +74,23 @@ describe('the checklist and the dashboard', () => {
     await configure({ only: [{ ...home, postalCodes: null }] })
     expect(await readTodo()).toBeNull()
   })
+
+  test('ask for the shop’s own province if it decides the tax of a pickup', async () => {
+    const { app, clerk, readTodo } = await openShop()
+    const configure = (region: string | null) =>
+      app.node.quotes.update((settings) => ({
+        ...settings,
+        country: 'CA',
+        region,
+        taxRates: [taxRate('CA', '5'), taxRate('CA', '12', { region: 'MB' })],
+        shippingRates: [shippingRate('Pickup', 0, { countries: ['CA'], pickup: { instructions: 'Here' } })],
+      }))
+    await configure(null)
+    expect(await readTodo()).toMatch(/^Pickups .* state or province/)
+    expect((await clerk.get('/admin/tax')).text).toContain('state or province')
+    await configure('MB')
+    expect(await readTodo()).toBeNull()
+  })
 })
 
 test('the form and the table keep two named taxes and a reason for no tax', async () => {
@@ -106,6 +125,21 @@ describe('a table from WooCommerce', () => {
       { ...ohio, postalPrefix: '43016' },
       { region: 'MB', rate: '12', parts: [{ name: 'GST' }, { name: 'RST' }] },
     ])
+  })
+
+  test('can be uploaded as a file that is larger than other forms', async () => {
+    const { app, clerk, settings } = await openShop()
+    const lines = Array.from(
+      { length: 1_500 },
+      (_, index) => `US,OH,${43_000 + index},TOWN OF ${index},7.5,Sales tax,1,0,0,`,
+    )
+    const form = new FormData()
+    form.set('file', new File([lines.join('\n')], 'tax_rates.csv'))
+    const encoded = new Response(form)
+    const [type, body] = [encoded.headers.get('content-type')!, await encoded.text()]
+    expect(body.length).toBeGreaterThan(jsonSizeBytesMax)
+    const { status } = await fetchFrom(app, '/admin/tax/import', { headers: clerk.headers(), type, body })
+    expect([status, settings().postalRates?.countries]).toEqual([303, ['US']])
   })
 
   test('has ranges, wildcards, cities, compound taxes and lost zeros', async () => {
@@ -194,4 +228,16 @@ test('a corrected address is refused if it has another tax', async () => {
   )
   expect([moved.status, moved.json['errors']]).toMatchObject([409, [{ path: 'region' }]])
   expect((await send('/contact', { ...contact, postalCode: '10010' }, 'PUT')).status).toBe(200)
+})
+
+test('an address can still be corrected after its rate has changed', async () => {
+  const { app, send } = await startPricedShop()
+  await app.node.quotes.update((settings) => ({
+    ...settings,
+    taxRates: [taxRate('US', '9'), taxRate('US', '8', { postalPrefix: '12' })],
+  }))
+  const correct = async (fields: object) => (await send('/contact', { ...contact, ...fields }, 'PUT')).status
+  expect(await correct({ postalCode: '12207' })).toBe(409)
+  expect(await correct({ region: 'OR', postalCode: '97201' })).toBe(409)
+  expect(await correct({ postalCode: '10010' })).toBe(200)
 })

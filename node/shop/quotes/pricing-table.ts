@@ -111,8 +111,8 @@ export class PricingTable {
   }
 
   /**
-   * Returns whether an order's quote holds for another destination: it would now be taxed there as it was. Within a region, it
-   * is enough that both addresses now have the same tax, so a later change of a rate or a product blocks no correction.
+   * Returns whether an order that moves to another address keeps its tax. The rates may have changed since its quote, so within
+   * a region it is enough that both addresses have the same tax now.
    */
   isTaxedAlike(lines: readonly PricedLine[], placed: Quote, from: Destination, to: Destination): boolean {
     const describe = ({ lines: taxed, shipping, taxes }: Omit<Quote, 'discountCode'>): string =>
@@ -123,8 +123,9 @@ export class PricingTable {
       ])
     const describeAt = (destination: Destination): string =>
       describe(priceLines(this.#withAttributes(lines), destination, placed.shippingMethod, this.rules()))
+    const now = describeAt(to)
     const isSameRegion = from.country === to.country && from.region === to.region
-    return [describe(placed), isSameRegion && describeAt(from)].includes(describeAt(to))
+    return now === describe(placed) || (isSameRegion && now === describeAt(from))
   }
 
   #withAttributes(lines: readonly PricedLine[]): QuoteLine[] {

@@ -62,19 +62,26 @@ function sumByRate(amounts: readonly Taxable[]): Taxable[] {
   return Array.from(sums, ([rate, amount]) => ({ rate, amount }))
 }
 
-/** Returns the tax at each rate, in the order in which the rates first occur. It rounds once for each rate, or each of its named taxes. */
+/**
+ * Returns the tax at each rate, in the order in which the rates first occur. It rounds once for each rate, or for each of its
+ * named taxes. On net prices, a named tax that is part of several rates is rounded once for all of them, as invoices show it.
+ */
 export function computeTaxes(
   amounts: readonly Taxable[],
   pricesIncludeTax: boolean,
   names: TaxNames | undefined,
 ): TaxLine[] {
+  const taxed = new Map<string, number>()
   return sumByRate(amounts).map(({ rate, amount }) => {
     const base = pricesIncludeTax ? wholePercent + parsePercent(rate) : wholePercent
-    const charge = (percent: string): number => scale(amount, parsePercent(percent), base)
-    const parts = names
-      ?.get(rate)
-      ?.map((part) => ({ name: part.name, rate: part.rate, tax: charge(part.rate) }))
-    const tax = parts === undefined ? charge(rate) : sum(parts.map((part) => part.tax))
+    const charge = (value: number, percent: string): number => scale(value, parsePercent(percent), base)
+    const parts = names?.get(rate)?.map(({ name, rate: percent }) => {
+      const key = `${percent} ${name}`
+      const earlier = pricesIncludeTax ? 0 : (taxed.get(key) ?? 0)
+      taxed.set(key, earlier + amount)
+      return { name, rate: percent, tax: charge(earlier + amount, percent) - charge(earlier, percent) }
+    })
+    const tax = parts === undefined ? charge(amount, rate) : sum(parts.map((part) => part.tax))
     return { rate, net: pricesIncludeTax ? amount - tax : amount, tax, ...(parts && { parts }) }
   })
 }

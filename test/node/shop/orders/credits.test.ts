@@ -106,6 +106,7 @@ test('an amount on the shipping has its rate, and leaves the rest', () => {
 
 test('any credits stay within the order in each tax, give a return its full value, and finally sum to the order', () => {
   const names = new Map([
+    ['7', [{ name: 'RST', rate: '7' }]],
     [
       '12',
       [

@@ -127,6 +127,19 @@ test('two named taxes are rounded separately, and one may skip the shipping', ()
   expect(total).toBe(4_010 + 272)
 })
 
+test('a named tax that is part of two rates is rounded once', () => {
+  const gst = { name: 'GST', rate: '5' }
+  const taxRates = [
+    taxRate('CA', '12', { parts: [gst, { name: 'RST', rate: '7' }] }),
+    taxRate('CA', '5', { taxClass: 'Books', parts: [gst] }),
+  ]
+  const { taxes } = price({ country: 'CA', taxRates }, [
+    line(1_010),
+    line(1_010, { taxClass: 'Books' }),
+  ]).quote
+  expect(listNamedTaxes(taxes)[0]).toEqual({ ...gst, net: 2_020, tax: 101 })
+})
+
 describe('imported rates', () => {
   const imported = [
     taxRate('US', '7.5', { region: 'OH', postalPrefix: '43004', city: 'Blacklick' }),

@@ -80,6 +80,11 @@ export function hasRates({ shippingRates, taxRates, postalRates }: CheckoutSetti
   return shippingRates.length + taxRates.length > 0 || postalRates !== null
 }
 
+/** Returns whether a tax rate may depend on the city. */
+export function hasRatesByCity({ taxRates, postalRates }: CheckoutSettings): boolean {
+  return postalRates !== null || taxRates.some(({ city }) => city !== undefined)
+}
+
 /** Returns whether any order is taxed. */
 export function chargesTax({ taxRates, postalRates }: CheckoutSettings): boolean {
   return postalRates !== null || taxRates.some(({ rate }) => rate !== '0')

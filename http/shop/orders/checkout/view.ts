@@ -3,7 +3,7 @@
 import { html, raw } from 'hono/html'
 import { noteLengthMax } from '../../../../crdt/order-details.ts'
 import { legalPageKinds } from '../../../../node/shop/content/legal.ts'
-import { hasRates } from '../../../../node/shop/quotes/checkout-settings.ts'
+import { hasRates, hasRatesByCity } from '../../../../node/shop/quotes/checkout-settings.ts'
 import type { Shortage } from '../../../../node/shop/stock/stock.ts'
 import { isGuest } from '../../../../node/util/ids.ts'
 import type { AppContext } from '../../../core/context.ts'
@@ -180,9 +180,10 @@ function checkoutForm(checkout: PricedCheckout, feedback: Feedback): Html {
   // The attempt may have emptied the cart or used up the code. The form then only repeats it, and shows no other total.
   const isRepeat = hash !== checkout.quoted.hash
   const isPriced = !isRepeat && hasRates(node.quotes.settings().value)
+  const city = hasRatesByCity(node.quotes.settings().value) ? ' city' : ''
   const live = isRepeat
     ? ''
-    : `country to vatId hasBilling billing.country${isPriced ? ' region postalCode city shippingMethod' : ''}`
+    : `country to vatId hasBilling billing.country${isPriced ? ` region postalCode shippingMethod${city}` : ''}`
   const { shippingMethod, discountCode, paymentMethod } = typed
   const totals = isRepeat
     ? hidden({ hash, shippingMethod, discountCode, paymentMethod })

@@ -179,6 +179,7 @@ class Simulation {
       return cluster.violation('progress: no e-mail')
     if (!(await this.#runFaultPhase())) return
     this.nemesis.heal()
+    this.bucket?.heal()
     cluster.note('everything is healed')
     if (!(await this.#awaitConvergence())) return
     for (const shopper of this.shoppers)

@@ -95,10 +95,15 @@ export class BucketChecker {
     restored.stores.close(false)
   }
 
+  /** Ends the bucket's faults. While they last, the cluster rightly reports that its backup is behind. */
+  heal(): void {
+    this.#bucket.findFault = () => null
+  }
+
   /** Checks that the bucket of a healed cluster catches up, and that every restore had the rows of the committed log. */
   async check(): Promise<void> {
     const cluster = this.#cluster
-    this.#bucket.findFault = () => null
+    this.heal()
     if (!(await cluster.until(() => isCopied(cluster), catchUpLimitMs)))
       return cluster.violation('P24: the bucket does not catch up')
     await this.restore()

@@ -10,7 +10,7 @@ import { toEInvoice } from '../e-invoice.ts'
 import { toSheet } from '../sheet.ts'
 import { PdfThread, type PdfLogo } from './thread.ts'
 
-/** The most documents that may wait before a shopper's is refused. It leaves room for those of staff and of e-mails. */
+/** The most documents that may wait before a shopper's is refused. The rest of the queue is for staff and e-mails. */
 const shopperWaitingMax = 8
 const waitingMax = 64
 /** Matches the letters and digits of a script that the font lacks. */

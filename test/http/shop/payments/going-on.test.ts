@@ -93,9 +93,9 @@ test('the offer does not cancel an order that was paid since', async () => {
 test('somebody who only types the e-mail address learns nothing of the order', async () => {
   const app = await openShop()
   const id = await leaveStripe(new Shopper(app))
-  const stranger = new Shopper(app)
-  const pages = [await applyCode(stranger, 'ONCE'), (await stranger.send('/checkout')).text]
-  pages.push((await stranger.open('/cart')).text)
-  expect(stranger.text).toContain('S-000002')
+  const other = new Shopper(app)
+  const pages = [await applyCode(other, 'ONCE'), (await other.send('/checkout')).text]
+  pages.push((await other.open('/cart')).text)
+  expect(other.text).toContain('S-000002')
   for (const text of pages) expect(text).not.toMatch(new RegExp(`S-000001|${id}`))
 })

@@ -119,14 +119,25 @@ test(
     await until('all are voters', async () => (await second.status())?.condition.state === 'well')
     const agent = new Agent({ keepAlive: true })
     onTestFinished(() => agent.destroy())
-    const before = await get(second.address, { agent })
+    const { socket, serial } = await get(second.address, { agent })
+    const validations = pebble.countValidations()
     await first.exit('SIGKILL')
 
-    await until('a renewal has failed', async () => (await second.status())?.certificate?.error)
+    const serials = new Set([serial])
+    const isRenewed = async ({ address }: SiteHost) => !serials.has((await get(address)).serial)
+    const hasFailed = async () => Boolean((await second.status())?.certificate?.error)
+    for (;;) {
+      await until('a renewal has ended', async () => (await hasFailed()) || (await isRenewed(second)))
+      expect((await get(second.address, { agent })).socket).toBe(socket)
+      if (await hasFailed()) break
+      // DNS lists the dead host first, so a renewal succeeds only if Pebble skips its validation.
+      expect(pebble.countValidations()).toBe(validations)
+      serials.add((await get(second.address)).serial)
+    }
     pebble.setAddresses(site.name, site.addresses.toReversed())
-    for (const { address } of [second, third])
-      await until('it is renewed', async () => (await get(address)).serial !== before.serial)
-    expect((await get(second.address, { agent })).socket).toBe(before.socket)
+    for (const host of [second, third]) await until('it is renewed', () => isRenewed(host))
+    expect(pebble.countValidations()).toBeGreaterThan(validations)
+    expect((await get(second.address, { agent })).socket).toBe(socket)
     expect((await second.status())?.certificate).toMatchObject({ state: 'valid', error: null })
     expect(second.log + third.log).not.toContain('closing the public ports')
   },

@@ -208,10 +208,7 @@ async function dashboardView(visit: AdminVisit): Promise<View> {
   const noSales = notice('Sales figures are temporarily unavailable.')
   const name = staff.name === defaultAdminName ? '' : ` · ${staff.name}`
   // The checklist asks for the sample's rates to be replaced first.
-  const taxNotice =
-    countSampleItems(shop, 'taxRates') > 0 && checklist !== ''
-      ? ''
-      : taxGapsNotice(shop.node.quotes.settings().value)
+  const taxNotice = countSampleItems(shop, 'taxRates') > 0 && checklist !== '' ? '' : taxGapsNotice(shop)
   const body = html`${pageHead(html`Dashboard <small>${date}${name}</small>`)}
     ${reviewNotice(dashboard.review)} ${taxNotice} ${checklist}
     ${sales === null ? noSales : html`${figuresHtml(shop, sales)} ${chartsHtml(shop, sales)}`}

@@ -169,9 +169,11 @@ function toTaxes(source: Source): Sheet['taxes'] {
   }
 }
 
-/** Returns why a document has no tax, or '' if it does not say. */
-export function formatExemption(i18n: I18n, { exemption }: Invoice): string {
-  return exemption === undefined ? '' : exemption.note || i18n.t(`sheet.exempt.${exemption.reason}`)
+/** Returns why a document has no tax, or '' if it does not say. The standard text of an export is only for goods that are shipped. */
+export function formatExemption(i18n: I18n, { exemption, requiresShipping }: Invoice): string {
+  if (exemption === undefined) return ''
+  const reason = exemption.reason === 'export' && requiresShipping === false ? 'other' : exemption.reason
+  return exemption.note || i18n.t(`sheet.exempt.${reason}`)
 }
 
 /** States payment and delivery as they were at the time of issue. */

@@ -5,6 +5,7 @@ import { getHome, type CheckoutSettings } from '../../../node/shop/quotes/checko
 import { otherCountries, type Destination } from '../../../node/shop/quotes/places.ts'
 import { findOtherMemberState, findTax, listCountryRates } from '../../../node/shop/quotes/tax.ts'
 import { countryCodes } from '../../../node/util/countries.ts'
+import type { AppContext } from '../../core/context.ts'
 import type { Html } from '../../core/ui/layouts/layout.ts'
 import { listRegions } from '../addresses/regions.ts'
 import { describeCountries } from './admin/places.ts'
@@ -15,15 +16,24 @@ export type TaxGaps = {
   readonly isEuOpen: boolean
   /** The countries of which some part has neither a rate nor a reason for no tax. `otherCountries` is the rest of the world. */
   readonly countries: readonly string[]
+  /** Why places that the shop does not ship to are among the gaps, as a sentence, or ''. */
+  readonly note: string
 }
 
-const gapsBySettings = new WeakMap<CheckoutSettings, TaxGaps>()
+type Gaps = Omit<TaxGaps, 'note'>
 
-/** Returns the regions of a country that deliveries go to. Undefined stands for a whole country without a list of regions. */
-function listServedRegions(settings: CheckoutSettings, country: string): (string | undefined)[] {
+const gapsOfDeliveries = new WeakMap<CheckoutSettings, Gaps>()
+const gapsOfWorld = new WeakMap<CheckoutSettings, Gaps>()
+
+/** Returns the regions of a country that orders can come from. Undefined stands for a whole country without a list of regions. */
+function listServedRegions(
+  settings: CheckoutSettings,
+  country: string,
+  isWorldwide: boolean,
+): (string | undefined)[] {
   const hasRegionalTax = listCountryRates(settings, country).some(({ region }) => region !== null)
   const regions = hasRegionalTax ? listRegions(country).map(({ code }) => code) : [undefined]
-  if (settings.shippingRates.length === 0) return regions
+  if (isWorldwide || settings.shippingRates.length === 0) return regions
   const deliveries = settings.shippingRates.filter(({ pickup }) => pickup === undefined)
   const named = deliveries.filter(({ countries }) => countries.includes(country))
   const isNamedWhole = named.some(({ only = [] }) => only.every((place) => place.country !== country))
@@ -44,7 +54,7 @@ function listServedRegions(settings: CheckoutSettings, country: string): (string
   )
 }
 
-function findGaps(settings: CheckoutSettings): TaxGaps {
+function findGaps(settings: CheckoutSettings, isWorldwide: boolean): Gaps {
   // An imported table lacks the postal codes that were added since, so it decides no whole country.
   const findStandard = (place: Destination) => findTax({ settings, postalRates: '' }, place).rates.get(null)
   const isDecided = (place: Destination): boolean => {
@@ -56,7 +66,7 @@ function findGaps(settings: CheckoutSettings): TaxGaps {
   const named = new Set([...settings.shippingRates.flatMap(({ countries }) => countries), settings.country])
   let isEuOpen = false
   for (const country of countryCodes) {
-    const places = listServedRegions(settings, country).map((region) => ({ country, region }))
+    const places = listServedRegions(settings, country, isWorldwide).map((region) => ({ country, region }))
     const member = findOtherMemberState(settings, country)
     const lacksOwnRate =
       member !== null && findTax({ settings, postalRates: '' }, { country }).country !== member
@@ -72,8 +82,13 @@ function findGaps(settings: CheckoutSettings): TaxGaps {
 }
 
 /** Returns what the merchant has yet to decide about tax. */
-export function findTaxGaps(settings: CheckoutSettings): TaxGaps {
-  return gapsBySettings.getOrInsertComputed(settings, findGaps)
+export function findTaxGaps({ node }: AppContext): TaxGaps {
+  const settings = node.quotes.settings().value
+  const shipped = gapsOfDeliveries.getOrInsertComputed(settings, () => findGaps(settings, false))
+  if (!node.quotes.sellsWithoutShipping()) return { ...shipped, note: '' }
+  const all = gapsOfWorld.getOrInsertComputed(settings, () => findGaps(settings, true))
+  const isWider = all.isEuOpen !== shipped.isEuOpen || all.countries.length > shipped.countries.length
+  return { ...all, note: isWider ? 'Items that need no shipping can be ordered from any country.' : '' }
 }
 
 /** Returns what the shop's location lacks to tax a pickup, as a sentence, or ''. */
@@ -92,10 +107,12 @@ export function describeLocationGap(settings: CheckoutSettings): string {
 }
 
 /** Returns the gaps in a few sentences, or null if there are none. */
-export function describeTaxGaps(settings: CheckoutSettings): string | null {
+export function describeTaxGaps(shop: AppContext): string | null {
+  const settings = shop.node.quotes.settings().value
   if (settings.country === null) return 'Choose your shop’s country, and then its tax rates.'
-  const { isEuOpen, countries } = findTaxGaps(settings)
+  const { isEuOpen, countries, note } = findTaxGaps(shop)
   const texts = [
+    note,
     countries.length === 0
       ? ''
       : `${describeCountries(countries, settings.country)}: enter a tax rate, or say why you charge no tax.`,
@@ -106,8 +123,8 @@ export function describeTaxGaps(settings: CheckoutSettings): string | null {
 }
 
 /** Renders the gaps as a warning with a link to the tax settings, or nothing if there are none. */
-export function taxGapsNotice(settings: CheckoutSettings): Html | '' {
-  const text = settings.country === null ? null : describeTaxGaps(settings)
+export function taxGapsNotice(shop: AppContext): Html | '' {
+  const text = shop.node.quotes.settings().value.country === null ? null : describeTaxGaps(shop)
   if (text === null) return ''
   return html`<p class="notice warning">
     Orders may get the wrong tax. ${text} <a href="/admin/tax">Set tax rates</a>

@@ -98,9 +98,9 @@ function checkShipping({ node }: AppContext, sample: SampleCounts): string | nul
   return 'Without a rate, shipping is free to every country. Skip this if you ship nothing.'
 }
 
-function checkTax({ node }: AppContext, sample: SampleCounts): string | null {
+function checkTax(shop: AppContext, sample: SampleCounts): string | null {
   if (sample.taxRates > 0) return describeSampleRates(sample.taxRates)
-  return describeTaxGaps(node.quotes.settings().value)
+  return describeTaxGaps(shop)
 }
 
 function checkPayment(shop: AppContext): string | null {

@@ -16,7 +16,7 @@ import {
   importJobsRpc,
   importPreviewedRpc,
 } from './messages.ts'
-import { ProductTable } from './products-table.ts'
+import { ProductTable, needsNoShipping } from './products-table.ts'
 import { CatalogReplicator } from './replicator.ts'
 import { endDueSales } from './sale-expiry.ts'
 import { VariantTable } from './variants-table.ts'
@@ -55,6 +55,7 @@ export const catalogModule = defineModule({
       );
       CREATE INDEX products_hashes ON products (id, row_hash, created_version);
       CREATE INDEX products_by_sale_end ON products (sale_ends_at) WHERE sale_ends_at IS NOT NULL;
+      CREATE INDEX products_without_shipping ON products (status) WHERE ${needsNoShipping};
       CREATE TABLE variants (
         id TEXT PRIMARY KEY,
         sku TEXT,

@@ -11,6 +11,9 @@ import type { VariantTable } from './variants-table.ts'
 /** Rows per query in `texts`, few enough not to block the event loop. */
 const textsPageSize = 10
 
+/** The SQL condition for a product with a variant that needs no shipping. No text can match, because JSON escapes its quotes. */
+export const needsNoShipping = `instr(json, '"requiresShipping":false') > 0`
+
 /** The columns of a product's row that a change rewrites, and its handle. `title` is the column `title_key`. */
 export type ProductRow = Pick<Product, 'category' | 'vendor' | 'status'> &
   Readonly<Record<'handle' | 'title' | 'tags' | 'json', string>> & { readonly price: number }
@@ -47,6 +50,12 @@ export class ProductTable {
 
   has(handle: Handle): boolean {
     return this.#connection.numbers('SELECT id FROM products WHERE handle = ?', handle).length > 0
+  }
+
+  /** Returns whether an active product has a variant that needs no shipping. */
+  hasItemWithoutShipping(): boolean {
+    const sql = `SELECT id FROM products WHERE status = 'active' AND ${needsNoShipping} LIMIT 1`
+    return this.#connection.numbers(sql).length > 0
   }
 
   get(handle: Handle): Product | null {

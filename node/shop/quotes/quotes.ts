@@ -98,6 +98,11 @@ export class QuoteService {
     return countries !== null && this.requiresShipping(cart) ? countries : null
   }
 
+  /** Returns whether the shop sells an item that needs no shipping, which can be ordered from any country. */
+  sellsWithoutShipping(): boolean {
+    return this.#context.shop.products.hasItemWithoutShipping()
+  }
+
   /** Returns whether a cart has an item that is shipped. */
   requiresShipping({ items }: Pick<CartView, 'items'>): boolean {
     return items.some(({ variant }) => this.#context.shop.pricing.requiresShipping(variant))

@@ -130,7 +130,7 @@ function listView({ shop }: AdminVisit, message: Content): View {
       ? 'You have no shipping rates, so shipping is free and goes to every country. Once you add a rate, only countries with a rate are offered.'
       : 'Only countries with a rate are offered. Shoppers choose among the methods that cover their order.'
   const body = html`${settingsHead(shop, path)} ${message} ${countryReminder(settings)}
-    ${warningsHtml(findShippingWarnings(shop, settings))} ${zones.size === 0 ? '' : taxGapsNotice(settings)}
+    ${warningsHtml(findShippingWarnings(shop, settings))} ${zones.size === 0 ? '' : taxGapsNotice(shop)}
     <header class="page-head">
       <p class="intro">${intro}</p>
       <div class="toolbar needs-write"><a role="button" href="${path}/new">Add rate</a></div>

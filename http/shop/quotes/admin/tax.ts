@@ -72,8 +72,8 @@ function countryRow(shop: AppContext, settings: CheckoutSettings, country: strin
 }
 
 /** Renders the countries that need a decision, each with the two ways to make it. */
-function gapsHtml(settings: CheckoutSettings): Html | '' {
-  const { countries, isEuOpen } = findTaxGaps(settings)
+function gapsHtml(shop: AppContext, settings: CheckoutSettings): Html | '' {
+  const { countries, isEuOpen, note } = findTaxGaps(shop)
   if (settings.country === null || (countries.length === 0 && !isEuOpen)) return ''
   const item = (country: string): Html => {
     const rates = listCountryRates(settings, country)
@@ -90,7 +90,7 @@ function gapsHtml(settings: CheckoutSettings): Html | '' {
   }
   const question = html`<li>Other EU countries: <a href="${euVatPath}">Choose which VAT they pay</a>.</li>`
   return html`<div class="notice warning tax-gaps">
-    <p>You sell to places whose tax you have not set.</p>
+    <p>You sell to places whose tax you have not set. ${note}</p>
     <ul>
       ${isEuOpen ? question : ''} ${sortCountries(countries).map(item)}
     </ul>
@@ -126,8 +126,8 @@ function overview(shop: AppContext, message: Content): View {
   ]
   const rows = sortCountries(countries).map((country) => countryRow(shop, settings, country))
   const choices: Choice[] = [...listCountryChoices(), [otherCountries, nameCountry(otherCountries)]]
-  const body = html`${settingsHead(shop, path)} ${message} ${countryReminder(settings)} ${gapsHtml(settings)}
-    ${warningsHtml(findTaxWarnings(shop, settings))}
+  const body = html`${settingsHead(shop, path)} ${message} ${countryReminder(settings)}
+    ${gapsHtml(shop, settings)} ${warningsHtml(findTaxWarnings(shop, settings))}
     <p class="intro">
       Orders are taxed at the rate of their shipping address. Your prices
       <a href="/admin/checkout">${settings.pricesIncludeTax ? 'include' : 'exclude'} tax</a>.

@@ -40,6 +40,8 @@ test('a named tax has one row, although it is part of two rates', () => {
 test('the reason for no tax is the merchant’s note, or else a standard text', () => {
   const reasons = ['', '§ 6 UStG'].map((note) => read({ exemption: { reason: 'export', note } }).remarks[0])
   expect(reasons).toEqual(['Tax-exempt export.', '§ 6 UStG'])
+  const service = read({ exemption: { reason: 'export', note: '' }, requiresShipping: false })
+  expect(service.remarks[0]).toBe('Exempt from tax.')
 })
 
 test('a price reduction has its amount, and is no discount', () => {

@@ -55,6 +55,25 @@ describe('the checklist and the dashboard', () => {
     expect(await readTodo()).toBeNull()
   })
 
+  test('ask about every country while an item that needs no shipping is for sale', async () => {
+    const { clerk, call, fill, shipTo, readTodo } = await openShop()
+    await shipTo('DE')
+    await fill('/admin/tax/DE/new', { rate: '19' })
+    const sell = async (status: string, requiresShipping: boolean) => {
+      const variants = [{ sku: 'COURSE', price: { amount: 4_900, currency: 'USD' }, requiresShipping }]
+      const product = { title: 'Course "requiresShipping":false', status, variants }
+      expect((await call('PUT', 'products/course', product)).status).toBeLessThan(300)
+      return await readTodo()
+    }
+    expect([await sell('active', true), await sell('draft', false)]).toEqual([null, null])
+    expect(await sell('active', false)).toMatch(/^Items that need no shipping.*All other countries.*EU/)
+    for (const path of ['/admin', '/admin/tax'])
+      expect((await clerk.get(path)).text).toContain('can be ordered from any country')
+    await fill('/admin/tax/eu', { euVat: 'home' })
+    await fill('/admin/tax/others/new?exempt=true', { reason: 'not-registered' })
+    expect(await readTodo()).toBeNull()
+  })
+
   test('ask a small business nothing more', async () => {
     const { fill, readTodo } = await openShop()
     await fill('/admin/tax/others/new?exempt=true', { reason: 'small-business' })

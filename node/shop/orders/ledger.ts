@@ -69,6 +69,7 @@ function settleStatus(order: LedgerOrder, step: Omit<Step, 'status'>, returnedUn
   if (entry.status === 'refunded' && isAllCredited && paid === refunded && zeroPayments === 0)
     return 'refunded'
   if (isOpenStatus(before) && isAllCredited && returnedUnits === countUnits(order.lines)) return 'cancelled'
+  if (before === 'paid' && entry.isChargeback === true && balance > 0) return 'placed'
   return before === 'placed' && balance <= 0 && (order.total > 0 || entry.status === 'paid') ? 'paid' : before
 }
 
@@ -77,8 +78,10 @@ function isStatus(name: HistoryEntry['status']): name is OrderStatus {
   return !['changed', 'credited', 'refund-requested', 'refund-failed', 'reopened'].includes(name)
 }
 
-/** The entries whose credit or refund can cancel or settle an order. */
-const settling: ReadonlySet<string> = new Set(['credited', 'refunded', 'refund-requested'])
+/** Returns whether an entry's credit or refund can cancel or settle an order. */
+function isSettling({ status, isChargeback }: HistoryEntry): boolean {
+  return isChargeback === true || ['credited', 'refunded', 'refund-requested'].includes(status)
+}
 
 function replay(order: LedgerOrder): Step[] {
   const { total } = order
@@ -100,7 +103,7 @@ function replay(order: LedgerOrder): Step[] {
     returnedUnits += countUnits(credit?.lines ?? [])
     const balance = total - credited - paid + refunded
     const step = { entry, before, paid, refunded, refunding, credited, balance, zeroPayments }
-    if (name === 'paid' || settling.has(name)) status = settleStatus(order, step, returnedUnits)
+    if (name === 'paid' || isSettling(entry)) status = settleStatus(order, step, returnedUnits)
     else if (isStatus(name)) status = name
     return { ...step, status }
   })
@@ -109,7 +112,7 @@ function replay(order: LedgerOrder): Step[] {
 /** Returns the status that the latest credit, refund or reopening led to by canceling or settling the order, or else null. */
 export function findImpliedStatus(order: LedgerOrder): 'cancelled' | 'paid' | null {
   if (order.history.at(-1)?.status === 'reopened') return getLedger(order).status === 'paid' ? 'paid' : null
-  if (!settling.has(order.history.at(-1)?.status ?? '')) return null
+  if (!order.history.slice(-1).some(isSettling)) return null
   const { before, status } = replay(order).at(-1)!
   return status !== before && (status === 'cancelled' || status === 'paid') ? status : null
 }

@@ -123,6 +123,8 @@ const historyEntrySchema = z.object({
   restock: z.boolean().optional(),
   /** Set if the entry is the outcome of a `refund-requested` entry. */
   wasPending: z.literal(true).optional(),
+  /** Set on the `refunded` of a lost dispute, which credits nothing, and on the `refund-failed` that reverses it. */
+  isChargeback: z.literal(true).optional(),
 })
 /** One change of an order. A cancellation by `system` is the expiry of an unpaid order. */
 export type HistoryEntry = z.infer<typeof historyEntrySchema>

@@ -9,7 +9,7 @@ import type { OrderId } from '../../util/ids.ts'
 import { appendEntry, applyTransition, setHold } from '../orders/apply-change.ts'
 import { orderChanged } from '../orders/apply.ts'
 import { isInReview, toReviewed } from '../orders/holds.ts'
-import { getAmountDue } from '../orders/ledger.ts'
+import { getAmountDue, getExpectedLedger } from '../orders/ledger.ts'
 import type { TransitionBody } from '../orders/order-change.ts'
 import { omitPersonalData, type HistoryEntry, type OrderRecord } from '../orders/order.ts'
 import { getOrderAtRevision, planRefund, planTransition, toErrorData } from '../orders/state-machine.ts'
@@ -202,22 +202,39 @@ export function mergeDisputes(record: StripeRecord, reports: readonly Dispute[])
   return news.length === 0 ? null : { ...record, disputes: [...disputes.values()] }
 }
 
-/** Records the states of disputes, and holds the order unless all are won. Returns whether anything changed. */
+/** Returns the entry with which a lost dispute takes its money back, or with which a late win returns it. */
+function planChargeback(
+  order: OrderRecord,
+  { id, status, amount }: Dispute,
+  atMs: number,
+): HistoryEntry | null {
+  const taken = order.history.find(({ isChargeback, reference }) => isChargeback && reference === id)
+  if (taken !== undefined)
+    return { ...byStripe('refund-failed', taken.amount!, id, atMs), isChargeback: true }
+  // Staff may have recorded the loss already.
+  const { paid, refunded } = getExpectedLedger(order)
+  const left = Math.min(amount, paid - refunded)
+  return status === 'lost' && left > 0
+    ? { ...byStripe('refunded', left, id, atMs), isChargeback: true }
+    : null
+}
+
+/** Records the states of disputes with their chargebacks, and holds the order unless all are won. Returns whether anything changed. */
 export function applyDisputes(
   tables: PaymentRows,
   { order: id, disputes }: { order: OrderId; disputes: Dispute[] },
-  { index }: EntryPosition,
+  position: EntryPosition,
 ): ApplyOutcome<boolean> {
-  const before = tables.orders.get(id)
-  const record = mergeDisputes(tables.stripe.get(id), disputes)
+  const [before, known] = [tables.orders.get(id), tables.stripe.get(id)]
+  const record = mergeDisputes(known, disputes)
   if (before === null || record === null) return succeeded(false)
-  setHold(
-    tables,
-    id,
-    'disputed',
-    record.disputes.some(({ status }) => status !== 'won'),
-    index,
-  )
+  const isHeld = record.disputes.some(({ status }) => status !== 'won')
+  setHold(tables, id, 'disputed', isHeld, position.index)
+  for (const dispute of record.disputes.filter((one) => !known.disputes.includes(one))) {
+    const order = tables.orders.get(id)!
+    const entry = planChargeback(order, dispute, position.atMs)
+    if (entry !== null) appendReport(tables, order, entry, position)
+  }
   return store(tables, record, before)
 }
 

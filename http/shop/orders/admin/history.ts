@@ -24,6 +24,7 @@ function describeEvent(entry: HistoryEntry, hasShipped: boolean): string {
   const { status, by, name } = entry
   if (status === 'cancelled' && by === 'system') return 'Expired without payment'
   if (status === 'shipped' && by === 'system') return 'Completed, with nothing to ship'
+  if (entry.isChargeback) return status === 'refunded' ? 'Charged back' : 'Chargeback reversed'
   if (by === 'system' && name !== undefined) return `${historyLabels[status]} at ${name}`
   const labels = {
     ...historyLabels,

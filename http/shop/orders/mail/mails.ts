@@ -154,11 +154,11 @@ const cancelled: Compose = (shop, order, number) => {
 const refunded: Compose = (shop, order, number) => {
   const { i18n } = shop
   const { status, history, lines, currency } = order
-  const { amount = 0, wasPending } = history.at(-1) ?? {}
+  const { amount = 0, wasPending, isChargeback } = history.at(-1) ?? {}
   // The items of a refund at Stripe were credited by its request.
   const request = history.findLast((entry) => entry.status === 'refund-requested' && entry.amount === amount)
   const credit = (wasPending === true ? request : history.at(-1))?.credit
-  if (amount === 0) return null
+  if (amount === 0 || isChargeback) return null
   const before = getLedger({ ...order, history: history.slice(0, -1) })
   const returned = (credit?.lines ?? []).flatMap(({ line, quantity }) =>
     quantity === 0 ? [] : { title: lines[line]!.title, quantity },
@@ -181,9 +181,9 @@ const refunded: Compose = (shop, order, number) => {
 
 const refundFailed: Compose = (shop, order, number) => {
   const { i18n } = shop
-  const { by, amount = 0 } = order.history.at(-1)!
+  const { by, amount = 0, isChargeback } = order.history.at(-1)!
   // Staff who withdraw a refund send it another way, and the bank of a customer who disputes returns the money itself.
-  if (by !== 'system' || hasHold(order, 'disputed')) return null
+  if (by !== 'system' || isChargeback || hasHold(order, 'disputed')) return null
   return {
     ...opening(i18n, 'refundFailed', { number, amount: i18n.money(amount, order.currency) }),
     blocks: orderLink(shop, order, 'button'),

@@ -38,7 +38,7 @@ const refundLabels = {
 const disputeLabels = { open: 'Disputed', lost: 'Dispute lost', won: 'Dispute won' } as const
 const disputeAdvice = {
   open: 'Respond in Stripe before the deadline that it shows. Don’t ship the order meanwhile.',
-  lost: 'The bank has returned the money. Record that as a refund that was sent another way, and don’t send it again.',
+  lost: 'The bank has returned the money. Don’t send it again. To write it off, cancel the order, or credit it if it has shipped.',
 } as const
 
 /** Returns an order's record. It is null if Stripe plays no part, or no voter responds. */

@@ -1,6 +1,7 @@
 /** Stripe through the storefront, the admin and the API. */
 
 import { expect, test } from 'vitest'
+import type { OrderId } from '../../../../node/util/ids.ts'
 import {
   asAdmin,
   fetchFrom,
@@ -12,18 +13,19 @@ import {
 import { errorResponse } from '../../../fixtures/stripe/account.ts'
 import { StripeConnection, signEvent } from '../../../fixtures/stripe/connection.ts'
 import { AdminClient } from '../../admin-client.ts'
+import { readMails } from '../mail/mailbox.ts'
 
 const usd = (amount: number) => ({ amount, currency: 'USD' })
 
 /** Starts a shop with an order of a lamp for $129.99. */
-async function start(options: ShopOptions = {}) {
+async function start(options: ShopOptions = {}, contact?: object) {
   const stripe = new StripeConnection()
   await stripe.gateway.load()
   const { app } = await stockedShop({ ...options, stripe: stripe.gateway })
   const { token } = await guest(app)
   await fetchFrom(app, '/api/cart/items', { token, json: { sku: 'LAMP', quantity: 1 } })
   const headers = { 'idempotency-key': 'order-key' }
-  const { json } = await fetchFrom(app, '/api/orders', { token, headers, json: { hash: '*' } })
+  const { json } = await fetchFrom(app, '/api/orders', { token, headers, json: { hash: '*', contact } })
   const id = String(json['id'])
   const clerk = await AdminClient.at(app)
   const admin = (path: string, request: TestRequest = {}) =>
@@ -155,4 +157,18 @@ test('the refund form refunds once, and a failed refund can be sent again from t
   expect((await submit(path, { ...again, key: 'another-tab' })).status).toBe(409)
   await expect.poll(read).toMatchObject({ refunded: { amount: 1_000 }, balance: { amount: 0 } })
   expect(account.refunds).toHaveLength(1)
+})
+
+test('a lost dispute leaves the order unpaid, and neither it nor a late win is mailed as a refund', async () => {
+  const { account, app, id, admin, read, pay, deliver } = await start({}, { email: 'ada@example.org' })
+  await pay()
+  const payment = (await app.node.orders.get(id as OrderId)).order.history.at(-1)!.reference!
+  account.dispute(payment, 'lost')
+  await deliver()
+  expect(await read()).toMatchObject({ status: 'placed', holds: ['disputed'], balance: usd(12_999) })
+  expect((await admin(`/admin/orders/${id}`)).text).toMatch(/>Unpaid<[^]*Charged back/)
+  account.dispute(payment, 'won')
+  await deliver()
+  expect(await read()).toMatchObject({ status: 'paid', payment: 'paid' })
+  expect(await readMails(app)).toHaveLength(2)
 })

@@ -1,6 +1,7 @@
 /** Payments through Stripe: the real SDK and a fake account, on a simulated cluster. */
 
 import { expect, test } from 'vitest'
+import { getLedger } from '../../../../node/shop/orders/ledger.ts'
 import {
   canChargeAtStripe,
   fromStripeAmount,
@@ -186,10 +187,26 @@ test('a dispute holds its order until it is won, also without a webhook', async 
   shop.account.dispute(payment, 'lost')
   await shop.deliver(shop.account.events.at(-1)!)
   expect(await shop.listToShip()).toEqual([])
-  await expect(shop.refund('a')).rejects.toMatchObject({ data: { errors: [{ path: 'manual' }] } })
+  expect(getLedger(shop.order)).toMatchObject({ status: 'placed', credited: 0, balance: 2_000 })
+  await expect(shop.refund('a')).rejects.toMatchObject({ data: { max: 0 } })
   shop.account.dispute(payment, 'won')
   for (const event of shop.account.events.toReversed()) await shop.deliver(event)
   expect(await shop.listToShip()).toEqual([shop.id])
+  expect(getLedger(shop.order)).toMatchObject({ status: 'paid', refunded: 0, balance: 0 })
+})
+
+test.for([
+  ['shipped', { to: 'shipped' }, { status: 'shipped', balance: 2_000 }],
+  ['canceled', { to: 'cancelled' }, { status: 'refunded', balance: 0 }],
+  ['partly refunded by hand', { to: 'refunded', reference: 'a', amount: 500 }, { balance: 1_500 }],
+  ['refunded by hand', { to: 'refunded', reference: 'a' }, { status: 'refunded', balance: 0 }],
+] as const)('a lost dispute takes back the payment of an order that was %s', async ([, change, ledger]) => {
+  const shop = await new StripeShop().start()
+  const payment = await shop.pay()
+  await shop.change(change)
+  shop.account.dispute(payment, 'lost')
+  for (const _ of [1, 2]) await shop.deliver(shop.account.events.at(-1)!)
+  expect(getLedger(shop.order)).toMatchObject({ ...ledger, refunded: 2_000 })
 })
 
 test('a dispute whose event precedes the record of its payment is found', async () => {

@@ -21,6 +21,7 @@ import type { Html, View } from '../../../core/ui/layouts/layout.ts'
 import { collectionPath, toScopedQuery } from '../../collections/actions.ts'
 import { type ListedProduct, listShownProducts } from '../../search/actions.ts'
 import { describeCorrection } from '../../search/storefront.ts'
+import { findBackorderDate } from '../../stock/backorders.ts'
 import { toProductQuery, requirePathProduct } from '../actions.ts'
 import { productPath } from '../paths.ts'
 import { cardPrice } from '../prices.ts'
@@ -44,11 +45,15 @@ export function card(shop: SharedContext, { product: stored, variant, image }: L
   const { i18n, node } = shop
   const product = toShownProduct(node, stored)
   const isSoldOut = product.variants.every(({ id }) => node.stock.isSoldOut(id))
+  const shipsLater = product.variants.every(
+    (one) => node.stock.isSoldOut(one.id) || findBackorderDate(shop, one) !== null,
+  )
   return html`<a class="card" href="${productPath(product.handle, variant)}">
     ${productImage(image, '')}
     <span class="card-text">
       <span class="card-title">${product.title}</span>
       <span class="card-price">${cardPrice(i18n, product)} ${listNotes(shop, product)}</span>
+      ${shipsLater && !isSoldOut ? html`<small class="price-note">${i18n.t('backorder.all')}</small>` : ''}
     </span>
     ${isSoldOut ? html`<span class="badge">${i18n.t('product.soldOut')}</span>` : ''}
   </a>`
@@ -202,9 +207,12 @@ export function browse(visit: SharedVisit, tagHandles: string[] = []): View {
   return { ...view, body: html`<section id="results">${heading} ${results}</section>` }
 }
 
-/** The product list and the page of a product. */
+/** The product list and the page of a product. `/search` is where Shopify has its search. */
 export const catalogPages = [
   sharedPage('/products', { cost: costs.search, search: 'nearest' }, browse),
+  sharedPage('/search', { cost: costs.local }, ({ query }) => ({
+    location: `/products${toQueryString({ q: query['q'] })}`,
+  })),
   sharedPage('/products/:handle', { cost: costs.local }, (visit) =>
     productPage(visit, requirePathProduct(visit.shop, visit.params)),
   ),

@@ -1,6 +1,7 @@
 /** The home page, the pages of collections, and the header's menu. */
 
 import { expect, test, vi } from 'vitest'
+import { legalSetting } from '../../../../node/shop/content/legal.ts'
 import { fetchFrom, startShop, shirt, stockedShop, type TestNode } from '../../../fixtures/shop.ts'
 import { put } from './client.ts'
 
@@ -173,4 +174,18 @@ test('Shopify’s links to collections keep working', async () => {
     expect((await fetchFrom(app, `/collections/${path}`)).headers.get('location')).toBe(location)
   for (const path of ['other/red', 'sale/a+b+c+d+e+f'])
     expect((await fetchFrom(app, `/collections/${path}`)).status).toBe(404)
+})
+
+test('Shopify’s links to the search and to policies keep working', async () => {
+  const { app } = await stockedShop()
+  const pages = ['returns', 'privacy-policy'].map((name) => ({ name, title: name, text: '<p>Text</p>' }))
+  await put(app, 'pages', { pages, revision: 0 })
+  await app.node.content.saveLegal({ ...legalSetting.initial, pages: { withdrawal: 'returns' } }, 0)
+  for (const [path, location] of Object.entries({
+    '/search?type=product&q=lamp': '/products?q=lamp',
+    '/policies/refund-policy': '/pages/returns',
+    '/policies/privacy-policy': '/pages/privacy-policy',
+    '/policies/shipping-policy': null,
+  }))
+    expect([path, (await fetchFrom(app, path)).headers.get('location')]).toEqual([path, location])
 })

@@ -122,7 +122,7 @@ describe('what needs no shipping', () => {
 })
 
 describe('a backorder', () => {
-  test('is on the product page, in its API and in the feed, with a date that moves with the day', async () => {
+  test('is in lists, on the product page, in its API and in the feed, with a date that moves with the day', async () => {
     const { app } = await stockedShop()
     const get = async (path: string) => await fetchFrom(app, path)
     const now = vi
@@ -135,6 +135,12 @@ describe('a backorder', () => {
     for (const _ of [1, 2])
       expect((await get('/products/lamp')).text).toMatch(/ships later[^<]*Jan\w* 31, 2027/)
     expect((await get('/products/lamp')).text).toContain('schema.org/BackOrder')
+    await allowBackorders(app.node, 'SHIRT-S', 0)
+    expect((await get('/products')).text.match(/Brass Lamp|ships later|Linen Shirt/g)?.slice(-3)).toEqual([
+      'Brass Lamp',
+      'ships later',
+      'Linen Shirt',
+    ])
     const { json, headers } = await get('/api/products/lamp')
     expect(json['variants']).toMatchObject([{ available: true, backordered: true }])
     expect(headers.get('etag')).not.toBe(before.headers.get('etag'))
@@ -168,6 +174,9 @@ describe('a backorder', () => {
       pages.push(await shopper.send('/checkout'))
       for (const { text } of [...pages, ...(await readMails(app))])
         expect([text.includes('ships later'), text.includes('Delivery in')]).toEqual([true, false])
+      const [mail] = await readMails(app)
+      for (const body of [mail!.text, mail!.html])
+        expect(body).toMatch(new RegExp(`ships later[^]*${units} on backorder`))
       const id = /o\w{32}/.exec(shopper.path)![0]
       expect(await read(app, `orders/${id}`)).toMatchObject({
         lines: [{ backordered: units }],

@@ -43,6 +43,8 @@ const renderedFor = 'fieldsCountry'
 export type AddressFormOptions = {
   /** The countries to choose from. By default, all. */
   readonly countries?: readonly string[] | undefined
+  /** Returns whether the shop needs a field that a country's post does not require. */
+  readonly isNeeded?: (country: string, name: PlaceField) => boolean
   /** Rendered after the country, such as a button that shows its fields without JavaScript. */
   readonly afterCountry?: Html | ''
   /** Whether it is a form's second address. The names of its fields then start with `billing.`, and it has no phone. */
@@ -86,21 +88,24 @@ function describeProblem(i18n: I18n, rules: AddressRules, name: PlaceField, isMi
 export function validateAddress(
   i18n: I18n,
   form: FormValues,
-  { countries, isBilling = false }: AddressFormOptions = {},
+  { countries, isNeeded, isBilling = false }: AddressFormOptions = {},
 ): { address: Address; errors: Errors } {
   const typed: FormValues = isBilling ? { ...pickBilling(form), phone: '' } : form
   const read = (name: FieldName): string => (typed[name] ?? '').trim()
   const country = read('country')
   const rules = getAddressRules(country)
   const phone = normalizePhone(read('phone'))
-  const { address, problems } = checkAddress({
-    ...omitUndefined({ name: read('name') || undefined, phone: phone ?? undefined }),
-    ...(isCountry(country) ? { country } : {}),
-    address: read('address'),
-    city: read('city'),
-    region: readRegion(typed, country),
-    postalCode: read('postalCode'),
-  })
+  const { address, problems } = checkAddress(
+    {
+      ...omitUndefined({ name: read('name') || undefined, phone: phone ?? undefined }),
+      ...(isCountry(country) ? { country } : {}),
+      address: read('address'),
+      city: read('city'),
+      region: readRegion(typed, country),
+      postalCode: read('postalCode'),
+    },
+    (name) => isNeeded?.(country, name) === true,
+  )
   const findError = (name: FieldName): string | null => {
     if (name === 'country') {
       if (!isCountry(country)) return i18n.t('address.countryMissing')
@@ -178,7 +183,7 @@ export function addressFields(i18n: I18n, filled: FormState, options: AddressFor
   const placeInput = (name: PlaceField): Html =>
     input(name, {
       label: i18n.t(`address.${rules.labels[name]}`),
-      isOptional: !rules.required.includes(name),
+      isOptional: !rules.required.includes(name) && options.isNeeded?.(country, name) !== true,
       ...(name === 'region' && rules.regions.length > 0
         ? { options: regionOptions(i18n, country, region) }
         : {}),

@@ -8,6 +8,7 @@ import { type FieldError, invalidRequest } from '../../../node/util/field-errors
 import { omitUndefined } from '../../../node/util/id-schemas.ts'
 import type { Address } from '../../../node/util/postal-address.ts'
 import type { AppContext } from '../../core/context.ts'
+import { normalizeRegion } from './regions.ts'
 import { getAddressRules } from './rules.ts'
 import { checkAddress, normalizePhone } from './validation.ts'
 import { normalizeVatId } from './vat-id.ts'
@@ -53,6 +54,11 @@ function decidesShipping({ node }: AppContext, { country }: Address, name: strin
     )
 }
 
+/** Returns whether an address needs a field for its tax or its shipping, even if the country's post does not. */
+export function decidesPrice(shop: AppContext, address: Address, name: string): boolean {
+  return decidesTax(shop, address, name) || decidesShipping(shop, address, name)
+}
+
 /** The API accepts any text as a telephone number or an email, so only real ones are normalized. */
 function normalizeContact<Given extends Contact>(given: Given): Given {
   const phone = normalizePhone(given.phone ?? '')
@@ -80,12 +86,11 @@ export function readAddress<Given extends Contact>(
   const { country } = given
   const cleaned = normalizeContact(given)
   if (country === undefined) return { address: cleaned, errors: [] }
-  const { address, problems } = checkAddress(cleaned)
-  const isRequired = (name: string): boolean =>
-    !isPartial(given) ||
-    (!isForQuote && (decidesTax(shop, address, name) || decidesShipping(shop, address, name)))
+  const place = { country, region: normalizeRegion(country, given.region ?? '') ?? undefined }
+  const isNeeded = (name: string): boolean => !isForQuote && decidesPrice(shop, place, name)
+  const { address, problems } = checkAddress(cleaned, isNeeded)
   const errors = Object.entries(problems)
-    .filter(([name, problem]) => problem === 'invalid' || isRequired(name))
+    .filter(([name, problem]) => problem === 'invalid' || !isPartial(given) || isNeeded(name))
     .map(([name, problem]) => ({
       path: `${prefix}${name}`,
       message: problem === 'missing' ? `required in ${country}` : describeInvalid(name, country),

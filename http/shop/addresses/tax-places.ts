@@ -1,6 +1,7 @@
 /** Checks the places in the checkout settings against the address rules, because a rate that no address matches is never charged. */
 
 import type { CheckoutSettings } from '../../../node/shop/quotes/checkout-settings.ts'
+import { compactPostalCode, postcodeCountries, rangeMark } from '../../../node/shop/quotes/places.ts'
 import type { TaxRate } from '../../../node/shop/quotes/tax-rate.ts'
 import { findSettingsErrors, normalizeSettings } from '../../../node/shop/quotes/validation.ts'
 import { isCountry } from '../../../node/util/countries.ts'
@@ -28,12 +29,28 @@ function* checkRegion(prefix: string, { country, region }: Place): Generator<Fie
   yield { path: `${prefix}region`, message }
 }
 
-function* checkPostalCodes(path: string, country: string, codes: string | null): Generator<FieldError> {
-  if (codes === null || !isCountry(country)) return
+/** A British area, district or whole postcode. */
+const postcodePattern = /^[A-Z]{1,2}(?:\d[A-Z\d]?(?:\d[A-Z]{2})?)?$/
+
+/** Returns why no address of a country has these postal codes, or null. */
+function findPostalProblem(country: string, codes: string): string | null {
   const rules = getAddressRules(country).postalCode
-  if (rules === null) yield { path, message: `addresses in ${country} have no postal code` }
-  else if (/[A-Z]/.test(codes) && !/[A-Z]/.test(rules.pattern))
-    yield { path, message: `postal codes in ${country} have only digits` }
+  if (rules === null) return `addresses in ${country} have no postal code`
+  if (/[A-Z]/.test(codes) && !/[A-Z]/.test(rules.pattern))
+    return `postal codes in ${country} have only digits`
+  const [first = ''] = codes.split(rangeMark)
+  if (compactPostalCode(normalizePostalCode(country, first) ?? '') === first) return null
+  if (postcodeCountries.has(country))
+    return postcodePattern.test(first) ? null : `${first} is not one area, district or whole postcode`
+  const [shared = ''] = /^[A-Z]{2}/.exec(rules.pattern) ?? []
+  if (!first.startsWith(shared)) return `postal codes in ${country} begin with ${shared}`
+  const isLong = rules.examples.every((example) => compactPostalCode(example).length < first.length)
+  return isLong ? `${first} is too long for one postal code of ${country}` : null
+}
+
+function* checkPostalCodes(path: string, country: string, codes: string | null): Generator<FieldError> {
+  const message = codes === null || !isCountry(country) ? null : findPostalProblem(country, codes)
+  if (message !== null) yield { path, message }
 }
 
 /** Yields the errors of a tax rate's place. `prefix` begins their paths. */

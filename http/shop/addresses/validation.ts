@@ -33,8 +33,12 @@ function normalizeField(country: string, name: PlaceField, text: string): string
 /**
  * Returns the address as it is stored, and its problems. The region becomes its code, the postal code gets the country's
  * spelling, and fields that the country lacks are dropped. An invalid field is left out. The name is not checked.
+ * @param isNeeded Whether the shop needs a field that the country does not require.
  */
-export function checkAddress(given: Address): { address: Address; problems: AddressProblems } {
+export function checkAddress(
+  given: Address,
+  isNeeded?: (name: PlaceField) => boolean,
+): { address: Address; problems: AddressProblems } {
   const { address: _street, city: _city, region: _region, postalCode: _postalCode, ...rest } = given
   const { country = '' } = given
   const { fields, required } = getAddressRules(country)
@@ -46,7 +50,7 @@ export function checkAddress(given: Address): { address: Address; problems: Addr
     const value = text === '' ? null : normalizeField(country, name, text)
     if (value !== null) address[name] = value
     else if (text !== '') problems[name] = 'invalid'
-    else if (required.includes(name)) problems[name] = 'missing'
+    else if (required.includes(name) || isNeeded?.(name) === true) problems[name] = 'missing'
   }
   return { address, problems }
 }

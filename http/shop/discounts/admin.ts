@@ -49,7 +49,11 @@ function statusBadge({ now }: AppContext, discount: Discount): Html {
 function describeValue(shop: AppContext, { value }: Discount): string {
   if (value.type === 'free-shipping') {
     const limit = value.priceMax === undefined ? '' : ` up to ${formatMoney(shop, value.priceMax)}`
-    return `Free shipping${value.methods ? `: ${value.methods.join(', ')}` : ''}${limit}`
+    const known = listMethodNames(shop.node.quotes.settings().value.shippingRates)
+    const methods = value.methods?.map((name) =>
+      known.includes(name) ? name : `${name} (renamed or deleted)`,
+    )
+    return `Free shipping${methods ? `: ${methods.join(', ')}` : ''}${limit}`
   }
   return `${value.type === 'percent' ? shop.i18n.percent(value.percent) : formatMoney(shop, value.amount)} off`
 }

@@ -9,8 +9,10 @@ import {
   type Discount,
   type DiscountFields,
 } from '../../../node/shop/discounts/discount.ts'
+import { listMethodNames } from '../../../node/shop/quotes/shipping.ts'
 import type { Currency } from '../../../node/util/currencies.ts'
 import { SoukError, isSoukError } from '../../../node/util/errors.ts'
+import { invalidField } from '../../../node/util/field-errors.ts'
 import type { AppContext } from '../../core/context.ts'
 import type { EventFormat } from '../../core/events.ts'
 import { administrator, JsonResult } from '../../core/routes/endpoint.ts'
@@ -103,8 +105,13 @@ function toResult(shop: AppContext, discount: Discount, headers: HeaderList = {}
   return new JsonResult(serializeNow(shop, discount), { ...headers, ...toEtagHeader(discount.revision) })
 }
 
-function toFields(code: string, body: z.output<typeof discountBody>): DiscountFields {
+/** @throws `invalid-request` for a shipping method that the shop does not have */
+function toFields({ node }: AppContext, code: string, body: z.output<typeof discountBody>): DiscountFields {
   const { enabled, oncePerCustomer, uses: _uses, status: _status, ...fields } = body
+  const known = listMethodNames(node.quotes.settings().value.shippingRates)
+  const named = (body.value.type === 'free-shipping' && body.value.methods) || []
+  const unknown = named.findIndex((name) => !known.includes(name))
+  if (unknown >= 0) throw invalidField(`value.methods.${unknown}`, 'must be the name of a shipping method')
   return { ...fields, code, isEnabled: enabled, isOncePerCustomer: oncePerCustomer }
 }
 
@@ -148,7 +155,7 @@ export const discountRoutes = [
     body: discountBody.extend({ code: codeField }),
     responses: { 201: discountResponse },
     handler: async ({ shop, body }) => {
-      const discount = await shop.node.discounts.put(toFields(body.code, body), 0)
+      const discount = await shop.node.discounts.put(toFields(shop, body.code, body), 0)
       return toResult(shop, discount, { Location: `${listPath}/${encodeURIComponent(discount.code)}` })
     },
   }),
@@ -166,7 +173,7 @@ export const discountRoutes = [
     handler: async ({ shop, context, body }) => {
       const code = pathCode(context)
       requireSameAsPath('code', code, body.code)
-      return toResult(shop, await replace(shop, context, toFields(code, body)))
+      return toResult(shop, await replace(shop, context, toFields(shop, code, body)))
     },
   }),
   administrator('catalog:write').delete(`${listPath}/{code}`, {

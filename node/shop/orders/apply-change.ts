@@ -9,10 +9,17 @@ import { normalizeEmail } from '../../util/email.ts'
 import { omitUndefined } from '../../util/id-schemas.ts'
 import type { LogIndex, OrderId, UserId } from '../../util/ids.ts'
 import { insert, isErased, orderChanged } from './apply.ts'
-import { hasParcel, isReadyToComplete } from './fulfillment.ts'
+import { hasParcel, isDelivered, isReadyToComplete } from './fulfillment.ts'
 import { isInReview, withHold } from './holds.ts'
 import { issueDocuments, listDocuments, listDueDocuments } from './invoicing.ts'
-import { countRestocked, findImpliedStatus, isAborted, isPaidOrShipped, isSale } from './ledger.ts'
+import {
+  countRestocked,
+  findImpliedStatus,
+  isAborted,
+  isOpenStatus,
+  isPaidOrShipped,
+  isSale,
+} from './ledger.ts'
 import type { CorrectionBody, TransitionBody } from './order-change.ts'
 import { omitPersonalData, type HistoryEntry, type Hold, type OrderRecord } from './order.ts'
 import type { OrderRows } from './orders-table.ts'
@@ -218,13 +225,27 @@ function checkDestination({ pricing }: OrderRows, order: OrderRecord, contact: C
     : { problem: `this address has another tax than the order was charged; ${advice}`, path }
 }
 
+/** Returns why the shipping method of a parcel that has yet to ship does not fit another address, or null. */
+function checkShipping({ pricing }: OrderRows, order: OrderRecord, contact: Contact): Rejection | null {
+  const { quote, lines, contact: before = {} } = order
+  if (!quote?.shippingMethod || !isOpenStatus(order.status) || !isDelivered(order)) return null
+  // The rates may have changed since the order, so the old address is priced again too.
+  const [was, price] = [before, contact].map((place) => pricing.findShippingPrice(lines, quote, place))
+  if (price === was || price === quote.shippingMethod.price) return null
+  const difference = price === null ? 'is not offered' : 'has another price'
+  return {
+    problem: `the shipping method “${quote.shippingMethod.name}” ${difference} for this address`,
+    path: 'ignoreShippingRates',
+  }
+}
+
 /** Replaces an order's contact, unless it is the same. The order keeps its quote, so the new address must have the same tax. */
 export function applyCorrection(
   tables: OrderRows,
   correction: CorrectionBody,
   position: EntryPosition,
 ): Changed {
-  const { contact, revision } = correction
+  const { contact, revision, ignoreShippingRates = false } = correction
   const before = tables.orders.get(correction.order)
   if (before === null) return failed('not-found', 'no such order')
   const { status, history } = before
@@ -235,7 +256,9 @@ export function applyCorrection(
   if (before.contact === undefined) return reject({ problem: 'the order has no contact to correct' }, before)
   if (history.length >= changesMax)
     return reject({ problem: `an order has at most ${changesMax} changes` }, before)
-  const rejection = checkDestination(tables, before, contact)
+  const rejection =
+    checkDestination(tables, before, contact) ??
+    (ignoreShippingRates ? null : checkShipping(tables, before, contact))
   if (rejection !== null) return reject(rejection, before)
   const isSameEmail = normalizeEmail(contact.email ?? '') === normalizeEmail(before.contact.email ?? '')
   const emailChange = isSameEmail ? {} : { emailChangeIndex: position.index }

@@ -55,9 +55,11 @@ export type TransitionBody = z.infer<typeof transitionBody>
 export type OrderChange = Omit<TransitionBody, 'order' | 'user'>
 
 /** Schema of the body of `order.correct`. */
-export const correctionBody = transitionBody
-  .pick({ order: true, by: true, revision: true })
-  .extend({ contact: contactSchema })
+export const correctionBody = transitionBody.pick({ order: true, by: true, revision: true }).extend({
+  contact: contactSchema,
+  /** Accepts an address to which the order's shipping method does not go, or costs another price. */
+  ignoreShippingRates: z.boolean().optional(),
+})
 /** The body of `order.correct`. */
 export type CorrectionBody = z.infer<typeof correctionBody>
 

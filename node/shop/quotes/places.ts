@@ -39,7 +39,7 @@ export type Place = z.infer<typeof placeSchema>
 export type Destination = Pick<Address, 'country' | 'region' | 'postalCode' | 'city'>
 
 /** The countries with Royal Mail's postcodes. */
-const postcodeCountries: ReadonlySet<string> = new Set(['GB', 'GG', 'IM', 'JE'])
+export const postcodeCountries: ReadonlySet<string> = new Set(['GB', 'GG', 'IM', 'JE'])
 
 /** Returns a postal code without spaces and hyphens, in capitals. */
 export function compactPostalCode(postalCode: string): string {

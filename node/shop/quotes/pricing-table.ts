@@ -128,6 +128,13 @@ export class PricingTable {
     return now === describe(placed) || (isSameRegion && now === describeAt(from))
   }
 
+  /** Returns what an order's shipping method now costs to a destination, before a free-shipping code. Null if it does not go there. */
+  findShippingPrice(lines: readonly PricedLine[], placed: Quote, destination: Destination): number | null {
+    const discount = { id: 0, code: '', value: { type: 'amount', amount: placed.discount } } as const
+    const { shippingOptions } = this.quote(lines, { destination, discount })
+    return shippingOptions.find(({ name }) => name === placed.shippingMethod?.name)?.price ?? null
+  }
+
   #withAttributes(lines: readonly PricedLine[]): QuoteLine[] {
     const isRated = hasRates(this.settings().value)
     return lines.map(({ variant, unitPrice, quantity }) => {

@@ -46,13 +46,21 @@ const editor = new Editor({
     address: addressInput(shop.branding.english, toOptions(stored.order)),
     email: input.email('Email').default(undefined),
     billing: billingInput(shop.branding.english),
+    ignoreShippingRates: input.checkbox(
+      'Keep the shipping method and its price, whatever my rates say for this address',
+    ),
   }),
-  save: ({ address, email, billing }, { shop, staff, stored, typed }) => {
+  save: ({ address, email, billing, ignoreShippingRates }, { shop, staff, stored, typed }) => {
     const contact = { ...address, ...(email === undefined ? {} : { email }), ...billing }
     const revision = readRevision(shop, typed)
-    return shop.node.orders.correctContact(stored.order.id, { contact, revision, by: staff.name })
+    return shop.node.orders.correctContact(stored.order.id, {
+      contact,
+      ignoreShippingRates,
+      revision,
+      by: staff.name,
+    })
   },
-  layout: ({ address, email, billing }, { stored: { order } }) => ({
+  layout: ({ address, email, billing, ignoreShippingRates }, { stored: { order }, isRejected }) => ({
     title: 'Edit address',
     listLabel: `Order ${formatOrderNumber(order)}`,
     isWide: true,
@@ -62,7 +70,8 @@ const editor = new Editor({
         invoice, its page then offers a new one.
         ${toOptions(order).countries && 'For another country, cancel the order and place a new one.'}
       </p>
-      ${address} ${email} ${billing} <button formnovalidate>Save</button>`,
+      ${address} ${email} ${billing} ${isRejected && order.quote?.shippingMethod ? ignoreShippingRates : ''}
+      <button formnovalidate>Save</button>`,
     buttons: '',
   }),
 })

@@ -10,7 +10,7 @@ import { invalidField } from '../../../../node/util/field-errors.ts'
 import { omitUndefined } from '../../../../node/util/id-schemas.ts'
 import { administrator, JsonResult, type AdminRequest } from '../../../core/routes/endpoint.ts'
 import { priceBody, moneyResponse, createMoneyCodec, encode } from '../../../core/routes/money.ts'
-import { requestObject } from '../../../core/routes/request-schemas.ts'
+import { flagSchema, requestObject } from '../../../core/routes/request-schemas.ts'
 import { responseObject } from '../../../core/routes/response-schemas.ts'
 import { readIfMatch } from '../../../core/routes/versions.ts'
 import { invalidAddress, readContactFields } from '../../addresses/api-input.ts'
@@ -197,11 +197,16 @@ export const orderChangeRoutes = [
   administrator('orders:write').put('/api/admin/orders/{id}/contact', {
     ...orderChangeSpec,
     summary: 'Replace the recipient and address of an order. An address with another tax is refused',
+    query: z.object({
+      ignoreShippingRates: flagSchema
+        .optional()
+        .describe('Accepts an address to which the shipping method does not go, or costs another price'),
+    }),
     body: orderBody.shape.contact.unwrap(),
     handler: async (request) => {
       const { address: contact, errors } = readContactFields(request.shop, request.body)
       if (errors.length > 0) throw invalidAddress(errors)
-      const correction = { contact, ...readAuthorship(request) }
+      const correction = { contact, ...request.query, ...readAuthorship(request) }
       const order = await request.shop.node.orders.correctContact(pathOrder(request.context), correction)
       return respondWithOrder(request.shop, order)
     },

@@ -10,7 +10,13 @@ import type { OrderId } from '../../../../node/util/ids.ts'
 import type { AppContext, AppRequest } from '../../../core/context.ts'
 import { emailField } from '../../../core/routes/request-schemas.ts'
 import type { Errors, FormValues } from '../../../core/ui/forms/fields.ts'
-import { addressToFormValues, shownCountry, validateAddress } from '../../addresses/address.ts'
+import {
+  addressToFormValues,
+  shownCountry,
+  validateAddress,
+  type AddressFormOptions,
+} from '../../addresses/address.ts'
+import { decidesPrice } from '../../addresses/api-input.ts'
 import { validateBilling } from '../../addresses/billing.ts'
 import { toPurchase } from '../../payments/actions.ts'
 import { quoteCart } from '../../quotes/actions.ts'
@@ -53,6 +59,14 @@ export function listOfferedCountries({ shop, cart }: Pick<Checkout, 'shop' | 'ca
   return shop.node.quotes.listCountries(cart) ?? undefined
 }
 
+/** Returns the options of the checkout's address. */
+export function toAddressOptions(checkout: Checkout): AddressFormOptions {
+  return {
+    countries: listOfferedCountries(checkout),
+    isNeeded: (country, name) => decidesPrice(checkout.shop, { country }, name),
+  }
+}
+
 /** Returns the valid parts of the form's contact, and the errors of all fields. */
 export function validateContact(checkout: Checkout): { contact: Contact; errors: Errors } {
   const { shop, typed, saved } = checkout
@@ -61,9 +75,7 @@ export function validateContact(checkout: Checkout): { contact: Contact; errors:
   const emailError = (typed['email'] ?? '').trim() === '' ? 'checkout.emailMissing' : 'checkout.emailWrong'
   const chosen = saved.find(({ id }) => id === typed['to'])
   const { address, errors } =
-    chosen === undefined
-      ? validateAddress(i18n, typed, { countries: listOfferedCountries(checkout) })
-      : fromSavedAddress(chosen)
+    chosen === undefined ? validateAddress(i18n, typed, toAddressOptions(checkout)) : fromSavedAddress(chosen)
   const note = typed['note'] ?? ''
   const billed = validateBilling(i18n, typed, address.country)
   return {

@@ -18,7 +18,7 @@ import { itemTitle } from '../../carts/storefront/components.ts'
 import { contentPageHref } from '../../content/storefront.ts'
 import { shortageText } from '../storefront/explanations.ts'
 import { unpaidOrderNotices } from '../storefront/unpaid.ts'
-import { listOfferedCountries, newAddress, type Checkout, type PricedCheckout } from './state.ts'
+import { newAddress, toAddressOptions, type Checkout, type PricedCheckout } from './state.ts'
 import {
   paymentRemark,
   paymentFields,
@@ -99,10 +99,10 @@ function contactFields(checkout: PricedCheckout, filled: FormState): Html {
     ${i18n.t('checkout.save')}
   </label>`
   const loginLink = html`<a href="/login?next=/checkout">${i18n.t('checkout.logOnLink')}</a>`
-  const countries = listOfferedCountries(checkout)
+  const options = toAddressOptions(checkout)
   const showFields = updateButton(i18n.t('address.showFields'), 'destination')
-  const afterCountry = countries?.length === 1 ? '' : showFields
-  const address = addressFields(i18n, filled, { countries, afterCountry })
+  const afterCountry = options.countries?.length === 1 ? '' : showFields
+  const address = addressFields(i18n, filled, { ...options, afterCountry })
   return html`<fieldset>
       <legend>${i18n.t('checkout.contact')}</legend>
       ${isForGuest ? html`<p><small>${i18n.write('checkout.logOn', { link: loginLink })}</small></p>` : ''}

@@ -199,15 +199,22 @@ function rateInputs(input: InputTypes, { shop }: AdminVisit) {
   }
 }
 
+/**
+ * Returns the position of a new rate. A tier joins its method, so that adding or deleting one moves no method. A new delivery
+ * goes before the pickups, because the first method is preselected.
+ */
+function placeRate(rates: readonly ShippingRate[], added: ShippingRate): number {
+  const last = rates.findLastIndex(({ name }) => name === added.name)
+  if (last >= 0) return last + 1
+  return added.pickup ? -1 : rates.findIndex(({ pickup }) => pickup)
+}
+
 /** The admin pages that add, edit and delete a shipping rate. With `?like=`, a new one has that rate's countries. */
 const shippingFormPages = editPages({
   route: { ...toRecordPaths(path, 'id'), read: 'settings:read', write: 'settings:write' },
   noun: 'rate',
   list: listView,
-  // A new delivery goes before the pickups, because the first method is preselected.
-  ...storeRate('shippingRates', (rates, added) =>
-    added.pickup ? -1 : rates.findIndex(({ pickup }) => pickup),
-  ),
+  ...storeRate('shippingRates', placeRate),
   initial: ({ shop, context }) => {
     const { country, shippingRates } = shop.node.quotes.settings().value
     const like = shippingRates.find((rate) => fingerprint(rate) === context.req.query('like'))

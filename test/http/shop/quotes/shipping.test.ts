@@ -1,7 +1,12 @@
-/** The admin forms for regions, pickups, the order of methods, and the limits of a free-shipping code. */
+/** Shipping by region, pickups, the order of methods, and the limits of a free-shipping code. */
 
 import { expect, test } from 'vitest'
-import { listErrors, openAdmin } from './clients.ts'
+import { configure, shippingRate } from '../../../fixtures/checkout.ts'
+import { fetchFrom, guest, stockedShop } from '../../../fixtures/shop.ts'
+import { Shopper, ada } from '../../../fixtures/shopper.ts'
+import { AdminClient, readFormFields } from '../../admin-client.ts'
+import { contact, startPricedShop } from '../../priced-shop.ts'
+import { createClient, listErrors, openAdmin } from './clients.ts'
 
 const path = '/admin/shipping'
 
@@ -36,6 +41,10 @@ test.for([
   [{ only: '25999...25980' }, 'only'],
   [{ only: 'US: Alaska' }, 'only'],
   [{ except: '2A498' }, 'except'],
+  [{ except: '27498 25980' }, 'except'],
+  [{ only: '274980' }, 'only'],
+  [{ 'country.GB': 'on', except: 'GB: IV1 IV2' }, 'except'],
+  [{ 'country.LV': 'on', except: 'LV: 10' }, 'except'],
   [{ isPickup: 'on' }, 'instructions'],
 ] as const)('%j gets an error at its field', async ([typed, name]) => {
   const { fill, settings } = await openAdmin()
@@ -58,6 +67,25 @@ test('a new delivery goes before the pickup, and the merchant can move any metho
   expect(listNames()).toBe('Standard,Express,Pickup')
 })
 
+test('adding or deleting a rate of a method keeps the order of the methods', async () => {
+  const { app, clerk, fill, settings, ratePaths } = await openAdmin()
+  const shippingRates = ['Pickup', 'Standard', 'Express'].map((name) =>
+    shippingRate(name, 0, {
+      countries: ['DE'],
+      ...(name === 'Pickup' && { pickup: { instructions: 'Markt 1' } }),
+    }),
+  )
+  await app.node.quotes.update((stored) => ({ ...stored, shippingRates }))
+  for (const name of ['Standard', 'Express'])
+    await fill(`${path}/new`, { name, price: '9', 'country.AT': 'on' })
+  await clerk.post(`${(await ratePaths(path))[1]}/delete`, {})
+  expect(
+    settings()
+      .shippingRates.map(({ name }) => name)
+      .join(),
+  ).toBe('Pickup,Standard,Express,Express')
+})
+
 test('a free-shipping code keeps its methods and its highest price', async () => {
   const { app, fill } = await openAdmin()
   await fill(`${path}/new`, { name: 'Express', price: '15' })
@@ -73,4 +101,58 @@ test('a free-shipping code keeps its methods and its highest price', async () =>
     methods: ['Express'],
     priceMax: 2_000,
   })
+})
+
+test('a code names only methods that exist, and the list says when one is gone', async () => {
+  const { app, clerk, fill, ratePaths } = await openAdmin()
+  await fill(`${path}/new`, { name: 'Express', price: '15' })
+  const put = (name: string) =>
+    createClient(app, 'discounts')('PUT', '/FAST', { value: { type: 'free-shipping', methods: [name] } })
+  expect((await put('Expres')).json['errors']).toMatchObject([{ path: 'value.methods.0' }])
+  await put('Express')
+  await fill((await ratePaths(path))[0]!, { name: 'Courier' })
+  expect((await clerk.get('/admin/discounts')).text).toContain('Express (renamed or deleted)')
+})
+
+test('a state that the post does not require is required if shipping depends on it', async () => {
+  const { app } = await stockedShop()
+  const except = [{ country: 'MY', region: '12', postalCodes: null }]
+  await configure(app.node, { shippingRates: [shippingRate('Post', 500, { countries: ['MY'], except })] })
+  const address = { ...ada, country: 'MY', city: 'Kota Kinabalu', region: '', postalCode: '88000' }
+  const shopper = new Shopper(app)
+  await shopper.post('/cart/items', { sku: 'LAMP', quantity: '1', key: 'a' })
+  expect((await shopper.open('/checkout')).text).not.toMatch(/State\s*(?:<\w+[^>]*>)?\(optional/)
+  expect(listErrors(await shopper.send('/checkout', address))).toEqual(['region'])
+  const { token } = await guest(app)
+  await fetchFrom(app, '/api/cart/items', { token, json: { sku: 'LAMP', quantity: 1 } })
+  const json = { hash: '*', contact: { ...address, region: undefined } }
+  const response = await fetchFrom(app, '/api/orders', { token, headers: { 'idempotency-key': 'k' }, json })
+  expect(response.json['errors']).toMatchObject([{ path: 'contact.region' }])
+})
+
+test('an address that the order’s method leaves out or prices differently needs a confirmation', async () => {
+  const { app, id, send } = await startPricedShop()
+  const places = (postalCodes: string) => [{ country: 'US', region: null, postalCodes }]
+  const shippingRates = [
+    shippingRate('Ground', 600, { except: places('10010') }),
+    shippingRate('Ground', 1_500, { only: places('10020') }),
+  ]
+  await app.node.quotes.update((settings) => ({ ...settings, shippingRates }))
+  const correct = (postalCode: string, query = '') =>
+    send(`/contact${query}`, { ...contact, postalCode }, 'PUT')
+  expect((await correct('10030')).status).toBe(200)
+  expect((await correct('10020')).json).toMatchObject({
+    status: 409,
+    detail: expect.stringContaining('another price'),
+  })
+  expect((await correct('10020', '?ignoreShippingRates=true')).status).toBe(200)
+  const clerk = await AdminClient.at(app)
+  const page = `/admin/orders/${id}/address`
+  const form = { ...readFormFields((await clerk.get(page)).text, '[^"]*correction'), postalCode: '10010' }
+  const refused = await clerk.post(page, form)
+  expect([listErrors(refused), refused.text.includes('is not offered')]).toEqual([
+    ['ignoreShippingRates'],
+    true,
+  ])
+  expect((await clerk.post(page, { ...form, ignoreShippingRates: 'on' })).status).toBe(303)
 })

@@ -175,6 +175,8 @@ describe('a table from WooCommerce', () => {
     [['US,OH,,,5,,1,0,0,', 'US,,43004,,1,,2,0,0,'], 'Line 2 must name its state'],
     [['US,XX,,,5,,1,0,0,'], 'Line 1, region: XX is not a region'],
     [['US,OH,43016...43004,,5,,1,0,0,'], 'Line 1, postal code'],
+    [['US,OH,43004 43016,,5,,1,0,0,'], 'too long for one postal code'],
+    [[1, 2, 3, 4, 5].map((priority) => `US,CO,,,1,,${priority},0,0,`), 'at most 4 taxes'],
     [['DE,,,,60,A,1,0,0,', 'DE,,,,60,B,2,0,0,'], 'Line 1, rate'],
   ] as const)('%j changes nothing: %s', async ([lines, message]) => {
     const { importRates, settings } = await openShop()

@@ -109,9 +109,11 @@ function parseChange(shop: AppContext, inputs: Action): unknown {
       if (!/^-?\d+(\.\d+)?$/.test(percent))
         throw invalidRequest(`enter a percentage such as -10 or ${formatDecimal('7.5', shop.i18n.locale)}`)
       return { kind: action, percent: Number(percent) }
-    case 'sale-start':
-      if (!/^-?\d+(\.\d+)?$/.test(percent)) throw invalidRequest('enter a discount in percent, such as 20')
-      return { kind: action, percent: Math.abs(Number(percent)), ...parseSaleOptions(shop, inputs) }
+    case 'sale-start': {
+      const discount = /^-?\d+(\.\d\d?)?$/.test(percent) ? Math.abs(Number(percent)) : 0
+      if (discount === 0 || discount > 100) throw invalidRequest('enter a discount in percent, such as 20')
+      return { kind: action, percent: discount, ...parseSaleOptions(shop, inputs) }
+    }
     case 'sale-end':
       return { kind: action }
     case 'taxable':

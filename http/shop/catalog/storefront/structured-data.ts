@@ -67,7 +67,7 @@ function isIsbn10(code: string): boolean {
  * that a spreadsheet program drops from a UPC.
  */
 export function toGtin(barcode: string | null): string | undefined {
-  const code = barcode?.replace(/[ -]/g, '') ?? ''
+  const code = barcode?.replace(/^ISBN(?:-1[03](?=[: ]))?:?|[\s\p{Pd}]/giu, '') ?? ''
   if (Number(code) === 0) return undefined
   if (isIsbn10(code)) return withCheckDigit(`978${code.slice(0, -1)}`)
   const digits = code.length === 11 ? `0${code}` : code

@@ -58,6 +58,7 @@ test('a barcode becomes the GTIN that Google accepts, and never an item without 
   const gtins = {
     '36000291452': '036000291452',
     '0-306-40615-2': '9780306406157',
+    'ISBN 978–0–306–40615–7': '9780306406157',
     '080442957x': '9780804429573',
     '96385074': '96385074',
     '4006381333932': undefined,

@@ -151,6 +151,7 @@ test('the admin sets the last day in the shop’s time zone, and a new price in 
   expect((await save({ 'saleLastDay.0': '2099-01-31' })).text).toContain('id="error-compareAtPrice-0"')
   const form = { action: 'sale-start', value: '15', ending: '95', lastDay: '2099-07-31' }
   expect((await clerk.post('/admin/bulk', { ...form, lastDay: '2020-01-01' })).status).toBe(400)
+  expect((await clerk.post('/admin/bulk', { ...form, value: '150' })).text).toContain('such as 20')
   await clerk.post('/admin/bulk', { ...form, version: String(app.node.catalog.version()), key: 'k' })
   expect(await stored()).toMatchObject({ price: usd(8_495), saleEndsAt: '2099-07-31T22:00:00.000Z' })
   expect(await read('/admin/products')).toMatch(/On sale until [^<]*31[^<]*11:59/)
@@ -160,6 +161,18 @@ test('the admin sets the last day in the shop’s time zone, and a new price in 
     expect((await save({ 'saleLastDay.0': day })).text).toContain('id="error-saleLastDay-0"')
   await save({ 'saleLastDay.0': '' })
   expect(await stored()).toMatchObject({ price: usd(8_000), saleEndsAt: null })
+})
+
+test('a size that is added during a sale takes its end with its price', async () => {
+  const { app, clerk, put, bulk } = await setUp()
+  await put({ price: usd(10_000), options: { Size: 'S' } })
+  const saleEndsAt = '2099-07-31T22:00:00.000Z'
+  await bulk({ kind: 'sale-start', percent: 20, endsAt: saleEndsAt })
+  const form = readFormFields((await clerk.get(editor)).text, 'product-edit')
+  const review = await clerk.post(editor, { ...form, 'values.0': 'M' })
+  await clerk.post(editor, readFormFields(review.text, 'product-edit'))
+  const { json } = await fetchFrom(app, '/api/admin/products/lamp', { headers: asAdmin })
+  expect(json['variants']).toMatchObject([{ saleEndsAt }, { price: usd(8_000), saleEndsAt }])
 })
 
 test('a German shop that enters net prices shows gross ones', async () => {

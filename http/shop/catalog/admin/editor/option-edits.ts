@@ -67,8 +67,9 @@ function checkOptions(options: readonly OptionDraft[], locale: string): Errors {
 
 /** Returns a new variant that is sold like `template`. Its SKU, barcode, image and quantity are left to the merchant. */
 export function createVariant(template: VariantDraft, values: VariantDraft['values']): VariantDraft {
-  const { price, compareAtPrice, weightGrams, taxable, requiresShipping, taxClass } = template
-  return { ...blankVariant, price, compareAtPrice, weightGrams, taxable, requiresShipping, taxClass, values }
+  const { price, compareAtPrice, saleLastDay, weightGrams, taxable, requiresShipping, taxClass } = template
+  const prices = { price, compareAtPrice, saleLastDay }
+  return { ...blankVariant, ...prices, weightGrams, taxable, requiresShipping, taxClass, values }
 }
 
 /** Renames an option's values, and removes those that were cleared. If all were cleared, the variants stay without one. */

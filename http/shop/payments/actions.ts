@@ -4,7 +4,6 @@ import { readShownTotal } from '../../../node/shop/carts/pricing.ts'
 import type { PaymentMethod, Purchase } from '../../../node/shop/orders/payment-methods.ts'
 import { stripeIdSchema } from '../../../node/shop/payments/payment.ts'
 import type { Destination } from '../../../node/shop/quotes/places.ts'
-import { findShippingRates } from '../../../node/shop/quotes/shipping.ts'
 import { isSoukError } from '../../../node/util/errors.ts'
 import { type FieldError, invalidField } from '../../../node/util/field-errors.ts'
 import type { AppContext, AppRequest } from '../../core/context.ts'
@@ -29,10 +28,9 @@ export function toPurchase(
   shippingMethod?: string,
 ): Purchase {
   const { country: home, shippingRates } = node.quotes.settings().value
-  const rates = findShippingRates(shippingRates, destination).filter(
-    ({ name }) => name === (shippingMethod ?? name),
-  )
-  const isPickup = rates.length > 0 && rates.every(({ pickup }) => pickup !== undefined)
+  const isPickup =
+    shippingRates.some(({ pickup }) => pickup !== undefined) &&
+    node.quotes.estimate(cart, { destination, shippingMethod }).quote.shippingMethod?.pickup !== undefined
   const country = isPickup ? home : (destination.country ?? home)
   return { total, requiresShipping: node.quotes.requiresShipping(cart), country }
 }

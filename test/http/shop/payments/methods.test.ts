@@ -148,7 +148,7 @@ describe('the checkout', () => {
   test('lets a shopper from another country pay at the pickup', async () => {
     const app = await openShop()
     await put(app, { bankTransfer, onDelivery: { ...onDelivery, countries: ['CA'] } })
-    const countries = ['CA', 'US']
+    const countries = ['CA', 'US', 'DE']
     const pickup = shippingRate('Pickup', 0, { countries, pickup: { instructions: 'At the shop' } })
     const shippingRates = [shippingRate('Post', 0, { countries }), pickup]
     await app.node.quotes.update((settings) => ({ ...settings, country: 'CA', shippingRates }))
@@ -157,6 +157,8 @@ describe('the checkout', () => {
     const picked = await shopper.send('/checkout', { shippingMethod: 'Pickup', step: 'update' })
     expect(picked.text).toContain('on-delivery')
     expect((await shopper.send('/checkout', { paymentMethod: 'on-delivery' })).text).toContain('S-000001')
+    await app.node.quotes.update((settings) => ({ ...settings, shippingRates: shippingRates.toReversed() }))
+    expect(await order(app, 'on-delivery')).toMatchObject({ paymentMethod: 'on-delivery' })
   })
 
   test('leads to the provider only if it was chosen, and offers no transfer within the deadline of a card', async () => {

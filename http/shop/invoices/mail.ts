@@ -11,7 +11,7 @@ const describeDocument: MailRule['draft'] = async (shop, { invoice }) => {
   const { number, corrects, replaces, isReversal, orderNumber } = invoice
   const title = formatInvoiceTitle(i18n, invoice)
   const text = isReversal ? 'withdrawn' : corrects !== null ? 'corrected' : replaces ? 'replaced' : 'text'
-  const render = async () => (await renderInvoicePdf(shop, invoice)).bytes
+  const render = async () => (await renderInvoicePdf(shop, invoice, 'mail')).bytes
   return {
     customer: order.contact?.email,
     subject: i18n.t('mail.invoice.subject', { title, number: orderNumber }),

@@ -18,7 +18,7 @@ import { streamZip, type ZipEntry } from './zip.ts'
 
 /** The most documents in one archive. Its directory stays in memory until the end, with about 0.5 kB for each. */
 export const archivedDocumentsMax = 200_000
-/** Each download has one PDF in the queue at a time, so a shopper's or an e-mail's waits for at most this many. */
+/** Each download has one PDF in the staff's queue at a time, so a single document waits for at most this many. */
 const downloadsMax = 2
 const retryDelayMs = 1_000
 const retriesMax = 30
@@ -95,9 +95,11 @@ async function* listEntries(
       yield { name: `${table}-${date}.csv`, input }
   yield { name: `documents-${date}.csv`, input: formatInvoicesCsv(shop, listChecked(), decimalMark) }
   for await (const invoice of listChecked()) {
-    const { name, bytes } = await retry(() => renderInvoicePdf(shop, invoice)).catch((error: unknown) => {
-      throw new Error(`failed to render ${invoice.number}: ${String(error)}`, { cause: error })
-    })
+    const { name, bytes } = await retry(() => renderInvoicePdf(shop, invoice, 'staff')).catch(
+      (error: unknown) => {
+        throw new Error(`failed to render ${invoice.number}: ${String(error)}`, { cause: error })
+      },
+    )
     yield { name, input: bytes }
   }
 }

@@ -20,8 +20,9 @@ import type { SettingsService } from '../settings/settings.ts'
 import { classifyResponse, outcomes, redactAddresses } from './classify.ts'
 import { saveMailProgress } from './commands.ts'
 import { MailLimiter } from './limiter.ts'
-import { audiences, mailSetting, type Audience, type Mail } from './mail.ts'
+import { mailSetting, type Audience, type Mail } from './mail.ts'
 import type { MailPorts } from './port.ts'
+import { mailReaders, toAudience, toReader } from './readers.ts'
 import { failedMailsMax, type MailDelivery } from './status.ts'
 
 /** The run of both audiences, or null while e-mail is off. As a setting it is known to every node. */
@@ -57,7 +58,7 @@ export class MailChannel implements Channel<Attempt> {
   readonly name = 'mail'
   readonly policy = mailPolicy
   /** Rendering and encoding an e-mail takes the primary's time, so a backlog must not go out all at once. */
-  readonly attemptsPerTick = 80
+  readonly attemptsPerTick = 40 * mailReaders.length
   readonly history = new DeliveryHistory<MailDelivery>()
   readonly #context: MailContext
   /** Each kind has its own, so that orders never hold up a password reset, nor resets that others request for more than an hour. */
@@ -74,9 +75,13 @@ export class MailChannel implements Channel<Attempt> {
 
   readers(): Reader[] {
     const run = this.#context.settings.read(mailRunSetting).value
-    return run === null
-      ? []
-      : audiences.map((name) => ({ name, run, types: this.#context.mailedEvents[name], mode: 'on' }))
+    if (run === null) return []
+    return mailReaders.flatMap<Reader>((name) => {
+      const audience = toAudience(name)
+      const types = this.#context.mailedEvents[audience].filter((type) => toReader(audience, type) === name)
+      // An empty filter would match every event.
+      return types.length === 0 ? [] : { name, run, types, mode: 'on' }
+    })
   }
 
   table(): ProgressTable {
@@ -89,7 +94,7 @@ export class MailChannel implements Channel<Attempt> {
 
   async send(reader: string, event: FeedEvent): Promise<Attempt & { readonly outcome: DeliveryOutcome }> {
     const { composeMail, settings, clock, logger } = this.#context
-    const audience = reader as Audience
+    const audience = toAudience(reader)
     const source = { event: event.number, type: event.type, subject: event.subject, audience }
     // The run's id is random, and a restored shop numbers its new events differently, so no other e-mail has this key.
     const key = `${settings.read(mailRunSetting).value?.id} ${event.number} ${audience}`
@@ -123,14 +128,14 @@ export class MailChannel implements Channel<Attempt> {
     )
   }
 
-  onAttempt(audience: string, { delivery }: Attempt, next: NextStep): void {
+  onAttempt(_reader: string, { delivery }: Attempt, next: NextStep): void {
     if (delivery === null) return
     const { metrics, logger } = this.#context
     const isLimited = delivery.problem === 'limit'
     metrics.add(isLimited ? 'mail_attempts_limited_total' : 'mail_attempts_total')
     if (next !== 'done' && !isLimited) metrics.add('mail_attempts_failed_total')
     if (next !== 'drop') return
-    const { event, type, answer } = delivery
+    const { audience, event, type, answer } = delivery
     metrics.add('mails_undeliverable_total')
     logger.warn({ audience, event, type, reason: answer }, 'an e-mail is undeliverable; see /admin/mail')
   }

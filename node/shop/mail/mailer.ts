@@ -9,6 +9,7 @@ import { audiences, mailSetting, type Audience } from './mail.ts'
 import { mailReportRpc, resendMailRpc } from './messages.ts'
 import type { SendMail } from './port.ts'
 import { MailPreviews } from './previews.ts'
+import { mergeStates, toAudience, toReader } from './readers.ts'
 import type { MailDelivery, MailProblem, MailStatus } from './status.ts'
 
 /** Timeout for the primary to queue an e-mail again and commit that. */
@@ -32,7 +33,8 @@ export class MailService {
     this.#dispatcher = new Dispatcher(context, this.#channel)
     context.rpc.handle(mailReportRpc, async () => this.#report())
     context.rpc.handle(resendMailRpc, async (_from, { event, audience }) => {
-      await this.#dispatcher.redeliver(audience, event)
+      const [row] = context.stores.shop.events.after(event - 1, 1)
+      await this.#dispatcher.redeliver(toReader(audience, row?.type ?? ''), event)
       return {}
     })
   }
@@ -138,11 +140,14 @@ export class MailService {
 
   #report(): ResponseOf<typeof mailReportRpc> {
     const { nodeConfig, smtp } = this.#context
-    const states = this.#dispatcher.states() ?? []
+    const states = Map.groupBy(this.#dispatcher.states() ?? [], ({ name }) => toAudience(name))
     return {
       node: nodeConfig.node,
       hasSmtp: smtp() !== null,
-      queues: states.map(({ name, state }) => ({ audience: name as Audience, state })),
+      queues: Array.from(states, ([audience, own]) => ({
+        audience,
+        state: own.map(({ state }) => state).reduce(mergeStates),
+      })),
       deliveries: audiences.flatMap((audience) => this.#channel.history.list(audience)),
     }
   }

@@ -2,7 +2,7 @@ import { z } from 'zod'
 import { deliverySchema, type ReaderState } from '../events/delivery/delivery.ts'
 import { audiences, type Audience } from './mail.ts'
 
-/** How many undeliverable e-mails are remembered per audience, so that staff can send them again. */
+/** How many undeliverable e-mails are remembered per reader, so that staff can send them again. */
 export const failedMailsMax = 50
 
 /** The reasons why an attempt fails. The README describes them. */

@@ -8,7 +8,7 @@ const createdAt = `json_extract(json, '$.createdAt')`
 const stepEndSql = `SELECT ${createdAt} AS at FROM orders INDEXED BY orders_by_created
   WHERE ${createdAt} > ? AND ${createdAt} < ? ORDER BY ${createdAt} LIMIT 1 OFFSET ${ordersPerStep}`
 const uninvoicedSql = `SELECT id, json ->> 'number' AS number, json ->> 'total' AS total FROM orders INDEXED BY orders_by_created
-  WHERE ${createdAt} >= ? AND ${createdAt} < ? AND status IN ('paid', 'shipped')
+  WHERE ${createdAt} >= ? AND ${createdAt} < ? AND status IN ('paid', 'shipped') AND json ->> 'total' > 0
     AND (SELECT count(*) FROM invoices WHERE "order" = orders.id) <= ifnull(json ->> 'voidedDocuments', 0)
   ORDER BY ${createdAt}`
 

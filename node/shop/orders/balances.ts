@@ -8,7 +8,7 @@ export const balancesSchema = z.object({
   unpaid: sumSchema,
   shippedUnpaid: sumSchema,
   refundsDue: sumSchema,
-  /** The paid or shipped orders of the period that have no invoice, their totals, and the first of them. */
+  /** The paid or shipped orders of the period that have no invoice, their totals, and the first of them. Free ones need none. */
   uninvoiced: sumSchema.extend({ first: z.array(z.object({ id: orderIdSchema, number: text() })) }),
   /** The numbers of orders whose documents wait for a trusted date, and whose documents were withheld after a restore. */
   held: z.int(),

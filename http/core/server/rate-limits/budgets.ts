@@ -72,8 +72,11 @@ export function computeBudgets(shoppers: number): Budgets {
     payments: count(2, 2_000),
     accountChanges: count(0.5, 500),
     feeds: { address: { perSecond: 1 / 60, burst: 10 } },
-    // A PDF takes a few tenths of a second on a worker thread.
-    documents: { address: scale(Math.max(1, shoppers / 1_000), 0.5, 30) },
+    // A PDF takes a few tenths of a second on a worker thread. Links open it without a session, so its order counts as the shopper.
+    documents: {
+      address: scale(Math.max(1, shoppers / 1_000), 0.5, 30),
+      shopper: { perSecond: 1 / 30, burst: 10 },
+    },
     // A TLS handshake takes about a millisecond, and a browser opens up to six connections.
     handshakes: { address: scale(Math.max(1, shoppers / 1_000), 200, 6_000) },
     passwords: { address: scale(factor, 1, 200) },

@@ -1,13 +1,13 @@
 import type { Logger } from '../../../../node/util/clock.ts'
 import { SoukError } from '../../../../node/util/errors.ts'
-import type { UserId } from '../../../../node/util/ids.ts'
+import type { OrderId, UserId } from '../../../../node/util/ids.ts'
 import { ThrottledLog } from '../../../../node/util/throttled-log.ts'
 import { throttledLogIntervalMs } from '../../limits.ts'
 import { fastRequestMs, type Budget, type Budgets, type TimeBudget } from './budgets.ts'
 import { TokenBuckets } from './token-buckets.ts'
 
-/** The client that a request is charged to: its IP address, and the shopper if there is a session. */
-export type Client = { readonly address: string; readonly user?: UserId | undefined }
+/** The client that a request is charged to: its IP address, and the shopper if there is a session, or the order that stands for them. */
+export type Client = { readonly address: string; readonly user?: UserId | OrderId | undefined }
 
 /** The most time charged for one request. A longer time means a process stall, which the client did not cause. */
 const measuredMsMax = 200

@@ -8,11 +8,8 @@ import type { I18n } from '../../../core/ui/i18n/messages.ts'
 import { rasterizeLogo } from '../../images/resize.ts'
 import { toEInvoice } from '../e-invoice.ts'
 import { toSheet } from '../sheet.ts'
-import { PdfThread, type PdfLogo } from './thread.ts'
+import { PdfThread, type PdfCaller, type PdfLogo } from './thread.ts'
 
-/** The most documents that may wait before a shopper's is refused. The rest of the queue is for staff and e-mails. */
-const shopperWaitingMax = 8
-const waitingMax = 64
 /** Matches the letters and digits of a script that the font lacks. */
 const otherScript = /(?![\p{sc=Latin}\p{sc=Greek}\p{sc=Cyrillic}\p{sc=Arabic}\p{sc=Hebrew}0-9])[\p{L}\p{N}]/u
 
@@ -56,12 +53,12 @@ export function formatPdfName({ number }: Invoice): string {
 
 /**
  * Renders a document as PDF/A-3, and as Factur-X if its buyer has a VAT ID. To render many, await one after the other.
- * @throws `overloaded` if `queueLengthMax` documents are waiting, or `no-primary`
+ * @throws `overloaded` if the caller's queue is full, or `no-primary`
  */
 export async function renderInvoicePdf(
   shop: AppContext,
   invoice: Invoice,
-  queueLengthMax = waitingMax,
+  caller: PdfCaller,
 ): Promise<{ name: string; bytes: Uint8Array }> {
   const logo = await loadLogo(shop, invoice)
   const i18n = getPrintableI18n(shop, invoice)
@@ -75,25 +72,21 @@ export async function renderInvoicePdf(
     paper: ['US', 'CA', 'MX'].includes(invoice.sellerCountry ?? '') ? 'LETTER' : 'A4',
     unprintableNotice: i18n.t('sheet.unprintable'),
   }
-  return { name: formatPdfName(invoice), bytes: await getPdfThread(shop).render(request, queueLengthMax) }
+  return { name: formatPdfName(invoice), bytes: await getPdfThread(shop).render(request, caller) }
 }
 
-/** Responds with a document's PDF. A shopper's request counts against a rate limit. @throws like `renderInvoicePdf`, `too-many-requests` */
+/** Responds with a document's PDF. A shopper's request counts against the limits of its address and its order. @throws like `renderInvoicePdf`, `too-many-requests` */
 export async function downloadPdf(
   { shop, context }: AppRequest,
   invoice: Invoice,
   caller: 'shopper' | 'staff',
 ): Promise<Response> {
   if (caller === 'shopper') {
-    const client = { address: shop.clientIps.of(context) }
+    const client = { address: shop.clientIps.of(context), user: invoice.order }
     shop.limiter.require('documents', client)
     shop.limiter.charge('documents', client, 1)
   }
-  const { name, bytes } = await renderInvoicePdf(
-    shop,
-    invoice,
-    caller === 'shopper' ? shopperWaitingMax : waitingMax,
-  )
+  const { name, bytes } = await renderInvoicePdf(shop, invoice, caller)
   return shop.responses.download(context, name, ReadableStream.from([bytes]), {
     'Content-Type': 'application/pdf',
   })

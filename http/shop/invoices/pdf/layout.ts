@@ -12,6 +12,7 @@ const gap = 14
 const logoBox = { width: 170, height: 56 }
 const qrCodeSize = 76
 const quietZone = 8
+const firstColumnWidthMin = 60
 const [ink, muted, hairline] = ['#1a1a1a', '#5c5c5c', '#d4d4d4']
 const plain: Style = { font: 'regular', size: 8.5, color: ink }
 const small: Style = { font: 'regular', size: 7.5, color: muted }
@@ -159,10 +160,10 @@ function drawHead(flow: Flow, { seller, parties, facts, title, intro }: Sheet): 
   flow.paragraph(intro, plain, 2)
 }
 
-/** Draws a table from `left` to the right margin. The first column gets the width that the others leave. */
+/** Draws a table up to the right margin. The first column gets the width that the others leave after `from`, or a minimum. */
 function drawTable(
   flow: Flow,
-  left: number,
+  from: number,
   heads: readonly string[],
   rows: readonly { first: Text[]; cells: readonly string[] }[],
 ): void {
@@ -171,6 +172,7 @@ function drawTable(
     return Math.max(Math.min(flow.typesetter.measure(head, small), 70), ...cells) + gap
   })
   const getEdge = (column: number): number => flow.right - sum(widths.slice(column))
+  const left = Math.min(from, getEdge(0) - firstColumnWidthMin)
   const toCells = (first: readonly Text[], cells: readonly string[], style: Style): Cell[] => [
     flow.cell(left, getEdge(0), 'start', ...first),
     ...cells.map((text, column) =>

@@ -21,11 +21,17 @@ export type PdfRequest = {
   readonly unprintableNotice: string
 }
 
+/** Who waits for a PDF. */
+export type PdfCaller = keyof typeof waitingMax
+
+const waitingMax = { shopper: 8, staff: 64, mail: 64 }
 const defaultTimeouts = { renderMs: 40_000, idleMs: 30_000 }
 const heapSizeMbMax = 256
 
 /** Renders PDFs one at a time on a worker thread, which starts with the first, and ends when it is idle or fails. */
 export class PdfThread {
+  /** Only the first of each queue waits for a turn, so that one caller's backlog delays no other. */
+  readonly #queues = { shopper: new Semaphore(1), staff: new Semaphore(1), mail: new Semaphore(1) }
   readonly #turns = new Semaphore(1)
   readonly #timeouts: typeof defaultTimeouts
   #worker: Worker | null = null
@@ -39,30 +45,33 @@ export class PdfThread {
     return this.#worker !== null
   }
 
-  /** Returns the bytes of a PDF. @throws `overloaded` if `waitingMax` others are waiting, or the thread's error */
-  async render(request: PdfRequest, waitingMax: number): Promise<Uint8Array> {
-    if (this.#turns.waitingCount >= waitingMax)
+  /** Returns the bytes of a PDF. @throws `overloaded` if the caller's queue is full, or the thread's error */
+  async render(request: PdfRequest, caller: PdfCaller): Promise<Uint8Array> {
+    const queue = this.#queues[caller]
+    if (queue.waitingCount >= waitingMax[caller])
       throw new SoukError(
         'overloaded',
         'too many PDFs are being rendered; try again',
         {},
         { retryAfterSeconds: 2 },
       )
-    return await this.#turns.run(async () => {
-      clearTimeout(this.#idleTimer)
-      const worker = (this.#worker ??= this.#start())
-      try {
-        worker.postMessage(request)
-        const [bytes] = await once(worker, 'message', {
-          signal: AbortSignal.timeout(this.#timeouts.renderMs),
-        })
-        this.#idleTimer = setTimeout(() => void this.stop(), this.#timeouts.idleMs).unref()
-        return bytes as Uint8Array
-      } catch (error) {
-        await this.stop()
-        throw error
-      }
-    })
+    return await queue.run(() => this.#turns.run(() => this.#post(request)))
+  }
+
+  async #post(request: PdfRequest): Promise<Uint8Array> {
+    clearTimeout(this.#idleTimer)
+    const worker = (this.#worker ??= this.#start())
+    try {
+      worker.postMessage(request)
+      const [bytes] = await once(worker, 'message', {
+        signal: AbortSignal.timeout(this.#timeouts.renderMs),
+      })
+      this.#idleTimer = setTimeout(() => void this.stop(), this.#timeouts.idleMs).unref()
+      return bytes as Uint8Array
+    } catch (error) {
+      await this.stop()
+      throw error
+    }
   }
 
   /** Ends the thread. The next PDF starts another. */

@@ -1,10 +1,10 @@
 /** Documents for tests of their PDFs: random ones that the order code has issued, and the means to read a PDF. */
 
 import fc from 'fast-check'
-import { vi } from 'vitest'
+import { onTestFinished, vi } from 'vitest'
 import { I18n } from '../../../../http/core/ui/i18n/messages.ts'
 import { toEInvoice } from '../../../../http/shop/invoices/e-invoice.ts'
-import type { PdfRequest } from '../../../../http/shop/invoices/pdf/thread.ts'
+import { PdfThread, type PdfRequest } from '../../../../http/shop/invoices/pdf/thread.ts'
 import { toSheet } from '../../../../http/shop/invoices/sheet.ts'
 import type { Invoice } from '../../../../node/shop/invoices/invoice.ts'
 import { exemptionSchema } from '../../../../node/shop/quotes/exemption.ts'
@@ -153,6 +153,13 @@ export function toPdfRequest(changes: Partial<Invoice> = {}): PdfRequest {
     issuedAt: invoice.issuedAt,
   }
   return { ...content, locale: 'en', paper: 'A4', unprintableNotice: 'Look' }
+}
+
+/** Replaces each PDF with enough bytes to fill a chunk of an archive. */
+export function stubPdfs() {
+  const render = vi.spyOn(PdfThread.prototype, 'render').mockResolvedValue(new Uint8Array(100_000))
+  onTestFinished(() => render.mockRestore())
+  return render
 }
 
 /** Downloads a PDF, by default as the admin. @throws If the response is none. */

@@ -1,10 +1,14 @@
+import PDFDocument from 'pdfkit'
 import sharp from 'sharp'
-import { expect, test } from 'vitest'
+import { expect, test, vi } from 'vitest'
+import { computeBudgets } from '../../../../http/core/server/rate-limits/budgets.ts'
+import { drawSheet } from '../../../../http/shop/invoices/pdf/layout.ts'
 import { PdfThread } from '../../../../http/shop/invoices/pdf/thread.ts'
 import { mailSetting } from '../../../../node/shop/mail/mail.ts'
 import { buyerContact, buyLamps, configure, returnLamp, setBrand } from '../../../fixtures/invoices.ts'
-import { fetchFrom, stockedShop } from '../../../fixtures/shop.ts'
-import { download, toPdfRequest } from './documents.ts'
+import { fetchFrom, stockedShop, type TestNode } from '../../../fixtures/shop.ts'
+import type { SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
+import { download, stubPdfs, toPdfRequest } from './documents.ts'
 
 const scale = { tags: 'scale' } as const
 const staffPath = '/api/admin/invoices/INV-000001/pdf'
@@ -14,6 +18,13 @@ async function createLogo(background: string) {
     .png()
     .toBuffer()
   return { type: 'image/png', base64: png.toString('base64') } as const
+}
+
+async function switchMailOn({ node }: TestNode, cluster: SimulatedCluster, unverifiedPerHourMax: number) {
+  cluster.network.hasSmtp = () => true
+  const settings = { senderAddress: 'shop@example.org', merchantAddress: null, unverifiedPerHourMax }
+  await node.settings.update(mailSetting, () => settings)
+  await expect.poll(() => node.mail.isConfigured()).toBe(true)
 }
 
 test('a PDF has the same bytes on every node and for everybody, whatever changes later', scale, async () => {
@@ -59,15 +70,23 @@ test('only the order’s shopper gets its PDF, and only so often', scale, async 
   await download(app, staffPath)
 })
 
+test('the downloads of one order are limited, from however many addresses', async () => {
+  stubPdfs()
+  const { app } = await stockedShop({ http: { budgets: { documents: computeBudgets(1e6).documents } } })
+  await configure(app)
+  const [own, other] = [await buyLamps(app), await buyLamps(app)]
+  const get = async ({ id, token }: typeof own, number: string) =>
+    (await fetchFrom(app, `/api/orders/${id}/invoices/${number}/pdf`, { token })).status
+  for (let count = 0; count < 10; count += 1) expect(await get(own, 'INV-000001')).toBe(200)
+  expect([await get(own, 'INV-000001'), await get(other, 'INV-000002')]).toEqual([429, 200])
+})
+
 test(
   'each document reaches the buyer once as an attachment, beyond the limits on unverified addresses',
   scale,
   async () => {
     const { app, cluster } = await stockedShop()
-    cluster.network.hasSmtp = () => true
-    const settings = { senderAddress: 'shop@example.org', merchantAddress: null, unverifiedPerHourMax: 1 }
-    await app.node.settings.update(mailSetting, () => settings)
-    await expect.poll(() => app.node.mail.isConfigured()).toBe(true)
+    await switchMailOn(app, cluster, 1)
     await configure(app)
     const { id } = await buyLamps(app, { isPaid: false })
     await app.node.orders.issueInvoice(id, 'Souk')
@@ -94,26 +113,80 @@ test(
   },
 )
 
-test('the thread bounds its queue, outlives a document that fails, and ends when idle', scale, async () => {
-  const thread = new PdfThread({ renderMs: 60_000, idleMs: 10 })
-  const good = toPdfRequest()
-  const results = await Promise.allSettled(
-    [{ ...good, issuedAt: 'never' }, good, good].map((one) => thread.render(one, 1)),
-  )
-  expect(results).toMatchObject([
-    { status: 'rejected' },
-    { status: 'fulfilled' },
-    { reason: { code: 'overloaded' } },
-  ])
-  await expect.poll(() => thread.isRunning).toBe(false)
+test('a backlog of invoices delays no other e-mail, and counts as the customers’', scale, async () => {
+  const { app, cluster } = await stockedShop()
+  const { mails } = cluster.network.mailServer
+  const pdf = Promise.withResolvers<Uint8Array>()
+  stubPdfs().mockReturnValue(pdf.promise)
+  await switchMailOn(app, cluster, 100)
+  await configure(app)
+  // More than can be in flight at once.
+  for (let count = 0; count < 24; count += 1)
+    await buyLamps(app, { contact: { ...buyerContact, email: `${count}@example.org` } })
+  await buyLamps(app, { isPaid: false })
+  await expect.poll(() => mails.some(({ to }) => to === buyerContact.email)).toBe(true)
+  const { queues } = await app.node.mail.status()
+  expect(queues.map(({ audience }) => audience)).toEqual(['customer', 'merchant'])
+  expect(queues[0]!.state.waiting).toBeGreaterThanOrEqual(6)
+  pdf.resolve(new Uint8Array(1))
+  await expect.poll(() => mails.filter(({ attachments }) => attachments.length > 0).length).toBe(24)
+})
+
+test('an undeliverable invoice is listed, and can be sent again', scale, async () => {
+  const { app, cluster } = await stockedShop()
+  const { mailServer } = cluster.network
+  stubPdfs()
+  mailServer.refuse = ({ attachments }) =>
+    attachments.length > 0 ? { failedAt: 'recipient', status: 550, text: '550 5.1.1 unknown' } : null
+  await switchMailOn(app, cluster, 100)
+  await configure(app)
+  await buyLamps(app)
+  const listFailed = async () => (await app.node.mail.status()).queues[0]?.state.givenUp ?? []
+  await expect.poll(listFailed).toHaveLength(1)
+  mailServer.refuse = () => null
+  await app.node.mail.resend((await listFailed())[0]!.event, 'customer')
+  await expect.poll(() => mailServer.mails.at(-1)?.attachments.length).toBe(1)
+  expect(await listFailed()).toEqual([])
+})
+
+test(
+  'the queues are bounded and take turns; the thread outlives a failure, and ends when idle',
+  scale,
+  async () => {
+    const thread = new PdfThread({ renderMs: 60_000, idleMs: 10 })
+    const good = { ...toPdfRequest(), eInvoice: null }
+    const ended: string[] = []
+    const render = (caller: 'shopper' | 'mail', request = good) =>
+      thread.render(request, caller).then(
+        () => ended.push(caller),
+        (error: { code?: string }) => ended.push(error.code ?? 'failed'),
+      )
+    await Promise.all([
+      render('shopper', { ...good, issuedAt: 'never' }),
+      ...Array.from({ length: 9 }, () => render('shopper')),
+      render('mail'),
+    ])
+    expect(ended).toEqual(['overloaded', 'failed', 'mail', ...Array<string>(8).fill('shopper')])
+    await expect.poll(() => thread.isRunning).toBe(false)
+  },
+)
+
+test('wide amounts leave room for the tax rate', scale, () => {
+  const request = toPdfRequest()
+  const rows = [['11%', 'IDR 118,000,000.00', 'IDR 12,980,000.00', 'IDR 130,980,000.00']]
+  const taxes = { caption: '', heads: ['Tax rate', 'Net', 'Tax', 'Gross'], rows }
+  const pdf = new PDFDocument({ size: 'A4', margin: 0, bufferPages: true })
+  const text = vi.spyOn(pdf, 'text')
+  drawSheet(pdf, { ...request, sheet: { ...request.sheet, taxes } })
+  expect(text.mock.calls.map(([line]) => line)).toEqual(expect.arrayContaining(rows[0]!))
 })
 
 test('a PDF says so if, and only if, its font lacks a character', scale, async () => {
   const thread = new PdfThread()
   const hasNotice = async (name: string): Promise<boolean> => {
     const request = toPdfRequest({ buyer: { name } })
-    const without = await thread.render({ ...request, unprintableNotice: '' }, 9)
-    return !Buffer.from(without).equals(await thread.render(request, 9))
+    const without = await thread.render({ ...request, unprintableNotice: '' }, 'staff')
+    return !Buffer.from(without).equals(await thread.render(request, 'staff'))
   }
   expect([await hasNotice('Żółć Nguyễn Ελλάς Україна שלום محمد'), await hasNotice('山田')]).toEqual([
     false,

@@ -1,12 +1,11 @@
 import { strFromU8, unzipSync } from 'fflate'
-import { expect, onTestFinished, test, vi } from 'vitest'
-import { PdfThread } from '../../../../http/shop/invoices/pdf/thread.ts'
+import { expect, test, vi } from 'vitest'
 import { streamZip } from '../../../../http/shop/month-end/zip.ts'
 import { SoukError } from '../../../../node/util/errors.ts'
 import { buyerContact, buyLamps, configure, returnLamp } from '../../../fixtures/invoices.ts'
 import { asAdmin, fetchFrom, stockedShop, type TestNode } from '../../../fixtures/shop.ts'
 import { AdminClient } from '../../admin-client.ts'
-import { download } from '../invoices/documents.ts'
+import { download, stubPdfs } from '../invoices/documents.ts'
 
 const path = '/api/admin/month-end'
 const scale = { tags: 'scale' } as const
@@ -25,13 +24,6 @@ async function setUp(nodes = 1) {
   await returnLamp(app, id)
   const month = String((await get(app)).json['month'])
   return { app, apps, id, month }
-}
-
-/** Replaces each PDF with enough bytes to fill a chunk of the archive. */
-function stubPdfs() {
-  const render = vi.spyOn(PdfThread.prototype, 'render').mockResolvedValue(new Uint8Array(100_000))
-  onTestFinished(() => render.mockRestore())
-  return render
 }
 
 test('every node has the same sums as JSON, as CSV and on the page, and an erasure changes none', async () => {

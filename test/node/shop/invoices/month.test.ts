@@ -233,6 +233,16 @@ test('paid and shipped orders without an invoice are found, as are held and with
   expect(runReport(voter.shop, balanceReport, { ...always, from: '2026-02' }).uninvoiced.orders).toBe(0)
 })
 
+test('a free order that completes itself has no invoice, and lacks none', () => {
+  const voter = createStateMachine()
+  voter.change(replace('guide', { variants: [{ ...variant('guide', 0), requiresShipping: false }] }))
+  voter.shop.transaction(({ pricing }) => pricing.putSettings(exportingSettings, voter.index))
+  voter.place({ lines: [intentLine('guide', 1, 0)], tags: [tag('w.1')], contact: buyerContact })
+  expect(voter.shop.orders.get(orderId(1))!.status).toBe('shipped')
+  expect(voter.shop.invoices.listNumbers(orderId(1))).toEqual([])
+  expect(runReport(voter.shop, balanceReport, always).uninvoiced.orders).toBe(0)
+})
+
 test('a period is in the month of each of its instants, in every time zone', () => {
   const nearEnd = fc.tuple(fc.nat(47), fc.integer({ min: -1_000, max: 1_000 }), fc.constantFrom(-1, 0, 1))
   const check = fc.property(

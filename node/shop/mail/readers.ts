@@ -1,0 +1,31 @@
+/** The readers of the feed. Customers have a second one for invoices, because a backlog of PDFs would delay their other e-mails. */
+
+import type { ReaderState } from '../events/delivery/delivery.ts'
+import { audiences, type Audience } from './mail.ts'
+
+/** The names of the readers. */
+export const mailReaders = [...audiences, 'invoices'] as const
+
+/** Returns the reader that sends an audience's e-mails about a type of event. */
+export function toReader(audience: Audience, type: string): string {
+  return audience === 'customer' && type === 'invoice.issued' ? 'invoices' : audience
+}
+
+/** Returns who gets a reader's e-mails. */
+export function toAudience(reader: string): Audience {
+  return reader === 'merchant' ? 'merchant' : 'customer'
+}
+
+/** Returns the states of two readers as that of one queue. */
+export function mergeStates(one: ReaderState, other: ReaderState): ReaderState {
+  const earliest = (field: 'oldestAt' | 'failingSince'): string | null =>
+    [one[field], other[field]].filter((at) => at !== null).toSorted()[0] ?? null
+  return {
+    waiting: one.waiting + other.waiting,
+    deferred: one.deferred + other.deferred,
+    hasMore: one.hasMore || other.hasMore,
+    oldestAt: earliest('oldestAt'),
+    failingSince: earliest('failingSince'),
+    givenUp: [...one.givenUp, ...other.givenUp].toSorted((a, b) => Date.parse(a.at) - Date.parse(b.at)),
+  }
+}

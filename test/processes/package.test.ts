@@ -7,9 +7,11 @@ import { globSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync }
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { Worker } from 'node:worker_threads'
+import { unzipSync } from 'fflate'
 import { afterAll, beforeAll, expect, onTestFailed, onTestFinished, test } from 'vitest'
 import { ClusterClient } from '../../cli/client.ts'
 import { addSampleCheckout } from '../../scripts/cluster/sample-shop.ts'
+import { buyerContact } from '../fixtures/invoices.ts'
 import { claimBasePort } from '../fixtures/ports.ts'
 import { until } from '../fixtures/real-cluster.ts'
 import { linux, needs, program } from '../harness/requirements.ts'
@@ -34,6 +36,24 @@ function createProject(name: string): string {
   writeFileSync(join(directory, 'token'), token)
   writeFileSync(join(directory, 'secret'), `k1:${Buffer.alloc(32, 1).toString('base64')}`)
   return directory
+}
+
+/** Sells a lantern, and finds its invoice in the archive of that month. */
+async function expectArchivedInvoice(url: string): Promise<void> {
+  const post = async (path: string, bearer: string, body?: object): Promise<Record<string, string>> => {
+    const headers = { authorization: `Bearer ${bearer}`, 'content-type': 'application/json', 'idempotency-key': 'k' }
+    const response = await fetch(`${url}/api${path}`, { method: 'POST', headers, body: JSON.stringify(body) })
+    expect(response.ok, `${path}: ${response.status}`).toBe(true)
+    return (await response.json()) as Record<string, string>
+  }
+  const { token: guest = '' } = await post('/guests', '')
+  await post('/cart/items', guest, { sku: 'LMP-HNG-BRS-S', quantity: 1 })
+  const { id } = await post('/orders', guest, { hash: '*', contact: buyerContact, paymentMethod: 'bank-transfer' })
+  const { issuedAt = '', timeZone } = await post(`/admin/orders/${id}/invoice`, token)
+  const month = new Date(issuedAt).toLocaleDateString('sv', { timeZone }).slice(0, 7)
+  const headers = { authorization: `Bearer ${token}` }
+  const response = await fetch(`${url}/api/admin/month-end/documents?month=${month}`, { headers })
+  expect(Buffer.from(unzipSync(await response.bytes())['INV-000001.pdf']!).includes('/FontFile2')).toBe(true)
 }
 
 async function expectWorkingShop(directory: string, souk: string): Promise<void> {
@@ -79,6 +99,8 @@ async function expectWorkingShop(directory: string, souk: string): Promise<void>
   await addSampleCheckout(new ClusterClient(url, join(directory, 'token')))
   const image = await request('/api/admin/images', readFileSync(join(root, 'docs/storefront.png')))
   await request((JSON.parse(image) as { src: string }).src)
+  await expectArchivedInvoice(url)
+  await request('/api/admin/month-end')
   await command('export', 'orders')
   // A node takes one backup at a time.
   await until('a scheduled backup exists', () => globSync('backups/*.backup', { cwd: directory }).length > 0)

@@ -26,6 +26,6 @@ export function mergeStates(one: ReaderState, other: ReaderState): ReaderState {
     hasMore: one.hasMore || other.hasMore,
     oldestAt: earliest('oldestAt'),
     failingSince: earliest('failingSince'),
-    givenUp: [...one.givenUp, ...other.givenUp].toSorted((a, b) => Date.parse(a.at) - Date.parse(b.at)),
+    givenUp: [...one.givenUp, ...other.givenUp],
   }
 }

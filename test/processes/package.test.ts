@@ -41,14 +41,22 @@ function createProject(name: string): string {
 /** Sells a lantern, and finds its invoice in the archive of that month. */
 async function expectArchivedInvoice(url: string): Promise<void> {
   const post = async (path: string, bearer: string, body?: object): Promise<Record<string, string>> => {
-    const headers = { authorization: `Bearer ${bearer}`, 'content-type': 'application/json', 'idempotency-key': 'k' }
+    const headers = {
+      authorization: `Bearer ${bearer}`,
+      'content-type': 'application/json',
+      'idempotency-key': 'k',
+    }
     const response = await fetch(`${url}/api${path}`, { method: 'POST', headers, body: JSON.stringify(body) })
     expect(response.ok, `${path}: ${response.status}`).toBe(true)
     return (await response.json()) as Record<string, string>
   }
   const { token: guest = '' } = await post('/guests', '')
   await post('/cart/items', guest, { sku: 'LMP-HNG-BRS-S', quantity: 1 })
-  const { id } = await post('/orders', guest, { hash: '*', contact: buyerContact, paymentMethod: 'bank-transfer' })
+  const { id } = await post('/orders', guest, {
+    hash: '*',
+    contact: buyerContact,
+    paymentMethod: 'bank-transfer',
+  })
   const { issuedAt = '', timeZone } = await post(`/admin/orders/${id}/invoice`, token)
   const month = new Date(issuedAt).toLocaleDateString('sv', { timeZone }).slice(0, 7)
   const headers = { authorization: `Bearer ${token}` }

@@ -15,9 +15,7 @@ import type { OrderRows } from './orders-table.ts'
 const documentsMax = 100
 
 /** Returns why an order's invoice can't be issued anew now, or null. */
-export function findReissueProblem(tables: OrderRows, order: OrderRecord): string | null {
-  const [number] = listDocuments(tables, order)
-  if (number === undefined) return 'the order has no invoice'
+function findReissueProblem(tables: OrderRows, order: OrderRecord, number: string): string | null {
   if (!isSale(order.status)) return `an order that is ${order.status} gets no new invoice`
   if (tables.invoices.get(number)!.erasure !== undefined) return 'the customer was erased'
   if (isInReview(order) || order.withheldDocuments !== undefined)
@@ -29,14 +27,11 @@ export function findReissueProblem(tables: OrderRows, order: OrderRecord): strin
 
 /**
  * Credits what is left of an order's invoice, and issues the invoice and its credit notes again, from the order and the settings
- * as they are now. The order's contact and quote may have changed. Check `findReissueProblem` first. Stores and returns the order.
+ * as they are now. Stores and returns the order.
  */
-export function reissueInvoice(
-  tables: OrderRows,
-  order: OrderRecord,
-  { index, atMs }: EntryPosition,
-): OrderRecord {
-  const { invoices } = tables
+function reissueInvoice(tables: OrderRows, order: OrderRecord, { index, atMs }: EntryPosition): OrderRecord {
+  const { invoices, pricing } = tables
+  const { seller, timeZone } = pricing.settings().value
   const issuedAt = formatInstant(atMs)
   const [invoice, ...creditNotes] = listDocuments(tables, order).map((number) => invoices.get(number)!)
   const { number, payment: _payment, replaces: _replaces, ...content } = invoice!
@@ -47,12 +42,19 @@ export function reissueInvoice(
     corrects: number,
     isReversal: true,
     issuedAt,
+    timeZone,
     email: order.contact?.email ?? null,
   })
   const after = { ...order, voidedDocuments: invoices.listNumbers(order.id).length }
   tables.orders.rewrite(after, index)
-  const seller = tables.pricing.settings().value.seller ?? content.seller
-  issueDocuments(tables, after, listDueDocuments(tables, after, true), seller, issuedAt, number)
+  issueDocuments(
+    tables,
+    after,
+    listDueDocuments(tables, after, true),
+    seller ?? content.seller,
+    issuedAt,
+    number,
+  )
   return after
 }
 
@@ -67,7 +69,7 @@ export function applyReissue(
     return failed('not-found', 'the order has no such invoice')
   const [current = number] = listDocuments(tables, order)
   if (current !== number) return succeeded(current)
-  const problem = findReissueProblem(tables, order)
+  const problem = findReissueProblem(tables, order, number)
   if (problem !== null) return failed('conflict', problem, { status: order.status })
   return succeeded(listDocuments(tables, reissueInvoice(tables, order, position))[0]!)
 }

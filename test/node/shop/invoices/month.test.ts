@@ -212,6 +212,17 @@ test('an invoice that is issued anew in the next month changes no sum, and is no
   expect(runReport(voter.shop, monthReport, { month: '2026-01' })).toEqual(january)
 })
 
+test('a reissue stays in one month, also if the time zone has changed since the invoice', () => {
+  const voter = createShop()
+  const order = place(voter, 'DE', { timeZone: 'America/New_York' })
+  voter.run({ kind: 'order.transition', order, to: 'shipped' })
+  voter.shop.transaction(({ pricing }) => pricing.putSettings(exportingSettings, voter.index))
+  voter.extraTimeMs = 31 * 24 * 3_600_000
+  voter.run({ kind: 'order.reissue-invoice', order, invoice: 'INV-000001' })
+  const { documents, total } = runReport(voter.shop, monthReport, { month: '2026-02' })
+  expect([documents.reissues, total.gross]).toEqual([2, 0])
+})
+
 test('paid and shipped orders without an invoice are found, as are held and withheld documents', () => {
   const voter = createShop()
   const [invoiced, unpaid, shipped] = [

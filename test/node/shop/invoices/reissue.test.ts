@@ -1,5 +1,4 @@
 import { expect, test } from 'vitest'
-import { findReissueProblem, reissueInvoice } from '../../../../node/shop/orders/reissue.ts'
 import { buyerContact, invoicingSettings } from '../../../fixtures/invoices.ts'
 import { createStateMachine, orderId, replace } from '../../../fixtures/stores.ts'
 
@@ -9,15 +8,13 @@ test('an order needs an invoice to get a new one, and gets only so many', () => 
   voter.change(replace('lamp'))
   voter.shop.transaction(({ pricing }) => pricing.putSettings(invoicingSettings, voter.index))
   voter.place({ contact: buyerContact })
-  const findProblem = () =>
-    voter.shop.transaction((rows) => findReissueProblem(rows, rows.orders.get(order)!))
-  expect(findProblem()).toBe('the order has no invoice')
-  voter.run({ kind: 'order.invoice', order, shopName: 'Souk' })
-  const position = { index: voter.index, atMs: Date.UTC(2026, 1, 1) } as Parameters<typeof reissueInvoice>[2]
-  for (let count = 0; count < 50; count += 1) {
-    expect(findProblem()).toBeNull()
-    voter.shop.transaction((rows) => reissueInvoice(rows, rows.orders.get(order)!, position))
+  const reissue = (sequence: number): string => {
+    const invoice = `INV-${String(sequence).padStart(6, '0')}`
+    return JSON.stringify(voter.run({ kind: 'order.reissue-invoice', order, invoice }))
   }
-  expect(findProblem()).toMatch(/100 documents/)
+  expect(reissue(1)).toMatch(/no such invoice/)
+  voter.run({ kind: 'order.invoice', order, shopName: 'Souk' })
+  for (let sequence = 1; sequence <= 50; sequence += 1) reissue(sequence)
+  expect(reissue(51)).toMatch(/100 documents/)
   expect(voter.shop.invoices.get('INV-000051')).toMatchObject({ replaces: 'INV-000050' })
 })

@@ -271,3 +271,22 @@ describe('lists', needs(chromium), () => {
     await expectShown(page, '.filters [name=q]', [''])
   })
 })
+
+describe('the service worker', needs(chromium), () => {
+  test('is not replaced while the shop is open in a tab', async () => {
+    const { page } = await shop.visit()
+    await page.goto('/')
+    await expect.poll(() => page.evaluate('navigator.serviceWorker.controller?.state')).toBe('activated')
+    await fetchFrom(shop.app, '/api/admin/shop', { method: 'PUT', headers: asAdmin, json: { name: 'Basar' } })
+    const state = await page.evaluate(`navigator.serviceWorker.ready.then(async (registration) => {
+      while (!(registration.installing ?? registration.waiting)) await registration.update()
+      const next = registration.installing ?? registration.waiting
+      while (next.state === 'installing') await new Promise((resolve) => (next.onstatechange = resolve))
+      return next.state
+    })`)
+    expect(state).toBe('installed')
+    await page.goto('/products')
+    const isWaiting = 'navigator.serviceWorker.ready.then(({ waiting }) => waiting !== null)'
+    expect(await page.evaluate(isWaiting)).toBe(true)
+  })
+})

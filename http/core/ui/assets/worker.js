@@ -30,7 +30,7 @@ let probing = null
 
 const sleep = (durationMs) => new Promise((resolve) => setTimeout(resolve, durationMs))
 
-addEventListener('install', () => void skipWaiting())
+// An update takes over once the shop's tabs are closed, so that no request loses the worker that serves it.
 addEventListener('activate', (event) => {
   event.waitUntil(Promise.all([clients.claim(), registration.navigationPreload.enable()]))
 })

@@ -28,11 +28,21 @@ export function parseStaffName(raw: string | undefined): string | null {
 export const rolesByPermission = {
   'catalog:read': roles,
   'catalog:write': ['operator', 'catalog'],
+  'stock:write': ['operator', 'catalog'],
   // What the shop states as the seller: checkout settings, legal settings and content pages. Orders, emails and invoices repeat it.
   'settings:read': roles,
   'settings:write': ['operator'],
   'orders:read': ['operator', 'orders', 'reader'],
+  // Create, edit, correct and cancel orders.
   'orders:write': ['operator', 'orders'],
+  // Ship orders, cancel shipments, and write notes on orders.
+  'shipments:write': ['operator', 'orders'],
+  // Record payments, refunds and credits, and issue invoices.
+  'payments:write': ['operator', 'orders'],
+  // Invoices, sales figures, the month-end and the export of orders.
+  'finances:read': ['operator', 'orders', 'reader'],
+  'customers:read': ['operator', 'orders', 'reader'],
+  'customers:write': ['operator', 'orders'],
   system: ['operator'],
 } as const satisfies { readonly [permission: string]: readonly Role[] }
 

@@ -18,6 +18,7 @@ import { toQueryString } from '../ui/format.ts'
 import { findLandingPath, adminLayout } from '../ui/layouts/admin-layout.ts'
 import { render, type View } from '../ui/layouts/layout.ts'
 import { staffProblemView } from '../ui/problem-view.ts'
+import { inAdminLanguage } from './admin-language.ts'
 import { reportError } from './error-responses.ts'
 import type { RouteFacts } from './facts.ts'
 import { createPageBuilder, seeOther, wantsPage, type Page, type PageResult, asPage } from './page.ts'
@@ -39,7 +40,7 @@ export type AdminVisit = { readonly shop: AppContext; readonly context: Context;
 /** Defines admin pages. Each checks the origin (CSRF), the API key and `permission`, then renders in the admin layout. */
 export function adminPage(permission: Permission) {
   const shared = { permission, cost: 'free' } as const
-  return createPageBuilder<AdminVisit, [RouteFacts] | []>(async (shop, context, handler) => {
+  const serve = async (shop: AppContext, context: Context, handler: (visit: AdminVisit) => PageResult) => {
     const { path } = context.req
     shop.auth.requireSameOrigin(context)
     const token = getCookie(context, adminCookie)
@@ -62,7 +63,11 @@ export function adminPage(permission: Permission) {
       shop.auth.createAdminCookie(context, versionCookie, version, versionMaxAgeSeconds),
     )
     return response
-  }, shared)
+  }
+  return createPageBuilder<AdminVisit, [RouteFacts] | []>(
+    (shop, context, handler) => inAdminLanguage(context, () => serve(shop, context, handler)),
+    shared,
+  )
 }
 
 /** Returns `page` for staff only. A browser that is not logged in is sent to the login page, if this port has one. */

@@ -11,20 +11,20 @@ const day = { month: 'short', day: 'numeric' } as const
 const dayAndYear = { dateStyle: 'medium' } as const
 const exactTime = { dateStyle: 'medium', timeStyle: 'long' } as const
 
-function agoText(english: I18n, agoMs: number, iso: string): string {
+function agoText(admin: I18n, agoMs: number, iso: string): string {
   if (agoMs < minuteMs) return 'just now'
   if (agoMs < 60 * minuteMs) return `${Math.floor(agoMs / minuteMs)} min ago`
   if (agoMs < dayMs) return `${Math.floor(agoMs / (60 * minuteMs))} h ago`
-  return english.date(iso, agoMs < 300 * dayMs ? day : dayAndYear)
+  return admin.date(iso, agoMs < 300 * dayMs ? day : dayAndYear)
 }
 
 /** Renders a relative time ("5 min ago") with the exact time as a tooltip. */
 export function relativeTime(
-  { now, branding: { english } }: Pick<AppContext, 'now' | 'branding'>,
+  { now, branding: { admin } }: Pick<AppContext, 'now' | 'branding'>,
   iso: string,
 ): Html {
-  const text = agoText(english, now() - Date.parse(iso), iso)
-  return html`<time datetime="${iso}" title="${english.date(iso, exactTime)}">${text}</time>`
+  const text = agoText(admin, now() - Date.parse(iso), iso)
+  return html`<time datetime="${iso}" title="${admin.date(iso, exactTime)}">${text}</time>`
 }
 
 /** Converts the first letter to upper case. */

@@ -204,7 +204,7 @@ async function dashboardView(visit: AdminVisit): Promise<View> {
     soldOutSection(shop),
   ])
   const { sales, toShip } = dashboard
-  const date = shop.branding.english.date(shop.now(), fullDate)
+  const date = shop.branding.admin.date(shop.now(), fullDate)
   const noSales = notice('Sales figures are temporarily unavailable.')
   const name = staff.name === defaultAdminName ? '' : ` · ${staff.name}`
   // The checklist asks for the sample's rates to be replaced first.

@@ -18,7 +18,7 @@ export function formatMonth(month: string): string {
 }
 
 function formatCountry({ branding }: AppContext, code: string | null): string {
-  return code === null ? 'No country' : countryName(branding.english, code)
+  return code === null ? 'No country' : countryName(branding.admin, code)
 }
 
 function sortByCountry<Row>(

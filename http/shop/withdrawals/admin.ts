@@ -115,7 +115,7 @@ function receiptLink(shop: AppContext, { id, receivedAt, statement, receipt }: W
 function statementCard(shop: AppContext, withdrawal: Withdrawal): Html {
   const { receivedAt, statement, receipt } = withdrawal
   const facts = {
-    Received: shop.branding.english.date(receivedAt, exactTime),
+    Received: shop.branding.admin.date(receivedAt, exactTime),
     ...(statement && {
       Name: statement.name,
       Email: html`<a href="${toMailtoUrl(statement.email)}">${formatEmail(statement.email)}</a>`,

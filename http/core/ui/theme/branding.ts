@@ -2,6 +2,7 @@ import type { NodeApi } from '../../../../node/api.ts'
 import { isCountry } from '../../../../node/util/countries.ts'
 import { LruMap } from '../../../../node/util/lru.ts'
 import { trackValue } from '../../../../node/util/read-set.ts'
+import { getAdminLanguage } from '../i18n/admin.ts'
 import { validateMessage } from '../i18n/check.ts'
 import { I18n } from '../i18n/messages.ts'
 import { brandSetting, resolveBrand, themeSetting, type Brand, type ResolvedBrand } from './brand.ts'
@@ -26,7 +27,6 @@ export class Branding {
   #sources: readonly [theme: Brand, brand: Brand]
   #brand: ResolvedBrand
   #i18n: I18n
-  #english: I18n
 
   constructor({
     settings,
@@ -43,7 +43,6 @@ export class Branding {
     this.#brand = resolveBrand(...this.#sources)
     const { timeZone } = quotes.settings().value
     this.#i18n = this.getI18n({ ...this.#brand, timeZone })
-    this.#english = this.getI18n({ locale: 'en', texts: {}, timeZone })
     settings.onChange(() => this.#refresh())
     search.setLocale(this.#brand.locale)
   }
@@ -58,10 +57,9 @@ export class Branding {
     return this.#i18n
   }
 
-  /** Messages and dates for the admin UI, which is always in English. */
-  get english(): I18n {
-    this.revision()
-    return this.#english
+  /** Messages, names of countries and dates in the language of the admin. */
+  get admin(): I18n {
+    return this.getI18n({ locale: getAdminLanguage(), texts: {}, timeZone: this.i18n.timeZone })
   }
 
   /** Returns the messages of a language. Skips the merchant's texts that only another Souk release considers valid. */
@@ -89,7 +87,6 @@ export class Branding {
     this.#sources = sources
     this.#brand = resolveBrand(...sources)
     this.#i18n = this.getI18n({ ...this.#brand, timeZone })
-    this.#english = this.getI18n({ locale: 'en', texts: {}, timeZone })
     this.#revision += 1
     this.#search.setLocale(this.#brand.locale)
   }

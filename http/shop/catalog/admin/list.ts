@@ -39,7 +39,7 @@ function priceRange(shop: AppContext, { variants }: Product): string {
 function listPriceNotes(shop: AppContext, product: Product): string[] {
   const { variants } = product
   const [end] = variants.flatMap(({ saleEndsAt }) => saleEndsAt ?? []).sort()
-  const sale = end === undefined ? 'On sale' : `On sale until ${formatSaleEnd(shop.branding.english, end)}`
+  const sale = end === undefined ? 'On sale' : `On sale until ${formatSaleEnd(shop.branding.admin, end)}`
   return [
     ...(variants.some((variant) => findFormerPrice(variant) !== null) ? [sale] : []),
     ...(limitToPriorPrices(shop.node, product) === product
@@ -82,7 +82,7 @@ function productsView({ shop, context }: AdminVisit): View {
   const found = search.products(wanted)
   const filter = toFilter(query)
   const path = '/admin/products'
-  const panel = { path, filter, currency, i18n: shop.branding.english, locale: shop.i18n.locale }
+  const panel = { path, filter, currency, i18n: shop.branding.admin, locale: shop.i18n.locale }
   const statuses = productStatusSchema.options.map((status) => [status, capitalize(status)] as const)
   const rows = parseProducts(found).map((one) => [
     rowCheckbox(one.handle, one.title),

@@ -30,9 +30,9 @@ import { reissueForm } from './reissue.ts'
 const kindLabels = { invoice: 'Invoice', 'credit-note': 'Credit note' } as const
 const issueConcurrency = 20
 
-/** Renders a document's number as a link to it, above its kind and its day in the time zone of `english`. */
-export function invoiceLink(english: I18n, { number, kind, issuedAt }: InvoiceHead): Html {
-  const detail = `${kindLabels[kind]} · ${english.date(issuedAt, { dateStyle: 'medium' })}`
+/** Renders a document's number as a link to it, above its kind and its day in the time zone of `admin`. */
+export function invoiceLink(admin: I18n, { number, kind, issuedAt }: InvoiceHead): Html {
+  const detail = `${kindLabels[kind]} · ${admin.date(issuedAt, { dateStyle: 'medium' })}`
   return html`<a class="number" href="/admin/invoices/${number}">${number}</a><small>${detail}</small>`
 }
 
@@ -76,7 +76,7 @@ export async function invoicesCard(shop: AppContext, found: OrderReadResult): Pr
   if (order.number === null) return ''
   const heads = await loadInvoiceHeads(shop, found)
   const rows = (heads ?? []).map((head) => [
-    invoiceLink(shop.branding.english, head),
+    invoiceLink(shop.branding.admin, head),
     html`${formatInvoiceTotal(shop.i18n, head, order.currency)}<small
         ><a href="/admin/invoices/${head.number}/pdf" aria-label="${head.number} as PDF">PDF</a></small
       >`,

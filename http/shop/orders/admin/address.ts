@@ -43,9 +43,9 @@ const editor = new Editor({
     return { order, value, revision: Number(formatRevision(shop, order)) }
   },
   inputs: (input, { shop, stored }) => ({
-    address: addressInput(shop.branding.english, toOptions(stored.order)),
+    address: addressInput(shop.branding.admin, toOptions(stored.order)),
     email: input.email('Email').default(undefined),
-    billing: billingInput(shop.branding.english),
+    billing: billingInput(shop.branding.admin),
     ignoreShippingRates: input.checkbox(
       'Keep the shipping method and its price, whatever my rates say for this address',
     ),

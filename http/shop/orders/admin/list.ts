@@ -86,7 +86,7 @@ function filterForm(filter: FormValues): Html {
 /** Renders when an unpaid order expires. In a shop without payment methods, that is one of the orders to ship. */
 function deadlineHtml({ branding }: AppContext, order: OrderRecord): Html | '' {
   const deadline = getDeadline(order)
-  return deadline === null ? '' : html`<small>Expires ${branding.english.time(deadline)}</small>`
+  return deadline === null ? '' : html`<small>Expires ${branding.admin.time(deadline)}</small>`
 }
 
 function orderRow(shop: AppContext, order: OrderRecord): (Html | string)[] {

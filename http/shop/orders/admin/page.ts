@@ -86,7 +86,7 @@ function itemsTable(shop: AppContext, order: OrderRecord): Html | '' {
   ])
   // The admin's labels are English, and its numbers follow the shop's locale.
   const mixed = {
-    t: branding.english.t.bind(branding.english),
+    t: branding.admin.t.bind(branding.admin),
     money: i18n.money.bind(i18n),
     percent: i18n.percent.bind(i18n),
   }
@@ -138,11 +138,11 @@ function shipForm(shop: AppContext, order: OrderRecord, typed: FormValues): Html
   </section>`
 }
 
-function buyerHtml({ i18n, branding: { english } }: AppContext, { contact = {} }: OrderRecord): Html | '' {
+function buyerHtml({ i18n, branding: { admin } }: AppContext, { contact = {} }: OrderRecord): Html | '' {
   if (!hasBuyerDetails(contact)) return ''
-  const lines = buyerLines(i18n, contact, english.t('billing.vatId'))
+  const lines = buyerLines(i18n, contact, admin.t('billing.vatId'))
   return html`<address><strong>Billing address</strong>${lines.map((line) => html`<br />${line}`)}</address>
-    ${vatIdWarning(english, contact.vatId)}`
+    ${vatIdWarning(admin, contact.vatId)}`
 }
 
 function customerCard(shop: AppContext, order: OrderRecord): Html {

@@ -133,7 +133,7 @@ export function paymentCard(
     ${method === undefined ? '' : html`<p>Payment method: <strong>${methodLabels[method]}</strong></p>`}
     <p>
       ${payment === undefined ? 'No payment recorded.' : isRefunding ? 'A refund is on its way.' : paymentMessages[payment]}
-      ${deadline === null ? '' : `Without one, the order expires on ${shop.branding.english.time(deadline)}.`}
+      ${deadline === null ? '' : `Without one, the order expires on ${shop.branding.admin.time(deadline)}.`}
     </p>
     ${ledgerHtml(shop, order)} ${formsHtml(shop, order, failed, refundable)}
   </section>`

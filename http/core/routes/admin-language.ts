@@ -1,0 +1,25 @@
+import type { Context } from 'hono'
+import { accepts } from 'hono/accepts'
+import { getCookie } from 'hono/cookie'
+import { adminLanguages, withAdminLanguage, type AdminLanguage } from '../ui/i18n/admin.ts'
+
+/** The cookie that holds the language that a staff member chose. */
+export const languageCookie = 'souk_admin_language'
+
+/** Returns the first language of the admin among language tags, such as `de` for `de-AT`. */
+function findLanguage(tags: readonly string[]): AdminLanguage {
+  const languages = tags.map((tag) => tag.toLowerCase().split('-')[0] ?? '')
+  return languages.find((name): name is AdminLanguage => Object.hasOwn(adminLanguages, name)) ?? 'en'
+}
+
+/** Runs a handler in the language that the staff member chose, or else in that of the browser. */
+export function inAdminLanguage<Result>(context: Context, work: () => Result): Result {
+  const chosen = getCookie(context, languageCookie) ?? ''
+  const accepted = accepts(context, {
+    header: 'Accept-Language',
+    supports: [],
+    default: 'en',
+    match: (ranges) => findLanguage(ranges.toSorted((one, other) => other.q - one.q).map(({ type }) => type)),
+  })
+  return withAdminLanguage(findLanguage([chosen, accepted]), work)
+}

@@ -1,0 +1,77 @@
+/**
+ * The language of the admin. As in gettext, the English text is the key, and `http/i18n/admin/` has the translations. Texts
+ * are in ICU MessageFormat. One that needs two translations starts with a context, as in `sorting|Order`.
+ */
+
+import { AsyncLocalStorage } from 'node:async_hooks'
+import { html } from 'hono/html'
+import { IntlMessageFormat } from 'intl-messageformat'
+import de from '../../../i18n/admin/de.json' with { type: 'json' }
+
+type Html = ReturnType<typeof html>
+type Tag = (content: Html) => Html
+
+/** The languages of the admin, each with its own name. */
+export const adminLanguages = { en: 'English', de: 'Deutsch' } as const
+/** A language of the admin. */
+export type AdminLanguage = keyof typeof adminLanguages
+
+const translations: Record<AdminLanguage, ReadonlyMap<string, string>> = {
+  en: new Map(),
+  de: new Map(Object.entries(de)),
+}
+const languages = new AsyncLocalStorage<AdminLanguage>()
+/** Keyed by texts of the source, so it is bounded. */
+const formats = new Map<string, IntlMessageFormat>()
+const defaultTags: { readonly [name: string]: Tag } = {
+  strong: (content) => html`<strong>${content}</strong>`,
+  code: (content) => html`<code>${content}</code>`,
+}
+
+/** Runs `work` with the language in which `t` responds. */
+export function withAdminLanguage<Result>(language: AdminLanguage, work: () => Result): Result {
+  return languages.run(language, work)
+}
+
+/** Returns the language of the current request to the admin, and English for anything else. */
+export function getAdminLanguage(): AdminLanguage {
+  return languages.getStore() ?? 'en'
+}
+
+function translate(text: string): string {
+  return translations[getAdminLanguage()].get(text) ?? text.replace(/^[a-z]+\|/, '')
+}
+
+function getFormat(text: string, ignoreTag: boolean): IntlMessageFormat {
+  const language = getAdminLanguage()
+  const create = () => new IntlMessageFormat(translate(text), language, undefined, { ignoreTag })
+  return formats.getOrInsertComputed(`${language} ${ignoreTag} ${text}`, create)
+}
+
+/** Marks a text in a constant for translation. Pass it to `t` when the page is rendered. */
+export function msg<const Text extends string>(text: Text): Text {
+  return text
+}
+
+/** Returns a text in the admin's language. `text` is a literal, or comes from `msg`. Don't call it while a module loads. */
+export function t(text: string, values?: { readonly [name: string]: string | number }): string {
+  return values === undefined ? translate(text) : (getFormat(text, true).format(values) as string)
+}
+
+/** Like `t`, but values may be HTML, and the text may have `<strong>`, `<code>`, and the tags that `values` has functions for. */
+export function tHtml(
+  text: string,
+  values: { readonly [name: string]: string | number | Html | Tag } = {},
+): Html {
+  const entries = Object.entries({ ...defaultTags, ...values }).map(([name, value]) => [
+    name,
+    typeof value === 'function' ? (parts: unknown[]) => value(html`${parts}`) : value,
+  ])
+  const parts = getFormat(text, false).formatToParts<Html>(Object.fromEntries(entries))
+  return html`${parts.map(({ value }) => value)}`
+}
+
+/** Returns the tag of a link, for `tHtml`. */
+export function linkTo(href: string): Tag {
+  return (content) => html`<a href="${href}">${content}</a>`
+}

@@ -21,6 +21,7 @@ import { quotesFeature } from './quotes/feature.ts'
 import { remoteImagesFeature } from './remote-images/feature.ts'
 import { searchFeature } from './search/feature.ts'
 import { setupFeature } from './setup/feature.ts'
+import { staffOrdersFeature } from './staff-orders/feature.ts'
 import { staffFeature } from './staff/feature.ts'
 import { stockFeature } from './stock/feature.ts'
 import { webhooksFeature } from './webhooks/feature.ts'
@@ -37,6 +38,7 @@ export const features = [
   imagesFeature,
   remoteImagesFeature,
   cartsFeature,
+  staffOrdersFeature,
   ordersFeature,
   invoicesFeature,
   monthEndFeature,

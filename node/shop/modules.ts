@@ -23,6 +23,7 @@ import { remoteImagesModule } from './remote-images/module.ts'
 import { restartsModule } from './restarts/module.ts'
 import { searchModule } from './search/module.ts'
 import { settingsModule } from './settings/module.ts'
+import { staffOrdersModule } from './staff-orders/module.ts'
 import { stockModule } from './stock/module.ts'
 import { webhooksModule } from './webhooks/module.ts'
 import { withdrawalsModule } from './withdrawals/module.ts'
@@ -49,6 +50,7 @@ export const application = defineApplication({
     contentModule,
     invoicesModule,
     ordersModule,
+    staffOrdersModule,
     withdrawalsModule,
     paymentsModule,
     erasureModule,

@@ -162,6 +162,15 @@ export const creditResponse = responseObject('Credit', {
   total: moneyResponse,
 })
 
+/** The response fields of lines with their prices, and their total. */
+export const itemsFields = {
+  lines: z.array(
+    z.object({ ...variantFields, title: z.string(), quantity: z.int(), unitPrice: moneyResponse }),
+  ),
+  total: moneyResponse,
+}
+const orderReferenceField = z.object({ order: z.string(), number: z.string() }).optional()
+
 /** The response schema of an order. */
 export const orderResponse = responseObject('Order', {
   id: z.string(),
@@ -224,6 +233,7 @@ export const orderResponse = responseObject('Order', {
     .array(z.enum(holdSchema.options))
     .optional()
     .describe('Why the order must not ship. Absent if there is no reason. Staff only'),
+  exchangeFor: orderReferenceField.describe('The order whose returned items this one replaces'),
   catalogVersion: z.int(),
   createdAt: timeField,
   placedAt: timeField.optional(),
@@ -263,6 +273,15 @@ export const orderResponse = responseObject('Order', {
         .optional()
         .describe('For `paid`, `refunded`, `refund-requested` and `refund-failed`'),
       credit: creditResponse.optional(),
+      exchange: orderReferenceField.describe(
+        'The other order of an exchange. `amount` moved between the two, and no money did',
+      ),
+      previous: z
+        .object(itemsFields)
+        .optional()
+        .describe(
+          'For `edited`: the order until then. Earlier entries refer to these lines, and their credits have ended',
+        ),
       restock: z.boolean().optional().describe('If the change named it. Staff only'),
     }),
   ),

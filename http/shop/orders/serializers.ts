@@ -1,6 +1,6 @@
 import { isBackordered } from '../../../node/shop/orders/fulfillment.ts'
 import { countReturned, getLedger, getQuote } from '../../../node/shop/orders/ledger.ts'
-import type { OrderRecord, OrderReadResult, OrderPage } from '../../../node/shop/orders/order.ts'
+import type { OrderItems, OrderRecord, OrderReadResult, OrderPage } from '../../../node/shop/orders/order.ts'
 import { allocateTaxes } from '../../../node/shop/quotes/totals.ts'
 import type { Currency } from '../../../node/util/currencies.ts'
 import type { AppContext } from '../../core/context.ts'
@@ -30,9 +30,20 @@ export function parseRevision({ node }: AppContext, shown: number | null | undef
   return revision < 0 ? unmatchedRevision : revision
 }
 
+/** Serializes lines with their prices, and their total. */
+export function serializeItems({ lines, total }: OrderItems, currency: Currency): object {
+  return {
+    lines: lines.map(({ variant, sku, title, quantity, unitPrice }) => {
+      return { variant, sku, title, quantity, unitPrice: serializeMoney(unitPrice, currency) }
+    }),
+    total: serializeMoney(total, currency),
+  }
+}
+
 function serializeHistory({ history }: OrderRecord, currency: Currency): object[] {
-  return history.map(({ amount, credit, wasPending: _wasPending, ...entry }) => ({
+  return history.map(({ amount, credit, wasPending: _wasPending, previous, ...entry }) => ({
     ...entry,
+    ...(previous && { previous: serializeItems(previous, currency) }),
     ...(amount === undefined ? {} : { amount: serializeMoney(amount, currency) }),
     ...(credit === undefined ? {} : { credit: encode(creditResponse, credit, currency) }),
   }))

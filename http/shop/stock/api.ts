@@ -108,7 +108,7 @@ function fieldError(code: 'not-found' | 'conflict', path: string, message: strin
 }
 
 /** Returns the only variant with a SKU. Archived products count only if no other has it. @throws `not-found`, `conflict` */
-function findBySku({ node }: AppContext, sku: Sku, path: string): VariantInfo {
+export function findBySku({ node }: AppContext, sku: Sku, path: string): VariantInfo {
   const all = node.catalog.variantsBySku(sku, candidatesMax)
   const inUse = all.filter(({ status }) => status !== 'archived')
   const [only, ...others] = inUse.length > 0 ? inUse : all

@@ -12,7 +12,7 @@ import type { DeliveryOutcome, NextStep, QueuePolicy } from '../events/delivery/
 import { matchesTypeFilter, type FeedEvent } from '../events/event.ts'
 import type { FeedRows } from '../events/events-table.ts'
 import type { EventFeed } from '../events/feed.ts'
-import { isPaidOrShipped, isSale } from '../orders/ledger.ts'
+import { isByStaff, isPaidOrShipped, isSale } from '../orders/ledger.ts'
 import type { OrderRecord } from '../orders/order.ts'
 import type { OrderRows } from '../orders/orders-table.ts'
 import type { Setting } from '../settings/setting.ts'
@@ -164,7 +164,7 @@ export class MailChannel implements Channel<Attempt> {
     const isExempt =
       order === null
         ? !isCopy && matchesTypeFilter(['withdrawal', 'invoice'], event.type)
-        : isPaidOrShipped(order)
+        : isPaidOrShipped(order) || isByStaff(order) || event.type === 'order.payment-requested'
     if (isExempt) {
       // It was a customer's order after all, so a sale does not use up the limits.
       if (order !== null)

@@ -15,10 +15,12 @@ import { issueDocuments, listDocuments, listDueDocuments } from './invoicing.ts'
 import {
   countRestocked,
   findImpliedStatus,
+  getExpectedLedger,
   isAborted,
   isOpenStatus,
   isPaidOrShipped,
   isSale,
+  sumTransferred,
 } from './ledger.ts'
 import type { CorrectionBody, TransitionBody } from './order-change.ts'
 import { omitPersonalData, type HistoryEntry, type Hold, type OrderRecord } from './order.ts'
@@ -81,7 +83,7 @@ export function setHold(tables: OrderRows, id: OrderId, hold: Hold, isHeld: bool
 }
 
 /** Stores a changed order with all that follows from the change, and completes a pending erasure if it closes the order. */
-function update(
+export function update(
   tables: OrderRows,
   before: OrderRecord,
   changed: OrderRecord,
@@ -101,7 +103,24 @@ function update(
   release(tables, before, after, index)
   if (!isWithheld) issueDocuments(tables, after, due, seller, formatInstant(atMs))
   const kept = completeErasure(tables, after, index)
-  return toOutcome(completeIfReady(tables, kept, position) ?? after, kept)
+  const settled = returnTransfer(tables, kept, position) ?? completeIfReady(tables, kept, position)
+  return toOutcome(settled ?? after, kept)
+}
+
+/**
+ * Moves what the shop owes for an exchange back to the order that paid for it, where it can be refunded the way it came.
+ * Returns the exchange then, and otherwise null.
+ */
+function returnTransfer(tables: OrderRows, order: OrderRecord, position: EntryPosition): OrderRecord | null {
+  const { id, number, exchangeFor } = order
+  if (exchangeFor === undefined) return null
+  const amount = Math.min(-getExpectedLedger(order).balance, sumTransferred(order))
+  if (amount <= 0) return null
+  const entry = { at: formatInstant(position.atMs), by: 'system', amount } as const
+  appendEntry(tables, order, { ...entry, status: 'refunded', exchange: exchangeFor }, position)
+  const exchange = { order: id, number: number! }
+  appendEntry(tables, tables.orders.get(exchangeFor.order)!, { ...entry, status: 'paid', exchange }, position)
+  return tables.orders.get(id)
 }
 
 /** Records an order as `shipped` if it needs no parcel and nothing is due, which closes it. Returns it then, and otherwise null. */

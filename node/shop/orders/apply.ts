@@ -226,7 +226,11 @@ function baseRecord(tables: OrderRows, intent: OrderIntent) {
   }
 }
 
-function withQuotedPrices(lines: OrderRecord['lines'], quote: Quote | undefined): OrderRecord['lines'] {
+/** Returns the lines with the unit prices that their quote charges. */
+export function withQuotedPrices(
+  lines: OrderRecord['lines'],
+  quote: Quote | undefined,
+): OrderRecord['lines'] {
   if (quote?.isHomeTaxDeducted !== true) return lines
   return lines.map((line, index) => ({ ...line, unitPrice: quote.lines[index]!.amount / line.quantity }))
 }

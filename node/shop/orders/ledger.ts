@@ -43,6 +43,20 @@ export function isPaidOrShipped(order: LedgerOrder): boolean {
   )
 }
 
+/** Returns whether staff have created an order, and so vouch for its contact. */
+export function isByStaff({ history }: Pick<OrderRecord, 'history'>): boolean {
+  return history[0]?.by === 'admin'
+}
+
+/** Returns the entries from an order's latest edit on, which are those that refer to its current lines. */
+export function listCurrentEntries({ history }: Pick<OrderRecord, 'history'>): HistoryEntry[] {
+  return history.slice(Math.max(0, findLatestEdit(history)))
+}
+
+function findLatestEdit(history: readonly HistoryEntry[]): number {
+  return history.findLastIndex(({ status }) => status === 'edited')
+}
+
 /** Returns whether an order with this status has yet to ship. */
 export function isOpenStatus(status: OrderStatus): boolean {
   return status === 'placed' || status === 'paid'
@@ -75,12 +89,12 @@ function settleStatus(order: LedgerOrder, step: Omit<Step, 'status'>, returnedUn
 
 /** Returns whether a history entry is named after a status of the order. */
 function isStatus(name: HistoryEntry['status']): name is OrderStatus {
-  return !['changed', 'credited', 'refund-requested', 'refund-failed', 'reopened'].includes(name)
+  return !['changed', 'credited', 'refund-requested', 'refund-failed', 'reopened', 'edited'].includes(name)
 }
 
 /** Returns whether an entry's credit or refund can cancel or settle an order. */
 function isSettling({ status, isChargeback }: HistoryEntry): boolean {
-  return isChargeback === true || ['credited', 'refunded', 'refund-requested'].includes(status)
+  return isChargeback === true || ['credited', 'refunded', 'refund-requested', 'edited'].includes(status)
 }
 
 function replay(order: LedgerOrder): Step[] {
@@ -88,7 +102,11 @@ function replay(order: LedgerOrder): Step[] {
   let [paid, refunded, refunding, credited, zeroPayments, returnedUnits] = [0, 0, 0, 0, 0, 0]
   let status: OrderStatus = 'pending'
   const reopened = order.history.findLastIndex((entry) => entry.status === 'reopened')
-  return order.history.map((entry, index) => {
+  const edited = findLatestEdit(order.history)
+  return order.history.map((stored, index) => {
+    // Of the time before an edit, only the money counts.
+    const entry =
+      index < edited ? { ...stored, credit: undefined, amount: stored.amount || undefined } : stored
     const { amount = 0, credit } = entry
     // An expiry that was undone has no effect, so a payment after it counts like any other.
     const name = entry.status === 'cancelled' && index < reopened ? 'changed' : entry.status
@@ -103,7 +121,8 @@ function replay(order: LedgerOrder): Step[] {
     returnedUnits += countUnits(credit?.lines ?? [])
     const balance = total - credited - paid + refunded
     const step = { entry, before, paid, refunded, refunding, credited, balance, zeroPayments }
-    if (name === 'paid' || isSettling(entry)) status = settleStatus(order, step, returnedUnits)
+    if (index < edited) status = 'placed'
+    else if (name === 'paid' || isSettling(entry)) status = settleStatus(order, step, returnedUnits)
     else if (isStatus(name)) status = name
     return { ...step, status }
   })
@@ -118,8 +137,8 @@ export function findImpliedStatus(order: LedgerOrder): 'cancelled' | 'paid' | nu
 }
 
 /** Returns the sum of the credits that an order's history stores, which a cancellation's is not. */
-export function sumCredits({ history }: Pick<OrderRecord, 'history'>): number {
-  return sum(history.map(({ credit }) => credit?.total ?? 0))
+export function sumCredits(order: Pick<OrderRecord, 'history'>): number {
+  return sum(listCurrentEntries(order).map(({ credit }) => credit?.total ?? 0))
 }
 
 /** Returns what was paid, refunded and credited, and what is owed. */
@@ -144,6 +163,14 @@ export function toPaymentState(ledger: Ledger): OrderPayment | undefined {
     return balance === 0 && (refunded > 0 || status === 'refunded') ? 'refunded' : undefined
   if (balance > 0) return 'partially-paid'
   return refunded > 0 && credited > 0 ? 'partially-refunded' : 'paid'
+}
+
+/** Returns what an exchange has of the payments for the order that it replaces, in minor units. */
+export function sumTransferred({ exchangeFor, history }: OrderRecord): number {
+  const entries = history.filter(
+    ({ exchange }) => exchange !== undefined && exchange.order === exchangeFor?.order,
+  )
+  return sum(entries.map(({ status, amount = 0 }) => (status === 'paid' ? amount : -amount)))
 }
 
 /** Returns what the shopper still has to pay for a placed or shipped order, and otherwise 0. */

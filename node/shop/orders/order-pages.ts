@@ -104,7 +104,8 @@ const shippedUnpaidFilter: Filter = {
   index: 'shipped_unpaid_orders',
   expression: `${isShippedUnpaid} AND status`,
   keys: ['shipped'],
-  check: `${isShippedUnpaid} AND orders.json ->> 'total' > (SELECT total(value ->> '$.credit.total') FROM json_each(orders.json, '$.history'))`,
+  check: `${isShippedUnpaid} AND orders.json ->> 'total' > (SELECT total(value ->> '$.credit.total') FROM json_each(orders.json, '$.history')
+    WHERE key >= (SELECT ifnull(max(key), 0) FROM json_each(orders.json, '$.history') WHERE value ->> 'status' = 'edited'))`,
   values: [],
 }
 

@@ -1,5 +1,6 @@
 import type { Reader, Report, Steps } from '../../core/state/reports/report.ts'
 import type { Totals } from '../quotes/totals.ts'
+import { listCurrentEntries } from './ledger.ts'
 import { countOrders } from './order-pages.ts'
 import type { OrderRecord, OrderSummary, SummaryQuery } from './order.ts'
 
@@ -21,7 +22,8 @@ function listKept(row: LinesRow) {
     const { quantity, unitPrice } = line
     return { line, quantity, total: quantity * unitPrice - (priced?.[index]?.discount ?? 0) }
   })
-  for (const { credit } of row.history === null ? [] : (JSON.parse(row.history) as OrderRecord['history']))
+  const history = JSON.parse(row.history ?? '[]') as OrderRecord['history']
+  for (const { credit } of listCurrentEntries({ history }))
     for (const { line, quantity, amount } of credit?.lines ?? []) {
       kept[line]!.quantity -= quantity
       kept[line]!.total -= amount

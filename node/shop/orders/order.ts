@@ -96,48 +96,8 @@ export const holdSchema = z.enum(['restored', 'disputed', 'withdrawn', 'credited
 /** A reason why an order must not ship. */
 export type Hold = z.infer<typeof holdSchema>
 
-const historyEntrySchema = z.object({
-  /**
-   * The target of a transition, `credited` for a credit without a refund, or `changed` for a corrected contact. A refund at
-   * Stripe is `refund-requested`, and then `refunded` or `refund-failed`. It can also fail after it was `refunded`. One that
-   * staff withdraw is `refund-failed` by `admin`. `reopened` undoes an expiry.
-   */
-  status: z.enum([
-    ...orderStatusSchema.options,
-    'credited',
-    'changed',
-    'refund-requested',
-    'refund-failed',
-    'reopened',
-  ]),
-  at: text(),
-  by: z.enum(['system', 'user', 'admin']),
-  /** The name of the administrator or API key. */
-  name: text().optional(),
-  reference: text().optional(),
-  /** The money that was paid or refunded. Every payment and refund has it, and no other entry does. */
-  amount: z.int().optional(),
-  /** What the entry takes off the amount owed. A cancellation has none, because it always credits all that remains. */
-  credit: creditSchema.optional(),
-  /** Whether the units that the entry credits went back into stock. If absent, they did unless the order had shipped. */
-  restock: z.boolean().optional(),
-  /** Set if the entry is the outcome of a `refund-requested` entry. */
-  wasPending: z.literal(true).optional(),
-  /** Set on the `refunded` of a lost dispute, which credits nothing, and on the `refund-failed` that reverses it. */
-  isChargeback: z.literal(true).optional(),
-})
-/** One change of an order. A cancellation by `system` is the expiry of an unpaid order. */
-export type HistoryEntry = z.infer<typeof historyEntrySchema>
-
-/** Schema of a stored order. Amounts are in minor units of `currency`. */
-export const orderRecordSchema = z.object({
-  id: orderIdSchema,
-  /** The sequential order number; null if the order was never placed. */
-  number: text().nullable(),
-  user: userIdSchema,
-  status: orderStatusSchema,
-  bodyHash: text(),
-  currency: currencySchema,
+/** Schema of the part of an order that an edit replaces. */
+export const itemsSchema = z.object({
   lines: z.array(
     z.object({
       ...variantReferenceShape,
@@ -156,6 +116,60 @@ export const orderRecordSchema = z.object({
   total: z.int(),
   /** Absent if the order has no code and the shop had no rates. Read it with `getQuote`. */
   quote: quoteSchema.optional(),
+})
+/** The lines of an order, and what they cost. */
+export type OrderItems = z.infer<typeof itemsSchema>
+
+const orderReferenceSchema = z.object({ order: orderIdSchema, number: text() })
+
+const historyEntrySchema = z.object({
+  /**
+   * The target of a transition, `credited` for a credit without a refund, or `changed` for a corrected contact. A refund at
+   * Stripe is `refund-requested`, and then `refunded` or `refund-failed`. It can also fail after it was `refunded`. One that
+   * staff withdraw is `refund-failed` by `admin`. `reopened` undoes an expiry.
+   */
+  status: z.enum([
+    ...orderStatusSchema.options,
+    'credited',
+    'changed',
+    'refund-requested',
+    'refund-failed',
+    'reopened',
+    'edited',
+  ]),
+  at: text(),
+  by: z.enum(['system', 'user', 'admin']),
+  /** The name of the administrator or API key. */
+  name: text().optional(),
+  reference: text().optional(),
+  /** The money that was paid or refunded. Every payment and refund has it, and no other entry does. */
+  amount: z.int().optional(),
+  /** What the entry takes off the amount owed. A cancellation has none, because it always credits all that remains. */
+  credit: creditSchema.optional(),
+  /** Whether the units that the entry credits went back into stock. If absent, they did unless the order had shipped. */
+  restock: z.boolean().optional(),
+  /** Set if the entry is the outcome of a `refund-requested` entry. */
+  wasPending: z.literal(true).optional(),
+  /** Set on the `refunded` of a lost dispute, which credits nothing, and on the `refund-failed` that reverses it. */
+  isChargeback: z.literal(true).optional(),
+  /** For `edited`: what the order was until then. The lines of earlier entries refer to it, and their credits have ended. */
+  previous: itemsSchema.optional(),
+  /** The other order of an exchange. The entry's `amount` has moved between the two, and is no money that arrived or left. */
+  exchange: orderReferenceSchema.optional(),
+})
+/** One change of an order. A cancellation by `system` is the expiry of an unpaid order. */
+export type HistoryEntry = z.infer<typeof historyEntrySchema>
+
+/** Schema of a stored order. Amounts are in minor units of `currency`. */
+export const orderRecordSchema = z.object({
+  id: orderIdSchema,
+  /** The sequential order number; null if the order was never placed. */
+  number: text().nullable(),
+  user: userIdSchema,
+  status: orderStatusSchema,
+  bodyHash: text(),
+  currency: currencySchema,
+  ...itemsSchema.shape,
   /** Absent if the order is free, or the shop offered no method. */
   paymentMethod: paymentMethodSchema.optional(),
   /** The order expires if no payment has arrived by then. */
@@ -193,6 +207,8 @@ export const orderRecordSchema = z.object({
   isRefusedLate: z.literal(true).optional(),
   /** Set if staff deleted the order as spam. It is in no list, unless money arrives for it. */
   isDeleted: z.literal(true).optional(),
+  /** The order whose returned items this one replaces. */
+  exchangeFor: orderReferenceSchema.optional(),
   /** Absent until a payment is recorded. */
   payment: orderPaymentSchema.optional(),
   /** The length is the order's revision. */

@@ -44,12 +44,14 @@ export const orderEventTypes = [
   'order.credited',
   'order.changed',
   'order.reopened',
+  'order.edited',
+  'order.payment-requested',
   'order.held',
   'order.released',
 ] as const
 
 /** What an event of an order is named after. */
-type Step = HistoryEntry['status'] | 'held' | 'released'
+type Step = HistoryEntry['status'] | 'held' | 'released' | 'payment-requested'
 
 /** What this module's services depend on. */
 export type OrderContext = Core<OrderRows, { readonly sales: SalesTable; readonly outbox: OutboxTable }>
@@ -171,7 +173,7 @@ export class OrderTable {
     )
     this.#tally(order, json, 1)
     this.#newest.invalidate()
-    this.appendEvent(order, order.status)
+    this.appendEvent(order, order.number === null ? order.status : 'placed')
     if (Object.keys(pickPersonalData(order)).length === 0) return
     this.#connection.run(
       'INSERT INTO order_contacts (log_index, contact, note, is_erasure_pending) VALUES (?, ?, ?, ?)',

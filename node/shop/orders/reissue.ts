@@ -15,7 +15,7 @@ import type { OrderRows } from './orders-table.ts'
 const documentsMax = 100
 
 /** Returns why an order's invoice can't be issued anew now, or null. */
-function findReissueProblem(tables: OrderRows, order: OrderRecord, number: string): string | null {
+export function findReissueProblem(tables: OrderRows, order: OrderRecord, number: string): string | null {
   if (!isSale(order.status)) return `an order that is ${order.status} gets no new invoice`
   if (tables.invoices.get(number)!.erasure !== undefined) return 'the customer was erased'
   if (isInReview(order) || order.withheldDocuments !== undefined)
@@ -29,7 +29,11 @@ function findReissueProblem(tables: OrderRows, order: OrderRecord, number: strin
  * Credits what is left of an order's invoice, and issues the invoice and its credit notes again, from the order and the settings
  * as they are now. Stores and returns the order.
  */
-function reissueInvoice(tables: OrderRows, order: OrderRecord, { index, atMs }: EntryPosition): OrderRecord {
+export function reissueInvoice(
+  tables: OrderRows,
+  order: OrderRecord,
+  { index, atMs }: EntryPosition,
+): OrderRecord {
   const { invoices, pricing } = tables
   const { seller, timeZone } = pricing.settings().value
   const issuedAt = formatInstant(atMs)

@@ -5,7 +5,7 @@ import { canSell } from '../stock/stock.ts'
 import { isErased, startDeadline, toCustomer } from './apply.ts'
 import { withBackorder } from './fulfillment.ts'
 import { isInReview } from './holds.ts'
-import { countRestocked } from './ledger.ts'
+import { countRestocked, isByStaff } from './ledger.ts'
 import type { OrderRecord } from './order.ts'
 import type { OrderRows } from './orders-table.ts'
 import type { Rejection } from './state-machine.ts'
@@ -48,7 +48,9 @@ export function restartDeadline(
 ): OrderRecord {
   const { id, status, history, paymentMethod, total, isPaymentProcessing } = order
   if (status !== 'placed' || history.some((entry) => entry.status === 'paid')) return order
-  const deadline = startDeadline(tables, { id, terms: omitUndefined({ paymentMethod }) }, total, atMs)
+  // A link to pay that arrives by e-mail needs as much time as a transfer.
+  const method = paymentMethod === 'online' && isByStaff(order) ? 'bank-transfer' : paymentMethod
+  const deadline = startDeadline(tables, { id, terms: omitUndefined({ paymentMethod: method }) }, total, atMs)
   if (isPaymentProcessing === true) tables.deadlines.hold(id, true)
   if (!isInReview(order)) return { ...order, ...deadline }
   tables.deadlines.suspend(id)

@@ -27,7 +27,13 @@ import {
   type LedgerOrder,
 } from './ledger.ts'
 import type { OrderChange } from './order-change.ts'
-import { omitPersonalData, type HistoryEntry, type OrderRecord, type OrderStatus } from './order.ts'
+import {
+  omitPersonalData,
+  type HistoryEntry,
+  type OrderItems,
+  type OrderRecord,
+  type OrderStatus,
+} from './order.ts'
 
 type History = OrderRecord['history']
 type Derived = Pick<OrderRecord, 'status' | 'payment'>
@@ -55,9 +61,19 @@ export function withHistory(order: OrderRecord, history: History): OrderRecord {
   return withHold(changed, 'credited', isFullyCredited(changed))
 }
 
+/** Returns the order with other lines and their prices. */
+export function withItems(
+  { quote: _quote, requiresShipping: _requiresShipping, ...order }: OrderRecord,
+  items: OrderItems,
+): OrderRecord {
+  return { ...order, ...items }
+}
+
 /** Returns the order as of its first `revision` history entries, without personal data. */
 export function getOrderAtRevision(order: OrderRecord, revision: number): OrderRecord {
-  return withHistory(omitPersonalData(order), order.history.slice(0, revision))
+  const previous = order.history.slice(revision).find((entry) => entry.previous)?.previous
+  const items = previous === undefined ? order : withItems(order, previous)
+  return withHistory(omitPersonalData(items), order.history.slice(0, revision))
 }
 
 /** Returns whether a change names lines or shipping. */

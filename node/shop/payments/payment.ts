@@ -150,7 +150,9 @@ export function listRefundable({
 
 /** Returns whether an order has a payment through Stripe. All other payments are recorded by staff or an API key. */
 export function isPaidAtStripe({ history }: OrderRecord): boolean {
-  return history.some(({ status, by }) => status === 'paid' && by === 'system')
+  return history.some(
+    ({ status, by, exchange }) => status === 'paid' && by === 'system' && exchange === undefined,
+  )
 }
 
 /** Schema of the reasons why a request to Stripe, or from it, fails. */

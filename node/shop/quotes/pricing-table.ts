@@ -33,11 +33,7 @@ const cachedMax = 20_000
 export type QuoteRows = CatalogRows & SettingRows & { readonly pricing: PricingTable }
 
 /** A quantity of a variant at a unit price in minor units. */
-export type PricedLine = {
-  readonly variant: VariantId
-  readonly unitPrice: number
-  readonly quantity: number
-}
+export type PricedLine = Omit<QuoteLine, keyof PricingAttributes> & { readonly variant: VariantId }
 
 type Attributes = PricingAttributes & { readonly unitPriceMeasurement: Measurement | null }
 
@@ -137,8 +133,13 @@ export class PricingTable {
 
   #withAttributes(lines: readonly PricedLine[]): QuoteLine[] {
     const isRated = hasRates(this.settings().value)
-    return lines.map(({ variant, unitPrice, quantity }) => {
-      return { unitPrice, quantity, ...(isRated ? this.#getAttributes(variant) : defaultAttributes) }
+    return lines.map(({ variant, unitPrice, quantity, isPriceFinal }) => {
+      return {
+        unitPrice,
+        quantity,
+        isPriceFinal,
+        ...(isRated ? this.#getAttributes(variant) : defaultAttributes),
+      }
     })
   }
 

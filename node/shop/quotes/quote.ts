@@ -2,7 +2,7 @@
 
 import { z } from 'zod'
 import { text } from '../../util/id-schemas.ts'
-import type { AppliedDiscount, FreeShipping } from '../discounts/discount.ts'
+import { appliedDiscountSchema, type AppliedDiscount, type FreeShipping } from '../discounts/discount.ts'
 import { chargesTax, getHome } from './checkout-settings.ts'
 import { exemptionSchema } from './exemption.ts'
 import type { Destination } from './places.ts'
@@ -20,7 +20,8 @@ import { computeDiscount, computeTotals, totalsSchema, type Reduction } from './
 
 /** Schema of a quote. */
 export const quoteSchema = totalsSchema.extend({
-  discountCode: z.object({ id: z.int(), code: text() }).nullable(),
+  /** With the value that it had then, which an edit of the order applies again. */
+  discountCode: appliedDiscountSchema.nullable(),
   shippingMethod: shippingOptionSchema.nullable(),
   /** The country whose tax is charged. Absent if the shop has no location. */
   taxCountry: text().optional(),
@@ -42,14 +43,20 @@ export type PricingAttributes = {
   readonly taxClass: string | null
 }
 
-/** A line to price. `unitPrice` is in minor units. */
-export type QuoteLine = PricingAttributes & { readonly unitPrice: number; readonly quantity: number }
+/** A line to price. `unitPrice` is in minor units. With `isPriceFinal`, the tax of the shop's location never comes off it. */
+export type QuoteLine = PricingAttributes & {
+  readonly unitPrice: number
+  readonly quantity: number
+  readonly isPriceFinal?: boolean | undefined
+}
 
 /** What the shopper has chosen. Without a country, the destination is the shop's location. Without `shippingMethod`, the first applies. */
 export type QuoteChoices = {
   readonly destination?: Destination | undefined
   readonly shippingMethod?: string | undefined
   readonly discount?: AppliedDiscount | undefined
+  /** A method with a price that staff have set. It applies whatever the rates say. */
+  readonly ownShipping?: ShippingOption | undefined
 }
 
 /** A quote, and the shipping methods to choose from, in the merchant's order. */
@@ -102,13 +109,14 @@ function applyTax(lines: readonly QuoteLine[], destination: Destination, rules: 
   }
   const deducts = standard?.deductsHomeTax === true && rules.settings.pricesIncludeTax
   const homeTax = deducts ? findTax(rules, getHome(rules.settings)) : null
-  const taxed = lines.map(({ unitPrice, quantity, taxable, taxClass, requiresShipping }) => {
+  const taxed = lines.map(({ unitPrice, quantity, taxable, taxClass, requiresShipping, isPriceFinal }) => {
     const found = taxable ? findClassRate(tax, taxClass) : undefined
     const deducted = found?.rate === '0' && homeTax !== null ? findClassRate(homeTax, taxClass) : undefined
     return {
-      unitPrice: deducted
-        ? scale(unitPrice, wholePercent, wholePercent + parsePercent(deducted.rate))
-        : unitPrice,
+      unitPrice:
+        deducted && isPriceFinal !== true
+          ? scale(unitPrice, wholePercent, wholePercent + parsePercent(deducted.rate))
+          : unitPrice,
       quantity,
       rate: charge(found),
       shippingRate: requiresShipping ? charge(found, true) : null,
@@ -163,8 +171,11 @@ export function quote(lines: readonly QuoteLine[], choices: QuoteChoices, rules:
     discount?.value.type === 'free-shipping'
       ? waive(listed, discount.value, destination.country === settings.country)
       : listed
-  const shippingMethod = shippingOptions.find(({ name }) => name === wanted) ?? shippingOptions[0] ?? null
-  const discountCode = discount === undefined ? null : { id: discount.id, code: discount.code }
+  const own = lines.some((line) => line.requiresShipping) ? choices.ownShipping : undefined
+  const shippingMethod =
+    own ?? shippingOptions.find(({ name }) => name === wanted) ?? shippingOptions[0] ?? null
+  const discountCode =
+    discount === undefined ? null : { id: discount.id, code: discount.code, value: discount.value }
   const isOther = wanted !== undefined && shippingMethod?.name !== wanted
   const shippingProblem =
     shipped.length === 0 ? null : shippingMethod === null ? 'no-rate' : isOther ? 'other-method' : null

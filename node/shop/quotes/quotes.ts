@@ -104,7 +104,7 @@ export class QuoteService {
   }
 
   /** Returns whether a cart has an item that is shipped. */
-  requiresShipping({ items }: Pick<CartView, 'items'>): boolean {
+  requiresShipping({ items }: { readonly items: readonly { readonly variant: VariantId }[] }): boolean {
     return items.some(({ variant }) => this.#context.shop.pricing.requiresShipping(variant))
   }
 

@@ -16,6 +16,7 @@ const historyLabels = {
   'refund-requested': 'Refund requested',
   'refund-failed': 'Refund failed',
   reopened: 'Reopened',
+  edited: 'Edited',
   changed: 'Address corrected',
 } as const
 const actorLabels = { user: 'the customer', admin: 'staff', system: null } as const

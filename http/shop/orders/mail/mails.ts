@@ -9,7 +9,7 @@ import {
   listParcelLines,
 } from '../../../../node/shop/orders/fulfillment.ts'
 import { hasHold } from '../../../../node/shop/orders/holds.ts'
-import { getLedger, isAborted } from '../../../../node/shop/orders/ledger.ts'
+import { getLedger, isAborted, isByStaff, sumTransferred } from '../../../../node/shop/orders/ledger.ts'
 import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { formatEmail } from '../../../core/ui/email.ts'
@@ -33,10 +33,17 @@ import { howToPay, nextSteps, orderDetails, orderLink, orderSummary, quantities 
 
 type Compose = (shop: AppContext, order: OrderRecord, number: string) => Content | null
 
-function refundDue(i18n: I18n, order: OrderRecord): Block[] {
+/** Says that the shop owes the customer money, if it does. */
+export function refundDue(i18n: I18n, order: OrderRecord): Block[] {
   const { balance } = getLedger(order)
   if (balance >= 0) return []
   return paragraph(i18n.t('mail.refundDue', { amount: i18n.money(-balance, order.currency) }))
+}
+
+function exchanged(i18n: I18n, order: OrderRecord): Block[] {
+  if (order.exchangeFor === undefined) return []
+  const amount = i18n.money(sumTransferred(order), order.currency)
+  return paragraph(i18n.t('mail.placed.exchange', { number: order.exchangeFor.number, amount }))
 }
 
 const placed: Compose = (shop, order, number) => {
@@ -49,6 +56,7 @@ const placed: Compose = (shop, order, number) => {
       { number },
     ),
     blocks: [
+      ...exchanged(i18n, order),
       ...paragraph(isBackordered(order) ? i18n.t('backorder.order') : ''),
       ...nextSteps(shop, order),
       ...orderSummary(i18n, order),
@@ -65,7 +73,7 @@ const paid: Compose = (shop, order, number) => {
   const entry = history.at(-1)
   const amount = entry?.amount ?? 0
   // A credit can also leave an order paid, but then no money has arrived.
-  if (entry?.status !== 'paid' || amount === 0) return null
+  if (entry?.status !== 'paid' || amount === 0 || entry.exchange) return null
   const { balance } = getLedger(order)
   const remarks = [
     status === 'paid' && hasParcel(order)
@@ -154,11 +162,11 @@ const cancelled: Compose = (shop, order, number) => {
 const refunded: Compose = (shop, order, number) => {
   const { i18n } = shop
   const { status, history, lines, currency } = order
-  const { amount = 0, wasPending, isChargeback } = history.at(-1) ?? {}
+  const { amount = 0, wasPending, isChargeback, exchange } = history.at(-1) ?? {}
   // The items of a refund at Stripe were credited by its request.
   const request = history.findLast((entry) => entry.status === 'refund-requested' && entry.amount === amount)
   const credit = (wasPending === true ? request : history.at(-1))?.credit
-  if (amount === 0 || isChargeback) return null
+  if (amount === 0 || isChargeback || exchange) return null
   const before = getLedger({ ...order, history: history.slice(0, -1) })
   const returned = (credit?.lines ?? []).flatMap(({ line, quantity }) =>
     quantity === 0 ? [] : { title: lines[line]!.title, quantity },
@@ -219,7 +227,7 @@ function omitTypedText(order: OrderRecord): OrderRecord {
 
 /** Returns the merchant's copy of a new order. It links to the admin, so forwarding it gives nobody access. */
 function describeNewOrder(shop: AppContext, { order }: ShopEvent): MailDraft | null {
-  if (order === undefined) return null
+  if (order === undefined || isByStaff(order)) return null
   const { i18n, shopUrl, node } = shop
   const { id, contact = {}, total, currency } = order
   const values = { number: order.number ?? '', total: i18n.money(total, currency) }
@@ -239,10 +247,10 @@ function describeNewOrder(shop: AppContext, { order }: ShopEvent): MailDraft | n
 }
 
 /** Drafts a customer's e-mail with `ifPlaced`, or with `ifRefused` for a refusal that no response has reported. */
-function forOrder(ifPlaced: Compose, ifRefused?: typeof refused): MailRule['draft'] {
+export function forOrder(ifPlaced: Compose, ifRefused?: typeof refused): MailRule['draft'] {
   return (shop, { order: record }) => {
     if (record === undefined) return null
-    const order = getLedger(record).paid > 0 ? record : omitTypedText(record)
+    const order = getLedger(record).paid > 0 || isByStaff(record) ? record : omitTypedText(record)
     const { isRefusedLate, number } = order
     const content = isRefusedLate ? ifRefused?.(shop, order) : number && ifPlaced(shop, order, number)
     return content ? { ...content, customer: record.contact?.email } : null

@@ -27,7 +27,8 @@ function nameShipped(order: OrderRecord) {
   return hasParcel(order) ? (isPickup(order) ? 'ready' : 'shipped') : 'completed'
 }
 
-function nameEntry(order: OrderRecord, { status, by, isChargeback }: HistoryEntry) {
+function nameEntry(order: OrderRecord, { status, by, isChargeback, exchange }: HistoryEntry) {
+  if (exchange) return 'exchanged'
   if (isChargeback) return status === 'refunded' ? 'chargeback' : 'chargeback-reversed'
   if (status === 'shipped') return nameShipped(order)
   if (status === 'cancelled' && by === 'system') return 'expired'

@@ -1,0 +1,226 @@
+/** The admin endpoints that create, edit and exchange orders. */
+
+import { z } from '@hono/zod-openapi'
+import { orderLinesMax } from '../../../node/shop/carts/cart.ts'
+import { toErrorData } from '../../../node/shop/orders/state-machine.ts'
+import { lineQuantityMax, type Draft } from '../../../node/shop/staff-orders/draft.ts'
+import { SoukError } from '../../../node/util/errors.ts'
+import { invalidField } from '../../../node/util/field-errors.ts'
+import { omitUndefined } from '../../../node/util/id-schemas.ts'
+import type { OrderId } from '../../../node/util/ids.ts'
+import type { AppContext } from '../../core/context.ts'
+import { administrator, JsonResult, type AdminRequest } from '../../core/routes/endpoint.ts'
+import { computeCommandId, idempotencyKey } from '../../core/routes/input.ts'
+import {
+  createMoneyCodec,
+  moneyBody,
+  moneyResponse,
+  priceBody,
+  serializeMoney,
+} from '../../core/routes/money.ts'
+import { changeHeaders, dryRunQuery, requestObject } from '../../core/routes/request-schemas.ts'
+import { responseObject } from '../../core/routes/response-schemas.ts'
+import { readIfMatch } from '../../core/routes/versions.ts'
+import { invalidAddress } from '../addresses/api-input.ts'
+import { toSelector } from '../carts/actions.ts'
+import { skuField, variantField } from '../catalog/schemas.ts'
+import { readContact } from '../orders/order-contact.ts'
+import { itemsFields, orderBody, orderChangeSpec, orderResponse, pathOrder } from '../orders/schemas.ts'
+import {
+  orderHeaders,
+  parseRevision,
+  serializeItems,
+  serializeOrder,
+  withHowToPay,
+} from '../orders/serializers.ts'
+import { choiceFields, shippingOptionResponse, totalsFields } from '../quotes/schemas.ts'
+import { serializeShippingOption, serializeTotals } from '../quotes/serializers.ts'
+import { findBySku } from '../stock/api.ts'
+import { withPaymentMethod } from './actions.ts'
+
+const lineFields = {
+  variant: variantField.optional(),
+  sku: skuField.optional().describe('Instead of `variant`'),
+  quantity: z.int().min(1).max(lineQuantityMax),
+  unitPrice: moneyBody
+    .optional()
+    .describe(
+      'It includes tax only if prices do. Default: the price in the edited order, or else in the catalog',
+    ),
+}
+const draftFields = {
+  lines: z.array(z.strictObject(lineFields)).max(orderLinesMax),
+  shippingMethod: choiceFields.shippingMethod.describe(
+    'The `name` of a shipping option, or any name together with `shippingPrice`. Default: that of the edited or exchanged order, or else the first',
+  ),
+  shippingPrice: moneyBody
+    .optional()
+    .describe(
+      'Default: the method’s rate. An edit keeps the price of an unchanged method, and an exchange ships free',
+    ),
+  discountCode: choiceFields.discountCode,
+  total: createMoneyCodec(priceBody.extend({ amount: z.int().min(0) }))
+    .optional()
+    .describe('Precondition: the total that a dry run has shown'),
+}
+const lineIndex = z.int().min(0).describe('An index into the order’s `lines`, from 0')
+
+const createBody = requestObject('NewStaffOrder', {
+  ...draftFields,
+  ...orderBody.pick({ contact: true, note: true, paymentMethod: true }).shape,
+})
+const editBody = requestObject('OrderEdit', {
+  ...draftFields,
+  lines: z
+    .array(z.strictObject({ ...lineFields, line: lineIndex.optional() }))
+    .max(orderLinesMax)
+    .describe(
+      'All items of the order from now on. Each continues `line`, by default the first with its variant',
+    ),
+  discountCode: choiceFields.discountCode.nullable().describe('Default: the order’s code. Null removes it'),
+})
+const exchangeBody = requestObject('NewExchange', {
+  returns: z
+    .array(z.strictObject({ line: lineIndex, quantity: z.int().min(1) }))
+    .max(orderLinesMax)
+    .describe('The units that come back'),
+  restock: z.boolean().optional().describe('Whether they go back into stock. Default: false'),
+  ...draftFields,
+  paymentMethod: orderBody.shape.paymentMethod,
+})
+
+const previewResponse = responseObject('OrderPreview', {
+  ...itemsFields,
+  ...totalsFields,
+  shippingOptions: z.array(shippingOptionResponse),
+  credited: moneyResponse.describe('The value of the returned items, or the goodwill that an edit keeps'),
+  balance: moneyResponse.describe('What the customer then owes in all. Below 0, a refund is due'),
+})
+
+const draftSpec = {
+  query: dryRunQuery,
+  problems: [...orderChangeSpec.problems, 'total-changed', 'key-reused'],
+} as const
+const createResponses = { 200: previewResponse, 201: orderResponse }
+
+type Lines = z.output<typeof editBody>['lines']
+
+/** @throws `not-found`, `conflict` for an ambiguous SKU, `invalid-request` */
+function toLines(shop: AppContext, lines: Lines): Draft['lines'] {
+  return lines.map(({ variant, sku, ...line }, index) => {
+    const named = toSelector({ variant, sku })
+    return {
+      ...line,
+      variant: 'sku' in named ? findBySku(shop, named.sku, `lines.${index}.sku`).id : named.variant,
+    }
+  })
+}
+
+function readBase({ shop, context }: AdminRequest) {
+  return { order: pathOrder(context), revision: parseRevision(shop, readIfMatch(context)) }
+}
+
+/** Returns the prices of a draft. @throws `conflict` if it would be refused */
+async function preview({ node }: AppContext, draft: Draft): Promise<JsonResult> {
+  const { lines, quote, shippingOptions, credited, balance, rejection } =
+    await node.staffOrders.preview(draft)
+  if (rejection !== null)
+    throw new SoukError(
+      'conflict',
+      rejection.problem,
+      toErrorData({ ...omitUndefined(rejection) }, 'pending'),
+    )
+  const currency = node.catalog.currency()
+  return new JsonResult(
+    {
+      ...serializeItems({ lines, total: quote.total }, currency),
+      ...serializeTotals(quote, currency),
+      shippingOptions: shippingOptions.map((option) => serializeShippingOption(option, currency)),
+      credited: serializeMoney(credited, currency),
+      balance: serializeMoney(balance, currency),
+    },
+    {},
+  )
+}
+
+async function respond(shop: AppContext, id: OrderId, status: number): Promise<JsonResult> {
+  const { order } = await shop.node.orders.get(id)
+  const body = withHowToPay(shop, order, serializeOrder(order, shop.node.catalog.currency()))
+  return new JsonResult(body, { ...orderHeaders(shop, order), Location: `/api/orders/${id}` }, status)
+}
+
+async function create(request: AdminRequest, draft: Draft, isDryRun = false): Promise<JsonResult> {
+  const { shop, context, staff } = request
+  if (isDryRun) return await preview(shop, draft)
+  const key = idempotencyKey(context)
+  if (key === undefined) throw invalidField('Idempotency-Key', 'missing', 'an order needs an Idempotency-Key')
+  const { id } = await shop.node.staffOrders.create(withPaymentMethod(shop, draft), key, staff.name)
+  return await respond(shop, id, 201)
+}
+
+/** The endpoints that create, edit and exchange orders. */
+export const staffOrderRoutes = [
+  administrator('orders:write').post('/api/admin/orders', {
+    ...draftSpec,
+    summary:
+      'Create an order with your own prices, once per Idempotency-Key. Its confirmation says how to pay',
+    headers: changeHeaders,
+    body: createBody,
+    responses: createResponses,
+    handler: (request) => {
+      const { shop, body, query } = request
+      const read = body.contact && readContact(shop, body.contact)
+      if (read !== undefined && read.errors.length > 0) throw invalidAddress(read.errors)
+      return create(
+        request,
+        { ...body, lines: toLines(shop, body.lines), contact: read?.address },
+        query.dryRun,
+      )
+    },
+  }),
+  administrator('orders:write').put('/api/admin/orders/{id}/lines', {
+    ...draftSpec,
+    summary: 'Replace the items of an order that has not shipped, and its invoice. It requires If-Match',
+    headers: orderChangeSpec.headers,
+    body: editBody,
+    responses: { 200: z.union([orderResponse, previewResponse]) },
+    handler: async (request) => {
+      const { shop, body, query, staff } = request
+      const { order, revision } = readBase(request)
+      const draft = { ...body, lines: toLines(shop, body.lines) }
+      if (query.dryRun === true) return await preview(shop, { ...draft, edit: { order } })
+      if (revision === undefined)
+        throw invalidField('If-Match', 'missing', 'an edit needs the ETag of the order')
+      await shop.node.staffOrders.edit(
+        withPaymentMethod(shop, { ...draft, edit: { order, revision } }),
+        staff.name,
+      )
+      return await respond(shop, order, 200)
+    },
+  }),
+  administrator('orders:write').post('/api/admin/orders/{id}/exchanges', {
+    ...draftSpec,
+    summary: 'Credit returned items, and create the order that replaces them, once per Idempotency-Key',
+    headers: orderChangeSpec.headers.extend(changeHeaders.shape),
+    body: exchangeBody,
+    responses: createResponses,
+    handler: (request) => {
+      const { returns, restock, lines, ...body } = request.body
+      const exchange = { ...readBase(request), lines: returns, restock }
+      return create(request, { ...body, lines: toLines(request.shop, lines), exchange }, request.query.dryRun)
+    },
+  }),
+  administrator('orders:write').post('/api/admin/orders/{id}/payment-requests', {
+    summary: 'E-mail the customer how to pay what is due',
+    headers: changeHeaders,
+    responses: { 204: 'Queued' },
+    problems: ['not-found', 'conflict', 'no-primary', 'outcome-unknown'],
+    handler: async ({ shop, context }) => {
+      const [id, key] = [pathOrder(context), idempotencyKey(context)]
+      await shop.node.staffOrders.requestPayment(
+        id,
+        key === undefined ? key : computeCommandId('pay', [id, key]),
+      )
+    },
+  }),
+]

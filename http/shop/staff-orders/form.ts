@@ -1,0 +1,185 @@
+/** The form with which staff create, edit or exchange an order. All its state is in its fields. */
+
+import { randomUUID } from 'node:crypto'
+import { noteLengthMax, pickAddress, type Contact } from '../../../crdt/order-details.ts'
+import { orderLinesMax } from '../../../node/shop/carts/cart.ts'
+import { discountCodeLengthMax, normalizeCode } from '../../../node/shop/discounts/discount.ts'
+import { getRemainder } from '../../../node/shop/orders/ledger.ts'
+import type { OrderRecord } from '../../../node/shop/orders/order.ts'
+import { paymentMethodSchema } from '../../../node/shop/orders/payment-methods.ts'
+import { scale } from '../../../node/shop/quotes/rounding.ts'
+import { shippingMethodLengthMax } from '../../../node/shop/quotes/shipping.ts'
+import { lineQuantityMax, type Draft } from '../../../node/shop/staff-orders/draft.ts'
+import { omitUndefined } from '../../../node/util/id-schemas.ts'
+import { parseVariantId, type VariantId } from '../../../node/util/ids.ts'
+import type { AppContext } from '../../core/context.ts'
+import type { Errors, FormValues } from '../../core/ui/forms/fields.ts'
+import { formatInputs, Invalid, type Input } from '../../core/ui/forms/input.ts'
+import { createInputs } from '../../core/ui/forms/inputs.ts'
+import { t } from '../../core/ui/i18n/admin.ts'
+import { addressToFormValues, validateAddress } from '../addresses/address.ts'
+import { billingToFormValues, validateBilling } from '../addresses/billing.ts'
+import { readRevision } from '../orders/admin/components.ts'
+import { formatRevision } from '../orders/serializers.ts'
+
+/** What the form does. */
+export type Task =
+  | { readonly kind: 'create'; readonly order: null }
+  | { readonly kind: 'edit' | 'exchange'; readonly order: OrderRecord }
+
+/** A form as it was read. Invalid fields are left out of the draft, so that it can be priced while staff type. */
+export type ReadForm = {
+  readonly draft: Draft
+  /** The number in the field names of each line of the draft. */
+  readonly rows: readonly number[]
+  readonly errors: Errors
+  /** The errors of the customer, and those of the address, which only a parcel needs. */
+  readonly customerErrors: Errors
+  readonly addressErrors: Errors
+}
+
+/** Returns the form's inputs. Those of a line are named with its row, as in `quantity-0`. */
+export function createDraftInputs(shop: AppContext) {
+  const input = createInputs(shop)
+  const optional = <Value>(required: Input<Value>) => required.default(undefined)
+  return {
+    quantity: input.integer(t('Quantity'), 1, lineQuantityMax),
+    price: (placeholder = '') => optional(input.money(t('Price'), { marker: '', placeholder })),
+    returned: (label: string, max: number) => input.integer(label, 0, max, { marker: '' }).default(0),
+    shippingMethod: optional(input.text(t('Shipping method'), { lengthMax: shippingMethodLengthMax })),
+    shippingPrice: optional(input.money(t('Your own shipping price'))),
+    discountCode: optional(input.text(t('Discount code'), { lengthMax: discountCodeLengthMax })),
+    email: optional(
+      input.email(t('Email'), { hint: t('The confirmation goes there, and says how to pay.') }),
+    ),
+    note: optional(input.text(t('Note from the customer'), { lengthMax: noteLengthMax, rows: 2 })),
+  }
+}
+
+/** Returns an amount as a price field shows it. */
+export function formatPriceField(shop: AppContext, price: number): string {
+  return formatInputs({ price: createDraftInputs(shop).price() }, { price })['price']!
+}
+
+function listRows(typed: FormValues): number[] {
+  const rows = Object.keys(typed).flatMap((name) => /^variant-(\d{1,6})$/.exec(name)?.[1] ?? [])
+  return rows.map(Number).slice(0, orderLinesMax)
+}
+
+/** Returns the values of a new form. `contact` is that of an earlier order of the customer. */
+export function createValues(shop: AppContext, { kind, order }: Task, contact: Contact = {}): FormValues {
+  const key = randomUUID()
+  if (order === null)
+    return {
+      key,
+      email: contact.email ?? '',
+      ...addressToFormValues(pickAddress(contact)),
+      ...billingToFormValues(contact),
+    }
+  const base = { key, revision: formatRevision(shop, order) }
+  if (kind === 'exchange') return { ...base, restock: 'true' }
+  const { quantities } = getRemainder(order)
+  const rows = order.lines.map(({ variant, unitPrice }, line) => ({
+    [`variant-${line}`]: variant,
+    [`line-${line}`]: String(line),
+    [`quantity-${line}`]: String(quantities[line]),
+    [`price-${line}`]: formatPriceField(shop, unitPrice),
+  }))
+  const kept = rows.filter((_, line) => quantities[line]! > 0)
+  return Object.assign(
+    { ...base, discountCode: order.quote?.discountCode?.code ?? '' },
+    ...kept,
+  ) as FormValues
+}
+
+/** Another size or color comes back for what was paid, unless the catalog has another price for it. */
+function prefillExchange(
+  shop: AppContext,
+  order: OrderRecord,
+  typed: FormValues,
+  variant: VariantId,
+  row: number,
+) {
+  const { catalog } = shop.node
+  const { quantities, values } = getRemainder(order)
+  const wanted = catalog.variant(variant)
+  const alike = [...order.lines.keys()].filter((line) => {
+    const old = catalog.variant(order.lines[line]!.variant)
+    return (
+      quantities[line]! > 0 && old !== null && old.handle === wanted?.handle && old.price === wanted.price
+    )
+  })
+  const isReturned = (line: number): boolean => Number(typed[`returned-${line}`]) > 0
+  const line = alike.find(isReturned) ?? alike[0]
+  if (line === undefined) return {}
+  return {
+    [`price-${row}`]: formatPriceField(shop, scale(values[line]!, 1, quantities[line]!)),
+    ...(!isReturned(line) && { [`returned-${line}`]: '1' }),
+  }
+}
+
+/** Returns the values after the button `add` or `remove`. Any other submission keeps them. */
+export function applyButton(shop: AppContext, task: Task, { add, remove, ...typed }: FormValues): FormValues {
+  if (remove !== undefined)
+    return Object.fromEntries(Object.entries(typed).filter(([name]) => name !== `variant-${remove}`))
+  if (add === undefined) return typed
+  const [variant, rows] = [parseVariantId(add), listRows(typed)]
+  const known = rows.find((row) => typed[`variant-${row}`] === variant)
+  if (known !== undefined)
+    return { ...typed, q: '', [`quantity-${known}`]: String((Number(typed[`quantity-${known}`]) || 0) + 1) }
+  const row = Math.max(-1, ...rows) + 1
+  const prefilled = task.kind === 'exchange' ? prefillExchange(shop, task.order, typed, variant, row) : {}
+  return { ...typed, q: '', [`variant-${row}`]: variant, [`quantity-${row}`]: '1', ...prefilled }
+}
+
+function readCustomer(shop: AppContext, typed: FormValues, email: string | undefined) {
+  const { admin } = shop.branding
+  const { address, errors } = validateAddress(admin, typed)
+  const billing = validateBilling(admin, typed, address.country)
+  const isNeeded = ([name]: [string, string]): boolean => name === 'name' || Boolean(typed[name]?.trim())
+  return {
+    contact: { ...address, ...omitUndefined({ email }), ...billing.billing },
+    customerErrors: { ...Object.fromEntries(Object.entries(errors).filter(isNeeded)), ...billing.errors },
+    addressErrors: errors,
+  }
+}
+
+/** Reads a submitted form. @throws `invalid-request` for a hidden field that is malformed */
+export function readDraftForm(shop: AppContext, { kind, order }: Task, typed: FormValues): ReadForm {
+  const inputs = createDraftInputs(shop)
+  const errors: { [name: string]: string } = {}
+  const read = <Value>({ definition }: Input<Value>, name: string): Value | undefined => {
+    const value = definition.parse(typed, name)
+    if (!(value instanceof Invalid)) return value
+    errors[name] = value.errors['']!
+    return undefined
+  }
+  const rows = listRows(typed)
+  const code = read(inputs.discountCode, 'discountCode')
+  const draft: Draft = {
+    lines: rows.map((row) => ({
+      variant: parseVariantId(typed[`variant-${row}`]),
+      quantity: read(inputs.quantity, `quantity-${row}`) ?? 1,
+      unitPrice: read(inputs.price(), `price-${row}`),
+      line: order?.lines[Number(typed[`line-${row}`])] && Number(typed[`line-${row}`]),
+    })),
+    shippingMethod: read(inputs.shippingMethod, 'shippingMethod'),
+    shippingPrice: read(inputs.shippingPrice, 'shippingPrice'),
+    discountCode: normalizeCode(code ?? '').slice(0, discountCodeLengthMax) || null,
+    paymentMethod: paymentMethodSchema.safeParse(typed['paymentMethod']).data,
+  }
+  if (order === null) {
+    const { contact, ...others } = readCustomer(shop, typed, read(inputs.email, 'email'))
+    return { draft: { ...draft, contact, note: read(inputs.note, 'note') }, rows, errors, ...others }
+  }
+  const base = { order: order.id, revision: readRevision(shop, typed) }
+  const returned = order.lines
+    .map((_, line) => ({
+      line,
+      quantity: read(inputs.returned('', lineQuantityMax), `returned-${line}`) ?? 0,
+    }))
+    .filter(({ quantity }) => quantity > 0)
+  const exchange = { ...base, lines: returned, restock: typed['restock'] === 'true' }
+  const target = kind === 'edit' ? { edit: base } : { exchange }
+  return { draft: { ...draft, ...target }, rows, errors, customerErrors: {}, addressErrors: {} }
+}

@@ -1,0 +1,24 @@
+import { getAmountDue } from '../../../node/shop/orders/ledger.ts'
+import { opening, type MailRule } from '../../core/ui/mail/content.ts'
+import { nextSteps, orderSummary } from '../orders/mail/blocks.ts'
+import { forOrder, refundDue } from '../orders/mail/mails.ts'
+
+/** The e-mails about an edit, and the request for a payment. */
+export const staffOrderMails: readonly MailRule[] = [
+  {
+    on: 'order.edited',
+    to: 'customer',
+    draft: forOrder((shop, order, number) => ({
+      ...opening(shop.i18n, 'edited', { number }),
+      blocks: [...refundDue(shop.i18n, order), ...nextSteps(shop, order), ...orderSummary(shop.i18n, order)],
+    })),
+  },
+  {
+    on: 'order.payment-requested',
+    to: 'customer',
+    draft: forOrder((shop, order, number) => ({
+      ...opening(shop.i18n, 'due', { number, amount: shop.i18n.money(getAmountDue(order), order.currency) }),
+      blocks: [...nextSteps(shop, order), ...orderSummary(shop.i18n, order)],
+    })),
+  },
+]

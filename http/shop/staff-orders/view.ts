@@ -1,0 +1,234 @@
+/** Renders the form with which staff create, edit or exchange an order. */
+
+import { html } from 'hono/html'
+import { getExpectedLedger, getRemainder } from '../../../node/shop/orders/ledger.ts'
+import type { OrderRecord } from '../../../node/shop/orders/order.ts'
+import type { Preview } from '../../../node/shop/staff-orders/draft.ts'
+import { canSell, type StockItem } from '../../../node/shop/stock/stock.ts'
+import type { AppContext } from '../../core/context.ts'
+import { queryTextLengthMax } from '../../core/limits.ts'
+import { breadcrumb } from '../../core/ui/admin-components.ts'
+import { defineAsset } from '../../core/ui/assets/sources.ts'
+import { alert, factList, hidden, itemList } from '../../core/ui/components.ts'
+import {
+  disclosure,
+  field,
+  section,
+  type Choice,
+  type Content,
+  type FormState,
+} from '../../core/ui/forms/fields.ts'
+import { t } from '../../core/ui/i18n/admin.ts'
+import type { Html, View } from '../../core/ui/layouts/layout.ts'
+import { addressFields } from '../addresses/address.ts'
+import { billingInput } from '../addresses/billing.ts'
+import { formatOrderNumber, orderHref, restockCheckbox } from '../orders/admin/components.ts'
+import { totalsHtml } from '../quotes/totals.ts'
+import { createDraftInputs, formatPriceField, type Task } from './form.ts'
+
+/** The styles of the form. */
+export const draftStyles = defineAsset('staff-orders.css', new URL('./admin.css', import.meta.url))
+
+/** What the form shows. */
+export type DraftPage = {
+  readonly shop: AppContext
+  readonly task: Task
+  readonly form: FormState
+  readonly rows: readonly number[]
+  readonly preview: Preview
+  /** The variants that can be added. */
+  readonly results: readonly StockItem[]
+  /** Why the form can't be confirmed yet. */
+  readonly obstacle: string | null
+  readonly message: string | null
+}
+
+/** Returns the attributes with which an event inside an element renders the element `id` again. */
+function refreshes(id: string, trigger = 'input delay:200ms'): Html {
+  return html`hx-post="" hx-trigger="${trigger}" hx-sync="this:replace" hx-target="#${id}" hx-select="#${id}"
+  hx-swap="outerMorph"`
+}
+
+function returnsHtml({ shop, form }: DraftPage, order: OrderRecord): Html {
+  const { quantities } = getRemainder(order)
+  const rows = order.lines.flatMap(({ title, sku }, line) => {
+    const max = quantities[line]!
+    const input = createDraftInputs(shop).returned(t('Returned, of {max}', { max }), max)
+    const name = html`<span>${title}<small>${sku}</small></span>`
+    return max === 0 ? [] : [html`${name}${input.definition.render(form, `returned-${line}`)}`]
+  })
+  return section(
+    t('Items that come back'),
+    html`${itemList(rows, 'draft-lines')} ${restockCheckbox(form.typed)}`,
+  )
+}
+
+function linesHtml({ shop, form, rows, preview }: DraftPage): Html {
+  const inputs = createDraftInputs(shop)
+  const items = preview.lines.map(({ variant, title, sku }, index) => {
+    const row = rows[index]!
+    const listed = shop.node.catalog.variant(variant)?.price
+    const price = inputs.price(listed === undefined ? '' : formatPriceField(shop, listed))
+    return html`<span>${title}<small>${sku}</small></span>
+      ${hidden({ [`variant-${row}`]: variant, [`line-${row}`]: form.typed[`line-${row}`] })}
+      ${inputs.quantity.definition.render(form, `quantity-${row}`)}
+      ${price.definition.render(form, `price-${row}`)}
+      <button class="link" name="remove" value="${row}" aria-label="${t('Remove {title}', { title })}">
+        ${t('Remove')}
+      </button>`
+  })
+  return items.length === 0 ? html`` : itemList(items, 'draft-lines')
+}
+
+function searchHtml({ shop, form, results }: DraftPage): Html {
+  const { catalog } = shop.node
+  const items = results.map(({ variant, title, sku, level }) => {
+    const price = shop.i18n.money(catalog.variant(variant)?.price ?? 0, catalog.currency().code)
+    const stock = level && (canSell(level) ? t('{count} in stock', { count: level.quantity }) : t('Sold out'))
+    return html`<span>${title}<small>${[sku, price, stock].filter(Boolean).join(' · ')}</small></span>
+      <button
+        class="secondary outline"
+        name="add"
+        value="${variant}"
+        aria-label="${t('Add {title}', { title })}"
+      >
+        ${t('Add')}
+      </button>`
+  })
+  const isEmpty = items.length === 0 && Boolean(form.typed['q']?.trim())
+  const search = {
+    name: 'q',
+    type: 'search',
+    isOptional: true,
+    marker: '',
+    lengthMax: queryTextLengthMax,
+  } as const
+  return html`<div ${refreshes('results')}>
+      ${field(form, { ...search, label: t('Add an item'), placeholder: t('Search by title or SKU') })}
+    </div>
+    <div id="results" aria-live="polite">
+      ${isEmpty ? html`<p class="muted">${t('No products found.')}</p>` : itemList(items, 'draft-results')}
+    </div>`
+}
+
+function customerHtml({ shop, form }: DraftPage): Html {
+  const { admin } = shop.branding
+  const { email, note } = createDraftInputs(shop)
+  const hasBilling = ['company', 'vatId', 'hasBilling'].some((name) => form.typed[name])
+  return section(t('Customer'), [
+    email.definition.render(form, 'email'),
+    html`<div id="customer" ${refreshes('customer', 'change from:#country')}>
+      ${addressFields(admin, form)}
+    </div>`,
+    disclosure(t('Company and billing address'), billingInput(admin).definition.render(form, ''), hasBilling),
+    note.definition.render(form, 'note'),
+  ])
+}
+
+/** Renders the shipping methods that cover the draft. Without any, staff name their own. */
+function shippingHtml({ shop, task, form, preview }: DraftPage): Content {
+  const { shippingOptions, quote } = preview
+  const placed = task.order?.quote?.shippingMethod?.name
+  const names = [
+    ...new Set([...(placed === undefined ? [] : [placed]), ...shippingOptions.map(({ name }) => name)]),
+  ]
+  if (names.length === 0)
+    return createDraftInputs(shop).shippingMethod.definition.render(form, 'shippingMethod')
+  const typed = { shippingMethod: quote.shippingMethod?.name ?? '' }
+  const choices = names.map((name): Choice => [name, name])
+  return field({ ...form, typed }, { name: 'shippingMethod', label: t('Shipping method'), choices })
+}
+
+function termsHtml(page: DraftPage): Html {
+  const { shop, task, form } = page
+  const { shippingPrice, discountCode } = createDraftInputs(shop)
+  const methods = task.kind === 'edit' ? [] : shop.node.payments.listMethods()
+  const choices = methods.map((method): Choice => [method, shop.branding.admin.t(`pay.method.${method}`)])
+  const fields = [
+    shippingPrice.definition.render(form, 'shippingPrice'),
+    discountCode.definition.render(form, 'discountCode'),
+    choices.length > 1 ? field(form, { name: 'paymentMethod', label: t('Payment method'), choices }) : '',
+  ]
+  return section(t('Shipping and payment'), fields)
+}
+
+function balanceHtml({ shop, task, preview }: DraftPage): Html | '' {
+  if (task.order === null) return ''
+  const { quote, credited, balance } = preview
+  const money = (amount: number): string =>
+    `${amount < 0 ? '−' : ''}${shop.i18n.money(Math.abs(amount), task.order.currency)}`
+  const rest = balance - quote.total + credited
+  const isEdit = task.kind === 'edit'
+  return html`${factList('totals', [
+      credited !== 0 && [isEdit ? t('Credited earlier') : t('Returned items'), money(-credited)],
+      rest !== 0 && [isEdit ? t('Paid') : t('Open balance of the order'), money(rest)],
+    ])}
+    <p class="total" role="status">
+      ${balance < 0 ? t('Refund due') : t('The customer owes')} <strong>${money(Math.abs(balance))}</strong>
+    </p>`
+}
+
+function describeOutcome({ kind, order }: Task): { warning: string; action: string } {
+  if (order === null)
+    return { warning: t('This takes the stock, and emails the confirmation.'), action: t('Create order') }
+  if (kind === 'exchange')
+    return {
+      warning: t('This credits the returned items, and creates a new order. It can’t be undone.'),
+      action: t('Confirm exchange'),
+    }
+  const warning =
+    getExpectedLedger(order).paid > 0
+      ? t(
+          'This emails the customer, and replaces the invoice by a credit note and a new one. No money moves.',
+        )
+      : t('This emails the customer the changed order.')
+  return { warning, action: t('Save changes') }
+}
+
+function summaryHtml(page: DraftPage): Html {
+  const { shop, task, preview, obstacle } = page
+  const { admin } = shop.branding
+  const { warning, action } = describeOutcome(task)
+  const formats = {
+    t: admin.t.bind(admin),
+    money: shop.i18n.money.bind(shop.i18n),
+    percent: admin.percent.bind(admin),
+  }
+  const totals = html`${shippingHtml(page)}
+  ${totalsHtml(formats, preview.quote, shop.node.catalog.currency().code)} ${balanceHtml(page)}`
+  const confirm = html`<p><small>${warning}</small></p>
+    <button name="confirm" value="${preview.quote.total}">${action}</button>`
+  return html`<section id="summary" class="box" ${refreshes('summary', 'change')}>
+    <h2>${t('Summary')}</h2>
+    ${preview.lines.length === 0 ? '' : totals}
+    ${obstacle === null ? confirm : html`<p role="status">${obstacle}</p>`}
+  </section>`
+}
+
+/** Renders the page of the form. */
+export function draftView(page: DraftPage): View {
+  const { task, form, message } = page
+  const { kind, order } = task
+  const title = { create: t('Create order'), edit: t('Edit items'), exchange: t('Exchange items') }[kind]
+  const back =
+    order === null
+      ? breadcrumb('/admin/orders', t('Orders'))
+      : breadcrumb(orderHref(order.id), t('Order {number}', { number: formatOrderNumber(order) }))
+  const priced = (content: Content): Html => html`<div ${refreshes('summary')}>${content}</div>`
+  const body = html`${back}
+    <h1>${title}</h1>
+    ${alert(message)}
+    <form class="draft" method="post" autocomplete="off" novalidate>
+      ${hidden({ key: form.typed['key'], revision: form.typed['revision'] })}
+      <button class="visually-hidden" tabindex="-1" aria-hidden="true">${t('Update summary')}</button>
+      <div class="columns">
+        <div>
+          ${kind === 'exchange' ? priced(returnsHtml(page, order)) : ''}
+          ${section(kind === 'exchange' ? t('New items') : t('Items'), [priced(linesHtml(page)), searchHtml(page)])}
+          ${priced([order === null ? customerHtml(page) : '', termsHtml(page)])}
+        </div>
+        ${summaryHtml(page)}
+      </div>
+    </form>`
+  return { title, body, styles: [draftStyles] }
+}

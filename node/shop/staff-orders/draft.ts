@@ -1,0 +1,65 @@
+/** What staff enter to create, edit or exchange an order. Amounts are in minor units, and include tax only if prices do. */
+
+import { z } from 'zod'
+import { orderDetailsSchema } from '../../../crdt/order-details.ts'
+import { orderIdSchema, text, variantIdSchema } from '../../util/id-schemas.ts'
+import { priceAmountSchema } from '../../util/money.ts'
+import { orderLinesMax } from '../carts/cart.ts'
+import { discountCodeSchema } from '../discounts/discount.ts'
+import { transitionBody } from '../orders/order-change.ts'
+import { itemsSchema } from '../orders/order.ts'
+import { paymentMethodSchema } from '../orders/payment-methods.ts'
+import { quoteSchema } from '../quotes/quote.ts'
+import { shippingMethodLengthMax, shippingOptionSchema } from '../quotes/shipping.ts'
+
+/** The most units in a line. */
+export const lineQuantityMax = 1_000_000
+
+const baseSchema = z.object({ order: orderIdSchema, revision: z.int().min(0).optional() })
+
+/** Schema of a draft. With `edit` or `exchange`, it has the contact and the note of that order. */
+export const draftSchema = z.object({
+  lines: z
+    .array(
+      z.object({
+        variant: variantIdSchema,
+        quantity: z.int().min(1).max(lineQuantityMax),
+        /** By default that of the edited order's line, or else the catalog's. */
+        unitPrice: priceAmountSchema.optional(),
+        /** The index of the edited order's line that this one continues. By default, the first unused one of the variant. */
+        line: z.int().min(0).optional(),
+      }),
+    )
+    .max(orderLinesMax),
+  /** By default that of the order that is edited or exchanged, or else the first. With a price, it may be any name. */
+  shippingMethod: text().min(1).max(shippingMethodLengthMax).optional(),
+  /** By default the method's rate. An edit keeps the price of an unchanged method, and an exchange ships free. */
+  shippingPrice: priceAmountSchema.optional(),
+  /** An edit keeps its order's code unless this is null or another. */
+  discountCode: discountCodeSchema.nullable().optional(),
+  paymentMethod: paymentMethodSchema.optional(),
+  ...orderDetailsSchema.shape,
+  /** The order whose items these replace. */
+  edit: baseSchema.optional(),
+  /** The order of which `lines` come back for these items. */
+  exchange: baseSchema.extend(transitionBody.pick({ lines: true, restock: true }).shape).optional(),
+  /** Precondition: the total that staff saw. */
+  total: z.int().min(0).optional(),
+})
+/** The items, prices and customer of an order as staff enter them. */
+export type Draft = z.infer<typeof draftSchema>
+
+/** Schema of what a draft would become. */
+export const previewSchema = z.object({
+  lines: itemsSchema.shape.lines,
+  quote: quoteSchema,
+  shippingOptions: z.array(shippingOptionSchema),
+  /** Of an exchange: the value of the returned items. Of an edit: the earlier goodwill, which stays. */
+  credited: z.int(),
+  /** What the customer then owes in all. Below 0, the shop owes it. */
+  balance: z.int(),
+  /** Why the draft would be refused. `path` names its field. */
+  rejection: z.object({ problem: text(), path: text().optional(), max: z.int().optional() }).nullable(),
+})
+/** The prices of a draft, and why it would be refused. */
+export type Preview = z.infer<typeof previewSchema>

@@ -1,0 +1,66 @@
+import { hash } from 'node:crypto'
+import { formatInstant } from '../../core/log/outcome.ts'
+import { query } from '../../core/module.ts'
+import type { Core } from '../../core/wiring.ts'
+import { SoukError } from '../../util/errors.ts'
+import type { CommandId, OrderId, UserId } from '../../util/ids.ts'
+import { computeOrderId } from '../orders/checkout.ts'
+import type { OrderRecord } from '../orders/order.ts'
+import type { OrderRows } from '../orders/orders-table.ts'
+import { createOrder, editOrder, loadSubject, requestPayment } from './commands.ts'
+import { draftSchema, previewSchema, type Draft, type Preview } from './draft.ts'
+import { planDraft } from './plan.ts'
+
+const previewQuery = query('order-preview', {
+  level: 1,
+  request: draftSchema,
+  response: previewSchema.nullable(),
+})
+
+/** Hashes a draft in the order of its schema. The default payment method is left out, because it may change between retries. */
+function hashDraft({ paymentMethod: _paymentMethod, ...draft }: Draft): string {
+  return hash('sha256', JSON.stringify(draftSchema.parse(draft))).slice(0, 32)
+}
+
+/** Creates, edits and exchanges orders for staff. The returned orders have no personal data. */
+export class StaffOrderService {
+  readonly #log: Core['log']
+
+  constructor({ log, stores, clusterTime }: Core<OrderRows>) {
+    this.#log = log
+    log.handleQuery(previewQuery, (draft) => {
+      const subject = loadSubject(stores.shop, draft)
+      if (subject === null) return null
+      const plan = planDraft(stores.shop, subject, formatInstant(clusterTime.calendarMs()))
+      const { origins: _origins, units: _units, credit: _credit, ...preview } = plan
+      return preview
+    })
+  }
+
+  /** Prices and checks a draft, and changes nothing. @throws `not-found` for an unknown order, `no-primary` */
+  async preview(draft: Draft): Promise<Preview> {
+    const preview = await this.#log.query(previewQuery, draft)
+    if (preview === null) throw new SoukError('not-found', 'there is no such order')
+    return preview
+  }
+
+  /**
+   * Creates an order or an exchange, once per idempotency `key` of the staff member `by`.
+   * @throws `conflict` with `errors` by field, `total-changed`, `key-reused` with the `order` of that key, `not-found`,
+   * `precondition-failed`, `no-primary`, `outcome-unknown`
+   */
+  async create(draft: Draft, key: string, by: string): Promise<OrderRecord> {
+    const id = computeOrderId(`staff ${by}` as UserId, key)
+    return await this.#log.submit(createOrder, { id, draft, hash: hashDraft(draft), by })
+  }
+
+  /** Replaces the items of the order `draft.edit`, once per revision and content. Throws like `create`. */
+  async edit(draft: Draft & { edit: { revision: number } }, by: string): Promise<OrderRecord> {
+    return await this.#log.submit(editOrder, { draft, hash: hashDraft(draft), by })
+  }
+
+  /** E-mails the customer how to pay what is due, once per `command`. @throws `conflict`, `not-found`, `no-primary` */
+  async requestPayment(order: OrderId, command?: CommandId): Promise<void> {
+    await this.#log.propose(requestPayment, command ?? this.#log.freshCommandId(), { order })
+  }
+}

@@ -1,0 +1,99 @@
+/** The endpoints, forms and e-mails of orders that staff create, edit and exchange. */
+
+import { expect, test } from 'vitest'
+import type { OrderId } from '../../../../node/util/ids.ts'
+import { configure } from '../../../fixtures/checkout.ts'
+import { asAdmin, fetchFrom, type TestNode, type TestRequest } from '../../../fixtures/shop.ts'
+import { ada } from '../../../fixtures/shopper.ts'
+import { AdminClient, readFormFields } from '../../admin-client.ts'
+import { contact, mailingShop, readMails } from '../mail/mailbox.ts'
+
+const usd = (amount: number) => ({ amount, currency: 'USD' })
+
+function call(app: TestNode, path: string, json: object, headers = {}, more: TestRequest = {}) {
+  return fetchFrom(app, `/api/admin/orders${path}`, { json, headers: { ...asAdmin, ...headers }, ...more })
+}
+
+test('the API creates, edits and exchanges an order, and the customer hears of each step once', async () => {
+  const app = await mailingShop()
+  await configure(app.node)
+  const body = { lines: [{ sku: 'LAMP', quantity: 1, unitPrice: usd(4_000) }], contact }
+  const { json: preview } = await call(app, '?dryRun', body)
+  expect([preview['total'], (await call(app, '', body)).status]).toMatchObject([usd(4_900), 400])
+  const created = await call(app, '', { ...body, total: preview['total'] }, { 'Idempotency-Key': 'a' })
+  expect([created.status, created.json]).toMatchObject([201, { paymentInstructions: { amount: usd(4_900) } }])
+  const id = String(created.json['id']) as OrderId
+  const lines = { lines: [{ sku: 'LAMP', quantity: 2 }] }
+  expect((await call(app, `/${id}/lines`, lines, {}, { method: 'PUT' })).status).toBe(400)
+  const edited = await call(
+    app,
+    `/${id}/lines`,
+    lines,
+    { 'If-Match': created.headers.get('etag') },
+    { method: 'PUT' },
+  )
+  expect(edited.json).toMatchObject({
+    total: usd(9_300),
+    history: { 2: { previous: { total: usd(4_900) } } },
+  })
+  for (const _ of [1, 2])
+    await fetchFrom(app, `/api/admin/orders/${id}/payment-requests`, {
+      method: 'POST',
+      headers: { ...asAdmin, 'Idempotency-Key': 'b' },
+    })
+  await app.node.orders.change(id, { to: 'paid', reference: 'a' })
+  await app.node.orders.change(id, { to: 'shipped' })
+  const exchange = { returns: [{ line: 0, quantity: 1 }], lines: [{ sku: 'LAMP', quantity: 1 }] }
+  const { json } = await call(app, `/${id}/exchanges`, exchange, { 'Idempotency-Key': 'c' })
+  expect(json).toMatchObject({
+    exchangeFor: { order: id },
+    paid: usd(4_400),
+    balance: usd(9_899),
+    contact: { email: contact.email },
+  })
+
+  const mails = await readMails(app)
+  expect(mails.map(({ subject }) => subject)).toEqual([
+    'Order S-000001 confirmed',
+    'Order S-000001 was changed',
+    'Payment for order S-000001',
+    expect.stringContaining('Payment received'),
+    expect.stringContaining('S-000001'),
+    'Order S-000002 confirmed',
+  ])
+  const amounts = mails.map(({ text }) => /Please pay (\S+) by bank/.exec(text)?.[1])
+  expect(amounts).toEqual(['$49.00', '$93.00', '$93.00', undefined, undefined, '$98.99'])
+  expect([mails[0]?.text.includes('Ada Lovelace'), await readMails(app, 'merchant')]).toEqual([true, []])
+})
+
+test('the form needs an address only for a parcel, confirms the total that it showed, and makes one order', async () => {
+  const app = await mailingShop()
+  await configure(app.node)
+  const clerk = await AdminClient.at(app)
+  const path = '/admin/orders/new'
+  const empty = readFormFields((await clerk.get(path)).text, 'draft')
+  const add = /name="add"\s+value="([^"]+)"/.exec((await clerk.post(path, { ...empty, q: 'lamp' })).text)![1]!
+  const form = {
+    ...readFormFields((await clerk.post(path, { ...empty, add })).text, 'draft'),
+    'price-0': '40',
+  }
+  expect((await clerk.post(path, { ...form, name: 'Ada', confirm: '4900' })).status).toBe(400)
+  const stale = await clerk.post(path, { ...form, ...ada, confirm: '5890' })
+  expect([stale.status, stale.text.includes('The total has changed')]).toEqual([409, true])
+  const sent = await Promise.all([1, 2].map(() => clerk.post(path, { ...form, ...ada, confirm: '4900' })))
+  const { items } = await app.node.orders.list({ limit: 5 })
+  expect(sent.map(({ headers }) => headers.get('location'))).toEqual(
+    [1, 2].map(() => `/admin/orders/${items[0]?.id}`),
+  )
+  expect(items).toHaveLength(1)
+
+  const editPath = `/admin/orders/${items[0]?.id}/edit`
+  const edit = {
+    ...readFormFields((await clerk.get(editPath)).text, 'draft'),
+    'quantity-0': '2',
+    confirm: '9300',
+  }
+  for (const _ of [1, 2]) expect((await clerk.post(editPath, edit)).status).toBe(303)
+  const late = await clerk.post(editPath, { ...edit, 'quantity-0': '3' })
+  expect([late.status, readFormFields(late.text, 'draft')['quantity-0']]).toEqual([409, '2'])
+})

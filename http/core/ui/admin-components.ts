@@ -4,6 +4,7 @@ import { html, raw } from 'hono/html'
 import { minuteMs, dayMs } from '../../../node/util/durations.ts'
 import { isSoukError, type ErrorCode } from '../../../node/util/errors.ts'
 import type { AppContext } from '../context.ts'
+import { msg, t } from './i18n/admin.ts'
 import type { I18n } from './i18n/messages.ts'
 import type { Html } from './layouts/layout.ts'
 
@@ -12,9 +13,9 @@ const dayAndYear = { dateStyle: 'medium' } as const
 const exactTime = { dateStyle: 'medium', timeStyle: 'long' } as const
 
 function agoText(admin: I18n, agoMs: number, iso: string): string {
-  if (agoMs < minuteMs) return 'just now'
-  if (agoMs < 60 * minuteMs) return `${Math.floor(agoMs / minuteMs)} min ago`
-  if (agoMs < dayMs) return `${Math.floor(agoMs / (60 * minuteMs))} h ago`
+  if (agoMs < minuteMs) return t('just now')
+  if (agoMs < 60 * minuteMs) return t('{count} min ago', { count: Math.floor(agoMs / minuteMs) })
+  if (agoMs < dayMs) return t('{count} h ago', { count: Math.floor(agoMs / (60 * minuteMs)) })
   return admin.date(iso, agoMs < 300 * dayMs ? day : dayAndYear)
 }
 
@@ -34,7 +35,7 @@ export function capitalize(text: string): string {
 
 /** Renders the link to the parent page. */
 export function breadcrumb(href: string, label: string): Html {
-  return html`<nav class="breadcrumbs" aria-label="breadcrumb"><a href="${href}">${label}</a></nav>`
+  return html`<nav class="breadcrumbs" aria-label="${t('breadcrumb')}"><a href="${href}">${label}</a></nav>`
 }
 
 /** Renders a row of tab links and marks the current tab. */
@@ -52,11 +53,11 @@ export function tabs(
 
 const errorMessages: { readonly [code in ErrorCode]?: string } = {
   'no-primary':
-    'The cluster has no reachable primary right now. No changes were made. Try again in a moment.',
-  overloaded: 'The cluster is overloaded. No changes were made. Try again in a moment.',
-  behind: 'This server is still catching up. No changes were made. Try again in a moment.',
-  'disk-full': 'A server’s disk is full. No changes were made. Contact your administrator.',
-  'outcome-unknown': 'The request timed out, but may have succeeded. Check before you try again.',
+    msg('The cluster has no reachable primary right now. No changes were made. Try again in a moment.'),
+  overloaded: msg('The cluster is overloaded. No changes were made. Try again in a moment.'),
+  behind: msg('This server is still catching up. No changes were made. Try again in a moment.'),
+  'disk-full': msg('A server’s disk is full. No changes were made. Contact your administrator.'),
+  'outcome-unknown': msg('The request timed out, but may have succeeded. Check before you try again.'),
 }
 
 /** Returns an error's message with a capital and a final period. */
@@ -68,5 +69,6 @@ export function toSentence(message: string): string {
 export function describeError(error: unknown): string {
   if (!isSoukError(error)) throw error
   const { code, message } = error
-  return errorMessages[code] ?? toSentence(message)
+  const known = errorMessages[code]
+  return known === undefined ? toSentence(message) : t(known)
 }

@@ -5,6 +5,7 @@ import { tabs } from './admin-components.ts'
 import { table, type Cells } from './components.ts'
 import { toQueryString } from './format.ts'
 import { type Content, type Choice, listChecked, type FormValues } from './forms/fields.ts'
+import { t, tHtml } from './i18n/admin.ts'
 import type { Html } from './layouts/layout.ts'
 
 type SearchOptions = { readonly placeholder: string; readonly label?: string; readonly lengthMax?: number }
@@ -30,17 +31,16 @@ export function rowCheckbox(id: string, label: string, isSelected = false): Html
     type="checkbox"
     name="pick.${id}"
     value="on"
-    aria-label="Select ${label}"
+    aria-label="${t('Select {label}', { label })}"
     ${isSelected ? raw('checked') : ''}
   />`
 }
-/** The "select all" checkbox. It is hidden until the script enables it. */
-export const selectAllCheckbox = html`<input
-  type="checkbox"
-  class="pick-all"
-  aria-label="Select all"
-  hidden
-/>`
+
+/** Renders the "select all" checkbox. It is hidden until the script enables it. */
+export function selectAllCheckbox(): Html {
+  return html`<input type="checkbox" class="pick-all" aria-label="${t('Select all')}" hidden />`
+}
+
 /** Returns the ids of the rows selected in a submitted form. */
 export function selectedIds(form: { readonly [name: string]: string }): string[] {
   return listChecked(form, 'pick.')
@@ -65,8 +65,12 @@ export function addLink(href: string, label: string): Html {
 export function exportLinks(path: string, filter: Filter): Html {
   const link = (text: string, format: string, decimalMark?: string): Html =>
     html`<a href="${path}/export${toQueryString({ ...filter, format, decimalMark })}">${text}</a>`
-  const withCommas = link('CSV with decimal commas', 'csv', 'comma')
-  return html`<p>Export ${link('CSV', 'csv')}, ${withCommas} or ${link('JSON Lines', 'jsonl')}</p>`
+  const links = {
+    csv: link('CSV', 'csv'),
+    withCommas: link(t('CSV with decimal commas'), 'csv', 'comma'),
+    jsonLines: link('JSON Lines', 'jsonl'),
+  }
+  return html`<p>${tHtml('Export {csv}, {withCommas} or {jsonLines}', links)}</p>`
 }
 
 type Tabs = readonly Choice<string | undefined>[]
@@ -84,14 +88,14 @@ export function filterTabs(label: string, path: string, filter: Filter, name: st
 /** Renders the form that filters a list. */
 export function searchForm(path: string, label: string, controls: Content): Html {
   return html`<form class="filters" method="get" action="${path}" aria-label="${label}">
-    ${controls} <button class="secondary">Search</button>
+    ${controls} <button class="secondary">${t('verb|Search')}</button>
   </form>`
 }
 
 /** Renders the inputs `from` and `to` of a list's filter form. */
 export function dateRange({ from, to }: Filter): Html {
-  return html`<label>From <input type="date" name="from" value="${from}" /></label>
-    <label>Before <input type="date" name="to" value="${to}" /></label>`
+  return html`<label>${t('date|From')} <input type="date" name="from" value="${from}" /></label>
+    <label>${t('date|Before')} <input type="date" name="to" value="${to}" /></label>`
 }
 
 /** Renders the text that stands in for an empty list. */

@@ -1,6 +1,7 @@
 import { html } from 'hono/html'
 import { toQueryString } from './format.ts'
 import { type Choice, selectOptions } from './forms/fields.ts'
+import { t } from './i18n/admin.ts'
 import type { Html, View } from './layouts/layout.ts'
 
 type Content = Html | string | number
@@ -87,7 +88,7 @@ export function nextPageLink(
   path: string,
   filter: Values,
   next: string | null,
-  label = 'Next page',
+  label = t('Next page'),
 ): Html | '' {
   if (next === null) return ''
   return html`<a role="button" class="next" href="${path}${toQueryString({ ...filter, cursor: next })}"

@@ -3,6 +3,7 @@
 import { runInNewContext } from 'node:vm'
 import { Marked } from 'marked'
 import { escapeHtml } from './format.ts'
+import { msg } from './i18n/admin.ts'
 
 /** How long a conversion may block the event loop. `marked` does not guarantee linear time. */
 const timeoutMs = 250
@@ -38,7 +39,7 @@ const markdown = new Marked({
 })
 
 /** The error of a field whose text `markdownToHtml` gave up on. */
-export const tooComplex = 'This text is too long or too deeply nested to format. Shorten it, or use HTML.'
+export const tooComplex = msg('This text is too long or too deeply nested to format. Shorten it, or use HTML.')
 
 /**
  * Returns the HTML to store for a typed text, or null if it is too complex. Text that has HTML in it is returned as it is, and

@@ -1,6 +1,7 @@
 import { defineFeature } from '../../core/feature.ts'
 import { tagged } from '../../core/routes/endpoint.ts'
 import { appendTo } from '../../core/ui/assets/sources.ts'
+import { msg } from '../../core/ui/i18n/admin.ts'
 import { brandPages } from './admin/brand.ts'
 import { adminContentPages } from './admin/content-pages.ts'
 import { legalPages } from './admin/legal.ts'
@@ -20,9 +21,9 @@ export const contentFeature = defineFeature({
     legalPages,
   ],
   menu: [
-    { section: 'settings', position: 10, href: '/admin/shop', label: 'Storefront' },
-    { section: 'settings', position: 30, href: '/admin/pages', label: 'Pages' },
-    { section: 'settings', position: 80, href: '/admin/legal', label: 'Legal' },
+    { section: 'settings', position: 10, href: '/admin/shop', label: msg('Storefront') },
+    { section: 'settings', position: 30, href: '/admin/pages', label: msg('Pages') },
+    { section: 'settings', position: 80, href: '/admin/legal', label: msg('Legal') },
   ],
   storefront: contentLinks,
   assets: [appendTo('admin.css', new URL('./admin/content.css', import.meta.url))],

@@ -1,13 +1,14 @@
 import type { LegalPageKind } from '../../../node/shop/content/legal.ts'
+import { msg } from '../../core/ui/i18n/admin.ts'
 
-/** The name of each legal text in the admin. */
+/** The name of each legal text in the admin. Pass it to `t`. */
 export const legalPageLabels: Readonly<Record<LegalPageKind, string>> = {
-  imprint: 'Legal notice (imprint)',
-  terms: 'Terms of service',
-  privacy: 'Privacy policy',
-  withdrawal: 'Withdrawal or return policy',
-  shipping: 'Shipping policy',
-  guarantee: 'Legal guarantee notice',
+  imprint: msg('Legal notice (imprint)'),
+  terms: msg('Terms of service'),
+  privacy: msg('Privacy policy'),
+  withdrawal: msg('Withdrawal or return policy'),
+  shipping: msg('Shipping policy'),
+  guarantee: msg('Legal guarantee notice'),
 }
 
 /** The path of the withdrawal function. */

@@ -2,7 +2,6 @@ import { html } from 'hono/html'
 import type { OpenOrders, OrderSummary } from '../../../node/shop/orders/order.ts'
 import { dayMs } from '../../../node/util/durations.ts'
 import { ignoreExpected } from '../../../node/util/errors.ts'
-import { formatCount } from '../../../node/util/format-count.ts'
 import { defaultAdminName } from '../../core/auth/roles.ts'
 import type { AppContext } from '../../core/context.ts'
 import { adminPage, type AdminVisit } from '../../core/routes/admin-page.ts'
@@ -12,6 +11,7 @@ import { listTable, emptyState, pageHead } from '../../core/ui/admin-lists.ts'
 import { notice } from '../../core/ui/components.ts'
 import type { Content } from '../../core/ui/forms/fields.ts'
 import { formatMoney } from '../../core/ui/forms/numbers.ts'
+import { getAdminLanguage, t, tHtml } from '../../core/ui/i18n/admin.ts'
 import type { Html, View } from '../../core/ui/layouts/layout.ts'
 import { productHref } from '../catalog/paths.ts'
 import { getImportJobs } from '../imports/jobs.ts'
@@ -76,11 +76,14 @@ async function loadDashboard(shop: AppContext) {
 
 const listHref = (open: OpenOrders): string => `/admin/orders?open=${open}&sort=oldest`
 
+const formatOrders = (count: number): string => t('{count, plural, one {# order} other {# orders}}', { count })
+
 /** Formats the week-over-week change. Empty if the previous week had no sales. */
 function changeText(now: number, before: number): string {
   if (before === 0) return ''
   const percent = Math.round((now / before - 1) * 100)
-  return `${percent < 0 ? '−' : '+'}${Math.abs(percent)}% vs. previous week`
+  const change = `${percent < 0 ? '−' : '+'}${Math.abs(percent)}`
+  return t('{change}% vs. previous week', { change })
 }
 
 function figuresHtml(shop: AppContext, { days, summary }: Sales): Html {
@@ -91,14 +94,14 @@ function figuresHtml(shop: AppContext, { days, summary }: Sales): Html {
   const { toShip, awaitingPayment: unpaid, onHold } = summary
   return html`<dl class="figures">
     ${figureHtml(
-      'To ship',
-      toShip.toLocaleString('en'),
-      html`${toShip === 0 ? 'Nothing to ship' : html`<a href="${listHref('to-ship')}">View orders</a>`}
-      ${unpaid === 0 ? '' : html`· <a href="${listHref('awaiting-payment')}">${unpaid.toLocaleString('en')} awaiting payment</a>`}
-      ${onHold === 0 ? '' : html`· <a href="${listHref('on-hold')}">${onHold.toLocaleString('en')} on hold</a>`}`,
+      t('To ship'),
+      toShip.toLocaleString(getAdminLanguage()),
+      html`${toShip === 0 ? t('Nothing to ship') : html`<a href="${listHref('to-ship')}">${t('View orders')}</a>`}
+      ${unpaid === 0 ? '' : html`· <a href="${listHref('awaiting-payment')}">${t('{count, number} awaiting payment', { count: unpaid })}</a>`}
+      ${onHold === 0 ? '' : html`· <a href="${listHref('on-hold')}">${t('{count, number} on hold', { count: onHold })}</a>`}`,
     )}
-    ${figureHtml('Today', money(today.total), formatCount(today.placed, 'order'))}
-    ${figureHtml('Last 7 days', money(thisWeek.total), html`${formatCount(thisWeek.placed, 'order')} ${changeText(thisWeek.total, lastWeek.total)}`)}
+    ${figureHtml(t('Today'), money(today.total), formatOrders(today.placed))}
+    ${figureHtml(t('Last 7 days'), money(thisWeek.total), html`${formatOrders(thisWeek.placed)} ${changeText(thisWeek.total, lastWeek.total)}`)}
   </dl>`
 }
 
@@ -107,30 +110,30 @@ function chartsHtml(shop: AppContext, { days }: Sales): Html {
   const orders = days.map(({ day, placed }) => ({
     date: day,
     value: placed,
-    text: formatCount(placed, 'order'),
+    text: formatOrders(placed),
   }))
-  return html`<div class="columns even">${barChart('Sales', sales)} ${barChart('Orders', orders)}</div>`
+  return html`<div class="columns even">${barChart(t('revenue|Sales'), sales)} ${barChart(t('Orders'), orders)}</div>`
 }
 
 function toShipHtml(shop: AppContext, toShip: Dashboard['toShip']): Html {
   const rows = (toShip ?? []).map((order) => orderCells(shop, order).slice(0, 3))
-  const emptyText = toShip === null ? 'Orders are temporarily unavailable.' : 'No orders to ship.'
+  const emptyText = toShip === null ? t('Orders are temporarily unavailable.') : t('No orders to ship.')
   return html`<section>
-    <h2>To ship <small>oldest first</small></h2>
+    <h2>${t('To ship')} <small>${t('oldest first')}</small></h2>
     ${listTable('list brief', [], rows, emptyText)}
   </section>`
 }
 
 function bestSellersHtml(shop: AppContext, { best, lookedAt, isComplete }: OrderSummary): Html {
-  const period = isComplete ? `${daysShown} days` : formatCount(lookedAt, 'order')
+  const period = isComplete ? t('in the last {count} days', { count: daysShown }) : t('in the last {count, plural, one {# order} other {# orders}}', { count: lookedAt })
   const rows = best.map(({ variant, sku, title, quantity, total }) => {
     const handle = shop.node.catalog.variant(variant)?.handle
     const name = handle === undefined ? title : html`<a href="${productHref(handle)}">${title}</a>`
     return [html`${name}<small>${sku}</small>`, quantity, formatMoney(shop, total)]
   })
   return html`<section>
-    <h2>Best sellers ${lookedAt === 0 ? '' : html`<small>in the last ${period}</small>`}</h2>
-    ${listTable('list amounts', [], rows, 'No sales yet.')}
+    <h2>${t('Best sellers')} ${lookedAt === 0 ? '' : html`<small>${period}</small>`}</h2>
+    ${listTable('list amounts', [], rows, t('No sales yet.'))}
   </section>`
 }
 
@@ -141,20 +144,21 @@ function problemItem(href: string, text: string, ...rest: Content[]): Html {
 
 function listRefusals(shop: AppContext, { refused, sales }: Dashboard): Html[] {
   const items = refused.map((order) => {
-    const reason = order.reason && refusalMessages[order.reason]
+    const reason = order.reason && t(refusalMessages[order.reason])
     return html`<li>
-      Order ${orderLink(order)} was rejected ${relativeTime(shop, order.createdAt)}. ${reason}
+      ${tHtml('Order {order} was rejected {time}.', { order: orderLink(order), time: relativeTime(shop, order.createdAt) })} ${reason}
     </li>`
   })
   const count = sumSales(sales?.days.slice(-2) ?? []).refused
-  const all = `${formatCount(count, 'order')} rejected since yesterday`
+  const all = t('{orders} rejected since yesterday', { orders: formatOrders(count) })
   return count > refused.length ? [...items, problemItem('/admin/orders?status=refused', all)] : items
 }
 
 function listDueRefunds({ sales, stripe }: Dashboard): Html[] {
   const count = (sales?.summary.refundDue ?? 0) - (stripe.backlog?.refundedSoon ?? 0)
-  const link = html`<a href="/admin/orders?status=&payment=refund-due">${formatCount(count, 'order')}</a>`
-  return count > 0 ? [html`<li>${link} ${count === 1 ? 'needs' : 'need'} a refund</li>`] : []
+  const link = html`<a href="/admin/orders?status=&payment=refund-due">${formatOrders(count)}</a>`
+  const text = tHtml('{orders} {count, plural, one {needs} other {need}} a refund', { orders: link, count })
+  return count > 0 ? [html`<li>${text}</li>`] : []
 }
 
 function problemsHtml(shop: AppContext, dashboard: Dashboard): Html {
@@ -172,13 +176,13 @@ function problemsHtml(shop: AppContext, dashboard: Dashboard): Html {
     ...openWithdrawalItems(dashboard.withdrawals),
     ...listRefusals(shop, dashboard),
     ...dashboard.imports.map(({ id, state, rejectedLines, startedAt }) => {
-      const outcome = state === 'failed' ? 'failed' : `skipped ${formatCount(rejectedLines, 'line')}`
-      return problemItem(`/admin/imports/${id}`, `An import ${outcome}`, ', ', relativeTime(shop, startedAt))
+      const outcome = state === 'failed' ? t('An import failed') : t('An import skipped {count, plural, one {# line} other {# lines}}', { count: rejectedLines })
+      return problemItem(`/admin/imports/${id}`, outcome, ', ', relativeTime(shop, startedAt))
     }),
     ...dashboard.mail.map(({ title, remedy }) => problemItem('/admin/mail', title, '. ', remedy)),
     ...dashboard.webhooks.map(({ name, disabled }) => {
-      const text = `Webhook ${name} ${disabled === null ? 'is failing' : 'was disabled'}`
-      return problemItem(`/admin/webhooks/${name}`, text, ', so its events are not being delivered')
+      const text = disabled === null ? t('Webhook {name} is failing', { name }) : t('Webhook {name} was disabled', { name })
+      return problemItem(`/admin/webhooks/${name}`, text, ', ', t('so its events are not being delivered'))
     }),
   ]
   const list = html`<ul class="problems">
@@ -190,9 +194,9 @@ function problemsHtml(shop: AppContext, dashboard: Dashboard): Html {
     <a href="/cluster">${condition.sentence}</a> ${condition.remedy ?? ''}
   </p>`
   return html`<section>
-    <h2>Needs attention</h2>
+    <h2>${t('Needs attention')}</h2>
     ${isHealthHidden ? '' : health}
-    ${problems.length === 0 ? emptyState('No rejected orders or failed imports.') : list}
+    ${problems.length === 0 ? emptyState(t('No rejected orders or failed imports.')) : list}
   </section>`
 }
 
@@ -205,11 +209,11 @@ async function dashboardView(visit: AdminVisit): Promise<View> {
   ])
   const { sales, toShip } = dashboard
   const date = shop.branding.admin.date(shop.now(), fullDate)
-  const noSales = notice('Sales figures are temporarily unavailable.')
+  const noSales = notice(t('Sales figures are temporarily unavailable.'))
   const name = staff.name === defaultAdminName ? '' : ` · ${staff.name}`
   // The checklist asks for the sample's rates to be replaced first.
   const taxNotice = countSampleItems(shop, 'taxRates') > 0 && checklist !== '' ? '' : taxGapsNotice(shop)
-  const body = html`${pageHead(html`Dashboard <small>${date}${name}</small>`)}
+  const body = html`${pageHead(html`${t('Dashboard')} <small>${date}${name}</small>`)}
     ${reviewNotice(dashboard.review)} ${taxNotice} ${checklist}
     ${sales === null ? noSales : html`${figuresHtml(shop, sales)} ${chartsHtml(shop, sales)}`}
     <div class="columns even">
@@ -219,7 +223,7 @@ async function dashboardView(visit: AdminVisit): Promise<View> {
         ${sales === null ? '' : bestSellersHtml(shop, sales.summary)}
       </div>
     </div>`
-  return { title: 'Dashboard', body }
+  return { title: t('Dashboard'), body }
 }
 
 /** The admin dashboard: orders to ship, sales, best sellers and recent problems. */

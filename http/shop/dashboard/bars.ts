@@ -1,4 +1,5 @@
 import { html } from 'hono/html'
+import { getAdminLanguage, t } from '../../core/ui/i18n/admin.ts'
 import type { Html } from '../../core/ui/layouts/layout.ts'
 
 const height = 60
@@ -9,14 +10,13 @@ const heightMin = 1.5
 
 type Bar = { readonly date: string; readonly value: number; readonly text: string }
 /** What one bar stands for, how its date is written, and what the last one is called. */
-type Scale = { readonly unit: string; readonly format: (date: string) => string; readonly end: string }
+type Scale = { readonly unit: 'day' | 'month'; readonly format: (date: string) => string; readonly end: string }
 
 const dayStyle = { weekday: 'short', month: 'short', day: 'numeric', timeZone: 'UTC' } as const
 
-const days: Scale = {
-  unit: 'day',
-  format: (day) => new Date(day).toLocaleDateString('en', dayStyle),
-  end: 'today',
+function getDayScale(): Scale {
+  const format = (day: string): string => new Date(day).toLocaleDateString(getAdminLanguage(), dayStyle)
+  return { unit: 'day', format, end: t('today') }
 }
 
 /** Renders one figure of a `<dl class="figures">`. */
@@ -28,20 +28,20 @@ export function figureHtml(name: string, value: string, more: string | Html): Ht
 }
 
 /** Renders an SVG bar chart of days through today, or of another scale. A negative value has no bar. */
-export function barChart(title: string, bars: readonly Bar[], { unit, format, end } = days): Html {
+export function barChart(title: string, bars: readonly Bar[], { unit, format, end } = getDayScale()): Html {
   const top = Math.max(1, ...bars.map(({ value }) => value))
   const highest = bars.find(({ value }) => value === top)
   const peak =
     highest === undefined
-      ? 'no data yet'
-      : `highest ${unit === 'day' ? 'on' : 'in'} ${format(highest.date)}: ${highest.text}`
+      ? t('no data yet')
+      : t('highest {unit, select, day {on} other {in}} {date}: {value}', { unit, date: format(highest.date), value: highest.text })
   return html`<figure class="bars panel">
     <figcaption>${title}</figcaption>
     <svg
       viewBox="0 0 ${bars.length * step} ${height}"
       preserveAspectRatio="none"
       role="img"
-      aria-label="${title} by ${unit}; ${peak}"
+      aria-label="${t('{title} by {unit, select, day {day} other {month}}; {peak}', { title, unit, peak })}"
     >
       ${bars.map(({ date, value, text }, index) => {
         const barHeight = value <= 0 ? 0 : Math.max(heightMin, Math.round((value / top) * height * 10) / 10)

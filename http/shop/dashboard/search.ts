@@ -9,6 +9,7 @@ import { checkQuery } from '../../core/routes/input.ts'
 import { seeOther } from '../../core/routes/page.ts'
 import { listTable } from '../../core/ui/admin-lists.ts'
 import { toQueryString } from '../../core/ui/format.ts'
+import { t } from '../../core/ui/i18n/admin.ts'
 import type { Html, View } from '../../core/ui/layouts/layout.ts'
 import { toProductQuery } from '../catalog/actions.ts'
 import { productRow } from '../catalog/admin/list.ts'
@@ -22,18 +23,19 @@ async function findOrderByNumber(shop: AppContext, q: string): Promise<OrderReco
   return number === null ? undefined : (await shop.node.orders.list({ number, limit: 1 })).items[0]
 }
 
-function section(title: string, href: string, rows: (Html | string)[][], hasMore: boolean): Html {
+function section(title: string, rows: (Html | string)[][], href: string, more: string | null): Html {
   return html`<section>
     <h2>${title}</h2>
-    ${listTable('list brief amounts', [], rows, 'No results.')}
-    ${hasMore ? html`<p><a href="${href}">View all ${title.toLowerCase()}</a></p>` : ''}
+    ${listTable('list brief amounts', [], rows, t('No results.'))}
+    ${more === null ? '' : html`<p><a href="${href}">${more}</a></p>`}
   </section>`
 }
 
 async function ordersSection(shop: AppContext, q: string): Promise<Html> {
   const orders = await shop.node.orders.list({ q, limit: shownMax })
   const rows = orders.items.map((order) => orderCells(shop, order))
-  return section('Orders', `/admin/orders${toQueryString({ q })}`, rows, orders.next !== null)
+  const more = orders.next === null ? null : t('View all orders')
+  return section(t('Orders'), rows, `/admin/orders${toQueryString({ q })}`, more)
 }
 
 /** Does not wait for a search index that is being built, so that the orders appear at once. */
@@ -43,12 +45,12 @@ async function productsSection(shop: AppContext, q: string): Promise<Html> {
   await search.preparingLists(q, true)
   if (search.preparingLists(q) !== null)
     return html`<section>
-      <h2>Products</h2>
-      <p class="empty-state">The search index is being built. <a href="${href}">Wait for the results</a></p>
+      <h2>${t('Products')}</h2>
+      <p class="empty-state">${t('The search index is being built.')} <a href="${href}">${t('Wait for the results')}</a></p>
     </section>`
   const { items, next } = search.products(toProductQuery({ q, limit: shownMax }, undefined))
   const rows = items.map((text) => productRow(shop, JSON.parse(text) as Product))
-  return section('Products', href, rows, next !== null)
+  return section(t('Products'), rows, href, next === null ? null : t('View all products'))
 }
 
 async function searchView({ shop, context, staff }: AdminVisit): Promise<View | Response> {
@@ -58,7 +60,7 @@ async function searchView({ shop, context, staff }: AdminVisit): Promise<View | 
   const mayReadOrders = hasPermission(staff, 'orders:read')
   const numbered = mayReadOrders ? await findOrderByNumber(shop, q) : undefined
   if (numbered !== undefined) return seeOther(shop, orderHref(numbered.id))
-  const body = html`<h1>“${q}”</h1>
+  const body = html`<h1>${t('“{text}”', { text: q })}</h1>
     ${mayReadOrders ? await ordersSection(shop, q) : ''} ${await productsSection(shop, q)}`
   return { title: q, body, q }
 }

@@ -9,7 +9,6 @@ import {
   type DiscountStatus,
 } from '../../../node/shop/discounts/discount.ts'
 import { listMethodNames } from '../../../node/shop/quotes/shipping.ts'
-import { formatCount } from '../../../node/util/format-count.ts'
 import { omitUndefined } from '../../../node/util/id-schemas.ts'
 import { Temporal } from '../../../node/util/temporal.ts'
 import type { AppContext } from '../../core/context.ts'
@@ -24,6 +23,7 @@ import { doneNotice } from '../../core/ui/forms/form-page.ts'
 import { Input, Invalid } from '../../core/ui/forms/input.ts'
 import { InputTypes } from '../../core/ui/forms/inputs.ts'
 import { formatMoney } from '../../core/ui/forms/numbers.ts'
+import { getAdminLanguage, msg, t } from '../../core/ui/i18n/admin.ts'
 import { toDay, toLastDay, toStartOfDay } from '../../core/ui/i18n/days.ts'
 import type { Html, View } from '../../core/ui/layouts/layout.ts'
 import { pathCode } from './actions.ts'
@@ -33,29 +33,31 @@ const pageSize = 100
 const usesLimitMax = 1_000_000_000
 const dayStyle = { dateStyle: 'medium', timeZone: 'UTC' } as const
 const badges: { readonly [status in DiscountStatus]: readonly [style: string, label: string] } = {
-  active: ['active', 'Active'],
-  scheduled: ['pending', 'Scheduled'],
-  expired: ['', 'Expired'],
-  'used-up': ['', 'Used up'],
-  disabled: ['', 'Disabled'],
+  active: ['active', msg('Active')],
+  scheduled: ['pending', msg('Scheduled')],
+  expired: ['', msg('Expired')],
+  'used-up': ['', msg('Used up')],
+  disabled: ['', msg('Disabled')],
 }
 
 /** Renders a discount's current status. */
 function statusBadge({ now }: AppContext, discount: Discount): Html {
   const [style, label] = badges[getDiscountStatus(discount, new Date(now()).toISOString())]
-  return html`<span class="badge ${style}">${label}</span>`
+  return html`<span class="badge ${style}">${t(label)}</span>`
 }
 
 function describeValue(shop: AppContext, { value }: Discount): string {
   if (value.type === 'free-shipping') {
-    const limit = value.priceMax === undefined ? '' : ` up to ${formatMoney(shop, value.priceMax)}`
     const known = listMethodNames(shop.node.quotes.settings().value.shippingRates)
     const methods = value.methods?.map((name) =>
-      known.includes(name) ? name : `${name} (renamed or deleted)`,
+      known.includes(name) ? name : t('{name} (renamed or deleted)', { name }),
     )
-    return `Free shipping${methods ? `: ${methods.join(', ')}` : ''}${limit}`
+    const text = `${t('Free shipping')}${methods ? `: ${methods.join(', ')}` : ''}`
+    if (value.priceMax === undefined) return text
+    return t('{discount} up to {amount}', { discount: text, amount: formatMoney(shop, value.priceMax) })
   }
-  return `${value.type === 'percent' ? shop.i18n.percent(value.percent) : formatMoney(shop, value.amount)} off`
+  const amount = value.type === 'percent' ? shop.i18n.percent(value.percent) : formatMoney(shop, value.amount)
+  return t('{amount} off', { amount })
 }
 
 function describeConditions(
@@ -63,12 +65,12 @@ function describeConditions(
   { subtotalMin, isOncePerCustomer, startsAt, endsAt }: Discount,
 ): string {
   const { timeZone } = shop.node.quotes.settings().value
-  const format = (day: string): string => new Date(day).toLocaleDateString('en', dayStyle)
+  const format = (day: string): string => new Date(day).toLocaleDateString(getAdminLanguage(), dayStyle)
   const parts = [
-    subtotalMin === null ? [] : `minimum ${formatMoney(shop, subtotalMin)}`,
-    isOncePerCustomer ? 'once per customer' : [],
-    startsAt === null ? [] : `from ${format(toDay(startsAt, timeZone))}`,
-    endsAt === null ? [] : `through ${format(toLastDay(endsAt, timeZone))}`,
+    subtotalMin === null ? [] : t('minimum {amount}', { amount: formatMoney(shop, subtotalMin) }),
+    isOncePerCustomer ? t('once per customer') : [],
+    startsAt === null ? [] : t('from {day}', { day: format(toDay(startsAt, timeZone)) }),
+    endsAt === null ? [] : t('through {day}', { day: format(toLastDay(endsAt, timeZone)) }),
   ]
   return capitalize(parts.flat().join(' · '))
 }
@@ -79,7 +81,7 @@ function discountRow(shop: AppContext, discount: Discount): (Html | string)[] {
     html`<a href="${path}/${encodeURIComponent(code)}">${code}</a>`,
     html`${describeValue(shop, discount)}<small>${describeConditions(shop, discount)}</small>`,
     statusBadge(shop, discount),
-    usesMax === null ? String(uses) : `${uses} of ${usesMax}`,
+    usesMax === null ? String(uses) : t('{count} of {total}', { count: uses, total: usesMax }),
   ]
 }
 
@@ -103,17 +105,17 @@ async function listView(visit: AdminVisit): Promise<View> {
   const rows = items.map((discount) => discountRow(shop, discount))
   const isFiltered = q + cursor !== ''
   const search = html`<form class="filters" method="get" action="${path}">
-    ${searchInput(q, { placeholder: 'Code starts with', label: 'Find a code', lengthMax: discountCodeLengthMax })}
-    <button class="secondary">Find</button>
+    ${searchInput(q, { placeholder: t('Code starts with'), label: t('Find a code'), lengthMax: discountCodeLengthMax })}
+    <button class="secondary">${t('Find')}</button>
   </form>`
   const empty = isFiltered
-    ? 'No codes found.'
-    : 'No discount codes yet. A code takes a percentage or an amount off an order, or makes its shipping free.'
-  const body = html`${pageHead('Discounts', addLink(`${path}/new`, 'Add code'))} ${doneNotice(visit, 'Code')}
+    ? t('No codes found.')
+    : t('No discount codes yet. A code takes a percentage or an amount off an order, or makes its shipping free.')
+  const body = html`${pageHead(t('Discounts'), addLink(`${path}/new`, t('Add code')))} ${doneNotice(visit, msg('Code'))}
   ${rows.length > 20 || isFiltered ? search : ''}
-  ${listTable('list amounts discounts', ['Code', 'Discount', 'Status', 'Uses'], rows, empty)}
+  ${listTable('list amounts discounts', [t('Code'), t('Discount'), t('Status'), t('Uses')], rows, empty)}
   ${nextPageLink(path, { q }, next)}`
-  return { title: 'Discounts', body }
+  return { title: t('Discounts'), body }
 }
 
 /** Returns a checkbox for each shipping method, and for each that the code names although it is gone. */
@@ -124,35 +126,33 @@ function methodsInput(
   const named = (stored?.type === 'free-shipping' && stored.methods) || []
   const names = new Set([...listMethodNames(node.quotes.settings().value.shippingRates), ...named])
   const prefix = 'method.'
-  const intro = html`<p class="intro">
-    Without a method or a highest price, the code pays only for the cheapest delivery within your country.
-  </p>`
+  const intro = html`<p class="intro">${t('Without a method or a highest price, the code pays only for the cheapest delivery within your country.')}</p>`
   return new Input<string[] | undefined>({
     format: (methods = []) => toChecked(methods, prefix),
     parse: (typed) => listChecked(typed, prefix),
     render: (form) =>
       html`<div class="field-methods">
-        ${fieldGroup(form, 'methods', 'Pays for these methods, to any country', [intro, [...names].map((name) => checkbox(form, prefix + name, name))])}
+        ${fieldGroup(form, 'methods', t('Pays for these methods, to any country'), [intro, [...names].map((name) => checkbox(form, prefix + name, name))])}
       </div>`,
   })
 }
 
 function valueInput(input: InputTypes, shop: AppContext, stored: Discount['value'] | undefined) {
   const { node } = shop
-  const hint = node.quotes.settings().value.pricesIncludeTax ? 'Including tax.' : 'Before tax.'
+  const hint = node.quotes.settings().value.pricesIncludeTax ? t('Including tax.') : t('Before tax.')
   const parts = {
-    type: input.radios('Type', [
-      ['percent', 'Percentage off the products'],
-      ['amount', 'Amount off the products'],
-      ['free-shipping', 'Free shipping'],
+    type: input.radios(t('discount|Type'), [
+      ['percent', t('Percentage off the products')],
+      ['amount', t('Amount off the products')],
+      ['free-shipping', t('Free shipping')],
     ]),
-    percent: input.percent('Percentage').onlyIf(({ type }) => type === 'percent'),
+    percent: input.percent(t('Percentage')).onlyIf(({ type }) => type === 'percent'),
     amount: input
-      .money('Amount', { hint, missing: 'Enter an amount.' })
+      .money(t('Amount'), { hint, missing: t('Enter an amount.') })
       .onlyIf(({ type }) => type === 'amount'),
     methods: methodsInput(shop, stored),
     priceMax: input
-      .money('Highest shipping price', { hint: 'A method that costs more is not free.' })
+      .money(t('Highest shipping price'), { hint: t('A method that costs more is not free.') })
       .default(undefined),
   }
   return input
@@ -175,47 +175,50 @@ function dayInput(input: InputTypes, shop: AppContext, end: 'first' | 'last', st
   const format = (instant: string): string => (end === 'first' ? toDay : toLastDay)(instant, timeZone)
   const parse = (day: string): string | Invalid => {
     if (stored !== null && day === format(stored)) return stored
-    if (!day.startsWith('2')) return new Invalid('Enter a date, such as 2027-01-31.')
+    if (!day.startsWith('2')) return new Invalid(t('Enter a date, such as 2027-01-31.'))
     return toStartOfDay(day, timeZone, end === 'first' ? 0 : 1)
   }
   const local = stored === null ? null : Temporal.Instant.from(stored).toZonedDateTimeISO(timeZone)
-  const time = local?.toPlainTime().toString({ smallestUnit: 'minute' })
+  const time = local?.toPlainTime().toString({ smallestUnit: 'minute' }) ?? ''
   const hint =
-    local === null || local.equals(local.startOfDay()) ? '' : `At ${time}, unless you change the day.`
-  const day = input.day(`${capitalize(end)} day`, { name: `${end}Day`, hint })
+    local === null || local.equals(local.startOfDay()) ? '' : t('At {time}, unless you change the day.', { time })
+  const day = input.day(end === 'first' ? t('First day') : t('Last day'), { name: `${end}Day`, hint })
   return day.convert(parse, format).optional()
 }
 
-const codeOptions = {
-  lengthMax: discountCodeLengthMax,
-  missing: 'Enter a code.',
-  hint: 'What shoppers enter at checkout, such as WELCOME10. Case and spaces do not matter.',
+function codeInput(input: InputTypes) {
+  const options = {
+    lengthMax: discountCodeLengthMax,
+    missing: t('Enter a code.'),
+    hint: t('What shoppers enter at checkout, such as WELCOME10. Case and spaces do not matter.'),
+  }
+  return input.text(t('Code'), options).refine(normalizeCode)
 }
 
 const formPages = editPages({
   route: { ...toRecordPaths(path, 'code'), read: 'catalog:read', write: 'catalog:write' },
-  noun: 'code',
+  noun: msg('code'),
   load: async ({ shop, context }) => {
     const value = await shop.node.discounts.get(pathCode(context))
     return value && { value, revision: value.revision }
   },
   initial: () => ({ value: { value: { type: 'percent' }, isEnabled: true } }),
   inputs: (input, { shop, stored }) => ({
-    code: stored ? input.fixed(stored.value.code) : input.text('Code', codeOptions).refine(normalizeCode),
+    code: stored ? input.fixed(stored.value.code) : codeInput(input),
     value: valueInput(input, shop, stored?.value.value),
-    subtotalMin: input.money('Minimum order', { hint: 'Before the discount and shipping.' }).optional(),
+    subtotalMin: input.money(t('Minimum order'), { hint: t('Before the discount and shipping.') }).optional(),
     usesMax: input
-      .integer('Total uses', 1, usesLimitMax, { hint: 'A canceled order gives its use back.' })
+      .integer(t('Total uses'), 1, usesLimitMax, { hint: t('A canceled order gives its use back.') })
       .optional(),
-    isOncePerCustomer: input.checkbox('Once per customer', {
+    isOncePerCustomer: input.checkbox(t('Once per customer'), {
       name: 'oncePerCustomer',
-      hint: 'By account and e-mail address. Only orders placed while this is on count.',
+      hint: t('By account and e-mail address. Only orders placed while this is on count.'),
     }),
     startsAt: dayInput(input, shop, 'first', stored?.value.startsAt),
     endsAt: dayInput(input, shop, 'last', stored?.value.endsAt),
-    isEnabled: input.checkbox('Enabled', {
+    isEnabled: input.checkbox(t('Enabled'), {
       name: 'enabled',
-      hint: 'Shoppers are told that a disabled code has expired.',
+      hint: t('Shoppers are told that a disabled code has expired.'),
     }),
   }),
   // The revision 0 requires a new code.
@@ -224,15 +227,15 @@ const formPages = editPages({
   remove: ({ shop, context }, revision) =>
     shop.node.discounts.delete(pathCode(context), revision || unmatchedRevision),
   layout: (fields, { shop, stored }) => ({
-    title: stored?.value.code ?? 'Add discount code',
+    title: stored?.value.code ?? t('Add discount code'),
     badge: stored
-      ? html`${statusBadge(shop, stored.value)} <small>${formatCount(stored.value.uses, 'use')}</small>`
+      ? html`${statusBadge(shop, stored.value)} <small>${t('{count, plural, one {# use} other {# uses}}', { count: stored.value.uses })}</small>`
       : '',
-    listLabel: 'Discounts',
-    deleteWarning: 'Orders that used it keep their discount.',
-    fields: html`${section('Discount', [fields.code, fields.value])}
-    ${section('Conditions', [pair(fields.subtotalMin, fields.usesMax), fields.isOncePerCustomer])}
-    ${section('Availability', [pair(fields.startsAt, fields.endsAt), fields.isEnabled], `Both days are included, in the shop’s time zone (${shop.node.quotes.settings().value.timeZone}).`)}`,
+    listLabel: t('Discounts'),
+    deleteWarning: msg('Orders that used it keep their discount.'),
+    fields: html`${section(t('Discount'), [fields.code, fields.value])}
+    ${section(t('Conditions'), [pair(fields.subtotalMin, fields.usesMax), fields.isOncePerCustomer])}
+    ${section(t('discount|Availability'), [pair(fields.startsAt, fields.endsAt), fields.isEnabled], t('Both days are included, in the shop’s time zone ({timeZone}).', { timeZone: shop.node.quotes.settings().value.timeZone }))}`,
   }),
 })
 

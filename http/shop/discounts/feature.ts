@@ -1,12 +1,13 @@
 import { defineFeature } from '../../core/feature.ts'
 import { appendTo } from '../../core/ui/assets/sources.ts'
+import { msg } from '../../core/ui/i18n/admin.ts'
 import { discountPages } from './admin.ts'
 import { discountRoutes, discountEvents } from './api.ts'
 
 /** Discount codes. */
 export const discountsFeature = defineFeature({
   routes: [discountRoutes, discountPages],
-  menu: [{ section: 'shop', position: 80, href: '/admin/discounts', label: 'Discounts' }],
+  menu: [{ section: 'shop', position: 80, href: '/admin/discounts', label: msg('Discounts') }],
   events: discountEvents,
   assets: [appendTo('admin.css', new URL('./admin.css', import.meta.url))],
 })

@@ -1,12 +1,12 @@
 import { html } from 'hono/html'
 import type { ErasureReport } from '../../../node/shop/erasure/erasure.ts'
-import { formatCount } from '../../../node/util/format-count.ts'
 import { adminPage, type AdminVisit } from '../../core/routes/admin-page.ts'
 import { check } from '../../core/routes/input.ts'
 import { readForm } from '../../core/routes/page.ts'
 import { notice, descriptionList, hidden, narrowView } from '../../core/ui/components.ts'
 import { field } from '../../core/ui/forms/fields.ts'
 import { buttonForm } from '../../core/ui/forms/form-page.ts'
+import { t } from '../../core/ui/i18n/admin.ts'
 import type { Html, View } from '../../core/ui/layouts/layout.ts'
 import { orderHref } from '../orders/admin/components.ts'
 import { erasePerson, erasureBody } from './actions.ts'
@@ -14,7 +14,6 @@ import { erasePerson, erasureBody } from './actions.ts'
 const path = '/admin/erasures'
 const emailControl = {
   name: 'email',
-  label: 'Email',
   inputMode: 'email',
   lengthMax: 254,
   attributes: html`minlength="3"`,
@@ -22,52 +21,43 @@ const emailControl = {
 
 function searchView(message: Html | '' = ''): View {
   const body = html`${message}
-    <p>
-      Find a customer’s account and orders by email address. You can review them before anything is erased.
-    </p>
-    ${buttonForm(`${path}/preview`, 'Find', '', field({ typed: {}, optional: '' }, emailControl))}`
-  return narrowView('Erase customer data', body)
+    <p>${t('Find a customer’s account and orders by email address. You can review them before anything is erased.')}</p>
+    ${buttonForm(`${path}/preview`, t('Find'), '', field({ typed: {}, optional: '' }, { ...emailControl, label: t('Email') }))}`
+  return narrowView(t('Erase customer data'), body)
 }
 
 function retentionHtml({ invoices, invoicesRetainedUntil: until }: ErasureReport): Html | '' {
   if (invoices === 0) return ''
   if (until === null)
-    return html`<p>
-      Invoices lose the name and address with their orders, because the shop has no retention period.
-    </p>`
+    return html`<p>${t('Invoices lose the name and address with their orders, because the shop has no retention period.')}</p>`
   return html`<p>
-    Invoices and credit notes keep the name and address for your retention period, the newest through December
-    31, ${until.slice(0, 4)}. Only staff can see them. They are then erased automatically.
+    ${t('Invoices and credit notes keep the name and address for your retention period, the newest through December 31, {year}. Only staff can see them. They are then erased automatically.', { year: until.slice(0, 4) })}
   </p>`
 }
 
 function formerAccountsHtml({ formerAccounts }: ErasureReport): Html | '' {
   if (formerAccounts.length === 0) return ''
   return html`<p>
-    This is a previous address of ${formatCount(formerAccounts.length, 'account')}, from which only the
-    address is erased. To erase such an account, enter its current address.
+    ${t('This is a previous address of {count, plural, one {# account} other {# accounts}}, from which only the address is erased. To erase such an account, enter its current address.', { count: formerAccounts.length })}
   </p>`
 }
 
 function reportHtml(report: ErasureReport): Html {
   const { account, closedOrders, openOrders, pending, invoices, withdrawals } = report
   const facts = descriptionList({
-    Account: account === null ? 'none' : 'yes',
-    'Closed orders': closedOrders,
-    'Open orders': openOrders,
-    Invoices: invoices,
-    Withdrawals: withdrawals,
+    [t('Account')]: account === null ? t('account|none') : t('yes'),
+    [t('Closed orders')]: closedOrders,
+    [t('Open orders')]: openOrders,
+    [t('Invoices')]: invoices,
+    [t('Withdrawals')]: withdrawals,
   })
   const counts = html`${facts} ${formerAccountsHtml(report)} ${retentionHtml(report)}`
   if (openOrders === 0) return counts
   return html`${counts}
-    <p>
-      These open orders keep their contact details until they are shipped, canceled or refunded. An invoice
-      that is issued by then keeps the name and address for your retention period.
-    </p>
+    <p>${t('These open orders keep their contact details until they are shipped, canceled or refunded. An invoice that is issued by then keeps the name and address for your retention period.')}</p>
     <ul>
       ${pending.map(({ id, number }) => html`<li><a href="${orderHref(id)}">${number ?? id}</a></li>`)}
-      ${openOrders > pending.length ? html`<li>and ${openOrders - pending.length} more</li>` : ''}
+      ${openOrders > pending.length ? html`<li>${t('and {count} more', { count: openOrders - pending.length })}</li>` : ''}
     </ul>`
 }
 
@@ -80,23 +70,20 @@ async function preview(visit: AdminVisit): Promise<View> {
   const report = await visit.shop.node.erasures.preview(email)
   const count = report.closedOrders + report.openOrders + report.formerAccounts.length + report.withdrawals
   if (report.account === null && count === 0)
-    return searchView(notice(`No account or orders found for ${email}.`))
+    return searchView(notice(t('No account or orders found for {email}.', { email })))
   const body = html`${reportHtml(report)}
-    <p>
-      This deletes the account, its addresses and its cart. Orders are kept without contact details, notes or
-      tracking numbers, and withdrawals without their statements. This can’t be undone.
-    </p>
-    ${buttonForm(path, 'Yes, erase', '', hidden({ email }))}
-    <p><a href="${path}">Back</a></p>`
-  return narrowView(`Erase ${email}?`, body)
+    <p>${t('This deletes the account, its addresses and its cart. Orders are kept without contact details, notes or tracking numbers, and withdrawals without their statements. This can’t be undone.')}</p>
+    ${buttonForm(path, t('Yes, erase'), '', hidden({ email }))}
+    <p><a href="${path}">${t('Back')}</a></p>`
+  return narrowView(t('Erase {email}?', { email }), body)
 }
 
 async function erase(visit: AdminVisit): Promise<View> {
   const report = await erasePerson(visit.shop, visit.staff, await readEmail(visit))
   const body = html`${reportHtml(report)}
-    <p>Exports, backups and the systems that receive your webhooks may still have the data.</p>
-    <p><a href="${path}">Erase another customer</a></p>`
-  return narrowView('Customer data erased', body)
+    <p>${t('Exports, backups and the systems that receive your webhooks may still have the data.')}</p>
+    <p><a href="${path}">${t('Erase another customer')}</a></p>`
+  return narrowView(t('Customer data erased'), body)
 }
 
 /** The admin pages that erase a person's data: search by email, preview, confirm. Operators only. */

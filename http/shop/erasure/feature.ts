@@ -1,9 +1,10 @@
 import { defineFeature } from '../../core/feature.ts'
+import { msg } from '../../core/ui/i18n/admin.ts'
 import { erasurePages } from './admin.ts'
 import { erasureRoutes } from './api.ts'
 
 /** The erasure of a person's data. */
 export const erasureFeature = defineFeature({
   routes: [erasureRoutes, erasurePages],
-  menu: [{ section: 'system', position: 20, href: '/admin/erasures', label: 'Data erasure' }],
+  menu: [{ section: 'system', position: 20, href: '/admin/erasures', label: msg('Data erasure') }],
 })

@@ -5,35 +5,46 @@ import type { Delivery, ReaderState } from '../../../node/shop/events/delivery/d
 import type { AppContext } from '../../core/context.ts'
 import { relativeTime } from '../../core/ui/admin-components.ts'
 import { listTable } from '../../core/ui/admin-lists.ts'
+import { msg, t, tHtml } from '../../core/ui/i18n/admin.ts'
 import type { Html } from '../../core/ui/layouts/layout.ts'
 
-const healthyBadge = html`<span class="badge active">healthy</span>`
+const pendingTexts = {
+  email: {
+    exact: msg('{count, plural, one {{count} email} other {{count} emails}} pending'),
+    atLeast: msg('{count} or more emails pending'),
+  },
+  event: {
+    exact: msg('{count, plural, one {{count} event} other {{count} events}} pending'),
+    atLeast: msg('{count} or more events pending'),
+  },
+}
 
-/** Renders a reader's health and backlog. `noun` is what it delivers, in the singular. */
-export function readerStateHtml(shop: AppContext, state: ReaderState | null, noun: string): Html {
-  if (state === null) return html`<span class="badge">unknown</span>`
+/** Renders a reader's health and backlog. `noun` is what it delivers. */
+export function readerStateHtml(shop: AppContext, state: ReaderState | null, noun: 'email' | 'event'): Html {
+  if (state === null) return html`<span class="badge">${t('unknown')}</span>`
   const { waiting, hasMore, oldestAt, failingSince } = state
-  const pending = `${waiting}${hasMore ? ' or more' : ''} ${noun}${waiting === 1 && !hasMore ? '' : 's'} pending`
+  const pending = t(pendingTexts[noun][hasMore ? 'atLeast' : 'exact'], { count: waiting })
+  const healthyBadge = html`<span class="badge active">${t('healthy')}</span>`
   if (failingSince !== null)
-    return html`<span class="badge dead">failing</span> since ${relativeTime(shop, failingSince)}, ${pending}`
+    return html`<span class="badge dead">${t('failing')}</span> ${tHtml('since {time}', { time: relativeTime(shop, failingSince) })}, ${pending}`
   return waiting === 0 && !hasMore
     ? healthyBadge
     : html`${healthyBadge}
-      ${pending}${oldestAt === null ? '' : html`, oldest: ${relativeTime(shop, oldestAt)}`}`
+      ${pending}${oldestAt === null ? '' : html`, ${tHtml('oldest: {time}', { time: relativeTime(shop, oldestAt) })}`}`
 }
 
 function responseCell({ status, answer, durationMs }: Delivery): Html {
   const isSuccess = status !== null && status >= 200 && status < 300
-  return html`<span class="badge ${isSuccess ? 'active' : 'dead'}">${status ?? 'no response'}</span>
-    <small class="nowrap">after ${durationMs.toLocaleString('en')} ms</small>
+  return html`<span class="badge ${isSuccess ? 'active' : 'dead'}">${status ?? t('no response')}</span>
+    <small class="nowrap">${t('after {durationMs, number} ms', { durationMs })}</small>
     <span class="answer muted breakable">${answer}</span>`
 }
 
 function eventCell({ event, type, subject }: Delivery): Html {
-  if (event === null) return html`test event`
+  if (event === null) return html`${t('test event')}`
   const isOrder = type.startsWith('order.')
   return html`${type}
-    <small class="nowrap">${isOrder ? html`<a href="/admin/orders/${subject}">order</a>` : subject}</small>`
+    <small class="nowrap">${isOrder ? html`<a href="/admin/orders/${subject}">${t('order')}</a>` : subject}</small>`
 }
 
 /** Renders delivery attempts. `action` renders the last cell of an attempt that is not a test. */
@@ -48,5 +59,5 @@ export function deliveriesHtml<Attempt extends Delivery>(
     responseCell(delivery),
     delivery.event === null ? '' : action(delivery.event, delivery),
   ])
-  return listTable('list deliveries', ['Time', 'Event', 'Response', ''], rows, 'No recent deliveries.')
+  return listTable('list deliveries', [t('Time'), t('Event'), t('Response'), ''], rows, t('No recent deliveries.'))
 }

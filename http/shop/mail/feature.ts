@@ -1,4 +1,5 @@
 import { defineFeature } from '../../core/feature.ts'
+import { msg } from '../../core/ui/i18n/admin.ts'
 import { mailStyles } from './admin/message.ts'
 import { mailPages } from './admin/page.ts'
 import { mailRoutes } from './api.ts'
@@ -6,6 +7,6 @@ import { mailRoutes } from './api.ts'
 /** The settings, previews and delivery state of e-mails. */
 export const mailFeature = defineFeature({
   routes: [mailRoutes, mailPages],
-  menu: [{ section: 'system', position: 10, href: '/admin/mail', label: 'Email' }],
+  menu: [{ section: 'system', position: 10, href: '/admin/mail', label: msg('Email') }],
   assets: [mailStyles],
 })

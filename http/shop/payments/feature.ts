@@ -1,5 +1,6 @@
 import { defineFeature } from '../../core/feature.ts'
 import { tagged } from '../../core/routes/endpoint.ts'
+import { msg } from '../../core/ui/i18n/admin.ts'
 import { stripeRoutes, paymentMethodRoutes } from './admin-api.ts'
 import { paymentPages } from './admin/methods.ts'
 import { paymentRoutes } from './store-api.ts'
@@ -8,6 +9,6 @@ import { payPages, paymentStyles } from './storefront.ts'
 /** Payment methods, and paying online. */
 export const paymentsFeature = defineFeature({
   routes: [tagged('orders', paymentRoutes), stripeRoutes, paymentMethodRoutes, payPages, paymentPages],
-  menu: [{ section: 'settings', position: 50, href: '/admin/payments', label: 'Payments' }],
+  menu: [{ section: 'settings', position: 50, href: '/admin/payments', label: msg('Payments') }],
   assets: [paymentStyles],
 })

@@ -6,6 +6,7 @@ import type { BankAccount } from '../../../node/util/bank-account.ts'
 import { isCountry } from '../../../node/util/countries.ts'
 import { requireValid, type FieldError } from '../../../node/util/field-errors.ts'
 import { toPlainText } from '../../core/ui/forms/typed-text.ts'
+import { t } from '../../core/ui/i18n/admin.ts'
 
 function normalizeAccount({ holder, iban, bic, bank }: BankAccount): BankAccount {
   const toLine = (text: string): string => text.replaceAll(/\s+/g, ' ')
@@ -15,16 +16,16 @@ function normalizeAccount({ holder, iban, bic, bank }: BankAccount): BankAccount
 
 function* findErrors({ bankTransfer: { account }, onDelivery }: PaymentSettings): Generator<FieldError> {
   if (account?.holder === '')
-    yield { path: 'bankTransfer.account.holder', message: 'enter the name exactly as the bank has it' }
+    yield { path: 'bankTransfer.account.holder', message: t('enter the name exactly as the bank has it') }
   if (account !== undefined && !isValidIBAN(account.iban))
-    yield { path: 'bankTransfer.account.iban', message: 'not a valid IBAN; check it for a typing error' }
+    yield { path: 'bankTransfer.account.iban', message: t('not a valid IBAN; check it for a typing error') }
   if (account !== undefined && account.bic !== '' && !isValidBIC(account.bic))
-    yield { path: 'bankTransfer.account.bic', message: 'not a valid BIC, which has 8 or 11 characters' }
+    yield { path: 'bankTransfer.account.bic', message: t('not a valid BIC, which has 8 or 11 characters') }
   const unknown = onDelivery.countries?.find((code) => !isCountry(code))
   if (unknown !== undefined)
     yield {
       path: 'onDelivery.countries',
-      message: `${unknown.slice(0, 40)} is not a country code, such as DE or US`,
+      message: t('{code} is not a country code, such as DE or US', { code: unknown.slice(0, 40) }),
     }
 }
 

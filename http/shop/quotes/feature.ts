@@ -1,6 +1,7 @@
 import { defineFeature } from '../../core/feature.ts'
 import { tagged } from '../../core/routes/endpoint.ts'
 import { appendTo } from '../../core/ui/assets/sources.ts'
+import { msg } from '../../core/ui/i18n/admin.ts'
 import { checkoutSettingsRoutes, checkoutSettingsEvents, taxImportRoute } from './admin-api.ts'
 import { countryPickerScript } from './admin/country-picker.ts'
 import { generalPages } from './admin/general.ts'
@@ -20,9 +21,9 @@ export const quotesFeature = defineFeature({
     taxPages,
   ],
   menu: [
-    { section: 'settings', position: 40, href: '/admin/checkout', label: 'Checkout' },
-    { section: 'settings', position: 60, href: '/admin/shipping', label: 'Shipping' },
-    { section: 'settings', position: 70, href: '/admin/tax', label: 'Tax' },
+    { section: 'settings', position: 40, href: '/admin/checkout', label: msg('Checkout') },
+    { section: 'settings', position: 60, href: '/admin/shipping', label: msg('Shipping') },
+    { section: 'settings', position: 70, href: '/admin/tax', label: msg('settings|Tax') },
   ],
   assets: [appendTo('admin.css', new URL('./admin/quotes.css', import.meta.url)), countryPickerScript],
   events: checkoutSettingsEvents,

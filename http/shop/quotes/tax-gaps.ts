@@ -6,6 +6,7 @@ import { otherCountries, type Destination } from '../../../node/shop/quotes/plac
 import { findOtherMemberState, findTax, listCountryRates } from '../../../node/shop/quotes/tax.ts'
 import { countryCodes } from '../../../node/util/countries.ts'
 import type { AppContext } from '../../core/context.ts'
+import { t } from '../../core/ui/i18n/admin.ts'
 import type { Html } from '../../core/ui/layouts/layout.ts'
 import { listRegions } from '../addresses/regions.ts'
 import { describeCountries } from './admin/places.ts'
@@ -88,35 +89,30 @@ export function findTaxGaps({ node }: AppContext): TaxGaps {
   if (!node.quotes.sellsWithoutShipping()) return { ...shipped, note: '' }
   const all = gapsOfWorld.getOrInsertComputed(settings, () => findGaps(settings, true))
   const isWider = all.isEuOpen !== shipped.isEuOpen || all.countries.length > shipped.countries.length
-  return { ...all, note: isWider ? 'Items that need no shipping can be ordered from any country.' : '' }
+  return { ...all, note: isWider ? t('Items that need no shipping can be ordered from any country.') : '' }
 }
 
 /** Returns what the shop's location lacks to tax a pickup, as a sentence, or ''. */
 export function describeLocationGap(settings: CheckoutSettings): string {
   const { country, region, postalCode, postalRates, shippingRates } = settings
   if (country === null || shippingRates.every(({ pickup }) => pickup === undefined)) return ''
-  const missing = [
-    region === null && listCountryRates(settings, country).some((rate) => rate.region !== null)
-      ? 'state or province'
-      : [],
-    postalCode === null && postalRates?.countries.includes(country) === true ? 'postal code' : [],
-  ].flat()
-  return missing.length === 0
-    ? ''
-    : `Pickups are taxed at your location, so enter its ${missing.join(' and ')} under Settings → Checkout.`
+  const lacksRegion = region === null && listCountryRates(settings, country).some((rate) => rate.region !== null)
+  const lacksPostalCode = postalCode === null && postalRates?.countries.includes(country) === true
+  if (!lacksRegion && !lacksPostalCode) return ''
+  return t('Pickups are taxed at your location, so enter its {missing, select, region {state or province} postalCode {postal code} other {state or province and postal code}} under Settings → Checkout.', { missing: lacksRegion ? (lacksPostalCode ? 'both' : 'region') : 'postalCode' })
 }
 
 /** Returns the gaps in a few sentences, or null if there are none. */
 export function describeTaxGaps(shop: AppContext): string | null {
   const settings = shop.node.quotes.settings().value
-  if (settings.country === null) return 'Choose your shop’s country, and then its tax rates.'
+  if (settings.country === null) return t('Choose your shop’s country, and then its tax rates.')
   const { isEuOpen, countries, note } = findTaxGaps(shop)
   const texts = [
     note,
     countries.length === 0
       ? ''
-      : `${describeCountries(countries, settings.country)}: enter a tax rate, or say why you charge no tax.`,
-    isEuOpen ? 'Choose which VAT your customers in other EU countries pay.' : '',
+      : t('{countries}: enter a tax rate, or say why you charge no tax.', { countries: describeCountries(countries, settings.country) }),
+    isEuOpen ? t('Choose which VAT your customers in other EU countries pay.') : '',
     describeLocationGap(settings),
   ]
   return texts.filter(Boolean).join(' ') || null
@@ -127,6 +123,6 @@ export function taxGapsNotice(shop: AppContext): Html | '' {
   const text = shop.node.quotes.settings().value.country === null ? null : describeTaxGaps(shop)
   if (text === null) return ''
   return html`<p class="notice warning">
-    Orders may get the wrong tax. ${text} <a href="/admin/tax">Set tax rates</a>
+    ${t('Orders may get the wrong tax.')} ${text} <a href="/admin/tax">${t('Set tax rates')}</a>
   </p>`
 }

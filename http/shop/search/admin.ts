@@ -9,6 +9,7 @@ import {
 import { invalidField } from '../../../node/util/field-errors.ts'
 import { largeForm } from '../../core/limits.ts'
 import { editPages } from '../../core/ui/forms/editor.ts'
+import { msg, t, tHtml } from '../../core/ui/i18n/admin.ts'
 
 /** Formats synonym groups as text, one group per line. */
 export function formatSynonyms(groups: Synonyms): string {
@@ -21,14 +22,14 @@ export function parseSynonyms(text: string): string[][] | string {
   for (const [index, line] of text.split(/\r?\n/).entries()) {
     if (line.trim() === '') continue
     const words = [...new Set(line.split(/[=,]/).map((word) => word.trim()))].filter((word) => word !== '')
-    const where = `Line ${index + 1}`
-    if (words.length < 2) return `${where} needs at least two synonyms, such as “sofa = couch”.`
-    if (words.length > synonymsPerGroupMax) return `${where} has more than ${synonymsPerGroupMax} words.`
+    const number = index + 1
+    if (words.length < 2) return t('Line {number} needs at least two synonyms, such as “sofa = couch”.', { number })
+    if (words.length > synonymsPerGroupMax) return t('Line {number} has more than {max} words.', { number, max: synonymsPerGroupMax })
     if (words.some((word) => word.length > synonymLengthMax))
-      return `${where} has a word with more than ${synonymLengthMax} characters.`
+      return t('Line {number} has a word with more than {max} characters.', { number, max: synonymLengthMax })
     groups.push(words)
   }
-  return groups.length > synonymGroupsMax ? `There are more than ${synonymGroupsMax} lines.` : groups
+  return groups.length > synonymGroupsMax ? t('There are more than {max} lines.', { max: synonymGroupsMax }) : groups
 }
 
 const path = '/admin/synonyms'
@@ -42,13 +43,13 @@ export const synonymPages = editPages({
     write: 'catalog:write',
     limits: largeForm,
   },
-  noun: 'synonyms',
+  noun: msg('synonyms'),
   load: ({ shop }) => {
     const { value, revision } = shop.node.settings.read(synonyms)
     return { value: { text: formatSynonyms(value) }, revision }
   },
   inputs: (input) => ({
-    text: input.text('Synonym groups', { rows: 12, marker: '', isVerbatim: true }).default(''),
+    text: input.text(t('Synonym groups'), { rows: 12, marker: '', isVerbatim: true }).default(''),
   }),
   save: async ({ text }, { shop, revision }) => {
     const groups = parseSynonyms(text)
@@ -58,8 +59,7 @@ export const synonymPages = editPages({
   layout: ({ text }) => ({
     isWide: true,
     intro: html`<p>
-      A search for one synonym also finds products that match the others. Enter one group per line, such as
-      <code>sofa = couch, settee</code>. Plurals and typos are handled automatically.
+      ${tHtml('A search for one synonym also finds products that match the others. Enter one group per line, such as <code>sofa = couch, settee</code>. Plurals and typos are handled automatically.')}
     </p>`,
     fields: text,
   }),

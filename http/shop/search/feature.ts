@@ -1,6 +1,7 @@
 import { defineFeature } from '../../core/feature.ts'
 import { tagged } from '../../core/routes/endpoint.ts'
 import { appendTo } from '../../core/ui/assets/sources.ts'
+import { msg } from '../../core/ui/i18n/admin.ts'
 import { synonymPages } from './admin.ts'
 import { synonymRoutes, suggestionsRoute } from './api.ts'
 import { suggestionsPage } from './storefront.ts'
@@ -8,7 +9,7 @@ import { suggestionsPage } from './storefront.ts'
 /** Suggestions and synonyms. */
 export const searchFeature = defineFeature({
   routes: [tagged('catalog', [suggestionsRoute]), suggestionsPage, synonymRoutes, synonymPages],
-  menu: [{ section: 'settings', position: 90, href: '/admin/synonyms', label: 'Synonyms' }],
+  menu: [{ section: 'settings', position: 90, href: '/admin/synonyms', label: msg('Synonyms') }],
   assets: [
     appendTo('shop.css', new URL('./search.css', import.meta.url)),
     appendTo('shop.js', new URL('./search.js', import.meta.url)),

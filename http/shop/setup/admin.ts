@@ -10,6 +10,7 @@ import { notice, hidden } from '../../core/ui/components.ts'
 import type { FormValues } from '../../core/ui/forms/fields.ts'
 import { settingsHead } from '../../core/ui/forms/form-page.ts'
 import { attempt } from '../../core/ui/forms/submission.ts'
+import { linkTo, msg, t, tHtml } from '../../core/ui/i18n/admin.ts'
 import type { Html, View } from '../../core/ui/layouts/layout.ts'
 import { isSkippable, readChecklist, setSkipped, stepIds, type Checklist, type Step } from './checklist.ts'
 import { keepSample, partsExceptRates, removeSample } from './sample.ts'
@@ -24,18 +25,18 @@ type Action = (visit: AdminVisit, form: FormValues) => Promise<void>
 
 /** The forms by the last segment of their path, each with its confirmation. */
 const actions: { readonly [name: string]: readonly [done: string, run: Action] } = {
-  skip: ['Step skipped.', ({ shop }, form) => setSkipped(shop, readStep(form), true)],
-  unskip: ['Step reopened.', ({ shop }, form) => setSkipped(shop, readStep(form), false)],
+  skip: [msg('Step skipped.'), ({ shop }, form) => setSkipped(shop, readStep(form), true)],
+  unskip: [msg('Step reopened.'), ({ shop }, form) => setSkipped(shop, readStep(form), false)],
   'remove-sample': [
-    'Sample content removed.',
+    msg('Sample content removed.'),
     ({ shop, staff }) => removeSample(shop, partsExceptRates, staff.name),
   ],
   'keep-rates': [
-    'The rates are now your own.',
+    msg('The rates are now your own.'),
     ({ shop }, { rates }) => keepSample(shop, [check(ratesSchema, rates, 'form')]),
   ],
   'delete-rates': [
-    'Sample rates deleted.',
+    msg('Sample rates deleted.'),
     ({ shop, staff }, { rates }) => removeSample(shop, [check(ratesSchema, rates, 'form')], staff.name),
   ],
 }
@@ -47,19 +48,20 @@ function actionsHtml({ id, status, title }: Step, { sample }: Checklist, from: s
     html`<button class="${style}" formaction="${path}/${action}" aria-label="${text}: ${about}">
       ${text}
     </button>`
+  const aboutRates = id === 'tax' ? t('sample tax rates') : t('sample shipping rates')
   const buttons = [
-    id === 'sample' ? button('remove-sample', 'Remove', '', 'sample content') : '',
+    id === 'sample' ? button('remove-sample', t('Remove'), '', t('sample content')) : '',
     ...(rates !== null && sample[rates] > 0
       ? [
-          button('keep-rates', 'Keep', 'secondary', `sample ${id} rates`),
-          button('delete-rates', 'Delete', 'secondary', `sample ${id} rates`),
+          button('keep-rates', t('Keep'), 'secondary', aboutRates),
+          button('delete-rates', t('Delete'), 'secondary', aboutRates),
         ]
       : []),
-    isSkippable(id) ? button('skip', 'Skip', 'link') : '',
+    isSkippable(id) ? button('skip', t('Skip'), 'link') : '',
   ]
   return html`<form class="inline" method="post" action="${path}/skip">
     ${hidden({ step: id, from, rates: rates ?? '' })}
-    ${status === 'skipped' ? button('unskip', 'Undo', 'link') : buttons}
+    ${status === 'skipped' ? button('unskip', t('Undo'), 'link') : buttons}
   </form>`
 }
 
@@ -71,25 +73,25 @@ function checklistHtml({ context, staff }: AdminVisit, checklist: Checklist): Ht
     html`<li class="row step-${step.status}">
       <div>
         <a href="${step.path}">${step.title}</a>
-        ${step.status === 'skipped' ? html`<span class="badge">Skipped</span>` : ''}
-        ${step.status === 'done' ? html`<span class="visually-hidden">Done</span>` : ''}
+        ${step.status === 'skipped' ? html`<span class="badge">${t('Skipped')}</span>` : ''}
+        ${step.status === 'done' ? html`<span class="visually-hidden">${t('step|Done')}</span>` : ''}
         ${step.status === 'open' ? html`<small class="subline">${step.todo}</small>` : ''}
       </div>
       ${hasPermission(staff, 'system') ? actionsHtml(step, checklist, from) : ''}
     </li>`
+  const more = tHtml('You can also <catalog>import a catalog</catalog>, choose your <brand>logo and colors</brand>, and write your <home>home page</home>.', { catalog: linkTo('/admin/import'), brand: linkTo('/admin/shop'), home: linkTo('/admin/home') })
   return html`<section class="box checklist" aria-labelledby="checklist">
     <header class="row spread">
-      <h2 id="checklist">${ready ? 'Your shop is ready' : 'Get ready to sell'}</h2>
+      <h2 id="checklist">${ready ? t('Your shop is ready') : t('Get ready to sell')}</h2>
       <label class="inline muted"
-        >${count} of ${steps.length} complete <progress value="${count}" max="${steps.length}"></progress
+        >${t('{count} of {total} complete', { count, total: steps.length })} <progress value="${count}" max="${steps.length}"></progress
       ></label>
     </header>
     <ol class="plain-list">
       ${steps.map(item)}
     </ol>
     <small class="subline">
-      You can also <a href="/admin/import">import a catalog</a>, choose your
-      <a href="/admin/shop">logo and colors</a>, and write your <a href="/admin/home">home page</a>.
+      ${more}
     </small>
   </section>`
 }
@@ -98,7 +100,8 @@ function doneNotice({ context }: AdminVisit, { ready }: Checklist): Html | '' {
   const name = context.req.query('done') ?? ''
   const done = Object.hasOwn(actions, name) ? actions[name]?.[0] : undefined
   if (done === undefined) return ''
-  return notice(ready ? `${done} Your shop is ready. The checklist stays under Settings.` : done)
+  const farewell = t('Your shop is ready. The checklist stays under Settings.')
+  return notice(ready ? `${t(done)} ${farewell}` : t(done))
 }
 
 /** Renders the dashboard's checklist for operators, until the shop is ready. */
@@ -110,7 +113,7 @@ export async function checklistSection(visit: AdminVisit): Promise<Html | ''> {
 
 function pageView(visit: AdminVisit, checklist: Checklist, message: Html | ''): View {
   const body = html`${settingsHead(visit.shop, path)} ${message} ${checklistHtml(visit, checklist)}`
-  return { title: 'Checklist', body }
+  return { title: t('Checklist'), body }
 }
 
 /** The checklist's page and forms. */

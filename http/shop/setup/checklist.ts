@@ -3,8 +3,8 @@
 import { z } from 'zod'
 import type { Setting } from '../../../node/shop/settings/setting.ts'
 import { invalidField } from '../../../node/util/field-errors.ts'
-import { formatCount } from '../../../node/util/format-count.ts'
 import type { AppContext } from '../../core/context.ts'
+import { getAdminLanguage, msg, t } from '../../core/ui/i18n/admin.ts'
 import { resolveBrand } from '../../core/ui/theme/brand.ts'
 import { legalPageLabels } from '../content/legal.ts'
 import { describeTaxGaps } from '../quotes/tax-gaps.ts'
@@ -51,51 +51,51 @@ export type Checklist = {
 
 const skippedSetting: Setting<string[]> = { name: 'skipped-steps', schema: z.array(z.string()), initial: [] }
 
-const formatList = (items: readonly string[]): string => new Intl.ListFormat('en').format(items)
+const formatList = (items: readonly string[]): string => new Intl.ListFormat(getAdminLanguage()).format(items)
 
 function checkSample(_shop: AppContext, sample: SampleCounts): string | null {
   const names: { readonly [part in (typeof partsExceptRates)[number]]: string } = {
-    products: formatCount(sample.products, 'product'),
-    discounts: formatCount(sample.discounts, 'discount code'),
-    collections: formatCount(sample.collections, 'collection'),
-    home: 'the welcome',
-    seller: 'the seller',
-    payments: 'the payment instructions',
+    products: t('{count, plural, one {# product} other {# products}}', { count: sample.products }),
+    discounts: t('{count, plural, one {# discount code} other {# discount codes}}', { count: sample.discounts }),
+    collections: t('{count, plural, one {# collection} other {# collections}}', { count: sample.collections }),
+    home: t('the welcome'),
+    seller: t('the seller'),
+    payments: t('the payment instructions'),
   }
   const left = partsExceptRates.filter((part) => sample[part] > 0).map((part) => names[part])
   return left.length === 0
     ? null
-    : `Removes ${formatList(left)} of the sample shop. Anything you added or edited stays.`
+    : t('Removes {parts} of the sample shop. Anything you added or edited stays.', { parts: formatList(left) })
 }
 
 function checkStorefront({ branding }: AppContext): string | null {
   const { name } = resolveBrand({}, {})
   if (branding.brand.name !== name) return null
-  return `Your pages and emails still say “${name}”. Enter your shop’s name, and choose its language.`
+  return t('Your pages and emails still say “{name}”. Enter your shop’s name, and choose its language.', { name })
 }
 
 function checkProducts(shop: AppContext): string | null {
   if (hasOwnProduct(shop)) return null
-  return 'Add one and set its status to Active, or import a file from Shopify or WooCommerce.'
+  return t('Add one and set its status to Active, or import a file from Shopify or WooCommerce.')
 }
 
 function checkSeller(shop: AppContext): string | null {
   const { seller, country } = shop.node.quotes.settings().value
   if (countSampleItems(shop, 'seller') > 0)
-    return 'Invoices still show the sample’s name, address or note. Replace them, and check your country and time zone.'
+    return t('Invoices still show the sample’s name, address or note. Replace them, and check your country and time zone.')
   if (seller === null || seller.address.trim() === '')
-    return 'Enter your name and address for invoices, and check your country and time zone.'
-  return country === null ? 'Choose your shop’s country.' : null
+    return t('Enter your name and address for invoices, and check your country and time zone.')
+  return country === null ? t('Choose your shop’s country.') : null
 }
 
 function describeSampleRates(count: number): string {
-  return `Shoppers are charged ${formatCount(count, 'sample rate')}. Edit, keep or delete ${count === 1 ? 'it' : 'them'}.`
+  return t('{count, plural, one {Shoppers are charged # sample rate. Edit, keep or delete it.} other {Shoppers are charged # sample rates. Edit, keep or delete them.}}', { count })
 }
 
 function checkShipping({ node }: AppContext, sample: SampleCounts): string | null {
   if (sample.shippingRates > 0) return describeSampleRates(sample.shippingRates)
   if (node.quotes.settings().value.shippingRates.length > 0) return null
-  return 'Without a rate, shipping is free to every country. Skip this if you ship nothing.'
+  return t('Without a rate, shipping is free to every country. Skip this if you ship nothing.')
 }
 
 function checkTax(shop: AppContext, sample: SampleCounts): string | null {
@@ -104,36 +104,38 @@ function checkTax(shop: AppContext, sample: SampleCounts): string | null {
 }
 
 function checkPayment(shop: AppContext): string | null {
-  if (offersSamplePayment(shop)) return 'Shoppers still get the sample’s payment instructions.'
+  if (offersSamplePayment(shop)) return t('Shoppers still get the sample’s payment instructions.')
   if (shop.node.stripe.isTestMode())
-    return 'Stripe is in test mode: test cards mark orders as paid, but no money moves. Switch to your live key.'
+    return t('Stripe is in test mode: test cards mark orders as paid, but no money moves. Switch to your live key.')
   if (shop.node.payments.listMethods().length > 0) return null
-  return 'Offer bank transfer, payment on delivery, or cards through Stripe.'
+  return t('Offer bank transfer, payment on delivery, or cards through Stripe.')
 }
 
 function checkEmail({ node }: AppContext): string | null {
   if (!node.mail.isOn())
-    return 'Customers get no order confirmations or password resets until you connect an SMTP server.'
-  return node.mail.isConfigured() ? null : 'Enter the address that your emails are sent from.'
+    return t('Customers get no order confirmations or password resets until you connect an SMTP server.')
+  return node.mail.isConfigured() ? null : t('Enter the address that your emails are sent from.')
 }
 
 function checkLegal({ node }: AppContext): string | null {
-  const missing = node.content.listMissingLegalPages().map((kind) => legalPageLabels[kind].toLowerCase())
-  return missing.length === 0 ? null : `Missing: ${formatList(missing)}.`
+  const labels = node.content.listMissingLegalPages().map((kind) => t(legalPageLabels[kind]))
+  // German nouns keep their capitals within a sentence.
+  const missing = getAdminLanguage() === 'de' ? labels : labels.map((label) => label.toLowerCase())
+  return missing.length === 0 ? null : t('Missing: {pages}.', { pages: formatList(missing) })
 }
 
 type Check = (shop: AppContext, sample: SampleCounts) => string | null
 
 const definitions: { readonly [id in StepId]: readonly [title: string, path: string, check: Check] } = {
-  sample: ['Remove the sample content', '/admin/products', checkSample],
-  storefront: ['Name your shop', '/admin/shop', checkStorefront],
-  products: ['Add your products', '/admin/new', checkProducts],
-  seller: ['Enter your business details', '/admin/checkout', checkSeller],
-  shipping: ['Set shipping rates', '/admin/shipping', checkShipping],
-  tax: ['Set tax rates', '/admin/tax', checkTax],
-  payment: ['Choose how you get paid', '/admin/payments', checkPayment],
-  email: ['Set up email', '/admin/mail', checkEmail],
-  legal: ['Add your legal pages', '/admin/legal', checkLegal],
+  sample: [msg('Remove the sample content'), '/admin/products', checkSample],
+  storefront: [msg('Name your shop'), '/admin/shop', checkStorefront],
+  products: [msg('Add your products'), '/admin/new', checkProducts],
+  seller: [msg('Enter your business details'), '/admin/checkout', checkSeller],
+  shipping: [msg('Set shipping rates'), '/admin/shipping', checkShipping],
+  tax: [msg('Set tax rates'), '/admin/tax', checkTax],
+  payment: [msg('Choose how you get paid'), '/admin/payments', checkPayment],
+  email: [msg('Set up email'), '/admin/mail', checkEmail],
+  legal: [msg('Add your legal pages'), '/admin/legal', checkLegal],
 }
 
 /** Returns whether a step can be skipped. A merchant who charges no tax says why, because invoices must. */
@@ -150,7 +152,7 @@ export async function readChecklist(shop: AppContext): Promise<Checklist> {
     const [title, path, check] = definitions[id]
     const todo = check(shop, sample)
     const status = todo === null ? 'done' : skipped.includes(id) ? 'skipped' : 'open'
-    return { id, title, path, todo, status }
+    return { id, title: t(title), path, todo, status }
   })
   return { ready: steps.every(({ status }) => status !== 'open'), steps, sample }
 }
@@ -158,7 +160,7 @@ export async function readChecklist(shop: AppContext): Promise<Checklist> {
 /** Skips a step, or takes the skip back. @throws `invalid-request`, and like a setting's write */
 export async function setSkipped({ node }: AppContext, id: StepId, isSkipped: boolean): Promise<void> {
   if (isSkipped && !isSkippable(id))
-    throw invalidField('step', 'tax can’t be skipped; add a rate of 0% with the reason for no tax')
+    throw invalidField('step', t('tax can’t be skipped; add a rate of 0% with the reason for no tax'))
   await node.settings.update(skippedSetting, (ids) => [
     ...ids.filter((other) => other !== id),
     ...(isSkipped ? [id] : []),

@@ -27,6 +27,7 @@ import {
 import { buttonForm, type FormPage } from '../../core/ui/forms/form-page.ts'
 import { Input, Invalid } from '../../core/ui/forms/input.ts'
 import { InputTypes } from '../../core/ui/forms/inputs.ts'
+import { msg, t, tHtml } from '../../core/ui/i18n/admin.ts'
 import type { Html, View } from '../../core/ui/layouts/layout.ts'
 import { deliveriesHtml, readerStateHtml } from '../events/deliveries.ts'
 import { parseFeedCursor, feedCursorSchema, eventSubjects } from '../events/schemas.ts'
@@ -37,7 +38,7 @@ type WebhookDetails = Awaited<ReturnType<typeof requireWebhook>>
 function eventLabel(type: EventType): string {
   const label = type.slice(type.indexOf('.') + 1).replaceAll('-', ' ')
   // The password reset link is a credential, so a webhook gets it only by selecting this event, not "all events".
-  return type === 'account.password-forgotten' ? `${label}, including the reset link` : label
+  return type === 'account.password-forgotten' ? t('{event}, including the reset link', { event: label }) : label
 }
 
 const path = '/admin/webhooks'
@@ -48,9 +49,9 @@ function eventsHtml(form: FormState, name: string): Html {
     const title = capitalize(subject.replaceAll('-', ' '))
     const types = eventTypes.filter((type) => type.startsWith(`${subject}.`))
     const boxes = types.map((type) => checkbox(form, `event.${type}`, eventLabel(type)))
-    return fieldGroup(form, subject, title, [checkbox(form, `event.${subject}`, 'all events'), boxes])
+    return fieldGroup(form, subject, title, [checkbox(form, `event.${subject}`, t('all events')), boxes])
   })
-  return html`<p>Events to send <small>Select none to receive all events.</small></p>
+  return html`<p>${t('Events to send')} <small>${t('Select none to receive all events.')}</small></p>
     ${fieldError(`${name}-error`, form.errors?.[name])}
     <div class="event-types">${groups}</div>`
 }
@@ -67,8 +68,7 @@ export function isFailing({ disabled, state }: WebhookView, nowMs: number): bool
 
 function stateHtml(shop: AppContext, { disabled, state }: Pick<WebhookView, 'disabled' | 'state'>): Html {
   if (disabled !== null)
-    return html`<span class="badge ${disabled.why === null ? '' : 'dead'}">disabled</span> since
-      ${relativeTime(shop, disabled.at)}`
+    return html`<span class="badge ${disabled.why === null ? '' : 'dead'}">${t('disabled')}</span> ${tHtml('since {time}', { time: relativeTime(shop, disabled.at) })}`
   return readerStateHtml(shop, state, 'event')
 }
 
@@ -78,14 +78,14 @@ function listHtml(shop: AppContext, webhooks: readonly WebhookView[], form: Html
     html`<span class="receiver breakable">${webhook.url}</span>`,
     stateHtml(shop, webhook),
   ])
-  return html`<h1>Webhooks</h1>
+  return html`<h1>${t('Webhooks')}</h1>
     <p>
-      Webhooks send shop events to your integrations, such as payments, shipping, accounting and inventory.
-      <a href="/docs">API reference</a>
+      ${t('Webhooks send shop events to your integrations, such as payments, shipping, accounting and inventory.')}
+      <a href="/docs">${t('API reference')}</a>
     </p>
-    ${rows.length === 0 ? '' : table('list', ['Name', 'URL', 'Status'], rows)}
+    ${rows.length === 0 ? '' : table('list', [t('Name'), 'URL', t('Status')], rows)}
     <details ${rows.length === 0 || message !== '' ? 'open' : ''}>
-      <summary role="button" class="outline">New webhook</summary>
+      <summary role="button" class="outline">${t('New webhook')}</summary>
       ${message} ${form}
     </details>`
 }
@@ -95,20 +95,18 @@ function listHtml(shop: AppContext, webhooks: readonly WebhookView[], form: Html
  * events out of sequence.
  */
 function replayForm(name: string, after: number): Html {
-  return buttonForm(`${webhookHref(name)}/replay`, 'Replay from here', 'link', hidden({ after: `${after}` }))
+  return buttonForm(`${webhookHref(name)}/replay`, t('Replay from here'), 'link', hidden({ after: `${after}` }))
 }
 
 function failedEventsHtml(shop: AppContext, name: string, { givenUp }: ReaderState): Html | '' {
   if (givenUp.length === 0) return ''
   return html`<section>
-    <h2>Failed events</h2>
-    <p>
-      The endpoint rejected these events for three days while accepting others, so they are no longer retried.
-    </p>
+    <h2>${t('Failed events')}</h2>
+    <p>${t('The endpoint rejected these events for three days while accepting others, so they are no longer retried.')}</p>
     <ul>
       ${givenUp.map(
         ({ event, at }) =>
-          html`<li>Event ${event}, ${relativeTime(shop, at)} ${replayForm(name, event - 1)}</li>`,
+          html`<li>${t('Event {event}', { event })}, ${relativeTime(shop, at)} ${replayForm(name, event - 1)}</li>`,
       )}
     </ul>
   </section>`
@@ -116,7 +114,7 @@ function failedEventsHtml(shop: AppContext, name: string, { givenUp }: ReaderSta
 
 function secretHtml(secret: string): Html {
   return html`<div class="notice done" role="status">
-    <p>Use this signing secret to verify deliveries. Copy it now; it won’t be shown again:</p>
+    <p>${t('Use this signing secret to verify deliveries. Copy it now; it won’t be shown again:')}</p>
     <p><code class="secret breakable">${secret}</code></p>
   </div>`
 }
@@ -128,40 +126,40 @@ function actionsHtml({ name, disabled }: WebhookDetails, form: Html, isEditing: 
   const state = { typed: { after: 'oldest' }, optional: '' }
   const after = field(state, {
     name: 'after',
-    label: 'Start after event',
+    label: t('Start after event'),
     lengthMax: 15,
     attributes: html`pattern="\\d+|oldest|latest"`,
-    hint: 'An event ID, “oldest” for all retained events, or “latest” to skip pending events. Receivers can detect duplicates by event ID.',
+    hint: t('An event ID, “oldest” for all retained events, or “latest” to skip pending events. Receivers can detect duplicates by event ID.'),
   })
   return html`<div class="webhook-actions chips nowrap">
-      ${button('test', 'Send test event')}
-      ${disabled === null ? button('off', 'Disable') : button('on', 'Enable')}
-      ${button('secret', 'Rotate secret')}
+      ${button('test', t('Send test event'))}
+      ${disabled === null ? button('off', t('Disable')) : button('on', t('Enable'))}
+      ${button('secret', t('Rotate secret'))}
     </div>
-    ${disclosure('Edit', form, isEditing)}
-    ${disclosure('Replay events', buttonForm(`${href}/replay`, 'Replay', '', after))}
-    ${disclosure('Delete', buttonForm(`${href}/delete`, `Delete ${name}`, '', html`<p>No more events will be sent, and the signing secret will be permanently deleted.</p>`))}`
+    ${disclosure(t('Edit'), form, isEditing)}
+    ${disclosure(t('Replay events'), buttonForm(`${href}/replay`, t('Replay'), '', after))}
+    ${disclosure(t('Delete'), buttonForm(`${href}/delete`, t('Delete {name}', { name }), '', html`<p>${t('No more events will be sent, and the signing secret will be permanently deleted.')}</p>`))}`
 }
 
 function detailHtml(shop: AppContext, found: WebhookDetails, actions: Html, message: Content): Html {
   const { name, url, disabled, state, deliveries } = found
-  return html`${breadcrumb(path, 'Webhooks')}
+  return html`${breadcrumb(path, t('Webhooks'))}
     ${pageHead(html`${name} <small class="receiver breakable">${url}</small>`)} ${message}
     <p>${stateHtml(shop, found)}</p>
-    ${disabled === null ? '' : html`<p>${disabled.why ?? 'Disabled by an operator.'} Delivery resumes where it stopped when you enable it.</p>`}
+    ${disabled === null ? '' : html`<p>${disabled.why ?? t('Disabled by an operator.')} ${t('Delivery resumes where it stopped when you enable it.')}</p>`}
     ${actions} ${state === null ? '' : failedEventsHtml(shop, name, state)}
-    <h2>Recent deliveries</h2>
+    <h2>${t('Recent deliveries')}</h2>
     ${deliveriesHtml(shop, deliveries, (event) => replayForm(name, event - 1))}`
 }
 
 function nameInput(input: InputTypes): Input<string> {
-  const error = new Invalid('The name can contain only lowercase letters, numbers and hyphens.')
+  const error = new Invalid(t('The name can contain only lowercase letters, numbers and hyphens.'))
   return input
-    .text('Name', {
+    .text(t('Name'), {
       lengthMax: 40,
-      placeholder: 'accounting',
+      placeholder: t('example|accounting'),
       attributes: html`pattern="[a-z0-9][a-z0-9\\-]*"`,
-      hint: 'Lowercase letters, numbers and hyphens.',
+      hint: t('Lowercase letters, numbers and hyphens.'),
     })
     .refine<string>((name) => (webhookNamePattern.test(name) ? name : error))
 }
@@ -169,16 +167,16 @@ function nameInput(input: InputTypes): Input<string> {
 /** Rethrows an error. The reason why delivery refuses a URL becomes a sentence of its own. */
 function explainRefusal(error: unknown): never {
   if (!isSoukError(error) || !error.message.startsWith('url: ')) throw error
-  throw invalidField('url', error.message.replace('url', 'this URL can’t receive events'))
+  throw invalidField('url', error.message.replace('url', t('this URL can’t receive events')))
 }
 
 const editor = new Editor({
   route: { path: `${path}/:name`, addPath: path, listPath: path },
-  noun: 'webhook',
+  noun: msg('webhook'),
   notices: {
-    saved: 'Saved.',
-    tested: 'Test event sent. See the response below.',
-    replayed: 'Replaying events.',
+    saved: msg('Saved.'),
+    tested: msg('Test event sent. See the response below.'),
+    replayed: msg('Replaying events.'),
   },
   load: async ({ shop, context }) => {
     const value = await shop.node.webhooks.find(webhookName(context))
@@ -187,7 +185,7 @@ const editor = new Editor({
   inputs: (input, { stored }) => ({
     key: input.idempotencyKey(),
     name: stored ? input.fixed(stored.value.name) : nameInput(input),
-    url: input.text('Endpoint URL', {
+    url: input.text(t('Endpoint URL'), {
       type: 'url',
       lengthMax: 1_000,
       placeholder: 'https://example.com/souk',
@@ -212,11 +210,11 @@ const editor = new Editor({
     return await editor.render({ ...submit, stored }, { message: secretHtml(secret) })
   },
   layout: async (fields, { shop, stored, isRejected }): Promise<FormPage> => {
-    const button = html`<button>${stored ? 'Save' : 'Create webhook'}</button>`
+    const button = html`<button>${stored ? t('Save') : t('Create webhook')}</button>`
     const page = { fields: [Object.values(fields), button], buttons: '' }
     if (stored === null) {
       const webhooks = await shop.node.webhooks.list()
-      return { ...page, title: 'Webhooks', body: (...parts) => listHtml(shop, webhooks, ...parts) }
+      return { ...page, title: t('Webhooks'), body: (...parts) => listHtml(shop, webhooks, ...parts) }
     }
     const { value } = stored
     const body = (form: Html, message: Content) =>
@@ -243,7 +241,7 @@ async function runAction(visit: AdminVisit): Promise<View | Response> {
     case 'secret':
       return await editor.show(visit, secretHtml(await webhooks.rotateSecret(name)))
     case 'replay':
-      if (!feedCursorSchema.safeParse(after).success) throw invalidRequest('Enter a valid event ID')
+      if (!feedCursorSchema.safeParse(after).success) throw invalidRequest(t('Enter a valid event ID'))
       await webhooks.replay(name, parseFeedCursor(after))
       return done('replayed')
     case 'delete':

@@ -8,7 +8,8 @@ import type { RouteFacts } from '../../routes/facts.ts'
 import { seeOther, readForm, type PageResult, type Page } from '../../routes/page.ts'
 import { capitalize } from '../admin-components.ts'
 import { alert } from '../components.ts'
-import type { View } from '../layouts/layout.ts'
+import { t, tHtml } from '../i18n/admin.ts'
+import type { Html, View } from '../layouts/layout.ts'
 import { type Content, type FormValues, type Errors, hasErrors } from './fields.ts'
 import { doneNotice, type FormPage, formPageView } from './form-page.ts'
 import {
@@ -27,7 +28,6 @@ import {
   readInputs,
   correctFields,
   assignErrors,
-  describeConflict,
   listUploads,
 } from './submission.ts'
 
@@ -58,7 +58,7 @@ type Submit<Stored> = Edit<Stored> & { readonly revision: number; readonly typed
 
 type Definition<Stored extends Loaded | null, Of extends Inputs, Result> = {
   readonly route: Paths
-  /** What messages call it, such as "legal settings" or "rate". */
+  /** What messages call it, such as "legal settings" or "rate". Mark it with `msg`. */
   readonly noun: string
   /** Returns null if the record that the path names does not exist. */
   readonly load: (visit: AdminVisit) => Stored | Promise<Stored>
@@ -73,7 +73,7 @@ type Definition<Stored extends Loaded | null, Of extends Inputs, Result> = {
   readonly remove?: (visit: AdminVisit, revision: number) => Promise<unknown>
   /** Renders the list, to say why a record that is gone could not be deleted. */
   readonly list?: (visit: AdminVisit, message: Content) => View
-  /** Further confirmations, by the value of `?done=`. */
+  /** Further confirmations, by the value of `?done=`. Mark them with `msg`. */
   readonly notices?: FormValues
   /** Arranges the rendered inputs. If `isRejected`, they hold a submission that was not saved. */
   readonly layout: (
@@ -113,9 +113,10 @@ export class Editor<Stored extends Loaded | null, Of extends InputsFor<ValueIn<S
 
   /** Renders the stored values below `message`, by default the confirmation of a change. @throws `not-found` */
   readonly show = async (visit: AdminVisit, message?: Content): Promise<View> => {
-    const { noun, notices } = this.#form
+    const { notices } = this.#form
+    const noun = t(this.#form.noun)
     const edit = await this.#load(visit)
-    if (this.#isGone(edit)) throw new SoukError('not-found', `there is no such ${noun}`)
+    if (this.#isGone(edit)) throw new SoukError('not-found', t('there is no such {noun}', { noun }))
     return await this.render(edit, { message: message ?? doneNotice(visit, capitalize(noun), notices) })
   }
 
@@ -129,7 +130,7 @@ export class Editor<Stored extends Loaded | null, Of extends InputsFor<ValueIn<S
     const values = parseInputs(inputs, typed)
     if (values instanceof Invalid || hasErrors(fileErrors)) {
       const errors = { ...(values instanceof Invalid ? values.errors : {}), ...fileErrors }
-      return { ...(await this.render(edit, { typed, errors, message: alert(correctFields) })), status }
+      return { ...(await this.render(edit, { typed, errors, message: alert(t(correctFields)) })), status }
     }
     const submit = { ...edit, typed, revision: parseFormRevision(typed) }
     const outcome = await attempt(
@@ -160,23 +161,25 @@ export class Editor<Stored extends Loaded | null, Of extends InputsFor<ValueIn<S
         if (this.#form.list === undefined) throw error
         return this.#form.list(visit, message)
       }
-      const conflict = alert(`${this.#describeConflict(edit)} Review their changes first.`)
+      const conflict = alert(`${this.#describeConflict(edit)} ${t('Review their changes first.')}`)
       return await this.render(edit, { message: error.code === 'precondition-failed' ? conflict : message })
     })
   }
 
   /** Renders the form with the stored values, or else with what was `typed`. */
   async render(edit: Edit<Stored>, { message, errors = {}, ...shown }: Shown): Promise<View> {
-    const { noun, layout } = this.#form
+    const { layout } = this.#form
+    const noun = t(this.#form.noun)
     const { path, addPath, listPath } = this.#form.route
     const inputs = this.#form.inputs(createInputs(edit.shop), edit)
     const { value, revision = '' } = this.#getCurrent(edit)
     const typed = shown.typed ?? { ...formatInputs(inputs, value), revision: String(revision) }
-    const fields = renderInputs(inputs, { typed, errors, optional: '(optional)' })
+    const fields = renderInputs(inputs, { typed, errors, optional: t('(optional)') })
     const content = await layout(fields, { ...edit, isRejected: shown.typed !== undefined })
     const isNew = edit.stored === null
+    const recordTitle = isNew ? t('Add {noun}', { noun }) : t('Edit {noun}', { noun })
     const frame = {
-      title: addPath === undefined ? capitalize(noun) : `${isNew ? 'Add' : 'Edit'} ${noun}`,
+      title: addPath === undefined ? capitalize(noun) : recordTitle,
       action: fillPath(isNew ? (addPath ?? path) : path, edit),
       listHref: listPath && fillPath(listPath, edit),
       isMultipart: listUploads(inputs).length > 0,
@@ -191,9 +194,11 @@ export class Editor<Stored extends Loaded | null, Of extends InputsFor<ValueIn<S
     const { path, listPath = path } = this.#form.route
     const isGone = this.#isGone(edit)
     const href = fillPath(edit.stored === null ? listPath : path, edit)
-    const message = html`Not saved. ${this.#describeConflict(edit)}
-      <a href="${href}" target="_blank">View their changes</a>, or save again to
-      ${isGone ? 'add yours as a new one' : 'overwrite them'}.`
+    const a = (content: Html): Html => html`<a href="${href}" target="_blank">${content}</a>`
+    const advice = isGone
+      ? tHtml('<a>View their changes</a>, or save again to add yours as a new one.', { a })
+      : tHtml('<a>View their changes</a>, or save again to overwrite them.', { a })
+    const message = html`${t('Not saved.')} ${this.#describeConflict(edit)} ${advice}`
     // The path has the name of a deleted record, which the form for a new one needs.
     const typed = {
       ...edit.context.req.param(),
@@ -204,8 +209,15 @@ export class Editor<Stored extends Loaded | null, Of extends InputsFor<ValueIn<S
   }
 
   #describeConflict(edit: Edit<Stored>): string {
-    const { route, noun } = this.#form
-    return describeConflict(`${route.addPath === undefined ? 'the' : 'this'} ${noun}`, this.#isGone(edit))
+    const noun = t(this.#form.noun)
+    const isSetting = this.#form.route.addPath === undefined
+    if (this.#isGone(edit))
+      return isSetting
+        ? t('Someone else changed or deleted the {noun} while you were editing.', { noun })
+        : t('Someone else changed or deleted this {noun} while you were editing.', { noun })
+    return isSetting
+      ? t('Someone else changed the {noun} while you were editing.', { noun })
+      : t('Someone else changed this {noun} while you were editing.', { noun })
   }
 
   #isAdding({ context }: AdminVisit): boolean {

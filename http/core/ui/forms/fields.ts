@@ -2,6 +2,7 @@
 
 import { html, raw } from 'hono/html'
 import { formatEmail } from '../email.ts'
+import { msg, t } from '../i18n/admin.ts'
 import type { Html } from '../layouts/layout.ts'
 
 /** What a template can render: markup, text, or a list of them. */
@@ -57,7 +58,22 @@ export type Field = {
 
 /** The hint of a field with `isRich`. */
 export const richTextHint =
-  'Use HTML or Markdown: a blank line starts a paragraph, - or 1. starts a list item, and **text** is bold.'
+  msg('Use HTML or Markdown: a blank line starts a paragraph, - or 1. starts a list item, and **text** is bold.')
+
+/** Returns the labels of the rich-text editor in admin.js, as JSON. */
+function formatEditorLabels(): string {
+  return JSON.stringify({
+    toolbar: t('Formatting'),
+    bold: t('Bold'),
+    italic: t('Italic'),
+    heading: t('Heading'),
+    paragraph: t('Paragraph'),
+    bullets: t('Bulleted list'),
+    numbers: t('Numbered list: 1., 2., 3.'),
+    clear: t('Clear formatting'),
+    source: t('Edit as HTML'),
+  })
+}
 
 function attribute(name: string, value: string | number | undefined): Html | '' {
   return value === undefined || value === '' ? '' : html` ${name}="${value}"`
@@ -112,6 +128,7 @@ export function field({ typed, errors = {}, optional }: FormState, spec: Field):
     // The editor would hide the textarea, and its error with it.
     attribute('class', spec.isRich === true && error === undefined ? 'rich' : ''),
     attribute('aria-describedby', `${error ? errorId : ''} ${hint ? `${id}-hint` : ''}`.trim()),
+    attribute('data-labels', spec.isRich === true ? formatEditorLabels() : ''),
   ]
   const attributes = html`id="${id}" name="${name}" autocomplete="${autocomplete}"${more} ${spec.attributes}`
   const parts = [

@@ -5,6 +5,7 @@ import type { AppContext } from '../../context.ts'
 import type { AdminVisit } from '../../routes/admin-page.ts'
 import { breadcrumb, tabs } from '../admin-components.ts'
 import { notice, hidden } from '../components.ts'
+import { t } from '../i18n/admin.ts'
 import type { View, Html } from '../layouts/layout.ts'
 import type { Content, FormValues } from './fields.ts'
 
@@ -48,11 +49,12 @@ export function settingsView(title: string, body: Html): View {
   return { title, body: html`<div class="settings">${body}</div>` }
 }
 
-/** Renders the confirmation after a redirect with `?done=saved` (or `?saved`), `?done=deleted`, or a key of `others`. */
+/** Renders the confirmation after a redirect with `?done=saved` (or `?saved`), `?done=deleted`, or a key of `others`. It translates the texts. */
 export function doneNotice({ context }: AdminVisit, what: string, others: FormValues = {}): Html | '' {
   const { saved, done = saved === undefined ? '' : 'saved' } = context.req.query()
-  const notices: FormValues = { saved: `${what} saved.`, deleted: `${what} deleted.`, ...others }
-  return Object.hasOwn(notices, done) ? notice(notices[done]!) : ''
+  if (Object.hasOwn(others, done)) return notice(t(others[done]!))
+  if (done === 'saved') return notice(t('{what} saved.', { what: t(what) }))
+  return done === 'deleted' ? notice(t('{what} deleted.', { what: t(what) })) : ''
 }
 
 /** Renders a form that ends in one button. */
@@ -83,7 +85,7 @@ export function formPageView(shop: AppContext, frame: Frame, page: FormPage): Vi
   const { noun, action, listHref, isNew, message } = frame
   const { title = frame.title, formClass = 'settings-form', deleteWarning, scripts = [], styles = [] } = page
   const revision = hidden({ revision: frame.revision })
-  const { buttons = html`<button>Save</button> ${listHref && html`<a href="${listHref}">Cancel</a>`}` } = page
+  const { buttons = html`<button>${t('Save')}</button> ${listHref && html`<a href="${listHref}">${t('Cancel')}</a>`}` } = page
   const encoding = frame.isMultipart ? html`enctype="multipart/form-data"` : ''
   const form = html`<form class="${formClass}" method="post" action="${page.action ?? action}" ${encoding}>
     ${revision} ${page.fields} ${buttons && html`<div class="toolbar">${buttons}</div>`}
@@ -91,14 +93,14 @@ export function formPageView(shop: AppContext, frame: Frame, page: FormPage): Vi
   if (page.body !== undefined) return { title, body: page.body(form, message), scripts, styles }
   const remove =
     deleteWarning &&
-    confirmButton(`${action}/delete`, ['Delete', `Yes, delete ${noun}`], deleteWarning, revision)
+    confirmButton(`${action}/delete`, [t('Delete'), t('Yes, delete {noun}', { noun })], t(deleteWarning), revision)
   const heading = html`<header class="page-head">
     <h1>${title} ${page.badge}</h1>
     ${isNew ? '' : remove}
   </header>`
   const head =
     page.head ??
-    (listHref ? [breadcrumb(listHref, page.listLabel ?? 'Back'), heading] : settingsHead(shop, action))
+    (listHref ? [breadcrumb(listHref, page.listLabel ?? t('Back')), heading] : settingsHead(shop, action))
   const body = html`${head} ${message} ${page.intro} ${form}`
   return { ...(page.isWide === true ? { title, body } : settingsView(title, body)), scripts, styles }
 }
@@ -107,8 +109,8 @@ export function formPageView(shop: AppContext, frame: Frame, page: FormPage): Vi
 export function settingsHead({ menu }: AppContext, current: string): Html {
   const links = menu
     .filter(({ section }) => section === 'settings')
-    .map(({ href, label }) => ({ href, text: label, isCurrent: href === current }))
+    .map(({ href, label }) => ({ href, text: t(label), isCurrent: href === current }))
   const title = links.find(({ isCurrent }) => isCurrent)?.text
-  return html`<h1>Settings<span class="visually-hidden">: ${title}</span></h1>
-    <div class="settings-tabs">${tabs('Settings', links)}</div>`
+  return html`<h1>${t('Settings')}<span class="visually-hidden">: ${title}</span></h1>
+    <div class="settings-tabs">${tabs(t('Settings'), links)}</div>`
 }

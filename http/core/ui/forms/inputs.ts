@@ -6,6 +6,7 @@ import { priceAmountMax, percentSchema, normalizePercent } from '../../../../nod
 import type { AppContext } from '../../context.ts'
 import { emailField } from '../../routes/request-schemas.ts'
 import { hidden } from '../components.ts'
+import { getAdminLanguage, t } from '../i18n/admin.ts'
 import { parsePrice, formatPrice } from '../i18n/price.ts'
 import { markdownToHtml, tooComplex } from '../markdown.ts'
 import {
@@ -34,7 +35,7 @@ import { readPercent, type AmountFormat, formatDecimal, readDecimal, getAmountFo
 export type InputOptions = Partial<Omit<Field, 'label' | 'isOptional'>> & {
   /** The error for an empty input. */
   readonly missing?: string
-  /** Replaces the English errors for any other text that can't be parsed. */
+  /** Replaces the default errors for any other text that can't be parsed. */
   readonly invalid?: string
   /** Keeps the white space around the text. */
   readonly isVerbatim?: boolean
@@ -50,7 +51,7 @@ function control<Value>(
   parse: (text: string) => Value | Invalid,
   format: (value: Value) => string = String,
 ): Input<Value> {
-  const { missing = 'Fill in this field.', invalid, lengthMax = Infinity, isVerbatim = false } = options
+  const { missing = t('Fill in this field.'), invalid, lengthMax = Infinity, isVerbatim = false } = options
   return new Input<Value>({
     ...options,
     format: (value, name) => ({ [name]: value === null ? '' : format(value) }),
@@ -59,7 +60,7 @@ function control<Value>(
       // Only a password may consist of white space.
       if ((options.type === 'password' ? text : text.trim()) === '') return new Invalid(missing)
       const value =
-        text.length > lengthMax ? new Invalid(`Enter at most ${lengthMax} characters.`) : parse(text)
+        text.length > lengthMax ? new Invalid(t('Enter at most {max} characters.', { max: lengthMax })) : parse(text)
       return value instanceof Invalid && invalid !== undefined ? new Invalid(invalid) : value
     },
     render: (form, name) => field(form, { ...options, name, label, isOptional: form.isOptional ?? false }),
@@ -70,17 +71,18 @@ function control<Value>(
 type Range = { readonly digits: number; readonly min: number; readonly max: number }
 
 function parseNumber(decimal: string, { digits, min, max }: Range): number | Invalid {
-  if (/^[-−]/.test(decimal)) return new Invalid('Must not be negative.')
-  if (!/^\d+(?:\.\d*)?$/.test(decimal)) return new Invalid('Enter a number, without a unit or symbol.')
-  if (Number(decimal) > max / 10 ** digits) return new Invalid(`Must be at most ${max / 10 ** digits}.`)
+  const formatLimit = (limit: number): string => formatDecimal(String(limit / 10 ** digits), getAdminLanguage())
+  if (/^[-−]/.test(decimal)) return new Invalid(t('Must not be negative.'))
+  if (!/^\d+(?:\.\d*)?$/.test(decimal)) return new Invalid(t('Enter a number, without a unit or symbol.'))
+  if (Number(decimal) > max / 10 ** digits) return new Invalid(t('Must be at most {max}.', { max: formatLimit(max) }))
   const value = parsePrice(decimal, digits)
   if (typeof value !== 'number')
-    return new Invalid(digits === 0 ? 'Enter a whole number.' : `Enter at most ${digits} decimal places.`)
-  return value < min ? new Invalid(`Must be at least ${min / 10 ** digits}.`) : value
+    return new Invalid(digits === 0 ? t('Enter a whole number.') : t('Enter at most {digits} decimal places.', { digits }))
+  return value < min ? new Invalid(t('Must be at least {min}.', { min: formatLimit(min) })) : value
 }
 
 /** A number is a text input, because a number input follows the browser's locale. */
-const numeric = { lengthMax: 20, inputMode: 'decimal', missing: 'Enter a number.' } as const
+const numeric = { lengthMax: 20, inputMode: 'decimal' } as const
 
 /** Creates inputs that write numbers in the shop's locale, and money in its currency. */
 export class InputTypes {
@@ -97,22 +99,22 @@ export class InputTypes {
 
   /** HTML, which may be typed as Markdown, and may be empty. The `stored` text stays as it is unless it is edited. */
   richText(label: string, stored: string | undefined, options: InputOptions = {}): Input<string> {
-    const parse = (text: string) => markdownToHtml(text, stored) ?? new Invalid(tooComplex)
-    const textarea = { rows: 5, hint: richTextHint, isRich: true, isVerbatim: true }
+    const parse = (text: string) => markdownToHtml(text, stored) ?? new Invalid(t(tooComplex))
+    const textarea = { rows: 5, hint: t(richTextHint), isRich: true, isVerbatim: true }
     return control(label, { ...textarea, ...options }, parse).default('')
   }
 
   /** An e-mail address, in the form in which it is stored. */
   email(label: string, options: InputOptions = {}): Input<string> {
     const parse = (text: string) =>
-      emailField.safeParse(text).data ?? new Invalid('Enter a valid email address.')
+      emailField.safeParse(text).data ?? new Invalid(t('Enter a valid email address.'))
     return control(label, { type: 'email', lengthMax: 254, ...options }, parse)
   }
 
   /** A day, such as `2027-01-31`. */
   day(label: string, options: InputOptions = {}): Input<string> {
     const parse = (text: string) =>
-      daySchema.safeParse(text).data ?? new Invalid('Enter a date, such as 2027-01-31.')
+      daySchema.safeParse(text).data ?? new Invalid(t('Enter a date, such as 2027-01-31.'))
     return control(label, { type: 'date', ...options }, parse)
   }
 
@@ -135,7 +137,7 @@ export class InputTypes {
 
   /** A percentage as decimal text, such as `8.875`. */
   percent(label: string, options: InputOptions = {}): Input<string> {
-    const missing = 'Enter a percentage from 0 to 100, with at most four decimal places.'
+    const missing = t('Enter a percentage from 0 to 100, with at most four decimal places.')
     return control<string>(
       `${label} (%)`,
       { ...numeric, missing, ...options },
@@ -150,7 +152,7 @@ export class InputTypes {
     choices: readonly Choice<Value, Content>[],
     options: InputOptions = {},
   ) {
-    const { missing = 'Choose an option.' } = options
+    const { missing = t('Choose an option.') } = options
     const parse = (text: string) => choices.find(([value]) => value === text)?.[0] ?? new Invalid(missing)
     return control<Value>(label, { ...options, missing, choices }, parse)
   }
@@ -212,7 +214,7 @@ export class InputTypes {
   #number(label: string, range: Range, options: InputOptions, toDecimal: (value: number) => string) {
     const { locale } = this.#format
     const parse = (text: string) => parseNumber(readDecimal(text, locale), range)
-    return control<number>(label, { ...numeric, ...options }, parse, (value) =>
+    return control<number>(label, { ...numeric, missing: t('Enter a number.'), ...options }, parse, (value) =>
       formatDecimal(toDecimal(value), locale),
     )
   }

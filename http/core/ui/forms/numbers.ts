@@ -2,6 +2,7 @@
 
 import type { Currency } from '../../../../node/util/currencies.ts'
 import type { AppContext } from '../../context.ts'
+import { t } from '../i18n/admin.ts'
 import { formatPrice, getSeparators, parsePrice } from '../i18n/price.ts'
 import { toPlainText } from './typed-text.ts'
 
@@ -59,13 +60,13 @@ export function readAmount(typed: string, locale: string, digits: number): numbe
   const text = clean(typed.replace(/^\s*\p{Sc}|\p{Sc}\s*$/u, ''))
   const mark = twoReadings.exec(text)?.[1]
   const { decimal, group } = getSeparators(locale)
-  if (mark !== undefined && mark !== (digits < 3 ? group : decimal)) return `"${text}" is ambiguous`
+  if (mark !== undefined && mark !== (digits < 3 ? group : decimal)) return t('"{text}" is ambiguous', { text })
   const number = readDecimal(text, locale)
   if (!/^\d{1,12}(?:\.\d{1,12})?$/.test(number))
-    return `"${typed.trim().slice(0, 40).toWellFormed()}" is not a price`
+    return t('"{text}" is not a price', { text: typed.trim().slice(0, 40).toWellFormed() })
   const amount = parsePrice(number, digits)
   if (typeof amount === 'number') return amount
-  return digits === 0 ? 'a price has no decimals' : `a price has at most ${digits} decimals`
+  return digits === 0 ? t('a price has no decimals') : t('a price has at most {digits} decimals', { digits })
 }
 
 /** Formats minor units for the value of an input. */

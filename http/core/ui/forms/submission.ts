@@ -9,6 +9,7 @@ import { readForm, readMultipart } from '../../routes/page.ts'
 import { problemKinds } from '../../routes/problems.ts'
 import { describeError, toSentence } from '../admin-components.ts'
 import { alert } from '../components.ts'
+import { msg, t } from '../i18n/admin.ts'
 import type { Html, View } from '../layouts/layout.ts'
 import { type Errors, hasErrors } from './fields.ts'
 import { type Inputs, listInputs, findControl } from './input.ts'
@@ -56,7 +57,7 @@ export async function readInputs(context: Context, inputs: Inputs) {
 }
 
 /** The message above a form whose errors are all at its fields. */
-export const correctFields = 'Not saved. Correct the marked fields.'
+export const correctFields = msg('Not saved. Correct the marked fields.')
 
 /** Assigns the field errors of a failed save to their controls. The message has the first that belongs to none. */
 export function assignErrors(inputs: Inputs, error: SoukError): { errors: Errors; message: Html | '' } {
@@ -64,15 +65,15 @@ export function assignErrors(inputs: Inputs, error: SoukError): { errors: Errors
   let reason: string | undefined
   for (const { path, message } of (error.data['errors'] ?? []) as FieldError[]) {
     const name = findControl(inputs, path)
-    if (name === undefined) reason ??= `Not saved. ${toSentence(message)}`
+    if (name === undefined) reason ??= `${t('Not saved.')} ${toSentence(message)}`
     else errors[name] ??= toSentence(message)
   }
-  return { errors, message: alert(reason ?? (hasErrors(errors) ? correctFields : describeError(error))) }
+  return { errors, message: alert(reason ?? (hasErrors(errors) ? t(correctFields) : describeError(error))) }
 }
 
-/** Tells staff that their form is older than its `subject`, such as "this product". */
-export function describeConflict(subject: string, isGone = false): string {
-  return `Someone else changed ${isGone ? 'or deleted ' : ''}${subject} while you were editing.`
+/** Tells staff that their form is older than its `subject`, such as "this product". In German, that is an accusative. */
+export function describeConflict(subject: string): string {
+  return t('Someone else changed {subject} while you were editing.', { subject })
 }
 
 /**

@@ -2,6 +2,7 @@ import { html, raw } from 'hono/html'
 import { hasPermission, type Staff, type Permission } from '../../auth/roles.ts'
 import type { AppContext } from '../../context.ts'
 import { coreAssets } from '../assets/sources.ts'
+import { getAdminLanguage, t, tHtml } from '../i18n/admin.ts'
 import type { Layout, Html } from './layout.ts'
 import { type MenuItem, type Menu, belongsTo } from './parts.ts'
 import { noIndex } from './seo.ts'
@@ -25,8 +26,8 @@ function menuLinks(shop: AppContext, staff: Staff | null, path: string): Html {
     return html`<a href="${items[0]?.href}" ${isCurrent ? raw('aria-current="page"') : ''}>${label}</a> `
   }
   const links = (section: MenuItem['section']): Html[] =>
-    listItems(shop, section, staff).map((item) => link(item.label, [item]))
-  return html`${links('shop')}${link('Settings', listItems(shop, 'settings', staff))}
+    listItems(shop, section, staff).map((item) => link(t(item.label), [item]))
+  return html`${links('shop')}${link(t('Settings'), listItems(shop, 'settings', staff))}
     <span class="rest"></span> ${links('system')}`
 }
 
@@ -50,36 +51,38 @@ export function adminLayout(
   // If the role cannot write on this page, the header gets the class `read-only`, and CSS hides the write buttons.
   const isReader =
     staff !== null && !hasPermission(staff, permission.replace(':read', ':write') as Permission)
-  const header = html`<header class="admin-bar row ${isReader ? 'read-only' : ''}">
-    <a class="brand" href="/admin"><img src="/assets/souk.svg" alt="" width="28" height="28" />Admin</a>
+  const header = html`<header class="admin-bar row ${isReader ? 'read-only' : ''}" data-selection="${t('{count} selected')}">
+    <a class="brand" href="/admin"><img src="/assets/souk.svg" alt="" width="28" height="28" />${t('Admin')}</a>
     <form role="search" action="/admin/search" method="get">
       <input
         type="search"
         name="q"
         value="${q}"
         maxlength="200"
-        placeholder="Search"
-        aria-label="Search orders and products"
+        placeholder="${t('verb|Search')}"
+        aria-label="${t('Search orders and products')}"
         aria-keyshortcuts="/"
       />
     </form>
-    <button class="secondary menu-button" popovertarget="admin-menu">Menu</button>
-    ${isReader ? html`<small>You have read-only access to this page.</small>` : ''}
-    <nav id="admin-menu" aria-label="Admin" popover>
-      ${menuLinks(shop, staff, path)} <a href="/">View shop</a>
-      <form method="post" action="/admin/logout"><button class="link">Log out</button></form>
+    <button class="secondary menu-button" popovertarget="admin-menu">${t('Menu')}</button>
+    ${isReader ? html`<small>${t('You have read-only access to this page.')}</small>` : ''}
+    <nav id="admin-menu" aria-label="${t('Admin')}" popover>
+      ${menuLinks(shop, staff, path)} <a href="/">${t('View shop')}</a>
+      <form method="post" action="/admin/logout"><button class="link">${t('Log out')}</button></form>
     </nav>
   </header>`
+  const server = html`<strong id="node">${node.self.node}</strong>`
   const footer = html`<footer class="bottom">
     <div class="container spread">
-      <span>Served by <strong id="node">${node.self.node}</strong></span>
+      <span>${tHtml('Served by {server}', { server })}</span>
     </div>
   </footer>`
   return {
-    name: 'Admin',
+    name: t('Admin'),
     icon: assets.url(coreAssets.icon),
-    language: 'en',
-    skip: 'Skip to content',
+    language: getAdminLanguage(),
+    i18n: shop.branding.admin,
+    skip: t('Skip to content'),
     head: () => noIndex,
     header,
     footer,

@@ -1,5 +1,8 @@
 /** Progressive enhancement for the admin pages: row selection, keyboard shortcuts, Enter in rows, dropped files, and a rich-text editor. */
 
+const describeSelection = (count) =>
+  document.querySelector('.admin-bar').dataset.selection.replace('{count}', count)
+
 for (const list of document.querySelectorAll('form.selectable')) {
   const all = list.querySelector('.pick-all')
   const boxes = [...list.querySelectorAll('tbody input[type=checkbox]')]
@@ -7,7 +10,7 @@ for (const list of document.querySelectorAll('form.selectable')) {
   let last = null
   const updateSelection = () => {
     const selected = boxes.filter(({ checked }) => checked).length
-    if (count !== null) count.textContent = selected === 0 ? '' : `${selected} selected`
+    if (count !== null) count.textContent = selected === 0 ? '' : describeSelection(selected)
     if (all === null) return
     all.checked = selected > 0 && selected === boxes.length
     all.indeterminate = selected > 0 && selected < boxes.length
@@ -110,14 +113,15 @@ function sanitize(html) {
   return { html: body.innerHTML, isLossless }
 }
 
+/** Each tool's symbol, the key of its title in the textarea's `data-labels`, and its command. */
 const tools = [
-  ['B', 'Bold', 'bold'],
-  ['I', 'Italic', 'italic'],
-  ['H', 'Heading', 'formatBlock', 'h3'],
-  ['¶', 'Paragraph', 'formatBlock', 'p'],
-  ['•', 'Bulleted list', 'insertUnorderedList'],
-  ['1.', 'Numbered list: 1., 2., 3.', 'insertOrderedList'],
-  ['⌫', 'Clear formatting', 'removeFormat'],
+  ['B', 'bold', 'bold'],
+  ['I', 'italic', 'italic'],
+  ['H', 'heading', 'formatBlock', 'h3'],
+  ['¶', 'paragraph', 'formatBlock', 'p'],
+  ['•', 'bullets', 'insertUnorderedList'],
+  ['1.', 'numbers', 'insertOrderedList'],
+  ['⌫', 'clear', 'removeFormat'],
 ]
 
 const createElement = (tag, properties) => Object.assign(document.createElement(tag), properties)
@@ -136,6 +140,7 @@ function toolButton(text, title, run) {
  */
 function attachEditor(area) {
   const { html, isLossless } = sanitize(area.value)
+  const labels = JSON.parse(area.dataset.labels)
   const field = area.closest('.field')
   const name = createElement('div', { id: 'description-name', textContent: area.labels[0].textContent })
   const editor = createElement('div', { className: 'editor', role: 'textbox', ariaMultiLine: 'true' })
@@ -158,7 +163,7 @@ function attachEditor(area) {
     event.preventDefault()
     document.execCommand('insertHTML', false, sanitize(pasted).html)
   })
-  const bar = createElement('div', { className: 'tools chips', role: 'toolbar', ariaLabel: 'Formatting' })
+  const bar = createElement('div', { className: 'tools chips', role: 'toolbar', ariaLabel: labels.toolbar })
   const show = (isRich) => {
     field.hidden = isRich
     name.hidden = !isRich
@@ -166,9 +171,9 @@ function attachEditor(area) {
     for (const button of bar.querySelectorAll('button:not(.html)')) button.disabled = !isRich
     source.setAttribute('aria-pressed', String(!isRich))
   }
-  for (const [text, title, command, value] of tools)
-    bar.append(toolButton(text, title, () => document.execCommand(command, false, value)))
-  const source = toolButton('HTML', 'Edit as HTML', () => {
+  for (const [text, key, command, value] of tools)
+    bar.append(toolButton(text, labels[key], () => document.execCommand(command, false, value)))
+  const source = toolButton('HTML', labels.source, () => {
     if (!field.hidden) editor.innerHTML = sanitize(area.value).html
     show(!field.hidden)
   })

@@ -2,6 +2,7 @@ import { html } from 'hono/html'
 import type { AppContext, SharedContext } from '../../context.ts'
 import type { HeaderList } from '../../routes/responses.ts'
 import { type AssetSource, coreAssets } from '../assets/sources.ts'
+import type { I18n } from '../i18n/messages.ts'
 
 /** An escaped HTML fragment. */
 export type Html = ReturnType<typeof html>
@@ -73,6 +74,8 @@ export type Layout = {
   readonly name: string
   readonly icon: string
   readonly language: string
+  /** The messages in `language`. The default is the storefront's. */
+  readonly i18n?: I18n
   /** The text of the skip link for keyboard users. */
   readonly skip: string
   /** The tags for search engines. */
@@ -85,7 +88,7 @@ export type Layout = {
 
 /** Renders a view inside a layout. */
 export function pageHtml(shop: SharedContext, view: View, layout: Layout): Html {
-  const { i18n } = shop
+  const i18n = layout.i18n ?? shop.i18n
   // shop.js shows these texts when a request fails.
   const [lost, again] = [i18n.t('frame.lost'), i18n.t('frame.again')]
   return html`<!doctype html>

@@ -10,6 +10,7 @@ export type MenuItem = {
   /** Lower positions come first. Without one, the item is the last of its section. */
   readonly position?: number
   readonly href: string
+  /** Marked with `msg`. */
   readonly label: string
   /** The beginnings of other paths that belong to the item. */
   readonly otherPaths?: readonly string[]

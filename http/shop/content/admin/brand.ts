@@ -9,6 +9,7 @@ import { editPages } from '../../../core/ui/forms/editor.ts'
 import { disclosure, field, checkbox, type Content } from '../../../core/ui/forms/fields.ts'
 import { Input } from '../../../core/ui/forms/input.ts'
 import { InputTypes, type InputOptions } from '../../../core/ui/forms/inputs.ts'
+import { msg, t } from '../../../core/ui/i18n/admin.ts'
 import { getBuiltInMessages, type MessageKey } from '../../../core/ui/i18n/messages.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
 import {
@@ -29,31 +30,31 @@ const languages = ['en', 'en-GB', 'de', 'de-AT', 'de-CH', 'fr', 'it', 'es', 'nl'
 type TextGroup = MessageKey extends `${infer Prefix}.${string}` ? Prefix : never
 /** The form heading for each group of editable storefront texts. A group is the prefix of its texts' keys. */
 const textGroupTitles: { readonly [group in TextGroup]: string } = {
-  frame: 'Header and footer',
-  problem: 'Error pages',
-  cart: 'Cart',
-  totals: 'Totals',
-  checkout: 'Checkout',
-  shipping: 'Shipping methods',
-  discount: 'Discount codes',
-  address: 'Addresses',
-  billing: 'Company and billing address',
-  order: 'Order page',
-  pay: 'Payment',
-  orders: 'Order list',
-  find: 'Order lookup',
-  withdraw: 'Withdrawal function',
-  legal: 'Titles of new legal pages',
-  entry: 'Login and registration',
-  forgot: 'Password reset',
-  account: 'Account',
-  catalog: 'Products and search',
-  suggestions: 'Search suggestions',
-  product: 'Product page',
-  backorder: 'Backorders',
-  mail: 'Emails',
-  sheet: 'Packing slips and invoices',
-  shipment: 'Shipping',
+  frame: msg('Header and footer'),
+  problem: msg('Error pages'),
+  cart: msg('Cart'),
+  totals: msg('Totals'),
+  checkout: msg('Checkout'),
+  shipping: msg('Shipping methods'),
+  discount: msg('Discount codes'),
+  address: msg('Addresses'),
+  billing: msg('Company and billing address'),
+  order: msg('Order page'),
+  pay: msg('Payment'),
+  orders: msg('Order list'),
+  find: msg('Order lookup'),
+  withdraw: msg('Withdrawal function'),
+  legal: msg('Titles of new legal pages'),
+  entry: msg('Login and registration'),
+  forgot: msg('Password reset'),
+  account: msg('Account'),
+  catalog: msg('Products and search'),
+  suggestions: msg('Search suggestions'),
+  product: msg('Product page'),
+  backorder: msg('Backorders'),
+  mail: msg('Emails'),
+  sheet: msg('Packing slips and invoices'),
+  shipment: msg('Shipping'),
 }
 
 /** Returns the brand without the merchant's overrides: the theme on top of the defaults. */
@@ -78,18 +79,30 @@ function textsInput(input: InputTypes, visit: AdminVisit) {
     return Object.entries(textGroupTitles).map(([group, title]) => {
       const keys = editable.filter((key) => key.startsWith(`${group}.`))
       const isChanged = keys.some((key) => typed[`texts.${key}`])
-      return keys.length === 0 ? '' : disclosure(title, html`${keys.map((key) => fields[key])}`, isChanged)
+      return keys.length === 0 ? '' : disclosure(t(title), html`${keys.map((key) => fields[key])}`, isChanged)
     })
   })
 }
 
+const logoTexts = {
+  logo: {
+    label: msg('Logo'),
+    hint: msg('SVG, PNG, WebP or JPEG up to {size} kB. Shown instead of the shop name.'),
+    preview: msg('Your logo in light mode'),
+    remove: msg('Remove logo'),
+  },
+  darkLogo: {
+    label: msg('Logo for dark mode'),
+    hint: msg('Optional. Without it, your logo keeps its light background.'),
+    preview: msg('Your logo in dark mode'),
+    remove: msg('Remove logo for dark mode'),
+  },
+}
+
 /** Returns a logo's input, with how the header looks in that mode. Only a logo that was uploaded here can be removed. */
-function logoInput(
-  { node, branding, assets }: AppContext,
-  name: 'logo' | 'darkLogo',
-  label: string,
-  hint: string,
-) {
+function logoInput({ node, branding, assets }: AppContext, name: 'logo' | 'darkLogo') {
+  const texts = logoTexts[name]
+  const [label, hint] = [t(texts.label), t(texts.hint, { size: logoSizeBytesMax / 1024 })]
   const stored = node.settings.read(brandSetting).value[name]
   const [mode, removal] = name === 'logo' ? ['light', 'noLogo'] : ['dark', 'noDarkLogo']
   const url = (mode === 'dark' ? assets.darkLogoUrl() : null) ?? assets.logoUrl()
@@ -98,9 +111,9 @@ function logoInput(
     format: () => ({}),
     upload: async (file) => {
       if (file.size > logoSizeBytesMax)
-        throw new SoukError('too-large', `the file is larger than ${logoSizeBytesMax / 1024} kB`)
+        throw new SoukError('too-large', t('the file is larger than {size} kB', { size: logoSizeBytesMax / 1024 }))
       if (!Object.hasOwn(logoExtensions, file.type))
-        throw invalidRequest('choose an SVG, PNG, WebP or JPEG file')
+        throw invalidRequest(t('choose an SVG, PNG, WebP or JPEG file'))
       return {
         [`${name}Type`]: file.type,
         [`${name}Data`]: Buffer.from(await file.bytes()).toString('base64'),
@@ -114,8 +127,8 @@ function logoInput(
     render: (form) =>
       html`<div>
         ${field(form, { name, label, hint, type: 'file', isOptional: true, marker: '', attributes })}
-        ${branding.brand.logo && html`<p class="logo-preview ${mode}"><img src="${url}" alt="Your logo in ${mode} mode" /></p>`}
-        ${stored && checkbox(form, removal, `Remove ${label.toLowerCase()}`)}
+        ${branding.brand.logo && html`<p class="logo-preview ${mode}"><img src="${url}" alt="${t(texts.preview)}" /></p>`}
+        ${stored && checkbox(form, removal, t(texts.remove))}
       </div>`,
   })
 }
@@ -130,12 +143,10 @@ function parseLinks(text: string) {
 }
 
 const hints = {
-  description: 'One or two sentences, shown in search engine results.',
-  locale: 'Also sets the format of prices and dates, for example en-US or de-AT.',
-  logo: `SVG, PNG, WebP or JPEG up to ${logoSizeBytesMax / 1024} kB. Shown instead of the shop name.`,
-  darkLogo: 'Optional. Without it, your logo keeps its light background.',
-  footer: 'Your business name and address. Also shown on packing slips.',
-  links: 'One per line, label first: Contact us mailto:shop@example.org. Pages are linked automatically.',
+  description: msg('One or two sentences, shown in search engine results.'),
+  locale: msg('Also sets the format of prices and dates, for example en-US or de-AT.'),
+  footer: msg('Your business name and address. Also shown on packing slips.'),
+  links: msg('One per line, label first: Contact us mailto:shop@example.org. Pages are linked automatically.'),
 }
 
 function brandInputs(input: InputTypes, visit: AdminVisit) {
@@ -145,26 +156,26 @@ function brandInputs(input: InputTypes, visit: AdminVisit) {
   const restrict = <Value>(one: Input<Value>) =>
     isLimited(visit) ? new Input<Value>({ ...one.definition, render: () => '' }) : one
   const footer = input.group({
-    text: text('Text', { name: 'footer', rows: 3, hint: hints.footer }),
-    links: text('Links', { rows: 3, hint: hints.links }).convert(parseLinks, (links) =>
+    text: text(t('Text'), { name: 'footer', rows: 3, hint: t(hints.footer) }),
+    links: text(t('Links'), { rows: 3, hint: t(hints.links) }).convert(parseLinks, (links) =>
       links.map(({ label, href }) => `${label} ${href}`).join('\n'),
     ),
   })
   return {
-    name: restrict(text('Name', { lengthMax: 60, attributes: html`required` })),
-    description: text('Description', { lengthMax: 300, hint: hints.description }),
+    name: restrict(text(t('Name'), { lengthMax: 60, attributes: html`required` })),
+    description: text(t('Description'), { lengthMax: 300, hint: t(hints.description) }),
     locale: restrict(
-      text('Language', {
+      text(t('Language'), {
         lengthMax: 35,
         attributes: html`required`,
         suggestions: languages,
-        hint: hints.locale,
+        hint: t(hints.locale),
       }),
     ),
-    logo: restrict(logoInput(visit.shop, 'logo', 'Logo', hints.logo)),
-    darkLogo: restrict(logoInput(visit.shop, 'darkLogo', 'Logo for dark mode', hints.darkLogo)),
-    accent: text('Buttons and links', { type: 'color' }),
-    paper: text('Background', { type: 'color' }),
+    logo: restrict(logoInput(visit.shop, 'logo')),
+    darkLogo: restrict(logoInput(visit.shop, 'darkLogo')),
+    accent: text(t('Buttons and links'), { type: 'color' }),
+    paper: text(t('Background'), { type: 'color' }),
     footer: isLimited(visit) ? restrict(footer.default(undefined)) : footer,
     texts: textsInput(input, visit),
   }
@@ -196,7 +207,7 @@ export const brandPages = editPages({
     write: 'catalog:write',
     limits: { uploadSizeBytesMax: brandFormSizeBytesMax },
   },
-  noun: 'settings',
+  noun: msg('settings'),
   load: ({ shop }) => {
     const { value: own, revision } = shop.node.settings.read(brandSetting)
     const value: object = { ...resolveBrand(inheritedBrand(shop), own), texts: own.texts }
@@ -215,11 +226,11 @@ export const brandPages = editPages({
   layout: ({ name, description, locale, logo, darkLogo, accent, paper, footer, texts }, visit) => ({
     isWide: true,
     formClass: 'brand-form',
-    intro: html`${isLimited(visit) && html`<p>Only an operator can change the name, language, logo, footer and other texts, because orders, emails and invoices show them.</p>`}`,
-    fields: html`${fieldset('General', name, description, locale)}
-    ${fieldset('Logo and colors', html`<div class="grid">${logo} ${darkLogo}</div>`, html`<div class="grid">${accent} ${paper}</div>`, html`<small>Colors are adjusted where needed to keep text readable.</small>`)}
-    ${footer && fieldset('Footer', footer)}
-    ${fieldset('Storefront text', html`<p>Override any text, or leave a field empty to keep the default. Placeholders in {braces} are filled in automatically.</p>`, texts)}`,
-    buttons: html`<button>Save</button> <a href="/">View shop</a>`,
+    intro: html`${isLimited(visit) && html`<p>${t('Only an operator can change the name, language, logo, footer and other texts, because orders, emails and invoices show them.')}</p>`}`,
+    fields: html`${fieldset(t('General'), name, description, locale)}
+    ${fieldset(t('Logo and colors'), html`<div class="grid">${logo} ${darkLogo}</div>`, html`<div class="grid">${accent} ${paper}</div>`, html`<small>${t('Colors are adjusted where needed to keep text readable.')}</small>`)}
+    ${footer && fieldset(t('Footer'), footer)}
+    ${fieldset(t('Storefront text'), html`<p>${t("Override any text, or leave a field empty to keep the default. Placeholders in '{braces}' are filled in automatically.", {})}</p>`, texts)}`,
+    buttons: html`<button>${t('Save')}</button> <a href="/">${t('View shop')}</a>`,
   }),
 })

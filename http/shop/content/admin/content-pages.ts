@@ -17,6 +17,7 @@ import { slugify } from '../../../core/ui/format.ts'
 import { Editor } from '../../../core/ui/forms/editor.ts'
 import type { Content } from '../../../core/ui/forms/fields.ts'
 import { type FormPage, settingsHead } from '../../../core/ui/forms/form-page.ts'
+import { linkTo, msg, t, tHtml } from '../../../core/ui/i18n/admin.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
 import { contentPageHref } from '../storefront.ts'
 
@@ -27,13 +28,13 @@ const donePath = `${listPath}?saved=true`
 const parseLegalKind = (raw: string | undefined) => legalPageKinds.find((kind) => kind === raw)
 
 function editLayout(page: ContentPage): Omit<FormPage, 'fields'> {
-  const head = html`<a href="${listPath}">Pages</a>
-    ${pageHead(page.title, html`<a href="${contentPageHref(page)}">View in shop</a>`)}`
-  const buttons = html`<button>Save</button>
+  const head = html`<a href="${listPath}">${t('Pages')}</a>
+    ${pageHead(page.title, html`<a href="${contentPageHref(page)}">${t('View in shop')}</a>`)}`
+  const buttons = html`<button>${t('Save')}</button>
     <details class="confirm">
-      <summary role="button" class="secondary outline">Delete</summary>
-      <p>Links to this page will stop working.</p>
-      <button class="secondary" name="remove" value="true" formnovalidate>Yes, delete page</button>
+      <summary role="button" class="secondary outline">${t('Delete')}</summary>
+      <p>${t('Links to this page will stop working.')}</p>
+      <button class="secondary" name="remove" value="true" formnovalidate>${t('Yes, delete page')}</button>
     </details>`
   return { title: page.title, isWide: true, head, buttons }
 }
@@ -46,19 +47,18 @@ function listLayout(shop: AppContext): Omit<FormPage, 'fields'> {
   const body = (form: Html, message: Content) =>
     html`${settingsHead(shop, listPath)}
       <p>
-        Add pages such as a shipping and return policy, a legal notice or a privacy policy. Each is linked in
-        the shop’s footer. Under <a href="/admin/legal">Legal</a>, choose which page holds which legal text.
+        ${tHtml('Add pages such as a shipping and return policy, a legal notice or a privacy policy. Each is linked in the shop’s footer. Under <a>Legal</a>, choose which page holds which legal text.', { a: linkTo('/admin/legal') })}
       </p>
-      ${message} ${rows.length === 0 ? '' : table('list', ['Page', 'URL'], rows)}
-      ${rows.length < contentPagesMax ? [html`<h2>New page</h2>`, form] : ''}`
-  return { title: 'Pages', buttons: html`<button>Save</button>`, body }
+      ${message} ${rows.length === 0 ? '' : table('list', [t('Page'), 'URL'], rows)}
+      ${rows.length < contentPagesMax ? [html`<h2>${t('New page')}</h2>`, form] : ''}`
+  return { title: t('Pages'), buttons: html`<button>${t('Save')}</button>`, body }
 }
 
 /** All pages share one revision. With `?legal=`, a new page becomes that legal text. */
 const editor = new Editor({
   route: { path, addPath: listPath, listPath, donePath },
-  noun: 'page',
-  notices: { saved: 'Pages saved.' },
+  noun: msg('page'),
+  notices: { saved: msg('Pages saved.') },
   load: ({ shop: { node }, context }) => {
     const value = node.content.findPage(context.req.param('name'))
     return value && { ...node.settings.read(contentPagesSetting), value }
@@ -70,8 +70,8 @@ const editor = new Editor({
   },
   inputs: (input, { stored }) => ({
     legal: input.hidden().convert(parseLegalKind, String),
-    title: input.text('Title', { lengthMax: titleLengthMax, errorPath: /\.name$/ }),
-    text: input.richText('Text', stored?.value.text, { rows: 12, marker: '' }),
+    title: input.text(t('Title'), { lengthMax: titleLengthMax, errorPath: /\.name$/ }),
+    text: input.richText(t('Text'), stored?.value.text, { rows: 12, marker: '' }),
   }),
   save: async ({ legal, title, text }, { shop, stored, revision }) => {
     const { settings } = shop.node

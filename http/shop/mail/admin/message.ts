@@ -13,6 +13,7 @@ import { formatEmail } from '../../../core/ui/email.ts'
 import { type Content, disclosure } from '../../../core/ui/forms/fields.ts'
 import { buttonForm } from '../../../core/ui/forms/form-page.ts'
 import { attempt } from '../../../core/ui/forms/submission.ts'
+import { t } from '../../../core/ui/i18n/admin.ts'
 import type { View } from '../../../core/ui/layouts/layout.ts'
 import { inlineAttachments, pathMail, requireMail } from '../actions.ts'
 
@@ -36,21 +37,21 @@ async function messageView({ shop, context, staff }: AdminVisit, message: Conten
   const href = mailHref(event.number, audience)
   const { order } = event
   const facts = descriptionList({
-    To: formatEmail(mail.to),
-    ...(mail.documents && { Attached: mail.documents.map(({ filename }) => filename).join(', ') }),
-    Event: html`${event.type}, ${relativeTime(shop, event.at)}`,
-    ...(order && { Order: html`<a href="/admin/orders/${order.id}">${order.number ?? 'View order'}</a>` }),
+    [t('email|To')]: formatEmail(mail.to),
+    ...(mail.documents && { [t('Attached')]: mail.documents.map(({ filename }) => filename).join(', ') }),
+    [t('Event')]: html`${event.type}, ${relativeTime(shop, event.at)}`,
+    ...(order && { [t('Order')]: html`<a href="/admin/orders/${order.id}">${order.number ?? t('View order')}</a>` }),
   })
-  const resend = buttonForm(`${href}/resend`, 'Resend', 'secondary')
+  const resend = buttonForm(`${href}/resend`, t('Resend'), 'secondary')
   const body = html`<div class="settings mail">
-    ${breadcrumb('/admin/mail', 'Email')}
+    ${breadcrumb('/admin/mail', t('Email'))}
     ${pageHead(mail.subject, shop.node.mail.isOn() && hasPermission(staff, 'orders:write') ? resend : '')}
     ${message} ${facts}
-    <iframe src="${href}/html" sandbox="${sandbox}" title="Email preview"></iframe>
-    <p class="intro">The preview uses the shop’s current branding and settings.</p>
-    ${disclosure('Plain text', html`<pre>${mail.text}</pre>`)}
+    <iframe src="${href}/html" sandbox="${sandbox}" title="${t('Email preview')}"></iframe>
+    <p class="intro">${t('The preview uses the shop’s current branding and settings.')}</p>
+    ${disclosure(t('Plain text'), html`<pre>${mail.text}</pre>`)}
   </div>`
-  return { title: 'Email preview', body, styles: [mailStyles] }
+  return { title: t('Email preview'), body, styles: [mailStyles] }
 }
 
 /** The admin pages that show an e-mail and send it again. */

@@ -20,6 +20,7 @@ import { section, disclosure, asPair, type Content } from '../../../core/ui/form
 import { buttonForm, type FormPage } from '../../../core/ui/forms/form-page.ts'
 import { Input } from '../../../core/ui/forms/input.ts'
 import { InputTypes } from '../../../core/ui/forms/inputs.ts'
+import { msg, t, tHtml } from '../../../core/ui/i18n/admin.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
 import { deliveriesHtml, readerStateHtml } from '../../events/deliveries.ts'
 import { eventIdField, mayReadMail } from '../actions.ts'
@@ -30,7 +31,7 @@ const path = '/admin/mail'
 /** How long the page waits for its list of e-mails before it renders without it. */
 const listTimeoutMs = 5_000
 const deliveriesShown = 20
-const audienceNames = { customer: 'To customer', merchant: 'To you' } as const
+const audienceNames = { customer: msg('To customer'), merchant: msg('To you') } as const
 
 type Overview = Awaited<ReturnType<typeof loadOverview>>
 
@@ -46,22 +47,19 @@ async function loadOverview({ shop, context }: AdminVisit) {
 
 function offHtml({ nodes }: MailStatus): Html {
   if (nodes.some(({ hasSmtp }) => hasSmtp))
-    return html`<p>Email starts as soon as the cluster has a primary.</p>`
-  return html`<p><span class="badge">off</span> No SMTP server is set up, so the shop sends no emails.</p>
+    return html`<p>${t('Email starts as soon as the cluster has a primary.')}</p>`
+  return html`<p><span class="badge">${t('off')}</span> ${t('No SMTP server is set up, so the shop sends no emails.')}</p>
     <p>
-      To turn email on, ask your email provider for its SMTP details, and save them in a file as one line,
-      such as <code>smtp://USER:PASSWORD@smtp.example.com:587</code>. Emails about earlier orders are not
-      sent.
+      ${tHtml('To turn email on, ask your email provider for its SMTP details, and save them in a file as one line, such as <code>smtp://USER:PASSWORD@smtp.example.com:587</code>. Emails about earlier orders are not sent.')}
     </p>
     <p>
-      With the launcher, name the file <code>.souk/smtp-url</code> and restart the shop. On servers, start
-      every node with <code>--smtp-url-file</code>. See <code>docs/merchant.md</code>.
+      ${tHtml('With the launcher, name the file <code>.souk/smtp-url</code> and restart the shop. On servers, start every node with <code>--smtp-url-file</code>. See <code>docs/merchant.md</code>.')}
     </p>`
 }
 
 function discardHtml({ nodes }: MailStatus): Html {
-  const label = nodes.some(({ hasSmtp }) => hasSmtp) ? 'Discard waiting emails' : 'Turn email off'
-  const warning = html`<p>The emails that are waiting or have failed will not be sent.</p>`
+  const label = nodes.some(({ hasSmtp }) => hasSmtp) ? t('Discard waiting emails') : t('Turn email off')
+  const warning = html`<p>${t('The emails that are waiting or have failed will not be sent.')}</p>`
   return disclosure(label, buttonForm(`${path}/discard`, label, 'secondary', warning))
 }
 
@@ -70,12 +68,12 @@ function statusHtml({ shop, staff }: AdminVisit, status: MailStatus): Html {
   const { queues, problem } = status
   const findState = (audience: Audience) => queues.find((queue) => queue.audience === audience)?.state ?? null
   const states = (['customer', 'merchant'] as const).map(
-    (audience) => [audienceNames[audience], readerStateHtml(shop, findState(audience), 'email')] as const,
+    (audience) => [t(audienceNames[audience]), readerStateHtml(shop, findState(audience), 'email')] as const,
   )
   const isStuck = problem !== null || queues.some(({ state }) => state.waiting + state.givenUp.length > 0)
   const wrongLinks = {
-    title: 'Links in emails lead to a single server',
-    remedy: 'Customers may be unable to open them. Start every node with --public-url.',
+    title: t('Links in emails lead to a single server'),
+    remedy: t('Customers may be unable to open them. Start every node with --public-url.'),
   }
   const findings = [...listMailProblems(status, shop.now()), ...(shop.publicUrl === null ? [wrongLinks] : [])]
   return html`${findings.map(
@@ -91,41 +89,41 @@ function failedHtml({ shop }: AdminVisit, { queues }: MailStatus): Html | '' {
     .toSorted((one, other) => Date.parse(other.at) - Date.parse(one.at))
     .map(({ event, audience, at }) => [
       relativeTime(shop, at),
-      audienceNames[audience],
-      html`<a href="${mailHref(event, audience)}">View and resend</a>`,
+      t(audienceNames[audience]),
+      html`<a href="${mailHref(event, audience)}">${t('View and resend')}</a>`,
     ])
   const intro =
-    'These emails were refused, or deferred for three days. Check the address in the order, then resend.'
-  return rows.length === 0 ? '' : section('Undeliverable', table('list', [], rows), intro)
+    t('These emails were refused, or deferred for three days. Check the address in the order, then resend.')
+  return rows.length === 0 ? '' : section(t('Undeliverable'), table('list', [], rows), intro)
 }
 
 function listHtml({ shop, staff }: AdminVisit, page: Overview['page']): Html {
-  if (page === null) return emptyState('Emails are temporarily unavailable.')
+  if (page === null) return emptyState(t('Emails are temporarily unavailable.'))
   const rows = page.items.map(({ event, audience, mail: { to, subject } }) => [
     relativeTime(shop, event.at),
     html`${mayReadMail(staff, event) ? html`<a href="${mailHref(event.number, audience)}">${subject}</a>` : subject}
       <small class="receiver breakable">${formatEmail(to)}</small>`,
   ])
-  const empty = 'No recent emails. Place an order to see its confirmation here.'
+  const empty = t('No recent emails. Place an order to see its confirmation here.')
   return html`${listTable('list mails', [], rows, empty)}
-  ${nextPageLink(path, {}, page.next?.toString() ?? null, 'Older emails')}`
+  ${nextPageLink(path, {}, page.next?.toString() ?? null, t('Older emails'))}`
 }
 
 function mailHtml(visit: AdminVisit, { status, page }: Overview, form: Html, message: Content): Html {
   const { shop, staff } = visit
   const list = listHtml(visit, page)
-  const recentIntro = 'This list includes emails from before email was turned on, which were not sent.'
+  const recentIntro = t('This list includes emails from before email was turned on, which were not sent.')
   const deliveries = deliveriesHtml(
     shop,
     status.deliveries.slice(0, deliveriesShown),
-    (event, { audience }) => html`<a href="${mailHref(event, audience)}">${audienceNames[audience]}</a>`,
+    (event, { audience }) => html`<a href="${mailHref(event, audience)}">${t(audienceNames[audience])}</a>`,
   )
   return html`<div class="settings mail">
-    <h1>Email</h1>
-    ${message} ${section('Status', statusHtml(visit, status))} ${failedHtml(visit, status)}
-    ${hasPermission(staff, 'system') ? section('Addresses and limits', form) : ''}
-    ${status.isOn ? section('Recent emails', list, recentIntro) : section('Emails that would have been sent', list)}
-    ${status.isOn ? section('Recent deliveries', deliveries) : ''}
+    <h1>${t('Email')}</h1>
+    ${message} ${section(t('Status'), statusHtml(visit, status))} ${failedHtml(visit, status)}
+    ${hasPermission(staff, 'system') ? section(t('Addresses and limits'), form) : ''}
+    ${status.isOn ? section(t('Recent emails'), list, recentIntro) : section(t('Emails that would have been sent'), list)}
+    ${status.isOn ? section(t('Recent deliveries'), deliveries) : ''}
   </div>`
 }
 
@@ -139,20 +137,20 @@ function mailInputs(input: InputTypes) {
     })
   }
   return {
-    senderAddress: input.email('Sender address', {
-      missing: 'Enter the address that emails are sent from.',
-      hint: 'Your SMTP account must be allowed to send from it.',
+    senderAddress: input.email(t('Sender address'), {
+      missing: t('Enter the address that emails are sent from.'),
+      hint: t('Your SMTP account must be allowed to send from it.'),
     }),
     merchantAddress: input
-      .email('Your address', { hint: 'Gets a copy of each new order and withdrawal.' })
+      .email(t('Your address'), { hint: t('Gets a copy of each new order and withdrawal.') })
       .optional(),
     unverifiedPerHourMax: limit(
-      'Limit per hour',
-      'For emails about unpaid orders, which anybody can place. Further ones wait, but as many again go to shoppers who have had none in that hour. Your copies and emails about accounts are counted separately.',
+      t('Limit per hour'),
+      t('For emails about unpaid orders, which anybody can place. Further ones wait, but as many again go to shoppers who have had none in that hour. Your copies and emails about accounts are counted separately.'),
     ),
     unverifiedPerAddressMax: limit(
-      'Limit per address',
-      'Per day for unpaid orders, and per hour for accounts.',
+      t('Limit per address'),
+      t('Per day for unpaid orders, and per hour for accounts.'),
     ),
   }
 }
@@ -161,17 +159,17 @@ function mailInputs(input: InputTypes) {
 async function sendTest(visit: AdminVisit, to: string): Promise<View | string> {
   const { problem, answer } = await visit.shop.node.mail.test(to, visit.shop.branding.brand.name)
   if (problem === null) return `${path}?done=tested`
-  const message = html`Saved, but the test email was not sent. ${remedies[problem]} <small>${answer}</small>`
+  const message = html`${t('Saved, but the test email was not sent.')} ${t(remedies[problem])} <small>${answer}</small>`
   return await editor.show(visit, alert(message))
 }
 
 const editor = new Editor({
   route: { path },
-  noun: 'email settings',
+  noun: msg('email settings'),
   notices: {
-    queued: 'The email is queued.',
-    discarded: 'Waiting emails discarded.',
-    tested: 'The SMTP server accepted the test email. Check that it arrives, and not in the spam folder.',
+    queued: msg('The email is queued.'),
+    discarded: msg('Waiting emails discarded.'),
+    tested: msg('The SMTP server accepted the test email. Check that it arrives, and not in the spam folder.'),
   },
   load: ({ shop }) => {
     const { value, revision } = shop.node.settings.read(mailSetting)
@@ -185,11 +183,11 @@ const editor = new Editor({
   next: (to, submit) => ('test' in submit.typed ? sendTest(submit, to) : `${path}?done=saved`),
   layout: async (fields, visit): Promise<FormPage> => {
     const overview = await loadOverview(visit)
-    const test = html`<button class="secondary" name="test" value="on">Save and send test email</button>`
+    const test = html`<button class="secondary" name="test" value="on">${t('Save and send test email')}</button>`
     return {
-      title: 'Email',
+      title: t('Email'),
       fields: asPair(fields),
-      buttons: html`<button>Save</button>
+      buttons: html`<button>${t('Save')}</button>
         ${overview.status.nodes.some(({ hasSmtp }) => hasSmtp) ? test : ''}`,
       body: (...parts) => mailHtml(visit, overview, ...parts),
       styles: [mailStyles],

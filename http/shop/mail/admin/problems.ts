@@ -1,29 +1,29 @@
 /** What is wrong with e-mail and what to do about it, for the email page and the dashboard. */
 
 import type { MailProblem, MailStatus } from '../../../../node/shop/mail/status.ts'
-import { formatCount } from '../../../../node/util/format-count.ts'
+import { msg, t } from '../../../core/ui/i18n/admin.ts'
 
 /** An e-mail that has waited this long without a failure means that the SMTP server is too slow. */
 const slowMs = 300_000
 /** How long an undeliverable e-mail counts as a current problem. */
 const recentMs = 2 * 86_400_000
 
-/** The cause and the remedy of each problem. */
+/** The cause and the remedy of each problem. Pass it to `t`. */
 export const remedies: { readonly [problem in MailProblem]: string } = {
-  'no-smtp': 'The server that sends emails has no SMTP URL. Give every node the same --smtp-url.',
-  'no-sender': 'The shop has no sender address. Enter one on the Email page.',
+  'no-smtp': msg('The server that sends emails has no SMTP URL. Give every node the same --smtp-url.'),
+  'no-sender': msg('The shop has no sender address. Enter one on the Email page.'),
   connection:
-    'The SMTP server is unreachable or busy. Check the host and port in the SMTP URL, and your provider’s status.',
-  tls: 'The connection to the SMTP server could not be encrypted. Use smtp:// with port 587 or smtps:// with port 465, no tls=off, and the host name on the server’s certificate.',
-  login: 'The SMTP server refused the login. Check the user and password in the SMTP URL.',
-  sender: 'The SMTP server refused the sender address. Use an address that your SMTP account may send from.',
+    msg('The SMTP server is unreachable or busy. Check the host and port in the SMTP URL, and your provider’s status.'),
+  tls: msg('The connection to the SMTP server could not be encrypted. Use smtp:// with port 587 or smtps:// with port 465, no tls=off, and the host name on the server’s certificate.'),
+  login: msg('The SMTP server refused the login. Check the user and password in the SMTP URL.'),
+  sender: msg('The SMTP server refused the sender address. Use an address that your SMTP account may send from.'),
   policy:
-    'The SMTP server refused to send. Check that your account may send from the sender address, and is within its sending limit.',
-  deferred: 'The SMTP server asked to try again later. If this lasts, check its response on the Email page.',
-  content: 'An email could not be rendered. If this lasts, check the primary’s log.',
-  recipient: 'The SMTP server refused the recipient. Check the address.',
+    msg('The SMTP server refused to send. Check that your account may send from the sender address, and is within its sending limit.'),
+  deferred: msg('The SMTP server asked to try again later. If this lasts, check its response on the Email page.'),
+  content: msg('An email could not be rendered. If this lasts, check the primary’s log.'),
+  recipient: msg('The SMTP server refused the recipient. Check the address.'),
   limit:
-    'Too many emails went to unverified addresses. Delete spam orders, or raise the limits on the Email page.',
+    msg('Too many emails went to unverified addresses. Delete spam orders, or raise the limits on the Email page.'),
 }
 
 /** A problem as a headline and its remedy. */
@@ -35,28 +35,28 @@ export function listMailProblems({ isOn, nodes, queues, problem }: MailStatus, n
   const findings: Finding[] = []
   const ageMs = (at: string | null): number => (at === null ? 0 : nowMs - Date.parse(at))
   const late = queues.filter(({ state }) => ageMs(state.oldestAt) > slowMs)
-  if (problem !== null) findings.push({ title: 'Emails are waiting', remedy: remedies[problem] })
+  if (problem !== null) findings.push({ title: t('Emails are waiting'), remedy: t(remedies[problem]) })
   else if (late.some(({ state }) => state.deferred > 0))
     findings.push({
-      title: 'Some emails are deferred',
-      remedy: 'They are retried for three days, and delay no others. The Email page shows the reason.',
+      title: t('Some emails are deferred'),
+      remedy: t('They are retried for three days, and delay no others. The Email page shows the reason.'),
     })
   else if (late.length > 0)
     findings.push({
-      title: 'Emails are delayed',
-      remedy: 'The SMTP server is slow to accept them. Check its responses, and your provider’s status.',
+      title: t('Emails are delayed'),
+      remedy: t('The SMTP server is slow to accept them. Check its responses, and your provider’s status.'),
     })
   const without = nodes.filter(({ hasSmtp }) => !hasSmtp).map(({ node }) => node)
   if (without.length > 0 && without.length < nodes.length)
     findings.push({
-      title: `No SMTP server on ${without.join(', ')}`,
-      remedy: 'Emails wait while such a node is the primary. Give every node the same --smtp-url.',
+      title: t('No SMTP server on {nodes}', { nodes: without.join(', ') }),
+      remedy: t('Emails wait while such a node is the primary. Give every node the same --smtp-url.'),
     })
   const failed = queues.flatMap(({ state }) => state.givenUp).filter(({ at }) => ageMs(at) < recentMs)
   if (failed.length > 0)
     findings.push({
-      title: `${formatCount(failed.length, 'email')} could not be delivered`,
-      remedy: 'Check the recipient’s address, then resend.',
+      title: t('{count, plural, one {# email} other {# emails}} could not be delivered', { count: failed.length }),
+      remedy: t('Check the recipient’s address, then resend.'),
     })
   return findings
 }

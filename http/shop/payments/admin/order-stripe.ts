@@ -19,26 +19,27 @@ import { ignoreExpected } from '../../../../node/util/errors.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { computeCommandId } from '../../../core/routes/input.ts'
 import { section, type FormValues } from '../../../core/ui/forms/fields.ts'
+import { msg, t } from '../../../core/ui/i18n/admin.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
 import { orderHref } from '../../orders/admin/components.ts'
 
 const sessionLabels = {
-  open: 'Payment page opened',
-  processing: 'Payment processing',
-  paid: 'Paid',
-  failed: 'Payment failed',
+  open: msg('Payment page opened'),
+  processing: msg('Payment processing'),
+  paid: msg('Paid'),
+  failed: msg('Payment failed'),
 } as const
 const refundLabels = {
-  requested: 'Refund queued',
-  pending: 'Refund pending',
-  succeeded: 'Refunded',
-  failed: 'Refund failed',
+  requested: msg('Refund queued'),
+  pending: msg('Refund pending'),
+  succeeded: msg('Refunded'),
+  failed: msg('Refund failed'),
 } as const
 
-const disputeLabels = { open: 'Disputed', lost: 'Dispute lost', won: 'Dispute won' } as const
+const disputeLabels = { open: msg('Disputed'), lost: msg('Dispute lost'), won: msg('Dispute won') } as const
 const disputeAdvice = {
-  open: 'Respond in Stripe before the deadline that it shows. Don’t ship the order meanwhile.',
-  lost: 'The bank has returned the money. Don’t send it again. To write it off, cancel the order, or credit it if it has shipped.',
+  open: msg('Respond in Stripe before the deadline that it shows. Don’t ship the order meanwhile.'),
+  lost: msg('The bank has returned the money. Don’t send it again. To write it off, cancel the order, or credit it if it has shipped.'),
 } as const
 
 /** Returns an order's record. It is null if Stripe plays no part, or no voter responds. */
@@ -68,7 +69,7 @@ export function toRefundReference({ key, revision }: FormValues): string {
 function sessionLink({ payment, isLive }: Session): Html | '' {
   if (payment === null) return ''
   const href = `https://dashboard.stripe.com/${isLive ? '' : 'test/'}payments/${payment}`
-  return html`<a href="${href}" rel="noreferrer">View in Stripe</a>`
+  return html`<a href="${href}" rel="noreferrer">${t('View in Stripe')}</a>`
 }
 
 /** Renders what to do about each dispute of an order that is open or lost. */
@@ -77,7 +78,8 @@ export function disputeNotices({ i18n }: AppContext, order: OrderRecord, record:
     status === 'won'
       ? ''
       : html`<p class="notice warning">
-          The customer disputed ${i18n.money(amount, order.currency)}. ${disputeAdvice[status]}
+          ${t('The customer disputed {amount}.', { amount: i18n.money(amount, order.currency) })}
+          ${t(disputeAdvice[status])}
         </p>`,
   )}`
 }
@@ -87,17 +89,17 @@ function explainRefund(refund: Refund, order: OrderRecord): string {
   const isDue = getExpectedLedger(order).balance < 0
   if (failure === withdrawnFailure) return ''
   if (status === 'failed') {
-    const reason = `Reason: ${failure?.replace(/\.$/, '') ?? 'unknown'}.`
+    const reason = t('Reason: {reason}.', { reason: failure?.replace(/\.$/, '') ?? t('unknown') })
     return isDue
-      ? `${reason} The customer has not received this money. Try again, or send it another way.`
+      ? `${reason} ${t('The customer has not received this money. Try again, or send it another way.')}`
       : reason
   }
   if (recorded === null)
-    return 'Not in the totals, because it exceeds what was left to refund. Check the refunds that were recorded by hand.'
+    return t('Not in the totals, because it exceeds what was left to refund. Check the refunds that were recorded by hand.')
   if (status === 'requested' && isInReview(order))
-    return 'It is sent when you release the order, unless Stripe has it already.'
-  if (status === 'requested') return 'It is sent as soon as Stripe responds. Don’t send it again.'
-  return isPending(refund) ? 'Stripe is processing it. If your Stripe balance is too low, add funds.' : ''
+    return t('It is sent when you release the order, unless Stripe has it already.')
+  if (status === 'requested') return t('It is sent as soon as Stripe responds. Don’t send it again.')
+  return isPending(refund) ? t('Stripe is processing it. If your Stripe balance is too low, add funds.') : ''
 }
 
 /** Renders an order's payments and refunds at Stripe, newest first, with what to do about each. */
@@ -111,19 +113,20 @@ export function stripeCard({ i18n }: AppContext, order: OrderRecord, record: Str
   const sessions = record.sessions.flatMap((session) => {
     const { status, amount, isLive } = session
     if (status === 'expired') return []
-    return [item(`${sessionLabels[status]}${isLive ? '' : ' (test mode)'}`, amount, sessionLink(session))]
+    const label = t(sessionLabels[status])
+    return [item(isLive ? label : t('{label} (test mode)', { label }), amount, sessionLink(session))]
   })
   const refunds = record.refunds.map((refund) => {
-    const label = refund.failure === withdrawnFailure ? 'Refund withdrawn' : refundLabels[refund.status]
+    const label = refund.failure === withdrawnFailure ? t('Refund withdrawn') : t(refundLabels[refund.status])
     return item(label, refund.amount, explainRefund(refund, order))
   })
   const disputes = record.disputes.map(({ status, amount, reason }) =>
-    item(disputeLabels[status], amount, `Reason: ${reason}.`),
+    item(t(disputeLabels[status]), amount, t('Reason: {reason}.', { reason })),
   )
   const action = `${orderHref(order.id)}/refunds/withdraw`
   const withdrawal = html`<form method="post" action="${action}" class="needs-write">
-    <p><small>If you withdraw a queued refund, its credit stays, and the money is due again.</small></p>
-    <button class="secondary">Withdraw queued refund</button>
+    <p><small>${t('If you withdraw a queued refund, its credit stays, and the money is due again.')}</small></p>
+    <button class="secondary">${t('Withdraw queued refund')}</button>
   </form>`
   if (sessions.length === 0) return ''
   const card = html`<ol class="history ledger">

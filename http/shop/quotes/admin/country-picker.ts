@@ -13,8 +13,9 @@ import {
   toChecked,
 } from '../../../core/ui/forms/fields.ts'
 import { Input, Invalid } from '../../../core/ui/forms/input.ts'
+import { t } from '../../../core/ui/i18n/admin.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
-import { englishName, euCountries, listCountryChoices } from './places.ts'
+import { countryName, euCountries, listCountryChoices } from './places.ts'
 
 /** The script of the country picker. */
 export const countryPickerScript = defineAsset(
@@ -44,19 +45,19 @@ function countryPicker(state: FormState, home: string | null): Html {
       <div>${choices.map(([code, label]) => checkbox(form, prefix + code, label))}</div>
     </fieldset>`
   const names = abroad.filter(([code]) => chosen.has(code)).map(([, name]) => name)
-  const euLabel = euCountries.has(home ?? '') ? 'Rest of the European Union' : 'European Union'
-  const inputs = html`${home === null ? '' : checkbox(form, prefix + home, englishName(home), 'Your own country')}
-    ${checkbox(form, 'eu', euLabel, `${eu.length} countries`)}
-    ${checkbox(form, prefix + otherCountries, 'All other countries', 'Every country that none of your rates names')}
+  const euLabel = euCountries.has(home ?? '') ? t('Rest of the European Union') : t('European Union')
+  const inputs = html`${home === null ? '' : checkbox(form, prefix + home, countryName(home), t('Your own country'))}
+    ${checkbox(form, 'eu', euLabel, t('{count} countries', { count: eu.length }))}
+    ${checkbox(form, prefix + otherCountries, t('All other countries'), t('Every country that none of your rates names'))}
     <details class="country-picker">
-      <summary>Choose single countries</summary>
-      <input type="search" placeholder="Find a country" aria-label="Find a country" hidden />
+      <summary>${t('Choose single countries')}</summary>
+      <input type="search" placeholder="${t('Find a country')}" aria-label="${t('Find a country')}" hidden />
       <div class="choices">
-        ${group('eu', 'European Union', eu)} ${group('rest', 'Other countries', rest)}
+        ${group('eu', t('European Union'), eu)} ${group('rest', t('Other countries'), rest)}
       </div>
     </details>
     <p class="chosen-countries">${names.join(', ')}</p>`
-  return fieldGroup(state, 'countries', 'Ships to', inputs)
+  return fieldGroup(state, 'countries', t('Ships to'), inputs)
 }
 
 /** Returns the input of a rate's countries. `home` is the shop's own. */
@@ -66,6 +67,6 @@ export function countriesInput(home: string | null): Input<string[]> {
     parse: (typed) => readCountries(typed, home),
     render: (form) => countryPicker(form, home),
   }).refine<string[]>((countries) =>
-    countries.length > 0 ? countries : new Invalid('Choose at least one country.'),
+    countries.length > 0 ? countries : new Invalid(t('Choose at least one country.')),
   )
 }

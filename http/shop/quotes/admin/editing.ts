@@ -6,6 +6,7 @@ import type { CheckoutSettings } from '../../../../node/shop/quotes/checkout-set
 import { SoukError } from '../../../../node/util/errors.ts'
 import { requireRevision } from '../../../../node/util/revisions.ts'
 import type { AdminVisit } from '../../../core/routes/admin-page.ts'
+import { linkTo, t, tHtml } from '../../../core/ui/i18n/admin.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
 import { prepareSettings } from '../../addresses/tax-places.ts'
 
@@ -28,7 +29,7 @@ export function storeRate<List extends RateList>(
   const listOthers = (settings: CheckoutSettings, visit: AdminVisit) => {
     const old = findRate(settings, visit)
     if (old === undefined && visit.context.req.param('id') !== undefined)
-      throw new SoukError('precondition-failed', 'this rate was already changed or deleted')
+      throw new SoukError('precondition-failed', t('this rate was already changed or deleted'))
     return getRates(settings).filter((rate) => rate !== old)
   }
   return {
@@ -66,6 +67,6 @@ export async function replacePart<Part extends object>(
 export function countryReminder({ country }: CheckoutSettings): Html | '' {
   if (country !== null) return ''
   return html`<p class="notice warning">
-    <a href="/admin/checkout">Choose your shop’s country</a> before you add shipping or tax rates.
+    ${tHtml('<a>Choose your shop’s country</a> before you add shipping or tax rates.', { a: linkTo('/admin/checkout') })}
   </p>`
 }

@@ -7,13 +7,14 @@ import { isInEuropeanUnion } from '../../../../node/util/european-union.ts'
 import { invalidField } from '../../../../node/util/field-errors.ts'
 import { editPages } from '../../../core/ui/forms/editor.ts'
 import { section } from '../../../core/ui/forms/fields.ts'
+import { msg, t } from '../../../core/ui/i18n/admin.ts'
 import { prepareSettings } from '../../addresses/tax-places.ts'
 import { countryReminder } from './editing.ts'
 
 /** The path of the page. */
 export const euVatPath = '/admin/tax/eu'
 
-const suggestedOn = 'December 2026'
+const suggestedOn = msg('December 2026')
 /** The standard rates as of `suggestedOn`. The merchant saves them, and keeps them current. */
 const standardRates =
   `AT 20, BE 21, BG 20, CY 19, CZ 21, DE 19, DK 25, EE 24, ES 21, FI 25.5, FR 20, GR 24, HR 25, HU 27,
@@ -48,38 +49,38 @@ function listMissingRates(settings: CheckoutSettings, addsTerritories: boolean):
 /** The admin page that asks the question. */
 export const euVatPages = editPages({
   route: { path: euVatPath, listPath: '/admin/tax', read: 'settings:read', write: 'settings:write' },
-  noun: 'tax settings',
+  noun: msg('tax settings'),
   load: ({ shop }) => {
     const { euVat } = shop.node.quotes.settings().value
     return { value: { ...(euVat !== null && { euVat }), addsTerritories: euVat === null } }
   },
   inputs: (input) => ({
-    euVat: input.radios('Consumers in other EU countries pay', [
+    euVat: input.radios(t('Consumers in other EU countries pay'), [
       [
         'home',
-        'The VAT of my own country',
-        'Allowed while your sales to them stay within €10,000 a year in total, this year and last.',
+        t('The VAT of my own country'),
+        t('Allowed while your sales to them stay within €10,000 a year in total, this year and last.'),
       ],
       [
         'destination',
-        'The VAT of their country',
-        `Required above that; you report it through the One Stop Shop. Adds the standard rates of ${suggestedOn} for the countries that have none. Check them, keep them current, and add reduced rates yourself.`,
+        t('The VAT of their country'),
+        t('Required above that; you report it through the One Stop Shop. Adds the standard rates of {month} for the countries that have none. Check them, keep them current, and add reduced rates yourself.', { month: t(suggestedOn) }),
       ],
     ]),
-    addsTerritories: input.checkbox('Add the places outside the EU’s VAT area, without tax', {
-      hint: 'Heligoland, Büsingen, the Canary Islands, Ceuta, Melilla, Åland, overseas France, Mount Athos, Livigno and Campione.',
+    addsTerritories: input.checkbox(t('Add the places outside the EU’s VAT area, without tax'), {
+      hint: t('Heligoland, Büsingen, the Canary Islands, Ceuta, Melilla, Åland, overseas France, Mount Athos, Livigno and Campione.'),
     }),
   }),
   save: ({ euVat, addsTerritories }, { shop }) =>
     shop.node.quotes.update((settings) => {
-      if (!isInEuropeanUnion(settings.country)) throw invalidField('euVat', 'your shop is not in the EU')
+      if (!isInEuropeanUnion(settings.country)) throw invalidField('euVat', t('your shop is not in the EU'))
       const added = listMissingRates({ ...settings, euVat }, addsTerritories)
       return prepareSettings({ ...settings, euVat, taxRates: [...settings.taxRates, ...added] })
     }),
   layout: (fields, { shop }) => ({
-    title: 'VAT in the EU',
-    listLabel: 'Tax',
+    title: t('VAT in the EU'),
+    listLabel: t('settings|Tax'),
     intro: countryReminder(shop.node.quotes.settings().value),
-    fields: html`${section('Other EU countries', [fields.euVat, fields.addsTerritories], 'Until you choose, a country without a rate of its own pays your VAT. Month-end shows your sales to each country.')}`,
+    fields: html`${section(t('Other EU countries'), [fields.euVat, fields.addsTerritories], t('Until you choose, a country without a rate of its own pays your VAT. Month-end shows your sales to each country.'))}`,
   }),
 })

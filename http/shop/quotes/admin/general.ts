@@ -21,6 +21,7 @@ import {
 } from '../../../core/ui/forms/fields.ts'
 import { Input, Invalid } from '../../../core/ui/forms/input.ts'
 import { InputTypes } from '../../../core/ui/forms/inputs.ts'
+import { msg, t } from '../../../core/ui/i18n/admin.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
 import { sellerVatIdField } from '../../invoices/seller.ts'
 import { replacePart } from './editing.ts'
@@ -52,17 +53,17 @@ function regionField(form: FormState, name: string): Html {
 }
 
 function locationInputs(input: InputTypes) {
-  const country = input.text('Country', {
+  const country = input.text(t('Country'), {
     choices: [['', ''], ...listCountryChoices()],
     marker: '',
-    hint: 'The cart estimates shipping and tax for this location.',
+    hint: t('The cart estimates shipping and tax for this location.'),
     attributes: html`hx-get="${path}" hx-select="#regions" hx-target="#regions" hx-swap="outerHTML"`,
   })
-  const timeZone = input.text('Time zone', {
+  const timeZone = input.text(t('Time zone'), {
     lengthMax: 100,
     marker: '',
     attributes: html`list="time-zones" placeholder="UTC"`,
-    hint: 'Such as Europe/Berlin or America/New_York. For the dates of orders, invoices and discounts.',
+    hint: t('Such as Europe/Berlin or America/New_York. For the dates of orders, invoices and discounts.'),
   })
   return {
     country: country.optional(),
@@ -74,7 +75,7 @@ function locationInputs(input: InputTypes) {
       render: regionField,
     }),
     postalCode: input
-      .text('Postal code', { lengthMax: 20, hint: 'Pickups are taxed at this location.' })
+      .text(t('Postal code'), { lengthMax: 20, hint: t('Pickups are taxed at this location.') })
       .optional(),
     timeZone: timeZone.default('UTC').convert(
       (zone) => zone.replaceAll(' ', '_'),
@@ -86,10 +87,10 @@ function locationInputs(input: InputTypes) {
 
 function pricesInput(input: InputTypes) {
   const choices: Choice[] = [
-    ['gross', 'Include tax', 'Shoppers pay the price shown, whatever their tax rate. Usual in Europe.'],
-    ['net', 'Exclude tax', 'Tax is added at checkout. Usual in the US and Canada.'],
+    ['gross', t('Include tax'), t('Shoppers pay the price shown, whatever their tax rate. Usual in Europe.')],
+    ['net', t('Exclude tax'), t('Tax is added at checkout. Usual in the US and Canada.')],
   ]
-  return input.radios('Your product and shipping prices', choices, { name: 'prices' }).convert(
+  return input.radios(t('Your product and shipping prices'), choices, { name: 'prices' }).convert(
     (prices) => prices === 'gross',
     (isGross) => (isGross ? 'gross' : 'net'),
   )
@@ -97,15 +98,15 @@ function pricesInput(input: InputTypes) {
 
 /** Returns the input of a number of hours, which may be typed as days. */
 function transferDeadlineInput(input: InputTypes) {
-  const units = ['days', 'hours'].map((unit): Choice => [unit, unit])
-  const count = input.integer('Bank transfer', 1, payWithinHoursMax, { name: 'payWithin' }).optional()
+  const units: Choice[] = [['days', t('unit|days')], ['hours', t('unit|hours')]]
+  const count = input.integer(t('Bank transfer'), 1, payWithinHoursMax, { name: 'payWithin' }).optional()
   return input
-    .group({ count, unit: input.select('Unit', units, { name: 'payWithinUnit' }) }, asPair)
+    .group({ count, unit: input.select(t('Unit'), units, { name: 'payWithinUnit' }) }, asPair)
     .convert<number | null>(
       (typed) => {
         const hours = typed.count && typed.count * (typed.unit === 'days' ? 24 : 1)
         if (hours === null || hours <= payWithinHoursMax) return hours
-        return new Invalid({ payWithin: `Must be at most ${payWithinHoursMax / 24}.` })
+        return new Invalid({ payWithin: t('Must be at most {max}.', { max: payWithinHoursMax / 24 }) })
       },
       (hours) =>
         (hours ?? 0) % 24 === 0
@@ -115,37 +116,37 @@ function transferDeadlineInput(input: InputTypes) {
 }
 
 function sellerInput(input: InputTypes) {
-  const missing = 'Enter the name that invoices show.'
-  const hint = 'Printed at the foot of each invoice, such as your register entry.'
-  const vatIdOptions = { name: 'sellerVatId', lengthMax: 30, hint: 'E-invoices need this or a tax number.' }
-  const wrongVatId = new Invalid('Enter a VAT ID with its country code, such as DE123456789.')
+  const missing = t('Enter the name that invoices show.')
+  const hint = t('Printed at the foot of each invoice, such as your register entry.')
+  const vatIdOptions = { name: 'sellerVatId', lengthMax: 30, hint: t('E-invoices need this or a tax number.') }
+  const wrongVatId = new Invalid(t('Enter a VAT ID with its country code, such as DE123456789.'))
   return input.group({
-    name: input.text('Business name', { name: 'sellerName', lengthMax: 200, missing }),
+    name: input.text(t('Business name'), { name: 'sellerName', lengthMax: 200, missing }),
     address: input
-      .text('Street and number', { name: 'sellerAddress', lengthMax: 1_000, rows: 2 })
+      .text(t('Street and number'), { name: 'sellerAddress', lengthMax: 1_000, rows: 2 })
       .default(''),
     postalCode: input
-      .text('Business postal code', { name: 'sellerPostalCode', lengthMax: 20 })
+      .text(t('Business postal code'), { name: 'sellerPostalCode', lengthMax: 20 })
       .default(undefined),
-    city: input.text('Business city', { name: 'sellerCity', lengthMax: 100 }).default(undefined),
+    city: input.text(t('Business city'), { name: 'sellerCity', lengthMax: 100 }).default(undefined),
     region: input
-      .text('Business state or province', { name: 'sellerRegion', lengthMax: 100 })
+      .text(t('Business state or province'), { name: 'sellerRegion', lengthMax: 100 })
       .default(undefined),
     vatId: input
-      .text('VAT ID', vatIdOptions)
+      .text(t('VAT ID'), vatIdOptions)
       .convert<string>((text) => sellerVatIdField.safeParse(text).data ?? wrongVatId, String)
       .default(undefined),
-    taxId: input.text('Tax number', { name: 'sellerTaxId', lengthMax: 100 }).default(''),
-    email: input.email('Email', { name: 'sellerEmail' }).default(undefined),
-    phone: input.text('Phone', { name: 'sellerPhone', lengthMax: 40 }).default(undefined),
-    note: input.text('Note', { name: 'sellerNote', lengthMax: 2_000, rows: 3, hint }).default(''),
+    taxId: input.text(t('Tax number'), { name: 'sellerTaxId', lengthMax: 100 }).default(''),
+    email: input.email(t('Email'), { name: 'sellerEmail' }).default(undefined),
+    phone: input.text(t('Phone'), { name: 'sellerPhone', lengthMax: 40 }).default(undefined),
+    note: input.text(t('invoice|Note'), { name: 'sellerNote', lengthMax: 2_000, rows: 3, hint }).default(''),
   })
 }
 
 /** The admin page that edits the general checkout settings. With `?country=`, it has that country's regions. */
 export const generalPages = editPages({
   route: { path, read: 'settings:read', write: 'settings:write' },
-  noun: 'settings',
+  noun: msg('settings'),
   load: ({ shop, context }) => {
     const general = pickGeneral(shop.node.quotes.settings().value)
     const country = context.req.query('country') ?? general.country
@@ -156,30 +157,30 @@ export const generalPages = editPages({
     ...locationInputs(input),
     pricesIncludeTax: pricesInput(input),
     payOnlineWithinMinutes: input
-      .integer('Online payment, in minutes', payOnlineWithinMinutesMin, payWithinHoursMax * 60)
+      .integer(t('Online payment, in minutes'), payOnlineWithinMinutesMin, payWithinHoursMax * 60)
       .optional(),
     payWithinHours: transferDeadlineInput(input),
-    unpaidUnitsMax: input.integer('Units', 1, unpaidLimitMax, {
-      hint: 'Of all variants that can sell out. No order can have more of them.',
+    unpaidUnitsMax: input.integer(t('limit|Units'), 1, unpaidLimitMax, {
+      hint: t('Of all variants that can sell out. No order can have more of them.'),
     }),
-    unpaidScarceVariantsMax: input.integer('Scarce variants', 1, unpaidLimitMax, {
-      hint: 'The variants of which these orders take more than half of the stock. Raise it if you sell one-of-a-kind items.',
+    unpaidScarceVariantsMax: input.integer(t('Scarce variants'), 1, unpaidLimitMax, {
+      hint: t('The variants of which these orders take more than half of the stock. Raise it if you sell one-of-a-kind items.'),
     }),
-    unpaidCodeUsesMax: input.integer('Uses of a discount code', 1, unpaidLimitMax, {
-      hint: 'For each code that has a usage limit.',
+    unpaidCodeUsesMax: input.integer(t('Uses of a discount code'), 1, unpaidLimitMax, {
+      hint: t('For each code that has a usage limit.'),
     }),
     seller: sellerInput(input).optional(),
-    invoiceRetentionYears: input.integer('Retention in years', 0, 30, {
-      hint: 'How long an invoice keeps the name and address of a customer whose data you erase.',
+    invoiceRetentionYears: input.integer(t('Retention in years'), 0, 30, {
+      hint: t('How long an invoice keeps the name and address of a customer whose data you erase.'),
     }),
   }),
   save: (general, submit) => replacePart(submit, pickGeneral, general),
   layout: (fields) => ({
-    title: 'Checkout settings',
-    fields: html`${section('Location', [fields.country, fields.region, fields.postalCode, fields.timeZone])}
-    ${section('Prices', fields.pricesIncludeTax)}
-    ${section('Payment deadlines', [fields.payOnlineWithinMinutes, fields.payWithinHours], 'A new order that is neither paid nor shipped in time is canceled, and its stock is returned. An order without a payment method has as long as a transfer, and one paid on delivery never expires. Leave a field empty to keep orders open.')}
-    ${section('Limits on unpaid orders', [fields.unpaidUnitsMax, fields.unpaidScarceVariantsMax, fields.unpaidCodeUsesMax], 'The most that the orders from one IP address can reserve until they are paid or shipped, so that one client can’t reserve all your stock. Somebody with many addresses still can. Orders over a limit are listed under “Rejected”.')}
-    ${section('Invoices', [fields.seller, fields.invoiceRetentionYears], 'With a business name, each order gets a numbered invoice when it is paid or shipped. Existing invoices never change.')}`,
+    title: t('Checkout settings'),
+    fields: html`${section(t('Location'), [fields.country, fields.region, fields.postalCode, fields.timeZone])}
+    ${section(t('Prices'), fields.pricesIncludeTax)}
+    ${section(t('Payment deadlines'), [fields.payOnlineWithinMinutes, fields.payWithinHours], t('A new order that is neither paid nor shipped in time is canceled, and its stock is returned. An order without a payment method has as long as a transfer, and one paid on delivery never expires. Leave a field empty to keep orders open.'))}
+    ${section(t('Limits on unpaid orders'), [fields.unpaidUnitsMax, fields.unpaidScarceVariantsMax, fields.unpaidCodeUsesMax], t('The most that the orders from one IP address can reserve until they are paid or shipped, so that one client can’t reserve all your stock. Somebody with many addresses still can. Orders over a limit are listed under “Rejected”.'))}
+    ${section(t('Invoices'), [fields.seller, fields.invoiceRetentionYears], t('With a business name, each order gets a numbered invoice when it is paid or shipped. Existing invoices never change.'))}`,
   }),
 })

@@ -5,9 +5,10 @@ import { isCountry } from '../../../../node/util/countries.ts'
 import type { FormValues } from '../../../core/ui/forms/fields.ts'
 import { Invalid, type Input } from '../../../core/ui/forms/input.ts'
 import type { InputTypes } from '../../../core/ui/forms/inputs.ts'
+import { t } from '../../../core/ui/i18n/admin.ts'
 import { findRegion } from '../../addresses/regions.ts'
 import { getAddressRules } from '../../addresses/rules.ts'
-import { englishName, listCountryChoices, regionName } from './places.ts'
+import { countryName, listCountryChoices, regionName } from './places.ts'
 
 const textLengthMax = 10_000
 
@@ -43,7 +44,7 @@ function parsePlace(entry: string, countries: readonly string[]): Place | null {
 /** Returns a place as staff type and read it. `isImplied` leaves out the country of a region or of postal codes. */
 export function formatPlace({ country, region, postalCodes }: Place, isImplied = false): string {
   const part = postalCodes ?? (region === null ? null : regionName(country, region))
-  if (part === null) return englishName(country)
+  if (part === null) return countryName(country)
   return isImplied ? part : `${country}: ${part}`
 }
 
@@ -66,8 +67,8 @@ export function placeListInput(
     const advice =
       countries.length === 1 && countries[0] !== otherCountries
         ? ''
-        : ' Begin with its country, as in “US: Alaska”.'
-    return new Invalid(`“${unknown}” is no region, postal code or country.${advice}`)
+        : ` ${t('Begin with its country, as in “US: Alaska”.')}`
+    return new Invalid(t('“{text}” is no region, postal code or country.', { text: unknown }) + advice)
   }
   const format = (places: Place[]): string => places.map((place) => formatPlace(place)).join('\n')
   return input.text(label, { rows: 3, lengthMax: textLengthMax, hint }).default('').convert(parse, format)

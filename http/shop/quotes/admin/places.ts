@@ -1,37 +1,39 @@
-/** Countries and regions with their English names. */
+/** Countries and regions with their names in the admin's language. */
 
 import { otherCountries } from '../../../../node/shop/quotes/places.ts'
 import { countryCodes } from '../../../../node/util/countries.ts'
 import { memberStates } from '../../../../node/util/european-union.ts'
 import { capitalize } from '../../../core/ui/admin-components.ts'
 import type { Choice } from '../../../core/ui/forms/fields.ts'
+import { getAdminLanguage, t } from '../../../core/ui/i18n/admin.ts'
+import { getBuiltInMessages } from '../../../core/ui/i18n/messages.ts'
 import { findRegion, listRegions } from '../../addresses/regions.ts'
 import { getAddressRules } from '../../addresses/rules.ts'
 
 /** The member states of the European Union. */
 export const euCountries: ReadonlySet<string> = new Set(memberStates)
 
-/** Created on first use, so that a node loads its locale data only if it serves the admin. */
-let names: Intl.DisplayNames | undefined
+/** By language. Created on first use, so that a node loads its locale data only if it serves the admin. */
+const names = new Map<string, Intl.DisplayNames>()
 /** How many countries a summary names before it counts the rest. */
 const namedMax = 5
 
-/** Returns the English name of a country. */
-export function englishName(country: string): string {
-  names ??= new Intl.DisplayNames('en', { type: 'region' })
-  return names.of(country) ?? country
+/** Returns the name of a country in the admin's language. */
+export function countryName(country: string): string {
+  const create = (language: string) => new Intl.DisplayNames(language, { type: 'region' })
+  return names.getOrInsertComputed(getAdminLanguage(), create).of(country) ?? country
 }
 
 /** Returns countries by their codes and names, in alphabetical order. */
 export function listCountryChoices(countries: Iterable<string> = countryCodes): Choice[] {
-  const choices = [...countries].map((code): Choice => [code, englishName(code)])
-  return choices.sort((one, other) => one[1].localeCompare(other[1], 'en'))
+  const choices = [...countries].map((code): Choice => [code, countryName(code)])
+  return choices.sort((one, other) => one[1].localeCompare(other[1], getAdminLanguage()))
 }
 
 /** Returns a country's regions by their codes and names, in alphabetical order. */
 export function listRegionChoices(country: string): Choice[] {
   const choices = listRegions(country).map(({ code, name }): Choice => [code, name])
-  return choices.sort((one, other) => one[1].localeCompare(other[1], 'en'))
+  return choices.sort((one, other) => one[1].localeCompare(other[1], getAdminLanguage()))
 }
 
 /** Returns the name of a region. */
@@ -42,7 +44,7 @@ export function regionName(country: string, region: string): string {
 /** Returns what a country calls its regions, such as "State". */
 export function regionLabel(country: string): string {
   const label = getAddressRules(country).labels.region
-  return label === 'do_si' ? 'Province' : capitalize(label)
+  return getBuiltInMessages(getAdminLanguage())[`address.${label === 'do_si' ? 'province' : label}`]
 }
 
 /** Summarizes countries, such as "European Union, Norway, Switzerland". `home` is the shop's own. */
@@ -54,10 +56,10 @@ export function describeCountries(countries: readonly string[], home: string | n
   const single = listCountryChoices(isEu ? chosen.difference(euCountries) : chosen).map(([, name]) => name)
   const named = single.length > namedMax + 1 ? single.slice(0, namedMax) : single
   const parts = [
-    ...(isEu ? [missing.length === 0 ? 'European Union' : 'Rest of the EU'] : []),
+    ...(isEu ? [missing.length === 0 ? t('European Union') : t('Rest of the EU')] : []),
     ...named,
-    ...(named === single ? [] : [`${single.length - namedMax} more`]),
-    ...(hasOthers ? ['all other countries'] : []),
+    ...(named === single ? [] : [t('{count} more', { count: single.length - namedMax })]),
+    ...(hasOthers ? [t('all other countries')] : []),
   ]
   return capitalize(parts.join(', '))
 }

@@ -19,6 +19,7 @@ import { asPair, pair, section, type Content } from '../../../core/ui/forms/fiel
 import { doneNotice, settingsView, settingsHead } from '../../../core/ui/forms/form-page.ts'
 import type { InputTypes, InputOptions } from '../../../core/ui/forms/inputs.ts'
 import { formatMoney } from '../../../core/ui/forms/numbers.ts'
+import { msg, t } from '../../../core/ui/i18n/admin.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
 import { taxGapsNotice } from '../tax-gaps.ts'
 import { countriesInput, countryPickerScript, readCountries } from './country-picker.ts'
@@ -32,63 +33,60 @@ const deliveryDaysMax = 365
 /** How many places the list names before it counts the rest. */
 const placesNamedMax = 4
 
-function describePlaces(
-  { countries }: ShippingRate,
-  word: string,
-  places: readonly Place[] = [],
-): string | [] {
-  if (places.length === 0) return []
+function describePlaces({ countries }: ShippingRate, places: readonly Place[]): string {
   const names = places
     .slice(0, placesNamedMax)
     .map((place) => formatPlace(place, countries.join() === place.country))
-  const more = places.length > placesNamedMax ? ` and ${places.length - placesNamedMax} more` : ''
-  return `${word} ${names.join(', ')}${more}`
+    .join(', ')
+  const count = places.length - placesNamedMax
+  return count > 0 ? t('{names} and {count} more', { names, count }) : names
 }
 
 function describeConditions(shop: AppContext, rate: ShippingRate): string {
   const { weightGramsOver: over, weightGramsMax: max, subtotalMin: min, subtotalBelow: below } = rate
+  const { only = [], except = [] } = rate
   const parts = [
-    describePlaces(rate, 'only', rate.only),
-    describePlaces(rate, 'not', rate.except),
-    over === null ? [] : `over ${formatWeight(shop, over)}`,
-    max === null ? [] : `up to ${formatWeight(shop, max)}`,
-    min === null ? [] : `from ${formatMoney(shop, min)}`,
-    below === null ? [] : `below ${formatMoney(shop, below)}`,
+    only.length === 0 ? [] : t('only {places}', { places: describePlaces(rate, only) }),
+    except.length === 0 ? [] : t('not {places}', { places: describePlaces(rate, except) }),
+    over === null ? [] : t('over {weight}', { weight: formatWeight(shop, over) }),
+    max === null ? [] : t('up to {weight}', { weight: formatWeight(shop, max) }),
+    min === null ? [] : t('from {amount}', { amount: formatMoney(shop, min) }),
+    below === null ? [] : t('below {amount}', { amount: formatMoney(shop, below) }),
   ]
-  return capitalize(parts.flat().join(', ')) || 'Any order'
+  return capitalize(parts.flat().join(', ')) || t('Any order')
 }
 
 function describeDelivery({ deliveryDays }: ShippingRate): string {
   if (deliveryDays === null) return ''
   const { min, max } = deliveryDays
-  if (max === 0) return 'Same day'
-  return min === max ? `${max} ${max === 1 ? 'day' : 'days'}` : `${min}–${max} days`
+  if (max === 0) return t('Same day')
+  return min === max ? t('{count, plural, one {# day} other {# days}}', { count: max }) : t('{min}–{max} days', { min, max })
 }
 
 function rateRow(shop: AppContext, rate: ShippingRate): Html[] {
   const { name, price, freeFrom } = rate
   return [
     html`<a href="${path}/${fingerprint(rate)}">${name}</a
-      ><small>${[rate.pickup && 'Pickup', describeDelivery(rate)].filter(Boolean).join(' · ')}</small>`,
+      ><small>${[rate.pickup && t('Pickup'), describeDelivery(rate)].filter(Boolean).join(' · ')}</small>`,
     html`${describeConditions(shop, rate)}`,
-    html`${price === 0 ? 'Free' : formatMoney(shop, price)}
-    ${freeFrom === null ? '' : html`<small>Free from ${formatMoney(shop, freeFrom)}</small>`}`,
+    html`${price === 0 ? t('price|Free') : formatMoney(shop, price)}
+    ${freeFrom === null ? '' : html`<small>${t('Free from {amount}', { amount: formatMoney(shop, freeFrom) })}</small>`}`,
   ]
 }
 
 /** Renders the rates that share their countries. */
 function zoneHtml(shop: AppContext, rates: readonly ShippingRate[], home: string | null): Html {
   const first = rates[0]!
+  const isOneCountry = first.countries.length === 1 && first.countries[0] !== otherCountries
   const rows = rates.map((rate) => rateRow(shop, rate))
   return html`<section class="box">
     <header class="page-head">
       <h2>${describeCountries(first.countries, home)}</h2>
       <a class="needs-write" href="${path}/new?like=${fingerprint(first)}"
-        >Add a rate for
-        ${first.countries.length === 1 && first.countries[0] !== otherCountries ? 'this country' : 'these countries'}</a
+        >${isOneCountry ? t('Add a rate for this country') : t('Add a rate for these countries')}</a
       >
     </header>
-    ${table('list amounts rates', ['Method', 'Applies to', 'Price'], rows)}
+    ${table('list amounts rates', [t('shipping|Method'), t('Applies to'), t('Price')], rows)}
   </section>`
 }
 
@@ -100,16 +98,16 @@ function orderHtml(rates: readonly ShippingRate[]): Html | '' {
     html`<li>
       <form class="row spread" method="post" action="${path}/order">
         <span>${name}</span> ${hidden({ name, before: names[index - 1] })}
-        ${index === 0 ? '' : html`<button class="link needs-write" aria-label="Move ${name} up">Move up</button>`}
+        ${index === 0 ? '' : html`<button class="link needs-write" aria-label="${t('Move {name} up', { name })}">${t('Move up')}</button>`}
       </form>
     </li>`
   const list = html`<ol class="method-order">
     ${names.map(item)}
   </ol>`
   return section(
-    'Order at checkout',
+    t('Order at checkout'),
     list,
-    'The first method that covers an order is preselected, and the cart estimates with it.',
+    t('The first method that covers an order is preselected, and the cart estimates with it.'),
   )
 }
 
@@ -127,27 +125,27 @@ function listView({ shop }: AdminVisit, message: Content): View {
   const zones = Map.groupBy(settings.shippingRates, ({ countries }) => countries.toSorted().join())
   const intro =
     zones.size === 0
-      ? 'You have no shipping rates, so shipping is free and goes to every country. Once you add a rate, only countries with a rate are offered.'
-      : 'Only countries with a rate are offered. Shoppers choose among the methods that cover their order.'
+      ? t('You have no shipping rates, so shipping is free and goes to every country. Once you add a rate, only countries with a rate are offered.')
+      : t('Only countries with a rate are offered. Shoppers choose among the methods that cover their order.')
   const body = html`${settingsHead(shop, path)} ${message} ${countryReminder(settings)}
     ${warningsHtml(findShippingWarnings(shop, settings))} ${zones.size === 0 ? '' : taxGapsNotice(shop)}
     <header class="page-head">
       <p class="intro">${intro}</p>
-      <div class="toolbar needs-write"><a role="button" href="${path}/new">Add rate</a></div>
+      <div class="toolbar needs-write"><a role="button" href="${path}/new">${t('shipping|Add rate')}</a></div>
     </header>
     ${[...zones.values()].map((rates) => zoneHtml(shop, rates, settings.country))}
     ${orderHtml(settings.shippingRates)}`
-  return settingsView('Shipping rates', body)
+  return settingsView(t('Shipping rates'), body)
 }
 
 function pickupInput(input: InputTypes) {
   const parts = {
-    isPickup: input.checkbox('Customers pick the order up', { hint: 'It is taxed at your shop’s location.' }),
+    isPickup: input.checkbox(t('Customers pick the order up'), { hint: t('It is taxed at your shop’s location.') }),
     instructions: input
-      .text('Where and when', {
+      .text(t('Where and when'), {
         lengthMax: pickupInstructionsLengthMax,
         rows: 2,
-        missing: 'Enter the address for pickups.',
+        missing: t('Enter the address for pickups.'),
       })
       .onlyIf((typed) => Boolean(typed['isPickup'])),
   }
@@ -166,36 +164,36 @@ function rateInputs(input: InputTypes, { shop }: AdminVisit) {
   const places = (label: string, hint: string) =>
     placeListInput(input, label, hint, (typed) => readCountries(typed, country))
   const range = {
-    min: days('From (days)', { name: 'daysMin' }),
-    max: days('To (days)', { name: 'daysMax', errorPath: /deliveryDays$/ }),
+    min: days(t('From (days)'), { name: 'daysMin' }),
+    max: days(t('To (days)'), { name: 'daysMax', errorPath: /deliveryDays$/ }),
   }
   return {
-    name: input.text('Name', {
+    name: input.text(t('Name'), {
       lengthMax: shippingMethodLengthMax,
-      missing: 'Enter a name.',
-      hint: 'Shoppers see it at checkout, such as Standard or Express.',
+      missing: t('Enter a name.'),
+      hint: t('Shoppers see it at checkout, such as Standard or Express.'),
     }),
-    price: input.money('Price', {
-      missing: 'Enter a price, or 0 for free shipping.',
-      hint: pricesIncludeTax ? 'Including tax.' : 'Excluding tax.',
+    price: input.money(t('Price'), {
+      missing: t('Enter a price, or 0 for free shipping.'),
+      hint: pricesIncludeTax ? t('Including tax.') : t('Excluding tax.'),
     }),
-    freeFrom: input.money('Free from', { hint: 'The order value, after any discount.' }).optional(),
+    freeFrom: input.money(t('Free from'), { hint: t('The order value, after any discount.') }).optional(),
     pickup: pickupInput(input),
     countries: countriesInput(country),
     only: places(
-      'Only in',
-      'For islands or a local delivery. There it replaces a rate with the same name for the whole country.',
+      t('Only in'),
+      t('For islands or a local delivery. There it replaces a rate with the same name for the whole country.'),
     ),
-    except: places('Not in', 'With “All other countries”, you can leave out whole countries too.'),
+    except: places(t('Not in'), t('With “All other countries”, you can leave out whole countries too.')),
     deliveryDays: input
       .group(range, asPair)
       .refine(({ min, max }) => ({ min: min ?? max ?? 0, max: max ?? min ?? 0 }))
       .optional(),
     // "Over 0 kg" would leave out the products that have no weight.
-    weightGramsOver: weight('Weight over (kg)', 'weightOver').refine((grams) => grams || null),
-    weightGramsMax: weight('Weight up to (kg)', 'weightMax'),
-    subtotalMin: input.money('Order value from', { marker: '' }).optional(),
-    subtotalBelow: input.money('Order value below', { marker: '' }).optional(),
+    weightGramsOver: weight(t('Weight over (kg)'), 'weightOver').refine((grams) => grams || null),
+    weightGramsMax: weight(t('Weight up to (kg)'), 'weightMax'),
+    subtotalMin: input.money(t('Order value from'), { marker: '' }).optional(),
+    subtotalBelow: input.money(t('Order value below'), { marker: '' }).optional(),
   }
 }
 
@@ -212,7 +210,7 @@ function placeRate(rates: readonly ShippingRate[], added: ShippingRate): number 
 /** The admin pages that add, edit and delete a shipping rate. With `?like=`, a new one has that rate's countries. */
 const shippingFormPages = editPages({
   route: { ...toRecordPaths(path, 'id'), read: 'settings:read', write: 'settings:write' },
-  noun: 'rate',
+  noun: msg('shipping|rate'),
   list: listView,
   ...storeRate('shippingRates', placeRate),
   initial: ({ shop, context }) => {
@@ -223,25 +221,25 @@ const shippingFormPages = editPages({
   },
   inputs: rateInputs,
   layout: (fields, { shop, stored }) => ({
-    title: `${stored ? 'Edit' : 'Add'} shipping rate`,
-    listLabel: 'Shipping',
+    title: stored ? t('Edit shipping rate') : t('Add shipping rate'),
+    listLabel: t('Shipping'),
     deleteWarning:
       shop.node.quotes.settings().value.shippingRates.length === 1
-        ? 'This is your last rate. Without one, shipping is free and goes to every country.'
-        : 'Existing orders keep their shipping price.',
+        ? msg('This is your last rate. Without one, shipping is free and goes to every country.')
+        : msg('Existing orders keep their shipping price.'),
     intro: countryReminder(shop.node.quotes.settings().value),
-    fields: html`${section('Method and price', [fields.name, pair(fields.price, fields.freeFrom), fields.pickup])}
-    ${section('Countries', fields.countries)}
-    ${section('Regions and postal codes', pair(fields.only, fields.except), 'Optional. One on each line: a region (Alaska), a postal code or its start (27498), or a range (25980...25999). With several countries, begin with the country (ES: 35).')}
-    ${section('Delivery time', fields.deliveryDays, 'Optional. Shoppers see it at checkout.')}
-    ${section('Conditions', pair(fields.weightGramsOver, fields.weightGramsMax, fields.subtotalMin, fields.subtotalBelow), 'Optional. For tiers, add several rates with the same name, such as up to 2 kg and over 2 kg. A product without a weight counts as 0 kg.')}`,
+    fields: html`${section(t('Method and price'), [fields.name, pair(fields.price, fields.freeFrom), fields.pickup])}
+    ${section(t('Countries'), fields.countries)}
+    ${section(t('Regions and postal codes'), pair(fields.only, fields.except), t('Optional. One on each line: a region (Alaska), a postal code or its start (27498), or a range (25980...25999). With several countries, begin with the country (ES: 35).'))}
+    ${section(t('Delivery time'), fields.deliveryDays, t('Optional. Shoppers see it at checkout.'))}
+    ${section(t('Conditions'), pair(fields.weightGramsOver, fields.weightGramsMax, fields.subtotalMin, fields.subtotalBelow), t('Optional. For tiers, add several rates with the same name, such as up to 2 kg and over 2 kg. A product without a weight counts as 0 kg.'))}`,
     scripts: [countryPickerScript],
   }),
 })
 
 /** The admin pages that list, add, edit and delete shipping rates. */
 export const shippingPages = [
-  adminPage('settings:read').get(path, (visit) => listView(visit, doneNotice(visit, 'Rate'))),
+  adminPage('settings:read').get(path, (visit) => listView(visit, doneNotice(visit, msg('shipping|Rate')))),
   adminPage('settings:write').post(`${path}/order`, async ({ shop, context }) => {
     const { name = '', before = '' } = await readForm(context)
     await shop.node.quotes.update((settings) => ({

@@ -9,28 +9,29 @@ import type { AppContext } from '../../../core/context.ts'
 import { disclosure, pair, section, type Choice } from '../../../core/ui/forms/fields.ts'
 import { Input, Invalid } from '../../../core/ui/forms/input.ts'
 import type { InputTypes } from '../../../core/ui/forms/inputs.ts'
+import { msg, t } from '../../../core/ui/i18n/admin.ts'
 import { getAddressRules } from '../../addresses/rules.ts'
 import { describeCountries, listRegionChoices, regionLabel } from './places.ts'
 
-/** The reasons for no tax, as staff read them. */
+/** The reasons for no tax, as staff read them. Pass them to `t`. */
 export const exemptionLabels = {
-  export: 'Export',
-  'small-business': 'Small business',
-  'not-registered': 'Not registered there',
-  other: 'Another reason',
+  export: msg('exemption|Export'),
+  'small-business': msg('Small business'),
+  'not-registered': msg('Not registered there'),
+  other: msg('Another reason'),
 } as const
 
 /** Returns the inputs of a further tax at the same place. */
 function furtherTaxInput(input: InputTypes, position: number): Input<TaxPart | null> {
   const parts = {
-    name: input.text('Name', {
+    name: input.text(t('Name'), {
       name: `name${position}`,
       lengthMax: taxNameLengthMax,
       placeholder: 'PST',
       marker: '',
     }),
-    rate: input.percent('Rate', { name: `rate${position}`, marker: '' }),
-    skipsShipping: input.checkbox('Not charged on shipping', { name: `skipsShipping${position}` }),
+    rate: input.percent(t('tax|Rate'), { name: `rate${position}`, marker: '' }),
+    skipsShipping: input.checkbox(t('Not charged on shipping'), { name: `skipsShipping${position}` }),
   }
   const optionalParts = { ...parts, name: parts.name.optional(), rate: parts.rate.optional() }
   return input
@@ -38,8 +39,8 @@ function furtherTaxInput(input: InputTypes, position: number): Input<TaxPart | n
     .convert<TaxPart | null>(
       ({ name, rate, skipsShipping }) => {
         if (name === null && rate === null) return null
-        if (name === null) return new Invalid({ [`name${position}`]: 'Enter a name.' })
-        if (rate === null) return new Invalid({ [`rate${position}`]: 'Enter a percentage.' })
+        if (name === null) return new Invalid({ [`name${position}`]: t('Enter a name.') })
+        if (rate === null) return new Invalid({ [`rate${position}`]: t('Enter a percentage.') })
         return { name, rate, ...(skipsShipping && { skipsShipping }) }
       },
       (part) => (part === null ? undefined : { ...part, skipsShipping: part.skipsShipping === true }),
@@ -48,27 +49,28 @@ function furtherTaxInput(input: InputTypes, position: number): Input<TaxPart | n
 
 function exemptionInputs(input: InputTypes, { node }: AppContext) {
   const hint =
-    'Without it, invoices give the reason in general words. Enter the section of the law if yours must name it.'
-  const deduction = input.checkbox('Take my own tax off the products’ prices', {
-    hint: 'A product at 119.00 with 19% included then costs 100.00. Shipping costs what its rate says.',
+    t('Without it, invoices give the reason in general words. Enter the section of the law if yours must name it.')
+  const deduction = input.checkbox(t('Take my own tax off the products’ prices'), {
+    hint: t('A product at 119.00 with 19% included then costs 100.00. Shipping costs what its rate says.'),
   })
+  const reasons = Object.entries(exemptionLabels).map(([reason, label]): Choice => [reason, t(label)])
   return {
-    reason: input.select('Reason', [['', ''], ...Object.entries(exemptionLabels)]).optional(),
-    note: input.text('Text on invoices', { lengthMax: exemptionNoteLengthMax, hint }).default(''),
+    reason: input.select(t('Reason'), [['', ''], ...reasons]).optional(),
+    note: input.text(t('Text on invoices'), { lengthMax: exemptionNoteLengthMax, hint }).default(''),
     deductsHomeTax: node.quotes.settings().value.pricesIncludeTax ? deduction : input.fixed(false),
   }
 }
 
 function placeInputs(input: InputTypes, country: string, stored: TaxRate | undefined) {
   const isCountry = country !== otherCountries
-  const choices: Choice[] = [['', 'Whole country'], ...(isCountry ? listRegionChoices(country) : [])]
-  const postalPrefix = input.text('Postal code starts with', { lengthMax: 12 }).optional()
+  const choices: Choice[] = [['', t('Whole country')], ...(isCountry ? listRegionChoices(country) : [])]
+  const postalPrefix = input.text(t('Postal code starts with'), { lengthMax: 12 }).optional()
   return {
     region: choices.length > 1 ? input.text(regionLabel(country), { choices }).optional() : input.fixed(null),
     postalPrefix:
       isCountry && getAddressRules(country).postalCode !== null ? postalPrefix : input.fixed(null),
     // Only imported tables have cities.
-    city: stored?.city === undefined ? input.fixed('') : input.text('City', { lengthMax: 100 }).default(''),
+    city: stored?.city === undefined ? input.fixed('') : input.text(t('City'), { lengthMax: 100 }).default(''),
   }
 }
 
@@ -79,30 +81,30 @@ function rateInputs(input: InputTypes, shop: AppContext, country: string, stored
   )
   return {
     // The only possible error of the country is an overlap.
-    rate: input.percent('Rate', { errorPath: /^taxRates\.\d+\.(?:country|parts)/ }),
+    rate: input.percent(t('tax|Rate'), { errorPath: /^taxRates\.\d+\.(?:country|parts)/ }),
     name: input
-      .text('Name', { lengthMax: taxNameLengthMax, placeholder: 'Tax', hint: 'Such as GST or HST.' })
+      .text(t('Name'), { lengthMax: taxNameLengthMax, placeholder: t('name|Tax'), hint: t('Such as GST or HST.') })
       .optional(),
     further: input.group(Object.fromEntries(furtherInputs.entries()), (fields, { typed }) =>
       disclosure(
-        'A second tax at this place',
+        t('A second tax at this place'),
         Object.values(fields),
         Boolean(typed['rate2'] || typed['name2']),
       ),
     ),
     taxClass: input
-      .text('Tax class', {
+      .text(t('Tax class'), {
         lengthMax: 60,
-        placeholder: 'Standard',
+        placeholder: t('Standard'),
         suggestions: shop.node.quotes.taxClasses(),
-        hint: 'Empty for the standard rate. Enter a name, such as Reduced, and then choose it on your products.',
+        hint: t('Empty for the standard rate. Enter a name, such as Reduced, and then choose it on your products.'),
       })
       .optional(),
     ...placeInputs(input, country, stored),
-    shipping: input.radios('Shipping to this place is', [
-      ['goods', 'Taxed like the goods', 'Split among the rates of the shipped products. Usual in the EU.'],
-      ['taxed', 'Taxed at this rate'],
-      ['untaxed', 'Not taxed'],
+    shipping: input.radios(t('Shipping to this place is'), [
+      ['goods', t('Taxed like the goods'), t('Split among the rates of the shipped products. Usual in the EU.')],
+      ['taxed', t('Taxed at this rate')],
+      ['untaxed', t('Not taxed')],
     ]),
     ...exemptionInputs(input, shop),
   }
@@ -131,20 +133,20 @@ export function taxRateInput(
       deductsHomeTax,
     }) =>
       html`${section(describeCountries([country], null), [pair(rate, name), more, taxClass])}
-      ${section('No tax', [reason, note, deductsHomeTax], 'For a standard rate of 0%, which exempts every class that has no rate for this very place.')}
-      ${(region || postalPrefix) && section('Place', pair(region, postalPrefix, city), 'Only the most specific rate applies. Rates are not added, so enter all taxes of a place in one rate.')}
-      ${section('Shipping', shipping, 'Only a rate of the standard class decides this.')}`,
+      ${section(t('No tax'), [reason, note, deductsHomeTax], t('For a standard rate of 0%, which exempts every class that has no rate for this very place.'))}
+      ${(region || postalPrefix) && section(t('Place'), pair(region, postalPrefix, city), t('Only the most specific rate applies. Rates are not added, so enter all taxes of a place in one rate.'))}
+      ${section(t('Shipping'), shipping, t('Only a rate of the standard class decides this.'))}`,
   )
   return new Input({ ...definition, errorPath: /^taxRates\./ }).convert<TaxRate>(
     ({ name, further: more, reason, note, ...rate }) => {
       const others = Object.values(more).filter((part) => part !== null)
       const named = [{ ...stored?.parts?.[0], name: name ?? '', rate: rate.rate }, ...others]
       const total = sumPercents(named)
-      if (name === null && others.length > 0) return new Invalid({ name: 'Enter a name for each tax.' })
+      if (name === null && others.length > 0) return new Invalid({ name: t('Enter a name for each tax.') })
       const isExempt = total === '0' && rate.taxClass === null
-      if (isExempt && reason === null) return new Invalid({ reason: 'Choose why you charge no tax.' })
+      if (isExempt && reason === null) return new Invalid({ reason: t('Choose why you charge no tax.') })
       if (!isExempt && reason !== null)
-        return new Invalid({ reason: 'Only a standard rate of 0% has a reason.' })
+        return new Invalid({ reason: t('Only a standard rate of 0% has a reason.') })
       const exemption =
         reason === null ? {} : { exemption: { reason: reason as keyof typeof exemptionLabels, note } }
       return { ...rate, country, rate: total, ...(name !== null && { parts: named }), ...exemption }

@@ -3,7 +3,6 @@
 import { Readable } from 'node:stream'
 import { text as readText } from 'node:stream/consumers'
 import { html } from 'hono/html'
-import { formatCount } from '../../../../node/util/format-count.ts'
 import { getRevision } from '../../../../node/util/revisions.ts'
 import { adminPage, type AdminVisit } from '../../../core/routes/admin-page.ts'
 import { seeOther } from '../../../core/routes/page.ts'
@@ -11,6 +10,7 @@ import { notice } from '../../../core/ui/components.ts'
 import { editPages } from '../../../core/ui/forms/editor.ts'
 import { field } from '../../../core/ui/forms/fields.ts'
 import { Input, Invalid } from '../../../core/ui/forms/input.ts'
+import { msg, t, tHtml } from '../../../core/ui/i18n/admin.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
 import { decodeFile } from '../../imports/csv/encoding.ts'
 import { formatRates } from '../tax-table/lines.ts'
@@ -29,36 +29,34 @@ function toDoneHref({ rates, postalRates, repeated }: ImportResult): string {
 export function importedNotice({ context }: AdminVisit): Html | '' {
   const { imported = '', repeated = '0' } = context.req.query()
   if (!/^\d{1,6},\d{1,6}$/.test(`${imported},${repeated}`)) return ''
-  const skipped = ` Skipped ${formatCount(Number(repeated), 'row')} with the place and priority of an earlier one, as WooCommerce does.`
-  return notice(`${formatCount(Number(imported), 'rate')} saved.${repeated === '0' ? '' : skipped}`)
+  const saved = t('{count, plural, one {# rate} other {# rates}} saved.', { count: Number(imported) })
+  const skipped = t('Skipped {count, plural, one {# row} other {# rows}} with the place and priority of an earlier one, as WooCommerce does.', { count: Number(repeated) })
+  return notice(repeated === '0' ? saved : `${saved} ${skipped}`)
 }
 
 const tablePages = editPages({
   route: { path: `${listPath}/table`, listPath, read: 'settings:read', write: 'settings:write', limits },
-  noun: 'tax rates',
+  noun: msg('tax rates'),
   load: ({ shop }) => {
     const part = pickRates(shop.node.quotes.settings().value)
     return { value: { rates: formatRates(part.taxRates, shop.i18n.locale) }, revision: getRevision(part) }
   },
   inputs: (input) => ({
-    rates: input.text('Tax rates', {
+    rates: input.text(t('Tax rates'), {
       rows: 18,
       isVerbatim: true,
-      missing: 'Enter your rates. To delete all of them, keep only the line with the column names.',
+      missing: t('Enter your rates. To delete all of them, keep only the line with the column names.'),
       attributes: html`spellcheck="false" wrap="off"`,
     }),
   }),
   save: ({ rates }, { shop, revision }) => saveTable(shop, rates, 'rates', revision),
   next: toDoneHref,
   layout: ({ rates }, { shop }) => ({
-    title: 'Edit all tax rates',
-    listLabel: 'Tax',
+    title: t('Edit all tax rates'),
+    listLabel: t('settings|Tax'),
     intro: html`${countryReminder(shop.node.quotes.settings().value)}
       <p class="intro">
-        Paste rows from a spreadsheet or from WooCommerce, or type one rate per line, such as
-        <code>CA,MB,,,12,goods,GST 5 + RST 7</code>. The columns after the rate are optional. Shipping is
-        <code>goods</code> (taxed like the goods), <code>taxed</code> or <code>untaxed</code>. Saving replaces
-        all your tax rates, except an imported table of postal codes.
+        ${tHtml('Paste rows from a spreadsheet or from WooCommerce, or type one rate per line, such as <code>CA,MB,,,12,goods,GST 5 + RST 7</code>. The columns after the rate are optional. Shipping is <code>goods</code> (taxed like the goods), <code>taxed</code> or <code>untaxed</code>. Saving replaces all your tax rates, except an imported table of postal codes.')}
       </p>`,
     fields: rates,
   }),
@@ -70,32 +68,30 @@ const fileInput = new Input<string>({
     const bytes = Buffer.from(await file.bytes())
     return { file: await readText((await decodeFile(() => Readable.from([bytes]))).read()) }
   },
-  parse: ({ file }) => file || new Invalid('Choose a CSV file.'),
+  parse: ({ file }) => file || new Invalid(t('Choose a CSV file.')),
   render: (form, name) =>
     field(
       { ...form, typed: {} },
-      { name, label: 'CSV file', type: 'file', attributes: html`accept=".csv,.txt"` },
+      { name, label: t('CSV file'), type: 'file', attributes: html`accept=".csv,.txt"` },
     ),
 })
 
 const importPages = editPages({
   route: { path: `${listPath}/import`, listPath, read: 'settings:write', write: 'settings:write', limits },
-  noun: 'tax rates',
+  noun: msg('tax rates'),
   load: () => ({ value: {} }),
   inputs: () => ({ file: fileInput }),
   save: ({ file }, { shop }) => saveTable(shop, file, 'file'),
   next: toDoneHref,
   layout: ({ file }, { shop }) => ({
-    title: 'Import tax rates',
-    listLabel: 'Tax',
+    title: t('Import tax rates'),
+    listLabel: t('settings|Tax'),
     intro: html`${countryReminder(shop.node.quotes.settings().value)}
       <p class="intro">
-        Choose a tax table in WooCommerce’s format or in Souk’s. It replaces your rates for the countries and
-        tax classes that it has. More than ${editableRatesMax.toLocaleString('en')} rates by postal code are
-        kept as one table: you can search it, and overrule a code with a rate of your own.
+        ${t('Choose a tax table in WooCommerce’s format or in Souk’s. It replaces your rates for the countries and tax classes that it has. More than {max, number} rates by postal code are kept as one table: you can search it, and overrule a code with a rate of your own.', { max: editableRatesMax })}
       </p>`,
     fields: file,
-    buttons: html`<button>Import</button> <a href="${listPath}">Cancel</a>`,
+    buttons: html`<button>${t('verb|Import')}</button> <a href="${listPath}">${t('Cancel')}</a>`,
   }),
 })
 

@@ -9,7 +9,6 @@ import { listCountryRates } from '../../../../node/shop/quotes/tax.ts'
 import { isCountry } from '../../../../node/util/countries.ts'
 import { SoukError } from '../../../../node/util/errors.ts'
 import { isInEuropeanUnion } from '../../../../node/util/european-union.ts'
-import { formatCount } from '../../../../node/util/format-count.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { adminPage, type AdminVisit } from '../../../core/routes/admin-page.ts'
 import { seeOther } from '../../../core/routes/page.ts'
@@ -19,6 +18,7 @@ import { nextPageLink, select } from '../../../core/ui/components.ts'
 import { editPages, toRecordPaths } from '../../../core/ui/forms/editor.ts'
 import type { Choice, Content } from '../../../core/ui/forms/fields.ts'
 import { confirmButton, doneNotice, settingsView, settingsHead } from '../../../core/ui/forms/form-page.ts'
+import { getAdminLanguage, linkTo, msg, t, tHtml } from '../../../core/ui/i18n/admin.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
 import { findTaxGaps } from '../tax-gaps.ts'
 import { countryReminder, fingerprint, storeRate } from './editing.ts'
@@ -30,7 +30,7 @@ import { findTaxWarnings, warningsHtml } from './warnings.ts'
 
 const path = '/admin/tax'
 const pageSize = 100
-const shippingLabels = { goods: 'Like the goods', taxed: 'At this rate', untaxed: 'Not taxed' } as const
+const shippingLabels = { goods: msg('Like the goods'), taxed: msg('At this rate'), untaxed: msg('Not taxed') } as const
 
 /** Stands for `otherCountries` in paths. */
 const othersSegment = 'others'
@@ -46,7 +46,7 @@ function sortCountries(countries: Iterable<string>): string[] {
 }
 
 function rateHtml({ i18n }: AppContext, { rate, parts = [], exemption }: TaxRate): Html {
-  if (exemption !== undefined) return html`No tax<small>${exemptionLabels[exemption.reason]}</small>`
+  if (exemption !== undefined) return html`${t('No tax')}<small>${t(exemptionLabels[exemption.reason])}</small>`
   const names = parts.map((part) =>
     parts.length === 1 ? part.name : `${part.name} ${i18n.percent(part.rate)}`,
   )
@@ -61,13 +61,13 @@ function countryRow(shop: AppContext, settings: CheckoutSettings, country: strin
     ...whole.flatMap(({ taxClass, rate }) =>
       taxClass === null ? [] : `${taxClass} ${shop.i18n.percent(rate)}`,
     ),
-    ...(rates.length === whole.length ? [] : [formatCount(rates.length - whole.length, 'regional rate')]),
-    ...(settings.postalRates?.countries.includes(country) === true ? ['imported postal codes'] : []),
+    ...(rates.length === whole.length ? [] : [t('{count, plural, one {# regional rate} other {# regional rates}}', { count: rates.length - whole.length })]),
+    ...(settings.postalRates?.countries.includes(country) === true ? [t('imported postal codes')] : []),
   ]
   return [
     html`<a href="${countryPath(country)}">${nameCountry(country)}</a>`,
     html`${others.join(', ')}`,
-    standard === undefined ? html`None` : rateHtml(shop, standard),
+    standard === undefined ? html`${t('rate|None')}` : rateHtml(shop, standard),
   ]
 }
 
@@ -81,16 +81,19 @@ function gapsHtml(shop: AppContext, settings: CheckoutSettings): Html | '' {
     const isPartly = rates.some(isLocal) || settings.postalRates?.countries.includes(country) === true
     const links =
       zero === undefined
-        ? html`<a href="${countryPath(country)}/new">Add a rate</a> or
-            <a href="${countryPath(country)}/new?exempt=true">charge no tax</a>`
-        : html`<a href="${countryPath(country)}/${fingerprint(zero)}">Say why the rate is 0%</a>`
+        ? tHtml('<add>Add a rate</add> or <exempt>charge no tax</exempt>', {
+            add: linkTo(`${countryPath(country)}/new`),
+            exempt: linkTo(`${countryPath(country)}/new?exempt=true`),
+          })
+        : html`<a href="${countryPath(country)}/${fingerprint(zero)}">${t('Say why the rate is 0%')}</a>`
+    const name = nameCountry(country)
     return html`<li>
-      ${nameCountry(country)}${isPartly ? ', where no regional rate applies' : ''}: ${links}.
+      ${isPartly ? t('{country}, where no regional rate applies', { country: name }) : name}: ${links}.
     </li>`
   }
-  const question = html`<li>Other EU countries: <a href="${euVatPath}">Choose which VAT they pay</a>.</li>`
+  const question = html`<li>${tHtml('Other EU countries: <a>Choose which VAT they pay</a>.', { a: linkTo(euVatPath) })}</li>`
   return html`<div class="notice warning tax-gaps">
-    <p>You sell to places whose tax you have not set. ${note}</p>
+    <p>${t('You sell to places whose tax you have not set.')} ${note}</p>
     <ul>
       ${isEuOpen ? question : ''} ${sortCountries(countries).map(item)}
     </ul>
@@ -99,21 +102,21 @@ function gapsHtml(shop: AppContext, settings: CheckoutSettings): Html | '' {
 
 function euVatHtml({ country, euVat }: CheckoutSettings): Html | '' {
   if (!isInEuropeanUnion(country)) return ''
-  const texts = { home: 'your own VAT', destination: 'the VAT of their country' }
-  const text = euVat === null ? 'your own VAT, unless their country has a rate' : texts[euVat]
-  return html`Consumers in other EU countries pay <a href="${euVatPath}">${text}</a>.`
+  const texts = { home: t('your own VAT'), destination: t('the VAT of their country') }
+  const text = euVat === null ? t('your own VAT, unless their country has a rate') : texts[euVat]
+  return tHtml('Consumers in other EU countries pay <a>{vat}</a>.', { a: linkTo(euVatPath), vat: text })
 }
 
 function postalRatesHtml({ postalRates }: CheckoutSettings): Html | '' {
   if (postalRates === null) return ''
-  const warning = 'Orders are then taxed at the rates of their region or country.'
+  const warning = t('Orders are then taxed at the rates of their region or country.')
+  const summary = t('{count, plural, one {# imported rate} other {# imported rates}} by postal code: {countries}.', { count: postalRates.count, countries: describeCountries(postalRates.countries, null) })
   return html`<section class="box page-head">
     <p>
-      ${formatCount(postalRates.count, 'imported rate')} by postal code:
-      ${describeCountries(postalRates.countries, null)}.
+      ${summary}
     </p>
     <div class="needs-write">
-      ${confirmButton(`${path}/import/delete`, ['Delete', 'Yes, delete them'], warning)}
+      ${confirmButton(`${path}/import/delete`, [t('Delete'), t('Yes, delete them')], warning)}
     </div>
   </section>`
 }
@@ -126,33 +129,58 @@ function overview(shop: AppContext, message: Content): View {
   ]
   const rows = sortCountries(countries).map((country) => countryRow(shop, settings, country))
   const choices: Choice[] = [...listCountryChoices(), [otherCountries, nameCountry(otherCountries)]]
+  const a = linkTo('/admin/checkout')
+  const prices = settings.pricesIncludeTax
+    ? tHtml('Your prices <a>include tax</a>.', { a })
+    : tHtml('Your prices <a>exclude tax</a>.', { a })
   const body = html`${settingsHead(shop, path)} ${message} ${countryReminder(settings)}
     ${gapsHtml(shop, settings)} ${warningsHtml(findTaxWarnings(shop, settings))}
     <p class="intro">
-      Orders are taxed at the rate of their shipping address. Your prices
-      <a href="/admin/checkout">${settings.pricesIncludeTax ? 'include' : 'exclude'} tax</a>.
+      ${t('Orders are taxed at the rate of their shipping address.')} ${prices}
       ${euVatHtml(settings)}
     </p>
     <form class="filters add-rate needs-write" method="get" action="${path}/new">
-      ${select('country', 'Country of the new rate', choices, settings.country ?? '')}
-      <button>Add rate</button>
-      <a href="${path}/table">Edit all rates as a table</a>
-      <a href="${path}/import">Import a file</a>
+      ${select('country', t('Country of the new rate'), choices, settings.country ?? '')}
+      <button>${t('tax|Add rate')}</button>
+      <a href="${path}/table">${t('Edit all rates as a table')}</a>
+      <a href="${path}/import">${t('Import a file')}</a>
     </form>
     <section class="box">
-      ${listTable('list amounts', ['Country', 'Other rates', 'Standard rate'], rows, 'You have no tax rates, so no tax is charged.')}
+      ${listTable('list amounts', [t('Country'), t('Other rates'), t('Standard rate')], rows, t('You have no tax rates, so no tax is charged.'))}
     </section>
     ${postalRatesHtml(settings)}`
-  return settingsView('Tax rates', body)
+  return settingsView(t('Tax rates'), body)
 }
 
 function describePlace({ country, region, postalPrefix, city }: TaxRate): string {
   const parts = [
     region === null ? [] : regionName(country, region),
-    postalPrefix === null ? [] : `postal codes ${postalPrefix}…`,
+    postalPrefix === null ? [] : t('postal codes {prefix}…', { prefix: postalPrefix }),
     city ?? [],
   ]
   return capitalize(parts.flat().join(', '))
+}
+
+function rateRow(shop: AppContext, rate: TaxRate, place: Html): (Html | string)[] {
+  return [
+    place,
+    rate.taxClass ?? t('Standard'),
+    rate.taxClass === null ? t(shippingLabels[rate.shipping]) : '',
+    rateHtml(shop, rate),
+  ]
+}
+
+function ratesTable(rows: readonly (Html | string)[][], empty: string): Html {
+  return listTable('list amounts', [t('Place'), t('Tax class'), t('Shipping'), t('tax|Rate')], rows, empty)
+}
+
+function importedHtml(shop: AppContext, rates: readonly TaxRate[]): Html {
+  const rows = rates.map((rate) => rateRow(shop, rate, html`${describePlace(rate)}`))
+  return html`<section class="box">
+    <h2>${t('Imported rates')}</h2>
+    <p class="intro">${t('Search for a postal code or its start. At most {max} are shown.', { max: pageSize })}</p>
+    ${ratesTable(rows, '')}
+  </section>`
 }
 
 function countryView(visit: AdminVisit, message: Content): View {
@@ -171,43 +199,25 @@ function countryView(visit: AdminVisit, message: Content): View {
     )
     .sort(
       (one, other) =>
-        one.place.localeCompare(other.place, 'en') || one.taxClass.localeCompare(other.taxClass, 'en'),
+        one.place.localeCompare(other.place, getAdminLanguage()) || one.taxClass.localeCompare(other.taxClass, getAdminLanguage()),
     )
   const start = /^\d{1,6}$/.test(cursor) ? Number(cursor) : 0
-  const toRow = (rate: TaxRate, place: Html) => [
-    place,
-    rate.taxClass ?? 'Standard',
-    rate.taxClass === null ? shippingLabels[rate.shipping] : '',
-    rateHtml(shop, rate),
-  ]
-  const rows = found
-    .slice(start, start + pageSize)
-    .map(({ rate, place }) =>
-      toRow(rate, html`<a href="${listPath}/${fingerprint(rate)}">${place || 'Whole country'}</a>`),
-    )
-  const heads = ['Place', 'Tax class', 'Shipping', 'Rate']
-  const importedHtml = html`<section class="box">
-    <h2>Imported rates</h2>
-    <p class="intro">Search for a postal code or its start. At most ${pageSize} are shown.</p>
-    ${listTable(
-      'list amounts',
-      heads,
-      imported.map((rate) => toRow(rate, html`${describePlace(rate)}`)),
-      '',
-    )}
-  </section>`
+  const rows = found.slice(start, start + pageSize).map(({ rate, place }) => {
+    const link = html`<a href="${listPath}/${fingerprint(rate)}">${place || t('Whole country')}</a>`
+    return rateRow(shop, rate, link)
+  })
   const search = html`<form class="filters" method="get" action="${listPath}">
-    ${searchInput(q, { placeholder: 'Region, postal code or class', label: 'Find a rate', lengthMax: 100 })}
-    <button class="secondary">Find</button>
+    ${searchInput(q, { placeholder: t('Region, postal code or class'), label: t('Find a rate'), lengthMax: 100 })}
+    <button class="secondary">${t('Find')}</button>
   </form>`
-  const title = `Tax: ${nameCountry(country)}`
-  const body = html`${breadcrumb(path, 'Tax')} ${pageHead(title, addLink(`${listPath}/new`, 'Add rate'))}
+  const title = t('Tax: {country}', { country: nameCountry(country) })
+  const body = html`${breadcrumb(path, t('settings|Tax'))} ${pageHead(title, addLink(`${listPath}/new`, t('tax|Add rate')))}
     ${message} ${all.length + imported.length > 20 || q !== '' ? search : ''}
     <section class="box">
-      ${listTable('list amounts', heads, rows, imported.length > 0 ? 'No rates of your own found.' : 'No rates found.')}
+      ${ratesTable(rows, imported.length > 0 ? t('No rates of your own found.') : t('No rates found.'))}
     </section>
     ${nextPageLink(listPath, { q }, found.length > start + pageSize ? String(start + pageSize) : null)}
-    ${imported.length > 0 ? importedHtml : ''}`
+    ${imported.length > 0 ? importedHtml(shop, imported) : ''}`
   return settingsView(title, body)
 }
 
@@ -215,7 +225,7 @@ function countryView(visit: AdminVisit, message: Content): View {
 function requireCountry({ context }: AdminVisit): string {
   const country = context.req.param('country') ?? ''
   if (country === othersSegment) return otherCountries
-  if (!isCountry(country)) throw new SoukError('not-found', 'there is no such country')
+  if (!isCountry(country)) throw new SoukError('not-found', t('there is no such country'))
   return country
 }
 
@@ -224,7 +234,7 @@ const store = storeRate('taxRates')
 /** The admin pages that add, edit and delete a tax rate. With `?exempt=true`, a new one is 0%. */
 const taxFormPages = editPages({
   route: { ...toRecordPaths(`${path}/:country`, 'id'), read: 'settings:read', write: 'settings:write' },
-  noun: 'rate',
+  noun: msg('tax|rate'),
   list: countryView,
   load: (visit) => {
     const rate = store.load(visit)?.value
@@ -239,9 +249,9 @@ const taxFormPages = editPages({
     taxRate: taxRateInput(input, edit.shop, requireCountry(edit), edit.stored?.value.taxRate),
   }),
   layout: ({ taxRate }, edit) => ({
-    title: `${edit.stored ? 'Edit' : 'Add'} tax rate`,
-    listLabel: `Tax: ${nameCountry(requireCountry(edit))}`,
-    deleteWarning: 'Existing orders keep their tax.',
+    title: edit.stored ? t('Edit tax rate') : t('Add tax rate'),
+    listLabel: t('Tax: {country}', { country: nameCountry(requireCountry(edit)) }),
+    deleteWarning: msg('Existing orders keep their tax.'),
     intro: countryReminder(edit.shop.node.quotes.settings().value),
     fields: taxRate ?? '',
   }),
@@ -250,7 +260,7 @@ const taxFormPages = editPages({
 /** The admin pages that list, add, edit and delete tax rates. */
 export const taxPages = [
   adminPage('settings:read').get(path, (visit) =>
-    overview(visit.shop, importedNotice(visit) || doneNotice(visit, 'Rates')),
+    overview(visit.shop, importedNotice(visit) || doneNotice(visit, msg('tax|Rates'))),
   ),
   ...taxTablePages,
   ...euVatPages,
@@ -262,7 +272,7 @@ export const taxPages = [
     )
   }),
   adminPage('settings:read').get(`${path}/:country`, (visit) =>
-    countryView(visit, doneNotice(visit, 'Rate')),
+    countryView(visit, doneNotice(visit, msg('tax|Rate'))),
   ),
   ...taxFormPages,
 ]

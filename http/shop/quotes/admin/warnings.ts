@@ -9,9 +9,10 @@ import { findOtherMemberState } from '../../../../node/shop/quotes/tax.ts'
 import { toSubtotals, toWeights, type Range } from '../../../../node/shop/quotes/validation.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { formatMoney } from '../../../core/ui/forms/numbers.ts'
+import { t } from '../../../core/ui/i18n/admin.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
 import { describeLocationGap } from '../tax-gaps.ts'
-import { describeCountries, englishName } from './places.ts'
+import { countryName, describeCountries } from './places.ts'
 
 /** Returns the smallest number from 0 that no range covers, or Infinity. */
 function findGap(ranges: readonly Range[]): number {
@@ -28,10 +29,10 @@ function describeGap(shop: AppContext, rates: readonly ShippingRate[]): string {
   // The country's rates are for parts of it.
   if (rates.length === 0) return ''
   const [grams, subtotal] = [findGap(rates.map(toWeights)), findGap(rates.map(toSubtotals))]
-  if (grams === 0) return 'light orders, or products without a weight'
-  if (grams < Infinity) return `an order just over ${formatWeight(shop, grams - 1)}`
-  if (subtotal === 0) return 'small orders'
-  return subtotal < Infinity ? `an order of ${formatMoney(shop, subtotal)}` : ''
+  if (grams === 0) return t('light orders, or products without a weight')
+  if (grams < Infinity) return t('an order just over {weight}', { weight: formatWeight(shop, grams - 1) })
+  if (subtotal === 0) return t('small orders')
+  return subtotal < Infinity ? t('an order of {amount}', { amount: formatMoney(shop, subtotal) }) : ''
 }
 
 /** Returns the orders that shoppers can't place for lack of a shipping rate. */
@@ -47,11 +48,11 @@ export function findShippingWarnings(
   gaps.delete('')
   const warnings = [...gaps].map(
     ([gap, affected]) =>
-      `${describeCountries(affected, home)}: no rate covers ${gap}, so it can’t be ordered.`,
+      t('{countries}: no rate covers {gap}, so it can’t be ordered.', { countries: describeCountries(affected, home), gap }),
   )
   if (countries.has(home) || countries.has(otherCountries)) return warnings
   return [
-    `${englishName(home)}, your own country, has no shipping rate, so nobody there can order.`,
+    t('{country}, your own country, has no shipping rate, so nobody there can order.', { country: countryName(home) }),
     ...warnings,
   ]
 }
@@ -70,23 +71,23 @@ export function findTaxWarnings({ i18n }: AppContext, settings: CheckoutSettings
     )
   const warnings = [describeLocationGap(settings)].filter(Boolean)
   if (euVat === 'home' && members.length > 0)
-    warnings.push(`${name(members)}: these rates are not used, because you charge your own VAT in the EU.`)
+    warnings.push(t('{countries}: these rates are not used, because you charge your own VAT in the EU.', { countries: name(members) }))
   const exports = euVat === 'home' ? [] : members.filter(({ exemption }) => exemption?.reason === 'export')
   if (exports.length > 0)
-    warnings.push(`${name(exports)}: a sale to a consumer in the EU is no export, and owes VAT.`)
+    warnings.push(t('{countries}: a sale to a consumer in the EU is no export, and owes VAT.', { countries: name(exports) }))
   for (const { country, taxClass } of euVat === 'home' ? [] : whole) {
     if (country !== home || taxClass === null) continue
     const reduced = new Set(whole.filter((rate) => rate.taxClass === taxClass).map((rate) => rate.country))
     const lacking = members.filter((rate) => !reduced.has(rate.country))
     if (lacking.length > 0)
       warnings.push(
-        `${name(lacking)}: the class ${taxClass} has no rate, so it is taxed at the standard rate.`,
+        t('{countries}: the class {taxClass} has no rate, so it is taxed at the standard rate.', { countries: name(lacking), taxClass }),
       )
   }
   const fraction = taxRates.find(({ rate }) => /^0\.[0-2]/.test(rate))
   if (fraction !== undefined)
     warnings.push(
-      `${name([fraction])} has a rate of only ${i18n.percent(fraction.rate)}. Rates are percentages: enter 19 for 19%.`,
+      t('{country} has a rate of only {rate}. Rates are percentages: enter 19 for 19%.', { country: name([fraction]), rate: i18n.percent(fraction.rate) }),
     )
   return warnings
 }

@@ -4,6 +4,7 @@ import { setImmediate } from 'node:timers/promises'
 import { taxRateSchema, toTaxRateKey, type TaxRate } from '../../../../node/shop/quotes/tax-rate.ts'
 import { checkTaxRate, normalizeTaxRate } from '../../../../node/shop/quotes/validation.ts'
 import { invalidField, toFieldErrors } from '../../../../node/util/field-errors.ts'
+import { t } from '../../../core/ui/i18n/admin.ts'
 import { checkTaxPlace, withRegionCode } from '../../addresses/tax-places.ts'
 import { columns, isHead, readRate, splitLine } from './lines.ts'
 import { isWooCommerceLine, PriorityIndex, readWooCommerceLine, type Row } from './woocommerce.ts'
@@ -35,10 +36,10 @@ function* readRows(text: string): Generator<Row | string | null> {
   for (const [, content = ''] of text.replace(/^\uFEFF/, '').matchAll(/([^\r\n]*)(?:\r\n?|\n|$)/g)) {
     line += 1
     const cells = /^[\s,;]*$/.test(content) ? [] : splitLine(content)
-    if (cells === null) yield `Line ${line} must have the columns of Souk or of WooCommerce`
+    if (cells === null) yield t('Line {line} must have the columns of Souk or of WooCommerce', { line })
     else if (cells.length === 0 || isHead(cells)) yield null
     else if (!isWooCommerceLine(cells)) yield { line, rate: readRate(cells) }
-    else yield* readWooCommerceLine(cells, line) ?? [`Line ${line} lists too many places`]
+    else yield* readWooCommerceLine(cells, line) ?? [t('Line {line} lists too many places', { line })]
   }
 }
 
@@ -48,7 +49,11 @@ function findErrors({ line, rate }: Row): string[] {
     error === undefined ? [...checkTaxRate(rate), ...checkTaxPlace('', rate)] : toFieldErrors(error)
   if (first === undefined) return []
   const column = columns[first.path.split('.')[0] as keyof typeof columns]
-  return [`Line ${line}, ${column.toLowerCase()}: ${first.message}`]
+  return [t('Line {line}, {column}: {message}', { line, column: column.toLowerCase(), message: first.message })]
+}
+
+function describeMissing({ line }: Row, missing: string): string {
+  return t('Line {line} must name its {missing, select, state {state} other {postal codes}}, so that it can be added to the other priorities', { line, missing })
 }
 
 /**
@@ -74,11 +79,11 @@ export async function readTable(
   }
   const keep = ({ line, rate }: Row): void => {
     const key = toTaxRateKey(rate)
-    if (rates.has(key)) report([`Line ${line} overlaps another rate for the same place and tax class`])
+    if (rates.has(key)) report([t('Line {line} overlaps another rate for the same place and tax class', { line })])
     rates.set(key, rate)
   }
   await forEachInTurns(readRows(text), (read) => {
-    if (++count > rowsMax) throw invalidField(field, `a table has at most ${rowsMax} rates and lines`)
+    if (++count > rowsMax) throw invalidField(field, t('a table has at most {max} rates and lines', { max: rowsMax }))
     if (read === null) return
     if (typeof read === 'string') return void report([read])
     const row = { ...read, rate: withRegionCode(normalizeTaxRate(read.rate)) }
@@ -89,8 +94,7 @@ export async function readTable(
   })
   await forEachInTurns(prioritized, (row) => {
     const missing = index.findMissing(row)
-    if (missing !== null)
-      report([`Line ${row.line} must name its ${missing}, so that it can be added to the other priorities`])
+    if (missing !== null) report([describeMissing(row, missing)])
   })
   requireValid()
   await forEachInTurns(index.combine(), (row) => {

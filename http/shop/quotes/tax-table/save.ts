@@ -13,6 +13,7 @@ import { SoukError } from '../../../../node/util/errors.ts'
 import { invalidField } from '../../../../node/util/field-errors.ts'
 import { requireRevision } from '../../../../node/util/revisions.ts'
 import type { AppContext } from '../../../core/context.ts'
+import { t } from '../../../core/ui/i18n/admin.ts'
 import { prepareSettings } from '../../addresses/tax-places.ts'
 import { forEachInTurns, readTable } from './read.ts'
 
@@ -49,7 +50,7 @@ async function rebuild(
   if (Buffer.byteLength(JSON.stringify(text)) > postalRatesSizeBytesMax)
     throw invalidField(
       field,
-      'the rates by postal code are too large; shorten or remove their names and cities',
+      t('the rates by postal code are too large; shorten or remove their names and cities'),
     )
   const count = groups.values().reduce((total, lines) => total + lines.length, 0)
   const countries = [...new Set(starts.map((start) => start.slice(0, 2)))]
@@ -74,13 +75,13 @@ export async function saveTable(
   revision?: number,
 ): Promise<ImportResult> {
   const { rates, repeated } = await readTable(table, field)
-  if (rates.length === 0 && revision === undefined) throw invalidField(field, 'the file has no rates')
+  if (rates.length === 0 && revision === undefined) throw invalidField(field, t('the file has no rates'))
   const isPostal = (rate: TaxRate): boolean =>
     rate.postalPrefix !== null && rate.exemption === undefined && rate.deductsHomeTax !== true
   const postal = rates.filter(isPostal).length > editableRatesMax ? rates.filter(isPostal) : []
   const editable = postal.length === 0 ? rates : rates.filter((rate) => !isPostal(rate))
   if (editable.length > taxRatesMax)
-    throw invalidField(field, `a shop has at most ${taxRatesMax} tax rates without a postal code`)
+    throw invalidField(field, t('a shop has at most {max} tax rates without a postal code', { max: taxRatesMax }))
   const replaced = new Set((revision === undefined ? rates : postal).map(toKind))
   const before = quotes.taxRules()
   const rebuilt = replaced.size === 0 ? null : await rebuild(before.postalRates, replaced, postal, field)
@@ -96,7 +97,7 @@ export async function saveTable(
   }
   await quotes.update((settings) => {
     if (settings.postalRates?.hash !== before.settings.postalRates?.hash)
-      throw new SoukError('precondition-failed', 'another table of tax rates was imported meanwhile')
+      throw new SoukError('precondition-failed', t('another table of tax rates was imported meanwhile'))
     const taxRates = revision === undefined ? merge(settings.taxRates) : editable
     const next = prepareSettings({
       ...settings,

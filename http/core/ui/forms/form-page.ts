@@ -49,7 +49,10 @@ export function settingsView(title: string, body: Html): View {
   return { title, body: html`<div class="settings">${body}</div>` }
 }
 
-/** Renders the confirmation after a redirect with `?done=saved` (or `?saved`), `?done=deleted`, or a key of `others`. It translates the texts. */
+/**
+ * Renders the confirmation after a redirect with `?done=saved` (or `?saved`), `?done=deleted`, or a key of `others`. Mark the
+ * texts with `msg`.
+ */
 export function doneNotice({ context }: AdminVisit, what: string, others: FormValues = {}): Html | '' {
   const { saved, done = saved === undefined ? '' : 'saved' } = context.req.query()
   if (Object.hasOwn(others, done)) return notice(t(others[done]!))

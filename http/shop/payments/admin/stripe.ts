@@ -99,7 +99,7 @@ function listRefunds({ i18n, node }: AppContext, { backlog }: StripeStatus): Htm
   const { failedRefunds = [], pendingRefunds = [], openDisputes = [] } = backlog ?? {}
   const list = (orders: typeof failedRefunds, text: string): Html[] =>
     orders.slice(0, ordersShown).map(({ order, number, amount }) => {
-      const values = { amount: i18n.money(amount, code), number: number ?? '', a: linkTo(orderHref(order)) }
+      const values = { amount: i18n.money(amount, code), number, a: linkTo(orderHref(order)) }
       return html`<li>${tHtml(text, values)}</li>`
     })
   return [

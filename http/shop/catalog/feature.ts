@@ -1,6 +1,7 @@
 import { defineFeature } from '../../core/feature.ts'
 import { tagged } from '../../core/routes/endpoint.ts'
 import { appendTo } from '../../core/ui/assets/sources.ts'
+import { msg } from '../../core/ui/i18n/admin.ts'
 import { productRoutes } from './admin-api.ts'
 import { bulkPages } from './admin/bulk-page.ts'
 import { productPages, productFormScript } from './admin/editor/page.ts'
@@ -33,11 +34,11 @@ export const catalogFeature = defineFeature({
       section: 'shop',
       position: 50,
       href: '/admin/products',
-      label: 'Products',
+      label: msg('Products'),
       otherPaths: ['/admin/new', '/admin/bulk'],
     },
-    { section: 'shop', position: 110, href: '/admin/history', label: 'History' },
-    { section: 'settings', position: 100, href: '/admin/feed', label: 'Product feed' },
+    { section: 'shop', position: 110, href: '/admin/history', label: msg('History') },
+    { section: 'settings', position: 100, href: '/admin/feed', label: msg('Product feed') },
   ],
   assets: [
     productFormScript,

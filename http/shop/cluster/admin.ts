@@ -10,6 +10,7 @@ import { hidden, narrowView } from '../../core/ui/components.ts'
 import type { Content } from '../../core/ui/forms/fields.ts'
 import { buttonForm } from '../../core/ui/forms/form-page.ts'
 import { attempt } from '../../core/ui/forms/submission.ts'
+import { msg, t } from '../../core/ui/i18n/admin.ts'
 import type { View } from '../../core/ui/layouts/layout.ts'
 
 type Action = {
@@ -20,32 +21,32 @@ type Action = {
 
 const actions = {
   primary: {
-    title: (node) => `Make ${node} the primary`,
-    effect: 'Orders pause for a few milliseconds during the transfer. No requests fail.',
+    title: (node) => t('Make {node} the primary', { node }),
+    effect: msg('Orders pause for a few milliseconds during the transfer. No requests fail.'),
     run: (cluster, node) => cluster.handOver(node),
   },
   drain: {
-    title: (node) => `Drain ${node}`,
+    title: (node) => t('Drain {node}', { node }),
     effect:
-      'The node moves its shoppers to other nodes and steps down if it is the primary. It keeps running, with its data and its vote.',
+      msg('The node moves its shoppers to other nodes and steps down if it is the primary. It keeps running, with its data and its vote.'),
     run: (cluster, node) => cluster.patchMember(node, { draining: true }),
   },
   take: {
-    title: (node) => `Undrain ${node}`,
-    effect: 'The node is assigned shoppers again within seconds.',
+    title: (node) => t('Undrain {node}', { node }),
+    effect: msg('The node is assigned shoppers again within seconds.'),
     run: (cluster, node) => cluster.patchMember(node, { draining: false }),
   },
   succeed: {
-    title: (node) => `Mark ${node} as replaceable`,
+    title: (node) => t('Mark {node} as replaceable', { node }),
     effect:
-      'Use this only if the node’s disk is lost; otherwise restart the node. A new node with an empty data directory can then take over its name and its vote.',
+      msg('Use this only if the node’s disk is lost; otherwise restart the node. A new node with an empty data directory can then take over its name and its vote.'),
     run: (cluster, node, confirm) =>
       cluster.patchMember(node, { replaceable: true }, false, confirm === 'data-loss'),
   },
   remove: {
-    title: (node) => `Remove ${node} permanently`,
+    title: (node) => t('Remove {node} permanently', { node }),
     effect:
-      'The node is removed once its images are replicated, and another member takes over its vote. Keep it running until its own cluster page says to stop it. It can rejoin only with an empty data directory, so don’t remove a node that you plan to restart.',
+      msg('The node is removed once its images are replicated, and another member takes over its vote. Keep it running until its own cluster page says to stop it. It can rejoin only with an empty data directory, so don’t remove a node that you plan to restart.'),
     run: (cluster, node, confirm) =>
       cluster.removeMember(node, confirm !== undefined, confirm === 'data-loss'),
   },
@@ -67,9 +68,9 @@ function confirmation(
 ): View {
   const name = title(node)
   const content = html`${message}
-    <p>${effect}</p>
-    ${buttonForm(path, confirm === undefined ? name : `${name} anyway`, '', hidden({ confirm }))}
-    <p><a href="/cluster">Back to cluster</a></p>`
+    <p>${t(effect)}</p>
+    ${buttonForm(path, confirm === undefined ? name : t('{action} anyway', { action: name }), '', hidden({ confirm }))}
+    <p><a href="/cluster">${t('Back to cluster')}</a></p>`
   return { ...narrowView(`${name}?`, content), title: name }
 }
 

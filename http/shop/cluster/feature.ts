@@ -1,6 +1,7 @@
 import { defineFeature } from '../../core/feature.ts'
 import { tagged } from '../../core/routes/endpoint.ts'
 import { appendTo } from '../../core/ui/assets/sources.ts'
+import { msg } from '../../core/ui/i18n/admin.ts'
 import { memberPages } from './admin.ts'
 import { clusterRoutes } from './api/routes.ts'
 import { systemRoutes } from './api/system.ts'
@@ -11,8 +12,8 @@ import { clusterPages } from './console/pages.ts'
 export const clusterFeature = defineFeature({
   routes: [tagged('cluster', clusterRoutes), tagged('system', systemRoutes), clusterPages, memberPages],
   menu: [
-    { section: 'system', position: 50, href: '/cluster', label: 'Cluster', otherPaths: ['/admin/cluster'] },
-    { section: 'system', position: 60, href: '/docs', label: 'API', otherPaths: ['/problems'] },
+    { section: 'system', position: 50, href: '/cluster', label: msg('Cluster'), otherPaths: ['/admin/cluster'] },
+    { section: 'system', position: 60, href: '/docs', label: msg('API'), otherPaths: ['/problems'] },
   ],
   assets: [
     consoleScript,

@@ -1,5 +1,6 @@
 import { defineFeature } from '../../core/feature.ts'
 import { tagged } from '../../core/routes/endpoint.ts'
+import { msg } from '../../core/ui/i18n/admin.ts'
 import { adminCollectionRoutes } from './admin-api.ts'
 import { adminCollectionStyles } from './admin/components.ts'
 import { collectionFormPages } from './admin/form.ts'
@@ -28,10 +29,10 @@ export const collectionsFeature = defineFeature({
       section: 'shop',
       position: 60,
       href: '/admin/collections',
-      label: 'Collections',
+      label: msg('Collections'),
       otherPaths: ['/admin/add-collection'],
     },
-    { section: 'settings', position: 20, href: '/admin/home', label: 'Home page' },
+    { section: 'settings', position: 20, href: '/admin/home', label: msg('Home page') },
   ],
   assets: [adminCollectionStyles, collectionStyles],
   storefront: collectionMenu,

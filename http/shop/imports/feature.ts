@@ -1,5 +1,6 @@
 import { defineFeature } from '../../core/feature.ts'
 import { appendTo } from '../../core/ui/assets/sources.ts'
+import { msg } from '../../core/ui/i18n/admin.ts'
 import { importPages, importScript } from './admin/pages.ts'
 import { importRoutes } from './api.ts'
 import { getImportJobs } from './jobs.ts'
@@ -8,7 +9,7 @@ import { getImportJobs } from './jobs.ts'
 export const importsFeature = defineFeature({
   routes: [importRoutes, importPages],
   menu: [
-    { section: 'shop', position: 90, href: '/admin/import', label: 'Import', otherPaths: ['/admin/export'] },
+    { section: 'shop', position: 90, href: '/admin/import', label: msg('Import'), otherPaths: ['/admin/export'] },
   ],
   assets: [importScript, appendTo('admin.css', new URL('./admin/import.css', import.meta.url))],
   stop: (shop) => getImportJobs(shop).stop(),

@@ -5,6 +5,7 @@ import type { Invoice } from '../../../node/shop/invoices/invoice.ts'
 import { allocate, parsePercent, scale, sum, wholePercent } from '../../../node/shop/quotes/rounding.ts'
 import type { TaxLine } from '../../../node/shop/quotes/totals.ts'
 import type { Address } from '../../../node/util/postal-address.ts'
+import { msg } from '../../core/ui/i18n/admin.ts'
 import { toDay } from '../../core/ui/i18n/days.ts'
 import type { I18n } from '../../core/ui/i18n/messages.ts'
 import { formatPrice } from '../../core/ui/i18n/price.ts'
@@ -35,12 +36,12 @@ export function findEInvoiceProblem(
   digits: number,
 ): string | null {
   const { vatId, taxId } = getTaxIds(seller)
-  if (vatId === '' && taxId === '') return 'the seller has neither a VAT ID nor a tax number'
-  if (sellerCountry === null) return 'the shop has no country'
-  if (buyer?.country === undefined) return 'the buyer has no country'
-  if (!buyer.company && !buyer.name) return 'the buyer has no name'
-  if (!hasVatIdForm(buyer.vatId ?? '')) return 'the buyer’s VAT ID does not start with a country code'
-  return digits > 2 ? 'EN 16931 allows no currency with three decimals' : null
+  if (vatId === '' && taxId === '') return msg('the seller has neither a VAT ID nor a tax number')
+  if (sellerCountry === null) return msg('the shop has no country')
+  if (buyer?.country === undefined) return msg('the buyer has no country')
+  if (!buyer.company && !buyer.name) return msg('the buyer has no name')
+  if (!hasVatIdForm(buyer.vatId ?? '')) return msg('the buyer’s VAT ID does not start with a country code')
+  return digits > 2 ? msg('EN 16931 allows no currency with three decimals') : null
 }
 
 /**

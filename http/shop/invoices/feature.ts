@@ -1,5 +1,6 @@
 import { defineFeature } from '../../core/feature.ts'
 import { tagged } from '../../core/routes/endpoint.ts'
+import { msg } from '../../core/ui/i18n/admin.ts'
 import { adminInvoiceRoutes } from './admin-api.ts'
 import { invoiceListPages } from './admin/list.ts'
 import { adminInvoicePages } from './admin/pages.ts'
@@ -19,7 +20,7 @@ export const invoicesFeature = defineFeature({
     invoicePages,
     adminInvoicePages,
   ],
-  menu: [{ section: 'shop', position: 30, href: '/admin/invoices', label: 'Invoices' }],
+  menu: [{ section: 'shop', position: 30, href: '/admin/invoices', label: msg('Invoices') }],
   assets: [invoiceStyles],
   events: invoiceEvents,
   mails: invoiceMails,

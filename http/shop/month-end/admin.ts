@@ -3,7 +3,6 @@
 import { html } from 'hono/html'
 import { addMonths } from '../../../node/shop/invoices/month.ts'
 import type { Balances } from '../../../node/shop/orders/balances.ts'
-import { formatCount } from '../../../node/util/format-count.ts'
 import type { AppContext } from '../../core/context.ts'
 import { adminPage, nonEmptyQuery, type AdminVisit } from '../../core/routes/admin-page.ts'
 import { checkQuery } from '../../core/routes/input.ts'
@@ -11,6 +10,7 @@ import { emptyState, pageHead } from '../../core/ui/admin-lists.ts'
 import { hidden, itemList, select } from '../../core/ui/components.ts'
 import { toQueryString } from '../../core/ui/format.ts'
 import { formatMoney } from '../../core/ui/forms/numbers.ts'
+import { linkTo, t, tHtml } from '../../core/ui/i18n/admin.ts'
 import type { Html, View } from '../../core/ui/layouts/layout.ts'
 import { barChart, figureHtml } from '../dashboard/bars.ts'
 import { orderHref } from '../orders/admin/components.ts'
@@ -27,10 +27,10 @@ const quickDocumentsMax = 2_000
 function monthForm(month: string): Html {
   const link = (count: number, text: string): Html =>
     html`<a href="${path}?month=${addMonths(month, count)}">${text}</a>`
-  return html`<form class="filters month-choice" method="get" action="${path}" aria-label="Choose a month">
-    <input type="month" name="month" value="${month}" aria-label="Month" placeholder="YYYY-MM" required />
-    <button class="secondary">Show</button>
-    <span>${link(-1, 'Previous month')} · ${link(1, 'Next month')}</span>
+  return html`<form class="filters month-choice" method="get" action="${path}" aria-label="${t('Choose a month')}">
+    <input type="month" name="month" value="${month}" aria-label="${t('Month')}" placeholder="${t('YYYY-MM')}" required />
+    <button class="secondary">${t('Show')}</button>
+    <span>${link(-1, t('Previous month'))} · ${link(1, t('Next month'))}</span>
   </form>`
 }
 
@@ -41,112 +41,106 @@ function gapsNotice(shop: AppContext, { balances: { uninvoiced, held, withheld }
   )
   const more = uninvoiced.orders - links.length
   const hasSeller = shop.node.quotes.settings().value.seller !== null
+  const orders = html`${links}${more > 0 ? ` ${t('and {count, number} more', { count: more })}` : ''}`
   const gaps = [
     uninvoiced.orders > 0 &&
-      html`${formatCount(uninvoiced.orders, 'paid or shipped order')} of this month without an invoice, for
-      ${formatMoney(shop, uninvoiced.amount)}:
-      ${links}${more > 0 ? ` and ${more.toLocaleString('en')} more` : ''}. An invoice that you issue now
-      counts in the current month.`,
-    !hasSeller &&
-      html`Orders get no invoice until you <a href="/admin/checkout">add the seller’s details</a>.`,
+      tHtml('{count, plural, one {# paid or shipped order} other {# paid or shipped orders}} of this month without an invoice, for {amount}: {orders}. An invoice that you issue now counts in the current month.', { count: uninvoiced.orders, amount: formatMoney(shop, uninvoiced.amount), orders }),
+    !hasSeller && tHtml('Orders get no invoice until you <a>add the seller’s details</a>.', { a: linkTo('/admin/checkout') }),
     held > 0 &&
-      html`The documents of ${formatCount(held, 'order')} are on hold, because
-        <a href="/cluster">the servers’ clocks have jumped</a>.`,
+      tHtml('The documents of {count, plural, one {# order} other {# orders}} are on hold, because <a>the servers’ clocks have jumped</a>.', { count: held, a: linkTo('/cluster') }),
     withheld > 0 &&
-      `Documents of ${formatCount(withheld, 'order')} were withheld after a restore, because the lost data may have had them.`,
+      t('Documents of {count, plural, one {# order} other {# orders}} were withheld after a restore, because the lost data may have had them.', { count: withheld }),
   ].filter((gap) => gap !== false)
   if (gaps.length === 0) return ''
   return html`<div class="notice" role="status">
-    <strong>These sums have only what is on invoices and credit notes.</strong> ${itemList(gaps)}
+    <strong>${t('These sums have only what is on invoices and credit notes.')}</strong> ${itemList(gaps)}
   </div>`
 }
 
 function figuresHtml(shop: AppContext, { total, documents }: MonthEnd): Html {
   const money = (amount: number): string => formatMoney(shop, amount)
   return html`<dl class="figures">
-    ${figureHtml('Sales, net', money(total.sales), formatCount(documents.sales, 'invoice'))}
-    ${figureHtml('Refunds, net', money(total.refunds), formatCount(documents.refunds, 'credit note'))}
-    ${figureHtml('Tax', money(total.tax), `on ${money(total.net)}`)}
-    ${figureHtml('Gross', money(total.gross), 'after refunds')}
+    ${figureHtml(t('Sales, net'), money(total.sales), t('{count, plural, one {# invoice} other {# invoices}}', { count: documents.sales }))}
+    ${figureHtml(t('Refunds, net'), money(total.refunds), t('{count, plural, one {# credit note} other {# credit notes}}', { count: documents.refunds }))}
+    ${figureHtml(t('Tax'), money(total.tax), t('on {amount}', { amount: money(total.net) }))}
+    ${figureHtml(t('Gross'), money(total.gross), t('after refunds'))}
   </dl>`
 }
 
 function sumsHtml(shop: AppContext, summary: MonthEnd): Html {
   const { month, documents } = summary
   if (countDocuments(summary) === 0)
-    return emptyState(`No invoices or credit notes in ${formatMonth(month)}.`)
+    return emptyState(t('No invoices or credit notes in {month}.', { month: formatMonth(month) }))
   const head = (title: string, table: string): Html => {
-    const link = (text: string, decimalMark?: string): Html =>
-      html`<a href="${path}/export${toQueryString({ month, table, decimalMark })}">${text}</a>`
+    const link = (decimalMark?: string) => linkTo(`${path}/export${toQueryString({ month, table, decimalMark })}`)
     return html`<header class="page-head">
       <h2>${title}</h2>
-      <p>Export ${link('CSV')} or ${link('CSV with decimal commas', 'comma')}</p>
+      <p>${tHtml('Export <csv>CSV</csv> or <comma>CSV with decimal commas</comma>', { csv: link(), comma: link('comma') })}</p>
     </header>`
   }
-  const reissues = `Reissues are the ${formatCount(documents.reissues, 'document')} that withdrew an invoice and issued it anew. No money moved.`
+  const reissues = t('Reissues are the {count, plural, one {# document} other {# documents}} that withdrew an invoice and issued it anew. No money moved.', { count: documents.reissues })
   return html`<section>
-      ${head('Sales by destination', 'sales')} ${salesTable(shop, summary)}
+      ${head(t('Sales by destination'), 'sales')} ${salesTable(shop, summary)}
       <p class="muted">
         <small>
-          Sales and refunds are without tax, and with shipping. Refunds are all credit notes, also those of
-          canceled orders. ${documents.reissues > 0 ? reissues : ''}
+          ${t('Sales and refunds are without tax, and with shipping. Refunds are all credit notes, also those of canceled orders.')} ${documents.reissues > 0 ? reissues : ''}
         </small>
       </p>
     </section>
-    <section>${head('Tax by country', 'taxes')} ${taxesTable(shop, summary)}</section>`
+    <section>${head(t('Tax by country'), 'taxes')} ${taxesTable(shop, summary)}</section>`
 }
 
 function downloadHtml(summary: MonthEnd): Html | '' {
   const [{ month }, count] = [summary, countDocuments(summary)]
   if (count === 0) return ''
   const dayCount = new Date(Date.parse(addMonths(month, 1)) - 1).getUTCDate()
-  const days = Array.from({ length: dayCount }, (_, index) => [`${index + 1}`, `Day ${index + 1}`] as const)
-  const choices = count > archivedDocumentsMax ? days : [['', 'The whole month'] as const, ...days]
+  const days = Array.from({ length: dayCount }, (_, index) => [`${index + 1}`, t('Day {day}', { day: index + 1 })] as const)
+  const choices = count > archivedDocumentsMax ? days : [['', t('The whole month')] as const, ...days]
   const isLarge = count > quickDocumentsMax
-  const marks = Object.entries({ point: 'CSV with decimal points', comma: 'CSV with decimal commas' })
+  const marks = Object.entries({ point: t('CSV with decimal points'), comma: t('CSV with decimal commas') })
   return html`<section>
-    <h2>Documents</h2>
+    <h2>${t('Documents')}</h2>
     <p>
-      ${formatCount(count, 'document')} as PDF, with their list and these sums as CSV.
-      ${isLarge ? 'So many take a long time, and a download that breaks off starts over. You can also download single days.' : ''}
+      ${t('{count, plural, one {# document} other {# documents}} as PDF, with their list and these sums as CSV.', { count })}
+      ${isLarge ? t('So many take a long time, and a download that breaks off starts over. You can also download single days.') : ''}
     </p>
-    <form class="filters" method="get" action="${path}/documents" aria-label="Download documents">
-      ${hidden({ month })} ${isLarge ? select('day', 'Days', choices) : ''}
-      ${select('decimalMark', 'Format of numbers', marks)} <button>Download ZIP</button>
+    <form class="filters" method="get" action="${path}/documents" aria-label="${t('Download documents')}">
+      ${hidden({ month })} ${isLarge ? select('day', t('Days'), choices) : ''}
+      ${select('decimalMark', t('Format of numbers'), marks)} <button>${t('Download ZIP')}</button>
     </form>
   </section>`
 }
 
 function balancesHtml(shop: AppContext, { unpaid, shippedUnpaid, refundsDue }: Balances): Html {
   const figure = (name: string, { orders, amount }: Balances['unpaid'], filter: string): Html => {
-    const link = html`<a href="/admin/orders?${filter}">${formatCount(orders, 'order')}</a>`
-    return figureHtml(name, formatMoney(shop, amount), orders === 0 ? 'No orders' : link)
+    const link = html`<a href="/admin/orders?${filter}">${t('{count, plural, one {# order} other {# orders}}', { count: orders })}</a>`
+    return figureHtml(name, formatMoney(shop, amount), orders === 0 ? t('No orders') : link)
   }
   return html`<section>
-    <h2>Open balances <small>as of now, not as of the month’s end</small></h2>
+    <h2>${t('Open balances')} <small>${t('as of now, not as of the month’s end')}</small></h2>
     <dl class="figures">
-      ${figure('Customers owe, shipped', shippedUnpaid, 'status=&open=shipped-unpaid')}
-      ${figure('Customers owe, not shipped', unpaid, 'status=placed')}
-      ${figure('Refunds due', refundsDue, 'status=&payment=refund-due')}
+      ${figure(t('Customers owe, shipped'), shippedUnpaid, 'status=&open=shipped-unpaid')}
+      ${figure(t('Customers owe, not shipped'), unpaid, 'status=placed')}
+      ${figure(t('Refunds due'), refundsDue, 'status=&payment=refund-due')}
     </dl>
-    <p class="muted"><small>An order is unpaid until its payment is recorded.</small></p>
+    <p class="muted"><small>${t('An order is unpaid until its payment is recorded.')}</small></p>
   </section>`
 }
 
 async function monthEndView({ shop, context }: AdminVisit): Promise<View> {
   const summary = await loadMonthEnd(shop, checkQuery(nonEmptyQuery(context), monthQuery).month)
   const { month, months, balances } = summary
-  const name = `${formatMonth(month)}${month === getCurrentMonth(shop) ? ', so far' : ''}`
+  const name = month === getCurrentMonth(shop) ? t('{month}, so far', { month: formatMonth(month) }) : formatMonth(month)
   const bars = months.map((one) => ({ date: one.month, value: one.net, text: formatMoney(shop, one.net) }))
-  const body = html`${pageHead(html`Month-end <small>${name}</small>`)} ${monthForm(month)}
+  const body = html`${pageHead(html`${t('Month-end')} <small>${name}</small>`)} ${monthForm(month)}
     ${gapsNotice(shop, summary)} ${figuresHtml(shop, summary)}
-    ${barChart('Net sales after refunds', bars, { unit: 'month', format: formatMonth, end: name })}
+    ${barChart(t('Net sales after refunds'), bars, { unit: 'month', format: formatMonth, end: name })}
     <details>
-      <summary>The twelve months as a table</summary>
+      <summary>${t('The twelve months as a table')}</summary>
       ${monthsTable(shop, summary)}
     </details>
     ${sumsHtml(shop, summary)} ${downloadHtml(summary)} ${balancesHtml(shop, balances)}`
-  return { title: 'Month-end', body }
+  return { title: t('Month-end'), body }
 }
 
 /** The month-end page, the export of its tables, and the archive of its documents. */

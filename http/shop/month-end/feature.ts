@@ -1,11 +1,12 @@
 import { defineFeature } from '../../core/feature.ts'
 import { appendTo } from '../../core/ui/assets/sources.ts'
+import { msg } from '../../core/ui/i18n/admin.ts'
 import { monthEndPages } from './admin.ts'
 import { monthEndRoutes } from './api.ts'
 
 /** The sums of a month's invoices and credit notes, the open balances, and the archive of the documents. */
 export const monthEndFeature = defineFeature({
   routes: [monthEndRoutes, monthEndPages],
-  menu: [{ section: 'shop', position: 35, href: '/admin/month-end', label: 'Month-end' }],
+  menu: [{ section: 'shop', position: 35, href: '/admin/month-end', label: msg('Month-end') }],
   assets: [appendTo('admin.css', new URL('./admin.css', import.meta.url))],
 })

@@ -4,7 +4,8 @@ import { html } from 'hono/html'
 import type { MonthAmounts, MonthSummary } from '../../../node/shop/invoices/month.ts'
 import type { AppContext } from '../../core/context.ts'
 import type { Cells } from '../../core/ui/components.ts'
-import { formatMoney } from '../../core/ui/forms/numbers.ts'
+import { formatDecimal, formatMoney } from '../../core/ui/forms/numbers.ts'
+import { getAdminLanguage, t } from '../../core/ui/i18n/admin.ts'
 import type { Html } from '../../core/ui/layouts/layout.ts'
 import { countryName } from '../addresses/countries.ts'
 import { exemptionLabels } from '../quotes/admin/tax-form.ts'
@@ -12,13 +13,13 @@ import { exemptionLabels } from '../quotes/admin/tax-form.ts'
 type Rate = Pick<MonthSummary['rows'][number], 'rate' | 'exemption'>
 type Column = readonly [title: string, field: keyof MonthAmounts]
 
-/** Formats a month (`YYYY-MM`) in English. */
+/** Formats a month (`YYYY-MM`) in the admin's language. */
 export function formatMonth(month: string): string {
-  return new Date(month).toLocaleDateString('en', { month: 'long', year: 'numeric', timeZone: 'UTC' })
+  return new Date(month).toLocaleDateString(getAdminLanguage(), { month: 'long', year: 'numeric', timeZone: 'UTC' })
 }
 
 function formatCountry({ branding }: AppContext, code: string | null): string {
-  return code === null ? 'No country' : countryName(branding.admin, code)
+  return code === null ? t('No country') : countryName(branding.admin, code)
 }
 
 function sortByCountry<Row>(
@@ -27,11 +28,12 @@ function sortByCountry<Row>(
   getCode: (row: Row) => string | null,
 ): Row[] {
   const toName = (row: Row): string => formatCountry(shop, getCode(row))
-  return rows.toSorted((one, other) => toName(one).localeCompare(toName(other), 'en'))
+  return rows.toSorted((one, other) => toName(one).localeCompare(toName(other), getAdminLanguage()))
 }
 
 function formatRate({ rate, exemption }: Rate): string {
-  return rate === '0' ? `0% · ${exemption === null ? 'Untaxed' : exemptionLabels[exemption]}` : `${rate}%`
+  const percent = t('{rate}%', { rate: formatDecimal(rate, getAdminLanguage()) })
+  return rate === '0' ? `${percent} · ${exemption === null ? t('Untaxed') : t(exemptionLabels[exemption])}` : percent
 }
 
 function rowHtml([head = '', ...cells]: Cells): Html {
@@ -67,13 +69,13 @@ function sumsTable(label: string, heads: Cells, rows: readonly Cells[], total?: 
 function listColumns(shop: AppContext, hasReissues: boolean) {
   const { pricesIncludeTax } = shop.node.quotes.settings().value
   const columns: Column[] = [
-    ['Sales', 'sales'],
-    ['Refunds', 'refunds'],
-    ...(hasReissues ? [['Reissues', 'reissues'] as const] : []),
-    ['Net', 'net'],
-    ['Tax', 'tax'],
-    ['Gross', 'gross'],
-    pricesIncludeTax ? ['Shipping in gross', 'shippingGross'] : ['Shipping in net', 'shippingNet'],
+    [t('Sales'), 'sales'],
+    [t('Refunds'), 'refunds'],
+    ...(hasReissues ? [[t('Reissues'), 'reissues'] as const] : []),
+    [t('Net'), 'net'],
+    [t('Tax'), 'tax'],
+    [t('Gross'), 'gross'],
+    pricesIncludeTax ? [t('Shipping in gross'), 'shippingGross'] : [t('Shipping in net'), 'shippingNet'],
   ]
   return {
     titles: columns.map(([title]) => title),
@@ -86,13 +88,13 @@ export function salesTable(shop: AppContext, { rows, total, documents }: MonthSu
   const { titles, toCells } = listColumns(shop, documents.reissues > 0)
   const body = sortByCountry(shop, rows, (row) => row.destinationCountry).map((row) => {
     const { destinationCountry, taxCountry } = row
-    const taxed = taxCountry === destinationCountry ? '' : `, taxed in ${formatCountry(shop, taxCountry)}`
+    const taxed = taxCountry === destinationCountry ? '' : `, ${t('taxed in {country}', { country: formatCountry(shop, taxCountry) })}`
     return [
       html`${formatCountry(shop, destinationCountry)} <small>${formatRate(row)}${taxed}</small>`,
       ...toCells(row),
     ]
   })
-  return sumsTable('Sales by destination', ['Destination', ...titles], body, ['Total', ...toCells(total)])
+  return sumsTable(t('Sales by destination'), [t('Destination'), ...titles], body, [t('Total'), ...toCells(total)])
 }
 
 /** Renders a month's tax by tax country, name and rate. */
@@ -102,8 +104,8 @@ export function taxesTable(shop: AppContext, { taxes, total }: MonthSummary): Ht
     formatMoney(shop, row.net),
     formatMoney(shop, row.tax),
   ])
-  const foot = ['Total', '', formatMoney(shop, total.tax)]
-  return sumsTable('Tax by country', ['Tax country', 'Net', 'Tax'], body, foot)
+  const foot = [t('Total'), '', formatMoney(shop, total.tax)]
+  return sumsTable(t('Tax by country'), [t('Tax country'), t('Net'), t('Tax')], body, foot)
 }
 
 /** Renders the sums of twelve months, newest first, with links to their pages. */
@@ -113,5 +115,5 @@ export function monthsTable(shop: AppContext, { months }: MonthSummary): Html {
   const body = months
     .toReversed()
     .map((row) => [html`<a href="?month=${row.month}">${formatMonth(row.month)}</a>`, ...toCells(row)])
-  return sumsTable('Sums by month', ['Month', ...titles], body)
+  return sumsTable(t('Sums by month'), [t('Month'), ...titles], body)
 }

@@ -1,9 +1,10 @@
 import { defineFeature } from '../../core/feature.ts'
+import { msg } from '../../core/ui/i18n/admin.ts'
 import { remoteImagePages } from './admin.ts'
 import { remoteImageRoutes } from './api.ts'
 
 /** Copies product images from other hosts. */
 export const remoteImagesFeature = defineFeature({
   routes: [remoteImageRoutes, remoteImagePages],
-  menu: [{ section: 'shop', position: 100, href: '/admin/images', label: 'Images' }],
+  menu: [{ section: 'shop', position: 100, href: '/admin/images', label: msg('Images') }],
 })

@@ -1,4 +1,5 @@
 import { defineFeature } from '../../core/feature.ts'
+import { msg } from '../../core/ui/i18n/admin.ts'
 import { backorderPages, backorderRoutes } from './admin/backorders.ts'
 import { stockPages, stockStyles, stockScript } from './admin/page.ts'
 import { stockRoutes, stockEvents, stockProblemFields } from './api.ts'
@@ -7,8 +8,8 @@ import { stockRoutes, stockEvents, stockProblemFields } from './api.ts'
 export const stockFeature = defineFeature({
   routes: [stockRoutes, stockPages, backorderRoutes, backorderPages],
   menu: [
-    { section: 'shop', position: 70, href: '/admin/stock', label: 'Stock' },
-    { section: 'settings', position: 65, href: '/admin/backorders', label: 'Backorders' },
+    { section: 'shop', position: 70, href: '/admin/stock', label: msg('Stock') },
+    { section: 'settings', position: 65, href: '/admin/backorders', label: msg('Backorders') },
   ],
   assets: [stockStyles, stockScript],
   events: stockEvents,

@@ -1,5 +1,6 @@
 import { defineFeature } from '../../core/feature.ts'
 import { tagged } from '../../core/routes/endpoint.ts'
+import { msg } from '../../core/ui/i18n/admin.ts'
 import { adminWithdrawalRoutes } from './admin-api.ts'
 import { adminWithdrawalPages } from './admin.ts'
 import { withdrawalMails } from './mail.ts'
@@ -10,7 +11,7 @@ import { withdrawalPages, withdrawalStyles, withdrawalButton } from './storefron
 /** The withdrawal function of EU consumer law. */
 export const withdrawalsFeature = defineFeature({
   routes: [tagged('orders', withdrawalRoutes), adminWithdrawalRoutes, withdrawalPages, adminWithdrawalPages],
-  menu: [{ section: 'shop', position: 40, href: '/admin/withdrawals', label: 'Withdrawals' }],
+  menu: [{ section: 'shop', position: 40, href: '/admin/withdrawals', label: msg('Withdrawals') }],
   assets: [withdrawalStyles],
   storefront: withdrawalButton,
   events: withdrawalEvents,

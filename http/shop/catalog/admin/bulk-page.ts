@@ -5,7 +5,6 @@ import { html } from 'hono/html'
 import { z } from 'zod'
 import { isSoukError } from '../../../../node/util/errors.ts'
 import { invalidRequest } from '../../../../node/util/field-errors.ts'
-import { formatCount } from '../../../../node/util/format-count.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { largeForm } from '../../../core/limits.ts'
 import { adminPage, type AdminVisit } from '../../../core/routes/admin-page.ts'
@@ -18,6 +17,7 @@ import { toQueryString } from '../../../core/ui/format.ts'
 import type { FormValues } from '../../../core/ui/forms/fields.ts'
 import { buttonForm } from '../../../core/ui/forms/form-page.ts'
 import { formatDecimal, getAmountFormat, readAmount, readPercent } from '../../../core/ui/forms/numbers.ts'
+import { msg, t } from '../../../core/ui/i18n/admin.ts'
 import { formatPrice } from '../../../core/ui/i18n/price.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
 import { previewRowsMax, differenceTable, warningTable } from '../../imports/admin/report.ts'
@@ -27,16 +27,16 @@ import { readSaleEnd } from './sale-end.ts'
 import { listTaxClassChoices, parseTaxClassChoice } from './tax-classes.ts'
 
 const actions = [
-  ['active', 'Publish'],
-  ['draft', 'Set as draft'],
-  ['archived', 'Archive'],
-  ['price-percent', 'Adjust prices by percent'],
-  ['price-add', 'Adjust prices by amount'],
-  ['price-set', 'Set prices to'],
-  ['sale-start', 'Start a sale by percent'],
-  ['sale-end', 'End the sale'],
-  ['taxable', 'Charge tax'],
-  ['untaxed', 'Charge no tax'],
+  ['active', msg('Publish')],
+  ['draft', msg('Set as draft')],
+  ['archived', msg('Archive')],
+  ['price-percent', msg('Adjust prices by percent')],
+  ['price-add', msg('Adjust prices by amount')],
+  ['price-set', msg('Set prices to')],
+  ['sale-start', msg('Start a sale by percent')],
+  ['sale-end', msg('End the sale')],
+  ['taxable', msg('Charge tax')],
+  ['untaxed', msg('Charge no tax')],
 ] as const
 
 /** Returns the usual price endings in minor units, with their labels. */
@@ -45,38 +45,36 @@ function listEndings(shop: AppContext): [string, string][] {
   const step = getEndingStep(digits)
   const endings = [99, 95, 90, 0].map((hundredths): [string, string] => {
     const ending = (hundredths * step) / 100
-    return [
-      String(ending),
-      `Round down to …${formatDecimal(formatPrice(step + ending, digits).slice(1), locale)}`,
-    ]
+    const digitsShown = formatDecimal(formatPrice(step + ending, digits).slice(1), locale)
+    return [String(ending), t('Round down to …{ending}', { ending: digitsShown })]
   })
-  return [['', 'No rounding'], ...endings]
+  return [['', t('No rounding')], ...endings]
 }
 
 /** Renders the toolbar that changes the selected products, or all products that match the filter. */
 export function bulkActions({ sort: _sort, ...filter }: FormValues, total: number, shop: AppContext): Html {
   const { code: currency, locale } = getAmountFormat(shop)
   const taxActions = listTaxClassChoices(shop.node.quotes.taxClasses()).map(
-    ([value, name]) => [value, `Set tax class: ${name}`] as const,
+    ([value, name]) => [value, t('Set tax class: {name}', { name })] as const,
   )
-  return html`<div class="actions needs-write" role="toolbar" aria-label="Bulk actions">
+  return html`<div class="actions needs-write" role="toolbar" aria-label="${t('Bulk actions')}">
     ${hidden(filter)}
     <span class="count" role="status"></span>
-    ${select('action', 'Action', [...actions, ...taxActions])}
+    ${select('action', t('Action'), [...actions.map(([value, label]) => [value, t(label)] as const), ...taxActions])}
     <input
       name="value"
       inputmode="decimal"
       autocomplete="off"
-      aria-label="Percentage, or amount in ${currency}"
-      placeholder="e.g. -10 or ${formatDecimal('12.50', locale)}"
+      aria-label="${t('Percentage, or amount in {currency}', { currency })}"
+      placeholder="${t('e.g. -10 or {amount}', { amount: formatDecimal('12.50', locale) })}"
     />
     <span class="sale-options inline">
-      ${select('ending', 'Rounding', listEndings(shop))}
-      <label class="inline">Last day <input type="date" name="lastDay" /></label>
+      ${select('ending', t('Rounding'), listEndings(shop))}
+      <label class="inline">${t('Last day')} <input type="date" name="lastDay" /></label>
     </span>
-    <button name="scope" value="ticked">Preview for selected</button>
+    <button name="scope" value="ticked">${t('Preview for selected')}</button>
     <button name="scope" value="all" class="secondary outline">
-      Preview for all ${total.toLocaleString('en')}
+      ${t('Preview for all {total, number}', { total })}
     </button>
   </div>`
 }
@@ -85,7 +83,7 @@ export function bulkActions({ sort: _sort, ...filter }: FormValues, total: numbe
 function parseSignedAmount(shop: AppContext, text: string): number {
   const { locale, digits } = getAmountFormat(shop)
   const amount = readAmount(text.replace(/^[-−+]/, ''), locale, digits)
-  if (typeof amount === 'string') throw invalidRequest(text === '' ? 'enter an amount' : amount)
+  if (typeof amount === 'string') throw invalidRequest(text === '' ? t('enter an amount') : amount)
   return /^[-−]/.test(text) ? -amount : amount
 }
 
@@ -107,11 +105,11 @@ function parseChange(shop: AppContext, inputs: Action): unknown {
   switch (action) {
     case 'price-percent':
       if (!/^-?\d+(\.\d+)?$/.test(percent))
-        throw invalidRequest(`enter a percentage such as -10 or ${formatDecimal('7.5', shop.i18n.locale)}`)
+        throw invalidRequest(t('enter a percentage such as -10 or {example}', { example: formatDecimal('7.5', shop.i18n.locale) }))
       return { kind: action, percent: Number(percent) }
     case 'sale-start': {
       const discount = /^-?\d+(\.\d\d?)?$/.test(percent) ? Math.abs(Number(percent)) : 0
-      if (discount === 0 || discount > 100) throw invalidRequest('enter a discount in percent, such as 20')
+      if (discount === 0 || discount > 100) throw invalidRequest(t('enter a discount in percent, such as 20'))
       return { kind: action, percent: discount, ...parseSaleOptions(shop, inputs) }
     }
     case 'sale-end':
@@ -145,6 +143,13 @@ const filterParsers = new Map<string, (text: string) => unknown>([
   ['untaxed', (text) => text === 'true'],
 ])
 
+function describeAction(shop: AppContext, action: string, value: string): string {
+  const percent = formatDecimal(readPercent(value), shop.i18n.locale)
+  if (action === 'price-percent') return t('Adjust prices by {percent}%', { percent })
+  if (action === 'sale-start') return t('Start a sale by {percent}%', { percent })
+  return t(actions.find(([name]) => name === action)?.[1] ?? msg('Set tax class'))
+}
+
 /** Parses the form of a bulk product change. @throws `invalid-request` */
 function parseBulkForm(shop: AppContext, form: FormValues) {
   const { action, value, lastDay, ending, scope, version, key, ...rest } = check(formSchema, form, 'form')
@@ -152,18 +157,17 @@ function parseBulkForm(shop: AppContext, form: FormValues) {
   const filter = Object.fromEntries(
     Object.entries(rest as FormValues).filter(([name]) => !name.startsWith('pick.')),
   )
-  if (scope === 'ticked' && handles.length === 0) throw invalidRequest('select at least one product')
+  if (scope === 'ticked' && handles.length === 0) throw invalidRequest(t('select at least one product'))
   const given = Object.entries(filter).map(([name, text]) => [name, filterParsers.get(name)?.(text) ?? text])
   const selection = scope === 'ticked' ? { handles } : { filter: Object.fromEntries(given) as object }
   const seen = version === undefined ? {} : { catalogVersion: Number(version) }
-  const label = actions.find(([name]) => name === action)?.[1] ?? 'Set tax class'
   return {
     body: check(
       bulkBody,
       { ...selection, change: parseChange(shop, { action, value, lastDay, ending }), ...seen },
       'form',
     ),
-    label: label.replace('by percent', () => `by ${formatDecimal(readPercent(value), shop.i18n.locale)}%`),
+    label: describeAction(shop, action, value),
     scope,
     filter,
     // The first submission has no catalog version and only previews. The confirmation form adds the version.
@@ -177,41 +181,47 @@ function skippedHtml({ rejected }: BulkResponse): Html | '' {
   const items = rejected
     .slice(0, previewRowsMax)
     .map(({ handle, reason }) => [productLink(handle), ': ', reason])
-  return html`<h2>Skipped</h2>
+  return html`<h2>${t('Skipped')}</h2>
     ${itemList(items)}`
+}
+
+function describeCounts({ updated, unchanged, rejected }: BulkResponse, isPreview: boolean): string {
+  const counted = [
+    isPreview
+      ? t('{count, plural, one {# product} other {# products}} to update', { count: updated })
+      : t('{count, plural, one {# product} other {# products}} updated', { count: updated }),
+    unchanged === 0 ? '' : t('{count} unchanged', { count: unchanged }),
+    rejected.length === 0 ? '' : t('{count} skipped', { count: rejected.length }),
+  ]
+  return counted.filter((text) => text !== '').join(', ')
 }
 
 async function bulkView({ shop, context, staff }: AdminVisit): Promise<View> {
   const form = await readForm(context)
   const back = (filter: FormValues): Html =>
-    html`<p><a href="/admin/products${toQueryString(filter)}">Back to products</a></p>`
+    html`<p><a href="/admin/products${toQueryString(filter)}">${t('Back to products')}</a></p>`
   try {
     const { body, label, scope, filter, isPreview, key } = parseBulkForm(shop, form)
     const report = await applyBulkChange(shop, body, { dryRun: isPreview, key, by: staff.name })
-    const { updated, unchanged, rejected, catalogVersion } = report
+    const { updated, catalogVersion } = report
     const confirmed = { ...form, scope, version: String(catalogVersion), key: randomUUID() }
     const confirmForm = html`<form method="post" action="/admin/bulk" class="confirm-form row">
-      ${hidden(confirmed)}<button>Update ${formatCount(updated, 'product')}</button>
+      ${hidden(confirmed)}<button>${t('Update {count, plural, one {# product} other {# products}}', { count: updated })}</button>
     </form>`
-    const counted = [
-      `${formatCount(updated, 'product')} ${isPreview ? 'to update' : 'updated'}`,
-      unchanged === 0 ? '' : `${unchanged} unchanged`,
-      rejected.length === 0 ? '' : `${rejected.length} skipped`,
-    ].filter((text) => text !== '')
     return {
       title: label,
-      body: html`<h1>${label}: ${isPreview ? 'preview' : 'done'}</h1>
-        <p role="status">${counted.join(', ')}.</p>
+      body: html`<h1>${isPreview ? t('{action}: preview', { action: label }) : t('{action}: done', { action: label })}</h1>
+        <p role="status">${describeCounts(report, isPreview)}.</p>
         ${isPreview && updated > 0 ? confirmForm : ''} ${skippedHtml(report)} ${warningTable(report, false)}
         ${differenceTable(shop, report)} ${back(filter)}`,
     }
   } catch (error) {
     const isInvalid = isSoukError(error) && error.code === 'invalid-request'
     // Retrying with the same idempotency key resumes the change and applies nothing twice.
-    const retryForm = buttonForm('/admin/bulk', 'Try again', '', hidden(form))
-    const body = html`<h1>Bulk update</h1>
+    const retryForm = buttonForm('/admin/bulk', t('Try again'), '', hidden(form))
+    const body = html`<h1>${t('Bulk update')}</h1>
       ${alert(describeError(error))} ${isInvalid ? '' : retryForm} ${back({})}`
-    return { title: 'Products', body, status: isInvalid ? 400 : 503 }
+    return { title: t('Products'), body, status: isInvalid ? 400 : 503 }
   }
 }
 

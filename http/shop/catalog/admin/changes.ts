@@ -2,16 +2,18 @@
 
 import { html } from 'hono/html'
 import sanitizeHtml from 'sanitize-html'
-import type { CatalogHistoryEntry, FieldChange, Product } from '../../../../node/shop/catalog/product.ts'
+import { productStatusSchema, type CatalogHistoryEntry, type FieldChange, type Product } from '../../../../node/shop/catalog/product.ts'
 import { singleVariantTitle } from '../../../../node/shop/catalog/variant.ts'
-import { formatCount } from '../../../../node/util/format-count.ts'
 import { tryParseJson } from '../../../../node/util/json.ts'
 import { capitalize } from '../../../core/ui/admin-components.ts'
 import { itemList } from '../../../core/ui/components.ts'
+import { getAdminLanguage, msg, t } from '../../../core/ui/i18n/admin.ts'
 import type { I18n } from '../../../core/ui/i18n/messages.ts'
 import { formatSaleEnd } from './sale-end.ts'
+import { formatProductStatus } from './status.ts'
 
-const none = '(none)'
+const none = msg('(none)')
+const changeLabels = { created: msg('product|created'), updated: msg('product|updated'), deleted: msg('product|deleted') }
 const pricePattern = /^(\d+) ([A-Z]{3})$/
 
 function formatMoney(text: string, i18n: I18n): string {
@@ -52,7 +54,7 @@ function formatDescription(text: string): string {
 
 function formatImages(text: string): string {
   const images = tryParseJson(text)
-  return Array.isArray(images) ? formatCount(images.length, 'image') : 'different images'
+  return Array.isArray(images) ? t('{count, plural, one {# image} other {# images}}', { count: images.length }) : t('different images')
 }
 
 function formatProductOptions(text: string): string {
@@ -60,42 +62,56 @@ function formatProductOptions(text: string): string {
   return options?.map(({ name, values }) => `${name}: ${values.join(', ')}`).join('; ') ?? formatList(text)
 }
 
-const formatFlag = (text: string): string => (text === 'true' ? 'yes' : 'no')
+function formatStatus(text: string): string {
+  const { data: status } = productStatusSchema.safeParse(text)
+  return status === undefined ? text : formatProductStatus(status)
+}
+
+const formatFlag = (text: string): string => (text === 'true' ? t('yes') : t('no'))
 
 const productFields: { readonly [field: string]: FieldFormat } = {
-  description: { label: 'Description', format: formatDescription },
-  tags: { label: 'Tags', format: formatList },
-  images: { label: 'Images', format: formatImages },
-  options: { label: 'Options', format: formatProductOptions },
-  variants: { label: 'Variant order', format: formatList },
-  seoTitle: { label: 'SEO title' },
-  seoDescription: { label: 'SEO description' },
+  title: { label: msg('Title') },
+  status: { label: msg('Status'), format: formatStatus },
+  category: { label: msg('Category') },
+  vendor: { label: msg('Vendor') },
+  description: { label: msg('Description'), format: formatDescription },
+  tags: { label: msg('Tags'), format: formatList },
+  images: { label: msg('Images'), format: formatImages },
+  options: { label: msg('Options'), format: formatProductOptions },
+  variants: { label: msg('Variant order'), format: formatList },
+  seoTitle: { label: msg('SEO title') },
+  seoDescription: { label: msg('SEO description') },
 }
 const variantFields: { readonly [field: string]: FieldFormat } = {
-  title: { label: 'Name' },
-  options: { label: 'Options', format: formatOptions },
-  price: { label: 'Price', format: formatMoney },
-  sku: { label: 'SKU' },
-  compareAtPrice: { label: 'Compare-at price', format: formatMoney },
-  saleEndsAt: { label: 'Sale end', format: (text, i18n) => formatSaleEnd(i18n, text) },
-  image: { label: 'Image' },
-  barcode: { label: 'Barcode' },
-  weightGrams: { label: 'Weight', format: (text) => `${Number(text).toLocaleString('en')} g` },
-  taxable: { label: 'Taxable', format: formatFlag },
-  requiresShipping: { label: 'Requires shipping', format: formatFlag },
-  stock: { label: 'Stock' },
-  taxClass: { label: 'Tax class', absent: 'Standard' },
-  unitPriceMeasurement: { label: 'Total quantity' },
+  title: { label: msg('Name') },
+  options: { label: msg('Options'), format: formatOptions },
+  price: { label: msg('Price'), format: formatMoney },
+  sku: { label: msg('SKU') },
+  compareAtPrice: { label: msg('Compare-at price'), format: formatMoney },
+  saleEndsAt: { label: msg('Sale end'), format: (text, i18n) => formatSaleEnd(i18n, text) },
+  image: { label: msg('Image') },
+  barcode: { label: msg('Barcode') },
+  weightGrams: { label: msg('Weight'), format: (text) => `${Number(text).toLocaleString(getAdminLanguage())} g` },
+  taxable: { label: msg('Taxable'), format: formatFlag },
+  requiresShipping: { label: msg('Requires shipping'), format: formatFlag },
+  stock: { label: msg('Stock') },
+  taxClass: { label: msg('Tax class'), absent: msg('Standard') },
+  unitPriceMeasurement: { label: msg('Total quantity') },
 }
 const variantPattern = new RegExp(`^variants\\.(.+?)(?:\\.(${Object.keys(variantFields).join('|')}))?$`)
 
+/** Returns how a field is shown, with its label in the admin's language. */
 function getFieldFormat(field: string): FieldFormat {
   const [, name, part = ''] = variantPattern.exec(field) ?? []
-  if (name === undefined) return productFields[field] ?? { label: capitalize(field) }
+  if (name === undefined) {
+    const own = productFields[field]
+    return own === undefined ? { label: capitalize(field) } : { ...own, label: t(own.label) }
+  }
   const isOnly = name === singleVariantTitle
   const known = variantFields[part]
-  if (known === undefined) return { label: isOnly ? 'Variant' : `Variant ${name}`, format: formatVariant }
-  return isOnly ? known : { ...known, label: `${known.label} of ${name}` }
+  if (known === undefined) return { label: isOnly ? t('Variant') : t('Variant {name}', { name }), format: formatVariant }
+  const label = t(known.label)
+  return { ...known, label: isOnly ? label : t('{field} of {name}', { field: label, name }) }
 }
 
 /** Returns whether a change is only that of a variant's name along with its option values. */
@@ -110,18 +126,19 @@ export function describeChanges(i18n: I18n, fields: readonly FieldChange[]): [st
   return fields
     .filter((change) => !followsOptions(change, fields))
     .map(({ field, before, after }) => {
-      if (before === null && after === null) return ['and more', '', '']
+      if (before === null && after === null) return [t('and more'), '', '']
       const { label, format = String, absent = none } = getFieldFormat(field)
-      const text = (value: string | null): string => (value === null ? absent : format(value, i18n) || none)
+      const text = (value: string | null): string => (value === null ? t(absent) : format(value, i18n) || t(none))
       return [label, text(before), text(after)]
     })
 }
 
 /** Renders a product change as a list of `field: before → after`. */
 export function changeHtml(i18n: I18n, { change, fields }: Pick<CatalogHistoryEntry, 'change' | 'fields'>) {
-  if (fields.length === 0) return change
+  const kind = t(changeLabels[change])
+  if (fields.length === 0) return kind
   const items = describeChanges(i18n, fields).map(([label, before, after]) =>
     before === '' ? label : html`<strong>${label}</strong>: ${before} → ${after}`,
   )
-  return itemList(change === 'created' ? [change, ...items] : items, 'field-changes plain-list breakable')
+  return itemList(change === 'created' ? [kind, ...items] : items, 'field-changes plain-list breakable')
 }

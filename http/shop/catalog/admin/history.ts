@@ -14,6 +14,7 @@ import { relativeTime } from '../../../core/ui/admin-components.ts'
 import { listTable, pageHead } from '../../../core/ui/admin-lists.ts'
 import { hidden, nextPageLink } from '../../../core/ui/components.ts'
 import { buttonForm } from '../../../core/ui/forms/form-page.ts'
+import { t } from '../../../core/ui/i18n/admin.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
 import { productHref, productLink } from '../paths.ts'
 import { historyQuery } from '../schemas.ts'
@@ -32,22 +33,22 @@ function historyTable(shop: AppContext, items: readonly CatalogHistoryEntry[]): 
     productLink(entry.handle),
     changeHtml(shop.i18n, entry),
   ])
-  return listTable('list history', ['Changed by', 'Product', 'Change'], rows, 'No changes recorded.')
+  return listTable('list history', [t('Changed by'), t('Product'), t('noun|Change')], rows, t('No changes recorded.'))
 }
 
 /** Renders the button that restores the product to this entry's version. `current` is null for a deleted product. */
 function restoreForm(shop: AppContext, entry: CatalogHistoryEntry, current: number | null): Html | '' {
   const { handle, version } = entry
-  if (version === current) return html`<small>Current version</small>`
+  if (version === current) return html`<small>${t('Current version')}</small>`
   // Nodes retain about 2,000 versions.
   if (shop.node.catalog.productAt(handle, version) === null) return ''
   const fields = hidden({ key: randomUUID(), to: String(version), version: current?.toString() })
-  return buttonForm(`${productHref(handle)}/back`, 'Restore this version', 'secondary outline', fields)
+  return buttonForm(`${productHref(handle)}/back`, t('Restore this version'), 'secondary outline', fields)
 }
 
 function historySection(content: Html): Html {
   return html`<section id="history">
-    <h2>History</h2>
+    <h2>${t('History')}</h2>
     ${content}
   </section>`
 }
@@ -66,10 +67,10 @@ export async function productHistory(shop: AppContext, handle: Handle, current: 
       rows.push([authorHtml(shop, entry), changeHtml(shop.i18n, entry), restoreForm(shop, entry, current)])
     }
     const more = nextPageLink('/admin/history', { handle }, next)
-    return historySection(html`${listTable('list history', [], rows, 'No changes recorded.')} ${more}`)
+    return historySection(html`${listTable('list history', [], rows, t('No changes recorded.'))} ${more}`)
   } catch (error) {
     if (!isSoukError(error) || error.code !== 'no-primary') throw error
-    return historySection(html`<p>The history is temporarily unavailable.</p>`)
+    return historySection(html`<p>${t('The history is temporarily unavailable.')}</p>`)
   }
 }
 
@@ -80,10 +81,10 @@ export const historyPages = [
     const { items, next } = await shop.node.catalog.history(omitUndefined(query))
     const { handle, limit } = query
     const all = html`<p class="active-filters breakable">
-      <a href="/admin/history">Product: ${handle} ×</a>
+      <a href="/admin/history">${t('Product: {handle}', { handle: handle ?? '' })} ×</a>
     </p>`
-    const body = html`${pageHead('Product history')} ${handle === undefined ? '' : all}
+    const body = html`${pageHead(t('Product history'))} ${handle === undefined ? '' : all}
     ${historyTable(shop, items)} ${nextPageLink('/admin/history', { handle, limit: String(limit) }, next)}`
-    return { title: 'History', body }
+    return { title: t('History'), body }
   }),
 ]

@@ -17,6 +17,7 @@ import { hidden, nextPageLink, table } from '../../../core/ui/components.ts'
 import { toQueryString } from '../../../core/ui/format.ts'
 import type { FormValues } from '../../../core/ui/forms/fields.ts'
 import { formatMoney } from '../../../core/ui/forms/numbers.ts'
+import { getAdminLanguage, linkTo, t, tHtml } from '../../../core/ui/i18n/admin.ts'
 import { productImage } from '../../../core/ui/image.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
 import { toProductQuery, parseProducts } from '../actions.ts'
@@ -26,6 +27,7 @@ import { limitToPriorPrices } from '../shown-prices.ts'
 import { activeFilters, facetPanel, parseFilterParams, removalLink, toFilter } from '../storefront/filters.ts'
 import { bulkActions } from './bulk-page.ts'
 import { formatSaleEnd } from './sale-end.ts'
+import { formatProductStatus } from './status.ts'
 
 const pageLength = 50
 
@@ -39,25 +41,25 @@ function priceRange(shop: AppContext, { variants }: Product): string {
 function listPriceNotes(shop: AppContext, product: Product): string[] {
   const { variants } = product
   const [end] = variants.flatMap(({ saleEndsAt }) => saleEndsAt ?? []).sort()
-  const sale = end === undefined ? 'On sale' : `On sale until ${formatSaleEnd(shop.branding.admin, end)}`
+  const sale = end === undefined ? t('On sale') : t('On sale until {time}', { time: formatSaleEnd(shop.branding.admin, end) })
   return [
     ...(variants.some((variant) => findFormerPrice(variant) !== null) ? [sale] : []),
     ...(limitToPriorPrices(shop.node, product) === product
       ? []
-      : ['30-day rule limits the compare-at price']),
-    ...(variants.every(({ taxable }) => taxable) ? [] : ['Untaxed']),
+      : [t('30-day rule limits the compare-at price')]),
+    ...(variants.every(({ taxable }) => taxable) ? [] : [t('Untaxed')]),
   ]
 }
 
 /** Returns the table cells that summarize a product in admin lists. */
 export function productRow(shop: AppContext, product: Product): Html[] {
   const { handle, title, status, category, variants, images, updatedAt } = product
-  const skus = variants.length === 1 ? (variants[0]?.sku ?? '') : `${variants.length} variants`
+  const skus = variants.length === 1 ? (variants[0]?.sku ?? '') : t('{count} variants', { count: variants.length })
   const image = images[0]?.src ?? variants.find((variant) => variant.image !== null)?.image
   return [
     html`<span class="thumb">${productImage(image, '')}</span>`,
     html`<a href="${productHref(handle)}">${title}</a><small>${skus}</small>`,
-    html`<span class="badge ${status}">${status}</span>`,
+    html`<span class="badge ${status}">${formatProductStatus(status)}</span>`,
     html`${category}`,
     relativeTime(shop, updatedAt),
     html`${priceRange(shop, product)}${listPriceNotes(shop, product).map((note) => html`<small>${note}</small>`)}`,
@@ -69,8 +71,15 @@ function saveFilterLink({ q, untaxed, category, tag, vendor, minPrice, maxPrice 
   const query = toQueryString({ category, tag, vendor, minPrice, maxPrice })
   if (query === '' || q !== undefined || untaxed !== undefined) return ''
   return html`<p class="needs-write">
-    <a href="/admin/add-collection${query}">Save this filter as a collection</a>
+    <a href="/admin/add-collection${query}">${t('Save this filter as a collection')}</a>
   </p>`
+}
+
+function exportLinks(): Html {
+  return tHtml('Export <csv>CSV</csv> or <jsonl>JSON Lines</jsonl>', {
+    csv: linkTo('/admin/export?format=csv'),
+    jsonl: linkTo('/admin/export?format=jsonl'),
+  })
 }
 
 function productsView({ shop, context }: AdminVisit): View {
@@ -83,40 +92,37 @@ function productsView({ shop, context }: AdminVisit): View {
   const filter = toFilter(query)
   const path = '/admin/products'
   const panel = { path, filter, currency, i18n: shop.branding.admin, locale: shop.i18n.locale }
-  const statuses = productStatusSchema.options.map((status) => [status, capitalize(status)] as const)
+  const statuses = productStatusSchema.options.map((status) => [status, capitalize(formatProductStatus(status))] as const)
   const rows = parseProducts(found).map((one) => [
     rowCheckbox(one.handle, one.title),
     ...productRow(shop, one),
   ])
   const form = html`<form method="post" action="/admin/bulk" class="selectable">
     ${bulkActions(filter, found.total, shop)}
-    ${table('list products amounts', [selectAllCheckbox, '', 'Product', 'Status', 'Category', 'Updated', 'Price'], rows)}
+    ${table('list products amounts', [selectAllCheckbox(), '', t('Product'), t('Status'), t('Category'), t('Updated'), t('Price')], rows)}
   </form>`
   const { q: _q, ...others } = filter
   const isUntaxed = query.untaxed === true
   const toggled = path + toQueryString({ ...filter, untaxed: isUntaxed ? '' : 'true' })
   const body = html`<header class="page-head">
-      <h1>Products <small>${found.total.toLocaleString('en')}</small></h1>
+      <h1>${t('Products')} <small>${found.total.toLocaleString(getAdminLanguage())}</small></h1>
       <div class="toolbar">
-        <a role="button" class="needs-write" href="/admin/new">New product</a>
-        <a role="button" class="needs-write secondary outline" href="/admin/import">Import</a>
-        <span
-          >Export <a href="/admin/export?format=csv">CSV</a> or
-          <a href="/admin/export?format=jsonl">JSON Lines</a></span
-        >
+        <a role="button" class="needs-write" href="/admin/new">${t('New product')}</a>
+        <a role="button" class="needs-write secondary outline" href="/admin/import">${t('verb|Import')}</a>
+        <span>${exportLinks()}</span>
       </div>
     </header>
-    ${filterTabs('Status', path, filter, 'status', [[undefined, 'All'], ...statuses])}
-    ${searchForm(path, 'Find products', [hidden(others), searchInput(query.q, { placeholder: 'Search products' })])}
+    ${filterTabs(t('Status'), path, filter, 'status', [[undefined, t('All')], ...statuses])}
+    ${searchForm(path, t('Find products'), [hidden(others), searchInput(query.q, { placeholder: t('Search products') })])}
     <details class="filter-panel">
-      <summary>Filter</summary>
+      <summary>${t('Filter')}</summary>
       <div class="facets chips">${facetPanel(panel, search.facets(wanted))}</div>
-      ${isUntaxed ? '' : html`<p><a href="${toggled}">Products with untaxed variants</a></p>`}
+      ${isUntaxed ? '' : html`<p><a href="${toggled}">${t('Products with untaxed variants')}</a></p>`}
     </details>
-    ${activeFilters(panel, isUntaxed ? [removalLink(panel.i18n, toggled, 'Untaxed')] : [])}
-    ${saveFilterLink(filter)} ${rows.length === 0 ? emptyState('No products found.') : form}
+    ${activeFilters(panel, isUntaxed ? [removalLink(panel.i18n, toggled, t('Untaxed'))] : [])}
+    ${saveFilterLink(filter)} ${rows.length === 0 ? emptyState(t('No products found.')) : form}
     ${nextPageLink(path, filter, found.next)}`
-  return { title: 'Products', body }
+  return { title: t('Products'), body }
 }
 
 /** The admin product list, with search, facets and bulk actions. */

@@ -2,6 +2,7 @@
 
 import { z } from 'zod'
 import type { AppContext } from '../../../core/context.ts'
+import { t } from '../../../core/ui/i18n/admin.ts'
 import { toLastInstant, toStartOfDay } from '../../../core/ui/i18n/days.ts'
 import type { I18n } from '../../../core/ui/i18n/messages.ts'
 
@@ -14,11 +15,11 @@ export function readSaleEnd(
 ): { readonly endsAt: string | null } | { readonly error: string } {
   if (lastDay === '') return { endsAt: null }
   if (!daySchema.safeParse(lastDay).success)
-    return { error: 'Enter the last day as a date, such as 2027-01-31.' }
+    return { error: t('Enter the last day as a date, such as 2027-01-31.') }
   const endsAt = toStartOfDay(lastDay, i18n.timeZone, 1)
   return Date.parse(endsAt) > node.clusterTime.calendarMs()
     ? { endsAt }
-    : { error: 'The last day of the sale has passed.' }
+    : { error: t('The last day of the sale has passed.') }
 }
 
 /** Formats the last minute of a sale, which is clearer than midnight. */

@@ -1,11 +1,13 @@
 /** The choices of tax class that change many variants at once. */
 
+import { t } from '../../../core/ui/i18n/admin.ts'
+
 const prefix = 'tax-class:'
 
 /** Returns the value and label of the standard class and each of `taxClasses`, or nothing if there are none. */
 export function listTaxClassChoices(taxClasses: readonly string[]): [string, string][] {
   if (taxClasses.length === 0) return []
-  return ['', ...taxClasses].map((name) => [prefix + name, name || 'Standard'])
+  return ['', ...taxClasses].map((name) => [prefix + name, name || t('Standard')])
 }
 
 /** Returns the class that a choice names, which is empty for the standard class. Returns null for any other value. */

@@ -2,6 +2,7 @@ import { html } from 'hono/html'
 import type { AppContext } from '../../../core/context.ts'
 import { adminPage, type AdminVisit } from '../../../core/routes/admin-page.ts'
 import { settingsHead } from '../../../core/ui/forms/form-page.ts'
+import { linkTo, t, tHtml } from '../../../core/ui/i18n/admin.ts'
 import type { View } from '../../../core/ui/layouts/layout.ts'
 import { expectsNetPrices } from '../shown-prices.ts'
 import { getBaseUrl } from '../storefront/sitemap.ts'
@@ -12,9 +13,9 @@ function listWarnings({ publicUrl, node }: AppContext): string[] {
   const { country, pricesIncludeTax, taxRates } = node.quotes.settings().value
   const expectsTax = !expectsNetPrices(country)
   const isTaxWrong = pricesIncludeTax && !expectsTax && taxRates.some(({ rate }) => rate !== '0')
-  const taxWarning = 'Your prices include tax. In the US and Canada, Google requires prices without it.'
+  const taxWarning = t('Your prices include tax. In the US and Canada, Google requires prices without it.')
   const urlWarning =
-    'Google needs your shop’s public address. Start the servers with --public-url, so that the feed and its links have it.'
+    t('Google needs your shop’s public address. Start the servers with --public-url, so that the feed and its links have it.')
   return [...(publicUrl === null ? [urlWarning] : []), ...(isTaxWrong ? [taxWarning] : [])]
 }
 
@@ -24,26 +25,26 @@ function feedView({ shop, context }: AdminVisit): View {
       ${listWarnings(shop).map((text) => html`<p class="notice warning">${text}</p>`)}
       <section class="box">
         <h2>Google Merchant Center</h2>
-        <p>The feed lists every variant of your active products, with its current price and availability.</p>
-        <label>Feed URL <input readonly value="${getBaseUrl(shop, context)}${feedPath}" /></label>
+        <p>${t('The feed lists every variant of your active products, with its current price and availability.')}</p>
+        <label>${t('Feed URL')} <input readonly value="${getBaseUrl(shop, context)}${feedPath}" /></label>
         <ol>
-          <li>In <a href="https://merchants.google.com/">Merchant Center</a>, add products from a file.</li>
-          <li>Enter this URL, and have Google fetch it daily.</li>
-          <li>Enter your shipping rates and return policy there. They are not in the feed.</li>
+          <li>${tHtml('In <a>Merchant Center</a>, add products from a file.', { a: linkTo('https://merchants.google.com/') })}</li>
+          <li>${t('Enter this URL, and have Google fetch it daily.')}</li>
+          <li>${t('Enter your shipping rates and return policy there. They are not in the feed.')}</li>
         </ol>
-        <a role="button" class="secondary outline" href="${feedPath}" download>Download feed</a>
+        <a role="button" class="secondary outline" href="${feedPath}" download>${t('Download feed')}</a>
       </section>
       <section class="box">
-        <h2>What Google needs</h2>
+        <h2>${t('What Google needs')}</h2>
         <ul>
-          <li>A photo of each product. Drawings in SVG, like those of the sample products, are rejected.</li>
-          <li>The vendor as the brand, and the barcode (GTIN, EAN or UPC) if the product has one.</li>
-          <li>Options named Color, Size, Material or Pattern, where they apply.</li>
-          <li>The total quantity of goods that are sold by weight, volume, length or area.</li>
+          <li>${t('A photo of each product. Drawings in SVG, like those of the sample products, are rejected.')}</li>
+          <li>${t('The vendor as the brand, and the barcode (GTIN, EAN or UPC) if the product has one.')}</li>
+          <li>${t('Options named Color, Size, Material or Pattern, where they apply.')}</li>
+          <li>${t('The total quantity of goods that are sold by weight, volume, length or area.')}</li>
         </ul>
       </section>
     </div>`
-  return { title: 'Product feed', body }
+  return { title: t('Product feed'), body }
 }
 
 /** The admin page that gives the URL of the product feed. */

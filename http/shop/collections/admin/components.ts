@@ -6,6 +6,7 @@ import { breadcrumb, tabs } from '../../../core/ui/admin-components.ts'
 import { pageHead } from '../../../core/ui/admin-lists.ts'
 import { defineAsset } from '../../../core/ui/assets/sources.ts'
 import { settingsView, confirmButton } from '../../../core/ui/forms/form-page.ts'
+import { t } from '../../../core/ui/i18n/admin.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
 import { collectionPath } from '../actions.ts'
 
@@ -34,13 +35,15 @@ export function toView(title: string, body: Html): View {
 export function collectionHead(collection: Collection, current: 'Details' | 'Products'): Html {
   const { title, published } = collection
   const path = editHref(collection)
-  const pages = Object.entries({ Details: path, Products: `${path}/products` })
-  const links = pages.map(([text, href]) => ({ href, text, isCurrent: text === current }))
-  const heading = html`${title} ${published ? '' : html`<span class="badge draft">Unpublished</span>`}`
+  const links = [
+    { href: path, text: t('Details'), isCurrent: current === 'Details' },
+    { href: `${path}/products`, text: t('Products'), isCurrent: current === 'Products' },
+  ]
+  const heading = html`${title} ${published ? '' : html`<span class="badge draft">${t('Unpublished')}</span>`}`
   const actions = html`<div class="toolbar">
-    ${published ? html`<a href="${collectionPath(collection)}">View in shop</a>` : ''}
-    ${confirmButton(`${path}/delete`, ['Delete', 'Yes, delete collection'], 'Its products stay. Links to it will stop working.')}
+    ${published ? html`<a href="${collectionPath(collection)}">${t('View in shop')}</a>` : ''}
+    ${confirmButton(`${path}/delete`, [t('Delete'), t('Yes, delete collection')], t('Its products stay. Links to it will stop working.'))}
   </div>`
-  return html`${breadcrumb(listPath, 'Collections')} ${pageHead(heading, actions)}
-  ${tabs('Collection', links)}`
+  return html`${breadcrumb(listPath, t('Collections'))} ${pageHead(heading, actions)}
+  ${tabs(t('Collection'), links)}`
 }

@@ -5,6 +5,7 @@ import { hidden } from '../../../core/ui/components.ts'
 import { field, type FormState, checkbox } from '../../../core/ui/forms/fields.ts'
 import { Input } from '../../../core/ui/forms/input.ts'
 import { InputTypes } from '../../../core/ui/forms/inputs.ts'
+import { t } from '../../../core/ui/i18n/admin.ts'
 import { productImage } from '../../../core/ui/image.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
 import { imageTypes, getUploader } from '../../images/uploads.ts'
@@ -12,11 +13,11 @@ import { imageTypes, getUploader } from '../../images/uploads.ts'
 function fileField(form: FormState): Html {
   const { imageSrc = '' } = form.typed
   const current = html`<div class="cover row">
-    ${hidden({ imageSrc })} ${productImage(imageSrc, 'Current image')}
-    ${checkbox(form, 'noImage', 'Remove image')}
+    ${hidden({ imageSrc })} ${productImage(imageSrc, t('Current image'))}
+    ${checkbox(form, 'noImage', t('Remove image'))}
   </div>`
-  const label = imageSrc === '' ? 'Image' : 'Replace image'
-  const hint = 'A landscape photo of up to 20 MB. Its edges may be cropped.'
+  const label = imageSrc === '' ? t('Image') : t('Replace image')
+  const hint = t('A landscape photo of up to 20 MB. Its edges may be cropped.')
   const attributes = html`accept="${imageTypes.join()}"`
   return html`${imageSrc && current}
   ${field(form, { name: 'image', label, hint, type: 'file', isOptional: true, marker: '', attributes })}`
@@ -31,8 +32,8 @@ export function coverInput(input: InputTypes, shop: AppContext): Input<Cover | n
     parse: ({ imageSrc = '' }) => imageSrc,
     render: fileField,
   })
-  const hint = 'Describes the image to people who cannot see it.'
-  const alt = input.text('Alt text', { name: 'imageAlt', lengthMax: lengthsMax.alt, hint }).default('')
+  const hint = t('Describes the image to people who cannot see it.')
+  const alt = input.text(t('Alt text'), { name: 'imageAlt', lengthMax: lengthsMax.alt, hint }).default('')
   return input.group({ src, alt }).convert<Cover | null>(
     (cover, { noImage }) => (cover.src === '' || noImage ? null : cover),
     (cover) => cover ?? {},

@@ -25,19 +25,22 @@ import {
 } from '../../../core/ui/forms/fields.ts'
 import { Input, type InputFields, Invalid } from '../../../core/ui/forms/input.ts'
 import { InputTypes } from '../../../core/ui/forms/inputs.ts'
+import { msg, t } from '../../../core/ui/i18n/admin.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
 import { productsQuery } from '../../catalog/schemas.ts'
 import { imageFormLimits } from '../../images/uploads.ts'
 import { addPath, collectionHead, editHref, listPath, adminCollectionStyles } from './components.ts'
 import { coverInput } from './cover.ts'
 
-const sorts: readonly Choice<Collection['sort']>[] = [
-  ['manual', 'Manual'],
-  ['title', 'Name'],
-  ['newest', 'Newest first'],
-  ['price', 'Price, low to high'],
-  ['-price', 'Price, high to low'],
-]
+function listSorts(): Choice<Collection['sort']>[] {
+  return [
+    ['manual', t('Manual')],
+    ['title', t('Name')],
+    ['newest', t('Newest first')],
+    ['price', t('Price, low to high')],
+    ['-price', t('Price, high to low')],
+  ]
+}
 
 /** Returns what this form edits, so that a change of the chosen products is no conflict. */
 function toDetails(collection: Collection): Collection {
@@ -65,7 +68,7 @@ function conditionInput(label: string, known: readonly FacetCount[]): Input<stri
           list="${name}"
           maxlength="${lengthsMax.name}"
           autocomplete="off"
-          placeholder="${index === 0 ? 'Any' : 'or'}"
+          placeholder="${index === 0 ? t('Any') : t('or')}"
           aria-label="${label} ${index + 1}"
         />`
       const controls = pair(Array.from({ length }, (_, index) => control(index)))
@@ -78,17 +81,16 @@ function conditionInput(label: string, known: readonly FacetCount[]): Input<stri
 function filterInput(input: InputTypes, { node }: AppContext) {
   const { category, tag, vendor } = node.search.facets({ sort: 'title', limit: 1 })
   const parts = {
-    categories: conditionInput('Category', category),
-    tags: conditionInput('Tag', tag),
-    vendors: conditionInput('Vendor', vendor),
-    minPrice: input.money('Minimum price', { marker: '(optional)' }).optional(),
-    maxPrice: input.money('Maximum price', { marker: '(optional)' }).optional(),
+    categories: conditionInput(t('Category'), category),
+    tags: conditionInput(t('Tag'), tag),
+    vendors: conditionInput(t('Vendor'), vendor),
+    minPrice: input.money(t('Minimum price'), { marker: t('(optional)') }).optional(),
+    maxPrice: input.money(t('Maximum price'), { marker: t('(optional)') }).optional(),
   }
   const layout = ({ categories, tags, vendors, minPrice, maxPrice }: InputFields<typeof parts>) =>
     html`<div class="rules">
       <p class="intro">
-        A product must meet every condition that you fill in, with any one of its values. Spelling and case
-        matter. Saving adds more fields.
+        ${t('A product must meet every condition that you fill in, with any one of its values. Spelling and case matter. Saving adds more fields.')}
       </p>
       ${categories} ${tags} ${vendors} ${pair(minPrice, maxPrice)}
     </div>`
@@ -97,19 +99,21 @@ function filterInput(input: InputTypes, { node }: AppContext) {
 
 function handleInput(input: InputTypes): Input<string> {
   const hint =
-    'The end of its URL, /collections/handle. By default it comes from the title. It cannot be changed later.'
-  const text = input.text('URL handle', { lengthMax: lengthsMax.handle, hint }).default('')
+    t('The end of its URL, /collections/handle. By default it comes from the title. It cannot be changed later.')
+  const text = input.text(t('URL handle'), { lengthMax: lengthsMax.handle, hint }).default('')
   return text.refine<string>((typed, { title = '' }) => {
     const handle = typed || slugify(title)
     if (title.trim() === '' || collectionHandleSchema.safeParse(handle).success) return handle
-    return new Invalid('Enter a handle of letters, digits and hyphens.')
+    return new Invalid(t('Enter a handle of letters, digits and hyphens.'))
   })
 }
 
-const types: readonly Choice[] = [
-  ['manual', 'Chosen products', 'You add products in the next step, and set their order.'],
-  ['filter', 'Saved filter', 'Products that match join automatically, now and later.'],
-]
+function listTypes(): Choice[] {
+  return [
+    ['manual', t('Chosen products'), t('You add products in the next step, and set their order.')],
+    ['filter', t('Saved filter'), t('Products that match join automatically, now and later.')],
+  ]
+}
 
 /** The admin pages that add, edit and delete a collection. A new one takes the filters of the product list from the query. */
 export const collectionFormPages = editPages({
@@ -121,7 +125,7 @@ export const collectionFormPages = editPages({
     write: 'catalog:write',
     limits: imageFormLimits,
   },
-  noun: 'collection',
+  noun: msg('collection'),
   load: ({ shop, context }) => {
     const found = shop.node.collections.find(context.req.param('handle'))
     const type = found?.filter ? 'filter' : 'manual'
@@ -134,17 +138,17 @@ export const collectionFormPages = editPages({
     return { value: { type, filter: { ...conditions, minPrice, maxPrice }, published: true, inMenu: true } }
   },
   inputs: (input, { shop, stored }) => ({
-    title: input.text('Title', { lengthMax: lengthsMax.title, missing: 'Enter a title.' }),
+    title: input.text(t('Title'), { lengthMax: lengthsMax.title, missing: t('Enter a title.') }),
     handle: stored ? input.fixed(stored.value.handle) : handleInput(input),
-    description: input.richText('Description', stored?.value.description, { lengthMax: lengthsMax.html }),
-    type: stored ? input.hidden() : input.radios('Type', types),
+    description: input.richText(t('Description'), stored?.value.description, { lengthMax: lengthsMax.html }),
+    type: stored ? input.hidden() : input.radios(t('Type'), listTypes()),
     filter: stored?.value.filter === null ? input.fixed(null) : filterInput(input, shop),
     sort: stored
-      ? input.select('Sort order', sorts.slice(stored.value.filter ? 1 : 0))
+      ? input.select(t('Sort order'), listSorts().slice(stored.value.filter ? 1 : 0))
       : input.fixed('manual'),
     image: coverInput(input, shop),
-    published: input.checkbox('Published', { hint: 'Shoppers can open the collection.' }),
-    inMenu: input.checkbox('Show in the header menu'),
+    published: input.checkbox(t('Published'), { hint: t('Shoppers can open the collection.') }),
+    inMenu: input.checkbox(t('Show in the header menu')),
   }),
   save: ({ type: _type, ...fields }, { shop, stored, revision }) => {
     const isNewFilter = stored === null && fields.filter !== null
@@ -153,7 +157,7 @@ export const collectionFormPages = editPages({
       if (stored) requireRevision(current && toDetails(current), next, revision)
       // An identical collection is that of an earlier submission, whose response was lost.
       else if (current && getRevision(toDetails(current)) !== getRevision(next))
-        throw invalidField('handle', `another collection has the handle “${next.handle}”`)
+        throw invalidField('handle', t('another collection has the handle “{handle}”', { handle: next.handle }))
       return { ...next, products: next.filter === null ? (current?.products ?? []) : [] }
     })
   },
@@ -162,11 +166,11 @@ export const collectionFormPages = editPages({
   layout: (fields, { stored }) => ({
     ...(stored
       ? { title: stored.value.title, head: collectionHead(stored.value, 'Details') }
-      : { listLabel: 'Collections' }),
-    fields: html`${section('Collection', [fields.title, fields.handle, fields.description])}
-    ${section('Products', [fields.type, fields.filter, fields.sort])}
-    ${section('Image', fields.image, 'Without an image, lists of collections show that of the first product.')}
-    ${section('Visibility', [fields.published, fields.inMenu])}`,
+      : { listLabel: t('Collections') }),
+    fields: html`${section(t('Collection'), [fields.title, fields.handle, fields.description])}
+    ${section(t('Products'), [fields.type, fields.filter, fields.sort])}
+    ${section(t('Image'), fields.image, t('Without an image, lists of collections show that of the first product.'))}
+    ${section(t('Visibility'), [fields.published, fields.inMenu])}`,
     styles: [adminCollectionStyles],
   }),
 })

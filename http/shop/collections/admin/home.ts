@@ -12,6 +12,7 @@ import { editPages } from '../../../core/ui/forms/editor.ts'
 import { section, type Choice, asPair, pair } from '../../../core/ui/forms/fields.ts'
 import { Invalid } from '../../../core/ui/forms/input.ts'
 import { InputTypes } from '../../../core/ui/forms/inputs.ts'
+import { linkTo, msg, t, tHtml } from '../../../core/ui/i18n/admin.ts'
 import { imageFormLimits } from '../../images/uploads.ts'
 import { collectionPath, withRevision } from '../actions.ts'
 import { addPath, adminCollectionStyles } from './components.ts'
@@ -19,9 +20,9 @@ import { coverInput } from './cover.ts'
 
 function buttonInput(input: InputTypes, { node }: AppContext) {
   const suggestions = ['/products', ...node.collections.published.map(collectionPath)]
-  const [missing, hint] = ['Enter a label for the link.', 'By default, all products.']
-  const label = input.text('Button label', { name: 'buttonLabel', lengthMax: lengthsMax.label, missing })
-  const href = input.text('Button link', {
+  const [missing, hint] = [t('Enter a label for the link.'), t('By default, all products.')]
+  const label = input.text(t('Button label'), { name: 'buttonLabel', lengthMax: lengthsMax.label, missing })
+  const href = input.text(t('Button link'), {
     name: 'buttonHref',
     lengthMax: lengthsMax.href,
     hint,
@@ -35,20 +36,20 @@ function featuredInput(input: InputTypes, { node }: AppContext) {
   const { all } = node.collections
   const choices = all.map(({ handle, title, published }): Choice => [
     handle,
-    published ? title : `${title} (unpublished)`,
+    published ? title : t('{title} (unpublished)', { title }),
   ])
   const slots = Array.from({ length: featuredCollectionsMax }, (_, index) => `collection${index + 1}`)
   const selects = slots.map((slot, index) => {
     const select = input
-      .select(`Collection ${index + 1}`, [['', 'None'], ...choices])
+      .select(t('Collection {number}', { number: index + 1 }), [['', t('None')], ...choices])
       .refine<string>((handle, typed) =>
         slots.find((one) => typed[one] === handle) === slot
           ? handle
-          : new Invalid('Choose each collection once.'),
+          : new Invalid(t('Choose each collection once.')),
       )
     return [slot, select.optional()] as const
   })
-  const none = html`<p>No collections yet. <a href="${addPath}">Add a collection</a>.</p>`
+  const none = html`<p>${tHtml('No collections yet. <a>Add a collection</a>.', { a: linkTo(addPath) })}</p>`
   return input
     .group(Object.fromEntries(selects), (fields, { typed }) => {
       const shown = slots.filter((slot, index) => index < all.length || typed[slot])
@@ -63,13 +64,13 @@ function featuredInput(input: InputTypes, { node }: AppContext) {
 /** The admin page that edits the home page. */
 export const homePagePages = editPages({
   route: { path: '/admin/home', read: 'catalog:read', write: 'catalog:write', limits: imageFormLimits },
-  noun: 'home page',
+  noun: msg('home page'),
   load: ({ shop }) => withRevision(shop.node.collections.home),
   inputs: (input, { shop, stored }) => ({
     heading: input
-      .text('Heading', { lengthMax: lengthsMax.title, hint: `By default: ${shop.branding.brand.name}` })
+      .text(t('Heading'), { lengthMax: lengthsMax.title, hint: t('By default: {name}', { name: shop.branding.brand.name }) })
       .default(''),
-    text: input.richText('Text', stored.value.text, { lengthMax: lengthsMax.html }),
+    text: input.richText(t('Text'), stored.value.text, { lengthMax: lengthsMax.html }),
     button: buttonInput(input, shop),
     image: coverInput(input, shop),
     collections: featuredInput(input, shop),
@@ -77,9 +78,9 @@ export const homePagePages = editPages({
   save: (home, { shop, revision }) =>
     shop.node.collections.putHome(check(bodySchemas.home, home, 'form'), revision),
   layout: ({ heading, text, button, image, collections }) => ({
-    fields: html`${section('Welcome', [heading, text, button, image])}
-    ${section('Featured collections', collections, 'Each is shown with its first products. If you choose none, the home page shows your newest products.')}`,
-    buttons: html`<button>Save</button> <a href="/">View shop</a>`,
+    fields: html`${section(t('Welcome'), [heading, text, button, image])}
+    ${section(t('Featured collections'), collections, t('Each is shown with its first products. If you choose none, the home page shows your newest products.'))}`,
+    buttons: html`<button>${t('Save')}</button> <a href="/">${t('View shop')}</a>`,
     styles: [adminCollectionStyles],
   }),
 })

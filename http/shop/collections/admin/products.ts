@@ -8,7 +8,6 @@ import {
   requireFound,
 } from '../../../../node/shop/collections/collection.ts'
 import { invalidRequest } from '../../../../node/util/field-errors.ts'
-import { formatCount } from '../../../../node/util/format-count.ts'
 import type { Handle } from '../../../../node/util/ids.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { queryTextLengthMax, largeForm } from '../../../core/limits.ts'
@@ -28,9 +27,11 @@ import { toQueryString } from '../../../core/ui/format.ts'
 import { type FormValues, section } from '../../../core/ui/forms/fields.ts'
 import { doneNotice } from '../../../core/ui/forms/form-page.ts'
 import { attempt, assignErrors } from '../../../core/ui/forms/submission.ts'
+import { msg, t } from '../../../core/ui/i18n/admin.ts'
 import { productImage } from '../../../core/ui/image.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
 import { toProductQuery, parseProducts } from '../../catalog/actions.ts'
+import { formatProductStatus } from '../../catalog/admin/status.ts'
 import { productLink } from '../../catalog/paths.ts'
 import { productsQuery } from '../../catalog/schemas.ts'
 import { toScopedQuery } from '../actions.ts'
@@ -56,9 +57,9 @@ function pageHref(collection: Collection, query: Partial<Place> & { done?: strin
 
 function productCells(product: Product | null, handle: string): Html[] {
   const thumb = html`<span class="thumb">${productImage(product?.images[0]?.src, '', 'thumbnail')}</span>`
-  if (product === null) return [thumb, html`${handle} <span class="badge">deleted</span>`]
+  if (product === null) return [thumb, html`${handle} <span class="badge">${t('product|deleted')}</span>`]
   const { title, status, category } = product
-  const badge = status === 'active' ? '' : html`<span class="badge ${status}">${status}</span>`
+  const badge = status === 'active' ? '' : html`<span class="badge ${status}">${formatProductStatus(status)}</span>`
   return [thumb, html`${productLink(handle, title)} ${badge}<small>${category}</small>`]
 }
 
@@ -66,14 +67,14 @@ function matchingProducts(shop: AppContext, collection: Collection, { cursor }: 
   const found = shop.node.search.products(toScopedQuery(collection, { cursor, limit: pageLength }))
   const { total, next } = found
   const rows = parseProducts(found).map((one) => productCells(one, one.handle))
-  const list = html`${listTable('list members', ['', 'Product'], rows, 'No active product matches this filter.')}
+  const list = html`${listTable('list members', ['', t('Product')], rows, t('No active product matches this filter.'))}
   ${nextPageLink(pageHref(collection), {}, next)}`
-  return section(formatCount(total, 'product'), list, describeMembers(shop, collection))
+  return section(t('{count, plural, one {# product} other {# products}}', { count: total }), list, describeMembers(shop, collection))
 }
 
 function chosenProducts(shop: AppContext, collection: Collection, place: Place, typed: FormValues): Html {
   const { products, sort } = collection
-  if (products.length === 0) return emptyState('No products yet. Select some below.')
+  if (products.length === 0) return emptyState(t('No products yet. Select some below.'))
   const pages = Math.ceil(products.length / pageLength)
   const page = Math.min(Number(place.page ?? 1), pages)
   const first = (page - 1) * pageLength
@@ -87,14 +88,14 @@ function chosenProducts(shop: AppContext, collection: Collection, place: Place, 
           value="${typed[`position.${handle}`] ?? position}"
           min="1"
           max="${chosenProductsMax}"
-          aria-label="Position of ${title}"
+          aria-label="${t('Position of {title}', { title })}"
         />`,
       ...productCells(product, handle),
       html`<input
         type="checkbox"
         name="remove.${handle}"
         value="on"
-        aria-label="Remove ${title}"
+        aria-label="${t('Remove {title}', { title })}"
         ${raw(`remove.${handle}` in typed ? 'checked' : '')}
       />`,
     ]
@@ -104,16 +105,17 @@ function chosenProducts(shop: AppContext, collection: Collection, place: Place, 
       ? ''
       : html`<a href="${pageHref(collection, { ...place, page: String(to) })}">${text}</a>`
   const form = html`<form class="chosen" method="post" action="${pageHref(collection, place)}">
-    ${table('list members', ['Position', '', 'Product', 'Remove'], rows)}
+    ${table('list members', [t('Position'), '', t('Product'), t('Remove')], rows)}
     <div class="actions">
-      <button>Save changes</button> ${link(page - 1, 'Previous page')} ${link(page + 1, 'Next page')}
+      <button>${t('Save changes')}</button> ${link(page - 1, t('Previous page'))} ${link(page + 1, t('Next page'))}
     </div>
   </form>`
   const intro =
     sort === 'manual'
-      ? 'Change a number to move a product.'
-      : 'Positions apply only if the sort order is Manual.'
-  return section(formatCount(products.length, 'product'), form, `${intro} Shoppers see only active products.`)
+      ? t('Change a number to move a product.')
+      : t('Positions apply only if the sort order is Manual.')
+  const heading = t('{count, plural, one {# product} other {# products}}', { count: products.length })
+  return section(heading, form, `${intro} ${t('Shoppers see only active products.')}`)
 }
 
 function productPicker(shop: AppContext, collection: Collection, place: Place, typed: FormValues): Html {
@@ -123,21 +125,21 @@ function productPicker(shop: AppContext, collection: Collection, place: Place, t
   const rows = parseProducts(found).map((product) => {
     const { handle, title } = product
     const box = chosen.has(handle)
-      ? html`<input type="checkbox" checked disabled aria-label="${title} is in the collection" />`
+      ? html`<input type="checkbox" checked disabled aria-label="${t('{title} is in the collection', { title })}" />`
       : rowCheckbox(handle, title, `pick.${handle}` in typed)
     return [box, ...productCells(product, handle)]
   })
   const more =
     found.next &&
-    html`<a href="${pageHref(collection, { ...place, cursor: found.next })}#add">More results</a>`
+    html`<a href="${pageHref(collection, { ...place, cursor: found.next })}#add">${t('More results')}</a>`
   const results = html`<form method="post" action="${pageHref(collection, place)}">
     ${table('list members', [], rows)}
-    <div class="actions"><button>Add selected</button> ${more}</div>
+    <div class="actions"><button>${t('Add selected')}</button> ${more}</div>
   </form>`
-  const input = searchInput(q, { placeholder: 'Search products', lengthMax: queryTextLengthMax })
-  const search = searchForm(`${pageHref(collection)}#add`, 'Find products', [hidden({ page }), input])
+  const input = searchInput(q, { placeholder: t('Search products'), lengthMax: queryTextLengthMax })
+  const search = searchForm(`${pageHref(collection)}#add`, t('Find products'), [hidden({ page }), input])
   return html`<div id="add" class="needs-write">
-    ${section('Add products', html`${search} ${rows.length === 0 ? emptyState('No products found.') : results}`)}
+    ${section(t('Add products'), html`${search} ${rows.length === 0 ? emptyState(t('No products found.')) : results}`)}
   </div>`
 }
 
@@ -162,7 +164,7 @@ function applyForm(products: readonly string[], typed: FormValues): string[] {
     const position = typed[`position.${handle}`]?.trim() ?? ''
     if (position === '' || position === typed[`was.${handle}`]) continue
     if (!/^0*[1-9]\d*$/.test(position))
-      throw invalidRequest('not saved, because a position must be a whole number from 1')
+      throw invalidRequest(t('not saved, because a position must be a whole number from 1'))
     moves.set(handle, Number(position))
   }
   const ordered = kept.filter((handle) => !moves.has(handle))
@@ -187,7 +189,7 @@ async function save(visit: AdminVisit): Promise<View | Response> {
 /** The admin pages for the products of a collection. */
 export const collectionProductPages = [
   adminPage('catalog:read').get(path, { search: 'exact' }, (visit) =>
-    productsView(visit, doneNotice(visit, 'Collection')),
+    productsView(visit, doneNotice(visit, msg('Collection'))),
   ),
   adminPage('catalog:write').post(path, largeForm, save),
 ]

@@ -1,5 +1,6 @@
 /** Progressive enhancement for images in the product form: drag-and-drop upload, and reordering by mouse or keyboard. */
 const section = document.querySelector('.images')
+const texts = JSON.parse(section.dataset.texts)
 const list = section.querySelector('ol')
 const uploads = section.querySelector('.uploads')
 const chooser = section.querySelector('input[type=file]')
@@ -36,13 +37,13 @@ function send(file, index, progress) {
 }
 
 function describeFailure({ status, responseText, responseURL }) {
-  if (status === 0) return 'Could not connect to the server.'
+  if (status === 0) return texts.offline
   if (responseURL.includes('/admin/login'))
-    return 'Your session has expired. Log in again in another tab, then retry the upload.'
+    return texts.expired
   try {
     return `${JSON.parse(responseText).detail}.`
   } catch {
-    return 'Upload failed.'
+    return texts.failed
   }
 }
 
@@ -86,9 +87,7 @@ async function work() {
   for (let file = waiting.shift(); file !== undefined; file = waiting.shift()) await upload(file)
   running -= 1
   if (running > 0 || uploaded === 0) return
-  announce(
-    `${uploaded} ${uploaded === 1 ? 'image' : 'images'} uploaded. Save the product to apply your changes.`,
-  )
+  announce(uploaded === 1 ? texts.uploadedOne : texts.uploadedMany.replace('{count}', uploaded))
   uploaded = 0
 }
 
@@ -107,7 +106,7 @@ addEventListener('files-dropped', ({ detail: files }) => enqueue(files))
 section.closest('form').addEventListener('submit', (event) => {
   if (running === 0) return
   event.preventDefault()
-  announce('Images are still uploading. Save when they have finished.')
+  announce(texts.busy)
 })
 
 /** Updates each row's position field to match the visible order. */
@@ -128,7 +127,8 @@ list.addEventListener('click', ({ target }) => {
   else other.before(row)
   renumber()
   button.focus()
-  announce(`Moved to position ${[...list.children].indexOf(row) + 1} of ${list.children.length}.`)
+  const position = [...list.children].indexOf(row) + 1
+  announce(texts.moved.replace('{position}', position).replace('{total}', list.children.length))
 })
 
 let dragged = null

@@ -2,13 +2,13 @@
 
 import { isSoukError } from '../../../../node/util/errors.ts'
 import { invalidRequest } from '../../../../node/util/field-errors.ts'
-import { formatCount } from '../../../../node/util/format-count.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { adminPage, type AdminVisit } from '../../../core/routes/admin-page.ts'
 import { contentType } from '../../../core/routes/input.ts'
 import { readFormWithFiles } from '../../../core/ui/forms/submission.ts'
+import { t } from '../../../core/ui/i18n/admin.ts'
 import { imageUploadSizeBytesMax, getUploader } from '../uploads.ts'
-import { type Image, imageRow } from './section.ts'
+import { describeUploaded, type Image, imageRow } from './section.ts'
 
 /** Uploads the valid files and reports the others in `remark`. */
 async function uploadAll(shop: AppContext, files: File[]): Promise<{ images: Image[]; remark: string }> {
@@ -23,8 +23,8 @@ async function uploadAll(shop: AppContext, files: File[]): Promise<{ images: Ima
       errors.push(`${file.name}: ${error.message}.`)
     }
   }
-  const uploaded = `${formatCount(images.length, 'image')} uploaded. Save the product to apply your changes.`
-  const summary = images.length === 0 ? 'No images were added.' : uploaded
+  const uploaded = describeUploaded(images.length)
+  const summary = images.length === 0 ? t('No images were added.') : uploaded
   return { images, remark: [...errors, summary].join(' ') }
 }
 
@@ -36,7 +36,7 @@ export async function readProductForm({ shop, context }: AdminVisit) {
   const { typed: form, files } = await readFormWithFiles(context)
   if (contentType(context) !== 'multipart/form-data') {
     // Without JavaScript, any button but "Upload" submits only the file names, not the contents.
-    const remark = form['files'] ? 'Not saved yet. Select the images again and click “Upload” first.' : null
+    const remark = form['files'] ? t('Not saved yet. Select the images again and click “Upload” first.') : null
     return { form, uploaded: [], remark }
   }
   const chosen = files.flatMap(({ name, file }) => (name === 'files' ? file : []))
@@ -49,7 +49,7 @@ async function receive({ shop, context }: AdminVisit): Promise<Response> {
   const index = Number(context.req.query('index') ?? 0)
   if (!Number.isSafeInteger(index) || index < 0) throw invalidRequest('query: index: not a number')
   const added = await getUploader(shop).addBody(context)
-  const remark = added.acks < added.wanted ? 'This image is not fully replicated yet.' : ''
+  const remark = added.acks < added.wanted ? t('This image is not fully replicated yet.') : ''
   const row = await imageRow({ src: added.src, alt: '' }, index, remark)
   return shop.responses.html(row.toString(), 201)
 }

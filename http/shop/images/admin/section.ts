@@ -3,6 +3,7 @@
 import { html } from 'hono/html'
 import { disclosure, type FormValues } from '../../../core/ui/forms/fields.ts'
 import { moveToPositions, readText } from '../../../core/ui/forms/form-input.ts'
+import { t } from '../../../core/ui/i18n/admin.ts'
 import { productImage } from '../../../core/ui/image.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
 import { imageTypes } from '../uploads.ts'
@@ -19,37 +20,55 @@ export function imageRow({ src, alt }: Image, index: number, remark = ''): Html 
         name="${name}.alt"
         value="${alt}"
         maxlength="500"
-        placeholder="Alt text"
-        aria-label="Alt text for image ${number}"
+        placeholder="${t('Alt text')}"
+        aria-label="${t('Alt text for image {number}', { number })}"
       />
       <div class="image-tools row">
         <label class="position"
-          >Position <input type="number" name="${name}.place" value="${number}" min="1" max="250"
+          >${t('Position')} <input type="number" name="${name}.place" value="${number}" min="1" max="250"
         /></label>
-        <button type="button" class="move secondary outline" value="-1" aria-label="Move image ${number} up">
+        <button type="button" class="move secondary outline" value="-1" aria-label="${t('Move image {number} up', { number })}">
           ↑
         </button>
-        <button type="button" class="move secondary outline" value="1" aria-label="Move image ${number} down">
+        <button type="button" class="move secondary outline" value="1" aria-label="${t('Move image {number} down', { number })}">
           ↓
         </button>
-        <label><input type="checkbox" name="${name}.remove" value="yes" /> Remove</label>
+        <label><input type="checkbox" name="${name}.remove" value="yes" /> ${t('Remove')}</label>
       </div>
       ${remark === '' ? '' : html`<small class="error">${remark}</small>`}
     </div>
   </li>`
 }
 
+/** Returns the confirmation of uploads. */
+export function describeUploaded(count: number): string {
+  return count === 1 ? getScriptTexts().uploadedOne : getScriptTexts(count).uploadedMany
+}
+
+/** Returns the texts of the script, which fills in their placeholders. */
+function getScriptTexts(count: number | string = '{count}') {
+  return {
+    offline: t('Could not connect to the server.'),
+    expired: t('Your session has expired. Log in again in another tab, then retry the upload.'),
+    failed: t('Upload failed.'),
+    uploadedOne: t('1 image uploaded. Save the product to apply your changes.'),
+    uploadedMany: t('{count} images uploaded. Save the product to apply your changes.', { count }),
+    busy: t('Images are still uploading. Save when they have finished.'),
+    moved: t('Moved to position {position} of {total}.', { position: '{position}', total: '{total}' }),
+  }
+}
+
 /** Renders the image section. `error` is the validation message of the images. */
 export function imageSection(images: readonly Image[], error = ''): Html {
-  return html`<section class="box images" data-next="${images.length}">
-    <h2>Images</h2>
+  return html`<section class="box images" data-next="${images.length}" data-texts="${JSON.stringify(getScriptTexts())}">
+    <h2>${t('Images')}</h2>
     ${error === '' ? '' : html`<small class="error">${error}</small>`}
     <ol>
       ${images.map((image, index) => imageRow(image, index))}
     </ol>
     <div class="drop">
       <label
-        >Add images <small class="hint">or drop them anywhere on this page</small>
+        >${t('Add images')} <small class="hint">${t('or drop them anywhere on this page')}</small>
         <input type="file" name="files" accept="${imageTypes.join()}" multiple
       /></label>
       <button
@@ -59,12 +78,12 @@ export function imageSection(images: readonly Image[], error = ''): Html {
         formenctype="multipart/form-data"
         formnovalidate
       >
-        Upload
+        ${t('Upload')}
       </button>
     </div>
     <ul class="uploads"></ul>
     <p class="upload-status" role="status"></p>
-    ${disclosure('Add image from URL', html`<input name="picture.address" type="url" placeholder="https://" aria-label="Image URL" />`)}
+    ${disclosure(t('Add image from URL'), html`<input name="picture.address" type="url" placeholder="https://" aria-label="${t('Image URL')}" />`)}
   </section>`
 }
 

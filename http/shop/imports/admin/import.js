@@ -7,7 +7,7 @@ addEventListener('files-dropped', ({ detail: files }) => {
   if (files.length === 1) {
     input.setCustomValidity('')
     input.files = files
-  } else input.setCustomValidity('Import one file at a time.')
+  } else input.setCustomValidity(form.dataset.oneFile)
   form.requestSubmit()
 })
 form.elements.file.addEventListener('change', ({ target }) => target.setCustomValidity(''))

@@ -1,7 +1,6 @@
 import { randomUUID } from 'node:crypto'
 import { html, raw } from 'hono/html'
 import { z } from 'zod'
-import { formatCount } from '../../../../node/util/format-count.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { adminPage } from '../../../core/routes/admin-page.ts'
 import { check, readQuery } from '../../../core/routes/input.ts'
@@ -13,6 +12,7 @@ import { defineAsset } from '../../../core/ui/assets/sources.ts'
 import { alert, hidden } from '../../../core/ui/components.ts'
 import type { Content } from '../../../core/ui/forms/fields.ts'
 import { attempt } from '../../../core/ui/forms/submission.ts'
+import { linkTo, msg, t, tHtml } from '../../../core/ui/i18n/admin.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
 import { imageCopyProgress, refreshLink } from '../../remote-images/admin.ts'
 import { exportCatalog } from '../catalog-export.ts'
@@ -37,23 +37,24 @@ function fileForm(): Html {
     action="${path}"
     enctype="multipart/form-data"
     class="box file import-form needs-write"
+    data-one-file="${t('Import one file at a time.')}"
   >
     ${hidden({ key: randomUUID(), dryRun: 'true' })}
     <label class="drop"
-      >Product file
-      <small>Choose your product export from Shopify, WooCommerce or Souk, or drop it on this page.</small>
+      >${t('Product file')}
+      <small>${t('Choose your product export from Shopify, WooCommerce or Souk, or drop it on this page.')}</small>
       <input type="file" name="file" required
     /></label>
     <label
-      ><input type="checkbox" name="deleteVariants" value="true" /> Delete variants that are not in the file
+      ><input type="checkbox" name="deleteVariants" value="true" /> ${t('Delete variants that are not in the file')}
     </label>
-    <small>This affects only products for which the file has at least one variant.</small>
+    <small>${t('This affects only products for which the file has at least one variant.')}</small>
     <label
-      ><input type="checkbox" name="copyImages" value="false" /> Link to images instead of copying them</label
+      ><input type="checkbox" name="copyImages" value="false" /> ${t('Link to images instead of copying them')}</label
     >
-    <small>Linked images disappear when their host closes.</small>
-    <button>Preview import</button>
-    <small>You can review the changes before importing.</small>
+    <small>${t('Linked images disappear when their host closes.')}</small>
+    <button>${t('Preview import')}</button>
+    <small>${t('You can review the changes before importing.')}</small>
   </form>`
 }
 
@@ -63,62 +64,74 @@ const uploadSizeBytesMax = importFormSizeBytesMax + 8_192
 
 /** The page title for each job state, as a pair: for a real import, and for a preview. */
 const headlines = {
-  reading: ['Reading file', 'Reading file'],
-  changing: ['Importing', 'Preparing preview'],
-  done: ['Import complete', 'Import preview'],
-  failed: ['Import failed', 'Preview failed'],
+  reading: [msg('Reading file'), msg('Reading file')],
+  changing: [msg('Importing'), msg('Preparing preview')],
+  done: [msg('Import complete'), msg('Import preview')],
+  failed: [msg('Import failed'), msg('Preview failed')],
 } as const satisfies { [state in ImportJob['state']]: readonly [string, string] }
 
+const previewCounts = {
+  created: msg('{count, plural, one {# product} other {# products}} to create'),
+  updated: msg('{count, number} to update'),
+  stock: msg('stock of {count, plural, one {# variant} other {# variants}} to set'),
+  deleted: msg('{count, plural, one {# variant} other {# variants}} to delete'),
+}
+const importCounts = {
+  created: msg('{count, plural, one {# product} other {# products}} created'),
+  updated: msg('{count, number} updated'),
+  stock: msg('stock of {count, plural, one {# variant} other {# variants}} set'),
+  deleted: msg('{count, plural, one {# variant} other {# variants}} deleted'),
+}
+
 function countsHtml({ created, updated, unchanged, rejectedLines, dryRun, answer }: ImportJob): Html {
+  const texts = dryRun ? previewCounts : importCounts
   const parts = [
-    `${formatCount(created, 'product')} ${dryRun ? 'to create' : 'created'}`,
-    `${updated.toLocaleString('en')} ${dryRun ? 'to update' : 'updated'}`,
-    `${unchanged.toLocaleString('en')} unchanged`,
+    t(texts.created, { count: created }),
+    t(texts.updated, { count: updated }),
+    t('{count, number} unchanged', { count: unchanged }),
   ]
   const { variantsKept, variantsDeleted, stockUpdated } = answer ?? {}
-  if (stockUpdated !== undefined)
-    parts.push(`stock of ${formatCount(stockUpdated, 'variant')} ${dryRun ? 'to set' : 'set'}`)
-  if (variantsKept !== undefined) parts.push(`${formatCount(variantsKept, 'variant')} not in the file kept`)
-  if (variantsDeleted !== undefined)
-    parts.push(`${formatCount(variantsDeleted, 'variant')} ${dryRun ? 'to delete' : 'deleted'}`)
-  if (rejectedLines > 0) parts.push(`${formatCount(rejectedLines, 'line')} skipped`)
+  if (stockUpdated !== undefined) parts.push(t(texts.stock, { count: stockUpdated }))
+  if (variantsKept !== undefined) parts.push(t('{count, plural, one {# variant} other {# variants}} not in the file kept', { count: variantsKept }))
+  if (variantsDeleted !== undefined) parts.push(t(texts.deleted, { count: variantsDeleted }))
+  if (rejectedLines > 0) parts.push(t('{count, plural, one {# line} other {# lines}} skipped', { count: rejectedLines }))
   return html`<p class="counts">${parts.join(' · ')}</p>`
 }
 
 function nextStepHtml(job: ImportJob): Html | '' {
   const { id, dryRun, state, created, updated, rejectedLines, importedAs } = job
   if (state !== 'done') return ''
-  if (!dryRun) return html`<p><a href="/" role="button">View shop</a></p>`
+  if (!dryRun) return html`<p><a href="/" role="button">${t('View shop')}</a></p>`
   if (importedAs !== undefined)
-    return html`<p>This file has been <a href="${importHref(importedAs)}">imported</a>.</p>`
+    return html`<p>${tHtml('This file has been <a>imported</a>.', { a: linkTo(importHref(importedAs)) })}</p>`
   const count = created + updated
-  if (count === 0) return html`<p>There is nothing to import. <a href="${path}">Choose another file</a></p>`
+  if (count === 0) return html`<p>${t('There is nothing to import.')} <a href="${path}">${t('Choose another file')}</a></p>`
   return html`<form method="post" action="${importHref(id)}" class="confirm-form row">
-    <button>Import ${formatCount(count, 'product')}</button>
-    ${rejectedLines === 0 ? '' : html`<small>Lines with errors will be skipped.</small>`}
-    <a href="${path}">Choose another file</a>
+    <button>${t('Import {count, plural, one {# product} other {# products}}', { count })}</button>
+    ${rejectedLines === 0 ? '' : html`<small>${t('Lines with errors will be skipped.')}</small>`}
+    <a href="${path}">${t('Choose another file')}</a>
   </form>`
 }
 
 /** Renders an import's status page. While the import runs, htmx polls it; without JavaScript, a link reloads it. */
 function jobView(shop: AppContext, job: ImportJob, message: Content = ''): View {
   const { id, state, read, products, done, answer, problem, endedAt } = job
-  const title = headlines[state][job.dryRun ? 1 : 0]
+  const title = t(headlines[state][job.dryRun ? 1 : 0])
   const href = importHref(id)
   const polling = `hx-get="${href}" hx-trigger="every 1s" hx-select="#import" hx-target="#import" hx-swap="outerHTML"`
   const amount = products === 0 ? '' : html`value="${done}" max="${products}"`
   const progress = html`<progress aria-label="${title}" ${amount}></progress>
     <p>
-      ${products === 0 ? `${formatCount(read, 'product')} read` : `${done} of ${formatCount(products, 'product')}`}
+      ${products === 0 ? t('{count, plural, one {# product} other {# products}} read', { count: read }) : t('{done} of {count, plural, one {# product} other {# products}}', { done, count: products })}
     </p>
     ${refreshLink(href)}`
   const body = html`<section id="import" data-state="${state}" ${endedAt === null ? raw(polling) : ''}>
     <h1>${title}</h1>
     ${message} ${endedAt === null ? progress : ''}
     ${alert(problem === null ? null : String(problem['detail']))} ${countsHtml(job)} ${nextStepHtml(job)}
-    ${endedAt === null || job.dryRun ? '' : imageCopyProgress}
+    ${endedAt === null || job.dryRun ? '' : imageCopyProgress()}
     ${answer === null ? '' : reportHtml(shop, answer, job.dryRun)}
-    <p><a href="/admin/products">Products</a> · <a href="${path}">All imports</a></p>
+    <p><a href="/admin/products">${t('Products')}</a> · <a href="${path}">${t('All imports')}</a></p>
   </section>`
   return { title, body }
 }
@@ -126,13 +139,13 @@ function jobView(shop: AppContext, job: ImportJob, message: Content = ''): View 
 async function importsView(shop: AppContext, message: Content = ''): Promise<View> {
   const jobs = await getImportJobs(shop).newestFirst()
   const rows = jobs.map((job) => [
-    html`<a href="${importHref(job.id)}">${headlines[job.state][job.dryRun ? 1 : 0]}</a>
+    html`<a href="${importHref(job.id)}">${t(headlines[job.state][job.dryRun ? 1 : 0])}</a>
       <small>${job.by}, ${relativeTime(shop, job.startedAt)}</small>`,
     countsHtml(job),
   ])
-  const body = html`${pageHead('Import products')} ${message} ${fileForm()}
-  ${titledTable('Recent imports', 'list', [], rows)}`
-  return { title: 'Import', body, scripts: [importScript] }
+  const body = html`${pageHead(t('Import products'))} ${message} ${fileForm()}
+  ${titledTable(t('Recent imports'), 'list', [], rows)}`
+  return { title: t('Import'), body, scripts: [importScript] }
 }
 
 /** The admin pages for catalog import (upload, preview, confirm) and export. */
@@ -158,7 +171,7 @@ export const importPages = [
     const preview = context.req.param('id') ?? ''
     const jobs = getImportJobs(shop)
     const start = async () => seeOther(shop, importHref(await jobs.importPreviewed(preview, staff.name)))
-    const expired = alert('This preview has expired. No changes were made. Upload the file again.')
+    const expired = alert(t('This preview has expired. No changes were made. Upload the file again.'))
     return await attempt(start, async (message, { code }) => {
       if (code === 'not-found') return await importsView(shop, expired)
       if (code === 'outcome-unknown') return await importsView(shop, message)

@@ -1,7 +1,7 @@
 import { html } from 'hono/html'
-import { formatCount } from '../../../../node/util/format-count.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { table, type Cells } from '../../../core/ui/components.ts'
+import { getAdminLanguage, linkTo, t, tHtml } from '../../../core/ui/i18n/admin.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
 import { changeHtml } from '../../catalog/admin/changes.ts'
 import { productLink } from '../../catalog/paths.ts'
@@ -20,8 +20,8 @@ export function differenceTable({ i18n }: AppContext, { diff = [] }: Pick<Import
   const rows = diff
     .slice(0, previewRowsMax)
     .map((one) => [one.change === 'created' ? one.handle : productLink(one.handle), changeHtml(i18n, one)])
-  return html`${titledTable('Changes', 'list differences', ['Product', 'Change'], rows)}
-  ${diff.length > previewRowsMax ? html`<p>Showing the first ${previewRowsMax}. Use the API to see more.</p>` : ''}`
+  return html`${titledTable(t('Changes'), 'list differences', [t('Product'), t('noun|Change')], rows)}
+  ${diff.length > previewRowsMax ? html`<p>${t('Showing the first {count}. Use the API to see more.', { count: previewRowsMax })}</p>` : ''}`
 }
 
 /** The most products that the page names for a warning. The API returns more. */
@@ -29,12 +29,12 @@ const productsShownMax = 20
 
 function warningHtml({ message, count, products }: ImportWarning, isDryRun: boolean): Html {
   const names = products.slice(0, productsShownMax).map(({ handle, line }, index) => {
-    const name = isDryRun ? `${handle} (line ${line})` : productLink(handle)
+    const name = isDryRun ? t('{handle} (line {line})', { handle, line }) : productLink(handle)
     return html`${index === 0 ? '' : ', '}${name}`
   })
   const rest = count > names.length ? ', …' : ''
   return html`${message}
-  ${count === 0 ? '' : html`<small>${formatCount(count, 'product')}: ${names}${rest}</small>`}`
+  ${count === 0 ? '' : html`<small>${t('{count, plural, one {# product} other {# products}}', { count })}: ${names}${rest}</small>`}`
 }
 
 /** Renders the warnings of an import or a bulk change. A dry run of an import names lines, because its products may not exist. */
@@ -43,7 +43,7 @@ export function warningTable(
   namesLines: boolean,
 ): Html[] {
   return titledTable(
-    'Warnings',
+    t('Warnings'),
     'list warnings',
     [],
     warnings.map((warning) => [warningHtml(warning, namesLines)]),
@@ -52,20 +52,20 @@ export function warningTable(
 
 function untaxedHtml({ variantsUntaxed: count }: ImportResponse, isDryRun: boolean): Html | '' {
   if (count === undefined) return ''
-  const list = html`<a href="/admin/products?untaxed=true">products with untaxed variants</a>`
-  return html`<p class="notice warning">
-    This file ${isDryRun ? 'makes' : 'made'} ${formatCount(count, 'variant')} untaxed. To change
-    that${isDryRun ? ' afterward' : ''}, open the ${list} and choose <strong>Charge tax</strong>.
-  </p>`
+  const values = { count, a: linkTo('/admin/products?untaxed=true') }
+  const text = isDryRun
+    ? tHtml('This file makes {count, plural, one {# variant} other {# variants}} untaxed. To change that afterward, open the <a>products with untaxed variants</a> and choose <strong>Charge tax</strong>.', values)
+    : tHtml('This file made {count, plural, one {# variant} other {# variants}} untaxed. To change that, open the <a>products with untaxed variants</a> and choose <strong>Charge tax</strong>.', values)
+  return html`<p class="notice warning">${text}</p>`
 }
 
 /** Renders what an import skips, what it does not keep, and what it changes. */
 export function reportHtml(shop: AppContext, report: ImportResponse, isDryRun: boolean): Html {
   const { rejected, ignoredColumns = [], ignoredValues } = report
-  const errorRows = rejected.slice(0, previewRowsMax).map(({ line, reason }) => [`Line ${line}`, reason])
-  const columnRows = ignoredColumns.map((name) => [name, ignoredValues?.[name]?.toLocaleString('en') ?? ''])
-  return html`${untaxedHtml(report, isDryRun)} ${titledTable('Errors', 'list mistakes', [], errorRows)}
+  const errorRows = rejected.slice(0, previewRowsMax).map(({ line, reason }) => [t('Line {line}', { line }), reason])
+  const columnRows = ignoredColumns.map((name) => [name, ignoredValues?.[name]?.toLocaleString(getAdminLanguage()) ?? ''])
+  return html`${untaxedHtml(report, isDryRun)} ${titledTable(t('Errors'), 'list mistakes', [], errorRows)}
   ${warningTable(report, isDryRun)}
-  ${titledTable('Values that are not kept', 'list ignored', ['Column', 'Values'], columnRows)}
+  ${titledTable(t('Values that are not kept'), 'list ignored', [t('Column'), t('Values')], columnRows)}
   ${differenceTable(shop, report)}`
 }

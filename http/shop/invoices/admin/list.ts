@@ -18,6 +18,7 @@ import {
 import { hidden, nextPageLink, table } from '../../../core/ui/components.ts'
 import { toQueryString } from '../../../core/ui/format.ts'
 import type { FormValues } from '../../../core/ui/forms/fields.ts'
+import { getAdminLanguage, linkTo, msg, t, tHtml } from '../../../core/ui/i18n/admin.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
 import { orderHref } from '../../orders/admin/components.ts'
 import { formatInvoiceTotal } from '../document.ts'
@@ -28,9 +29,9 @@ import { invoiceLink } from './pages.ts'
 const path = '/admin/invoices'
 const pageLength = 50
 const kindTabs = [
-  [undefined, 'All'],
-  ['invoice', 'Invoices'],
-  ['credit-note', 'Credit notes'],
+  [undefined, msg('All')],
+  ['invoice', msg('Invoices')],
+  ['credit-note', msg('Credit notes')],
 ] as const
 
 /** Converts a search text, which is the number of a document or of an order, to a filter. Null matches nothing. */
@@ -47,19 +48,19 @@ function invoiceRow(shop: AppContext, invoice: Invoice): (Html | string)[] {
   const { timeZone, buyer, order, orderNumber, currency } = invoice
   const tax = sum(invoice.taxes.map((line) => line.tax))
   return [
-    invoiceLink(shop.branding.getI18n({ locale: 'en', texts: {}, timeZone }), invoice),
-    html`${buyer?.name ?? 'No name'}<small><a href="${orderHref(order)}">Order ${orderNumber}</a></small>`,
-    html`${formatInvoiceTotal(shop.i18n, invoice, currency)}${tax === 0 ? '' : html`<small>${shop.i18n.money(tax, currency)} tax</small>`}`,
+    invoiceLink(shop.branding.getI18n({ locale: getAdminLanguage(), texts: {}, timeZone }), invoice),
+    html`${buyer?.name ?? t('No name')}<small><a href="${orderHref(order)}">${t('Order {number}', { number: orderNumber })}</a></small>`,
+    html`${formatInvoiceTotal(shop.i18n, invoice, currency)}${tax === 0 ? '' : html`<small>${t('{amount} tax', { amount: shop.i18n.money(tax, currency) })}</small>`}`,
   ]
 }
 
 function listHtml(shop: AppContext, { items }: InvoicePage, isFiltered: boolean): Html {
   const rows = items.map((invoice) => invoiceRow(shop, invoice))
-  if (rows.length > 0) return table('list amounts', ['Number', 'Customer', 'Total'], rows)
-  if (isFiltered) return emptyState('No invoices or credit notes found.')
+  if (rows.length > 0) return table('list amounts', [t('Number'), t('Customer'), t('Total')], rows)
+  if (isFiltered) return emptyState(t('No invoices or credit notes found.'))
   const hasSeller = shop.node.quotes.settings().value.seller !== null
-  const condition = hasSeller ? '' : html`, once you <a href="/admin/checkout">add the seller’s details</a>`
-  return emptyState(html`No invoices yet. An order gets its invoice when it is paid or shipped${condition}.`)
+  if (hasSeller) return emptyState(t('No invoices yet. An order gets its invoice when it is paid or shipped.'))
+  return emptyState(tHtml('No invoices yet. An order gets its invoice when it is paid or shipped, once you <a>add the seller’s details</a>.', { a: linkTo('/admin/checkout') }))
 }
 
 async function listView({ shop, context }: AdminVisit): Promise<View> {
@@ -71,12 +72,13 @@ async function listView({ shop, context }: AdminVisit): Promise<View> {
   const { kind, from, to } = query
   const filter = { kind, q, from, to }
   const exports = page.items.length === 0 ? '' : exportLinks(path, { kind, from, to, ...search })
-  const input = searchInput(q, { placeholder: 'Invoice or order number' })
+  const input = searchInput(q, { placeholder: t('Invoice or order number') })
+  const kinds = kindTabs.map(([value, label]) => [value, t(label)] as const)
   const controls = [hidden({ kind }), input, dateRange(filter)]
-  const body = html`${pageHead('Invoices', exports)} ${filterTabs('Kind', path, filter, 'kind', kindTabs)}
-  ${searchForm(path, 'Find invoices', controls)} ${listHtml(shop, page, toQueryString(filter) !== '')}
+  const body = html`${pageHead(t('Invoices'), exports)} ${filterTabs(t('Kind'), path, filter, 'kind', kinds)}
+  ${searchForm(path, t('Find invoices'), controls)} ${listHtml(shop, page, toQueryString(filter) !== '')}
   ${nextPageLink(path, filter, page.next)}`
-  return { title: 'Invoices', body }
+  return { title: t('Invoices'), body }
 }
 
 /** The admin list of documents and its export. They must precede the page of one document. */

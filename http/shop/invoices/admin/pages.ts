@@ -5,7 +5,6 @@ import type { Invoice, InvoiceHead } from '../../../../node/shop/invoices/invoic
 import { isInReview } from '../../../../node/shop/orders/holds.ts'
 import { isSale } from '../../../../node/shop/orders/ledger.ts'
 import type { OrderReadResult, OrderRecord } from '../../../../node/shop/orders/order.ts'
-import { formatCount } from '../../../../node/util/format-count.ts'
 import type { OrderId } from '../../../../node/util/ids.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { listLimitMax } from '../../../core/limits.ts'
@@ -14,6 +13,7 @@ import { seeOther } from '../../../core/routes/page.ts'
 import { breadcrumb } from '../../../core/ui/admin-components.ts'
 import { table, narrowView } from '../../../core/ui/components.ts'
 import { section } from '../../../core/ui/forms/fields.ts'
+import { linkTo, msg, t, tHtml } from '../../../core/ui/i18n/admin.ts'
 import type { I18n } from '../../../core/ui/i18n/messages.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
 import { formatOrderNumber, orderHref } from '../../orders/admin/components.ts'
@@ -27,12 +27,12 @@ import { formatInvoiceTitle } from '../sheet.ts'
 import { loadInvoiceHeads } from '../storefront.ts'
 import { reissueForm } from './reissue.ts'
 
-const kindLabels = { invoice: 'Invoice', 'credit-note': 'Credit note' } as const
+const kindLabels = { invoice: msg('Invoice'), 'credit-note': msg('Credit note') } as const
 const issueConcurrency = 20
 
 /** Renders a document's number as a link to it, above its kind and its day in the time zone of `admin`. */
 export function invoiceLink(admin: I18n, { number, kind, issuedAt }: InvoiceHead): Html {
-  const detail = `${kindLabels[kind]} · ${admin.date(issuedAt, { dateStyle: 'medium' })}`
+  const detail = `${t(kindLabels[kind])} · ${admin.date(issuedAt, { dateStyle: 'medium' })}`
   return html`<a class="number" href="/admin/invoices/${number}">${number}</a><small>${detail}</small>`
 }
 
@@ -46,27 +46,27 @@ function withheldNotesForm(order: OrderRecord): Html | '' {
   if (withheldDocuments.length === 0 || mayHaveLostInvoice(order)) return ''
   return html`<form method="post" action="${orderHref(id)}/release" class="needs-write">
     <p>
-      ${formatCount(withheldDocuments.length, 'credit note')} may have been issued before the restore, and
-      lost in it.
+      ${t('{count, plural, one {# credit note} other {# credit notes}} may have been issued before the restore, and lost in it.', { count: withheldDocuments.length })}
     </p>
-    <button class="secondary" name="issueDocuments" value="true">Issue anyway</button>
+    <button class="secondary" name="issueDocuments" value="true">${t('Issue anyway')}</button>
   </form>`
 }
 
 function issueForm({ node }: AppContext, order: OrderRecord): Html {
-  if (!isSale(order.status)) return html`<p>This order has no invoice.</p>`
+  if (!isSale(order.status)) return html`<p>${t('This order has no invoice.')}</p>`
   const hint = mayHaveLostInvoice(order)
-    ? 'The customer may have one that the restore lost, so neither it nor a credit note is issued automatically.'
+    ? t('The customer may have one that the restore lost, so neither it nor a credit note is issued automatically.')
     : node.quotes.settings().value.seller === null
-      ? html`To have invoices issued automatically, with your address and tax ID,
-          <a href="/admin/checkout">add the seller’s details</a>.`
+      ? tHtml('To have invoices issued automatically, with your address and tax ID, <a>add the seller’s details</a>.', { a: linkTo('/admin/checkout') })
       : order.status === 'shipped'
         ? ''
-        : `It is issued automatically when the order is ${order.status === 'placed' ? 'paid or ' : ''}shipped.`
-  return html`<p>No invoice yet. ${hint}</p>
+        : order.status === 'placed'
+          ? t('It is issued automatically when the order is paid or shipped.')
+          : t('It is issued automatically when the order is shipped.')
+  return html`<p>${t('No invoice yet.')} ${hint}</p>
     <form method="post" action="${orderHref(order.id)}/invoice" class="needs-write">
-      <p><small>An invoice can’t be changed or deleted, so check the address first.</small></p>
-      <button class="secondary">Issue invoice</button>
+      <p><small>${t('An invoice can’t be changed or deleted, so check the address first.')}</small></p>
+      <button class="secondary">${t('Issue invoice')}</button>
     </form>`
 }
 
@@ -78,14 +78,14 @@ export async function invoicesCard(shop: AppContext, found: OrderReadResult): Pr
   const rows = (heads ?? []).map((head) => [
     invoiceLink(shop.branding.admin, head),
     html`${formatInvoiceTotal(shop.i18n, head, order.currency)}<small
-        ><a href="/admin/invoices/${head.number}/pdf" aria-label="${head.number} as PDF">PDF</a></small
+        ><a href="/admin/invoices/${head.number}/pdf" aria-label="${t('{number} as PDF', { number: head.number })}">PDF</a></small
       >`,
   ])
   const list = rows.length === 0 ? '' : table('list amounts', [], rows)
   const current = heads?.[order.voidedDocuments ?? 0]
   const form = current === undefined ? issueForm(shop, order) : await reissueForm(shop, order, current.number)
-  const content = heads === null ? html`<p>Invoices are temporarily unavailable.</p>` : [list, form]
-  return await section('Invoices', [content, withheldNotesForm(order)])
+  const content = heads === null ? html`<p>${t('Invoices are temporarily unavailable.')}</p>` : [list, form]
+  return await section(t('Invoices'), [content, withheldNotesForm(order)])
 }
 
 async function loadInvoices(shop: AppContext, order: OrderId, cursor?: string): Promise<Invoice[]> {
@@ -97,8 +97,7 @@ function retentionNotice(shop: AppContext, invoice: Invoice): Html | '' {
   const until = findBuyerRetainedUntil(shop, invoice)
   if (until === null) return ''
   return html`<p class="notice invoice-notice no-print">
-    This customer was erased. Their name and address stay on ${invoice.number} through December 31,
-    ${until.slice(0, 4)}.
+    ${t('This customer was erased. Their name and address stay on {number} through December 31, {year}.', { number: invoice.number, year: until.slice(0, 4) })}
   </p>`
 }
 
@@ -106,14 +105,14 @@ function eInvoiceNotice({ node }: AppContext, invoice: Invoice): Html | '' {
   const problem = invoice.buyer?.vatId ? findEInvoiceProblem(invoice, node.catalog.currency().digits) : null
   if (problem === null) return ''
   return html`<p class="notice invoice-notice no-print">
-    The buyer has a VAT ID, but the PDF of ${invoice.number} is not an e-invoice, because ${problem}.
+    ${t('The buyer has a VAT ID, but the PDF of {number} is not an e-invoice, because {problem}.', { number: invoice.number, problem: t(problem) })}
   </p>`
 }
 
 function documentsView(shop: AppContext, invoices: readonly Invoice[], heading: Html): View {
   const [first] = invoices
   const title =
-    first && invoices.length === 1 ? formatInvoiceTitle(shop.branding.getI18n(first), first) : 'Invoices'
+    first && invoices.length === 1 ? formatInvoiceTitle(shop.branding.getI18n(first), first) : t('Invoices')
   const documents = invoices.map((invoice) => [
     retentionNotice(shop, invoice),
     eInvoiceNotice(shop, invoice),
@@ -121,21 +120,21 @@ function documentsView(shop: AppContext, invoices: readonly Invoice[], heading: 
   ])
   const download =
     invoices.length === 1
-      ? html`<a role="button" href="/admin/invoices/${first!.number}/pdf">Download PDF</a>`
+      ? html`<a role="button" href="/admin/invoices/${first!.number}/pdf">${t('Download PDF')}</a>`
       : ''
   const actions = html`${heading} ${download}
-  ${first && html`<button class="print secondary" hidden>Print</button>`}`
+  ${first && html`<button class="print secondary" hidden>${t('Print')}</button>`}`
   return printView(title, actions, documents)
 }
 
 function backToOrder(id: OrderId, number: string): Html {
-  return html`<a href="${orderHref(id)}">← Order ${number}</a>`
+  return html`<a href="${orderHref(id)}">← ${t('Order {number}', { number })}</a>`
 }
 
 /** Issues the invoices that the orders lack, and returns the printout of all their documents. */
 export async function printInvoices(shop: AppContext, orders: readonly OrderRecord[]): Promise<View> {
   const reason =
-    'An order that was canceled, refunded or never placed gets none, nor one whose invoice a restore may have lost.'
+    t('An order that was canceled, refunded or never placed gets none, nor one whose invoice a restore may have lost.')
   const load = async (order: OrderRecord): Promise<Invoice[]> => {
     const issued = await loadInvoices(shop, order.id)
     // Nobody wants an invoice that a credit note voids at once.
@@ -150,8 +149,8 @@ export async function printInvoices(shop: AppContext, orders: readonly OrderReco
   const without = orders.filter((_order, index) => found[index]!.length === 0).map(formatOrderNumber)
   const invoices = found.flat()
   const count =
-    orders.length === 0 ? 'Select at least one order.' : `${formatCount(invoices.length, 'document')}.`
-  const missing = without.length === 0 ? '' : `No invoice for ${without.join(', ')}. ${reason}`
+    orders.length === 0 ? t('Select at least one order.') : t('{count, plural, one {# document} other {# documents}}.', { count: invoices.length })
+  const missing = without.length === 0 ? '' : `${t('No invoice for {orders}.', { orders: without.join(', ') })} ${reason}`
   return documentsView(shop, invoices, html`<p>${count} ${missing}</p>`)
 }
 
@@ -172,8 +171,8 @@ export const adminInvoicePages = [
     const number = formatOrderNumber(order)
     const invoices = await loadInvoices(shop, order.id)
     if (invoices.length > 0) return documentsView(shop, invoices, backToOrder(order.id, number))
-    const { title, body } = narrowView(`Invoice for order ${number}`, issueForm(shop, order))
-    return { title, body: html`${breadcrumb(orderHref(order.id), `Order ${number}`)} ${body}` }
+    const { title, body } = narrowView(t('Invoice for order {number}', { number }), issueForm(shop, order))
+    return { title, body: html`${breadcrumb(orderHref(order.id), t('Order {number}', { number }))} ${body}` }
   }),
   adminPage('orders:write').post('/admin/orders/:id/invoice', async ({ shop, context }) => {
     const [number] = await shop.node.orders.issueInvoice(pathOrder(context), shop.branding.brand.name)

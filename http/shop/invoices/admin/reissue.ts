@@ -9,6 +9,7 @@ import { ignoreExpected } from '../../../../node/util/errors.ts'
 import { omitUndefined } from '../../../../node/util/id-schemas.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { disclosure } from '../../../core/ui/forms/fields.ts'
+import { t } from '../../../core/ui/i18n/admin.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
 
 /** Returns whether the order has another buyer or recipient than its invoice. */
@@ -26,15 +27,14 @@ export async function reissueForm(shop: AppContext, order: OrderRecord, number: 
   const form = html`<form method="post" action="/admin/invoices/${number}/reissue">
     <p>
       <small>
-        A credit note withdraws ${number}, and a new invoice names the current buyer and seller. The customer
-        gets both. No money and no stock move. This can’t be undone.
+        ${t('A credit note withdraws {number}, and a new invoice names the current buyer and seller. The customer gets both. No money and no stock move. This can’t be undone.', { number })}
       </small>
     </p>
-    <button class="secondary">Withdraw and issue anew</button>
+    <button class="secondary">${t('Withdraw and issue anew')}</button>
   </form>`
   const content = (await isOutdated(shop, order, number))
-    ? html`<p class="notice">${number} has the name and address from before your correction.</p>
+    ? html`<p class="notice">${t('{number} has the name and address from before your correction.', { number })}</p>
         ${form}`
-    : disclosure('Is the invoice wrong?', form)
+    : disclosure(t('Is the invoice wrong?'), form)
   return html`<div class="needs-write">${content}</div>`
 }

@@ -1,6 +1,7 @@
 import { settingEndpoints } from '../../../core/routes/setting-endpoints.ts'
 import { editPages } from '../../../core/ui/forms/editor.ts'
 import { section } from '../../../core/ui/forms/fields.ts'
+import { msg, t } from '../../../core/ui/i18n/admin.ts'
 import { backorderDaysMax, backorderSchema, backorderSetting } from '../backorders.ts'
 
 /** The endpoints that read and replace the backorder settings. */
@@ -14,18 +15,18 @@ export const backorderRoutes = settingEndpoints('/api/admin/backorders', backord
 /** The admin page of the backorder settings. */
 export const backorderPages = editPages({
   route: { path: '/admin/backorders', read: 'settings:read', write: 'settings:write' },
-  noun: 'backorder settings',
+  noun: msg('backorder settings'),
   load: ({ shop }) => shop.node.settings.read(backorderSetting),
   inputs: (input) => ({
-    shipsWithinDays: input.integer('Expected to ship within (days)', 1, backorderDaysMax, {
-      hint: 'The product page and the product feed show the date. Google requires one.',
+    shipsWithinDays: input.integer(t('Expected to ship within (days)'), 1, backorderDaysMax, {
+      hint: t('The product page and the product feed show the date. Google requires one.'),
     }),
   }),
   save: (values, { shop, revision }) => shop.node.settings.write(backorderSetting, values, revision),
   layout: (fields) =>
     section(
-      'Backorders',
+      t('Backorders'),
       Object.values(fields),
-      'A variant with “Sell when out of stock” is on backorder once its stock is gone.',
+      t('A variant with “Sell when out of stock” is on backorder once its stock is gone.'),
     ),
 })

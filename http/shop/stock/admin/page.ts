@@ -3,7 +3,6 @@
 import { randomUUID } from 'node:crypto'
 import { html } from 'hono/html'
 import { lowQuantityMax, type StockChange } from '../../../../node/shop/stock/stock.ts'
-import { formatCount } from '../../../../node/util/format-count.ts'
 import { hasPermission } from '../../../core/auth/roles.ts'
 import { largeJsonSizeBytesMax } from '../../../core/limits.ts'
 import { adminPage, nonEmptyQuery, type AdminVisit } from '../../../core/routes/admin-page.ts'
@@ -14,7 +13,8 @@ import { searchInput, filterTabs, searchForm, emptyState } from '../../../core/u
 import { defineAsset } from '../../../core/ui/assets/sources.ts'
 import { notice, alert, hidden, nextPageLink } from '../../../core/ui/components.ts'
 import { toQueryString } from '../../../core/ui/format.ts'
-import { attempt, describeConflict } from '../../../core/ui/forms/submission.ts'
+import { attempt } from '../../../core/ui/forms/submission.ts'
+import { linkTo, t, tHtml } from '../../../core/ui/i18n/admin.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
 import { productHref } from '../../catalog/paths.ts'
 import { listStock, stockQuery, readConflicts } from '../actions.ts'
@@ -27,13 +27,17 @@ export const stockScript = defineAsset('admin-stock.js', new URL('./stock.js', i
 export const stockStyles = defineAsset('admin-stock.css', new URL('./stock.css', import.meta.url))
 
 const path = '/admin/stock'
-const states = [
-  [undefined, 'All', 'No variants found.'],
-  ['tracked', 'Tracked', 'No tracked variants found. Enter a quantity to start tracking one.'],
-  ['low', 'Low', `No variants with ${lowQuantityMax} or fewer found.`],
-  ['sold-out', 'Sold out', 'No sold-out variants found.'],
-  ['untracked', 'Not tracked', 'No untracked variants found.'],
-] as const
+
+/** Returns the value of each tab, its label, and the text of its empty list. */
+function listStates() {
+  return [
+    [undefined, t('All'), t('No variants found.')],
+    ['tracked', t('stock|Tracked'), t('No tracked variants found. Enter a quantity to start tracking one.')],
+    ['low', t('Low'), t('No variants with {count} or fewer found.', { count: lowQuantityMax })],
+    ['sold-out', t('Sold out'), t('No sold-out variants found.')],
+    ['untracked', t('Not tracked'), t('No untracked variants found.')],
+  ] as const
+}
 
 function readQuery({ context }: AdminVisit) {
   return checkQuery({ ...nonEmptyQuery(context), limit: String(rowsMax) }, stockQuery)
@@ -53,17 +57,17 @@ function formHtml(visit: AdminVisit, rows: readonly StockRow[], key: string): Ht
     <table class="list stock">
       <thead>
         <tr>
-          <th scope="col">Variant</th>
-          <th scope="col">Quantity</th>
-          <th scope="col">Track</th>
-          <th scope="col">Sell when out of stock</th>
+          <th scope="col">${t('Variant')}</th>
+          <th scope="col">${t('Quantity')}</th>
+          <th scope="col">${t('stock|Track')}</th>
+          <th scope="col">${t('Sell when out of stock')}</th>
         </tr>
       </thead>
       <tbody>
         ${rows.map((row, at) => rowHtml(row, at, { canWrite, hasFocus: at === firstError }))}
       </tbody>
     </table>
-    ${canWrite ? html`<div class="actions"><button>Save</button> <small class="muted">Quantities exclude units that are already ordered.</small></div>` : ''}
+    ${canWrite ? html`<div class="actions"><button>${t('Save')}</button> <small class="muted">${t('Quantities exclude units that are already ordered.')}</small></div>` : ''}
   </form>`
 }
 
@@ -80,34 +84,35 @@ function stockView(visit: AdminVisit, { rows, message, next = null, key = random
   const filter = { q, handle, sku, state }
   const product = handle === undefined ? null : catalog.product(handle)
   const search = searchInput(q, {
-    placeholder: 'Product, SKU or barcode',
-    label: 'Search variants',
+    placeholder: t('Product, SKU or barcode'),
+    label: t('Search variants'),
     lengthMax: 200,
   })
-  const emptyText = next === null ? states.find(([name]) => name === state)?.[2] : 'None found so far.'
+  const states = listStates()
+  const emptyText = next === null ? states.find(([name]) => name === state)?.[2] : t('None found so far.')
   const body = html`${product === null ? '' : breadcrumb(productHref(product.handle), product.title)}
     <header class="page-head">
-      <h1>Stock ${product === null ? '' : html`<small>${product.title}</small>`}</h1>
+      <h1>${t('Stock')} ${product === null ? '' : html`<small>${product.title}</small>`}</h1>
       <div class="toolbar">
-        <a role="button" class="needs-write secondary outline" href="/admin/import">Import</a>
-        <span>Export <a href="/admin/export?format=csv">CSV</a></span>
+        <a role="button" class="needs-write secondary outline" href="/admin/import">${t('verb|Import')}</a>
+        <span>${tHtml('Export <a>CSV</a>', { a: linkTo('/admin/export?format=csv') })}</span>
       </div>
     </header>
-    ${message} ${filterTabs('Stock', path, filter, 'state', states)}
-    ${searchForm(path, 'Find variants', [hidden({ state }), search])}
+    ${message} ${filterTabs(t('Stock'), path, filter, 'state', states)}
+    ${searchForm(path, t('Find variants'), [hidden({ state }), search])}
     ${rows.length === 0 ? emptyState(emptyText) : formHtml(visit, rows, key)}
     <p>
       ${nextPageLink(path, filter, next)}
-      ${cursor === undefined ? '' : html`<a href="${path}${toQueryString(filter)}">First page</a>`}
+      ${cursor === undefined ? '' : html`<a href="${path}${toQueryString(filter)}">${t('First page')}</a>`}
     </p>`
-  return { title: 'Stock', body, styles: [stockStyles], scripts: [stockScript] }
+  return { title: t('Stock'), body, styles: [stockStyles], scripts: [stockScript] }
 }
 
 async function showStock(visit: AdminVisit): Promise<View> {
   const { items, next } = await listStock(visit.shop, readQuery(visit))
   const saved = /^\d{1,4}$/.exec(visit.context.req.query('saved') ?? '')?.[0]
   const text =
-    saved === '0' ? 'Nothing was changed.' : `Saved the stock of ${formatCount(Number(saved), 'variant')}.`
+    saved === '0' ? t('Nothing was changed.') : t('Saved the stock of {count, plural, one {# variant} other {# variants}}.', { count: Number(saved ?? 0) })
   return stockView(visit, { rows: items.map(toRow), next, message: saved === undefined ? '' : notice(text) })
 }
 
@@ -116,7 +121,7 @@ async function saveStock(visit: AdminVisit): Promise<View | Response> {
   const form = await readForm(context)
   const { rows, deletedCount } = readRows(shop, form)
   const refuse = (shown: readonly StockRow[], reason: string, status: number): View => ({
-    ...stockView(visit, { rows: shown, message: alert(`Not saved. ${reason}`) }),
+    ...stockView(visit, { rows: shown, message: alert(`${t('Not saved.')} ${reason}`) }),
     status,
   })
   const read = rows.map((row) => toChange(row, shop.i18n.locale))
@@ -124,9 +129,9 @@ async function saveStock(visit: AdminVisit): Promise<View | Response> {
   const withError = (row: StockRow, at: number): StockRow =>
     typeof read[at] === 'string' ? { ...row, error: read[at] } : row
   if (errorCount > 0)
-    return refuse(rows.map(withError), `Correct ${formatCount(errorCount, 'error')} below.`, 400)
+    return refuse(rows.map(withError), t('Correct {count, plural, one {# error} other {# errors}} below.', { count: errorCount }), 400)
   if (deletedCount > 0)
-    return refuse(rows, 'A variant that you edited was deleted. Save again to keep your other changes.', 409)
+    return refuse(rows, t('A variant that you edited was deleted. Save again to keep your other changes.'), 409)
   const changes = read.filter((one): one is StockChange => typeof one === 'object' && one !== null)
   const done = seeOther(shop, formatHref(visit, changes.length))
   if (changes.length === 0) return done
@@ -141,8 +146,8 @@ async function saveStock(visit: AdminVisit): Promise<View | Response> {
       const quantity = quantities.get(row.item.variant)
       return quantity === undefined ? row : withConflict(row, quantity)
     })
-    const conflict = describeConflict(`the stock of ${formatCount(quantities.size, 'variant')}`)
-    return refuse(shown, `${conflict} Orders also change stock.`, 412)
+    const conflict = t('Someone else changed the stock of {count, plural, one {# variant} other {# variants}} while you were editing.', { count: quantities.size })
+    return refuse(shown, `${conflict} ${t('Orders also change stock.')}`, 412)
   })
 }
 

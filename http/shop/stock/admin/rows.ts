@@ -18,7 +18,9 @@ import type { AppContext } from '../../../core/context.ts'
 import { hidden } from '../../../core/ui/components.ts'
 import { type FormValues, fieldError } from '../../../core/ui/forms/fields.ts'
 import { readDecimal } from '../../../core/ui/forms/numbers.ts'
+import { t } from '../../../core/ui/i18n/admin.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
+import { formatProductStatus } from '../../catalog/admin/status.ts'
 import { productLink } from '../../catalog/paths.ts'
 
 /** The rows of one page. */
@@ -52,7 +54,7 @@ export function readRows({ node }: AppContext, form: FormValues): { rows: StockR
     const id = variantIdSchema.safeParse(form[`variant.${at}`]).data
     const level = stockLevelSchema.nullable().safeParse(tryParseJson(form[`seen.${at}`] ?? '')).data
     if (id === undefined || level === undefined)
-      throw invalidRequest('the form is incomplete; reload the page')
+      throw invalidRequest(t('the form is incomplete; reload the page'))
     const quantity = (form[`quantity.${at}`] ?? '').trim()
     // Entering a quantity starts tracking, also without the checkbox.
     const isTracked = form[`tracked.${at}`] !== undefined || (level === null && quantity !== '')
@@ -79,11 +81,11 @@ export function toChange(row: StockRow, locale: string): StockChange | string | 
   if (!isEdited(row, seen)) return null
   if (!isTracked)
     return seen === null
-      ? 'Enter a quantity. A variant that is not tracked always sells.'
+      ? t('Enter a quantity. A variant that is not tracked always sells.')
       : { variant, isTracked }
   const text = readDecimal(row.quantity, locale)
   const quantity = /^-?\d+(?:\.0*)?$/.test(text) ? Number(text) : NaN
-  if (!(Math.abs(quantity) <= stockQuantityMax)) return 'Enter a whole number, such as 12.'
+  if (!(Math.abs(quantity) <= stockQuantityMax)) return t('Enter a whole number, such as 12.')
   return {
     variant,
     // An untouched quantity is not sent, so orders placed meanwhile cause no conflict.
@@ -100,20 +102,22 @@ export function withConflict(row: StockRow, quantity: number | null): StockRow {
   const level = quantity === null ? null : { quantity, allowsOversell: seen?.allowsOversell ?? false }
   const change =
     quantity === null
-      ? 'Tracking was turned off'
-      : `The quantity changed ${seen === null ? '' : `from ${seen.quantity} `}to ${quantity}`
+      ? t('Tracking was turned off.')
+      : seen === null
+        ? t('The quantity changed to {quantity}.', { quantity: String(quantity) })
+        : t('The quantity changed from {seen} to {quantity}.', { seen: String(seen.quantity), quantity: String(quantity) })
   return {
     ...row,
     item: { ...row.item, level },
-    error: `${change}. Check your number, and save again.`,
+    error: `${change} ${t('Check your number, and save again.')}`,
   }
 }
 
 /** Renders a badge for stock that needs attention, or nothing. */
 export function stockBadge(level: StockLevel | null): Html | '' {
   if (level === null || level.quantity > lowQuantityMax) return ''
-  if (!canSell(level)) return html`<span class="badge sold-out">Sold out</span>`
-  return html`<span class="badge low">${level.quantity < 0 ? 'Oversold' : 'Low'}</span>`
+  if (!canSell(level)) return html`<span class="badge sold-out">${t('Sold out')}</span>`
+  return html`<span class="badge low">${level.quantity < 0 ? t('Oversold') : t('Low')}</span>`
 }
 
 type RowOptions = { readonly canWrite: boolean; readonly hasFocus: boolean }
@@ -136,7 +140,7 @@ export function rowHtml(row: StockRow, at: number, { canWrite, hasFocus }: RowOp
   const invalid = row.error === undefined ? '' : raw(`aria-invalid="true" aria-describedby="error-${at}"`)
   return html`<tr>
     <th scope="row">
-      ${productLink(handle, title)} ${status === 'active' ? '' : html`<span class="badge">${status}</span>`}
+      ${productLink(handle, title)} ${status === 'active' ? '' : html`<span class="badge">${formatProductStatus(status)}</span>`}
       ${stockBadge(level)}
       <small>${sku}</small>
       ${fieldError(`error-${at}`, row.error)}
@@ -148,14 +152,14 @@ export function rowHtml(row: StockRow, at: number, { canWrite, hasFocus }: RowOp
         value="${row.quantity}"
         inputmode="numeric"
         maxlength="20"
-        placeholder="Not tracked"
-        aria-label="Quantity: ${title}"
+        placeholder="${t('Not tracked')}"
+        aria-label="${t('Quantity')}: ${title}"
         ${invalid}
         ${hasFocus ? 'autofocus' : ''}
         ${disabled}
       />
     </td>
-    <td>${checkbox('tracked', 'Track', row.isTracked)}</td>
-    <td>${checkbox('oversell', 'Sell when out of stock', row.allowsOversell)}</td>
+    <td>${checkbox('tracked', t('stock|Track'), row.isTracked)}</td>
+    <td>${checkbox('oversell', t('Sell when out of stock'), row.allowsOversell)}</td>
   </tr>`
 }

@@ -4,12 +4,12 @@ import { html } from 'hono/html'
 import type { Product } from '../../../../node/shop/catalog/product.ts'
 import { singleVariantTitle } from '../../../../node/shop/catalog/variant.ts'
 import { stockChangesMax, type StockLevel } from '../../../../node/shop/stock/stock.ts'
-import { formatCount } from '../../../../node/util/format-count.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { bestEffort } from '../../../core/routes/page.ts'
 import { emptyState } from '../../../core/ui/admin-lists.ts'
 import { table } from '../../../core/ui/components.ts'
 import { toQueryString } from '../../../core/ui/format.ts'
+import { getAdminLanguage, t } from '../../../core/ui/i18n/admin.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
 import { stockBadge } from './rows.ts'
 
@@ -28,19 +28,19 @@ export async function productStock({ node }: AppContext, { handle, variants }: P
   const levels = await bestEffort(node.stock.getLevels(shown.map(({ id }) => id)), timeoutMs)
   const describe = (level: StockLevel | null): Html =>
     level === null
-      ? html`<small>Not tracked</small>`
-      : html`${stockBadge(level)} ${level.quantity.toLocaleString('en')}`
+      ? html`<small>${t('Not tracked')}</small>`
+      : html`${stockBadge(level)} ${level.quantity.toLocaleString(getAdminLanguage())}`
   const rows = shown.map(({ title, sku }, at) => [
-    title === '' || title === singleVariantTitle ? (sku ?? 'Quantity') : title,
+    title === '' || title === singleVariantTitle ? (sku ?? t('Quantity')) : title,
     describe(levels?.[at]?.level ?? null),
   ])
   const rest = variants.length - shown.length
   return html`<section class="box" id="stock">
-    <h2>Stock</h2>
-    ${levels === null ? emptyState('Stock is temporarily unavailable.') : table('list amounts', [], rows)}
+    <h2>${t('Stock')}</h2>
+    ${levels === null ? emptyState(t('Stock is temporarily unavailable.')) : table('list amounts', [], rows)}
     <p>
-      <a href="${stockHref(handle)}">Manage stock</a>
-      ${rest === 0 ? '' : html`<small>of these and ${formatCount(rest, 'more variant')}</small>`}
+      <a href="${stockHref(handle)}">${t('Manage stock')}</a>
+      ${rest === 0 ? '' : html`<small>${t('of these and {count, plural, one {# more variant} other {# more variants}}', { count: rest })}</small>`}
     </p>
   </section>`
 }
@@ -55,10 +55,10 @@ export async function soldOutSection({ node }: AppContext): Promise<Html | ''> {
   const rows = active
     .slice(0, soldOutShown)
     .map(({ handle, title, sku }) => [html`<a href="${stockHref(handle)}">${title}</a><small>${sku}</small>`])
-  const count = isComplete ? formatCount(active.length, 'variant') : 'View all'
+  const count = isComplete ? t('{count, plural, one {# variant} other {# variants}}', { count: active.length }) : t('View all')
   const link = html`<a href="/admin/stock?state=sold-out">${count}</a>`
   return html`<section>
-    <h2>Sold out <small>${link}</small></h2>
+    <h2>${t('Sold out')} <small>${link}</small></h2>
     ${table('list', [], rows)}
   </section>`
 }

@@ -4,6 +4,7 @@ import type { ProductFields } from '../../../../../node/shop/catalog/product.ts'
 import { variantTitle, type Variant } from '../../../../../node/shop/catalog/variant.ts'
 import type { VariantId } from '../../../../../node/util/ids.ts'
 import { formatAmount, type AmountFormat } from '../../../../core/ui/forms/numbers.ts'
+import { t } from '../../../../core/ui/i18n/admin.ts'
 import { toLastDay } from '../../../../core/ui/i18n/days.ts'
 import type { Image } from '../../../images/admin/section.ts'
 import { formatMeasurement } from './measurement.ts'
@@ -133,5 +134,5 @@ export function toCombinationKey(values: VariantDraft['values']): string {
 
 /** Returns the name under which the form lists a variant. */
 export function nameVariant({ name, values, id }: VariantDraft): string {
-  return values.filter(Boolean).join(' / ') || name || (id === null ? 'New variant' : 'Default variant')
+  return values.filter(Boolean).join(' / ') || name || (id === null ? t('New variant') : t('Default variant'))
 }

@@ -12,6 +12,7 @@ import { computeCommandId } from '../../../../core/routes/input.ts'
 import { requireVersion } from '../../../../core/routes/versions.ts'
 import { type FormValues, hasErrors } from '../../../../core/ui/forms/fields.ts'
 import { getAmountFormat } from '../../../../core/ui/forms/numbers.ts'
+import { t } from '../../../../core/ui/i18n/admin.ts'
 import { readProductForm } from '../../../images/admin/pages.ts'
 import { commitProductChange, requireProduct } from '../../actions.ts'
 import { toDraft, type Draft } from './draft.ts'
@@ -58,7 +59,7 @@ export function toNewSource(shop: AppContext, from: string | undefined): Source 
     barcode: null,
     priorPrice: undefined,
   }))
-  const title = `Copy of ${product.title}`.slice(0, 500).toWellFormed().trim()
+  const title = t('Copy of {title}', { title: product.title }).slice(0, 500).toWellFormed().trim()
   const base = { ...product, title, status: 'draft', variants } as const
   return { base, stored: toStored(base), version: null, copyOf: product.handle }
 }

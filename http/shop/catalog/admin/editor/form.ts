@@ -8,9 +8,11 @@ import { hidden } from '../../../../core/ui/components.ts'
 import { plainText } from '../../../../core/ui/description/plain-text.ts'
 import { slugify } from '../../../../core/ui/format.ts'
 import { type Field, richTextHint } from '../../../../core/ui/forms/fields.ts'
+import { t } from '../../../../core/ui/i18n/admin.ts'
 import type { Html } from '../../../../core/ui/layouts/layout.ts'
 import { imageSection } from '../../../images/admin/section.ts'
 import { productHref } from '../../paths.ts'
+import { formatProductStatus } from '../status.ts'
 import type { ProductTexts } from './draft.ts'
 import { draftField, type Section, type FormContent } from './inputs.ts'
 import { optionsSection } from './options-section.ts'
@@ -30,7 +32,7 @@ function seoSection(form: Section, handle: Handle | null): Html {
   const { title, description, seoTitle, seoDescription } = form.draft.texts
   const slug = handle ?? (form.draft.texts.handle || slugify(title))
   return html`<section class="box" id="seo">
-    <h2>Search engine listing</h2>
+    <h2>${t('Search engine listing')}</h2>
     <div class="search-result">
       <small class="truncated"
         >${form.shop.publicUrl ?? ''}/products/<span data-shows="handle">${slug}</span></small
@@ -38,19 +40,19 @@ function seoSection(form: Section, handle: Handle | null): Html {
       <strong class="truncated" data-shows="title">${seoTitle || title}</strong>
       <span data-shows="description">${seoDescription || plainText(description)}</span>
     </div>
-    ${text(form, 'seoTitle', 'SEO title', { hint: 'About 60 characters are shown. If empty, the title is used.' })}
-    ${text(form, 'seoDescription', 'SEO description', { rows: 3, hint: 'About 160 characters are shown. If empty, the description is used.' })}
-    ${handle === null ? text(form, 'handle', 'URL handle', { placeholder: 'Generated from the title' }) : ''}
+    ${text(form, 'seoTitle', t('SEO title'), { hint: t('About 60 characters are shown. If empty, the title is used.') })}
+    ${text(form, 'seoDescription', t('SEO description'), { rows: 3, hint: t('About 160 characters are shown. If empty, the description is used.') })}
+    ${handle === null ? text(form, 'handle', t('URL handle'), { placeholder: t('Generated from the title') }) : ''}
   </section>`
 }
 
 function organizationSection(form: Section): Html {
-  const statuses = productStatusSchema.options.map((name) => [name, capitalize(name)] as const)
+  const statuses = productStatusSchema.options.map((name) => [name, capitalize(formatProductStatus(name))] as const)
   const categories = form.shop.node.search.categories().map(({ name }) => name)
   return html`<section class="box">
-    ${text(form, 'status', 'Status', { choices: statuses })}
-    ${text(form, 'category', 'Category', { lengthMax: 255, suggestions: categories })}
-    ${text(form, 'vendor', 'Vendor', { lengthMax: 255 })} ${text(form, 'tags', 'Tags, separated by commas')}
+    ${text(form, 'status', t('Status'), { choices: statuses })}
+    ${text(form, 'category', t('Category'), { lengthMax: 255, suggestions: categories })}
+    ${text(form, 'vendor', t('Vendor'), { lengthMax: 255 })} ${text(form, 'tags', t('Tags, separated by commas'))}
   </section>`
 }
 
@@ -70,19 +72,21 @@ export function productForm(
   const baseVersion = source.version?.toString()
   const state = encodeState(draft, source.stored)
   const isUnsaved = canWrite && given !== source.stored
-  return html`<form method="post" action="${action}" class="product-edit" data-unsaved="${isUnsaved}">
+  return html`<form method="post" action="${action}" class="product-edit" data-unsaved="${isUnsaved}"
+    data-use-image="${t('Use {name}', { name: '{name}' })}"
+    data-image-name="${t('Image {number}', { number: '{number}' })}">
     ${hidden({ key: randomUUID(), baseVersion, from: source.copyOf ?? '', state })}
     <div class="actions">
-      <button>Save</button>
+      <button>${t('Save')}</button>
       <button class="secondary outline" formaction="${preview}" formtarget="_blank" formnovalidate>
-        Preview
+        ${t('Preview')}
       </button>
     </div>
     <div class="columns">
       <div>
         <section class="box">
-          ${text(form, 'title', 'Title', { isOptional: false, lengthMax: 500 })}
-          ${text(form, 'description', 'Description', { rows: 8, isRich: true, hint: richTextHint })}
+          ${text(form, 'title', t('Title'), { isOptional: false, lengthMax: 500 })}
+          ${text(form, 'description', t('Description'), { rows: 8, isRich: true, hint: t(richTextHint) })}
         </section>
         ${optionsSection(form)} ${variantsSection(form)} ${seoSection(form, handle)}
       </div>

@@ -9,6 +9,7 @@ import {
   type Unit,
 } from '../../../../../node/shop/catalog/unit-price.ts'
 import { formatDecimal, readDecimal } from '../../../../core/ui/forms/numbers.ts'
+import { msg, t } from '../../../../core/ui/i18n/admin.ts'
 import { formatUnit, parseUnit } from '../../unit-price.ts'
 
 type Inputs = { readonly quantity: string; readonly reference: string }
@@ -17,6 +18,24 @@ type InputError = { readonly input: keyof Inputs; readonly message: string }
 /** Longer input is not parsed. */
 const inputLengthMax = 40
 const unitList = unitNames.map(formatUnit).join(', ')
+
+/** The messages of `measurementSchema` as sentences. */
+const problems: readonly string[] = [
+  msg('This must be from 0.001 to 1,000,000, with at most three decimals.'),
+  msg('This must be a whole number.'),
+  msg('This must be at least 1.'),
+  msg('This must be at most a million times the quantity.'),
+  msg('This must be a unit of weight, like the quantity.'),
+  msg('This must be a unit of volume, like the quantity.'),
+  msg('This must be a unit of length, like the quantity.'),
+  msg('This must be a unit of area, like the quantity.'),
+  msg('This must be a unit of count, like the quantity.'),
+]
+
+function describeProblem(message: string): string {
+  const sentence = `This ${message}.`
+  return problems.includes(sentence) ? t(sentence) : sentence
+}
 
 /** Returns the values of the inputs. */
 export function formatMeasurement(measurement: Measurement | null, locale: string): Inputs {
@@ -43,7 +62,7 @@ export function readMeasurement(inputs: Inputs, locale: string): Measurement | I
   if (inputs.quantity === '') return null
   const unreadable = (input: keyof Inputs, example: string): InputError => ({
     input,
-    message: `Enter a number and a unit, such as ${example}. Units: ${unitList}.`,
+    message: t('Enter a number and a unit, such as {example}. Units: {units}.', { example, units: unitList }),
   })
   const quantity = readMeasure(inputs.quantity, locale)
   if (quantity === null) return unreadable('quantity', '250 g')
@@ -54,6 +73,6 @@ export function readMeasurement(inputs: Inputs, locale: string): Measurement | I
   const { path, code, message } = parsed.error.issues[0]!
   return {
     input: path[0] === 'quantityValue' ? 'quantity' : 'reference',
-    message: code === 'too_big' ? 'This exceeds the maximum of 1,000,000.' : `This ${message}.`,
+    message: code === 'too_big' ? t('This exceeds the maximum of 1,000,000.') : describeProblem(message),
   }
 }

@@ -2,6 +2,7 @@
 
 import { variantsMax } from '../../../../../node/shop/catalog/variant.ts'
 import { type Errors, hasErrors } from '../../../../core/ui/forms/fields.ts'
+import { t } from '../../../../core/ui/i18n/admin.ts'
 import { getSeparators } from '../../../../core/ui/i18n/price.ts'
 import {
   blankVariant,
@@ -14,9 +15,16 @@ import {
 
 /** The length limit of an option's name and of its values. */
 export const optionLengthMax = 255
-/** The error for more variants than a product can have. */
-export const tooManyVariants = `A product can have at most ${variantsMax.toLocaleString('en')} variants.`
-const tooLong = `This exceeds the maximum of ${optionLengthMax}.`
+
+/** Returns the error for more variants than a product can have. */
+export function describeTooManyVariants(): string {
+  return t('A product can have at most {max, number} variants.', { max: variantsMax })
+}
+
+/** Returns the error for a value or a length above `max`. */
+export function describeExcess(max: string | number): string {
+  return t('This exceeds the maximum of {max}.', { max })
+}
 
 /** A comma, unless it is the only one in a number, as in `0,5` or `1,000`. */
 const commaOutsideNumber = /(?<!(?<![\d.]|\d,)\d{1,9}),|,(?!\d{1,9}(?!\d|,\d))/
@@ -45,13 +53,14 @@ function isRemoved({ name, values, added }: OptionDraft): boolean {
 
 function checkOptions(options: readonly OptionDraft[], locale: string): Errors {
   const errors: { [name: string]: string } = {}
+  const tooLong = describeExcess(optionLengthMax)
   for (const [column, option] of options.entries()) {
     if (isRemoved(option)) continue
     const { name, values, added } = option
-    if (name === '') errors[`option.${column}`] = 'Enter a name, such as Size.'
+    if (name === '') errors[`option.${column}`] = t('Enter a name, such as Size.')
     else if (name.length > optionLengthMax) errors[`option.${column}`] = tooLong
     else if (options.findIndex((other) => other.name === name && !isRemoved(other)) < column)
-      errors[`option.${column}`] = 'Another option has this name.'
+      errors[`option.${column}`] = t('Another option has this name.')
     if (splitValues(added, locale).some(({ length }) => length > optionLengthMax))
       errors[`values.${column}`] = tooLong
     const byText = Map.groupBy(values, ({ text }) => text)
@@ -59,7 +68,7 @@ function checkOptions(options: readonly OptionDraft[], locale: string): Errors {
       if (text === value || text === '') continue
       if (text.length > optionLengthMax) errors[`choice.${column}.${index}`] = tooLong
       else if (byText.get(text)?.length !== 1)
-        errors[`choice.${column}.${index}`] = 'This value exists already.'
+        errors[`choice.${column}.${index}`] = t('This value exists already.')
     }
   }
   return errors
@@ -155,7 +164,7 @@ export function applyOptionEdits(draft: Draft, locale: string): Edited | { reado
     const extended = addValues(variants, column, added)
     const all = [...known, ...new Set([...typed, ...used]).difference(new Set(known))]
     if (extended === null || all.length > variantsMax)
-      return { errors: { [`values.${inputIndex}`]: tooManyVariants } }
+      return { errors: { [`values.${inputIndex}`]: describeTooManyVariants() } }
     variants = extended
     options.push(toOptionDraft(option.name, all))
   }

@@ -1,6 +1,7 @@
 import { html } from 'hono/html'
 import { itemList } from '../../../../core/ui/components.ts'
 import { datalist, disclosure } from '../../../../core/ui/forms/fields.ts'
+import { t } from '../../../../core/ui/i18n/admin.ts'
 import type { Html } from '../../../../core/ui/layouts/layout.ts'
 import { optionsMax, toOptionDraft, type OptionDraft } from './draft.ts'
 import { stepButton, draftField, type Section } from './inputs.ts'
@@ -17,13 +18,13 @@ function valuesHtml({ errors, action, rows }: Section, { name, values }: OptionD
   const items = shown.map(([index, { value, text }]) => {
     const path = `${column}.${index}`
     return [
-      draftField(errors, `choice.${path}`, `${name} value ${index + 1}`, text),
-      index === 0 ? '' : stepButton(target, `up.${path}`, '←', `Move ${value} forward`),
-      stepButton(target, `remove.${path}`, '×', `Remove ${value} and its variants`),
+      draftField(errors, `choice.${path}`, t('{name} value {number}', { name, number: index + 1 }), text),
+      index === 0 ? '' : stepButton(target, `up.${path}`, '←', t('Move {value} forward', { value })),
+      stepButton(target, `remove.${path}`, '×', t('Remove {value} and its variants', { value })),
     ]
   })
   const known = shown.map(([, { value }]) => value)
-  const partial = `Showing the ${shown.length} of ${values.length} values that this page uses.`
+  const partial = t('Showing the {shown} of {total} values that this page uses.', { shown: shown.length, total: values.length })
   const note = shown.length < values.length ? html`<small>${partial}</small>` : ''
   return html`${itemList(items, 'option-values plain-list')} ${note} ${datalist(`known-${column}`, known)}`
 }
@@ -33,15 +34,15 @@ function optionHtml(section: Section, option: OptionDraft, column: number): Html
   const { name, values, added } = option
   const target = `${action}#options`
   const isSpare = column === draft.options.length
-  const [nameExample, valuesExample] = column === 0 ? ['Size', 'S, M, L'] : ['Color', 'Red, Blue']
-  const example = (text: string) => ({ placeholder: isSpare ? `e.g. ${text}` : '' })
+  const [nameExample, valuesExample] = column === 0 ? [t('option|Size'), 'S, M, L'] : [t('Color'), t('Red, Blue')]
+  const example = (text: string) => ({ placeholder: isSpare ? t('e.g. {example}', { example: text }) : '' })
   const buttons = [
-    column === 0 ? '' : stepButton(target, `up.${column}`, '↑', `Move ${name} up`),
-    stepButton(target, `remove.${column}`, '×', `Remove the option ${name}`),
+    column === 0 ? '' : stepButton(target, `up.${column}`, '↑', t('Move {name} up', { name })),
+    stepButton(target, `remove.${column}`, '×', t('Remove the option {name}', { name })),
   ]
-  return html`<fieldset class="option-edit" aria-label="${isSpare ? 'New option' : `Option ${column + 1}`}">
-    ${draftField(errors, `option.${column}`, 'Option name', name, example(nameExample))}
-    ${draftField(errors, `values.${column}`, values.length === 0 ? 'Values, separated by commas' : 'Add values', added, example(valuesExample))}
+  return html`<fieldset class="option-edit" aria-label="${isSpare ? t('New option') : t('Option {number}', { number: column + 1 })}">
+    ${draftField(errors, `option.${column}`, t('Option name'), name, example(nameExample))}
+    ${draftField(errors, `values.${column}`, values.length === 0 ? t('Values, separated by commas') : t('Add values'), added, example(valuesExample))}
     <div class="option-tools">${isSpare ? '' : buttons}</div>
     ${values.length === 0 ? '' : valuesHtml(section, option, column)}
   </fieldset>`
@@ -52,17 +53,17 @@ export function optionsSection(section: Section): Html {
   const { options } = section.draft
   const spare = optionHtml(section, toOptionDraft('', []), options.length)
   const hasOptions = options.length > 0
-  const another = hasOptions ? disclosure('Add another option', spare) : spare
+  const another = hasOptions ? disclosure(t('Add another option'), spare) : spare
   const help = hasOptions
-    ? 'Edit a name or a value to rename it. Its variants keep their prices and stay in shoppers’ carts.'
-    : 'Add options if the product comes in several sizes or colors.'
+    ? t('Edit a name or a value to rename it. Its variants keep their prices and stay in shoppers’ carts.')
+    : t('Add options if the product comes in several sizes or colors.')
   return html`<section class="box" id="options">
-    <h2>Options</h2>
+    <h2>${t('Options')}</h2>
     <p><small>${help}</small></p>
     ${options.map((option, column) => optionHtml(section, option, column))}
     ${options.length < optionsMax ? another : ''}
     <div class="buttons toolbar">
-      ${stepButton(`${section.action}#variants`, 'update', 'Update variants')}
+      ${stepButton(`${section.action}#variants`, 'update', t('Update variants'))}
     </div>
   </section>`
 }

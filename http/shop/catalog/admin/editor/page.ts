@@ -6,7 +6,6 @@ import { html } from 'hono/html'
 import { diffProducts } from '../../../../../node/shop/catalog/diff.ts'
 import type { Product, ProductFields } from '../../../../../node/shop/catalog/product.ts'
 import { SoukError, isSoukError } from '../../../../../node/util/errors.ts'
-import { formatCount } from '../../../../../node/util/format-count.ts'
 import { handleSchema } from '../../../../../node/util/id-schemas.ts'
 import type { Handle } from '../../../../../node/util/ids.ts'
 import { hasPermission } from '../../../../core/auth/roles.ts'
@@ -21,7 +20,7 @@ import { notice, alert, hidden, table, itemList } from '../../../../core/ui/comp
 import { toQueryString, slugify } from '../../../../core/ui/format.ts'
 import { type Errors, hasErrors } from '../../../../core/ui/forms/fields.ts'
 import { confirmButton } from '../../../../core/ui/forms/form-page.ts'
-import { describeConflict } from '../../../../core/ui/forms/submission.ts'
+import { linkTo, t, tHtml } from '../../../../core/ui/i18n/admin.ts'
 import type { Html, View } from '../../../../core/ui/layouts/layout.ts'
 import { imageFormLimits } from '../../../images/uploads.ts'
 import { productStock } from '../../../stock/admin/summaries.ts'
@@ -31,6 +30,7 @@ import { pathHandle } from '../../schemas.ts'
 import { productPage } from '../../storefront/product-page.ts'
 import { describeChanges } from '../changes.ts'
 import { productHistory } from '../history.ts'
+import { formatProductStatus } from '../status.ts'
 import type { Draft } from './draft.ts'
 import {
   parseVersion,
@@ -53,13 +53,20 @@ export const productFormScript = defineAsset(
   new URL('./product-form.js', import.meta.url),
 )
 
-const backToList = breadcrumb('/admin/products', 'Products')
 const scripts = [productFormScript]
 
+function backToList(): Html {
+  return breadcrumb('/admin/products', t('Products'))
+}
+
+function describeProductConflict(): string {
+  return t('Someone else changed this product while you were editing.')
+}
+
 function deleteForm({ handle, title, catalogVersion }: Product): Html {
-  const warning = 'This removes the product from the shop. Existing orders are not affected.'
+  const warning = t('This removes the product from the shop. Existing orders are not affected.')
   const fields = hidden({ key: randomUUID(), version: String(catalogVersion) })
-  return confirmButton(`${productHref(handle)}/delete`, ['Delete', `Delete ${title}`], warning, fields)
+  return confirmButton(`${productHref(handle)}/delete`, [t('Delete'), t('Delete {title}', { title })], warning, fields)
 }
 
 /** A form, and the message and HTTP status of a submission that was not saved. */
@@ -71,44 +78,45 @@ function savedHref(handle: Handle): string {
 
 async function editView(shop: AppContext, product: Product, state: FormState, isSaved = false) {
   const { handle, title, status, catalogVersion, updatedAt } = product
-  const link = html`<a href="${productPath(handle)}">View in shop</a>`
+  const link = html`<a href="${productPath(handle)}">${t('View in shop')}</a>`
   const [stock, history] = await Promise.all([
     productStock(shop, product),
     productHistory(shop, handle, catalogVersion),
   ])
   const duplicateHref = `${newPath}${toQueryString({ from: handle })}`
-  const body = html`${backToList}
+  const body = html`${backToList()}
     <header class="page-head">
-      <h1>${title} <span class="badge ${status}">${status}</span></h1>
+      <h1>${title} <span class="badge ${status}">${formatProductStatus(status)}</span></h1>
       <div class="toolbar">
         <span
-          >${status === 'active' ? link : ''} <small>updated ${relativeTime(shop, updatedAt)}</small></span
+          >${status === 'active' ? link : ''} <small>${tHtml('updated {time}', { time: relativeTime(shop, updatedAt) })}</small></span
         >
-        <a role="button" class="needs-write secondary outline" href="${duplicateHref}">Duplicate</a>
+        <a role="button" class="needs-write secondary outline" href="${duplicateHref}">${t('Duplicate')}</a>
         ${deleteForm(product)}
       </div>
     </header>
-    ${isSaved ? notice('Saved.') : ''} ${alert(state.message ?? null)}
+    ${isSaved ? notice(t('Saved.')) : ''} ${alert(state.message ?? null)}
     ${productForm(shop, handle, state, stock)} ${history}`
   return { title, body, scripts, status: state.status ?? 200 }
 }
 
 function newView(shop: AppContext, state: FormState): View {
-  const body = html`${backToList} ${pageHead('New product')} ${alert(state.message ?? null)}
+  const body = html`${backToList()} ${pageHead(t('New product'))} ${alert(state.message ?? null)}
   ${productForm(shop, null, state)}`
-  return { title: 'New product', body, scripts, status: state.status ?? 200 }
+  return { title: t('New product'), body, scripts, status: state.status ?? 200 }
 }
 
 /** Renders the page of a missing or deleted product, with the history from which staff can restore the product. */
 async function deletedView(shop: AppContext, handle: Handle): Promise<View> {
-  const body = html`${backToList}
-    <h1>${handle} <small>does not exist or was deleted</small></h1>
+  const body = html`${backToList()}
+    <h1>${handle} <small>${t('does not exist or was deleted')}</small></h1>
     ${await productHistory(shop, handle, null)}`
   return { title: handle, body, status: 404 }
 }
 
 function toInvalidState({ source, draft }: Editing, errors: Errors): FormState {
-  const message = `Not saved. Correct ${formatCount(Object.keys(errors).length, 'error')} below.`
+  const count = Object.keys(errors).length
+  const message = t('Not saved. Correct {count, plural, one {# error} other {# errors}} below.', { count })
   return { source, draft: showErrors(draft, errors), errors, message, status: 400 }
 }
 
@@ -121,7 +129,7 @@ function toReviewState(editing: Editing): FormState | null {
 
 /** Returns the form with the catalog's rejection. */
 function toFailedState({ source, draft }: Editing, error: SoukError): FormState {
-  const message = `Not saved. ${describeError(error)}`
+  const message = `${t('Not saved.')} ${describeError(error)}`
   return { source, draft, message, status: problemKinds[error.code].status }
 }
 
@@ -130,10 +138,10 @@ function toConflictState(shop: AppContext, draft: Draft, saved: Product, own: Pr
   const rows = describeChanges(shop.i18n, diffProducts(saved, own))
   const differences =
     rows.length === 0
-      ? html`<p>The saved product matches this form.</p>`
-      : table('striped', ['Field', 'Saved version', 'Your version'], rows)
-  const message = html`Not saved. ${describeConflict('this product')} See the history below. ${differences}
-    Save again to overwrite their changes, or <a href="${productHref(saved.handle)}">discard yours</a>.`
+      ? html`<p>${t('The saved product matches this form.')}</p>`
+      : table('striped', [t('Field'), t('Saved version'), t('Your version')], rows)
+  const message = html`${t('Not saved.')} ${describeProductConflict()} ${t('See the history below.')} ${differences}
+  ${tHtml('Save again to overwrite their changes, or <a>discard yours</a>.', { a: linkTo(productHref(saved.handle)) })}`
   return { source: toSource(shop, saved), draft, message, status: 412 }
 }
 
@@ -170,7 +178,7 @@ async function createProduct(visit: AdminVisit): Promise<Response | View> {
   const handle = handleSchema.safeParse(texts.handle || slugify(texts.title)).data ?? null
   const read = validateEditing(shop, editing)
   if ('errors' in read || handle === null) {
-    const errors = handle === null ? { handle: 'Use letters, numbers and hyphens, such as linen-shirt.' } : {}
+    const errors = handle === null ? { handle: t('Use letters, numbers and hyphens, such as linen-shirt.') } : {}
     return newView(shop, toInvalidState(editing, 'errors' in read ? { ...errors, ...read.errors } : errors))
   }
   try {
@@ -182,7 +190,7 @@ async function createProduct(visit: AdminVisit): Promise<Response | View> {
   } catch (error) {
     if (!isSoukError(error)) throw error
     if (error.code !== 'precondition-failed') return newView(shop, toFailedState(editing, error))
-    const errors = { handle: `The handle ${handle} is already in use. Choose a different one.` }
+    const errors = { handle: t('The handle {handle} is already in use. Choose a different one.', { handle }) }
     const draft = { ...editing.draft, texts: { ...texts, handle } }
     return newView(shop, toInvalidState({ ...editing, draft }, errors))
   }
@@ -190,7 +198,7 @@ async function createProduct(visit: AdminVisit): Promise<Response | View> {
 
 /** Shows the stored product after a failed deletion or restore. `outcome` is the first sentence of the message. */
 async function failedActionView(shop: AppContext, product: Product, outcome: string, error: SoukError) {
-  const conflict = `${describeConflict('this product')} Review their changes first.`
+  const conflict = `${describeProductConflict()} ${t('Review their changes first.')}`
   const message = `${outcome} ${error.code === 'precondition-failed' ? conflict : describeError(error)}`
   const { status } = problemKinds[error.code]
   return await editView(shop, product, { source: toSource(shop, product), message, status })
@@ -205,7 +213,7 @@ async function deleteProduct(visit: AdminVisit): Promise<Response | View> {
     return seeOther(shop, '/admin/products')
   } catch (error) {
     if (!isSoukError(error)) throw error
-    return await failedActionView(shop, requireProduct(shop, handle), 'Not deleted.', error)
+    return await failedActionView(shop, requireProduct(shop, handle), t('Not deleted.'), error)
   }
 }
 
@@ -215,7 +223,7 @@ async function restoreVersion(visit: AdminVisit): Promise<Response | View> {
   const handle = pathHandle(context)
   const form = await readForm(context)
   const earlier = shop.node.catalog.productAt(handle, parseVersion(form['to']))
-  if (earlier === null) throw new SoukError('not-found', 'this version of the product is no longer available')
+  if (earlier === null) throw new SoukError('not-found', t('this version of the product is no longer available'))
   const { handle: _handle, catalogVersion: _version, updatedAt: _updatedAt, ...fields } = earlier
   const ifMatch = form['version'] === undefined ? 'none' : parseVersion(form['version'])
   try {
@@ -224,7 +232,7 @@ async function restoreVersion(visit: AdminVisit): Promise<Response | View> {
   } catch (error) {
     const product = shop.node.catalog.product(handle)
     if (product === null || !isSoukError(error)) throw error
-    return await failedActionView(shop, product, 'Not restored.', error)
+    return await failedActionView(shop, product, t('Not restored.'), error)
   }
 }
 
@@ -235,11 +243,11 @@ async function previewProduct(visit: AdminVisit): Promise<Response | View> {
   const editing = await readEditing(visit, handle === '-' ? null : handle)
   const read = validateEditing(shop, editing)
   if ('errors' in read) {
-    const body = html`<h1>Preview unavailable</h1>
-      <p>The form has errors:</p>
+    const body = html`<h1>${t('Preview unavailable')}</h1>
+      <p>${t('The form has errors:')}</p>
       ${itemList([...new Set(Object.values(read.errors))])}
-      <p>Close this tab and correct the form.</p>`
-    return { title: 'Preview', body, status: 400 }
+      <p>${t('Close this tab and correct the form.')}</p>`
+    return { title: t('Preview'), body, status: 400 }
   }
   const fields = applyPatch(handle, read.fields, editing.source.base)
   const product = { ...fields, handle, catalogVersion: 0, updatedAt: new Date(shop.now()).toISOString() }

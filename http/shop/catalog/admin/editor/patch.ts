@@ -23,12 +23,13 @@ import {
   readDecimal,
   type AmountFormat,
 } from '../../../../core/ui/forms/numbers.ts'
+import { getAdminLanguage, t } from '../../../../core/ui/i18n/admin.ts'
 import { markdownToHtml, tooComplex } from '../../../../core/ui/markdown.ts'
 import { productPatchBody } from '../../schemas.ts'
 import { readSaleEnd } from '../sale-end.ts'
 import { toCombinationKey, type Draft, type VariantDraft } from './draft.ts'
 import { readMeasurement } from './measurement.ts'
-import { optionLengthMax, tooManyVariants } from './option-edits.ts'
+import { describeExcess, describeTooManyVariants, optionLengthMax } from './option-edits.ts'
 import type { Row } from './paging.ts'
 
 /** What a conversion reads, and the errors that it collects by input name. */
@@ -47,21 +48,22 @@ export type PatchResult = { readonly fields: ProductPatch } | { readonly errors:
 
 /** Completes the message of `readAmount`. */
 export function describePriceError(message: string, { locale, digits }: AmountFormat): string {
-  return `${message}. Use a format such as ${formatAmount(12_999, locale, digits)}.`
+  const example = formatAmount(12_999, locale, digits)
+  return `${message}. ${t('Use a format such as {example}.', { example })}`
 }
 
 function describeIssue(name: string, issue: z.core.$ZodIssue | undefined): string {
-  if (issue?.code === 'too_big') return `This exceeds the maximum of ${issue.maximum.toLocaleString('en')}.`
-  if (name === 'title') return 'Enter a title.'
-  if (name === 'weightGrams') return 'Enter a whole number of grams, such as 250.'
-  return name === 'status' ? 'Select a status.' : `Invalid value: ${issue?.message}.`
+  if (issue?.code === 'too_big') return describeExcess(issue.maximum.toLocaleString(getAdminLanguage()))
+  if (name === 'title') return t('Enter a title.')
+  if (name === 'weightGrams') return t('Enter a whole number of grams, such as 250.')
+  return name === 'status' ? t('Select a status.') : t('Invalid value: {reason}.', { reason: String(issue?.message) })
 }
 
 function convertTexts({ draft: { texts, images }, stored, errors }: Conversion): ProductPatch {
   const { handle: _handle, ...given } = texts
   const tags = texts.tags.split(',').flatMap((tag) => tag.trim() || [])
   const description = markdownToHtml(texts.description, stored?.texts.description)
-  if (description === null) errors['description'] = tooComplex
+  if (description === null) errors['description'] = t(tooComplex)
   const values = { ...given, description, tags, images }
   const edited = Object.entries(values).filter(([name]) =>
     name === 'images'
@@ -85,11 +87,11 @@ function convertAttributes({ currency, errors, storedById }: Conversion, [index,
   for (const name of (['price', 'compareAtPrice'] as const).filter(isEdited)) {
     const amount = readAmount(variant[name], locale, digits)
     const input = `${name}.${index}`
-    if (variant[name] === '' && name === 'price') errors[input] = 'Enter a price.'
+    if (variant[name] === '' && name === 'price') errors[input] = t('Enter a price.')
     else if (variant[name] === '') patch[name] = null
     else if (typeof amount === 'string') errors[input] = describePriceError(amount, currency)
     else if (amount <= priceAmountMax) patch[name] = { amount, currency: code }
-    else errors[input] = `This exceeds the maximum of ${formatAmount(priceAmountMax, locale, digits)}.`
+    else errors[input] = describeExcess(formatAmount(priceAmountMax, locale, digits))
   }
   for (const name of (['sku', 'barcode', 'image', 'weightGrams', 'taxClass'] as const).filter(isEdited)) {
     const text = name === 'weightGrams' ? readDecimal(variant[name], locale) : variant[name]
@@ -104,7 +106,7 @@ function convertAttributes({ currency, errors, storedById }: Conversion, [index,
     const read = readMeasurement(variant, locale)
     if (read !== null && 'input' in read) errors[`${read.input}.${index}`] = read.message
     else if (read === null && variant.reference !== (before?.reference ?? '') && variant.reference !== '')
-      errors[`quantity.${index}`] = 'Enter the total quantity, such as 250 g.'
+      errors[`quantity.${index}`] = t('Enter the total quantity, such as 250 g.')
     else patch['unitPriceMeasurement'] = read
   }
   return patch as VariantPatch
@@ -121,7 +123,7 @@ function convertSaleEnd(conversion: Conversion, [index, variant]: Row, patch: Va
   if ('error' in end) errors[`saleLastDay.${index}`] = end.error
   else if (end.endsAt === null || (compareAtPrice?.amount ?? 0) > (price?.amount ?? 0))
     return { saleEndsAt: end.endsAt }
-  else errors[`compareAtPrice.${index}`] ??= 'Enter the price after the sale. It must be above the price.'
+  else errors[`compareAtPrice.${index}`] ??= t('Enter the price after the sale. It must be above the price.')
   return {}
 }
 
@@ -144,9 +146,9 @@ function convertVariant(conversion: Conversion, row: Row): VariantPatch {
   if (variant.name === before?.name && JSON.stringify(entries) === JSON.stringify(earlier)) return patch
   for (const [column, value] of variant.values.entries())
     if (value !== null && value.length > optionLengthMax)
-      errors[`value.${index}.${column}`] = `This exceeds the maximum of ${optionLengthMax}.`
+      errors[`value.${index}.${column}`] = describeExcess(optionLengthMax)
   if (before === undefined && entries.length === 0 && draft.options.length > 0)
-    errors[`value.${index}.0`] = 'Enter a value.'
+    errors[`value.${index}.0`] = t('Enter a value.')
   const options = Object.fromEntries(entries)
   const title = variant.name || variantTitle(options)
   const { error } = variantSchema.shape.title.safeParse(title)
@@ -166,7 +168,7 @@ function checkCombinations({ errors, storedById }: Conversion, rows: readonly Ro
     const original = group.find((row) => storedKey(row) === toCombinationKey(row[1].values)) ?? group[0]
     for (const row of group)
       if (original !== undefined && storedKey(row) !== storedKey(original))
-        errors[`value.${row[0]}.0`] = 'Another variant has the same option values.'
+        errors[`value.${row[0]}.0`] = t('Another variant has the same option values.')
   }
 }
 
@@ -184,7 +186,7 @@ function convertOptions({ draft, stored, errors }: Conversion): ProductFields['o
       .map(({ value }) => value)
       .filter((value) => !lost.has(value) && value.length <= optionLengthMax)
     if (all.length > 0) return values.length === 0 ? [] : { name, values }
-    if (storedColumn === -1) errors[`values.${column}`] = 'Enter at least one value.'
+    if (storedColumn === -1) errors[`values.${column}`] = t('Enter at least one value.')
     return { name, values }
   })
 }
@@ -211,8 +213,8 @@ export function toPatch(
     variants: rows.map((row) => convertVariant(conversion, row)),
   }
   checkCombinations(conversion, rows)
-  if (rows.length === 0) errors['variants'] = 'A product needs at least one variant.'
-  if (rows.length > variantsMax) errors['variants'] = tooManyVariants
+  if (rows.length === 0) errors['variants'] = t('A product needs at least one variant.')
+  if (rows.length > variantsMax) errors['variants'] = describeTooManyVariants()
   return hasErrors(errors) ? { errors } : { fields }
 }
 

@@ -26,7 +26,7 @@ function showImagePicker(details) {
     const button = document.createElement('button')
     button.type = 'button'
     button.value = value
-    button.setAttribute('aria-label', `Use ${text}`)
+    button.setAttribute('aria-label', form.dataset.useImage.replace('{name}', () => text))
     button.setAttribute('aria-pressed', String(value === select.value))
     button.append(image.cloneNode())
     button.addEventListener('click', () => {
@@ -43,7 +43,7 @@ form.addEventListener('toggle', ({ target }) => target.open && showImagePicker(t
 form.addEventListener('image-added', ({ detail: index }) => {
   isEdited = true
   for (const select of form.querySelectorAll(`${imageInputs}, [name="all.image"]`))
-    select.add(new Option(`Image ${index + 1}`, index))
+    select.add(new Option(form.dataset.imageName.replace('{number}', index + 1), index))
   for (const details of form.querySelectorAll('details[open]')) showImagePicker(details)
 })
 

@@ -1,9 +1,9 @@
 /** The edits that the product form makes on the server without saving. The button's value arrives as `step`. */
 
 import { variantsMax } from '../../../../../node/shop/catalog/variant.ts'
-import { formatCount } from '../../../../../node/util/format-count.ts'
 import type { Errors, FormValues } from '../../../../core/ui/forms/fields.ts'
 import { readAmount, type AmountFormat } from '../../../../core/ui/forms/numbers.ts'
+import { t } from '../../../../core/ui/i18n/admin.ts'
 import { parseTaxClassChoice } from '../tax-classes.ts'
 import { blankVariant, type Draft } from './draft.ts'
 import {
@@ -60,6 +60,15 @@ function applyVariantButton(draft: Draft, step: string): Draft {
   return showVariant({ ...draft, variants: [...variants, added] }, variants.length)
 }
 
+function describeCounts({ added, removed, changed }: Record<'added' | 'removed' | 'changed', number>): string {
+  const sentences = [
+    added === 0 ? [] : t('{added, plural, one {# variant} other {# variants}} added.', { added }),
+    removed === 0 ? [] : t('{removed, plural, one {# variant} other {# variants}} removed.', { removed }),
+    changed === 0 ? [] : t('{changed, plural, one {# variant} other {# variants}} changed.', { changed }),
+  ]
+  return sentences.flat().join(' ')
+}
+
 /**
  * Applies the edits of options, the edit of all matching variants, the filter and the button that was pressed. Variants
  * that these add, remove or change are never saved unseen, even if the button was "Save".
@@ -85,8 +94,6 @@ export function applySteps(submitted: Draft, form: FormValues, currency: AmountF
     removed: edited.removedCount,
     changed: changed === null ? 0 : findMatchingRows(submitted).length,
   }
-  const summary = Object.entries(counts)
-    .flatMap(([verb, count]) => (count === 0 ? [] : `${formatCount(count, 'variant')} ${verb}.`))
-    .join(' ')
+  const summary = describeCounts(counts)
   return { draft, errors: {}, summary, needsReview: step !== '' || summary !== '' || isFiltered }
 }

@@ -1,6 +1,5 @@
 import { html } from 'hono/html'
 import { exceedsPriorPrice, variantsMax } from '../../../../../node/shop/catalog/variant.ts'
-import { formatCount } from '../../../../../node/util/format-count.ts'
 import { priceAmountMax } from '../../../../../node/util/money.ts'
 import { emptyState } from '../../../../core/ui/admin-lists.ts'
 import { notice, hidden } from '../../../../core/ui/components.ts'
@@ -17,6 +16,7 @@ import {
   formatMoney,
   getAmountFormat,
 } from '../../../../core/ui/forms/numbers.ts'
+import { getAdminLanguage, t } from '../../../../core/ui/i18n/admin.ts'
 import { productImage } from '../../../../core/ui/image.ts'
 import type { Html } from '../../../../core/ui/layouts/layout.ts'
 import { needsPriorPrice } from '../../shown-prices.ts'
@@ -47,27 +47,27 @@ function toImageChoices({ images }: Draft): [string, string][] {
   const choices = images.map(({ src, alt }, index): [string, string] => {
     const name = alt || (src.startsWith('/pictures/') ? '' : (src.split('?')[0]?.split('/').at(-1) ?? ''))
     const short = name.slice(0, imageNameLengthMax).toWellFormed()
-    return [String(index), `Image ${index + 1}${short === '' ? '' : `: ${short}`}`]
+    return [String(index), `${t('Image {number}', { number: index + 1 })}${short === '' ? '' : `: ${short}`}`]
   })
-  return [['', 'No image'], ...choices]
+  return [['', t('No image')], ...choices]
 }
 
 function imageField({ draft, errors, imageChoices }: List, [index, { image }]: Row): Html {
   const position = draft.images.findIndex(({ src }) => src === image)
   const isOther = image !== '' && position === -1
   const value = isOther ? keepImage : image === '' ? '' : String(position)
-  const choices = isOther ? [...imageChoices, [keepImage, 'Its own image'] as const] : imageChoices
-  return draftField(errors, `image.${index}`, 'Image', value, { choices })
+  const choices = isOther ? [...imageChoices, [keepImage, t('Its own image')] as const] : imageChoices
+  return draftField(errors, `image.${index}`, t('Image'), value, { choices })
 }
 
 /** Renders the choice of tax class, unless there is only the standard one. */
 function taxClassField({ errors, taxClasses }: List, [index, { taxClass }]: Row): Html | '' {
   const names = [...new Set(['', ...taxClasses, taxClass])]
   if (names.length === 1) return ''
-  const choices = names.map((name) => [name, name || 'Standard'] as const)
+  const choices = names.map((name) => [name, name || t('Standard')] as const)
   const hasNoRate = taxClass !== '' && !taxClasses.includes(taxClass)
-  const hint = hasNoRate ? 'No tax rate has this class, so the standard rate applies.' : ''
-  return draftField(errors, `taxClass.${index}`, 'Tax class', taxClass, { hint, choices })
+  const hint = hasNoRate ? t('No tax rate has this class, so the standard rate applies.') : ''
+  return draftField(errors, `taxClass.${index}`, t('Tax class'), taxClass, { hint, choices })
 }
 
 /** Returns a function that renders a text field of a variant. */
@@ -87,19 +87,19 @@ function explainPriorPrice({ shop, source }: List, { id, price, compareAtPrice }
   if (variant === undefined || stored?.price !== price || stored.compareAtPrice !== compareAtPrice) return ''
   if (!needsPriorPrice(shop.node) || !exceedsPriorPrice(variant)) return ''
   if (variant.priorPrice === undefined)
-    return 'Not shown: EU law requires that you offered it at a higher price before.'
+    return t('Not shown: EU law requires that you offered it at a higher price before.')
   const { amount } = variant.priorPrice
-  const reason = 'the lowest price in the 30 days before the reduction (EU law).'
+  const values = { price: formatMoney(shop, amount) }
   return amount > variant.price.amount
-    ? `Shown as ${formatMoney(shop, amount)}, ${reason}`
-    : `Not shown: ${formatMoney(shop, amount)} was ${reason}`
+    ? t('Shown as {price}, the lowest price in the 30 days before the reduction (EU law).', values)
+    : t('Not shown: {price} was the lowest price in the 30 days before the reduction (EU law).', values)
 }
 
 function getCompareAtHint(variant: VariantDraft, list: List): string {
   const [{ price, compareAtPrice }, { locale, digits }] = [variant, list.currency]
   const [now, former] = [readAmount(price, locale, digits), readAmount(compareAtPrice, locale, digits)]
   const isHidden = typeof now === 'number' && typeof former === 'number' && former <= now
-  return isHidden ? 'Shown only if above the price.' : explainPriorPrice(list, variant)
+  return isHidden ? t('Shown only if above the price.') : explainPriorPrice(list, variant)
 }
 
 function getUnitPriceHint(variant: VariantDraft, { currency, shop }: List): string {
@@ -120,28 +120,28 @@ function detailsHtml(list: List, row: Row, isOnly: boolean): Html {
     }),
   )
   const fields = [
-    text('saleLastDay', 'Last day of the sale', {
+    text('saleLastDay', t('Last day of the sale'), {
       type: 'date',
-      hint: 'After it, the compare-at price becomes the price.',
+      hint: t('After it, the compare-at price becomes the price.'),
     }),
     ...values,
     isOnly && variant.image === '' ? '' : imageField(list, row),
-    text('barcode', 'Barcode'),
-    text('weightGrams', 'Weight in grams', { inputMode: 'numeric' }),
-    text('quantity', 'Total quantity', { hint: 'Shows a unit price. For example 250 g, 750 ml or 6 items.' }),
-    text('reference', 'Unit price per', {
-      hint: 'For example 1 kg or 100 ml. Leave empty for the usual unit.',
+    text('barcode', t('Barcode')),
+    text('weightGrams', t('Weight in grams'), { inputMode: 'numeric' }),
+    text('quantity', t('Total quantity'), { hint: t('Shows a unit price. For example 250 g, 750 ml or 6 items.') }),
+    text('reference', t('Unit price per'), {
+      hint: t('For example 1 kg or 100 ml. Leave empty for the usual unit.'),
     }),
     taxClassField(list, row),
-    isOnly && variant.name === '' ? '' : text('name', 'Custom name'),
+    isOnly && variant.name === '' ? '' : text('name', t('Custom name')),
     isOnly
       ? hidden({ [`position.${index}`]: '1' })
-      : draftField(errors, `position.${index}`, 'Position', String(index + 1), { inputMode: 'numeric' }),
+      : draftField(errors, `position.${index}`, t('Position'), String(index + 1), { inputMode: 'numeric' }),
   ]
   const boxes = [
-    checkbox(row, 'taxable', 'Charge tax'),
-    checkbox(row, 'requiresShipping', 'Requires shipping'),
-    isOnly ? '' : checkbox(row, 'remove', 'Remove this variant'),
+    checkbox(row, 'taxable', t('Charge tax')),
+    checkbox(row, 'requiresShipping', t('Requires shipping')),
+    isOnly ? '' : checkbox(row, 'remove', t('Remove this variant')),
   ]
   return html`<div class="variant-fields">${fields}</div>
     <div class="checks">${boxes}</div>`
@@ -169,9 +169,9 @@ function rowHtml(list: List, row: Row): Html {
   const skuCount = variant.sku === '' ? 0 : (bySku.get(variant.sku)?.length ?? 0)
   const amount = { inputMode: 'decimal', attributes: html`class="amount"` } as const
   const main = [
-    text('price', `Price in ${currency.code}`, { ...amount, hint: getUnitPriceHint(variant, list) }),
-    text('compareAtPrice', 'Compare-at price', { ...amount, hint: getCompareAtHint(variant, list) }),
-    text('sku', 'SKU', { hint: skuCount < 2 ? '' : `Used by ${formatCount(skuCount, 'variant')}.` }),
+    text('price', t('Price in {currency}', { currency: currency.code }), { ...amount, hint: getUnitPriceHint(variant, list) }),
+    text('compareAtPrice', t('Compare-at price'), { ...amount, hint: getCompareAtHint(variant, list) }),
+    text('sku', t('SKU'), { hint: skuCount < 2 ? '' : t('Used by {count, plural, one {# variant} other {# variants}}.', { count: skuCount }) }),
   ]
   const details = detailsHtml(list, row, isOnly)
   if (isOnly)
@@ -186,7 +186,7 @@ function rowHtml(list: List, row: Row): Html {
     </div>
     ${main}
     <details ${needsDetails(list, row) ? 'open' : ''}>
-      <summary aria-label="More about ${name}">More</summary>
+      <summary aria-label="${t('More about {name}', { name })}">${t('More')}</summary>
       ${details}
     </details>
   </fieldset>`
@@ -195,18 +195,20 @@ function rowHtml(list: List, row: Row): Html {
 function toolsHtml({ draft, errors, action, matchesCount, imageChoices, taxClasses, unapplied }: List): Html {
   const target = `${action}#variants`
   const finder = html`<div class="variant-tools row">
-    ${draftField(errors, 'filter', 'Find variants', draft.filter, { type: 'search', lengthMax: filterLengthMax, placeholder: 'Option value, SKU or barcode' })}
-    ${stepButton(target, 'update', 'Find')}
+    ${draftField(errors, 'filter', t('Find variants'), draft.filter, { type: 'search', lengthMax: filterLengthMax, placeholder: t('Option value, SKU or barcode') })}
+    ${stepButton(target, 'update', t('Find'))}
   </div>`
   const { 'all.price': price = '', 'all.image': image = keepImage, 'all.taxClass': taxClass = '' } = unapplied
   const taxChoices = listTaxClassChoices(taxClasses)
   const tools = html`<div class="variant-tools row">
-    ${draftField(errors, 'all.price', 'New price', price, { inputMode: 'decimal' })}
-    ${draftField(errors, 'all.image', 'New image', image, { choices: [[keepImage, 'Unchanged'], ...imageChoices] })}
-    ${taxChoices.length === 0 ? '' : draftField(errors, 'all.taxClass', 'New tax class', taxClass, { choices: [['', 'Unchanged'], ...taxChoices] })}
-    ${stepButton(target, 'update', 'Apply')}
+    ${draftField(errors, 'all.price', t('New price'), price, { inputMode: 'decimal' })}
+    ${draftField(errors, 'all.image', t('New image'), image, { choices: [[keepImage, t('Unchanged')], ...imageChoices] })}
+    ${taxChoices.length === 0 ? '' : draftField(errors, 'all.taxClass', t('New tax class'), taxClass, { choices: [['', t('Unchanged')], ...taxChoices] })}
+    ${stepButton(target, 'update', t('Apply'))}
   </div>`
-  const summary = `Edit all ${formatCount(matchesCount, draft.filter === '' ? 'variant' : 'matching variant')}`
+  const summary = draft.filter === ''
+    ? t('Edit all {count, plural, one {# variant} other {# variants}}', { count: matchesCount })
+    : t('Edit all {count, plural, one {# matching variant} other {# matching variants}}', { count: matchesCount })
   return html`${draft.variants.length > unfilteredMax || draft.filter !== '' ? finder : ''}
   ${disclosure(summary, tools, price !== '' || image !== keepImage || taxClass !== '')}`
 }
@@ -219,10 +221,10 @@ function pagerHtml({ action, page, pagesCount, matchesCount, rows, canWrite }: S
     return canWrite ? stepButton(`${action}#variants`, `page.${to}`, text) : link
   }
   const first = (page - 1) * pageLength
-  const range = `${first + 1}–${first + rows.length} of ${matchesCount.toLocaleString('en')}`
+  const range = { first: first + 1, last: first + rows.length, total: matchesCount }
   return html`<div class="buttons toolbar">
-    ${turn(page - 1, 'Previous')} ${turn(page + 1, 'Next')}
-    <small>${range}. Save applies your changes on all pages.</small>
+    ${turn(page - 1, t('Previous'))} ${turn(page + 1, t('Next'))}
+    <small>${t('{first}–{last} of {total, number}. Save applies your changes on all pages.', range)}</small>
   </div>`
 }
 
@@ -237,15 +239,15 @@ export function variantsSection(section: Section): Html {
   const missingCount = findMissingCombinations(draft).length
   const target = `${action}#variants`
   const buttons = html`<div class="buttons toolbar">
-    ${count < variantsMax ? stepButton(target, 'add', 'Add variant') : ''}
-    ${missingCount === 0 ? '' : stepButton(target, 'fill', `Add ${formatCount(missingCount, 'missing combination')}`)}
+    ${count < variantsMax ? stepButton(target, 'add', t('Add variant')) : ''}
+    ${missingCount === 0 ? '' : stepButton(target, 'fill', t('Add {count, plural, one {# missing combination} other {# missing combinations}}', { count: missingCount }))}
   </div>`
   return html`<section class="box" id="variants">
-    <h2>${isSimple ? 'Price and details' : html`Variants <small>${count.toLocaleString('en')}</small>`}</h2>
-    ${summary === '' ? '' : notice(`${summary} Not saved yet: review the variants, then save.`)}
+    <h2>${isSimple ? t('Price and details') : html`${t('Variants')} <small>${count.toLocaleString(getAdminLanguage())}</small>`}</h2>
+    ${summary === '' ? '' : notice(`${summary} ${t('Not saved yet: review the variants, then save.')}`)}
     ${fieldError('error-variants', errors['variants'])} ${count > 1 ? toolsHtml(list) : ''}
     <div class="variant-rows">${rows.map((row) => rowHtml(list, row))}</div>
-    ${rows.length === 0 ? emptyState('No variants found.') : ''} ${pagerHtml(section)}
+    ${rows.length === 0 ? emptyState(t('No variants found.')) : ''} ${pagerHtml(section)}
     ${isSimple ? '' : buttons}
   </section>`
 }

@@ -52,8 +52,9 @@ export function tabs(
 }
 
 const errorMessages: { readonly [code in ErrorCode]?: string } = {
-  'no-primary':
-    msg('The cluster has no reachable primary right now. No changes were made. Try again in a moment.'),
+  'no-primary': msg(
+    'The cluster has no reachable primary right now. No changes were made. Try again in a moment.',
+  ),
   overloaded: msg('The cluster is overloaded. No changes were made. Try again in a moment.'),
   behind: msg('This server is still catching up. No changes were made. Try again in a moment.'),
   'disk-full': msg('A server’s disk is full. No changes were made. Contact your administrator.'),

@@ -39,7 +39,9 @@ const markdown = new Marked({
 })
 
 /** The error of a field whose text `markdownToHtml` gave up on. */
-export const tooComplex = msg('This text is too long or too deeply nested to format. Shorten it, or use HTML.')
+export const tooComplex = msg(
+  'This text is too long or too deeply nested to format. Shorten it, or use HTML.',
+)
 
 /**
  * Returns the HTML to store for a typed text, or null if it is too complex. Text that has HTML in it is returned as it is, and

@@ -27,8 +27,9 @@ const actions = {
   },
   drain: {
     title: (node) => t('Drain {node}', { node }),
-    effect:
-      msg('The node moves its shoppers to other nodes and steps down if it is the primary. It keeps running, with its data and its vote.'),
+    effect: msg(
+      'The node moves its shoppers to other nodes and steps down if it is the primary. It keeps running, with its data and its vote.',
+    ),
     run: (cluster, node) => cluster.patchMember(node, { draining: true }),
   },
   take: {
@@ -38,15 +39,17 @@ const actions = {
   },
   succeed: {
     title: (node) => t('Mark {node} as replaceable', { node }),
-    effect:
-      msg('Use this only if the node’s disk is lost; otherwise restart the node. A new node with an empty data directory can then take over its name and its vote.'),
+    effect: msg(
+      'Use this only if the node’s disk is lost; otherwise restart the node. A new node with an empty data directory can then take over its name and its vote.',
+    ),
     run: (cluster, node, confirm) =>
       cluster.patchMember(node, { replaceable: true }, false, confirm === 'data-loss'),
   },
   remove: {
     title: (node) => t('Remove {node} permanently', { node }),
-    effect:
-      msg('The node is removed once its images are replicated, and another member takes over its vote. Keep it running until its own cluster page says to stop it. It can rejoin only with an empty data directory, so don’t remove a node that you plan to restart.'),
+    effect: msg(
+      'The node is removed once its images are replicated, and another member takes over its vote. Keep it running until its own cluster page says to stop it. It can rejoin only with an empty data directory, so don’t remove a node that you plan to restart.',
+    ),
     run: (cluster, node, confirm) =>
       cluster.removeMember(node, confirm !== undefined, confirm === 'data-loss'),
   },

@@ -12,7 +12,13 @@ import { clusterPages } from './console/pages.ts'
 export const clusterFeature = defineFeature({
   routes: [tagged('cluster', clusterRoutes), tagged('system', systemRoutes), clusterPages, memberPages],
   menu: [
-    { section: 'system', position: 50, href: '/cluster', label: msg('Cluster'), otherPaths: ['/admin/cluster'] },
+    {
+      section: 'system',
+      position: 50,
+      href: '/cluster',
+      label: msg('Cluster'),
+      otherPaths: ['/admin/cluster'],
+    },
     { section: 'system', position: 60, href: '/docs', label: msg('API'), otherPaths: ['/problems'] },
   ],
   assets: [

@@ -76,7 +76,8 @@ async function loadDashboard(shop: AppContext) {
 
 const listHref = (open: OpenOrders): string => `/admin/orders?open=${open}&sort=oldest`
 
-const formatOrders = (count: number): string => t('{count, plural, one {# order} other {# orders}}', { count })
+const formatOrders = (count: number): string =>
+  t('{count, plural, one {# order} other {# orders}}', { count })
 
 /** Formats the week-over-week change. Empty if the previous week had no sales. */
 function changeText(now: number, before: number): string {
@@ -112,7 +113,9 @@ function chartsHtml(shop: AppContext, { days }: Sales): Html {
     value: placed,
     text: formatOrders(placed),
   }))
-  return html`<div class="columns even">${barChart(t('revenue|Sales'), sales)} ${barChart(t('Orders'), orders)}</div>`
+  return html`<div class="columns even">
+    ${barChart(t('revenue|Sales'), sales)} ${barChart(t('Orders'), orders)}
+  </div>`
 }
 
 function toShipHtml(shop: AppContext, toShip: Dashboard['toShip']): Html {
@@ -125,7 +128,9 @@ function toShipHtml(shop: AppContext, toShip: Dashboard['toShip']): Html {
 }
 
 function bestSellersHtml(shop: AppContext, { best, lookedAt, isComplete }: OrderSummary): Html {
-  const period = isComplete ? t('in the last {count} days', { count: daysShown }) : t('in the last {count, plural, one {# order} other {# orders}}', { count: lookedAt })
+  const period = isComplete
+    ? t('in the last {count} days', { count: daysShown })
+    : t('in the last {count, plural, one {# order} other {# orders}}', { count: lookedAt })
   const rows = best.map(({ variant, sku, title, quantity, total }) => {
     const handle = shop.node.catalog.variant(variant)?.handle
     const name = handle === undefined ? title : html`<a href="${productHref(handle)}">${title}</a>`
@@ -146,7 +151,8 @@ function listRefusals(shop: AppContext, { refused, sales }: Dashboard): Html[] {
   const items = refused.map((order) => {
     const reason = order.reason && t(refusalMessages[order.reason])
     return html`<li>
-      ${tHtml('Order {order} was rejected {time}.', { order: orderLink(order), time: relativeTime(shop, order.createdAt) })} ${reason}
+      ${tHtml('Order {order} was rejected {time}.', { order: orderLink(order), time: relativeTime(shop, order.createdAt) })}
+      ${reason}
     </li>`
   })
   const count = sumSales(sales?.days.slice(-2) ?? []).refused
@@ -176,12 +182,18 @@ function problemsHtml(shop: AppContext, dashboard: Dashboard): Html {
     ...openWithdrawalItems(dashboard.withdrawals),
     ...listRefusals(shop, dashboard),
     ...dashboard.imports.map(({ id, state, rejectedLines, startedAt }) => {
-      const outcome = state === 'failed' ? t('An import failed') : t('An import skipped {count, plural, one {# line} other {# lines}}', { count: rejectedLines })
+      const outcome =
+        state === 'failed'
+          ? t('An import failed')
+          : t('An import skipped {count, plural, one {# line} other {# lines}}', { count: rejectedLines })
       return problemItem(`/admin/imports/${id}`, outcome, ', ', relativeTime(shop, startedAt))
     }),
     ...dashboard.mail.map(({ title, remedy }) => problemItem('/admin/mail', title, '. ', remedy)),
     ...dashboard.webhooks.map(({ name, disabled }) => {
-      const text = disabled === null ? t('Webhook {name} is failing', { name }) : t('Webhook {name} was disabled', { name })
+      const text =
+        disabled === null
+          ? t('Webhook {name} is failing', { name })
+          : t('Webhook {name} was disabled', { name })
       return problemItem(`/admin/webhooks/${name}`, text, ', ', t('so its events are not being delivered'))
     }),
   ]

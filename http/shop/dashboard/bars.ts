@@ -10,7 +10,11 @@ const heightMin = 1.5
 
 type Bar = { readonly date: string; readonly value: number; readonly text: string }
 /** What one bar stands for, how its date is written, and what the last one is called. */
-type Scale = { readonly unit: 'day' | 'month'; readonly format: (date: string) => string; readonly end: string }
+type Scale = {
+  readonly unit: 'day' | 'month'
+  readonly format: (date: string) => string
+  readonly end: string
+}
 
 const dayStyle = { weekday: 'short', month: 'short', day: 'numeric', timeZone: 'UTC' } as const
 
@@ -34,7 +38,11 @@ export function barChart(title: string, bars: readonly Bar[], { unit, format, en
   const peak =
     highest === undefined
       ? t('no data yet')
-      : t('highest {unit, select, day {on} other {in}} {date}: {value}', { unit, date: format(highest.date), value: highest.text })
+      : t('highest {unit, select, day {on} other {in}} {date}: {value}', {
+          unit,
+          date: format(highest.date),
+          value: highest.text,
+        })
   return html`<figure class="bars panel">
     <figcaption>${title}</figcaption>
     <svg

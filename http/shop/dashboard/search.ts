@@ -46,7 +46,9 @@ async function productsSection(shop: AppContext, q: string): Promise<Html> {
   if (search.preparingLists(q) !== null)
     return html`<section>
       <h2>${t('Products')}</h2>
-      <p class="empty-state">${t('The search index is being built.')} <a href="${href}">${t('Wait for the results')}</a></p>
+      <p class="empty-state">
+        ${t('The search index is being built.')} <a href="${href}">${t('Wait for the results')}</a>
+      </p>
     </section>`
   const { items, next } = search.products(toProductQuery({ q, limit: shownMax }, undefined))
   const rows = items.map((text) => productRow(shop, JSON.parse(text) as Product))

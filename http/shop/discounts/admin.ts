@@ -110,9 +110,11 @@ async function listView(visit: AdminVisit): Promise<View> {
   </form>`
   const empty = isFiltered
     ? t('No codes found.')
-    : t('No discount codes yet. A code takes a percentage or an amount off an order, or makes its shipping free.')
-  const body = html`${pageHead(t('Discounts'), addLink(`${path}/new`, t('Add code')))} ${doneNotice(visit, msg('Code'))}
-  ${rows.length > 20 || isFiltered ? search : ''}
+    : t(
+        'No discount codes yet. A code takes a percentage or an amount off an order, or makes its shipping free.',
+      )
+  const body = html`${pageHead(t('Discounts'), addLink(`${path}/new`, t('Add code')))}
+  ${doneNotice(visit, msg('Code'))} ${rows.length > 20 || isFiltered ? search : ''}
   ${listTable('list amounts discounts', [t('Code'), t('Discount'), t('Status'), t('Uses')], rows, empty)}
   ${nextPageLink(path, { q }, next)}`
   return { title: t('Discounts'), body }
@@ -126,7 +128,9 @@ function methodsInput(
   const named = (stored?.type === 'free-shipping' && stored.methods) || []
   const names = new Set([...listMethodNames(node.quotes.settings().value.shippingRates), ...named])
   const prefix = 'method.'
-  const intro = html`<p class="intro">${t('Without a method or a highest price, the code pays only for the cheapest delivery within your country.')}</p>`
+  const intro = html`<p class="intro">
+    ${t('Without a method or a highest price, the code pays only for the cheapest delivery within your country.')}
+  </p>`
   return new Input<string[] | undefined>({
     format: (methods = []) => toChecked(methods, prefix),
     parse: (typed) => listChecked(typed, prefix),
@@ -181,7 +185,9 @@ function dayInput(input: InputTypes, shop: AppContext, end: 'first' | 'last', st
   const local = stored === null ? null : Temporal.Instant.from(stored).toZonedDateTimeISO(timeZone)
   const time = local?.toPlainTime().toString({ smallestUnit: 'minute' }) ?? ''
   const hint =
-    local === null || local.equals(local.startOfDay()) ? '' : t('At {time}, unless you change the day.', { time })
+    local === null || local.equals(local.startOfDay())
+      ? ''
+      : t('At {time}, unless you change the day.', { time })
   const day = input.day(end === 'first' ? t('First day') : t('Last day'), { name: `${end}Day`, hint })
   return day.convert(parse, format).optional()
 }
@@ -229,7 +235,8 @@ const formPages = editPages({
   layout: (fields, { shop, stored }) => ({
     title: stored?.value.code ?? t('Add discount code'),
     badge: stored
-      ? html`${statusBadge(shop, stored.value)} <small>${t('{count, plural, one {# use} other {# uses}}', { count: stored.value.uses })}</small>`
+      ? html`${statusBadge(shop, stored.value)}
+          <small>${t('{count, plural, one {# use} other {# uses}}', { count: stored.value.uses })}</small>`
       : '',
     listLabel: t('Discounts'),
     deleteWarning: msg('Orders that used it keep their discount.'),

@@ -21,7 +21,9 @@ const emailControl = {
 
 function searchView(message: Html | '' = ''): View {
   const body = html`${message}
-    <p>${t('Find a customer’s account and orders by email address. You can review them before anything is erased.')}</p>
+    <p>
+      ${t('Find a customer’s account and orders by email address. You can review them before anything is erased.')}
+    </p>
     ${buttonForm(`${path}/preview`, t('Find'), '', field({ typed: {}, optional: '' }, { ...emailControl, label: t('Email') }))}`
   return narrowView(t('Erase customer data'), body)
 }
@@ -29,7 +31,9 @@ function searchView(message: Html | '' = ''): View {
 function retentionHtml({ invoices, invoicesRetainedUntil: until }: ErasureReport): Html | '' {
   if (invoices === 0) return ''
   if (until === null)
-    return html`<p>${t('Invoices lose the name and address with their orders, because the shop has no retention period.')}</p>`
+    return html`<p>
+      ${t('Invoices lose the name and address with their orders, because the shop has no retention period.')}
+    </p>`
   return html`<p>
     ${t('Invoices and credit notes keep the name and address for your retention period, the newest through December 31, {year}. Only staff can see them. They are then erased automatically.', { year: until.slice(0, 4) })}
   </p>`
@@ -54,7 +58,9 @@ function reportHtml(report: ErasureReport): Html {
   const counts = html`${facts} ${formerAccountsHtml(report)} ${retentionHtml(report)}`
   if (openOrders === 0) return counts
   return html`${counts}
-    <p>${t('These open orders keep their contact details until they are shipped, canceled or refunded. An invoice that is issued by then keeps the name and address for your retention period.')}</p>
+    <p>
+      ${t('These open orders keep their contact details until they are shipped, canceled or refunded. An invoice that is issued by then keeps the name and address for your retention period.')}
+    </p>
     <ul>
       ${pending.map(({ id, number }) => html`<li><a href="${orderHref(id)}">${number ?? id}</a></li>`)}
       ${openOrders > pending.length ? html`<li>${t('and {count} more', { count: openOrders - pending.length })}</li>` : ''}
@@ -72,7 +78,9 @@ async function preview(visit: AdminVisit): Promise<View> {
   if (report.account === null && count === 0)
     return searchView(notice(t('No account or orders found for {email}.', { email })))
   const body = html`${reportHtml(report)}
-    <p>${t('This deletes the account, its addresses and its cart. Orders are kept without contact details, notes or tracking numbers, and withdrawals without their statements. This can’t be undone.')}</p>
+    <p>
+      ${t('This deletes the account, its addresses and its cart. Orders are kept without contact details, notes or tracking numbers, and withdrawals without their statements. This can’t be undone.')}
+    </p>
     ${buttonForm(path, t('Yes, erase'), '', hidden({ email }))}
     <p><a href="${path}">${t('Back')}</a></p>`
   return narrowView(t('Erase {email}?', { email }), body)

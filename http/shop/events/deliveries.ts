@@ -26,7 +26,8 @@ export function readerStateHtml(shop: AppContext, state: ReaderState | null, nou
   const pending = t(pendingTexts[noun][hasMore ? 'atLeast' : 'exact'], { count: waiting })
   const healthyBadge = html`<span class="badge active">${t('healthy')}</span>`
   if (failingSince !== null)
-    return html`<span class="badge dead">${t('failing')}</span> ${tHtml('since {time}', { time: relativeTime(shop, failingSince) })}, ${pending}`
+    return html`<span class="badge dead">${t('failing')}</span>
+      ${tHtml('since {time}', { time: relativeTime(shop, failingSince) })}, ${pending}`
   return waiting === 0 && !hasMore
     ? healthyBadge
     : html`${healthyBadge}
@@ -44,7 +45,9 @@ function eventCell({ event, type, subject }: Delivery): Html {
   if (event === null) return html`${t('test event')}`
   const isOrder = type.startsWith('order.')
   return html`${type}
-    <small class="nowrap">${isOrder ? html`<a href="/admin/orders/${subject}">${t('order')}</a>` : subject}</small>`
+    <small class="nowrap"
+      >${isOrder ? html`<a href="/admin/orders/${subject}">${t('order')}</a>` : subject}</small
+    >`
 }
 
 /** Renders delivery attempts. `action` renders the last cell of an attempt that is not a test. */
@@ -59,5 +62,10 @@ export function deliveriesHtml<Attempt extends Delivery>(
     responseCell(delivery),
     delivery.event === null ? '' : action(delivery.event, delivery),
   ])
-  return listTable('list deliveries', [t('Time'), t('Event'), t('Response'), ''], rows, t('No recent deliveries.'))
+  return listTable(
+    'list deliveries',
+    [t('Time'), t('Event'), t('Response'), ''],
+    rows,
+    t('No recent deliveries.'),
+  )
 }

@@ -9,7 +9,13 @@ import { getImportJobs } from './jobs.ts'
 export const importsFeature = defineFeature({
   routes: [importRoutes, importPages],
   menu: [
-    { section: 'shop', position: 90, href: '/admin/import', label: msg('Import'), otherPaths: ['/admin/export'] },
+    {
+      section: 'shop',
+      position: 90,
+      href: '/admin/import',
+      label: msg('Import'),
+      otherPaths: ['/admin/export'],
+    },
   ],
   assets: [importScript, appendTo('admin.css', new URL('./admin/import.css', import.meta.url))],
   stop: (shop) => getImportJobs(shop).stop(),

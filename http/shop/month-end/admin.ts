@@ -27,8 +27,20 @@ const quickDocumentsMax = 2_000
 function monthForm(month: string): Html {
   const link = (count: number, text: string): Html =>
     html`<a href="${path}?month=${addMonths(month, count)}">${text}</a>`
-  return html`<form class="filters month-choice" method="get" action="${path}" aria-label="${t('Choose a month')}">
-    <input type="month" name="month" value="${month}" aria-label="${t('Month')}" placeholder="${t('YYYY-MM')}" required />
+  return html`<form
+    class="filters month-choice"
+    method="get"
+    action="${path}"
+    aria-label="${t('Choose a month')}"
+  >
+    <input
+      type="month"
+      name="month"
+      value="${month}"
+      aria-label="${t('Month')}"
+      placeholder="${t('YYYY-MM')}"
+      required
+    />
     <button class="secondary">${t('Show')}</button>
     <span>${link(-1, t('Previous month'))} · ${link(1, t('Next month'))}</span>
   </form>`
@@ -44,12 +56,24 @@ function gapsNotice(shop: AppContext, { balances: { uninvoiced, held, withheld }
   const orders = html`${links}${more > 0 ? ` ${t('and {count, number} more', { count: more })}` : ''}`
   const gaps = [
     uninvoiced.orders > 0 &&
-      tHtml('{count, plural, one {# paid or shipped order} other {# paid or shipped orders}} of this month without an invoice, for {amount}: {orders}. An invoice that you issue now counts in the current month.', { count: uninvoiced.orders, amount: formatMoney(shop, uninvoiced.amount), orders }),
-    !hasSeller && tHtml('Orders get no invoice until you <a>add the seller’s details</a>.', { a: linkTo('/admin/checkout') }),
+      tHtml(
+        '{count, plural, one {# paid or shipped order} other {# paid or shipped orders}} of this month without an invoice, for {amount}: {orders}. An invoice that you issue now counts in the current month.',
+        { count: uninvoiced.orders, amount: formatMoney(shop, uninvoiced.amount), orders },
+      ),
+    !hasSeller &&
+      tHtml('Orders get no invoice until you <a>add the seller’s details</a>.', {
+        a: linkTo('/admin/checkout'),
+      }),
     held > 0 &&
-      tHtml('The documents of {count, plural, one {# order} other {# orders}} are on hold, because <a>the servers’ clocks have jumped</a>.', { count: held, a: linkTo('/cluster') }),
+      tHtml(
+        'The documents of {count, plural, one {# order} other {# orders}} are on hold, because <a>the servers’ clocks have jumped</a>.',
+        { count: held, a: linkTo('/cluster') },
+      ),
     withheld > 0 &&
-      t('Documents of {count, plural, one {# order} other {# orders}} were withheld after a restore, because the lost data may have had them.', { count: withheld }),
+      t(
+        'Documents of {count, plural, one {# order} other {# orders}} were withheld after a restore, because the lost data may have had them.',
+        { count: withheld },
+      ),
   ].filter((gap) => gap !== false)
   if (gaps.length === 0) return ''
   return html`<div class="notice" role="status">
@@ -72,18 +96,25 @@ function sumsHtml(shop: AppContext, summary: MonthEnd): Html {
   if (countDocuments(summary) === 0)
     return emptyState(t('No invoices or credit notes in {month}.', { month: formatMonth(month) }))
   const head = (title: string, table: string): Html => {
-    const link = (decimalMark?: string) => linkTo(`${path}/export${toQueryString({ month, table, decimalMark })}`)
+    const link = (decimalMark?: string) =>
+      linkTo(`${path}/export${toQueryString({ month, table, decimalMark })}`)
     return html`<header class="page-head">
       <h2>${title}</h2>
-      <p>${tHtml('Export <csv>CSV</csv> or <comma>CSV with decimal commas</comma>', { csv: link(), comma: link('comma') })}</p>
+      <p>
+        ${tHtml('Export <csv>CSV</csv> or <comma>CSV with decimal commas</comma>', { csv: link(), comma: link('comma') })}
+      </p>
     </header>`
   }
-  const reissues = t('Reissues are the {count, plural, one {# document} other {# documents}} that withdrew an invoice and issued it anew. No money moved.', { count: documents.reissues })
+  const reissues = t(
+    'Reissues are the {count, plural, one {# document} other {# documents}} that withdrew an invoice and issued it anew. No money moved.',
+    { count: documents.reissues },
+  )
   return html`<section>
       ${head(t('Sales by destination'), 'sales')} ${salesTable(shop, summary)}
       <p class="muted">
         <small>
-          ${t('Sales and refunds are without tax, and with shipping. Refunds are all credit notes, also those of canceled orders.')} ${documents.reissues > 0 ? reissues : ''}
+          ${t('Sales and refunds are without tax, and with shipping. Refunds are all credit notes, also those of canceled orders.')}
+          ${documents.reissues > 0 ? reissues : ''}
         </small>
       </p>
     </section>
@@ -94,7 +125,10 @@ function downloadHtml(summary: MonthEnd): Html | '' {
   const [{ month }, count] = [summary, countDocuments(summary)]
   if (count === 0) return ''
   const dayCount = new Date(Date.parse(addMonths(month, 1)) - 1).getUTCDate()
-  const days = Array.from({ length: dayCount }, (_, index) => [`${index + 1}`, t('Day {day}', { day: index + 1 })] as const)
+  const days = Array.from(
+    { length: dayCount },
+    (_, index) => [`${index + 1}`, t('Day {day}', { day: index + 1 })] as const,
+  )
   const choices = count > archivedDocumentsMax ? days : [['', t('The whole month')] as const, ...days]
   const isLarge = count > quickDocumentsMax
   const marks = Object.entries({ point: t('CSV with decimal points'), comma: t('CSV with decimal commas') })
@@ -113,7 +147,9 @@ function downloadHtml(summary: MonthEnd): Html | '' {
 
 function balancesHtml(shop: AppContext, { unpaid, shippedUnpaid, refundsDue }: Balances): Html {
   const figure = (name: string, { orders, amount }: Balances['unpaid'], filter: string): Html => {
-    const link = html`<a href="/admin/orders?${filter}">${t('{count, plural, one {# order} other {# orders}}', { count: orders })}</a>`
+    const link = html`<a href="/admin/orders?${filter}"
+      >${t('{count, plural, one {# order} other {# orders}}', { count: orders })}</a
+    >`
     return figureHtml(name, formatMoney(shop, amount), orders === 0 ? t('No orders') : link)
   }
   return html`<section>
@@ -130,7 +166,8 @@ function balancesHtml(shop: AppContext, { unpaid, shippedUnpaid, refundsDue }: B
 async function monthEndView({ shop, context }: AdminVisit): Promise<View> {
   const summary = await loadMonthEnd(shop, checkQuery(nonEmptyQuery(context), monthQuery).month)
   const { month, months, balances } = summary
-  const name = month === getCurrentMonth(shop) ? t('{month}, so far', { month: formatMonth(month) }) : formatMonth(month)
+  const name =
+    month === getCurrentMonth(shop) ? t('{month}, so far', { month: formatMonth(month) }) : formatMonth(month)
   const bars = months.map((one) => ({ date: one.month, value: one.net, text: formatMoney(shop, one.net) }))
   const body = html`${pageHead(html`${t('Month-end')} <small>${name}</small>`)} ${monthForm(month)}
     ${gapsNotice(shop, summary)} ${figuresHtml(shop, summary)}

@@ -15,7 +15,11 @@ type Column = readonly [title: string, field: keyof MonthAmounts]
 
 /** Formats a month (`YYYY-MM`) in the admin's language. */
 export function formatMonth(month: string): string {
-  return new Date(month).toLocaleDateString(getAdminLanguage(), { month: 'long', year: 'numeric', timeZone: 'UTC' })
+  return new Date(month).toLocaleDateString(getAdminLanguage(), {
+    month: 'long',
+    year: 'numeric',
+    timeZone: 'UTC',
+  })
 }
 
 function formatCountry({ branding }: AppContext, code: string | null): string {
@@ -33,7 +37,9 @@ function sortByCountry<Row>(
 
 function formatRate({ rate, exemption }: Rate): string {
   const percent = t('{rate}%', { rate: formatDecimal(rate, getAdminLanguage()) })
-  return rate === '0' ? `${percent} · ${exemption === null ? t('Untaxed') : t(exemptionLabels[exemption])}` : percent
+  return rate === '0'
+    ? `${percent} · ${exemption === null ? t('Untaxed') : t(exemptionLabels[exemption])}`
+    : percent
 }
 
 function rowHtml([head = '', ...cells]: Cells): Html {
@@ -88,13 +94,19 @@ export function salesTable(shop: AppContext, { rows, total, documents }: MonthSu
   const { titles, toCells } = listColumns(shop, documents.reissues > 0)
   const body = sortByCountry(shop, rows, (row) => row.destinationCountry).map((row) => {
     const { destinationCountry, taxCountry } = row
-    const taxed = taxCountry === destinationCountry ? '' : `, ${t('taxed in {country}', { country: formatCountry(shop, taxCountry) })}`
+    const taxed =
+      taxCountry === destinationCountry
+        ? ''
+        : `, ${t('taxed in {country}', { country: formatCountry(shop, taxCountry) })}`
     return [
       html`${formatCountry(shop, destinationCountry)} <small>${formatRate(row)}${taxed}</small>`,
       ...toCells(row),
     ]
   })
-  return sumsTable(t('Sales by destination'), [t('Destination'), ...titles], body, [t('Total'), ...toCells(total)])
+  return sumsTable(t('Sales by destination'), [t('Destination'), ...titles], body, [
+    t('Total'),
+    ...toCells(total),
+  ])
 }
 
 /** Renders a month's tax by tax country, name and rate. */

@@ -96,10 +96,14 @@ export function findTaxGaps({ node }: AppContext): TaxGaps {
 export function describeLocationGap(settings: CheckoutSettings): string {
   const { country, region, postalCode, postalRates, shippingRates } = settings
   if (country === null || shippingRates.every(({ pickup }) => pickup === undefined)) return ''
-  const lacksRegion = region === null && listCountryRates(settings, country).some((rate) => rate.region !== null)
+  const lacksRegion =
+    region === null && listCountryRates(settings, country).some((rate) => rate.region !== null)
   const lacksPostalCode = postalCode === null && postalRates?.countries.includes(country) === true
   if (!lacksRegion && !lacksPostalCode) return ''
-  return t('Pickups are taxed at your location, so enter its {missing, select, region {state or province} postalCode {postal code} other {state or province and postal code}} under Settings → Checkout.', { missing: lacksRegion ? (lacksPostalCode ? 'both' : 'region') : 'postalCode' })
+  return t(
+    'Pickups are taxed at your location, so enter its {missing, select, region {state or province} postalCode {postal code} other {state or province and postal code}} under Settings → Checkout.',
+    { missing: lacksRegion ? (lacksPostalCode ? 'both' : 'region') : 'postalCode' },
+  )
 }
 
 /** Returns the gaps in a few sentences, or null if there are none. */
@@ -111,7 +115,9 @@ export function describeTaxGaps(shop: AppContext): string | null {
     note,
     countries.length === 0
       ? ''
-      : t('{countries}: enter a tax rate, or say why you charge no tax.', { countries: describeCountries(countries, settings.country) }),
+      : t('{countries}: enter a tax rate, or say why you charge no tax.', {
+          countries: describeCountries(countries, settings.country),
+        }),
     isEuOpen ? t('Choose which VAT your customers in other EU countries pay.') : '',
     describeLocationGap(settings),
   ]

@@ -44,10 +44,15 @@ function isRunning({ state }: CopyStatus): boolean {
 function describeProgress({ state, pauseReason, pending, copied, failed }: CopyStatus): string {
   if (state === 'scanning') return t('Looking for images at other hosts…')
   const counts = { copied, failed, total: pending + copied + failed }
-  const summary = failed === 0
-    ? t('{copied, number} of {total, plural, one {# image} other {# images}} copied.', counts)
-    : t('{copied, number} of {total, plural, one {# image} other {# images}} copied, {failed, number} failed.', counts)
-  if (state === 'paused') return `${summary} ${t('Copying is paused, and resumes automatically.')} ${pauseReason}`
+  const summary =
+    failed === 0
+      ? t('{copied, number} of {total, plural, one {# image} other {# images}} copied.', counts)
+      : t(
+          '{copied, number} of {total, plural, one {# image} other {# images}} copied, {failed, number} failed.',
+          counts,
+        )
+  if (state === 'paused')
+    return `${summary} ${t('Copying is paused, and resumes automatically.')} ${pauseReason}`
   if (state === 'copying') return `${summary} ${t('Copying continues if you leave this page.')}`
   return copied + failed === 0 ? '' : summary
 }

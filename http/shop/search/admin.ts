@@ -23,13 +23,17 @@ export function parseSynonyms(text: string): string[][] | string {
     if (line.trim() === '') continue
     const words = [...new Set(line.split(/[=,]/).map((word) => word.trim()))].filter((word) => word !== '')
     const number = index + 1
-    if (words.length < 2) return t('Line {number} needs at least two synonyms, such as “sofa = couch”.', { number })
-    if (words.length > synonymsPerGroupMax) return t('Line {number} has more than {max} words.', { number, max: synonymsPerGroupMax })
+    if (words.length < 2)
+      return t('Line {number} needs at least two synonyms, such as “sofa = couch”.', { number })
+    if (words.length > synonymsPerGroupMax)
+      return t('Line {number} has more than {max} words.', { number, max: synonymsPerGroupMax })
     if (words.some((word) => word.length > synonymLengthMax))
       return t('Line {number} has a word with more than {max} characters.', { number, max: synonymLengthMax })
     groups.push(words)
   }
-  return groups.length > synonymGroupsMax ? t('There are more than {max} lines.', { max: synonymGroupsMax }) : groups
+  return groups.length > synonymGroupsMax
+    ? t('There are more than {max} lines.', { max: synonymGroupsMax })
+    : groups
 }
 
 const path = '/admin/synonyms'

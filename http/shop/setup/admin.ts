@@ -79,20 +79,22 @@ function checklistHtml({ context, staff }: AdminVisit, checklist: Checklist): Ht
       </div>
       ${hasPermission(staff, 'system') ? actionsHtml(step, checklist, from) : ''}
     </li>`
-  const more = tHtml('You can also <catalog>import a catalog</catalog>, choose your <brand>logo and colors</brand>, and write your <home>home page</home>.', { catalog: linkTo('/admin/import'), brand: linkTo('/admin/shop'), home: linkTo('/admin/home') })
+  const more = tHtml(
+    'You can also <catalog>import a catalog</catalog>, choose your <brand>logo and colors</brand>, and write your <home>home page</home>.',
+    { catalog: linkTo('/admin/import'), brand: linkTo('/admin/shop'), home: linkTo('/admin/home') },
+  )
   return html`<section class="box checklist" aria-labelledby="checklist">
     <header class="row spread">
       <h2 id="checklist">${ready ? t('Your shop is ready') : t('Get ready to sell')}</h2>
       <label class="inline muted"
-        >${t('{count} of {total} complete', { count, total: steps.length })} <progress value="${count}" max="${steps.length}"></progress
+        >${t('{count} of {total} complete', { count, total: steps.length })}
+        <progress value="${count}" max="${steps.length}"></progress
       ></label>
     </header>
     <ol class="plain-list">
       ${steps.map(item)}
     </ol>
-    <small class="subline">
-      ${more}
-    </small>
+    <small class="subline"> ${more} </small>
   </section>`
 }
 

@@ -56,8 +56,12 @@ const formatList = (items: readonly string[]): string => new Intl.ListFormat(get
 function checkSample(_shop: AppContext, sample: SampleCounts): string | null {
   const names: { readonly [part in (typeof partsExceptRates)[number]]: string } = {
     products: t('{count, plural, one {# product} other {# products}}', { count: sample.products }),
-    discounts: t('{count, plural, one {# discount code} other {# discount codes}}', { count: sample.discounts }),
-    collections: t('{count, plural, one {# collection} other {# collections}}', { count: sample.collections }),
+    discounts: t('{count, plural, one {# discount code} other {# discount codes}}', {
+      count: sample.discounts,
+    }),
+    collections: t('{count, plural, one {# collection} other {# collections}}', {
+      count: sample.collections,
+    }),
     home: t('the welcome'),
     seller: t('the seller'),
     payments: t('the payment instructions'),
@@ -65,13 +69,17 @@ function checkSample(_shop: AppContext, sample: SampleCounts): string | null {
   const left = partsExceptRates.filter((part) => sample[part] > 0).map((part) => names[part])
   return left.length === 0
     ? null
-    : t('Removes {parts} of the sample shop. Anything you added or edited stays.', { parts: formatList(left) })
+    : t('Removes {parts} of the sample shop. Anything you added or edited stays.', {
+        parts: formatList(left),
+      })
 }
 
 function checkStorefront({ branding }: AppContext): string | null {
   const { name } = resolveBrand({}, {})
   if (branding.brand.name !== name) return null
-  return t('Your pages and emails still say “{name}”. Enter your shop’s name, and choose its language.', { name })
+  return t('Your pages and emails still say “{name}”. Enter your shop’s name, and choose its language.', {
+    name,
+  })
 }
 
 function checkProducts(shop: AppContext): string | null {
@@ -82,14 +90,19 @@ function checkProducts(shop: AppContext): string | null {
 function checkSeller(shop: AppContext): string | null {
   const { seller, country } = shop.node.quotes.settings().value
   if (countSampleItems(shop, 'seller') > 0)
-    return t('Invoices still show the sample’s name, address or note. Replace them, and check your country and time zone.')
+    return t(
+      'Invoices still show the sample’s name, address or note. Replace them, and check your country and time zone.',
+    )
   if (seller === null || seller.address.trim() === '')
     return t('Enter your name and address for invoices, and check your country and time zone.')
   return country === null ? t('Choose your shop’s country.') : null
 }
 
 function describeSampleRates(count: number): string {
-  return t('{count, plural, one {Shoppers are charged # sample rate. Edit, keep or delete it.} other {Shoppers are charged # sample rates. Edit, keep or delete them.}}', { count })
+  return t(
+    '{count, plural, one {Shoppers are charged # sample rate. Edit, keep or delete it.} other {Shoppers are charged # sample rates. Edit, keep or delete them.}}',
+    { count },
+  )
 }
 
 function checkShipping({ node }: AppContext, sample: SampleCounts): string | null {
@@ -106,7 +119,9 @@ function checkTax(shop: AppContext, sample: SampleCounts): string | null {
 function checkPayment(shop: AppContext): string | null {
   if (offersSamplePayment(shop)) return t('Shoppers still get the sample’s payment instructions.')
   if (shop.node.stripe.isTestMode())
-    return t('Stripe is in test mode: test cards mark orders as paid, but no money moves. Switch to your live key.')
+    return t(
+      'Stripe is in test mode: test cards mark orders as paid, but no money moves. Switch to your live key.',
+    )
   if (shop.node.payments.listMethods().length > 0) return null
   return t('Offer bank transfer, payment on delivery, or cards through Stripe.')
 }

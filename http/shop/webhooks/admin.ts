@@ -38,7 +38,9 @@ type WebhookDetails = Awaited<ReturnType<typeof requireWebhook>>
 function eventLabel(type: EventType): string {
   const label = type.slice(type.indexOf('.') + 1).replaceAll('-', ' ')
   // The password reset link is a credential, so a webhook gets it only by selecting this event, not "all events".
-  return type === 'account.password-forgotten' ? t('{event}, including the reset link', { event: label }) : label
+  return type === 'account.password-forgotten'
+    ? t('{event}, including the reset link', { event: label })
+    : label
 }
 
 const path = '/admin/webhooks'
@@ -68,7 +70,8 @@ export function isFailing({ disabled, state }: WebhookView, nowMs: number): bool
 
 function stateHtml(shop: AppContext, { disabled, state }: Pick<WebhookView, 'disabled' | 'state'>): Html {
   if (disabled !== null)
-    return html`<span class="badge ${disabled.why === null ? '' : 'dead'}">${t('disabled')}</span> ${tHtml('since {time}', { time: relativeTime(shop, disabled.at) })}`
+    return html`<span class="badge ${disabled.why === null ? '' : 'dead'}">${t('disabled')}</span>
+      ${tHtml('since {time}', { time: relativeTime(shop, disabled.at) })}`
   return readerStateHtml(shop, state, 'event')
 }
 
@@ -95,18 +98,27 @@ function listHtml(shop: AppContext, webhooks: readonly WebhookView[], form: Html
  * events out of sequence.
  */
 function replayForm(name: string, after: number): Html {
-  return buttonForm(`${webhookHref(name)}/replay`, t('Replay from here'), 'link', hidden({ after: `${after}` }))
+  return buttonForm(
+    `${webhookHref(name)}/replay`,
+    t('Replay from here'),
+    'link',
+    hidden({ after: `${after}` }),
+  )
 }
 
 function failedEventsHtml(shop: AppContext, name: string, { givenUp }: ReaderState): Html | '' {
   if (givenUp.length === 0) return ''
   return html`<section>
     <h2>${t('Failed events')}</h2>
-    <p>${t('The endpoint rejected these events for three days while accepting others, so they are no longer retried.')}</p>
+    <p>
+      ${t('The endpoint rejected these events for three days while accepting others, so they are no longer retried.')}
+    </p>
     <ul>
       ${givenUp.map(
         ({ event, at }) =>
-          html`<li>${t('Event {event}', { event })}, ${relativeTime(shop, at)} ${replayForm(name, event - 1)}</li>`,
+          html`<li>
+            ${t('Event {event}', { event })}, ${relativeTime(shop, at)} ${replayForm(name, event - 1)}
+          </li>`,
       )}
     </ul>
   </section>`
@@ -129,7 +141,9 @@ function actionsHtml({ name, disabled }: WebhookDetails, form: Html, isEditing: 
     label: t('Start after event'),
     lengthMax: 15,
     attributes: html`pattern="\\d+|oldest|latest"`,
-    hint: t('An event ID, “oldest” for all retained events, or “latest” to skip pending events. Receivers can detect duplicates by event ID.'),
+    hint: t(
+      'An event ID, “oldest” for all retained events, or “latest” to skip pending events. Receivers can detect duplicates by event ID.',
+    ),
   })
   return html`<div class="webhook-actions chips nowrap">
       ${button('test', t('Send test event'))}

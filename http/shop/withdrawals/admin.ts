@@ -42,9 +42,10 @@ function badges({ resolvedAt, order, isLate }: Withdrawal): Html {
 export function openWithdrawalItems(count: number): Html[] {
   if (count === 0) return []
   const values = { count, a: linkTo(path) }
-  const text = count === openCountMax
-    ? tHtml('<a>At least {count, number} withdrawals</a> are open', values)
-    : tHtml('{count, plural, one {<a># withdrawal</a> is} other {<a># withdrawals</a> are}} open', values)
+  const text =
+    count === openCountMax
+      ? tHtml('<a>At least {count, number} withdrawals</a> are open', values)
+      : tHtml('{count, plural, one {<a># withdrawal</a> is} other {<a># withdrawals</a> are}} open', values)
   return [html`<li>${text}</li>`]
 }
 
@@ -104,16 +105,19 @@ async function listView({ shop, context }: AdminVisit): Promise<View> {
     ${tHtml('Customers send them through the <a>withdrawal function</a>.', legal)}
   </p>`
   const exportLink = tHtml('Export <a>JSON Lines</a>', { a: linkTo(`${path}/export`) })
-  const body = html`${pageHead(t('Withdrawals'), html`<p>${exportLink}</p>`)}
-  ${tabs(t('Status'), links)} ${items.length === 0 ? empty : list} ${nextPageLink(path, { status }, next)}`
+  const body = html`${pageHead(t('Withdrawals'), html`<p>${exportLink}</p>`)} ${tabs(t('Status'), links)}
+  ${items.length === 0 ? empty : list} ${nextPageLink(path, { status }, next)}`
   return { title: t('Withdrawals'), body }
 }
 
 const receiptTexts: Readonly<Record<Withdrawal['receipt'], string>> = {
   full: msg('Shown on screen. The email repeats the statement.'),
-  short:
-    msg('Shown on screen. The email leaves out the statement, because the address matched no order. If the withdrawal is genuine, confirm it yourself.'),
-  none: msg('Shown on screen only, because the limit on emails was reached. If the withdrawal is genuine, confirm it yourself.'),
+  short: msg(
+    'Shown on screen. The email leaves out the statement, because the address matched no order. If the withdrawal is genuine, confirm it yourself.',
+  ),
+  none: msg(
+    'Shown on screen only, because the limit on emails was reached. If the withdrawal is genuine, confirm it yourself.',
+  ),
 }
 
 /** Renders a link that drafts the full receipt in the clerk's mail program, unless the shop mails it. */
@@ -181,17 +185,22 @@ const withdrawalPages = editPages({
     const withdrawal = await shop.node.withdrawals.get(pathWithdrawal(context))
     return { withdrawal, value: { orderNumber: withdrawal.order?.number ?? null } }
   },
-  inputs: (input) => ({ orderNumber: input.text(t('Order number'), { lengthMax: 40, marker: '' }).optional() }),
+  inputs: (input) => ({
+    orderNumber: input.text(t('Order number'), { lengthMax: 40, marker: '' }).optional(),
+  }),
   save: (values, { shop, stored, typed }) => {
     const patch = { status: typed['status'], ...('orderNumber' in typed && values) }
     return changeWithdrawal(shop, stored.withdrawal.id, check(withdrawalPatchBody, patch, 'form'))
   },
   layout: ({ orderNumber }, { shop, stored: { withdrawal } }) => ({
     fields: html`${orderNumber}
-      <button class="secondary">${withdrawal.order ? t('withdrawal|Change order') : t('Assign order')}</button>`,
+      <button class="secondary">
+        ${withdrawal.order ? t('withdrawal|Change order') : t('Assign order')}
+      </button>`,
     buttons: '',
     body: (form, message) =>
-      html`${breadcrumb(path, t('Withdrawals'))} ${pageHead(html`${t('Withdrawal')} ${badges(withdrawal)}`)} ${message}
+      html`${breadcrumb(path, t('Withdrawals'))} ${pageHead(html`${t('Withdrawal')} ${badges(withdrawal)}`)}
+        ${message}
         <div class="columns">
           <div>${statementCard(shop, withdrawal)}</div>
           <div>${orderCard(withdrawal, form)} ${statusCard(shop, withdrawal)}</div>

@@ -24,7 +24,8 @@ export function findUnsupportedMarkup(html: string): string[] {
   const isParsed = parseMarkup(html, {
     open(name, attributes) {
       if (unsupportedElements.has(name)) found.add(name)
-      else if (name === 'img' && findImageSource(attributes) === null) found.add(t('image with an unusable URL'))
+      else if (name === 'img' && findImageSource(attributes) === null)
+        found.add(t('image with an unusable URL'))
     },
   })
   return isParsed ? [...found] : [t('deeply nested markup')]

@@ -23,13 +23,7 @@ import {
   renderInputs,
 } from './input.ts'
 import { InputTypes, createInputs } from './inputs.ts'
-import {
-  attempt,
-  readInputs,
-  correctFields,
-  assignErrors,
-  listUploads,
-} from './submission.ts'
+import { attempt, readInputs, correctFields, assignErrors, listUploads } from './submission.ts'
 
 /** Route patterns. Their parameters are filled in from the request. */
 type Paths = {

@@ -57,8 +57,9 @@ export type Field = {
 }
 
 /** The hint of a field with `isRich`. */
-export const richTextHint =
-  msg('Use HTML or Markdown: a blank line starts a paragraph, - or 1. starts a list item, and **text** is bold.')
+export const richTextHint = msg(
+  'Use HTML or Markdown: a blank line starts a paragraph, - or 1. starts a list item, and **text** is bold.',
+)
 
 /** Returns the labels of the rich-text editor in admin.js, as JSON. */
 function formatEditorLabels(): string {

@@ -88,7 +88,10 @@ export function formPageView(shop: AppContext, frame: Frame, page: FormPage): Vi
   const { noun, action, listHref, isNew, message } = frame
   const { title = frame.title, formClass = 'settings-form', deleteWarning, scripts = [], styles = [] } = page
   const revision = hidden({ revision: frame.revision })
-  const { buttons = html`<button>${t('Save')}</button> ${listHref && html`<a href="${listHref}">${t('Cancel')}</a>`}` } = page
+  const {
+    buttons = html`<button>${t('Save')}</button>
+      ${listHref && html`<a href="${listHref}">${t('Cancel')}</a>`}`,
+  } = page
   const encoding = frame.isMultipart ? html`enctype="multipart/form-data"` : ''
   const form = html`<form class="${formClass}" method="post" action="${page.action ?? action}" ${encoding}>
     ${revision} ${page.fields} ${buttons && html`<div class="toolbar">${buttons}</div>`}
@@ -96,7 +99,12 @@ export function formPageView(shop: AppContext, frame: Frame, page: FormPage): Vi
   if (page.body !== undefined) return { title, body: page.body(form, message), scripts, styles }
   const remove =
     deleteWarning &&
-    confirmButton(`${action}/delete`, [t('Delete'), t('Yes, delete {noun}', { noun })], t(deleteWarning), revision)
+    confirmButton(
+      `${action}/delete`,
+      [t('Delete'), t('Yes, delete {noun}', { noun })],
+      t(deleteWarning),
+      revision,
+    )
   const heading = html`<header class="page-head">
     <h1>${title} ${page.badge}</h1>
     ${isNew ? '' : remove}

@@ -60,7 +60,9 @@ function control<Value>(
       // Only a password may consist of white space.
       if ((options.type === 'password' ? text : text.trim()) === '') return new Invalid(missing)
       const value =
-        text.length > lengthMax ? new Invalid(t('Enter at most {max} characters.', { max: lengthMax })) : parse(text)
+        text.length > lengthMax
+          ? new Invalid(t('Enter at most {max} characters.', { max: lengthMax }))
+          : parse(text)
       return value instanceof Invalid && invalid !== undefined ? new Invalid(invalid) : value
     },
     render: (form, name) => field(form, { ...options, name, label, isOptional: form.isOptional ?? false }),
@@ -71,13 +73,17 @@ function control<Value>(
 type Range = { readonly digits: number; readonly min: number; readonly max: number }
 
 function parseNumber(decimal: string, { digits, min, max }: Range): number | Invalid {
-  const formatLimit = (limit: number): string => formatDecimal(String(limit / 10 ** digits), getAdminLanguage())
+  const formatLimit = (limit: number): string =>
+    formatDecimal(String(limit / 10 ** digits), getAdminLanguage())
   if (/^[-−]/.test(decimal)) return new Invalid(t('Must not be negative.'))
   if (!/^\d+(?:\.\d*)?$/.test(decimal)) return new Invalid(t('Enter a number, without a unit or symbol.'))
-  if (Number(decimal) > max / 10 ** digits) return new Invalid(t('Must be at most {max}.', { max: formatLimit(max) }))
+  if (Number(decimal) > max / 10 ** digits)
+    return new Invalid(t('Must be at most {max}.', { max: formatLimit(max) }))
   const value = parsePrice(decimal, digits)
   if (typeof value !== 'number')
-    return new Invalid(digits === 0 ? t('Enter a whole number.') : t('Enter at most {digits} decimal places.', { digits }))
+    return new Invalid(
+      digits === 0 ? t('Enter a whole number.') : t('Enter at most {digits} decimal places.', { digits }),
+    )
   return value < min ? new Invalid(t('Must be at least {min}.', { min: formatLimit(min) })) : value
 }
 

@@ -60,7 +60,8 @@ export function readAmount(typed: string, locale: string, digits: number): numbe
   const text = clean(typed.replace(/^\s*\p{Sc}|\p{Sc}\s*$/u, ''))
   const mark = twoReadings.exec(text)?.[1]
   const { decimal, group } = getSeparators(locale)
-  if (mark !== undefined && mark !== (digits < 3 ? group : decimal)) return t('"{text}" is ambiguous', { text })
+  if (mark !== undefined && mark !== (digits < 3 ? group : decimal))
+    return t('"{text}" is ambiguous', { text })
   const number = readDecimal(text, locale)
   if (!/^\d{1,12}(?:\.\d{1,12})?$/.test(number))
     return t('"{text}" is not a price', { text: typed.trim().slice(0, 40).toWellFormed() })

@@ -51,8 +51,13 @@ export function adminLayout(
   // If the role cannot write on this page, the header gets the class `read-only`, and CSS hides the write buttons.
   const isReader =
     staff !== null && !hasPermission(staff, permission.replace(':read', ':write') as Permission)
-  const header = html`<header class="admin-bar row ${isReader ? 'read-only' : ''}" data-selection="${t('{count} selected')}">
-    <a class="brand" href="/admin"><img src="/assets/souk.svg" alt="" width="28" height="28" />${t('Admin')}</a>
+  const header = html`<header
+    class="admin-bar row ${isReader ? 'read-only' : ''}"
+    data-selection="${t('{count} selected')}"
+  >
+    <a class="brand" href="/admin"
+      ><img src="/assets/souk.svg" alt="" width="28" height="28" />${t('Admin')}</a
+    >
     <form role="search" action="/admin/search" method="get">
       <input
         type="search"

@@ -105,7 +105,11 @@ function parseChange(shop: AppContext, inputs: Action): unknown {
   switch (action) {
     case 'price-percent':
       if (!/^-?\d+(\.\d+)?$/.test(percent))
-        throw invalidRequest(t('enter a percentage such as -10 or {example}', { example: formatDecimal('7.5', shop.i18n.locale) }))
+        throw invalidRequest(
+          t('enter a percentage such as -10 or {example}', {
+            example: formatDecimal('7.5', shop.i18n.locale),
+          }),
+        )
       return { kind: action, percent: Number(percent) }
     case 'sale-start': {
       const discount = /^-?\d+(\.\d\d?)?$/.test(percent) ? Math.abs(Number(percent)) : 0
@@ -206,11 +210,15 @@ async function bulkView({ shop, context, staff }: AdminVisit): Promise<View> {
     const { updated, catalogVersion } = report
     const confirmed = { ...form, scope, version: String(catalogVersion), key: randomUUID() }
     const confirmForm = html`<form method="post" action="/admin/bulk" class="confirm-form row">
-      ${hidden(confirmed)}<button>${t('Update {count, plural, one {# product} other {# products}}', { count: updated })}</button>
+      ${hidden(confirmed)}<button>
+        ${t('Update {count, plural, one {# product} other {# products}}', { count: updated })}
+      </button>
     </form>`
     return {
       title: label,
-      body: html`<h1>${isPreview ? t('{action}: preview', { action: label }) : t('{action}: done', { action: label })}</h1>
+      body: html`<h1>
+          ${isPreview ? t('{action}: preview', { action: label }) : t('{action}: done', { action: label })}
+        </h1>
         <p role="status">${describeCounts(report, isPreview)}.</p>
         ${isPreview && updated > 0 ? confirmForm : ''} ${skippedHtml(report)} ${warningTable(report, false)}
         ${differenceTable(shop, report)} ${back(filter)}`,

@@ -2,7 +2,12 @@
 
 import { html } from 'hono/html'
 import sanitizeHtml from 'sanitize-html'
-import { productStatusSchema, type CatalogHistoryEntry, type FieldChange, type Product } from '../../../../node/shop/catalog/product.ts'
+import {
+  productStatusSchema,
+  type CatalogHistoryEntry,
+  type FieldChange,
+  type Product,
+} from '../../../../node/shop/catalog/product.ts'
 import { singleVariantTitle } from '../../../../node/shop/catalog/variant.ts'
 import { tryParseJson } from '../../../../node/util/json.ts'
 import { capitalize } from '../../../core/ui/admin-components.ts'
@@ -13,7 +18,11 @@ import { formatSaleEnd } from './sale-end.ts'
 import { formatProductStatus } from './status.ts'
 
 const none = msg('(none)')
-const changeLabels = { created: msg('product|created'), updated: msg('product|updated'), deleted: msg('product|deleted') }
+const changeLabels = {
+  created: msg('product|created'),
+  updated: msg('product|updated'),
+  deleted: msg('product|deleted'),
+}
 const pricePattern = /^(\d+) ([A-Z]{3})$/
 
 function formatMoney(text: string, i18n: I18n): string {
@@ -54,7 +63,9 @@ function formatDescription(text: string): string {
 
 function formatImages(text: string): string {
   const images = tryParseJson(text)
-  return Array.isArray(images) ? t('{count, plural, one {# image} other {# images}}', { count: images.length }) : t('different images')
+  return Array.isArray(images)
+    ? t('{count, plural, one {# image} other {# images}}', { count: images.length })
+    : t('different images')
 }
 
 function formatProductOptions(text: string): string {
@@ -91,7 +102,10 @@ const variantFields: { readonly [field: string]: FieldFormat } = {
   saleEndsAt: { label: msg('Sale end'), format: (text, i18n) => formatSaleEnd(i18n, text) },
   image: { label: msg('Image') },
   barcode: { label: msg('Barcode') },
-  weightGrams: { label: msg('Weight'), format: (text) => `${Number(text).toLocaleString(getAdminLanguage())} g` },
+  weightGrams: {
+    label: msg('Weight'),
+    format: (text) => `${Number(text).toLocaleString(getAdminLanguage())} g`,
+  },
   taxable: { label: msg('Taxable'), format: formatFlag },
   requiresShipping: { label: msg('Requires shipping'), format: formatFlag },
   stock: { label: msg('Stock') },
@@ -109,7 +123,8 @@ function getFieldFormat(field: string): FieldFormat {
   }
   const isOnly = name === singleVariantTitle
   const known = variantFields[part]
-  if (known === undefined) return { label: isOnly ? t('Variant') : t('Variant {name}', { name }), format: formatVariant }
+  if (known === undefined)
+    return { label: isOnly ? t('Variant') : t('Variant {name}', { name }), format: formatVariant }
   const label = t(known.label)
   return { ...known, label: isOnly ? label : t('{field} of {name}', { field: label, name }) }
 }
@@ -128,7 +143,8 @@ export function describeChanges(i18n: I18n, fields: readonly FieldChange[]): [st
     .map(({ field, before, after }) => {
       if (before === null && after === null) return [t('and more'), '', '']
       const { label, format = String, absent = none } = getFieldFormat(field)
-      const text = (value: string | null): string => (value === null ? t(absent) : format(value, i18n) || t(none))
+      const text = (value: string | null): string =>
+        value === null ? t(absent) : format(value, i18n) || t(none)
       return [label, text(before), text(after)]
     })
 }

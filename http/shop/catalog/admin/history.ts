@@ -33,7 +33,12 @@ function historyTable(shop: AppContext, items: readonly CatalogHistoryEntry[]): 
     productLink(entry.handle),
     changeHtml(shop.i18n, entry),
   ])
-  return listTable('list history', [t('Changed by'), t('Product'), t('noun|Change')], rows, t('No changes recorded.'))
+  return listTable(
+    'list history',
+    [t('Changed by'), t('Product'), t('noun|Change')],
+    rows,
+    t('No changes recorded.'),
+  )
 }
 
 /** Renders the button that restores the product to this entry's version. `current` is null for a deleted product. */

@@ -41,7 +41,10 @@ function priceRange(shop: AppContext, { variants }: Product): string {
 function listPriceNotes(shop: AppContext, product: Product): string[] {
   const { variants } = product
   const [end] = variants.flatMap(({ saleEndsAt }) => saleEndsAt ?? []).sort()
-  const sale = end === undefined ? t('On sale') : t('On sale until {time}', { time: formatSaleEnd(shop.branding.admin, end) })
+  const sale =
+    end === undefined
+      ? t('On sale')
+      : t('On sale until {time}', { time: formatSaleEnd(shop.branding.admin, end) })
   return [
     ...(variants.some((variant) => findFormerPrice(variant) !== null) ? [sale] : []),
     ...(limitToPriorPrices(shop.node, product) === product
@@ -54,7 +57,8 @@ function listPriceNotes(shop: AppContext, product: Product): string[] {
 /** Returns the table cells that summarize a product in admin lists. */
 export function productRow(shop: AppContext, product: Product): Html[] {
   const { handle, title, status, category, variants, images, updatedAt } = product
-  const skus = variants.length === 1 ? (variants[0]?.sku ?? '') : t('{count} variants', { count: variants.length })
+  const skus =
+    variants.length === 1 ? (variants[0]?.sku ?? '') : t('{count} variants', { count: variants.length })
   const image = images[0]?.src ?? variants.find((variant) => variant.image !== null)?.image
   return [
     html`<span class="thumb">${productImage(image, '')}</span>`,
@@ -92,7 +96,9 @@ function productsView({ shop, context }: AdminVisit): View {
   const filter = toFilter(query)
   const path = '/admin/products'
   const panel = { path, filter, currency, i18n: shop.branding.admin, locale: shop.i18n.locale }
-  const statuses = productStatusSchema.options.map((status) => [status, capitalize(formatProductStatus(status))] as const)
+  const statuses = productStatusSchema.options.map(
+    (status) => [status, capitalize(formatProductStatus(status))] as const,
+  )
   const rows = parseProducts(found).map((one) => [
     rowCheckbox(one.handle, one.title),
     ...productRow(shop, one),

@@ -14,8 +14,9 @@ function listWarnings({ publicUrl, node }: AppContext): string[] {
   const expectsTax = !expectsNetPrices(country)
   const isTaxWrong = pricesIncludeTax && !expectsTax && taxRates.some(({ rate }) => rate !== '0')
   const taxWarning = t('Your prices include tax. In the US and Canada, Google requires prices without it.')
-  const urlWarning =
-    t('Google needs your shop’s public address. Start the servers with --public-url, so that the feed and its links have it.')
+  const urlWarning = t(
+    'Google needs your shop’s public address. Start the servers with --public-url, so that the feed and its links have it.',
+  )
   return [...(publicUrl === null ? [urlWarning] : []), ...(isTaxWrong ? [taxWarning] : [])]
 }
 
@@ -25,10 +26,14 @@ function feedView({ shop, context }: AdminVisit): View {
       ${listWarnings(shop).map((text) => html`<p class="notice warning">${text}</p>`)}
       <section class="box">
         <h2>Google Merchant Center</h2>
-        <p>${t('The feed lists every variant of your active products, with its current price and availability.')}</p>
+        <p>
+          ${t('The feed lists every variant of your active products, with its current price and availability.')}
+        </p>
         <label>${t('Feed URL')} <input readonly value="${getBaseUrl(shop, context)}${feedPath}" /></label>
         <ol>
-          <li>${tHtml('In <a>Merchant Center</a>, add products from a file.', { a: linkTo('https://merchants.google.com/') })}</li>
+          <li>
+            ${tHtml('In <a>Merchant Center</a>, add products from a file.', { a: linkTo('https://merchants.google.com/') })}
+          </li>
           <li>${t('Enter this URL, and have Google fetch it daily.')}</li>
           <li>${t('Enter your shipping rates and return policy there. They are not in the feed.')}</li>
         </ol>
@@ -37,7 +42,9 @@ function feedView({ shop, context }: AdminVisit): View {
       <section class="box">
         <h2>${t('What Google needs')}</h2>
         <ul>
-          <li>${t('A photo of each product. Drawings in SVG, like those of the sample products, are rejected.')}</li>
+          <li>
+            ${t('A photo of each product. Drawings in SVG, like those of the sample products, are rejected.')}
+          </li>
           <li>${t('The vendor as the brand, and the barcode (GTIN, EAN or UPC) if the product has one.')}</li>
           <li>${t('Options named Color, Size, Material or Pattern, where they apply.')}</li>
           <li>${t('The total quantity of goods that are sold by weight, volume, length or area.')}</li>

@@ -98,8 +98,9 @@ function filterInput(input: InputTypes, { node }: AppContext) {
 }
 
 function handleInput(input: InputTypes): Input<string> {
-  const hint =
-    t('The end of its URL, /collections/handle. By default it comes from the title. It cannot be changed later.')
+  const hint = t(
+    'The end of its URL, /collections/handle. By default it comes from the title. It cannot be changed later.',
+  )
   const text = input.text(t('URL handle'), { lengthMax: lengthsMax.handle, hint }).default('')
   return text.refine<string>((typed, { title = '' }) => {
     const handle = typed || slugify(title)
@@ -157,7 +158,10 @@ export const collectionFormPages = editPages({
       if (stored) requireRevision(current && toDetails(current), next, revision)
       // An identical collection is that of an earlier submission, whose response was lost.
       else if (current && getRevision(toDetails(current)) !== getRevision(next))
-        throw invalidField('handle', t('another collection has the handle “{handle}”', { handle: next.handle }))
+        throw invalidField(
+          'handle',
+          t('another collection has the handle “{handle}”', { handle: next.handle }),
+        )
       return { ...next, products: next.filter === null ? (current?.products ?? []) : [] }
     })
   },

@@ -68,7 +68,10 @@ export const homePagePages = editPages({
   load: ({ shop }) => withRevision(shop.node.collections.home),
   inputs: (input, { shop, stored }) => ({
     heading: input
-      .text(t('Heading'), { lengthMax: lengthsMax.title, hint: t('By default: {name}', { name: shop.branding.brand.name }) })
+      .text(t('Heading'), {
+        lengthMax: lengthsMax.title,
+        hint: t('By default: {name}', { name: shop.branding.brand.name }),
+      })
       .default(''),
     text: input.richText(t('Text'), stored.value.text, { lengthMax: lengthsMax.html }),
     button: buttonInput(input, shop),

@@ -24,7 +24,8 @@ function listAlternatives(values: readonly string[]): string {
 
 /** Says which products a collection has. */
 export function describeMembers(shop: AppContext, { filter, products }: Collection): string {
-  if (filter === null) return t('{count, plural, one {# chosen product} other {# chosen products}}', { count: products.length })
+  if (filter === null)
+    return t('{count, plural, one {# chosen product} other {# chosen products}}', { count: products.length })
   const { categories, tags, vendors, minPrice, maxPrice } = filter
   const parts = [
     categories.length === 0 ? [] : t('category is {values}', { values: listAlternatives(categories) }),
@@ -57,7 +58,8 @@ function row(shop: AppContext, collection: Collection, index: number): (Html | s
       ><small>${describeMembers(shop, collection)}</small>`,
     published ? places.join(', ') : html`<span class="badge draft">${t('Unpublished')}</span>`,
     html`<form class="order" method="post" action="${editHref(collection)}/move">
-      ${move(index, '↑', t('Move {name} up', { name: title }))} ${move(index + 2, '↓', t('Move {name} down', { name: title }))}
+      ${move(index, '↑', t('Move {name} up', { name: title }))}
+      ${move(index + 2, '↓', t('Move {name} down', { name: title }))}
     </form>`,
   ]
 }
@@ -85,6 +87,8 @@ async function moveCollection({ shop, context }: AdminVisit): Promise<View | Res
 
 /** The admin pages that list and reorder the collections. */
 export const collectionListPages = [
-  adminPage('catalog:read').get(listPath, (visit) => listView(visit.shop, doneNotice(visit, msg('Collection')))),
+  adminPage('catalog:read').get(listPath, (visit) =>
+    listView(visit.shop, doneNotice(visit, msg('Collection'))),
+  ),
   adminPage('catalog:write').post(`${listPath}/:handle/move`, moveCollection),
 ]

@@ -59,7 +59,8 @@ function productCells(product: Product | null, handle: string): Html[] {
   const thumb = html`<span class="thumb">${productImage(product?.images[0]?.src, '', 'thumbnail')}</span>`
   if (product === null) return [thumb, html`${handle} <span class="badge">${t('product|deleted')}</span>`]
   const { title, status, category } = product
-  const badge = status === 'active' ? '' : html`<span class="badge ${status}">${formatProductStatus(status)}</span>`
+  const badge =
+    status === 'active' ? '' : html`<span class="badge ${status}">${formatProductStatus(status)}</span>`
   return [thumb, html`${productLink(handle, title)} ${badge}<small>${category}</small>`]
 }
 
@@ -69,7 +70,11 @@ function matchingProducts(shop: AppContext, collection: Collection, { cursor }: 
   const rows = parseProducts(found).map((one) => productCells(one, one.handle))
   const list = html`${listTable('list members', ['', t('Product')], rows, t('No active product matches this filter.'))}
   ${nextPageLink(pageHref(collection), {}, next)}`
-  return section(t('{count, plural, one {# product} other {# products}}', { count: total }), list, describeMembers(shop, collection))
+  return section(
+    t('{count, plural, one {# product} other {# products}}', { count: total }),
+    list,
+    describeMembers(shop, collection),
+  )
 }
 
 function chosenProducts(shop: AppContext, collection: Collection, place: Place, typed: FormValues): Html {
@@ -107,7 +112,8 @@ function chosenProducts(shop: AppContext, collection: Collection, place: Place, 
   const form = html`<form class="chosen" method="post" action="${pageHref(collection, place)}">
     ${table('list members', [t('Position'), '', t('Product'), t('Remove')], rows)}
     <div class="actions">
-      <button>${t('Save changes')}</button> ${link(page - 1, t('Previous page'))} ${link(page + 1, t('Next page'))}
+      <button>${t('Save changes')}</button> ${link(page - 1, t('Previous page'))}
+      ${link(page + 1, t('Next page'))}
     </div>
   </form>`
   const intro =
@@ -125,7 +131,12 @@ function productPicker(shop: AppContext, collection: Collection, place: Place, t
   const rows = parseProducts(found).map((product) => {
     const { handle, title } = product
     const box = chosen.has(handle)
-      ? html`<input type="checkbox" checked disabled aria-label="${t('{title} is in the collection', { title })}" />`
+      ? html`<input
+          type="checkbox"
+          checked
+          disabled
+          aria-label="${t('{title} is in the collection', { title })}"
+        />`
       : rowCheckbox(handle, title, `pick.${handle}` in typed)
     return [box, ...productCells(product, handle)]
   })

@@ -111,7 +111,10 @@ function logoInput({ node, branding, assets }: AppContext, name: 'logo' | 'darkL
     format: () => ({}),
     upload: async (file) => {
       if (file.size > logoSizeBytesMax)
-        throw new SoukError('too-large', t('the file is larger than {size} kB', { size: logoSizeBytesMax / 1024 }))
+        throw new SoukError(
+          'too-large',
+          t('the file is larger than {size} kB', { size: logoSizeBytesMax / 1024 }),
+        )
       if (!Object.hasOwn(logoExtensions, file.type))
         throw invalidRequest(t('choose an SVG, PNG, WebP or JPEG file'))
       return {
@@ -146,7 +149,9 @@ const hints = {
   description: msg('One or two sentences, shown in search engine results.'),
   locale: msg('Also sets the format of prices and dates, for example en-US or de-AT.'),
   footer: msg('Your business name and address. Also shown on packing slips.'),
-  links: msg('One per line, label first: Contact us mailto:shop@example.org. Pages are linked automatically.'),
+  links: msg(
+    'One per line, label first: Contact us mailto:shop@example.org. Pages are linked automatically.',
+  ),
 }
 
 function brandInputs(input: InputTypes, visit: AdminVisit) {

@@ -13,8 +13,9 @@ const hints: Readonly<Record<LegalPageKind, string>> = {
   imprint: msg('Who you are, and how to reach you.'),
   terms: msg('The conditions on which you sell.'),
   privacy: msg('What you do with personal data.'),
-  withdrawal:
-    msg('How to return an order. In the EU, with the model form and where to find the withdrawal function.'),
+  withdrawal: msg(
+    'How to return an order. In the EU, with the model form and where to find the withdrawal function.',
+  ),
   shipping: msg('Where you ship, at what cost, and how fast.'),
   guarantee: msg('In the EU, the harmonized notice of Regulation 2025/1960.'),
 }
@@ -68,7 +69,9 @@ export const legalPages = editPages({
   save: (legal, { shop, revision }) => shop.node.content.saveLegal(legal, revision),
   layout: ({ pages, withdrawalFunction, withdrawalDays }) => ({
     title: t('Legal'),
-    intro: html`<p class="intro">${t('Souk gives no legal advice. It provides the places for your legal texts, but not the texts. Check what the law requires of your shop.')}</p>`,
+    intro: html`<p class="intro">
+      ${t('Souk gives no legal advice. It provides the places for your legal texts, but not the texts. Check what the law requires of your shop.')}
+    </p>`,
     fields: html`${section(t('Legal pages'), pages, t('They are linked in the footer and above the order button.'))}
     ${section(t('Withdrawal function'), [withdrawalFunction, withdrawalDays], t('Consumers in the EU must be able to withdraw from an order online.'))}`,
   }),

@@ -38,8 +38,7 @@ function send(file, index, progress) {
 
 function describeFailure({ status, responseText, responseURL }) {
   if (status === 0) return texts.offline
-  if (responseURL.includes('/admin/login'))
-    return texts.expired
+  if (responseURL.includes('/admin/login')) return texts.expired
   try {
     return `${JSON.parse(responseText).detail}.`
   } catch {

@@ -36,7 +36,9 @@ export async function readProductForm({ shop, context }: AdminVisit) {
   const { typed: form, files } = await readFormWithFiles(context)
   if (contentType(context) !== 'multipart/form-data') {
     // Without JavaScript, any button but "Upload" submits only the file names, not the contents.
-    const remark = form['files'] ? t('Not saved yet. Select the images again and click “Upload” first.') : null
+    const remark = form['files']
+      ? t('Not saved yet. Select the images again and click “Upload” first.')
+      : null
     return { form, uploaded: [], remark }
   }
   const chosen = files.flatMap(({ name, file }) => (name === 'files' ? file : []))

@@ -27,10 +27,20 @@ export function imageRow({ src, alt }: Image, index: number, remark = ''): Html 
         <label class="position"
           >${t('Position')} <input type="number" name="${name}.place" value="${number}" min="1" max="250"
         /></label>
-        <button type="button" class="move secondary outline" value="-1" aria-label="${t('Move image {number} up', { number })}">
+        <button
+          type="button"
+          class="move secondary outline"
+          value="-1"
+          aria-label="${t('Move image {number} up', { number })}"
+        >
           ↑
         </button>
-        <button type="button" class="move secondary outline" value="1" aria-label="${t('Move image {number} down', { number })}">
+        <button
+          type="button"
+          class="move secondary outline"
+          value="1"
+          aria-label="${t('Move image {number} down', { number })}"
+        >
           ↓
         </button>
         <label><input type="checkbox" name="${name}.remove" value="yes" /> ${t('Remove')}</label>
@@ -60,7 +70,11 @@ function getScriptTexts(count: number | string = '{count}') {
 
 /** Renders the image section. `error` is the validation message of the images. */
 export function imageSection(images: readonly Image[], error = ''): Html {
-  return html`<section class="box images" data-next="${images.length}" data-texts="${JSON.stringify(getScriptTexts())}">
+  return html`<section
+    class="box images"
+    data-next="${images.length}"
+    data-texts="${JSON.stringify(getScriptTexts())}"
+  >
     <h2>${t('Images')}</h2>
     ${error === '' ? '' : html`<small class="error">${error}</small>`}
     <ol>

@@ -42,15 +42,19 @@ function fileForm(): Html {
     ${hidden({ key: randomUUID(), dryRun: 'true' })}
     <label class="drop"
       >${t('Product file')}
-      <small>${t('Choose your product export from Shopify, WooCommerce or Souk, or drop it on this page.')}</small>
+      <small
+        >${t('Choose your product export from Shopify, WooCommerce or Souk, or drop it on this page.')}</small
+      >
       <input type="file" name="file" required
     /></label>
     <label
-      ><input type="checkbox" name="deleteVariants" value="true" /> ${t('Delete variants that are not in the file')}
+      ><input type="checkbox" name="deleteVariants" value="true" />
+      ${t('Delete variants that are not in the file')}
     </label>
     <small>${t('This affects only products for which the file has at least one variant.')}</small>
     <label
-      ><input type="checkbox" name="copyImages" value="false" /> ${t('Link to images instead of copying them')}</label
+      ><input type="checkbox" name="copyImages" value="false" />
+      ${t('Link to images instead of copying them')}</label
     >
     <small>${t('Linked images disappear when their host closes.')}</small>
     <button>${t('Preview import')}</button>
@@ -92,9 +96,13 @@ function countsHtml({ created, updated, unchanged, rejectedLines, dryRun, answer
   ]
   const { variantsKept, variantsDeleted, stockUpdated } = answer ?? {}
   if (stockUpdated !== undefined) parts.push(t(texts.stock, { count: stockUpdated }))
-  if (variantsKept !== undefined) parts.push(t('{count, plural, one {# variant} other {# variants}} not in the file kept', { count: variantsKept }))
+  if (variantsKept !== undefined)
+    parts.push(
+      t('{count, plural, one {# variant} other {# variants}} not in the file kept', { count: variantsKept }),
+    )
   if (variantsDeleted !== undefined) parts.push(t(texts.deleted, { count: variantsDeleted }))
-  if (rejectedLines > 0) parts.push(t('{count, plural, one {# line} other {# lines}} skipped', { count: rejectedLines }))
+  if (rejectedLines > 0)
+    parts.push(t('{count, plural, one {# line} other {# lines}} skipped', { count: rejectedLines }))
   return html`<p class="counts">${parts.join(' · ')}</p>`
 }
 
@@ -105,7 +113,8 @@ function nextStepHtml(job: ImportJob): Html | '' {
   if (importedAs !== undefined)
     return html`<p>${tHtml('This file has been <a>imported</a>.', { a: linkTo(importHref(importedAs)) })}</p>`
   const count = created + updated
-  if (count === 0) return html`<p>${t('There is nothing to import.')} <a href="${path}">${t('Choose another file')}</a></p>`
+  if (count === 0)
+    return html`<p>${t('There is nothing to import.')} <a href="${path}">${t('Choose another file')}</a></p>`
   return html`<form method="post" action="${importHref(id)}" class="confirm-form row">
     <button>${t('Import {count, plural, one {# product} other {# products}}', { count })}</button>
     ${rejectedLines === 0 ? '' : html`<small>${t('Lines with errors will be skipped.')}</small>`}

@@ -54,16 +54,27 @@ function untaxedHtml({ variantsUntaxed: count }: ImportResponse, isDryRun: boole
   if (count === undefined) return ''
   const values = { count, a: linkTo('/admin/products?untaxed=true') }
   const text = isDryRun
-    ? tHtml('This file makes {count, plural, one {# variant} other {# variants}} untaxed. To change that afterward, open the <a>products with untaxed variants</a> and choose <strong>Charge tax</strong>.', values)
-    : tHtml('This file made {count, plural, one {# variant} other {# variants}} untaxed. To change that, open the <a>products with untaxed variants</a> and choose <strong>Charge tax</strong>.', values)
+    ? tHtml(
+        'This file makes {count, plural, one {# variant} other {# variants}} untaxed. To change that afterward, open the <a>products with untaxed variants</a> and choose <strong>Charge tax</strong>.',
+        values,
+      )
+    : tHtml(
+        'This file made {count, plural, one {# variant} other {# variants}} untaxed. To change that, open the <a>products with untaxed variants</a> and choose <strong>Charge tax</strong>.',
+        values,
+      )
   return html`<p class="notice warning">${text}</p>`
 }
 
 /** Renders what an import skips, what it does not keep, and what it changes. */
 export function reportHtml(shop: AppContext, report: ImportResponse, isDryRun: boolean): Html {
   const { rejected, ignoredColumns = [], ignoredValues } = report
-  const errorRows = rejected.slice(0, previewRowsMax).map(({ line, reason }) => [t('Line {line}', { line }), reason])
-  const columnRows = ignoredColumns.map((name) => [name, ignoredValues?.[name]?.toLocaleString(getAdminLanguage()) ?? ''])
+  const errorRows = rejected
+    .slice(0, previewRowsMax)
+    .map(({ line, reason }) => [t('Line {line}', { line }), reason])
+  const columnRows = ignoredColumns.map((name) => [
+    name,
+    ignoredValues?.[name]?.toLocaleString(getAdminLanguage()) ?? '',
+  ])
   return html`${untaxedHtml(report, isDryRun)} ${titledTable(t('Errors'), 'list mistakes', [], errorRows)}
   ${warningTable(report, isDryRun)}
   ${titledTable(t('Values that are not kept'), 'list ignored', [t('Column'), t('Values')], columnRows)}

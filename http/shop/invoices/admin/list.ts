@@ -49,7 +49,9 @@ function invoiceRow(shop: AppContext, invoice: Invoice): (Html | string)[] {
   const tax = sum(invoice.taxes.map((line) => line.tax))
   return [
     invoiceLink(shop.branding.getI18n({ locale: getAdminLanguage(), texts: {}, timeZone }), invoice),
-    html`${buyer?.name ?? t('No name')}<small><a href="${orderHref(order)}">${t('Order {number}', { number: orderNumber })}</a></small>`,
+    html`${buyer?.name ?? t('No name')}<small
+        ><a href="${orderHref(order)}">${t('Order {number}', { number: orderNumber })}</a></small
+      >`,
     html`${formatInvoiceTotal(shop.i18n, invoice, currency)}${tax === 0 ? '' : html`<small>${t('{amount} tax', { amount: shop.i18n.money(tax, currency) })}</small>`}`,
   ]
 }
@@ -59,8 +61,14 @@ function listHtml(shop: AppContext, { items }: InvoicePage, isFiltered: boolean)
   if (rows.length > 0) return table('list amounts', [t('Number'), t('Customer'), t('Total')], rows)
   if (isFiltered) return emptyState(t('No invoices or credit notes found.'))
   const hasSeller = shop.node.quotes.settings().value.seller !== null
-  if (hasSeller) return emptyState(t('No invoices yet. An order gets its invoice when it is paid or shipped.'))
-  return emptyState(tHtml('No invoices yet. An order gets its invoice when it is paid or shipped, once you <a>add the seller’s details</a>.', { a: linkTo('/admin/checkout') }))
+  if (hasSeller)
+    return emptyState(t('No invoices yet. An order gets its invoice when it is paid or shipped.'))
+  return emptyState(
+    tHtml(
+      'No invoices yet. An order gets its invoice when it is paid or shipped, once you <a>add the seller’s details</a>.',
+      { a: linkTo('/admin/checkout') },
+    ),
+  )
 }
 
 async function listView({ shop, context }: AdminVisit): Promise<View> {

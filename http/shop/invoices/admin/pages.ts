@@ -55,9 +55,14 @@ function withheldNotesForm(order: OrderRecord): Html | '' {
 function issueForm({ node }: AppContext, order: OrderRecord): Html {
   if (!isSale(order.status)) return html`<p>${t('This order has no invoice.')}</p>`
   const hint = mayHaveLostInvoice(order)
-    ? t('The customer may have one that the restore lost, so neither it nor a credit note is issued automatically.')
+    ? t(
+        'The customer may have one that the restore lost, so neither it nor a credit note is issued automatically.',
+      )
     : node.quotes.settings().value.seller === null
-      ? tHtml('To have invoices issued automatically, with your address and tax ID, <a>add the seller’s details</a>.', { a: linkTo('/admin/checkout') })
+      ? tHtml(
+          'To have invoices issued automatically, with your address and tax ID, <a>add the seller’s details</a>.',
+          { a: linkTo('/admin/checkout') },
+        )
       : order.status === 'shipped'
         ? ''
         : order.status === 'placed'
@@ -78,7 +83,11 @@ export async function invoicesCard(shop: AppContext, found: OrderReadResult): Pr
   const rows = (heads ?? []).map((head) => [
     invoiceLink(shop.branding.admin, head),
     html`${formatInvoiceTotal(shop.i18n, head, order.currency)}<small
-        ><a href="/admin/invoices/${head.number}/pdf" aria-label="${t('{number} as PDF', { number: head.number })}">PDF</a></small
+        ><a
+          href="/admin/invoices/${head.number}/pdf"
+          aria-label="${t('{number} as PDF', { number: head.number })}"
+          >PDF</a
+        ></small
       >`,
   ])
   const list = rows.length === 0 ? '' : table('list amounts', [], rows)
@@ -133,8 +142,9 @@ function backToOrder(id: OrderId, number: string): Html {
 
 /** Issues the invoices that the orders lack, and returns the printout of all their documents. */
 export async function printInvoices(shop: AppContext, orders: readonly OrderRecord[]): Promise<View> {
-  const reason =
-    t('An order that was canceled, refunded or never placed gets none, nor one whose invoice a restore may have lost.')
+  const reason = t(
+    'An order that was canceled, refunded or never placed gets none, nor one whose invoice a restore may have lost.',
+  )
   const load = async (order: OrderRecord): Promise<Invoice[]> => {
     const issued = await loadInvoices(shop, order.id)
     // Nobody wants an invoice that a credit note voids at once.
@@ -149,8 +159,11 @@ export async function printInvoices(shop: AppContext, orders: readonly OrderReco
   const without = orders.filter((_order, index) => found[index]!.length === 0).map(formatOrderNumber)
   const invoices = found.flat()
   const count =
-    orders.length === 0 ? t('Select at least one order.') : t('{count, plural, one {# document} other {# documents}}.', { count: invoices.length })
-  const missing = without.length === 0 ? '' : `${t('No invoice for {orders}.', { orders: without.join(', ') })} ${reason}`
+    orders.length === 0
+      ? t('Select at least one order.')
+      : t('{count, plural, one {# document} other {# documents}}.', { count: invoices.length })
+  const missing =
+    without.length === 0 ? '' : `${t('No invoice for {orders}.', { orders: without.join(', ') })} ${reason}`
   return documentsView(shop, invoices, html`<p>${count} ${missing}</p>`)
 }
 

@@ -33,7 +33,9 @@ export async function reissueForm(shop: AppContext, order: OrderRecord, number: 
     <button class="secondary">${t('Withdraw and issue anew')}</button>
   </form>`
   const content = (await isOutdated(shop, order, number))
-    ? html`<p class="notice">${t('{number} has the name and address from before your correction.', { number })}</p>
+    ? html`<p class="notice">
+          ${t('{number} has the name and address from before your correction.', { number })}
+        </p>
         ${form}`
     : disclosure(t('Is the invoice wrong?'), form)
   return html`<div class="needs-write">${content}</div>`

@@ -40,7 +40,9 @@ async function messageView({ shop, context, staff }: AdminVisit, message: Conten
     [t('email|To')]: formatEmail(mail.to),
     ...(mail.documents && { [t('Attached')]: mail.documents.map(({ filename }) => filename).join(', ') }),
     [t('Event')]: html`${event.type}, ${relativeTime(shop, event.at)}`,
-    ...(order && { [t('Order')]: html`<a href="/admin/orders/${order.id}">${order.number ?? t('View order')}</a>` }),
+    ...(order && {
+      [t('Order')]: html`<a href="/admin/orders/${order.id}">${order.number ?? t('View order')}</a>`,
+    }),
   })
   const resend = buttonForm(`${href}/resend`, t('Resend'), 'secondary')
   const body = html`<div class="settings mail">

@@ -48,7 +48,9 @@ async function loadOverview({ shop, context }: AdminVisit) {
 function offHtml({ nodes }: MailStatus): Html {
   if (nodes.some(({ hasSmtp }) => hasSmtp))
     return html`<p>${t('Email starts as soon as the cluster has a primary.')}</p>`
-  return html`<p><span class="badge">${t('off')}</span> ${t('No SMTP server is set up, so the shop sends no emails.')}</p>
+  return html`<p>
+      <span class="badge">${t('off')}</span> ${t('No SMTP server is set up, so the shop sends no emails.')}
+    </p>
     <p>
       ${tHtml('To turn email on, ask your email provider for its SMTP details, and save them in a file as one line, such as <code>smtp://USER:PASSWORD@smtp.example.com:587</code>. Emails about earlier orders are not sent.')}
     </p>
@@ -92,8 +94,9 @@ function failedHtml({ shop }: AdminVisit, { queues }: MailStatus): Html | '' {
       t(audienceNames[audience]),
       html`<a href="${mailHref(event, audience)}">${t('View and resend')}</a>`,
     ])
-  const intro =
-    t('These emails were refused, or deferred for three days. Check the address in the order, then resend.')
+  const intro = t(
+    'These emails were refused, or deferred for three days. Check the address in the order, then resend.',
+  )
   return rows.length === 0 ? '' : section(t('Undeliverable'), table('list', [], rows), intro)
 }
 
@@ -146,7 +149,9 @@ function mailInputs(input: InputTypes) {
       .optional(),
     unverifiedPerHourMax: limit(
       t('Limit per hour'),
-      t('For emails about unpaid orders, which anybody can place. Further ones wait, but as many again go to shoppers who have had none in that hour. Your copies and emails about accounts are counted separately.'),
+      t(
+        'For emails about unpaid orders, which anybody can place. Further ones wait, but as many again go to shoppers who have had none in that hour. Your copies and emails about accounts are counted separately.',
+      ),
     ),
     unverifiedPerAddressMax: limit(
       t('Limit per address'),
@@ -159,7 +164,8 @@ function mailInputs(input: InputTypes) {
 async function sendTest(visit: AdminVisit, to: string): Promise<View | string> {
   const { problem, answer } = await visit.shop.node.mail.test(to, visit.shop.branding.brand.name)
   if (problem === null) return `${path}?done=tested`
-  const message = html`${t('Saved, but the test email was not sent.')} ${t(remedies[problem])} <small>${answer}</small>`
+  const message = html`${t('Saved, but the test email was not sent.')} ${t(remedies[problem])}
+    <small>${answer}</small>`
   return await editor.show(visit, alert(message))
 }
 
@@ -169,7 +175,9 @@ const editor = new Editor({
   notices: {
     queued: msg('The email is queued.'),
     discarded: msg('Waiting emails discarded.'),
-    tested: msg('The SMTP server accepted the test email. Check that it arrives, and not in the spam folder.'),
+    tested: msg(
+      'The SMTP server accepted the test email. Check that it arrives, and not in the spam folder.',
+    ),
   },
   load: ({ shop }) => {
     const { value, revision } = shop.node.settings.read(mailSetting)
@@ -183,7 +191,9 @@ const editor = new Editor({
   next: (to, submit) => ('test' in submit.typed ? sendTest(submit, to) : `${path}?done=saved`),
   layout: async (fields, visit): Promise<FormPage> => {
     const overview = await loadOverview(visit)
-    const test = html`<button class="secondary" name="test" value="on">${t('Save and send test email')}</button>`
+    const test = html`<button class="secondary" name="test" value="on">
+      ${t('Save and send test email')}
+    </button>`
     return {
       title: t('Email'),
       fields: asPair(fields),

@@ -12,18 +12,27 @@ const recentMs = 2 * 86_400_000
 export const remedies: { readonly [problem in MailProblem]: string } = {
   'no-smtp': msg('The server that sends emails has no SMTP URL. Give every node the same --smtp-url.'),
   'no-sender': msg('The shop has no sender address. Enter one on the Email page.'),
-  connection:
-    msg('The SMTP server is unreachable or busy. Check the host and port in the SMTP URL, and your provider’s status.'),
-  tls: msg('The connection to the SMTP server could not be encrypted. Use smtp:// with port 587 or smtps:// with port 465, no tls=off, and the host name on the server’s certificate.'),
+  connection: msg(
+    'The SMTP server is unreachable or busy. Check the host and port in the SMTP URL, and your provider’s status.',
+  ),
+  tls: msg(
+    'The connection to the SMTP server could not be encrypted. Use smtp:// with port 587 or smtps:// with port 465, no tls=off, and the host name on the server’s certificate.',
+  ),
   login: msg('The SMTP server refused the login. Check the user and password in the SMTP URL.'),
-  sender: msg('The SMTP server refused the sender address. Use an address that your SMTP account may send from.'),
-  policy:
-    msg('The SMTP server refused to send. Check that your account may send from the sender address, and is within its sending limit.'),
-  deferred: msg('The SMTP server asked to try again later. If this lasts, check its response on the Email page.'),
+  sender: msg(
+    'The SMTP server refused the sender address. Use an address that your SMTP account may send from.',
+  ),
+  policy: msg(
+    'The SMTP server refused to send. Check that your account may send from the sender address, and is within its sending limit.',
+  ),
+  deferred: msg(
+    'The SMTP server asked to try again later. If this lasts, check its response on the Email page.',
+  ),
   content: msg('An email could not be rendered. If this lasts, check the primary’s log.'),
   recipient: msg('The SMTP server refused the recipient. Check the address.'),
-  limit:
-    msg('Too many emails went to unverified addresses. Delete spam orders, or raise the limits on the Email page.'),
+  limit: msg(
+    'Too many emails went to unverified addresses. Delete spam orders, or raise the limits on the Email page.',
+  ),
 }
 
 /** A problem as a headline and its remedy. */
@@ -55,7 +64,9 @@ export function listMailProblems({ isOn, nodes, queues, problem }: MailStatus, n
   const failed = queues.flatMap(({ state }) => state.givenUp).filter(({ at }) => ageMs(at) < recentMs)
   if (failed.length > 0)
     findings.push({
-      title: t('{count, plural, one {# email} other {# emails}} could not be delivered', { count: failed.length }),
+      title: t('{count, plural, one {# email} other {# emails}} could not be delivered', {
+        count: failed.length,
+      }),
       remedy: t('Check the recipient’s address, then resend.'),
     })
   return findings

@@ -246,7 +246,7 @@ export function orderCells(shop: AppContext, order: OrderRecord): (Html | string
 
 /** Renders rows of a checkbox and the columns of `orderCells`. */
 export function ordersTable(rows: readonly (Html | string)[][]): Html {
-  const heads = [selectAllCheckbox, 'Order', 'Customer', 'Items', 'Status', 'Total']
+  const heads = [selectAllCheckbox(), 'Order', 'Customer', 'Items', 'Status', 'Total']
   return table('list orders amounts', heads, rows)
 }
 

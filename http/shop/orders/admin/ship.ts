@@ -74,7 +74,7 @@ function parcelsView(selection: OrderSelection, message: string | null): View {
         />${reason === undefined ? '' : html`<small class="error">${reason}</small>`}`,
     ]
   })
-  const heads = [selectAllCheckbox, 'Order', 'Ship to', 'Items', 'Tracking number']
+  const heads = [selectAllCheckbox(), 'Order', 'Ship to', 'Items', 'Tracking number']
   const title = errors === undefined ? 'Ship orders' : 'Some orders were not shipped'
   const body = html`<h1>${title}</h1>
     ${alert(message)}

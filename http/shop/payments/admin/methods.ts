@@ -20,7 +20,9 @@ async function providerSection({ shop, staff }: AdminVisit): Promise<Html> {
   const status =
     provider === null
       ? html`<p>${t('Not connected.')}</p>`
-      : html`<p>${tHtml('Shoppers pay online through <strong>{provider}</strong>.', { provider: provider.name })}</p>`
+      : html`<p>
+          ${tHtml('Shoppers pay online through <strong>{provider}</strong>.', { provider: provider.name })}
+        </p>`
   const isOther = provider !== null && !shop.node.stripe.hasKey
   // Stripe's status names orders.
   const showsStripe = !isOther && hasPermission(staff, 'orders:read')
@@ -38,7 +40,13 @@ function describeDeadline(minutes: number | null): string {
 
 function deadlineHtml({ node }: AppContext): Html {
   const { payWithinHours: hours, payOnlineWithinMinutes } = node.quotes.settings().value
-  const deadlines = t('An order that awaits an online payment {online}. One that awaits a transfer, or has no payment method and has not shipped, {transfer}.', { online: describeDeadline(payOnlineWithinMinutes), transfer: describeDeadline(hours === null ? null : hours * 60) })
+  const deadlines = t(
+    'An order that awaits an online payment {online}. One that awaits a transfer, or has no payment method and has not shipped, {transfer}.',
+    {
+      online: describeDeadline(payOnlineWithinMinutes),
+      transfer: describeDeadline(hours === null ? null : hours * 60),
+    },
+  )
   const text = html`<p>
     ${deadlines}
     <a href="/admin/checkout">${t('Change the deadlines and the limits on unpaid orders')}</a>
@@ -46,11 +54,16 @@ function deadlineHtml({ node }: AppContext): Html {
   return section(t('Payment deadlines'), text)
 }
 
-const noMethodWarning = (): Html => html`<p class="notice warning">${t('No payment method is on. Shoppers can order, but aren’t told how to pay. If you collect money yourself, record each payment or ship the order before its deadline, or remove the deadline.')}</p>`
+const noMethodWarning = (): Html =>
+  html`<p class="notice warning">
+    ${t('No payment method is on. Shoppers can order, but aren’t told how to pay. If you collect money yourself, record each payment or ship the order before its deadline, or remove the deadline.')}
+  </p>`
 
 function methodInputs(input: InputTypes) {
   const instructions = (name: string, hint: string) =>
-    input.text(t('payment|Instructions'), { name, lengthMax: instructionsLengthMax, rows: 3, hint }).default('')
+    input
+      .text(t('payment|Instructions'), { name, lengthMax: instructionsLengthMax, rows: 3, hint })
+      .default('')
   const account = {
     holder: input.text(t('Account holder'), { lengthMax: 70, marker: '' }).default(''),
     iban: input.text('IBAN', { lengthMax: 50, marker: '' }).default(''),
@@ -66,7 +79,9 @@ function methodInputs(input: InputTypes) {
         .default(undefined),
       instructions: instructions(
         'bankTransferInstructions',
-        t('If your account has no IBAN, enter its holder and numbers here. Shoppers see all this after they order, with the amount and the order number as the reference.'),
+        t(
+          'If your account has no IBAN, enter its holder and numbers here. Shoppers see all this after they order, with the amount and the order number as the reference.',
+        ),
       ),
     }),
     onDelivery: input.group({
@@ -80,7 +95,9 @@ function methodInputs(input: InputTypes) {
         .default(undefined),
       instructions: instructions(
         'onDeliveryInstructions',
-        t('Such as “Please have the exact amount ready in cash.” Shoppers see them at checkout and after they order.'),
+        t(
+          'Such as “Please have the exact amount ready in cash.” Shoppers see them at checkout and after they order.',
+        ),
       ),
     }),
   }

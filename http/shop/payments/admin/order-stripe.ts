@@ -39,7 +39,9 @@ const refundLabels = {
 const disputeLabels = { open: msg('Disputed'), lost: msg('Dispute lost'), won: msg('Dispute won') } as const
 const disputeAdvice = {
   open: msg('Respond in Stripe before the deadline that it shows. Don’t ship the order meanwhile.'),
-  lost: msg('The bank has returned the money. Don’t send it again. To write it off, cancel the order, or credit it if it has shipped.'),
+  lost: msg(
+    'The bank has returned the money. Don’t send it again. To write it off, cancel the order, or credit it if it has shipped.',
+  ),
 } as const
 
 /** Returns an order's record. It is null if Stripe plays no part, or no voter responds. */
@@ -95,7 +97,9 @@ function explainRefund(refund: Refund, order: OrderRecord): string {
       : reason
   }
   if (recorded === null)
-    return t('Not in the totals, because it exceeds what was left to refund. Check the refunds that were recorded by hand.')
+    return t(
+      'Not in the totals, because it exceeds what was left to refund. Check the refunds that were recorded by hand.',
+    )
   if (status === 'requested' && isInReview(order))
     return t('It is sent when you release the order, unless Stripe has it already.')
   if (status === 'requested') return t('It is sent as soon as Stripe responds. Don’t send it again.')
@@ -125,7 +129,9 @@ export function stripeCard({ i18n }: AppContext, order: OrderRecord, record: Str
   )
   const action = `${orderHref(order.id)}/refunds/withdraw`
   const withdrawal = html`<form method="post" action="${action}" class="needs-write">
-    <p><small>${t('If you withdraw a queued refund, its credit stays, and the money is due again.')}</small></p>
+    <p>
+      <small>${t('If you withdraw a queued refund, its credit stays, and the money is due again.')}</small>
+    </p>
     <button class="secondary">${t('Withdraw queued refund')}</button>
   </form>`
   if (sessions.length === 0) return ''

@@ -26,7 +26,9 @@ const webhookEvents = [
 
 const outage = [
   msg('Stripe can’t be reached'),
-  msg('Customers can’t pay online right now. Payments and refunds catch up by themselves. If this lasts, check status.stripe.com and the servers’ internet access.'),
+  msg(
+    'Customers can’t pay online right now. Payments and refunds catch up by themselves. If this lasts, check status.stripe.com and the servers’ internet access.',
+  ),
 ] as const
 /** What each failure means, and what to do. */
 const explanations = {
@@ -48,14 +50,19 @@ const explanations = {
   rejected: [msg('Stripe refused a request'), msg('Check your account in the Stripe Dashboard.')],
   signature: [
     msg('A webhook could not be verified'),
-    msg('Put the endpoint’s signing secret into the file that --stripe-webhook-secret-file names. Payments are still recorded, but later.'),
+    msg(
+      'Put the endpoint’s signing secret into the file that --stripe-webhook-secret-file names. Payments are still recorded, but later.',
+    ),
   ],
 } as const satisfies { [failure in Failure]: readonly [string, string] }
 
 const remedies = {
-  noKey:
-    msg('Give every node --stripe-key-file. Refunds and unfinished payments wait while the primary has none.'),
-  testMode: msg('Test cards mark orders as paid, but no money moves. Switch to your live key before you open.'),
+  noKey: msg(
+    'Give every node --stripe-key-file. Refunds and unfinished payments wait while the primary has none.',
+  ),
+  testMode: msg(
+    'Test cards mark orders as paid, but no money moves. Switch to your live key before you open.',
+  ),
   noOrder: msg('This can follow a restore from a backup. Refund or fulfill them.'),
 }
 
@@ -85,7 +92,9 @@ function listMisconfigurations({ nodes, backlog }: StripeStatus): Html[] {
     testing.length < nodes.length
       ? t('Stripe is in test mode on {nodes}', { nodes: listNames(testing) })
       : t('Stripe is in test mode')
-  const orphans = t('Stripe has {count, plural, one {# payment} other {# payments}} without an order', { count: unmatched.length })
+  const orphans = t('Stripe has {count, plural, one {# payment} other {# payments}} without an order', {
+    count: unmatched.length,
+  })
   return [
     lacksKey && problemHtml(t('No Stripe key on {nodes}', { nodes: listNames(keyless) }), t(remedies.noKey)),
     testing.length > 0 && problemHtml(testMode, t(remedies.testMode)),
@@ -103,9 +112,22 @@ function listRefunds({ i18n, node }: AppContext, { backlog }: StripeStatus): Htm
       return html`<li>${tHtml(text, values)}</li>`
     })
   return [
-    ...list(openDisputes, msg('The payment of {amount} for <a>order {number}</a> is disputed. Respond in Stripe.')),
-    ...list(failedRefunds, msg('The refund of {amount} for <a>order {number}</a> failed. Try again, or send the money another way.')),
-    ...list(pendingRefunds, msg('The refund of {amount} for <a>order {number}</a> is pending at Stripe. You don’t need to send it again.')),
+    ...list(
+      openDisputes,
+      msg('The payment of {amount} for <a>order {number}</a> is disputed. Respond in Stripe.'),
+    ),
+    ...list(
+      failedRefunds,
+      msg(
+        'The refund of {amount} for <a>order {number}</a> failed. Try again, or send the money another way.',
+      ),
+    ),
+    ...list(
+      pendingRefunds,
+      msg(
+        'The refund of {amount} for <a>order {number}</a> is pending at Stripe. You don’t need to send it again.',
+      ),
+    ),
   ]
 }
 

@@ -64,11 +64,16 @@ export const euVatPages = editPages({
       [
         'destination',
         t('The VAT of their country'),
-        t('Required above that; you report it through the One Stop Shop. Adds the standard rates of {month} for the countries that have none. Check them, keep them current, and add reduced rates yourself.', { month: t(suggestedOn) }),
+        t(
+          'Required above that; you report it through the One Stop Shop. Adds the standard rates of {month} for the countries that have none. Check them, keep them current, and add reduced rates yourself.',
+          { month: t(suggestedOn) },
+        ),
       ],
     ]),
     addsTerritories: input.checkbox(t('Add the places outside the EU’s VAT area, without tax'), {
-      hint: t('Heligoland, Büsingen, the Canary Islands, Ceuta, Melilla, Åland, overseas France, Mount Athos, Livigno and Campione.'),
+      hint: t(
+        'Heligoland, Büsingen, the Canary Islands, Ceuta, Melilla, Åland, overseas France, Mount Athos, Livigno and Campione.',
+      ),
     }),
   }),
   save: ({ euVat, addsTerritories }, { shop }) =>

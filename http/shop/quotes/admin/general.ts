@@ -98,7 +98,10 @@ function pricesInput(input: InputTypes) {
 
 /** Returns the input of a number of hours, which may be typed as days. */
 function transferDeadlineInput(input: InputTypes) {
-  const units: Choice[] = [['days', t('unit|days')], ['hours', t('unit|hours')]]
+  const units: Choice[] = [
+    ['days', t('unit|days')],
+    ['hours', t('unit|hours')],
+  ]
   const count = input.integer(t('Bank transfer'), 1, payWithinHoursMax, { name: 'payWithin' }).optional()
   return input
     .group({ count, unit: input.select(t('Unit'), units, { name: 'payWithinUnit' }) }, asPair)
@@ -118,7 +121,11 @@ function transferDeadlineInput(input: InputTypes) {
 function sellerInput(input: InputTypes) {
   const missing = t('Enter the name that invoices show.')
   const hint = t('Printed at the foot of each invoice, such as your register entry.')
-  const vatIdOptions = { name: 'sellerVatId', lengthMax: 30, hint: t('E-invoices need this or a tax number.') }
+  const vatIdOptions = {
+    name: 'sellerVatId',
+    lengthMax: 30,
+    hint: t('E-invoices need this or a tax number.'),
+  }
   const wrongVatId = new Invalid(t('Enter a VAT ID with its country code, such as DE123456789.'))
   return input.group({
     name: input.text(t('Business name'), { name: 'sellerName', lengthMax: 200, missing }),
@@ -164,7 +171,9 @@ export const generalPages = editPages({
       hint: t('Of all variants that can sell out. No order can have more of them.'),
     }),
     unpaidScarceVariantsMax: input.integer(t('Scarce variants'), 1, unpaidLimitMax, {
-      hint: t('The variants of which these orders take more than half of the stock. Raise it if you sell one-of-a-kind items.'),
+      hint: t(
+        'The variants of which these orders take more than half of the stock. Raise it if you sell one-of-a-kind items.',
+      ),
     }),
     unpaidCodeUsesMax: input.integer(t('Uses of a discount code'), 1, unpaidLimitMax, {
       hint: t('For each code that has a usage limit.'),

@@ -60,7 +60,9 @@ function describeDelivery({ deliveryDays }: ShippingRate): string {
   if (deliveryDays === null) return ''
   const { min, max } = deliveryDays
   if (max === 0) return t('Same day')
-  return min === max ? t('{count, plural, one {# day} other {# days}}', { count: max }) : t('{min}–{max} days', { min, max })
+  return min === max
+    ? t('{count, plural, one {# day} other {# days}}', { count: max })
+    : t('{min}–{max} days', { min, max })
 }
 
 function rateRow(shop: AppContext, rate: ShippingRate): Html[] {
@@ -125,7 +127,9 @@ function listView({ shop }: AdminVisit, message: Content): View {
   const zones = Map.groupBy(settings.shippingRates, ({ countries }) => countries.toSorted().join())
   const intro =
     zones.size === 0
-      ? t('You have no shipping rates, so shipping is free and goes to every country. Once you add a rate, only countries with a rate are offered.')
+      ? t(
+          'You have no shipping rates, so shipping is free and goes to every country. Once you add a rate, only countries with a rate are offered.',
+        )
       : t('Only countries with a rate are offered. Shoppers choose among the methods that cover their order.')
   const body = html`${settingsHead(shop, path)} ${message} ${countryReminder(settings)}
     ${warningsHtml(findShippingWarnings(shop, settings))} ${zones.size === 0 ? '' : taxGapsNotice(shop)}
@@ -140,7 +144,9 @@ function listView({ shop }: AdminVisit, message: Content): View {
 
 function pickupInput(input: InputTypes) {
   const parts = {
-    isPickup: input.checkbox(t('Customers pick the order up'), { hint: t('It is taxed at your shop’s location.') }),
+    isPickup: input.checkbox(t('Customers pick the order up'), {
+      hint: t('It is taxed at your shop’s location.'),
+    }),
     instructions: input
       .text(t('Where and when'), {
         lengthMax: pickupInstructionsLengthMax,
@@ -182,7 +188,9 @@ function rateInputs(input: InputTypes, { shop }: AdminVisit) {
     countries: countriesInput(country),
     only: places(
       t('Only in'),
-      t('For islands or a local delivery. There it replaces a rate with the same name for the whole country.'),
+      t(
+        'For islands or a local delivery. There it replaces a rate with the same name for the whole country.',
+      ),
     ),
     except: places(t('Not in'), t('With “All other countries”, you can leave out whole countries too.')),
     deliveryDays: input

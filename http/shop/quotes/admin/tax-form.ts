@@ -48,8 +48,9 @@ function furtherTaxInput(input: InputTypes, position: number): Input<TaxPart | n
 }
 
 function exemptionInputs(input: InputTypes, { node }: AppContext) {
-  const hint =
-    t('Without it, invoices give the reason in general words. Enter the section of the law if yours must name it.')
+  const hint = t(
+    'Without it, invoices give the reason in general words. Enter the section of the law if yours must name it.',
+  )
   const deduction = input.checkbox(t('Take my own tax off the products’ prices'), {
     hint: t('A product at 119.00 with 19% included then costs 100.00. Shipping costs what its rate says.'),
   })
@@ -70,7 +71,8 @@ function placeInputs(input: InputTypes, country: string, stored: TaxRate | undef
     postalPrefix:
       isCountry && getAddressRules(country).postalCode !== null ? postalPrefix : input.fixed(null),
     // Only imported tables have cities.
-    city: stored?.city === undefined ? input.fixed('') : input.text(t('City'), { lengthMax: 100 }).default(''),
+    city:
+      stored?.city === undefined ? input.fixed('') : input.text(t('City'), { lengthMax: 100 }).default(''),
   }
 }
 
@@ -83,7 +85,11 @@ function rateInputs(input: InputTypes, shop: AppContext, country: string, stored
     // The only possible error of the country is an overlap.
     rate: input.percent(t('tax|Rate'), { errorPath: /^taxRates\.\d+\.(?:country|parts)/ }),
     name: input
-      .text(t('Name'), { lengthMax: taxNameLengthMax, placeholder: t('name|Tax'), hint: t('Such as GST or HST.') })
+      .text(t('Name'), {
+        lengthMax: taxNameLengthMax,
+        placeholder: t('name|Tax'),
+        hint: t('Such as GST or HST.'),
+      })
       .optional(),
     further: input.group(Object.fromEntries(furtherInputs.entries()), (fields, { typed }) =>
       disclosure(
@@ -97,12 +103,18 @@ function rateInputs(input: InputTypes, shop: AppContext, country: string, stored
         lengthMax: 60,
         placeholder: t('Standard'),
         suggestions: shop.node.quotes.taxClasses(),
-        hint: t('Empty for the standard rate. Enter a name, such as Reduced, and then choose it on your products.'),
+        hint: t(
+          'Empty for the standard rate. Enter a name, such as Reduced, and then choose it on your products.',
+        ),
       })
       .optional(),
     ...placeInputs(input, country, stored),
     shipping: input.radios(t('Shipping to this place is'), [
-      ['goods', t('Taxed like the goods'), t('Split among the rates of the shipped products. Usual in the EU.')],
+      [
+        'goods',
+        t('Taxed like the goods'),
+        t('Split among the rates of the shipped products. Usual in the EU.'),
+      ],
       ['taxed', t('Taxed at this rate')],
       ['untaxed', t('Not taxed')],
     ]),

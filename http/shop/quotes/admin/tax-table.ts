@@ -30,7 +30,10 @@ export function importedNotice({ context }: AdminVisit): Html | '' {
   const { imported = '', repeated = '0' } = context.req.query()
   if (!/^\d{1,6},\d{1,6}$/.test(`${imported},${repeated}`)) return ''
   const saved = t('{count, plural, one {# rate} other {# rates}} saved.', { count: Number(imported) })
-  const skipped = t('Skipped {count, plural, one {# row} other {# rows}} with the place and priority of an earlier one, as WooCommerce does.', { count: Number(repeated) })
+  const skipped = t(
+    'Skipped {count, plural, one {# row} other {# rows}} with the place and priority of an earlier one, as WooCommerce does.',
+    { count: Number(repeated) },
+  )
   return notice(repeated === '0' ? saved : `${saved} ${skipped}`)
 }
 

@@ -30,7 +30,11 @@ import { findTaxWarnings, warningsHtml } from './warnings.ts'
 
 const path = '/admin/tax'
 const pageSize = 100
-const shippingLabels = { goods: msg('Like the goods'), taxed: msg('At this rate'), untaxed: msg('Not taxed') } as const
+const shippingLabels = {
+  goods: msg('Like the goods'),
+  taxed: msg('At this rate'),
+  untaxed: msg('Not taxed'),
+} as const
 
 /** Stands for `otherCountries` in paths. */
 const othersSegment = 'others'
@@ -46,7 +50,8 @@ function sortCountries(countries: Iterable<string>): string[] {
 }
 
 function rateHtml({ i18n }: AppContext, { rate, parts = [], exemption }: TaxRate): Html {
-  if (exemption !== undefined) return html`${t('No tax')}<small>${t(exemptionLabels[exemption.reason])}</small>`
+  if (exemption !== undefined)
+    return html`${t('No tax')}<small>${t(exemptionLabels[exemption.reason])}</small>`
   const names = parts.map((part) =>
     parts.length === 1 ? part.name : `${part.name} ${i18n.percent(part.rate)}`,
   )
@@ -61,7 +66,13 @@ function countryRow(shop: AppContext, settings: CheckoutSettings, country: strin
     ...whole.flatMap(({ taxClass, rate }) =>
       taxClass === null ? [] : `${taxClass} ${shop.i18n.percent(rate)}`,
     ),
-    ...(rates.length === whole.length ? [] : [t('{count, plural, one {# regional rate} other {# regional rates}}', { count: rates.length - whole.length })]),
+    ...(rates.length === whole.length
+      ? []
+      : [
+          t('{count, plural, one {# regional rate} other {# regional rates}}', {
+            count: rates.length - whole.length,
+          }),
+        ]),
     ...(settings.postalRates?.countries.includes(country) === true ? [t('imported postal codes')] : []),
   ]
   return [
@@ -91,7 +102,9 @@ function gapsHtml(shop: AppContext, settings: CheckoutSettings): Html | '' {
       ${isPartly ? t('{country}, where no regional rate applies', { country: name }) : name}: ${links}.
     </li>`
   }
-  const question = html`<li>${tHtml('Other EU countries: <a>Choose which VAT they pay</a>.', { a: linkTo(euVatPath) })}</li>`
+  const question = html`<li>
+    ${tHtml('Other EU countries: <a>Choose which VAT they pay</a>.', { a: linkTo(euVatPath) })}
+  </li>`
   return html`<div class="notice warning tax-gaps">
     <p>${t('You sell to places whose tax you have not set.')} ${note}</p>
     <ul>
@@ -110,11 +123,12 @@ function euVatHtml({ country, euVat }: CheckoutSettings): Html | '' {
 function postalRatesHtml({ postalRates }: CheckoutSettings): Html | '' {
   if (postalRates === null) return ''
   const warning = t('Orders are then taxed at the rates of their region or country.')
-  const summary = t('{count, plural, one {# imported rate} other {# imported rates}} by postal code: {countries}.', { count: postalRates.count, countries: describeCountries(postalRates.countries, null) })
+  const summary = t(
+    '{count, plural, one {# imported rate} other {# imported rates}} by postal code: {countries}.',
+    { count: postalRates.count, countries: describeCountries(postalRates.countries, null) },
+  )
   return html`<section class="box page-head">
-    <p>
-      ${summary}
-    </p>
+    <p>${summary}</p>
     <div class="needs-write">
       ${confirmButton(`${path}/import/delete`, [t('Delete'), t('Yes, delete them')], warning)}
     </div>
@@ -136,8 +150,7 @@ function overview(shop: AppContext, message: Content): View {
   const body = html`${settingsHead(shop, path)} ${message} ${countryReminder(settings)}
     ${gapsHtml(shop, settings)} ${warningsHtml(findTaxWarnings(shop, settings))}
     <p class="intro">
-      ${t('Orders are taxed at the rate of their shipping address.')} ${prices}
-      ${euVatHtml(settings)}
+      ${t('Orders are taxed at the rate of their shipping address.')} ${prices} ${euVatHtml(settings)}
     </p>
     <form class="filters add-rate needs-write" method="get" action="${path}/new">
       ${select('country', t('Country of the new rate'), choices, settings.country ?? '')}
@@ -178,7 +191,9 @@ function importedHtml(shop: AppContext, rates: readonly TaxRate[]): Html {
   const rows = rates.map((rate) => rateRow(shop, rate, html`${describePlace(rate)}`))
   return html`<section class="box">
     <h2>${t('Imported rates')}</h2>
-    <p class="intro">${t('Search for a postal code or its start. At most {max} are shown.', { max: pageSize })}</p>
+    <p class="intro">
+      ${t('Search for a postal code or its start. At most {max} are shown.', { max: pageSize })}
+    </p>
     ${ratesTable(rows, '')}
   </section>`
 }
@@ -199,7 +214,8 @@ function countryView(visit: AdminVisit, message: Content): View {
     )
     .sort(
       (one, other) =>
-        one.place.localeCompare(other.place, getAdminLanguage()) || one.taxClass.localeCompare(other.taxClass, getAdminLanguage()),
+        one.place.localeCompare(other.place, getAdminLanguage()) ||
+        one.taxClass.localeCompare(other.taxClass, getAdminLanguage()),
     )
   const start = /^\d{1,6}$/.test(cursor) ? Number(cursor) : 0
   const rows = found.slice(start, start + pageSize).map(({ rate, place }) => {
@@ -211,8 +227,9 @@ function countryView(visit: AdminVisit, message: Content): View {
     <button class="secondary">${t('Find')}</button>
   </form>`
   const title = t('Tax: {country}', { country: nameCountry(country) })
-  const body = html`${breadcrumb(path, t('settings|Tax'))} ${pageHead(title, addLink(`${listPath}/new`, t('tax|Add rate')))}
-    ${message} ${all.length + imported.length > 20 || q !== '' ? search : ''}
+  const body = html`${breadcrumb(path, t('settings|Tax'))}
+    ${pageHead(title, addLink(`${listPath}/new`, t('tax|Add rate')))} ${message}
+    ${all.length + imported.length > 20 || q !== '' ? search : ''}
     <section class="box">
       ${ratesTable(rows, imported.length > 0 ? t('No rates of your own found.') : t('No rates found.'))}
     </section>

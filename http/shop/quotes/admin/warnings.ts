@@ -46,13 +46,17 @@ export function findShippingWarnings(
     describeGap(shop, findShippingRates(shippingRates, { country })),
   )
   gaps.delete('')
-  const warnings = [...gaps].map(
-    ([gap, affected]) =>
-      t('{countries}: no rate covers {gap}, so it can’t be ordered.', { countries: describeCountries(affected, home), gap }),
+  const warnings = [...gaps].map(([gap, affected]) =>
+    t('{countries}: no rate covers {gap}, so it can’t be ordered.', {
+      countries: describeCountries(affected, home),
+      gap,
+    }),
   )
   if (countries.has(home) || countries.has(otherCountries)) return warnings
   return [
-    t('{country}, your own country, has no shipping rate, so nobody there can order.', { country: countryName(home) }),
+    t('{country}, your own country, has no shipping rate, so nobody there can order.', {
+      country: countryName(home),
+    }),
     ...warnings,
   ]
 }
@@ -71,23 +75,37 @@ export function findTaxWarnings({ i18n }: AppContext, settings: CheckoutSettings
     )
   const warnings = [describeLocationGap(settings)].filter(Boolean)
   if (euVat === 'home' && members.length > 0)
-    warnings.push(t('{countries}: these rates are not used, because you charge your own VAT in the EU.', { countries: name(members) }))
+    warnings.push(
+      t('{countries}: these rates are not used, because you charge your own VAT in the EU.', {
+        countries: name(members),
+      }),
+    )
   const exports = euVat === 'home' ? [] : members.filter(({ exemption }) => exemption?.reason === 'export')
   if (exports.length > 0)
-    warnings.push(t('{countries}: a sale to a consumer in the EU is no export, and owes VAT.', { countries: name(exports) }))
+    warnings.push(
+      t('{countries}: a sale to a consumer in the EU is no export, and owes VAT.', {
+        countries: name(exports),
+      }),
+    )
   for (const { country, taxClass } of euVat === 'home' ? [] : whole) {
     if (country !== home || taxClass === null) continue
     const reduced = new Set(whole.filter((rate) => rate.taxClass === taxClass).map((rate) => rate.country))
     const lacking = members.filter((rate) => !reduced.has(rate.country))
     if (lacking.length > 0)
       warnings.push(
-        t('{countries}: the class {taxClass} has no rate, so it is taxed at the standard rate.', { countries: name(lacking), taxClass }),
+        t('{countries}: the class {taxClass} has no rate, so it is taxed at the standard rate.', {
+          countries: name(lacking),
+          taxClass,
+        }),
       )
   }
   const fraction = taxRates.find(({ rate }) => /^0\.[0-2]/.test(rate))
   if (fraction !== undefined)
     warnings.push(
-      t('{country} has a rate of only {rate}. Rates are percentages: enter 19 for 19%.', { country: name([fraction]), rate: i18n.percent(fraction.rate) }),
+      t('{country} has a rate of only {rate}. Rates are percentages: enter 19 for 19%.', {
+        country: name([fraction]),
+        rate: i18n.percent(fraction.rate),
+      }),
     )
   return warnings
 }

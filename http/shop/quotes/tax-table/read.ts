@@ -49,11 +49,16 @@ function findErrors({ line, rate }: Row): string[] {
     error === undefined ? [...checkTaxRate(rate), ...checkTaxPlace('', rate)] : toFieldErrors(error)
   if (first === undefined) return []
   const column = columns[first.path.split('.')[0] as keyof typeof columns]
-  return [t('Line {line}, {column}: {message}', { line, column: column.toLowerCase(), message: first.message })]
+  return [
+    t('Line {line}, {column}: {message}', { line, column: column.toLowerCase(), message: first.message }),
+  ]
 }
 
 function describeMissing({ line }: Row, missing: string): string {
-  return t('Line {line} must name its {missing, select, state {state} other {postal codes}}, so that it can be added to the other priorities', { line, missing })
+  return t(
+    'Line {line} must name its {missing, select, state {state} other {postal codes}}, so that it can be added to the other priorities',
+    { line, missing },
+  )
 }
 
 /**
@@ -79,11 +84,13 @@ export async function readTable(
   }
   const keep = ({ line, rate }: Row): void => {
     const key = toTaxRateKey(rate)
-    if (rates.has(key)) report([t('Line {line} overlaps another rate for the same place and tax class', { line })])
+    if (rates.has(key))
+      report([t('Line {line} overlaps another rate for the same place and tax class', { line })])
     rates.set(key, rate)
   }
   await forEachInTurns(readRows(text), (read) => {
-    if (++count > rowsMax) throw invalidField(field, t('a table has at most {max} rates and lines', { max: rowsMax }))
+    if (++count > rowsMax)
+      throw invalidField(field, t('a table has at most {max} rates and lines', { max: rowsMax }))
     if (read === null) return
     if (typeof read === 'string') return void report([read])
     const row = { ...read, rate: withRegionCode(normalizeTaxRate(read.rate)) }

@@ -81,7 +81,10 @@ export async function saveTable(
   const postal = rates.filter(isPostal).length > editableRatesMax ? rates.filter(isPostal) : []
   const editable = postal.length === 0 ? rates : rates.filter((rate) => !isPostal(rate))
   if (editable.length > taxRatesMax)
-    throw invalidField(field, t('a shop has at most {max} tax rates without a postal code', { max: taxRatesMax }))
+    throw invalidField(
+      field,
+      t('a shop has at most {max} tax rates without a postal code', { max: taxRatesMax }),
+    )
   const replaced = new Set((revision === undefined ? rates : postal).map(toKind))
   const before = quotes.taxRules()
   const rebuilt = replaced.size === 0 ? null : await rebuild(before.postalRates, replaced, postal, field)

@@ -112,7 +112,11 @@ async function showStock(visit: AdminVisit): Promise<View> {
   const { items, next } = await listStock(visit.shop, readQuery(visit))
   const saved = /^\d{1,4}$/.exec(visit.context.req.query('saved') ?? '')?.[0]
   const text =
-    saved === '0' ? t('Nothing was changed.') : t('Saved the stock of {count, plural, one {# variant} other {# variants}}.', { count: Number(saved ?? 0) })
+    saved === '0'
+      ? t('Nothing was changed.')
+      : t('Saved the stock of {count, plural, one {# variant} other {# variants}}.', {
+          count: Number(saved ?? 0),
+        })
   return stockView(visit, { rows: items.map(toRow), next, message: saved === undefined ? '' : notice(text) })
 }
 
@@ -129,9 +133,17 @@ async function saveStock(visit: AdminVisit): Promise<View | Response> {
   const withError = (row: StockRow, at: number): StockRow =>
     typeof read[at] === 'string' ? { ...row, error: read[at] } : row
   if (errorCount > 0)
-    return refuse(rows.map(withError), t('Correct {count, plural, one {# error} other {# errors}} below.', { count: errorCount }), 400)
+    return refuse(
+      rows.map(withError),
+      t('Correct {count, plural, one {# error} other {# errors}} below.', { count: errorCount }),
+      400,
+    )
   if (deletedCount > 0)
-    return refuse(rows, t('A variant that you edited was deleted. Save again to keep your other changes.'), 409)
+    return refuse(
+      rows,
+      t('A variant that you edited was deleted. Save again to keep your other changes.'),
+      409,
+    )
   const changes = read.filter((one): one is StockChange => typeof one === 'object' && one !== null)
   const done = seeOther(shop, formatHref(visit, changes.length))
   if (changes.length === 0) return done
@@ -146,7 +158,10 @@ async function saveStock(visit: AdminVisit): Promise<View | Response> {
       const quantity = quantities.get(row.item.variant)
       return quantity === undefined ? row : withConflict(row, quantity)
     })
-    const conflict = t('Someone else changed the stock of {count, plural, one {# variant} other {# variants}} while you were editing.', { count: quantities.size })
+    const conflict = t(
+      'Someone else changed the stock of {count, plural, one {# variant} other {# variants}} while you were editing.',
+      { count: quantities.size },
+    )
     return refuse(shown, `${conflict} ${t('Orders also change stock.')}`, 412)
   })
 }

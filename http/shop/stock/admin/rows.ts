@@ -105,7 +105,10 @@ export function withConflict(row: StockRow, quantity: number | null): StockRow {
       ? t('Tracking was turned off.')
       : seen === null
         ? t('The quantity changed to {quantity}.', { quantity: String(quantity) })
-        : t('The quantity changed from {seen} to {quantity}.', { seen: String(seen.quantity), quantity: String(quantity) })
+        : t('The quantity changed from {seen} to {quantity}.', {
+            seen: String(seen.quantity),
+            quantity: String(quantity),
+          })
   return {
     ...row,
     item: { ...row.item, level },
@@ -140,7 +143,8 @@ export function rowHtml(row: StockRow, at: number, { canWrite, hasFocus }: RowOp
   const invalid = row.error === undefined ? '' : raw(`aria-invalid="true" aria-describedby="error-${at}"`)
   return html`<tr>
     <th scope="row">
-      ${productLink(handle, title)} ${status === 'active' ? '' : html`<span class="badge">${formatProductStatus(status)}</span>`}
+      ${productLink(handle, title)}
+      ${status === 'active' ? '' : html`<span class="badge">${formatProductStatus(status)}</span>`}
       ${stockBadge(level)}
       <small>${sku}</small>
       ${fieldError(`error-${at}`, row.error)}

@@ -55,7 +55,9 @@ export async function soldOutSection({ node }: AppContext): Promise<Html | ''> {
   const rows = active
     .slice(0, soldOutShown)
     .map(({ handle, title, sku }) => [html`<a href="${stockHref(handle)}">${title}</a><small>${sku}</small>`])
-  const count = isComplete ? t('{count, plural, one {# variant} other {# variants}}', { count: active.length }) : t('View all')
+  const count = isComplete
+    ? t('{count, plural, one {# variant} other {# variants}}', { count: active.length })
+    : t('View all')
   const link = html`<a href="/admin/stock?state=sold-out">${count}</a>`
   return html`<section>
     <h2>${t('Sold out')} <small>${link}</small></h2>

@@ -47,12 +47,15 @@ function seoSection(form: Section, handle: Handle | null): Html {
 }
 
 function organizationSection(form: Section): Html {
-  const statuses = productStatusSchema.options.map((name) => [name, capitalize(formatProductStatus(name))] as const)
+  const statuses = productStatusSchema.options.map(
+    (name) => [name, capitalize(formatProductStatus(name))] as const,
+  )
   const categories = form.shop.node.search.categories().map(({ name }) => name)
   return html`<section class="box">
     ${text(form, 'status', t('Status'), { choices: statuses })}
     ${text(form, 'category', t('Category'), { lengthMax: 255, suggestions: categories })}
-    ${text(form, 'vendor', t('Vendor'), { lengthMax: 255 })} ${text(form, 'tags', t('Tags, separated by commas'))}
+    ${text(form, 'vendor', t('Vendor'), { lengthMax: 255 })}
+    ${text(form, 'tags', t('Tags, separated by commas'))}
   </section>`
 }
 
@@ -72,9 +75,14 @@ export function productForm(
   const baseVersion = source.version?.toString()
   const state = encodeState(draft, source.stored)
   const isUnsaved = canWrite && given !== source.stored
-  return html`<form method="post" action="${action}" class="product-edit" data-unsaved="${isUnsaved}"
+  return html`<form
+    method="post"
+    action="${action}"
+    class="product-edit"
+    data-unsaved="${isUnsaved}"
     data-use-image="${t('Use {name}', { name: '{name}' })}"
-    data-image-name="${t('Image {number}', { number: '{number}' })}">
+    data-image-name="${t('Image {number}', { number: '{number}' })}"
+  >
     ${hidden({ key: randomUUID(), baseVersion, from: source.copyOf ?? '', state })}
     <div class="actions">
       <button>${t('Save')}</button>

@@ -24,7 +24,10 @@ function valuesHtml({ errors, action, rows }: Section, { name, values }: OptionD
     ]
   })
   const known = shown.map(([, { value }]) => value)
-  const partial = t('Showing the {shown} of {total} values that this page uses.', { shown: shown.length, total: values.length })
+  const partial = t('Showing the {shown} of {total} values that this page uses.', {
+    shown: shown.length,
+    total: values.length,
+  })
   const note = shown.length < values.length ? html`<small>${partial}</small>` : ''
   return html`${itemList(items, 'option-values plain-list')} ${note} ${datalist(`known-${column}`, known)}`
 }
@@ -34,13 +37,17 @@ function optionHtml(section: Section, option: OptionDraft, column: number): Html
   const { name, values, added } = option
   const target = `${action}#options`
   const isSpare = column === draft.options.length
-  const [nameExample, valuesExample] = column === 0 ? [t('option|Size'), 'S, M, L'] : [t('Color'), t('Red, Blue')]
+  const [nameExample, valuesExample] =
+    column === 0 ? [t('option|Size'), 'S, M, L'] : [t('Color'), t('Red, Blue')]
   const example = (text: string) => ({ placeholder: isSpare ? t('e.g. {example}', { example: text }) : '' })
   const buttons = [
     column === 0 ? '' : stepButton(target, `up.${column}`, '↑', t('Move {name} up', { name })),
     stepButton(target, `remove.${column}`, '×', t('Remove the option {name}', { name })),
   ]
-  return html`<fieldset class="option-edit" aria-label="${isSpare ? t('New option') : t('Option {number}', { number: column + 1 })}">
+  return html`<fieldset
+    class="option-edit"
+    aria-label="${isSpare ? t('New option') : t('Option {number}', { number: column + 1 })}"
+  >
     ${draftField(errors, `option.${column}`, t('Option name'), name, example(nameExample))}
     ${draftField(errors, `values.${column}`, values.length === 0 ? t('Values, separated by commas') : t('Add values'), added, example(valuesExample))}
     <div class="option-tools">${isSpare ? '' : buttons}</div>

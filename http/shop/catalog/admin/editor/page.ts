@@ -66,7 +66,12 @@ function describeProductConflict(): string {
 function deleteForm({ handle, title, catalogVersion }: Product): Html {
   const warning = t('This removes the product from the shop. Existing orders are not affected.')
   const fields = hidden({ key: randomUUID(), version: String(catalogVersion) })
-  return confirmButton(`${productHref(handle)}/delete`, [t('Delete'), t('Delete {title}', { title })], warning, fields)
+  return confirmButton(
+    `${productHref(handle)}/delete`,
+    [t('Delete'), t('Delete {title}', { title })],
+    warning,
+    fields,
+  )
 }
 
 /** A form, and the message and HTTP status of a submission that was not saved. */
@@ -89,7 +94,8 @@ async function editView(shop: AppContext, product: Product, state: FormState, is
       <h1>${title} <span class="badge ${status}">${formatProductStatus(status)}</span></h1>
       <div class="toolbar">
         <span
-          >${status === 'active' ? link : ''} <small>${tHtml('updated {time}', { time: relativeTime(shop, updatedAt) })}</small></span
+          >${status === 'active' ? link : ''}
+          <small>${tHtml('updated {time}', { time: relativeTime(shop, updatedAt) })}</small></span
         >
         <a role="button" class="needs-write secondary outline" href="${duplicateHref}">${t('Duplicate')}</a>
         ${deleteForm(product)}
@@ -140,7 +146,8 @@ function toConflictState(shop: AppContext, draft: Draft, saved: Product, own: Pr
     rows.length === 0
       ? html`<p>${t('The saved product matches this form.')}</p>`
       : table('striped', [t('Field'), t('Saved version'), t('Your version')], rows)
-  const message = html`${t('Not saved.')} ${describeProductConflict()} ${t('See the history below.')} ${differences}
+  const message = html`${t('Not saved.')} ${describeProductConflict()} ${t('See the history below.')}
+  ${differences}
   ${tHtml('Save again to overwrite their changes, or <a>discard yours</a>.', { a: linkTo(productHref(saved.handle)) })}`
   return { source: toSource(shop, saved), draft, message, status: 412 }
 }
@@ -178,7 +185,8 @@ async function createProduct(visit: AdminVisit): Promise<Response | View> {
   const handle = handleSchema.safeParse(texts.handle || slugify(texts.title)).data ?? null
   const read = validateEditing(shop, editing)
   if ('errors' in read || handle === null) {
-    const errors = handle === null ? { handle: t('Use letters, numbers and hyphens, such as linen-shirt.') } : {}
+    const errors =
+      handle === null ? { handle: t('Use letters, numbers and hyphens, such as linen-shirt.') } : {}
     return newView(shop, toInvalidState(editing, 'errors' in read ? { ...errors, ...read.errors } : errors))
   }
   try {
@@ -223,7 +231,8 @@ async function restoreVersion(visit: AdminVisit): Promise<Response | View> {
   const handle = pathHandle(context)
   const form = await readForm(context)
   const earlier = shop.node.catalog.productAt(handle, parseVersion(form['to']))
-  if (earlier === null) throw new SoukError('not-found', t('this version of the product is no longer available'))
+  if (earlier === null)
+    throw new SoukError('not-found', t('this version of the product is no longer available'))
   const { handle: _handle, catalogVersion: _version, updatedAt: _updatedAt, ...fields } = earlier
   const ifMatch = form['version'] === undefined ? 'none' : parseVersion(form['version'])
   try {

@@ -56,7 +56,9 @@ function describeIssue(name: string, issue: z.core.$ZodIssue | undefined): strin
   if (issue?.code === 'too_big') return describeExcess(issue.maximum.toLocaleString(getAdminLanguage()))
   if (name === 'title') return t('Enter a title.')
   if (name === 'weightGrams') return t('Enter a whole number of grams, such as 250.')
-  return name === 'status' ? t('Select a status.') : t('Invalid value: {reason}.', { reason: String(issue?.message) })
+  return name === 'status'
+    ? t('Select a status.')
+    : t('Invalid value: {reason}.', { reason: String(issue?.message) })
 }
 
 function convertTexts({ draft: { texts, images }, stored, errors }: Conversion): ProductPatch {

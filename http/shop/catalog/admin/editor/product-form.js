@@ -26,7 +26,10 @@ function showImagePicker(details) {
     const button = document.createElement('button')
     button.type = 'button'
     button.value = value
-    button.setAttribute('aria-label', form.dataset.useImage.replace('{name}', () => text))
+    button.setAttribute(
+      'aria-label',
+      form.dataset.useImage.replace('{name}', () => text),
+    )
     button.setAttribute('aria-pressed', String(value === select.value))
     button.append(image.cloneNode())
     button.addEventListener('click', () => {

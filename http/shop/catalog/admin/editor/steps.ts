@@ -60,7 +60,11 @@ function applyVariantButton(draft: Draft, step: string): Draft {
   return showVariant({ ...draft, variants: [...variants, added] }, variants.length)
 }
 
-function describeCounts({ added, removed, changed }: Record<'added' | 'removed' | 'changed', number>): string {
+function describeCounts({
+  added,
+  removed,
+  changed,
+}: Record<'added' | 'removed' | 'changed', number>): string {
   const sentences = [
     added === 0 ? [] : t('{added, plural, one {# variant} other {# variants}} added.', { added }),
     removed === 0 ? [] : t('{removed, plural, one {# variant} other {# variants}} removed.', { removed }),

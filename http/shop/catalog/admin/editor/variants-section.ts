@@ -128,7 +128,9 @@ function detailsHtml(list: List, row: Row, isOnly: boolean): Html {
     isOnly && variant.image === '' ? '' : imageField(list, row),
     text('barcode', t('Barcode')),
     text('weightGrams', t('Weight in grams'), { inputMode: 'numeric' }),
-    text('quantity', t('Total quantity'), { hint: t('Shows a unit price. For example 250 g, 750 ml or 6 items.') }),
+    text('quantity', t('Total quantity'), {
+      hint: t('Shows a unit price. For example 250 g, 750 ml or 6 items.'),
+    }),
     text('reference', t('Unit price per'), {
       hint: t('For example 1 kg or 100 ml. Leave empty for the usual unit.'),
     }),
@@ -169,9 +171,17 @@ function rowHtml(list: List, row: Row): Html {
   const skuCount = variant.sku === '' ? 0 : (bySku.get(variant.sku)?.length ?? 0)
   const amount = { inputMode: 'decimal', attributes: html`class="amount"` } as const
   const main = [
-    text('price', t('Price in {currency}', { currency: currency.code }), { ...amount, hint: getUnitPriceHint(variant, list) }),
+    text('price', t('Price in {currency}', { currency: currency.code }), {
+      ...amount,
+      hint: getUnitPriceHint(variant, list),
+    }),
     text('compareAtPrice', t('Compare-at price'), { ...amount, hint: getCompareAtHint(variant, list) }),
-    text('sku', t('SKU'), { hint: skuCount < 2 ? '' : t('Used by {count, plural, one {# variant} other {# variants}}.', { count: skuCount }) }),
+    text('sku', t('SKU'), {
+      hint:
+        skuCount < 2
+          ? ''
+          : t('Used by {count, plural, one {# variant} other {# variants}}.', { count: skuCount }),
+    }),
   ]
   const details = detailsHtml(list, row, isOnly)
   if (isOnly)
@@ -206,9 +216,12 @@ function toolsHtml({ draft, errors, action, matchesCount, imageChoices, taxClass
     ${taxChoices.length === 0 ? '' : draftField(errors, 'all.taxClass', t('New tax class'), taxClass, { choices: [['', t('Unchanged')], ...taxChoices] })}
     ${stepButton(target, 'update', t('Apply'))}
   </div>`
-  const summary = draft.filter === ''
-    ? t('Edit all {count, plural, one {# variant} other {# variants}}', { count: matchesCount })
-    : t('Edit all {count, plural, one {# matching variant} other {# matching variants}}', { count: matchesCount })
+  const summary =
+    draft.filter === ''
+      ? t('Edit all {count, plural, one {# variant} other {# variants}}', { count: matchesCount })
+      : t('Edit all {count, plural, one {# matching variant} other {# matching variants}}', {
+          count: matchesCount,
+        })
   return html`${draft.variants.length > unfilteredMax || draft.filter !== '' ? finder : ''}
   ${disclosure(summary, tools, price !== '' || image !== keepImage || taxClass !== '')}`
 }
@@ -243,7 +256,9 @@ export function variantsSection(section: Section): Html {
     ${missingCount === 0 ? '' : stepButton(target, 'fill', t('Add {count, plural, one {# missing combination} other {# missing combinations}}', { count: missingCount }))}
   </div>`
   return html`<section class="box" id="variants">
-    <h2>${isSimple ? t('Price and details') : html`${t('Variants')} <small>${count.toLocaleString(getAdminLanguage())}</small>`}</h2>
+    <h2>
+      ${isSimple ? t('Price and details') : html`${t('Variants')} <small>${count.toLocaleString(getAdminLanguage())}</small>`}
+    </h2>
     ${summary === '' ? '' : notice(`${summary} ${t('Not saved yet: review the variants, then save.')}`)}
     ${fieldError('error-variants', errors['variants'])} ${count > 1 ? toolsHtml(list) : ''}
     <div class="variant-rows">${rows.map((row) => rowHtml(list, row))}</div>

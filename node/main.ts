@@ -5,6 +5,7 @@ import { performance } from 'node:perf_hooks'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { isatty } from 'node:tty'
 import { createHttp, type HttpApp } from '../http/app.ts'
+import { currentActor } from '../http/core/auth/actor.ts'
 import { PasswordLinks } from '../http/core/auth/password-links.ts'
 import type { HttpServer } from '../http/core/server/server.ts'
 import { currentTrace } from '../http/core/server/trace.ts'
@@ -202,6 +203,7 @@ class NodeProcess {
       https: flags.https && createHttpsPorts(flags.https, keyring, this.#dns, () => this.#certificate),
       isSignedBy,
       currentTrace,
+      currentActor,
       onFatal: (error) => this.fail(error, 'this node cannot continue'),
       ...this.#backupTarget.ports,
     })

@@ -1,11 +1,13 @@
 import { combineFeatures } from '../core/feature.ts'
 import { accountsFeature } from './accounts/feature.ts'
 import { addressesFeature } from './addresses/feature.ts'
+import { auditFeature } from './audit/feature.ts'
 import { cartsFeature } from './carts/feature.ts'
 import { catalogFeature } from './catalog/feature.ts'
 import { clusterFeature } from './cluster/feature.ts'
 import { collectionsFeature } from './collections/feature.ts'
 import { contentFeature } from './content/feature.ts'
+import { customersFeature } from './customers/feature.ts'
 import { dashboardFeature } from './dashboard/feature.ts'
 import { discountsFeature } from './discounts/feature.ts'
 import { erasureFeature } from './erasure/feature.ts'
@@ -45,6 +47,7 @@ export const features = [
   withdrawalsFeature,
   paymentsFeature,
   accountsFeature,
+  customersFeature,
   addressesFeature,
   erasureFeature,
   eventsFeature,
@@ -54,6 +57,7 @@ export const features = [
   contentFeature,
   quotesFeature,
   discountsFeature,
+  auditFeature,
   dashboardFeature,
   clusterFeature,
 ]

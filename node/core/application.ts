@@ -68,6 +68,7 @@ export function defineApplication<const Modules extends readonly Module[]>(defin
       (command: AnyCommand) => ({ ...command, body: withFields(command.body, fields) }),
     ),
     featureLevel,
+    modules.flatMap((module) => module.observe?.bind(module) ?? []),
   )
   const layout = createLayout(modules)
   return {

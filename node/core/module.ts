@@ -6,7 +6,7 @@ import type { CounterHelp } from '../util/metrics.ts'
 import type { Application } from './application.ts'
 import type { Changes } from './cluster/changes.ts'
 import type { Fields } from './cluster/fields.ts'
-import type { AnyCommand } from './log/commands.ts'
+import type { AnyCommand, Command, Observer } from './log/commands.ts'
 import type { Rpc, Topic } from './network/messages.ts'
 import type { Connection } from './sqlite/connection.ts'
 import type { Meta } from './sqlite/meta.ts'
@@ -84,6 +84,11 @@ type ModuleDefinition<
   readonly needs?: Needs
   /** The commands that change the module's rows. Each may use only the rows of the core, of `needs` and of this module. */
   readonly commands?: readonly AnyCommand[]
+  /** Sees the commands of all modules. See `Observer`. */
+  observe?(
+    rows: Core<Combined<Needs, 'rows'> & Rows>['stores']['shop'],
+    command: Command,
+  ): ReturnType<Observer>
   /** The counters that the module increments with `core.metrics.add`. It reports gauges with `core.metrics.collect`. */
   readonly counters?: CounterHelp
   /** The RPCs that the module handles. A node does not start unless each has a handler. */

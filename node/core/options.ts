@@ -4,6 +4,7 @@ import type { NodeConfig } from '../util/node-config.ts'
 import type { Trace } from '../util/trace.ts'
 import type { ClusterRows } from './cluster/members-table.ts'
 import type { HomeLocal } from './homes/context.ts'
+import type { Actor } from './log/commands.ts'
 import type { Limits } from './log/limits.ts'
 import type { Transport } from './network/port.ts'
 import type { Stores } from './state/databases.ts'
@@ -25,6 +26,8 @@ export type CoreOptions = {
   readonly diskSpace: () => DiskSpace
   /** Returns the trace of the current request, if the client sent one. */
   readonly currentTrace: () => Trace | undefined
+  /** Returns who has made the current request, if that is a member of staff. Its commands carry the name. */
+  readonly currentActor: () => Actor | undefined
   /** Called after a disk failure or a violated invariant. The process must exit with an error. */
   readonly onFatal: (error: unknown) => void
   /** Defaults to the production limits. */

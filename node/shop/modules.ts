@@ -1,6 +1,7 @@
 import { defineApplication } from '../core/application.ts'
 import type { StoresOf } from '../core/state/databases.ts'
 import { accountsModule } from './accounts/module.ts'
+import { auditModule } from './audit/module.ts'
 import { backupModule } from './backup/module.ts'
 import { cartsModule } from './carts/module.ts'
 import { catalogModule } from './catalog/module.ts'
@@ -8,6 +9,7 @@ import { certificatesModule } from './certificates/module.ts'
 import { collectionsModule } from './collections/module.ts'
 import { contentModule } from './content/module.ts'
 import { currencyModule } from './currency/module.ts'
+import { customersModule } from './customers/module.ts'
 import { discountsModule } from './discounts/module.ts'
 import { erasureModule } from './erasure/module.ts'
 import { eventsModule } from './events/module.ts'
@@ -51,11 +53,13 @@ export const application = defineApplication({
     invoicesModule,
     ordersModule,
     staffOrdersModule,
+    customersModule,
     withdrawalsModule,
     paymentsModule,
     erasureModule,
     webhooksModule,
     mailModule,
+    auditModule,
     backupModule,
     monitoringModule,
     restartsModule,

@@ -51,3 +51,8 @@ export function toComparableEmail(text: string): string {
 export function normalizeEmail(email: string): string {
   return email.trim().normalize('NFKC').toLowerCase()
 }
+
+/** Lowers only ASCII letters, like SQLite's `lower`. It does not depend on the runtime, so commands may call it on any text. */
+export function foldEmail(email: string): string {
+  return email.replace(/[A-Z]/g, (letter) => letter.toLowerCase())
+}

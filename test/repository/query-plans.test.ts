@@ -8,9 +8,11 @@ import { join } from 'node:path'
 import type Database from 'better-sqlite3'
 import { expect, test, vi } from 'vitest'
 import { systemClock } from '../../node/process/system.ts'
+import { customerReport } from '../../node/shop/customers/customer-report.ts'
 import type { OrderPageQuery } from '../../node/shop/orders/order.ts'
+import type { UserId } from '../../node/util/ids.ts'
 import { findUnboundedSteps } from '../fixtures/query-plans.ts'
-import { summarize } from '../fixtures/reports.ts'
+import { runReport, summarize } from '../fixtures/reports.ts'
 import { createStateMachine, memoryStores, orderId, user, type ShopDatabase } from '../fixtures/stores.ts'
 import { repositoryFiles, root } from './sources.ts'
 import { findStatements, unknownPart } from './statements.ts'
@@ -43,9 +45,20 @@ const exceptions = [
 const unchecked = [`DELETE FROM "${unknownPart}"`]
 
 async function runBuiltStatements(shop: ShopDatabase): Promise<void> {
+  const account = {
+    id: `a${'0'.repeat(32)}` as UserId,
+    email: 'a@b.example',
+    passwordHash: '',
+    createdAt: '',
+  }
+  shop.transaction(({ accounts }) => accounts.put({ ...account, isEmailVerified: true }))
+  shop.orders.findGuestOrders(account.email, 1)
+  for (const query of [{}, { id: account.id }]) runReport(shop, customerReport, { ...query, limit: 1 })
   const filters: Partial<OrderPageQuery>[] = [
     {},
     { user },
+    { user: account.id },
+    { email: account.email },
     { status: 'placed' },
     { payment: 'paid' },
     { open: 'any' },

@@ -43,6 +43,8 @@ export const rolesByPermission = {
   'finances:read': ['operator', 'orders', 'reader'],
   'customers:read': ['operator', 'orders', 'reader'],
   'customers:write': ['operator', 'orders'],
+  'customers:erase': ['operator'],
+  'audit:read': ['operator'],
   system: ['operator'],
 } as const satisfies { readonly [permission: string]: readonly Role[] }
 

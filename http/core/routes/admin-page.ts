@@ -19,6 +19,7 @@ import { findLandingPath, adminLayout } from '../ui/layouts/admin-layout.ts'
 import { render, type View } from '../ui/layouts/layout.ts'
 import { staffProblemView } from '../ui/problem-view.ts'
 import { inAdminLanguage } from './admin-language.ts'
+import { runAudited } from './audited.ts'
 import { reportError } from './error-responses.ts'
 import type { RouteFacts } from './facts.ts'
 import { createPageBuilder, seeOther, wantsPage, type Page, type PageResult, asPage } from './page.ts'
@@ -104,7 +105,7 @@ async function runAuthorized(
   const { shop, context, staff } = visit
   if (!hasPermission(staff, permission)) return forbiddenView(staff, rolesByPermission[permission])
   try {
-    return await handler(visit)
+    return await runAudited(visit, () => handler(visit))
   } catch (error) {
     if (!wantsPage(context)) throw error
     return staffProblemView(reportError(shop, context, error))

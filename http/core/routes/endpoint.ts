@@ -9,6 +9,7 @@ import type { UserId } from '../../../node/util/ids.ts'
 import { requireRole } from '../auth/auth.ts'
 import { rolesByPermission, type Permission, type Staff } from '../auth/roles.ts'
 import type { AppContext } from '../context.ts'
+import { runAudited } from './audited.ts'
 import { toErrorResponse } from './error-responses.ts'
 import type { PublicFacts, RouteFacts } from './facts.ts'
 import { homeHeader, withHomeHeader } from './home-header.ts'
@@ -183,7 +184,8 @@ function createEndpointBuilder<Identity extends Caller, const Shared extends Pic
           return name === 'get' ? handle(undefined) : readBody(context, shop).then(handle)
         }
         if (identity.user !== null) return runForShopper(shop, context, identity.user, status, run)
-        const result = run()
+        const { staff } = identity as { staff?: Staff }
+        const result = staff === undefined ? run() : runAudited({ shop, context, staff }, run)
         return result instanceof Promise
           ? result.then((value) => toResponse(shop, value, status, {}))
           : toResponse(shop, result, status, {})

@@ -48,6 +48,10 @@ const sessionResponse = responseObject('Session', {
     kind: z.enum(['guest', 'account']),
     email: z.string().optional(),
     name: z.string().optional(),
+    isEmailVerified: z
+      .literal(true)
+      .optional()
+      .describe('The account then also has the guests’ orders with its email'),
   }),
   home: nodeResponse,
   epoch: z.int(),

@@ -96,7 +96,7 @@ async function erase(visit: AdminVisit): Promise<View> {
 
 /** The admin pages that erase a person's data: search by email, preview, confirm. Operators only. */
 export const erasurePages = [
-  adminPage('system').get(path, () => searchView()),
-  adminPage('system').post(`${path}/preview`, preview),
-  adminPage('system').post(path, erase),
+  adminPage('customers:erase').get(path, () => searchView()),
+  adminPage('customers:erase').post(`${path}/preview`, preview),
+  adminPage('customers:erase').post(path, erase),
 ]

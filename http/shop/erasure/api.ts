@@ -26,14 +26,14 @@ const erasureReportSchema = responseObject('Erasure', {
 
 /** The endpoints that preview and perform an erasure. Operators only. */
 export const erasureRoutes = [
-  administrator('system').post('/api/admin/erasures/preview', {
+  administrator('customers:erase').post('/api/admin/erasures/preview', {
     summary: 'Preview an erasure, without changing anything',
     body: erasureBody,
     responses: { 200: erasureReportSchema },
     problems: ['conflict', 'no-primary'],
     handler: ({ shop, body }) => shop.node.erasures.preview(body.email),
   }),
-  administrator('system').post('/api/admin/erasures', {
+  administrator('customers:erase').post('/api/admin/erasures', {
     summary: 'Erase the account and the personal data in all orders for an email. Idempotent',
     body: erasureBody,
     responses: { 200: erasureReportSchema },

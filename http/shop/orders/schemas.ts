@@ -15,6 +15,7 @@ import {
 import { paymentMethodSchema } from '../../../node/shop/orders/payment-methods.ts'
 import { lowQuantityMax } from '../../../node/shop/stock/stock.ts'
 import { bankAccountSchema } from '../../../node/util/bank-account.ts'
+import { toStoredEmail } from '../../../node/util/email.ts'
 import { idSchema, omitUndefined } from '../../../node/util/id-schemas.ts'
 import { parseUserId, parseOrderId, type OrderId } from '../../../node/util/ids.ts'
 import type { AppContext } from '../../core/context.ts'
@@ -54,6 +55,13 @@ export const orderFilterQuery = z.object({
     ),
   review: z.literal('true').optional().describe('Only the orders that await review after a restore'),
   user: idSchema(parseUserId).optional().openapi({ type: 'string' }),
+  email: z
+    .string()
+    .min(1)
+    .max(254)
+    .overwrite(toStoredEmail)
+    .optional()
+    .describe('The whole address, ignoring case'),
   number: z.string().min(1).max(40).optional().describe('The exact order number'),
   q: z
     .string()

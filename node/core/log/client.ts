@@ -9,7 +9,7 @@ import {
   commonFeatureLevel,
   unsupported,
   type Command,
-  type CommandBody,
+  type Proposal,
   type CommandDefinition,
   type AppliedEntry,
 } from './commands.ts'
@@ -77,8 +77,8 @@ export class LogClient {
       for (const index of this.#entries.keys())
         if (index <= options.raftDriver.appliedIndex) this.#entries.reject(index, outcomeUnknown)
     })
-    options.rpc.handle(proposeRpc, async (_from, { id, body, timeoutMs }) =>
-      this.proposeLocally(id, body, timeoutMs),
+    options.rpc.handle(proposeRpc, async (_from, { timeoutMs, ...proposal }) =>
+      this.proposeLocally(proposal, timeoutMs),
     )
   }
 
@@ -140,8 +140,8 @@ export class LogClient {
       throw overloaded('too many commands are in flight at this node')
     this.#proposalCount += 1
     try {
-      const body = { kind: command.kind, ...fields }
-      const { result, index } = await this.#proposeWithRetry(id, body, options.timeoutMs ?? proposeTimeoutMs)
+      const proposal = { id, actor: this.#options.currentActor(), body: { kind: command.kind, ...fields } }
+      const { result, index } = await this.#proposeWithRetry(proposal, options.timeoutMs ?? proposeTimeoutMs)
       if (options.waitLocal === true) await this.#waitForLocalApply(index)
       if (!result.ok) throw new SoukError(result.code, result.message, result.data)
       return (
@@ -172,7 +172,7 @@ export class LogClient {
     await this.reads.waitApplied(index, applyWaitMs).catch(ignoreExpected)
   }
 
-  async #proposeWithRetry(id: CommandId, body: CommandBody, timeoutMs: number): Promise<Committed> {
+  async #proposeWithRetry(proposal: Proposal, timeoutMs: number): Promise<Committed> {
     const { clock, primaryTracker } = this.#options
     const startMs = clock.monotonicMs()
     const deadlineMs = startMs + timeoutMs
@@ -188,7 +188,7 @@ export class LogClient {
         throw diskFullError ?? noPrimary('no primary is accepting commands')
       if (primary !== null) {
         try {
-          return await this.#attempt(primary.id, id, body, Math.min(remainingMs, attemptTimeoutMs))
+          return await this.#attempt(primary.id, proposal, Math.min(remainingMs, attemptTimeoutMs))
         } catch (error) {
           const verdict = classifyFailure(error)
           // After an attempt with an unknown outcome, a rejection is inconclusive: the earlier attempt may still commit.
@@ -212,11 +212,11 @@ export class LogClient {
     return primaryTracker.voters().join() === selfId ? { id: selfId, term: raftDriver.raft.term } : null
   }
 
-  async #attempt(primary: MemberId, id: CommandId, body: CommandBody, timeoutMs: number): Promise<Committed> {
-    if (primary === this.#options.selfId) return this.proposeLocally(id, body, timeoutMs)
+  async #attempt(primary: MemberId, proposal: Proposal, timeoutMs: number): Promise<Committed> {
+    if (primary === this.#options.selfId) return this.proposeLocally(proposal, timeoutMs)
     this.#options.metrics.add('commands_forwarded_total')
     const attemptMs = Math.max(1, Math.ceil(timeoutMs))
-    const request = { id, body, timeoutMs: attemptMs }
+    const request = { ...proposal, timeoutMs: attemptMs }
     const response = this.#options.rpc.request(primary, proposeRpc, request, { timeoutMs: attemptMs })
     return this.#whilePrimary(primary, response)
   }
@@ -240,7 +240,7 @@ export class LogClient {
    * Appends a command to this node's log and waits until it is applied.
    * @throws `no-primary` or `disk-full` if it was not appended; `outcome-unknown` if it was not committed in time.
    */
-  proposeLocally(id: CommandId, body: CommandBody, timeoutMs: number): Promise<Committed> {
+  proposeLocally(proposal: Proposal, timeoutMs: number): Promise<Committed> {
     const { raftDriver, checks, clock } = this.#options
     if (raftDriver.diskFull !== null) return Promise.reject(raftDriver.diskFull)
     if (!this.#acceptsCommands()) {
@@ -249,9 +249,14 @@ export class LogClient {
         new SoukError('no-primary', 'this node is not the primary', data, { retryAfterSeconds: 1 }),
       )
     }
-    const stored = checks.storedResult({ id, body })
+    const stored = checks.storedResult(proposal)
     if (stored !== null) return Promise.resolve({ result: stored, index: raftDriver.appliedIndex })
-    return withTimeout(clock, this.#inFlight.get(id) ?? this.#append(id, body), timeoutMs, outcomeUnknown)
+    return withTimeout(
+      clock,
+      this.#inFlight.get(proposal.id) ?? this.#append(proposal),
+      timeoutMs,
+      outcomeUnknown,
+    )
   }
 
   /**
@@ -264,9 +269,9 @@ export class LogClient {
     return isNew || this.isPrimary()
   }
 
-  #append(id: CommandId, body: CommandBody): Promise<Committed> {
+  #append({ id, actor, body }: Proposal): Promise<Committed> {
     const { metrics, clock, clusterTime, checks, raftDriver } = this.#options
-    const command: Command = { v: commandVersion, id, ...clusterTime.stamp(), body }
+    const command: Command = { v: commandVersion, id, ...clusterTime.stamp(), actor, body }
     const refusal = checks.refusal(command)
     if (refusal !== null) return Promise.reject(refusal)
     const data = JSON.stringify(command)

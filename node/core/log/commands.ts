@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import { SoukError } from '../../util/errors.ts'
-import { commandIdSchema } from '../../util/id-schemas.ts'
+import { commandIdSchema, text } from '../../util/id-schemas.ts'
 import type { CommandId, LogIndex, Term } from '../../util/ids.ts'
 import { calendarSchema, type Calendar } from './calendar.ts'
 import type { ApplyOutcome, CommandResult } from './outcome.ts'
@@ -22,6 +22,15 @@ export function unsupported({ kind }: { readonly kind: string }): SoukError {
   return new SoukError('conflict', `not every member's release supports ${kind} yet`)
 }
 
+/** Schema of who has requested a command. The application names the kinds. */
+export const actorSchema = z.object({
+  kind: text().max(20),
+  name: text().max(100),
+  id: text().max(100).optional(),
+})
+/** Who has requested a command. */
+export type Actor = z.infer<typeof actorSchema>
+
 /** A state machine command, as stored in a log entry. */
 export type Command = {
   readonly v: typeof commandVersion
@@ -32,8 +41,12 @@ export type Command = {
   readonly clusterTimeMs: number
   /** Set if it may differ from the stored one. */
   readonly calendar?: Calendar | undefined
+  readonly actor?: Actor | undefined
   readonly body: CommandBody
 }
+
+/** A command before the primary has stamped it. */
+export type Proposal = Pick<Command, 'id' | 'actor' | 'body'>
 
 /** Validates the fields of a command other than its body. */
 export const envelopeSchema = z.object({
@@ -42,6 +55,7 @@ export const envelopeSchema = z.object({
   atMs: z.number().min(0),
   clusterTimeMs: z.int().min(0),
   calendar: calendarSchema.optional(),
+  actor: actorSchema.optional(),
 })
 
 /** The timestamp and log index of a command. */
@@ -94,6 +108,12 @@ export function command<const Kind extends string, Rows, Body extends object, Va
 ): CommandDefinition<Rows, Body, Value, Kind> {
   return { kind, ...definition }
 }
+
+/**
+ * Runs before a new command is applied. It may return a function, which runs in the same transaction if the command has
+ * succeeded. Both must be deterministic.
+ */
+export type Observer<Rows = never> = (rows: Rows, command: Command) => (() => void) | null
 
 /** The checks that the primary runs before it appends a command. */
 export type CommandChecks = {

@@ -1,6 +1,7 @@
 import { z } from 'zod'
 import { commandIdSchema, text } from '../../util/id-schemas.ts'
 import { rpc } from '../network/messages.ts'
+import { actorSchema } from './commands.ts'
 import { commandResultSchema } from './outcome.ts'
 
 const index = z.int().min(0)
@@ -10,6 +11,7 @@ export const proposeRpc = rpc('propose', {
   // Only `kind` is checked here. The other fields of the body are validated later, by that command's schema.
   request: z.object({
     id: commandIdSchema,
+    actor: actorSchema.optional(),
     body: z.looseObject({ kind: text() }),
     timeoutMs: z.int().min(1).max(60_000),
   }),

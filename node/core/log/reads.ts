@@ -5,7 +5,7 @@ import type { LogIndex, MemberId, Term } from '../../util/ids.ts'
 import { Watermark, noPrimary, withTimeout } from '../../util/timing.ts'
 import type { RpcRouter } from '../network/rpc.ts'
 import type { ClusterClock } from './cluster-clock.ts'
-import type { CommandChecks } from './commands.ts'
+import type { Actor, CommandChecks } from './commands.ts'
 import type { RaftDriver } from './driver.ts'
 import { reportTimeoutMs } from './limits.ts'
 import { readIndexRpc, voterQueryRpc } from './messages.ts'
@@ -49,6 +49,7 @@ export type LogClientOptions = Environment & {
   failureDetector: { alive(member: MemberId): boolean }
   members: { list(): readonly { readonly level: number }[] }
   checks: CommandChecks
+  currentActor: () => Actor | undefined
   clusterTime: Pick<ClusterClock, 'stamp'>
   raftDriver: RaftDriver
   shop: Pick<LogRows, 'replaced'>

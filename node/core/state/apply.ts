@@ -40,8 +40,10 @@ export function applyEntry(
       'overloaded',
       'too many changes with an Idempotency-Key within 24 hours: wait, or send none',
     )
+  const observations = commands.observers.map((observe) => observe(tables, command))
   const outcome = definition.apply(tables, body as never, { atMs, index })
   const { result } = outcome
+  if (result.ok) for (const complete of observations) complete?.()
   if (result.ok && definition.derive !== undefined) return outcome
   const stored = result.ok ? (definition.shrink?.(result.value) ?? result) : result
   if (isForDay) tables.results.putForDay(id, tables.clusterTimeMs(), stored)

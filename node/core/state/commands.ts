@@ -9,6 +9,7 @@ import {
   type Command,
   type CommandBody,
   type CommandChecks,
+  type Observer,
 } from '../log/commands.ts'
 import type { CommandResult } from '../log/outcome.ts'
 import type { LogRows } from '../log/rows.ts'
@@ -23,15 +24,17 @@ export class CommandTable {
   readonly byKind = new Map<string, AnyCommand<LogRows>>()
   /** The release's feature level. A node announces it, so that nothing of that level is sent before every member has it. */
   readonly featureLevel: number
+  readonly observers: readonly Observer<LogRows>[]
 
   /** @throws InvariantError if two commands have the same kind, or one has a level above `featureLevel`. */
-  constructor(commands: readonly AnyCommand[], featureLevel: number) {
+  constructor(commands: readonly AnyCommand[], featureLevel: number, observers: readonly Observer[]) {
     for (const command of commands) {
       assert(!this.byKind.has(command.kind), `the command ${command.kind} is defined once`)
       assert(command.level <= featureLevel, `the application has the feature level of ${command.kind}`)
       this.byKind.set(command.kind, command as AnyCommand<LogRows>)
     }
     this.featureLevel = featureLevel
+    this.observers = observers as Observer<LogRows>[]
   }
 
   /** Returns the definition of a command that `parse` has accepted. */

@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import type { HomeLocation } from '../../core/homes/homes.ts'
-import { text, userIdSchema } from '../../util/id-schemas.ts'
+import { omitUndefined, text, userIdSchema } from '../../util/id-schemas.ts'
 import type { LogIndex, UserId } from '../../util/ids.ts'
 import { addressSchema } from '../../util/postal-address.ts'
 
@@ -11,6 +11,8 @@ export const accountRecordSchema = z.object({
   name: text().max(200).optional(),
   passwordHash: text().max(300),
   createdAt: text(),
+  /** Set once the owner has opened a link that was sent to `email`. */
+  isEmailVerified: z.literal(true).optional(),
   /** Log index at which all earlier sessions were revoked. Absent if that never happened. */
   sessionsSince: z.int().min(1).optional(),
 })
@@ -19,13 +21,14 @@ export type AccountRecord = z.infer<typeof accountRecordSchema>
 
 /**
  * The events about an account. Their subject is its id. The subject version of `account.email-changed` is the number of the
- * change, and that of `account.password-forgotten` the account's `sessionsSince`, so that a later revocation voids the link.
+ * change, and that of an event with a link the account's `sessionsSince`, so that a later revocation voids the link.
  */
 export const accountEventTypes = [
   'account.created',
   'account.email-changed',
   'account.password-changed',
   'account.password-forgotten',
+  'account.verification-requested',
   'account.deleted',
 ] as const
 
@@ -58,7 +61,13 @@ export type SavedAddress = z.infer<typeof savedAddressSchema>
 export const addressesMax = 20
 
 /** The public profile of a guest or an account. */
-export type UserInfo = { id: UserId; kind: 'guest' | 'account'; email?: string; name?: string }
+export type UserInfo = {
+  id: UserId
+  kind: 'guest' | 'account'
+  email?: string
+  name?: string
+  isEmailVerified?: true
+}
 
 /**
  * An authenticated user. `sessionsSince` is the log index at which the account's sessions were last revoked. The session
@@ -67,6 +76,6 @@ export type UserInfo = { id: UserId; kind: 'guest' | 'account'; email?: string; 
 export type AuthenticatedUser = { user: UserInfo; assignment: HomeLocation; sessionsSince: LogIndex }
 
 /** Returns the public profile of an account. */
-export function toUserInfo({ id, email, name }: AccountRecord): UserInfo {
-  return { id, kind: 'account', email, ...(name === undefined ? {} : { name }) }
+export function toUserInfo({ id, email, name, isEmailVerified }: AccountRecord): UserInfo {
+  return { id, kind: 'account', email, ...omitUndefined({ name, isEmailVerified }) }
 }

@@ -120,7 +120,12 @@ export class AccountTable {
   }
 
   /** Stores an account's password reset request times and newest client, and appends the newest request's event, if the account exists. */
-  setResetRequestTimes(id: UserId, timesMs: readonly number[], client: string | null): void {
+  setResetRequestTimes(
+    id: UserId,
+    timesMs: readonly number[],
+    client: string | null,
+    type: (typeof accountEventTypes)[number],
+  ): void {
     const account = this.get(id)
     if (account === null) return
     this.#connection.run(
@@ -129,7 +134,7 @@ export class AccountTable {
       client,
       id,
     )
-    this.#appendEvent('account.password-forgotten', id, account.sessionsSince ?? 0)
+    this.#appendEvent(type, id, account.sessionsSince ?? 0)
   }
 
   /** Deletes the account and leaves a permanent tombstone, because any node may still hold data of it. */

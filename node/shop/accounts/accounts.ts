@@ -293,9 +293,9 @@ export class UserService {
       throw new SoukError('forbidden', 'this link has already been used')
     }
     const passwordHash = await hasher.hash(password, 'owner')
-    const change = { user, previousHash: account.passwordHash, passwordHash }
+    const change = { user, previousHash: account.passwordHash, passwordHash, isEmailVerified: true } as const
     const sessionsSince = await this.endSessions(setPassword, change)
-    return await this.#completeLogin({ ...account, sessionsSince }, guest)
+    return await this.#completeLogin({ ...account, sessionsSince, isEmailVerified: true }, guest)
   }
 
   /** Revokes all sessions of the account. @throws `no-primary`, `outcome-unknown` */

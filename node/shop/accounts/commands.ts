@@ -80,12 +80,19 @@ function endSessions(tables: AccountRows, before: AccountRecord, after: AccountR
 /** Changes the password and revokes all sessions, including stolen ones. */
 export const setPassword = command('account.password', {
   level: 1,
-  body: z.object({ user: userIdSchema, previousHash: text().max(300), passwordHash: text().max(300) }),
+  body: z.object({
+    user: userIdSchema,
+    previousHash: text().max(300),
+    passwordHash: text().max(300),
+    /** Set for a reset, whose link went to the account's address. */
+    isEmailVerified: accountRecordSchema.shape.isEmailVerified,
+  }),
   result: revocationResultSchema,
   apply(tables: AccountRows, change, { index }) {
     const account = checkAccount(tables, change)
     if ('result' in account) return account
-    return endSessions(tables, account, { ...account, passwordHash: change.passwordHash }, index)
+    const { passwordHash, isEmailVerified = account.isEmailVerified } = change
+    return endSessions(tables, account, { ...account, passwordHash, isEmailVerified }, index)
   },
 })
 
@@ -109,7 +116,8 @@ export const setEmail = command('account.email', {
         return failed('too-many-requests', `an e-mail address can change ${emailChangesMax} times a day`)
       tables.emailChanges.append(account.id, account.email, timeMs)
     }
-    return endSessions(tables, account, { ...account, email }, index)
+    const isEmailVerified = email === account.email ? account.isEmailVerified : undefined
+    return endSessions(tables, account, { ...account, email, isEmailVerified }, index)
   },
 })
 
@@ -126,19 +134,39 @@ export const revokeSessions = command('account.revoke-sessions', {
 })
 
 /**
- * Records a password reset request, rate-limited per account. The result is always null, so it reveals neither whether the
+ * Records the request for a password reset, or for the link that verifies the address, rate-limited per account. The result is always null, so it reveals neither whether the
  * account exists nor whether the limit was hit.
  */
 export const recordPasswordReset = command('account.record-password-reset', {
   level: 1,
-  body: z.object({ user: userIdSchema, client: clientIdSchema.optional() }),
-  apply(tables: AccountRows, { user, client }) {
+  body: z.object({
+    user: userIdSchema,
+    client: clientIdSchema.optional(),
+    isVerification: z.literal(true).optional(),
+  }),
+  apply(tables: AccountRows, { user, client, isVerification }) {
+    const type = isVerification ? 'account.verification-requested' : 'account.password-forgotten'
     const timeMs = tables.clusterTimeMs()
     const recent = tables.accounts
       .getResetRequestTimes(user)
       .filter((atMs) => atMs > timeMs - resetRequestWindowMs)
     if (recent.length < resetRequestsMax)
-      tables.accounts.setResetRequestTimes(user, [...recent, timeMs], client ?? null)
+      tables.accounts.setResetRequestTimes(user, [...recent, timeMs], client ?? null, type)
+    return succeeded(null)
+  },
+})
+
+/** Marks an account's address as verified, unless its sessions were revoked after `since`, as by a change of the address. */
+export const verifyEmail = command('account.verify-email', {
+  level: 1,
+  body: z.object({ user: userIdSchema, since: z.int().min(0) }),
+  apply(tables: AccountRows, { user, since }) {
+    const account = tables.accounts.get(user)
+    if (account === null || (account.sessionsSince ?? 0) !== since)
+      return failed('forbidden', 'this link is invalid or has expired')
+    const verified = { ...account, isEmailVerified: true } as const
+    tables.accounts.put(verified)
+    updateDigest(tables, accountText(account), accountText(verified))
     return succeeded(null)
   },
 })
@@ -215,6 +243,7 @@ export const accountCommands = [
   setEmail,
   revokeSessions,
   recordPasswordReset,
+  verifyEmail,
   revokeTokens,
   saveAddress,
   deleteAddress,

@@ -25,6 +25,7 @@ export function accountText(account: AccountRecord): string {
     account.passwordHash,
     account.createdAt,
     account.sessionsSince ?? null,
+    account.isEmailVerified ?? null,
   ])
 }
 

@@ -106,6 +106,8 @@ export const accountsModule = defineModule({
       previousEmail: text(),
       /** For a password reset: the account's `sessionsSince`. Absent if its sessions were revoked after the request. */
       sessionsSince: z.int().min(0),
+      /** The same for the link that verifies the address. */
+      verificationSince: z.int().min(0),
     },
     load: ({ accounts, emailChanges }, { type, subject, subjectVersion }) => {
       const found = accounts.get(subject as UserId)
@@ -114,8 +116,9 @@ export const accountsModule = defineModule({
       const account = name === undefined ? { id, email } : { id, email, name }
       if (type === 'account.email-changed')
         return { account, previousEmail: emailChanges.getPrevious({ account: id, number: subjectVersion }) }
-      const isResetValid = type === 'account.password-forgotten' && subjectVersion === sessionsSince
-      return isResetValid ? { account, sessionsSince } : { account }
+      if (subjectVersion !== sessionsSince) return { account }
+      if (type === 'account.verification-requested') return { account, verificationSince: sessionsSince }
+      return type === 'account.password-forgotten' ? { account, sessionsSince } : { account }
     },
   },
   digest: ({ accounts }) => accounts.digest(),

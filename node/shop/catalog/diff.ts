@@ -22,7 +22,8 @@ function truncate(text: string): string {
   return text.length <= textLengthMax ? text : `${text.slice(0, textLengthMax - 1).toWellFormed()}…`
 }
 
-function fieldChange(field: string, before: string | null, after: string | null): FieldChange {
+/** Returns a changed field, with texts that are short enough to keep. */
+export function fieldChange(field: string, before: string | null, after: string | null): FieldChange {
   return {
     field: truncate(field),
     before: before === null ? null : truncate(before),

@@ -34,6 +34,16 @@ export class HistoryTable {
     this.#connection.run(trimSql, historyEntriesMax)
   }
 
+  /** Returns a function that lists the entries that were appended since this call. */
+  watch(): () => CatalogHistoryEntry[] {
+    const newest = this.#connection.one<{ id: number | null }>(
+      'SELECT max(id) AS id FROM catalog_history',
+    )!.id
+    const sql = 'SELECT id, json FROM catalog_history WHERE id > ? ORDER BY id'
+    return () =>
+      this.#connection.all<Row>(sql, newest ?? 0).map(({ json }) => JSON.parse(json) as CatalogHistoryEntry)
+  }
+
   /** Returns a page of entries, newest first. @throws SoukError `invalid-request` for a cursor from another list. */
   page({ handle, limit, cursor }: CatalogHistoryQuery): CatalogHistoryPage {
     const before =

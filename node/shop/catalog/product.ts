@@ -135,7 +135,8 @@ export type CatalogChangeResult = { version: number; outcomes: ProductOutcome[] 
 /** Maximum number of changed fields listed in one history entry. */
 export const fieldChangesMax = 20
 /** `field` is a path such as `variants.SKU.price`. Values are truncated for display, and null if absent. */
-const fieldChangeSchema = z.object({
+/** Schema of a changed field. */
+export const fieldChangeSchema = z.object({
   field: text(),
   before: text().nullable(),
   after: text().nullable(),

@@ -1,5 +1,6 @@
 import { hash } from 'node:crypto'
 import type { Connection } from '../../core/sqlite/connection.ts'
+import { foldEmail } from '../../util/email.ts'
 import type { LogIndex, OrderId, UserId } from '../../util/ids.ts'
 import type { AccountRows } from '../accounts/accounts-table.ts'
 import type { AppendEvent } from '../events/events-table.ts'
@@ -29,11 +30,6 @@ type Key = Pick<Discount, 'id' | 'code'>
 
 function toDiscount({ json, ...row }: Row): Discount {
   return { ...(JSON.parse(json) as DiscountFields), ...row }
-}
-
-/** Voters may have different Unicode versions, so only ASCII letters are folded. */
-function foldEmail(email: string): string {
-  return email.replace(/[A-Z]/g, (letter) => letter.toLowerCase())
 }
 
 function hashEmail(email: string): string {

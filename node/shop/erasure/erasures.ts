@@ -38,6 +38,12 @@ const ordersOfPerson = query('orders-of-person', {
   request: z.object({ email: text().max(254), account: userIdSchema.nullable(), afterIndex: z.int().min(0) }),
   response: z.object({ orders: z.array(foundOrderSchema), next: z.int().nullable() }),
 })
+/** Finds some of the guests' orders that an account owns because it has verified their address. */
+const claimedOrders = query('claimed-orders', {
+  level: 1,
+  request: z.object({ user: userIdSchema }),
+  response: z.array(orderIdSchema),
+})
 const changesFromEmail = query('changes-from-email', {
   level: 1,
   request: z.object({ email: text().max(254) }),
@@ -63,6 +69,11 @@ export class ErasureService {
     this.#context = context
     this.#users = users
     context.log.handleQuery(ordersOfPerson, (request) => this.#findOrders(request))
+    context.log.handleQuery(claimedOrders, ({ user }) => {
+      const { accounts, orders } = context.stores.shop
+      const account = accounts.get(user)
+      return account?.isEmailVerified ? orders.findGuestOrders(account.email, ordersPerCommandMax) : []
+    })
     context.log.handleQuery(changesFromEmail, ({ email }) =>
       context.stores.shop.emailChanges.findByPrevious(email, previousEmailsPerCommandMax),
     )
@@ -81,6 +92,9 @@ export class ErasureService {
    */
   async deleteAccount({ user, password }: { user: UserId; password: string }): Promise<void> {
     const previousHash = await this.#users.verifyPassword(user, password)
+    const { log } = this.#context
+    for (let orders; (orders = await log.query(claimedOrders, { user })).length > 0;)
+      await log.submit(eraseOrders, { orders })
     await this.#users.endSessions(eraseAccount, { user, previousHash })
   }
 

@@ -152,7 +152,8 @@ export class MailChannel implements Channel<Attempt> {
   /** Returns the client that caused an e-mail, if it is known. A canceled order has none. */
   #findClient({ type, subject }: FeedEvent): string | null {
     const { accounts, unpaid } = this.#context.stores.shop
-    if (type === 'account.password-forgotten') return accounts.getResetClient(subject as UserId)
+    if (type === 'account.password-forgotten' || type === 'account.verification-requested')
+      return accounts.getResetClient(subject as UserId)
     return type.startsWith('order.') ? unpaid.getClient(subject as OrderId) : null
   }
 

@@ -25,6 +25,7 @@ import {
 import type { CorrectionBody, TransitionBody } from './order-change.ts'
 import { omitPersonalData, type HistoryEntry, type Hold, type OrderRecord } from './order.ts'
 import type { OrderRows } from './orders-table.ts'
+import { isOwner } from './owner.ts'
 import { completeErasure } from './pending-erasure.ts'
 import { checkReopening, reopen } from './reopening.ts'
 import {
@@ -169,10 +170,6 @@ function cancelBeforePlacement(
   }
   insert(tables, order, position.index, [])
   return toOutcome(order, order)
-}
-
-function isOwner(tables: OrderRows, { user }: OrderRecord, requester: UserId | undefined): boolean {
-  return requester !== undefined && [user, tables.addresses.findOwner(user)].includes(requester)
 }
 
 function createEntry(

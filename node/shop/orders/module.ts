@@ -66,6 +66,8 @@ export const ordersModule = defineModule({
       CREATE TABLE order_contacts (
         log_index INTEGER PRIMARY KEY, contact TEXT, note TEXT, shipment TEXT, is_erasure_pending INTEGER
       );
+      CREATE INDEX order_contacts_by_email ON order_contacts (lower(contact ->> '$.email'))
+        WHERE is_erasure_pending IS NULL AND lower(contact ->> '$.email') > '';
       CREATE TABLE sold (tag TEXT PRIMARY KEY, log_index INTEGER NOT NULL) WITHOUT ROWID;
       CREATE TABLE order_hours (
         hour TEXT PRIMARY KEY, placed INTEGER NOT NULL, refused INTEGER NOT NULL, total INTEGER NOT NULL,

@@ -8,6 +8,7 @@ import type { Timeline } from '../../core/cluster/timelines/timeline.ts'
 import type { Value } from '../../core/sqlite/connection.ts'
 import { decodeCursor, encodeCursor } from '../../core/sqlite/cursor.ts'
 import type { Reader, Report, Steps } from '../../core/state/reports/report.ts'
+import { foldEmail } from '../../util/email.ts'
 import type { LogIndex } from '../../util/ids.ts'
 import { sum } from '../quotes/rounding.ts'
 import { parseOrderNumber } from './order-number.ts'
@@ -34,6 +35,9 @@ const dueMethod = `iif(json_type(json, '$.holds') IS NOT NULL, 'held', iif(statu
 /** A deleted order is listed only if the shop owes something for it after all. The status spares most orders the parsing. */
 const isListed = `(status NOT IN ('cancelled', 'refused') OR json ->> 'isDeleted' IS NULL OR json ->> 'payment' IS NOT NULL)`
 
+/** Matches the contacts with the e-mail address that follows it, by the index `order_contacts_by_email`. */
+export const contactEmail = `is_erasure_pending IS NULL AND lower(contact ->> '$.email') > '' AND lower(contact ->> '$.email')`
+
 /** A stored order joined with its personal data. */
 export type OrderRow = {
   json: string
@@ -44,6 +48,7 @@ export type OrderRow = {
 }
 
 type Filter = {
+  readonly table?: 'order_contacts'
   readonly index: string
   /**
    * The SQL expression that is indexed, and the values (`keys`) that it may have. Per value, the index lists orders in log
@@ -54,6 +59,8 @@ type Filter = {
   /** The same filter as a condition on one order, and its parameters. */
   readonly check: string
   readonly values: readonly Value[]
+  /** Another index, which has the rest of the matches. */
+  readonly other?: Filter
 }
 /** With `slicesMax`, a page may end early, even without orders, and still have a `next`. */
 type Query = OrderPageQuery & { readonly timeline: Timeline | null; readonly slicesMax?: number }
@@ -69,7 +76,7 @@ type Scan = {
 }
 type FilterQuery = Pick<
   OrderPageQuery,
-  'number' | 'user' | 'open' | 'review' | 'hasProvider' | 'payment' | 'status'
+  'number' | 'user' | 'email' | 'open' | 'review' | 'hasProvider' | 'payment' | 'status'
 >
 
 /** Parses a stored order and adds its personal data. */
@@ -109,22 +116,48 @@ const shippedUnpaidFilter: Filter = {
   values: [],
 }
 
+function toEmailFilter(email: string): Filter {
+  const check = `EXISTS (SELECT 1 FROM order_contacts WHERE log_index = orders.log_index AND ${contactEmail} = ?)`
+  const keys = [foldEmail(email)]
+  return {
+    table: 'order_contacts',
+    index: 'order_contacts_by_email',
+    expression: contactEmail,
+    keys,
+    check,
+    values: keys,
+  }
+}
+
+/** Matches the orders that `isOwner` gives to a user. */
+function toUserFilter(reader: Reader, user: string): Filter {
+  const guests = reader.all<{ guest: string }>('SELECT guest FROM linked_guests WHERE account = ?', user)
+  const keys = [user, ...guests.map(({ guest }) => guest)]
+  const owner = 'ifnull((SELECT account FROM linked_guests WHERE guest = user), user)'
+  const own = {
+    index: 'orders_by_user',
+    expression: 'user',
+    keys,
+    check: `? IN (user, ${owner})`,
+    values: [user],
+  }
+  const sql = `SELECT json ->> 'email' AS email FROM accounts WHERE id = ? AND json ->> 'isEmailVerified'`
+  const verified = reader.one<{ email: string }>(sql, user)
+  if (verified === undefined) return own
+  const other = toEmailFilter(verified.email)
+  const check = `(${own.check} OR (${owner} LIKE 'g%' AND status != 'refused' AND ${other.check}))`
+  return { ...own, other, check, values: [user, ...other.values] }
+}
+
 /** Returns the filters of a query that have an index. */
 function toFilters(reader: Reader, query: FilterQuery): Filter[] {
-  const { number, user, open, hasProvider = false, payment, status } = query
+  const { number, user, email, open, hasProvider = false, payment, status } = query
   const filters: Filter[] = []
   const add = (index: string, expression: string, key: Value, more: Partial<Filter> = {}): void =>
     void filters.push({ index, expression, keys: [key], check: `${expression} = ?`, values: [key], ...more })
   if (number !== undefined) add('orders_by_number', `json_extract(json, '$.number')`, number)
-  if (user !== undefined) {
-    const sql = 'SELECT guest FROM linked_guests WHERE account = ?'
-    const guests = reader.all<{ guest: string }>(sql, user)
-    add('orders_by_user', 'user', user, {
-      keys: [user, ...guests.map(({ guest }) => guest)],
-      check: '(user = ? OR (SELECT account FROM linked_guests WHERE guest = user) = ?)',
-      values: [user, user],
-    })
-  }
+  if (user !== undefined) filters.push(toUserFilter(reader, user))
+  if (email !== undefined) filters.push(toEmailFilter(email))
   if (open === 'shipped-unpaid') filters.push(shippedUnpaidFilter)
   else if (open !== undefined) filters.push(toOpenFilter(open, hasProvider))
   if (query.review === true) add('orders_in_review', `json_type(json, '$.publishedRevision')`, 'integer')
@@ -144,11 +177,13 @@ function scanByLogIndex(reader: Reader, filter: Filter | undefined, scan: Scan):
     return reader.numbers(`SELECT log_index FROM order_contacts WHERE ${range}`, start, limit)
   if (filter === undefined)
     return reader.numbers(`SELECT log_index FROM orders NOT INDEXED WHERE ${range}`, start, limit)
-  const sql = `SELECT log_index FROM orders INDEXED BY ${filter.index} WHERE ${filter.expression} = ? AND ${range}`
-  return filter.keys
-    .flatMap((key) => reader.numbers(sql, key, start, limit))
-    .sort((one, other) => (oldest ? one - other : other - one))
-    .slice(0, limit)
+  const found = [filter, filter.other ?? []]
+    .flat()
+    .flatMap(({ table = 'orders', index, expression, keys }) => {
+      const sql = `SELECT log_index FROM ${table} INDEXED BY ${index} WHERE ${expression} = ? AND ${range}`
+      return keys.flatMap((key) => reader.numbers(sql, key, start, limit))
+    })
+  return [...new Set(found)].sort((one, other) => (oldest ? one - other : other - one)).slice(0, limit)
 }
 
 /** Returns the log indexes of up to `limit` orders of the query's period that follow its cursor, by `createdAt` and id. */

@@ -268,6 +268,8 @@ export type OrderPage = CommittedPage & { stale: boolean }
  */
 export const orderPageQuerySchema = z.object({
   user: userIdSchema.optional(),
+  /** The whole e-mail address of the contact, ignoring case. */
+  email: text().max(254).optional(),
   status: orderStatusSchema.optional(),
   payment: orderPaymentSchema.optional(),
   open: openOrdersSchema.optional(),

@@ -16,7 +16,7 @@ import type { DeadlineTable } from './deadlines-table.ts'
 import { isInReview, toReviewed } from './holds.ts'
 import { addToHour } from './order-hours.ts'
 import { formatOrderNumber } from './order-number.ts'
-import { readFirstSlice, toOrder, type OrderRow } from './order-pages.ts'
+import { contactEmail, readFirstSlice, toOrder, type OrderRow } from './order-pages.ts'
 import {
   pickPersonalData,
   omitPersonalData,
@@ -231,6 +231,13 @@ export class OrderTable {
   /** Marks an open order for erasure of its personal data when it closes. */
   markErasurePending(id: OrderId): void {
     this.#connection.run(`UPDATE order_contacts SET is_erasure_pending = 1 WHERE ${ofOrder}`, id)
+  }
+
+  /** Returns some of the guests' orders with an e-mail address that are not erased. */
+  findGuestOrders(email: string, limit: number): OrderId[] {
+    const sql = `SELECT id FROM order_contacts INDEXED BY order_contacts_by_email CROSS JOIN orders USING (log_index)
+      WHERE ${contactEmail} = lower(?) AND user LIKE 'g%' AND NOT EXISTS (SELECT 1 FROM linked_guests WHERE guest = user) LIMIT ?`
+    return this.#connection.all<{ id: OrderId }>(sql, email, limit).map(({ id }) => id)
   }
 
   getHead(id: OrderId): OrderHead | null {

@@ -23,6 +23,7 @@ import {
   type SummaryQuery,
 } from './order.ts'
 import type { OrderContext } from './orders-table.ts'
+import { isOwner } from './owner.ts'
 
 /** Timeout of a linearizable read, after which a stale read is tried. */
 const linearizableTimeoutMs = 2_000
@@ -93,7 +94,7 @@ export class OrderReads {
 
   async list(query: OrderPageQuery): Promise<OrderPage> {
     const { user, status, payment, open, limit, cursor, number, q, from, to } = query
-    const isPlain = [payment, open, query.review, cursor, number, q, from, to].every(
+    const isPlain = [payment, open, query.email, query.review, cursor, number, q, from, to].every(
       (given) => given === undefined,
     )
     const wantsPending = isPlain && user !== undefined && (status === undefined || status === 'pending')
@@ -164,10 +165,10 @@ export class OrderReads {
     return order === null ? null : this.#asOwned(order, user)
   }
 
-  /** Returns the order with `user` as its owner if a guest placed it and later logged in to `user`'s account. */
+  /** Returns the order with `user` as its owner if a guest's order belongs to that account. */
   #asOwned(order: OrderRecord, user: UserId | undefined): OrderRecord {
     if (user === undefined || order.user === user) return order
-    return this.#context.stores.shop.addresses.findOwner(order.user) === user ? { ...order, user } : order
+    return isOwner(this.#context.stores.shop, order, user) ? { ...order, user } : order
   }
 
   /** Tries a linearizable read, then a stale read from any voter, then this node's own tables if it is a voter. */

@@ -1,3 +1,4 @@
+import { currentActor } from '../../../http/core/auth/actor.ts'
 import { currentTrace } from '../../../http/core/server/trace.ts'
 import { featureParts } from '../../../http/shop/features.ts'
 import type { Limits } from '../../../node/core/log/limits.ts'
@@ -243,6 +244,7 @@ export class Host {
       composeMail: (event, audience) => this.composeMail(event, audience),
       isSignedBy: (member, text, signature) => signature === signAs({ memberId: member }, text),
       currentTrace,
+      currentActor,
       onFatal: (error) => this.#fatal(clock, error),
       limits,
       schedule: this.schedule,

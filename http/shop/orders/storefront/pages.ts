@@ -25,6 +25,7 @@ import { savedAddresses } from '../../accounts/storefront/prefill.ts'
 import { addressLines } from '../../addresses/address.ts'
 import { deriveIdempotencyKey } from '../../carts/actions.ts'
 import { itemCountCookie } from '../../carts/storefront/components.ts'
+import { verificationOffer } from '../../customers/verification.ts'
 import { invoiceListHtml, loadInvoiceHeads } from '../../invoices/storefront.ts'
 import { findWayToPay, getPaymentProvider } from '../../payments/provider.ts'
 import { payLink, paymentNotice, paymentStyles } from '../../payments/storefront.ts'
@@ -202,7 +203,8 @@ async function ordersView({ shop, context }: Visit, { claims }: Shopper): Promis
   const body = html`<h1>${i18n.t('orders.title')}</h1>
     ${staleNotice(i18n, found)}
     ${rows.length === 0 ? html`<p>${i18n.t('orders.none')}</p>` : table('amounts', heads, rows)}
-    ${nextPageLink('/orders', {}, found.next, i18n.t('catalog.next'))} ${isGuest(claims.user) ? lookup() : ''}`
+    ${nextPageLink('/orders', {}, found.next, i18n.t('catalog.next'))}
+    ${isGuest(claims.user) ? lookup() : await verificationOffer(shop, claims.user)}`
   return { title: i18n.t('orders.title'), body, headers: staleHeaders(found) }
 }
 

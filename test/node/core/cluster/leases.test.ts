@@ -98,7 +98,7 @@ test('a resumed primary never claims to be primary, whichever event it handles f
   const { primary: reportedPrimary, leaseRemainingMs } = life.api.cluster.view()
   expect([reportedPrimary?.node === name, leaseRemainingMs]).toEqual([false, 0])
   await expect(
-    life.replica.parts.log.proposeLocally('c:late' as never, { kind: 'erasure.continue' }, 100),
+    life.replica.parts.log.proposeLocally({ id: 'c:late' as never, body: { kind: 'erasure.continue' } }, 100),
   ).rejects.toMatchObject({ code: 'no-primary' })
   cluster.network.resume(primary.id)
   const read = cluster.run(life.replica.parts.log.query(accountByEmail, query))

@@ -187,13 +187,13 @@ test('a command whose index is covered by a snapshot has an unknown outcome and 
     shop: { replaced },
     primaryTracker: { changed: new Emitter() },
   } as unknown as LogClientOptions)
-  const first = log.proposeLocally(id, body, 60_000)
+  const first = log.proposeLocally({ id, body }, 60_000)
   clock.timer(10, () => {
     raftDriver.appliedIndex = 9
     replaced.emit('full')
   })
   await expect(scheduler.settle(first, 1_000)).rejects.toMatchObject({ code: 'outcome-unknown' })
-  log.proposeLocally(id, body, 60_000).catch(() => undefined)
+  log.proposeLocally({ id, body }, 60_000).catch(() => undefined)
   expect(places).toBe(6)
 })
 

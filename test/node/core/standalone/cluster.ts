@@ -84,6 +84,7 @@ export class CounterCluster {
       loadPercent: () => 0,
       diskSpace: () => ({ freeBytes: 2 ** 30, sizeBytes: 2 ** 31 }),
       currentTrace: () => undefined,
+      currentActor: () => undefined,
       onFatal: fail,
     })
     this.#running.set(node, () => {

@@ -1,0 +1,40 @@
+import { isSoukError } from '../../../node/util/errors.ts'
+import { actingAs } from '../auth/actor.ts'
+import type { Staff } from '../auth/roles.ts'
+import type { AppRequest } from '../context.ts'
+
+/** Matches the downloads with personal data: `…/NAME/export`, `…/NAME.csv`, and a backup. The catalog's is `/admin/export`. */
+const download = /\/admin\/(?:(?<name>.+)(?:\/export|\.csv)|backup)$/
+
+/** Records a download before its first byte. Its filters stay out of the log, because they may name a customer. */
+async function recordDownload(
+  { shop, context }: AppRequest,
+  staff: Staff,
+  response: Response,
+): Promise<void> {
+  const match = download.exec(context.req.routePath)
+  if (match === null) return
+  const name = match.groups?.['name']
+  try {
+    await shop.node.audit.record(name === undefined ? 'backup.downloaded' : 'export.downloaded', name)
+  } catch (error) {
+    // A cluster that has lost its quorum is when a backup matters most.
+    if (name === undefined && isSoukError(error))
+      return shop.logger.warn(
+        { by: staff.name, reason: error.message },
+        'a backup is missing from the audit log',
+      )
+    await response.body?.cancel()
+    throw error
+  }
+}
+
+/** Runs the handler of a staff route, so that the audit log has who made its changes, or took its download. */
+export function runAudited<Result>(visit: AppRequest & { readonly staff: Staff }, run: () => Result) {
+  const { staff } = visit
+  return actingAs({ kind: 'token', name: staff.name }, async () => {
+    const result = await run()
+    if (result instanceof Response && result.ok) await recordDownload(visit, staff, result)
+    return result
+  })
+}

@@ -1,0 +1,58 @@
+import { z } from '@hono/zod-openapi'
+import type { AuditPage } from '../../../node/shop/audit/entry.ts'
+import type { AppContext } from '../../core/context.ts'
+import { queryTextLengthMax } from '../../core/limits.ts'
+import { administrator } from '../../core/routes/endpoint.ts'
+import { pageQuery } from '../../core/routes/request-schemas.ts'
+import { createListSchema, responseObject, timeField } from '../../core/routes/response-schemas.ts'
+import { resolvePeriod } from '../../core/ui/i18n/days.ts'
+import { orderFilterQuery } from '../orders/schemas.ts'
+
+/** The query of the audit log. */
+export const auditQuery = pageQuery.extend({
+  q: z
+    .string()
+    .max(queryTextLengthMax)
+    .optional()
+    .describe(
+      'Words that must each be part of the actor’s name, the action, the subject or a change. A short or empty page may still have a `next`',
+    ),
+  type: z.string().min(1).max(40).optional().describe('The noun of the action, such as `order`'),
+  ...orderFilterQuery.pick({ from: true, to: true }).shape,
+})
+
+const entryResponse = responseObject('AuditEntry', {
+  at: timeField,
+  actor: z.object({
+    kind: z
+      .string()
+      .describe('`person`, `key`, `token` for the admin token, or `job` for an import or the end of a sale'),
+    name: z.string(),
+    id: z.string().optional(),
+  }),
+  action: z.string().describe('`NOUN.VERB`, such as `order.refunded` or `export.downloaded`'),
+  subject: z.string().describe('An order’s number, a handle, a code, or the name of a setting or an export'),
+  subjectId: z.string().optional(),
+  changes: z
+    .array(z.object({ field: z.string(), before: z.string().nullable(), after: z.string().nullable() }))
+    .describe('Amounts are in minor units. Both values are null for a secret, and for personal data'),
+})
+
+/** Returns a page of the audit log. Dates are days in the shop's time zone. @throws `invalid-request`, `no-primary` */
+export async function listEntries(
+  { node, i18n }: AppContext,
+  query: z.output<typeof auditQuery>,
+): Promise<AuditPage> {
+  return await node.audit.list({ ...query, ...resolvePeriod(query, i18n.timeZone) })
+}
+
+/** The endpoint that searches the audit log. */
+export const auditRoutes = [
+  administrator('audit:read').get('/api/admin/audit-log', {
+    summary: 'List who has changed or exported what, newest first',
+    query: auditQuery,
+    responses: { 200: createListSchema(entryResponse) },
+    problems: ['no-primary'],
+    handler: ({ shop, query }) => listEntries(shop, query),
+  }),
+]

@@ -1,0 +1,12 @@
+import { defineFeature } from '../../core/feature.ts'
+import { appendTo } from '../../core/ui/assets/sources.ts'
+import { msg } from '../../core/ui/i18n/admin.ts'
+import { auditPages } from './admin.ts'
+import { auditRoutes } from './api.ts'
+
+/** The audit log. */
+export const auditFeature = defineFeature({
+  routes: [auditRoutes, auditPages],
+  menu: [{ section: 'system', position: 35, href: '/admin/audit-log', label: msg('Audit log') }],
+  assets: [appendTo('admin.css', new URL('./admin.css', import.meta.url))],
+})

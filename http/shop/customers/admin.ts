@@ -1,0 +1,138 @@
+/** The list of customers, and the page of one. */
+
+import { html } from 'hono/html'
+import { examinedOrdersMax, type Customer } from '../../../node/shop/customers/customer.ts'
+import { omitUndefined } from '../../../node/util/id-schemas.ts'
+import { hasPermission } from '../../core/auth/roles.ts'
+import type { AppContext } from '../../core/context.ts'
+import { queryTextLengthMax } from '../../core/limits.ts'
+import { adminPage, nonEmptyQuery, type AdminVisit } from '../../core/routes/admin-page.ts'
+import { checkQuery } from '../../core/routes/input.ts'
+import { pageQuery } from '../../core/routes/request-schemas.ts'
+import { breadcrumb, relativeTime } from '../../core/ui/admin-components.ts'
+import { listTable, pageHead, searchForm, searchInput } from '../../core/ui/admin-lists.ts'
+import { factList, hidden, nextPageLink } from '../../core/ui/components.ts'
+import { formatEmail } from '../../core/ui/email.ts'
+import { section } from '../../core/ui/forms/fields.ts'
+import { buttonForm } from '../../core/ui/forms/form-page.ts'
+import { t } from '../../core/ui/i18n/admin.ts'
+import type { Html, View } from '../../core/ui/layouts/layout.ts'
+import { addressHtml } from '../addresses/address.ts'
+import { orderLink, statusBadge } from '../orders/admin/components.ts'
+import { customersQuery } from './api.ts'
+import { notesCard } from './notes.ts'
+
+const listPath = '/admin/customers'
+
+/** Returns the path of the customer who has an order or an account. */
+export function customerHref(id: string): string {
+  return `${listPath}/${id}`
+}
+
+function formatMoney({ i18n, node }: AppContext, amount: number): string {
+  return i18n.money(amount, node.catalog.currency().code)
+}
+
+function formatCount({ orderCount: count, isComplete }: Customer): string {
+  return isComplete
+    ? t('{count, plural, one {# order} other {# orders}}', { count })
+    : t('More than {count, number} orders', { count })
+}
+
+/** Returns the cells that summarize a customer in a list. */
+export function customerCells(shop: AppContext, customer: Customer): (Html | string)[] {
+  const { id, name, email, addresses, lastOrder, spent } = customer
+  const place = [addresses[0]?.city, addresses[0]?.country].filter(Boolean).join(', ')
+  return [
+    html`<a href="${customerHref(id)}">${name ?? formatEmail(email)}</a
+      ><small>${[name && formatEmail(email), place].filter(Boolean).join(' · ')}</small>`,
+    html`${formatCount(customer)}<small>${lastOrder && relativeTime(shop, lastOrder.at)}</small>`,
+    formatMoney(shop, spent),
+  ]
+}
+
+async function listView({ shop, context }: AdminVisit): Promise<View> {
+  const query = checkQuery(nonEmptyQuery(context), customersQuery)
+  const { q } = query
+  const { items, next } = await shop.node.customers.list(omitUndefined(query))
+  const title = t('Customers')
+  const search = searchInput(q, { placeholder: t('Name, email or address'), lengthMax: queryTextLengthMax })
+  const none =
+    q === undefined ? t('Customers appear here with their first order or account.') : t('No customers found.')
+  const empty = next === null ? none : t('Nothing so far. The next page searches older entries.')
+  const rows = items.map((customer) => customerCells(shop, customer))
+  const body = html`${pageHead(title)} ${searchForm(listPath, title, search)}
+  ${listTable('list amounts customers', [t('Customer'), t('Orders'), t('Amount spent')], rows, empty)}
+  ${nextPageLink(listPath, { q }, next)}`
+  return { title, body }
+}
+
+function contactHtml({ branding }: AppContext, { email, account, addresses }: Customer): Html {
+  const date = account === null ? '' : branding.admin.day(account.createdAt)
+  const status = account?.isEmailVerified
+    ? t('Has an account since {date}, and has verified the email address.', { date })
+    : t('Has an account since {date}. The email address is not verified.', { date })
+  const places = addresses.map((address) => addressHtml(branding.admin, address))
+  return html`${section(
+    t('Contact'),
+    html`<p class="breakable"><a href="mailto:${email}">${formatEmail(email)}</a></p>
+      <p class="muted">${account === null ? t('Has no account.') : status}</p>`,
+  )}
+  ${places.length === 0 ? '' : section(t('Addresses'), places)}`
+}
+
+function figuresHtml(shop: AppContext, customer: Customer): Html {
+  const { spent, balance, isComplete } = customer
+  const partial = t('The sums cover the latest {count, number} orders.', { count: examinedOrdersMax })
+  return html`${factList('facts', [
+    [t('Orders'), formatCount(customer)],
+    [t('Amount spent'), formatMoney(shop, spent)],
+    balance !== 0 && [
+      balance > 0 ? t('The customer owes') : t('Refund due'),
+      formatMoney(shop, Math.abs(balance)),
+    ],
+  ])}
+  ${isComplete ? '' : html`<p class="muted">${partial}</p>`}`
+}
+
+async function customerView(visit: AdminVisit): Promise<View> {
+  const { shop, context, staff } = visit
+  const customer = await shop.node.customers.get(context.req.param('id') ?? '')
+  const { id, email, name, lastOrder, notes } = customer
+  const page = await shop.node.orders.list({
+    email,
+    ...omitUndefined(checkQuery(nonEmptyQuery(context), pageQuery)),
+  })
+  const rows = page.items.map((order) => [
+    html`${orderLink(order)}<small>${relativeTime(shop, order.createdAt)}</small>`,
+    statusBadge(shop, order),
+    formatMoney(shop, order.total),
+  ])
+  const create = html`<a role="button" href="/admin/orders/new${lastOrder && `?from=${lastOrder.id}`}"
+    >${t('Create order')}</a
+  >`
+  const erase = buttonForm(
+    '/admin/erasures/preview',
+    t('Erase data…'),
+    'secondary outline',
+    hidden({ email }),
+  )
+  const actions = html`<div class="toolbar">
+    ${hasPermission(staff, 'customers:erase') ? erase : ''}
+    ${hasPermission(staff, 'orders:write') ? create : ''}
+  </div>`
+  const title = name ?? formatEmail(email)
+  const body = html`${breadcrumb(listPath, t('Customers'))} ${pageHead(title, actions)}
+    ${figuresHtml(shop, customer)}
+    <div class="columns customer">
+      ${section(t('Orders'), [listTable('list amounts', [], rows, t('No orders yet.')), nextPageLink(customerHref(id), {}, page.next)])}
+      <div>${contactHtml(shop, customer)} ${notesCard(visit, 'customers', id, notes)}</div>
+    </div>`
+  return { title, body }
+}
+
+/** The admin pages of customers. */
+export const customerPages = [
+  adminPage('customers:read').get(listPath, listView),
+  adminPage('customers:read').get(`${listPath}/:id`, customerView),
+]

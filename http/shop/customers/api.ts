@@ -1,0 +1,68 @@
+import { z } from '@hono/zod-openapi'
+import { examinedOrdersMax, type Customer } from '../../../node/shop/customers/customer.ts'
+import { omitUndefined } from '../../../node/util/id-schemas.ts'
+import { addressSchema } from '../../../node/util/postal-address.ts'
+import type { AppContext } from '../../core/context.ts'
+import { queryTextLengthMax } from '../../core/limits.ts'
+import { administrator } from '../../core/routes/endpoint.ts'
+import { encode, moneyResponse } from '../../core/routes/money.ts'
+import { pageQuery } from '../../core/routes/request-schemas.ts'
+import { createListSchema, responseObject, timeField } from '../../core/routes/response-schemas.ts'
+import { noteResponse, serializeNote } from './notes.ts'
+
+/** The query of the list of customers. */
+export const customersQuery = pageQuery.extend({
+  q: z
+    .string()
+    .min(1)
+    .max(queryTextLengthMax)
+    .optional()
+    .describe(
+      'Words that must each be part of the latest contact. A short or empty page may still have a `next`',
+    ),
+})
+
+const customerResponse = responseObject('Customer', {
+  id: z
+    .string()
+    .describe('The id of the oldest order, or else of the account. Any other of these ids works too'),
+  email: z.string(),
+  name: z.string().nullable(),
+  account: z.object({ id: z.string(), createdAt: timeField, isEmailVerified: z.boolean() }).nullable(),
+  orderCount: z.int(),
+  spent: moneyResponse.describe('The totals of the orders, less what was canceled or credited'),
+  balance: moneyResponse.describe('What the customer owes. Below 0, a refund is due'),
+  isComplete: z.boolean().describe(`False if the figures cover only the latest ${examinedOrdersMax} orders`),
+  lastOrder: z.object({ id: z.string(), at: timeField }).nullable(),
+  addresses: z.array(addressSchema).describe('Newest first. A list has only the first'),
+  notes: z.array(noteResponse).describe('Newest first. A list has none'),
+})
+
+function serializeCustomer({ node }: AppContext, customer: Customer) {
+  return encode(
+    customerResponse,
+    { ...customer, notes: customer.notes.map(serializeNote) },
+    node.catalog.currency(),
+  )
+}
+
+/** The endpoints that read customers. */
+export const customerRoutes = [
+  administrator('customers:read').get('/api/admin/customers', {
+    summary: 'List the email addresses with an order, latest order first, and then the other accounts',
+    query: customersQuery,
+    responses: { 200: createListSchema(customerResponse) },
+    problems: ['no-primary', 'overloaded'],
+    handler: async ({ shop, query }) => {
+      const { items, next } = await shop.node.customers.list(omitUndefined(query))
+      return { items: items.map((customer) => serializeCustomer(shop, customer)), next }
+    },
+  }),
+  administrator('customers:read').get('/api/admin/customers/{id}', {
+    summary: 'Get the customer of an order or an account. GET /api/admin/orders?email= lists the orders',
+    responses: { 200: customerResponse },
+    problems: ['not-found', 'no-primary', 'overloaded'],
+    handler: async ({ shop, context }) =>
+      serializeCustomer(shop, await shop.node.customers.get(context.req.param('id') ?? '')),
+  }),
+]

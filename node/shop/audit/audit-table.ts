@@ -1,0 +1,46 @@
+import type { Connection } from '../../core/sqlite/connection.ts'
+import { decodeCursor, encodeCursor } from '../../core/sqlite/cursor.ts'
+import type { AuditEntry, AuditPage, AuditQuery } from './entry.ts'
+
+/** The most entries that one read examines. */
+const sliceLength = 500
+const cursorList = 'audit-log'
+
+function createFilter({ q = '', type, from = '', to = '~' }: AuditQuery): (entry: AuditEntry) => boolean {
+  const words = q.toLowerCase().split(/\s+/)
+  return ({ at, actor, action, subject, changes }) => {
+    if (at < from || at >= to || (type !== undefined && !action.startsWith(`${type}.`))) return false
+    const found = [actor.name, action, subject, ...changes.flatMap(Object.values)].join('\n').toLowerCase()
+    return words.every((word) => found.includes(word))
+  }
+}
+
+/** The table `audit_log`. Nothing changes or deletes its rows. */
+export class AuditTable {
+  readonly #connection: Connection
+
+  constructor(connection: Connection) {
+    this.#connection = connection
+  }
+
+  append(entry: AuditEntry): void {
+    this.#connection.run('INSERT INTO audit_log (json) VALUES (?)', JSON.stringify(entry))
+  }
+
+  /** Returns the matches among the next entries. @throws `invalid-request` for a cursor of another list */
+  page(query: AuditQuery): AuditPage {
+    const { cursor, limit } = query
+    const before =
+      cursor === undefined ? Number.MAX_SAFE_INTEGER : decodeCursor(cursorList, 'number', cursor).key
+    const sql = 'SELECT id, json FROM audit_log WHERE id < ? ORDER BY id DESC LIMIT ?'
+    const isMatch = createFilter(query)
+    const items: AuditEntry[] = []
+    let last = 0
+    for (const { id, json } of this.#connection.all<{ id: number; json: string }>(sql, before, sliceLength)) {
+      const entry = JSON.parse(json) as AuditEntry
+      last = id
+      if (isMatch(entry) && items.push(entry) === limit) break
+    }
+    return { items, next: last > 1 ? encodeCursor(cursorList, { key: last, id: '' }) : null }
+  }
+}

@@ -1,0 +1,207 @@
+/** What each command of staff adds to the audit log. A command that changes nothing adds nothing. */
+
+import type { z } from 'zod'
+import { removeMember, retireMember, updateMember } from '../../core/cluster/commands.ts'
+import type { ClusterRows } from '../../core/cluster/members-table.ts'
+import type { AnyCommand } from '../../core/log/commands.ts'
+import type { MemberId, OrderId, VariantId } from '../../util/ids.ts'
+import { tryParseJson } from '../../util/json.ts'
+import { writeCatalog } from '../catalog/commands.ts'
+import { fieldChange, limitChanges } from '../catalog/diff.ts'
+import { fullTitle } from '../catalog/product.ts'
+import { addNote, deleteNote, type NoteRows } from '../customers/notes.ts'
+import { deleteDiscount, putDiscount } from '../discounts/commands.ts'
+import { eraseAccount, eraseOrders, erasePreviousEmails, eraseWithdrawals } from '../erasure/commands.ts'
+import * as orders from '../orders/commands.ts'
+import { listDocuments } from '../orders/invoicing.ts'
+import { getLedger } from '../orders/ledger.ts'
+import { pickPersonalData } from '../orders/order.ts'
+import { requestRefund, settleUnmatched, withdrawRefunds } from '../payments/commands.ts'
+import type { PaymentRows } from '../payments/stripe-table.ts'
+import { configureCheckout } from '../quotes/commands.ts'
+import { setSetting } from '../settings/commands.ts'
+import { apiKeyUsesName } from '../settings/setting.ts'
+import { createOrder, editOrder, requestPayment } from '../staff-orders/commands.ts'
+import { importProducts, updateStock } from '../stock/commands.ts'
+import { updateWithdrawal } from '../withdrawals/commands.ts'
+import { diffValues } from './diff.ts'
+import type { Audited } from './entry.ts'
+
+type Rows = PaymentRows & NoteRows & ClusterRows
+/** Reads what a command may change, and returns the function that describes the difference after it. */
+type Describe<Body = never> = (rows: Rows, body: Body) => () => Audited[]
+
+/** The settings that a node changes by itself, even in the course of a request. */
+const unauditedSettings = new Set([apiKeyUsesName, 'acme', 'mail-run'])
+/** The fields whose values are recorded, by setting. Of any other setting, only the names of fields are: it may have secrets. */
+const shownFields = new Map([
+  ...[
+    'payment-methods',
+    'mail',
+    'synonyms',
+    'pages',
+    'legal',
+    'showcase',
+    'backorders',
+    'brand',
+    'theme',
+  ].map((name) => [name, /^/] as const),
+  ['api-keys', /\.(role|ends)$/],
+  ['webhooks', /\.(events|disabled\.at)$/],
+])
+/** A command that creates more products is recorded as one import. */
+const createdListedMax = 10
+
+function on<Body>(
+  { kind }: AnyCommand & { body: z.ZodType<Body> },
+  describe: Describe<Body>,
+): [string, Describe] {
+  return [kind, describe]
+}
+
+/** Returns the description of a value that `read` returns as null while it does not exist. */
+function watch(noun: string, subject: string, read: () => unknown, shown?: RegExp | null): () => Audited[] {
+  const before = read()
+  return () => {
+    const after = read()
+    const verb = before === null ? 'created' : after === null ? 'deleted' : 'updated'
+    const changes = diffValues(before, after, shown)
+    return changes.length === 0 ? [] : [{ action: `${noun}.${verb}`, subject, changes }]
+  }
+}
+
+function watchDiscount({ discounts }: Rows, code: string): () => Audited[] {
+  return watch('discount', code, () => {
+    const discount = discounts.get(code)
+    return discount && { ...discount, id: null, revision: null, uses: null }
+  })
+}
+
+function watchProducts({ history }: Rows): () => Audited[] {
+  const listAppended = history.watch()
+  return () => {
+    const entries = listAppended().map(({ handle, change, fields }): Audited => {
+      return { action: `product.${change}`, subject: handle, changes: fields }
+    })
+    const created = entries.filter(({ action }) => action === 'product.created')
+    if (created.length <= createdListedMax) return entries
+    const changes = [fieldChange('products', null, String(created.length))]
+    return [
+      ...entries.filter((entry) => !created.includes(entry)),
+      { action: 'product.imported', subject: '', changes },
+    ]
+  }
+}
+
+function watchStock({ stock, variants }: Rows, ids: readonly VariantId[]): () => Audited[] {
+  const before = ids.map((id) => stock.get(id))
+  return () => {
+    const changes = ids.flatMap((id, index) => {
+      const info = variants.get(id)!
+      const name = info.sku ?? fullTitle(info)
+      return diffValues({ [name]: before[index] }, { [name]: stock.get(id) })
+    })
+    return changes.length === 0
+      ? []
+      : [{ action: 'stock.updated', subject: '', changes: limitChanges(changes) }]
+  }
+}
+
+/** Without `verb`, the action is named after the first entry that the command adds to the order's history. */
+function watchOrder(rows: Rows, id: OrderId, verb?: string): () => Audited[] {
+  const read = () => {
+    const order = rows.orders.get(id)
+    if (order === null) return null
+    const { number, status, total, holds, history, lines } = order
+    const { paid, refunded, credited } = getLedger(order)
+    const money = { total, paid: paid || null, refunded: refunded || null, credited: credited || null }
+    const items = lines.map(({ title, quantity, unitPrice }) => ({ name: title, quantity, unitPrice }))
+    const facts = { status, ...money, holds, invoice: listDocuments(rows, order)[0], items }
+    return { number, history, facts, personal: pickPersonalData(order) }
+  }
+  const before = read()
+  return () => {
+    const after = read()
+    if (after === null) return []
+    const step = after.history[before?.history.length ?? 0]
+    const changes = [
+      ...diffValues(before?.facts, after.facts, /^/).filter(({ field }) => !field.endsWith('.name')),
+      ...(before === null ? [] : diffValues(before.personal, after.personal, null)),
+    ]
+    if (step === undefined && changes.length === 0 && verb !== 'payment-requested') return []
+    const action = `order.${verb ?? (step?.status === 'changed' ? 'updated' : step?.status) ?? 'updated'}`
+    return [{ action, subject: after.number ?? '', subjectId: id, changes: limitChanges(changes) }]
+  }
+}
+
+function named(action: string, subject = ''): () => Audited[] {
+  return () => [{ action, subject, changes: [] }]
+}
+
+/** A note's text is personal data. A customer is named by the order or the account that the note belongs to. */
+function describeNote(rows: Rows, id: string, isAboutCustomer: boolean, verb: string): () => Audited[] {
+  const subject = rows.orders.getHead(id as OrderId)?.number ?? ''
+  return () => [
+    { action: `${isAboutCustomer ? 'customer' : 'order'}.${verb}`, subject, subjectId: id, changes: [] },
+  ]
+}
+
+/** The descriptions by kind of command. `test/node/shop/audit/audit.test.ts` lists the kinds that have none. */
+export const descriptions = new Map<string, Describe>([
+  on(setSetting, ({ settings }, { name }) => {
+    const read = (): unknown => tryParseJson(settings.get(name)?.json ?? '{}') ?? {}
+    return unauditedSettings.has(name)
+      ? () => []
+      : watch('setting', name, read, shownFields.get(name) ?? null)
+  }),
+  on(configureCheckout, ({ pricing }) => watch('setting', 'checkout', () => pricing.settings().value)),
+  on(putDiscount, (rows, { fields }) => watchDiscount(rows, fields.code)),
+  on(deleteDiscount, (rows, { code }) => watchDiscount(rows, code)),
+  on(writeCatalog, watchProducts),
+  on(importProducts, watchProducts),
+  on(updateStock, (rows, { changes }) =>
+    watchStock(
+      rows,
+      changes.map(({ variant }) => variant),
+    ),
+  ),
+  on(createOrder, (rows, { id, draft: { exchange } }) => {
+    const watched = [
+      watchOrder(rows, id, 'created'),
+      exchange && watchOrder(rows, exchange.order, 'exchanged'),
+    ]
+    return () => watched.flatMap((describe) => describe?.() ?? [])
+  }),
+  on(editOrder, (rows, { draft: { edit } }) =>
+    edit === undefined ? () => [] : watchOrder(rows, edit.order),
+  ),
+  on(requestPayment, (rows, { order }) => watchOrder(rows, order, 'payment-requested')),
+  on(orders.transitionOrder, (rows, { order }) => watchOrder(rows, order)),
+  on(orders.correctOrder, (rows, { order }) => watchOrder(rows, order)),
+  on(orders.deleteOrder, (rows, { order }) => watchOrder(rows, order, 'deleted')),
+  on(orders.invoiceOrder, (rows, { order }) => watchOrder(rows, order, 'invoiced')),
+  on(orders.reissueOrderInvoice, (rows, { order }) => watchOrder(rows, order, 'invoiced')),
+  on(orders.releaseOrder, (rows, { order }) => watchOrder(rows, order, 'released')),
+  on(orders.endReview, () => named('review.ended')),
+  on(requestRefund, (rows, { order }) => watchOrder(rows, order)),
+  on(withdrawRefunds, (rows, { order }) => watchOrder(rows, order, 'refund-withdrawn')),
+  on(settleUnmatched, (_rows, { payment }) => named('payment.settled', payment)),
+  on(updateWithdrawal, (_rows, { id }) => named('withdrawal.updated', id)),
+  on(addNote, (rows, { subject, isAboutCustomer }) =>
+    describeNote(rows, subject, isAboutCustomer, 'note-added'),
+  ),
+  on(deleteNote, (rows, { id }) => {
+    const note = rows.notes.get(id)
+    return note === null ? () => [] : describeNote(rows, note.subject, note.isAboutCustomer, 'note-deleted')
+  }),
+  ...[updateMember, retireMember, removeMember].map((command) =>
+    on<{ id: MemberId }>(command, ({ members }, { id }) => {
+      const read = () => members.all().find((member) => member.id === id) ?? null
+      return watch('cluster', read()?.node ?? id, read)
+    }),
+  ),
+  on(eraseAccount, () => named('customer.erased', 'account')),
+  on(eraseOrders, () => named('customer.erased', 'orders')),
+  on(eraseWithdrawals, () => named('customer.erased', 'withdrawals')),
+  on(erasePreviousEmails, () => named('customer.erased', 'previous-emails')),
+])

@@ -1,0 +1,42 @@
+import { z } from 'zod'
+import { actorSchema } from '../../core/log/commands.ts'
+import { text } from '../../util/id-schemas.ts'
+import { fieldChangeSchema } from '../catalog/product.ts'
+
+/** Schema of an entry of the audit log. It never holds a secret, or the personal data of a customer. */
+export const auditEntrySchema = z.object({
+  at: text(),
+  actor: actorSchema,
+  /** `NOUN.VERB`, such as `order.refunded`. */
+  action: text(),
+  /** What staff call it: an order's number, a handle, a code, or the name of a setting. It may be empty. */
+  subject: text(),
+  /** The id of the subject, if its page needs one. */
+  subjectId: text().optional(),
+  /** Both values are null for a field whose values are withheld. */
+  changes: z.array(fieldChangeSchema),
+})
+/** Who did what, and when. */
+export type AuditEntry = z.infer<typeof auditEntrySchema>
+/** The part of an entry that follows from the command. */
+export type Audited = Omit<AuditEntry, 'at' | 'actor'>
+
+/** Schema of a query. Filters are combined with AND. */
+export const auditQuerySchema = z.object({
+  /** Words that must each be part of the actor's name, the action, the subject or a change, ignoring case. */
+  q: text().max(200).optional(),
+  /** The noun of the action. */
+  type: text().max(40).optional(),
+  /** Bounds on `at` (RFC 3339, UTC, milliseconds): `from` is inclusive, `to` exclusive. */
+  from: text().max(40).optional(),
+  to: text().max(40).optional(),
+  limit: z.int().min(1).max(200),
+  cursor: text().max(200).optional(),
+})
+/** A query for a page of entries, newest first. */
+export type AuditQuery = z.infer<typeof auditQuerySchema>
+
+/** Schema of a page. That of a long search may be short, and still have a `next`. */
+export const auditPageSchema = z.object({ items: z.array(auditEntrySchema), next: text().nullable() })
+/** A page of the audit log. */
+export type AuditPage = z.infer<typeof auditPageSchema>

@@ -1,0 +1,174 @@
+/** Derives customers from the orders and accounts, through the index of the contacts' e-mail addresses. */
+
+import { pickAddress, type Contact } from '../../../crdt/order-details.ts'
+import { decodeCursor, encodeCursor } from '../../core/sqlite/cursor.ts'
+import type { Reader, Report, Steps } from '../../core/state/reports/report.ts'
+import { toComparableEmail } from '../../util/email.ts'
+import type { Address } from '../../util/postal-address.ts'
+import type { AccountRecord } from '../accounts/account.ts'
+import { getLedger } from '../orders/ledger.ts'
+import { contactEmail } from '../orders/order-pages.ts'
+import { createSearch } from '../orders/order-search.ts'
+import type { OrderRecord } from '../orders/order.ts'
+import { sum } from '../quotes/rounding.ts'
+import {
+  examinedOrdersMax,
+  type Customer,
+  type CustomerPage,
+  type CustomerQuery,
+  type Note,
+} from './customer.ts'
+
+/** The contacts or accounts that one step examines (about 20 ms), and the most such steps of a page. */
+const sliceLength = 5_000
+const slicesMax = 250
+const addressesMax = 10
+const shownNotesMax = 200
+/** Notes are looked for at this many of a customer's latest orders. */
+const notedOrdersMax = 20_000
+const cursorList = 'customers'
+
+const byEmail = `order_contacts INDEXED BY order_contacts_by_email`
+
+function parseRows<Value>(rows: readonly { json: string }[]): Value[] {
+  return rows.map(({ json }) => JSON.parse(json) as Value)
+}
+
+function listAddresses(
+  reader: Reader,
+  contacts: readonly Contact[],
+  account: AccountRecord | undefined,
+): Address[] {
+  const saved = reader.all<{ json: string }>(
+    'SELECT json FROM addresses WHERE account = ?',
+    account?.id ?? '',
+  )
+  const all = [...contacts.map(pickAddress), ...parseRows<Address>(saved)].filter(({ address }) => address)
+  const distinct = Map.groupBy(all, ({ name, address, postalCode }) =>
+    `${name} ${address} ${postalCode}`.toLowerCase(),
+  )
+  return [...distinct.values().take(addressesMax)].map(([first]) => first!)
+}
+
+function listNotes(reader: Reader, email: string, account: AccountRecord | undefined): Note[] {
+  const sql = `SELECT json FROM notes WHERE subject IN (SELECT ? UNION ALL SELECT id FROM (
+    SELECT id FROM ${byEmail} CROSS JOIN orders USING (log_index) WHERE ${contactEmail} = lower(?) ORDER BY log_index DESC LIMIT ?))`
+  const notes = parseRows<Note>(reader.all(sql, account?.id ?? '', email, notedOrdersMax))
+  return notes
+    .filter(({ isAboutCustomer }) => isAboutCustomer)
+    .sort((one, other) => other.id - one.id)
+    .slice(0, shownNotesMax)
+}
+
+/** Returns the customer with an address, or null if that has neither an account nor an order that was placed. */
+function readCustomer(reader: Reader, email: string, isDetailed: boolean): Customer | null {
+  const sql = `SELECT json, contact FROM ${byEmail} CROSS JOIN orders USING (log_index)
+    WHERE ${contactEmail} = lower(?) ORDER BY log_index DESC LIMIT ?`
+  const rows = reader.all<{ json: string; contact: string }>(sql, email, examinedOrdersMax + 1)
+  const orders = rows
+    .slice(0, examinedOrdersMax)
+    .map((row) => ({ ...(JSON.parse(row.json) as OrderRecord), contact: JSON.parse(row.contact) as Contact }))
+    .filter(({ number }) => number !== null)
+  const accountSql = 'SELECT json FROM accounts WHERE email_key = ?'
+  const [account] = parseRows<AccountRecord>(reader.all(accountSql, toComparableEmail(email)))
+  const [id, last] = [orders.at(-1)?.id ?? account?.id, orders[0]]
+  if (id === undefined) return null
+  const ledgers = orders.map((order) => ({ total: order.total, ...getLedger(order) }))
+  const addresses = listAddresses(
+    reader,
+    orders.map(({ contact }) => contact),
+    account,
+  )
+  return {
+    id,
+    email: last?.contact.email ?? email,
+    name: last?.contact.billingAddress?.name ?? last?.contact.name ?? account?.name ?? null,
+    account: account
+      ? { id: account.id, createdAt: account.createdAt, isEmailVerified: account.isEmailVerified ?? false }
+      : null,
+    orderCount: orders.length,
+    spent: sum(ledgers.map(({ total, credited }) => total - credited)),
+    balance: sum(ledgers.map(({ balance }) => balance)),
+    isComplete: rows.length <= examinedOrdersMax,
+    lastOrder: last === undefined ? null : { id: last.id, at: last.createdAt },
+    addresses: isDetailed ? addresses : addresses.slice(0, 1),
+    notes: isDetailed ? listNotes(reader, email, account) : [],
+  }
+}
+
+function findCustomer(reader: Reader, id: string): Customer | null {
+  const sql = `SELECT contact ->> '$.email' AS email FROM orders CROSS JOIN order_contacts USING (log_index)
+    WHERE id = ? AND is_erasure_pending IS NULL UNION ALL SELECT json ->> 'email' FROM accounts WHERE id = ?`
+  const email = reader.one<{ email: string | null }>(sql, id, id)?.email
+  return email ? readCustomer(reader, email, true) : null
+}
+
+/** A place in the list: after the contact with the log index `key`, or, once that is 0, after the account `id`. */
+type Position = { readonly key: number; readonly id: string }
+type Slice = { readonly found: readonly (Position & { email: string })[]; readonly end: Position | null }
+type Matches = (contact: string) => boolean
+
+/** Finds the contacts that are the latest of their address. */
+function scanContacts(reader: Reader, { key }: Position, matches: Matches, limit: number): Slice {
+  const sliceSql = 'SELECT log_index FROM order_contacts WHERE log_index < ? ORDER BY log_index DESC LIMIT ?'
+  const slice = reader.numbers(sliceSql, key, sliceLength)
+  const sql = `SELECT log_index FROM order_contacts own WHERE log_index < ? AND log_index >= ? AND accepts(contact)
+    AND log_index = (SELECT max(log_index) FROM ${byEmail} WHERE ${contactEmail} = lower(own.contact ->> '$.email'))
+    ORDER BY log_index DESC LIMIT ?`
+  const isMatch = (contact: string | null): boolean => contact !== null && matches(contact)
+  const emailSql = `SELECT contact ->> '$.email' AS email FROM order_contacts WHERE log_index = ?`
+  const found = reader
+    .filter(isMatch, sql, key, slice.at(-1) ?? key, limit)
+    .map((index) => ({ key: index, id: '', ...reader.one<{ email: string }>(emailSql, index)! }))
+  const last = slice.length === sliceLength ? slice.at(-1)! : 0
+  return { found, end: { key: found.length === limit ? found.at(-1)!.key : last, id: '' } }
+}
+
+/** Finds the accounts whose address has no order. */
+function scanAccounts(reader: Reader, { id: after }: Position, matches: Matches): Slice {
+  const sql = `SELECT id, json ->> 'email' AS email, json ->> 'name' AS name,
+    EXISTS (SELECT 1 FROM ${byEmail} WHERE ${contactEmail} = lower(json ->> 'email')) AS hasOrder
+    FROM accounts WHERE id > ? ORDER BY id LIMIT ?`
+  const rows = reader.all<{ id: string; email: string; name: string | null; hasOrder: 0 | 1 }>(
+    sql,
+    after,
+    sliceLength,
+  )
+  const found = rows.filter(
+    ({ email, name, hasOrder }) => !hasOrder && matches(JSON.stringify({ email, name })),
+  )
+  return {
+    found: found.map(({ id, email }) => ({ key: 0, id, email })),
+    end: rows.length === sliceLength ? { key: 0, id: rows.at(-1)!.id } : null,
+  }
+}
+
+function* readPage(reader: Reader, { id, q, limit, cursor }: CustomerQuery): Steps<CustomerPage> {
+  if (id !== undefined) return { items: [findCustomer(reader, id) ?? []].flat(), next: null }
+  const search = q === undefined ? null : createSearch(reader, q)
+  const matches: Matches = (contact) => search?.byCustomer(contact, '') ?? true
+  const start = { key: Number.MAX_SAFE_INTEGER, id: '' }
+  let position: Position | null =
+    cursor === undefined ? start : (decodeCursor(cursorList, 'number', cursor) as Position)
+  const items: Customer[] = []
+  for (let slices = 0; position !== null && slices < slicesMax; slices += 1) {
+    const { found, end }: Slice =
+      position.key > 0
+        ? scanContacts(reader, position, matches, limit + 1)
+        : scanAccounts(reader, position, matches)
+    for (const { email, ...place } of found) {
+      const customer = readCustomer(reader, email, false)
+      if (customer !== null && items.length === limit)
+        return { items, next: encodeCursor(cursorList, position) }
+      if (customer !== null) items.push(customer)
+      position = place
+      if ((customer?.orderCount ?? 0) > 50) yield
+    }
+    position = end
+    yield
+  }
+  return { items, next: position && encodeCursor(cursorList, position) }
+}
+
+/** Reads a page of customers, or one customer with all addresses and notes. */
+export const customerReport: Report<CustomerQuery, CustomerPage> = { url: import.meta.url, read: readPage }

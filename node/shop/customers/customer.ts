@@ -1,0 +1,65 @@
+/** A customer is an e-mail address that has an order or an account. Nothing is stored about one but notes. */
+
+import { z } from 'zod'
+import { text, userIdSchema } from '../../util/id-schemas.ts'
+import { addressSchema } from '../../util/postal-address.ts'
+
+/** Longest note, in characters. */
+export const noteLengthMax = 2_000
+/** A customer's sums and addresses come from at most this many of the latest orders. */
+export const examinedOrdersMax = 1_000
+
+/** Schema of the id of an order or an account. Either one names the customer with its e-mail address. */
+export const subjectSchema = text().regex(/^[oa][0-9a-f]{32}$/)
+
+/** Schema of a note by staff. It is deleted with the personal data of its `subject`. */
+export const noteSchema = z.object({
+  /** The log index of its creation. */
+  id: z.int(),
+  subject: subjectSchema,
+  /** False for a note on the order itself. */
+  isAboutCustomer: z.boolean(),
+  text: text().min(1).max(noteLengthMax),
+  by: text().max(100),
+  at: text(),
+})
+/** A note that only staff see. */
+export type Note = z.infer<typeof noteSchema>
+
+/** Schema of a customer. Amounts are in minor units. */
+export const customerSchema = z.object({
+  /** The id of the oldest order, or else of the account. */
+  id: subjectSchema,
+  email: text(),
+  name: text().nullable(),
+  account: z.object({ id: userIdSchema, createdAt: text(), isEmailVerified: z.boolean() }).nullable(),
+  orderCount: z.int(),
+  /** The totals of the orders, less what was canceled or credited. */
+  spent: z.int(),
+  /** What the customer owes. Below 0, the shop owes it. */
+  balance: z.int(),
+  /** False if the customer has more than `examinedOrdersMax` orders. */
+  isComplete: z.boolean(),
+  lastOrder: z.object({ id: text(), at: text() }).nullable(),
+  /** Those of the latest orders first, and then the account's. A list has only the first. */
+  addresses: z.array(addressSchema),
+  /** Newest first. A list has none. */
+  notes: z.array(noteSchema),
+})
+/** An e-mail address with the sums of its orders. */
+export type Customer = z.infer<typeof customerSchema>
+
+/** Schema of a query for one customer by `id`, or for a page of those whose latest contact has the words of `q`. */
+export const customerQuerySchema = z.object({
+  id: subjectSchema.optional(),
+  q: text().max(200).optional(),
+  limit: z.int().min(1).max(200),
+  cursor: text().max(200).optional(),
+})
+/** A query for customers. */
+export type CustomerQuery = z.infer<typeof customerQuerySchema>
+
+/** Schema of a page. That of a long search may be short, and still have a `next`. */
+export const customerPageSchema = z.object({ items: z.array(customerSchema), next: text().nullable() })
+/** Customers by their latest order, and then the accounts that have none. */
+export type CustomerPage = z.infer<typeof customerPageSchema>

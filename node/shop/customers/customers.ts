@@ -1,0 +1,80 @@
+import { z } from 'zod'
+import { query } from '../../core/module.ts'
+import type { Core } from '../../core/wiring.ts'
+import { SoukError } from '../../util/errors.ts'
+import { orderIdSchema } from '../../util/id-schemas.ts'
+import type { CommandId, LogIndex, OrderId, UserId } from '../../util/ids.ts'
+import { recordPasswordReset, verifyEmail } from '../accounts/commands.ts'
+import { customerReport } from './customer-report.ts'
+import {
+  customerPageSchema,
+  customerQuerySchema,
+  noteSchema,
+  subjectSchema,
+  type Customer,
+  type CustomerPage,
+  type CustomerQuery,
+  type Note,
+} from './customer.ts'
+import { addNote, deleteNote, type NoteRows } from './notes.ts'
+
+const customersQuery = query('customers', {
+  level: 1,
+  request: customerQuerySchema,
+  response: customerPageSchema,
+})
+const notesQuery = query('order-notes', {
+  level: 1,
+  request: z.object({ order: orderIdSchema }),
+  response: z.array(noteSchema),
+})
+
+/** Reads customers from the voters, keeps the notes of staff, and verifies the addresses of accounts. Each method may throw `no-primary`. */
+export class CustomerService {
+  readonly #log: Core['log']
+
+  constructor({ log, reports, stores }: Core<NoteRows>) {
+    this.#log = log
+    log.handleQuery(customersQuery, (request) => reports.run(customerReport, request))
+    log.handleQuery(notesQuery, ({ order }) =>
+      stores.shop.notes.list(order).filter((note) => !note.isAboutCustomer),
+    )
+  }
+
+  /** Returns a page of customers, those with the latest order first. @throws `invalid-request` for a cursor of another list */
+  async list(request: CustomerQuery): Promise<CustomerPage> {
+    return await this.#log.query(customersQuery, request, { isReport: true })
+  }
+
+  /** Returns the customer with the e-mail address of an order or an account. @throws `not-found` */
+  async get(id: string): Promise<Customer> {
+    const [customer] = subjectSchema.safeParse(id).success ? (await this.list({ id, limit: 1 })).items : []
+    if (customer === undefined) throw new SoukError('not-found', 'there is no such customer')
+    return customer
+  }
+
+  /** Returns the notes on an order, newest first. */
+  async listNotes(order: OrderId): Promise<Note[]> {
+    return await this.#log.query(notesQuery, { order })
+  }
+
+  /** Adds a note, once per `command`, and returns its id. @throws `not-found`, `conflict` for too many notes */
+  async addNote(note: Omit<Note, 'id' | 'at'>, command?: CommandId): Promise<number> {
+    return await this.#log.propose(addNote, command ?? this.#log.freshCommandId(), note)
+  }
+
+  /** Deletes a note of one kind. @throws `not-found` if it is of the other kind */
+  async deleteNote(id: number, isAboutCustomer: boolean): Promise<void> {
+    await this.#log.submit(deleteNote, { id, isAboutCustomer })
+  }
+
+  /** Publishes `account.verification-requested`, within the limit on an account's password resets. */
+  async requestVerification(user: UserId, client: string): Promise<void> {
+    await this.#log.submit(recordPasswordReset, { user, client, isVerification: true })
+  }
+
+  /** Marks an account's address as verified. @throws `forbidden` if its sessions were revoked after `since` */
+  async verifyEmail(user: UserId, since: LogIndex): Promise<void> {
+    await this.#log.submit(verifyEmail, { user, since })
+  }
+}

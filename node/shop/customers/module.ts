@@ -1,0 +1,27 @@
+import { defineModule } from '../../core/module.ts'
+import { ordersModule } from '../orders/module.ts'
+import { CustomerService } from './customers.ts'
+import { addNote, deleteNote, NoteTable } from './notes.ts'
+
+/** Customers by e-mail address, and the notes of staff on them and on orders. */
+export const customersModule = defineModule({
+  name: 'customers',
+  needs: [ordersModule],
+  tables: { notes: 'voters' },
+  migrations: {
+    shop: [
+      `CREATE TABLE notes (id INTEGER PRIMARY KEY, subject TEXT NOT NULL, json TEXT NOT NULL);
+      CREATE INDEX notes_by_subject ON notes (subject);
+      CREATE TRIGGER order_notes_erased AFTER DELETE ON order_contacts BEGIN
+        DELETE FROM notes WHERE subject = (SELECT id FROM orders WHERE log_index = old.log_index);
+      END;
+      CREATE TRIGGER account_notes_erased AFTER DELETE ON accounts BEGIN
+        DELETE FROM notes WHERE subject = old.id;
+      END;`,
+    ],
+  },
+  rows: ({ connection }) => ({ notes: new NoteTable(connection) }),
+  commands: [addNote, deleteNote],
+  digest: null,
+  create: (core) => ({ customers: new CustomerService(core) }),
+})

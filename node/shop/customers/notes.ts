@@ -1,0 +1,77 @@
+import { z } from 'zod'
+import { formatInstant } from '../../core/log/outcome.ts'
+import { command, failed, succeeded } from '../../core/module.ts'
+import type { Connection } from '../../core/sqlite/connection.ts'
+import type { OrderId, UserId } from '../../util/ids.ts'
+import type { OrderRows } from '../orders/orders-table.ts'
+import { noteSchema, type Note } from './customer.ts'
+
+/** The most notes of one order or account. */
+export const notesMax = 100
+
+/** The tables that notes need. */
+export type NoteRows = OrderRows & { readonly notes: NoteTable }
+
+/** The table `notes`. Triggers delete a note with the contact of its order, or with its account. */
+export class NoteTable {
+  readonly #connection: Connection
+
+  constructor(connection: Connection) {
+    this.#connection = connection
+  }
+
+  get(id: number): Note | null {
+    return this.#connection.oneJson('SELECT json FROM notes WHERE id = ?', id)
+  }
+
+  /** Returns the notes of an order or an account, newest first. */
+  list(subject: string): Note[] {
+    const sql = 'SELECT json FROM notes WHERE subject = ? ORDER BY id DESC'
+    return this.#connection.all<{ json: string }>(sql, subject).map(({ json }) => JSON.parse(json) as Note)
+  }
+
+  insert(note: Note): void {
+    const { id, subject } = note
+    this.#connection.run(
+      'INSERT INTO notes (id, subject, json) VALUES (?, ?, ?)',
+      id,
+      subject,
+      JSON.stringify(note),
+    )
+    // An erasure finds an order by this row.
+    const sql = 'INSERT OR IGNORE INTO order_contacts (log_index) SELECT log_index FROM orders WHERE id = ?'
+    this.#connection.run(sql, subject)
+  }
+
+  delete(id: number): void {
+    this.#connection.run('DELETE FROM notes WHERE id = ?', id)
+  }
+}
+
+/** Adds a note. The result is its id. */
+export const addNote = command('note.add', {
+  level: 1,
+  body: noteSchema.omit({ id: true, at: true }),
+  isRepeatableForDay: true,
+  apply({ notes, orders, accounts }: NoteRows, { subject, isAboutCustomer, text, by }, { index, atMs }) {
+    const found =
+      orders.getHead(subject as OrderId) ?? (isAboutCustomer ? accounts.get(subject as UserId) : null)
+    if (found === null) return failed('not-found', 'there is no such order or customer')
+    if (notes.list(subject).length >= notesMax)
+      return failed('conflict', `there are ${notesMax} notes already`)
+    notes.insert({ id: index, subject, isAboutCustomer, text, by, at: formatInstant(atMs) })
+    return succeeded(index)
+  },
+})
+
+/** Deletes a note. It succeeds for one that is gone. */
+export const deleteNote = command('note.delete', {
+  level: 1,
+  body: z.object({ id: z.int(), isAboutCustomer: z.boolean() }),
+  apply({ notes }: NoteRows, { id, isAboutCustomer }) {
+    if (notes.get(id)?.isAboutCustomer === !isAboutCustomer)
+      return failed('not-found', 'there is no such note')
+    notes.delete(id)
+    return succeeded(null)
+  },
+})

@@ -1,0 +1,83 @@
+import { expect, test } from 'vitest'
+import { actingAs } from '../../../../http/core/auth/actor.ts'
+import { descriptions } from '../../../../node/shop/audit/describe.ts'
+import { diffValues } from '../../../../node/shop/audit/diff.ts'
+import { application } from '../../../../node/shop/modules.ts'
+import { putCode } from '../../../fixtures/checkout.ts'
+import { stockedCluster } from '../../../fixtures/simulated-cluster.ts'
+
+const zoe = { kind: 'person', name: 'Zoë' }
+
+test('each kind of command is audited, or is known not to come from staff', () => {
+  const others = [...application.commands.byKind.keys()].filter((kind) => !descriptions.has(kind))
+  const byNodes =
+    /^(cluster\.create|member\.(declare|weigh|complete-hand-off)|state\.check|restart\.|remote-images\.|\w+\.checkpoint)/
+  const byShoppers = /^(account\.|tokens\.|address\.|guest\.|order\.(place|refuse)|withdrawal\.receive)/
+  expect(others.filter((kind) => !byNodes.test(kind) && !byShoppers.test(kind)).sort()).toEqual([
+    'audit.record',
+    'erasure.continue',
+    'invoice-buyers.expire',
+    'order.expire',
+    'order.issue-held-invoice',
+    'stripe.caught-up',
+    'stripe.disputes',
+    'stripe.refund-send',
+    'stripe.refunds',
+    'stripe.session',
+    'stripe.unmatched',
+  ])
+})
+
+test('a change at any node is recorded by its own log entry, on every voter, and a repetition is not', async () => {
+  const cluster = await stockedCluster(3)
+  const { api } = cluster.up.find((host) => host !== cluster.primary)!
+  const appliedIndex = () => cluster.primary!.stores.shop.applied().index
+  const before = appliedIndex()
+  await cluster.run(actingAs(zoe, () => putCode(api, 'TEN')))
+  expect(appliedIndex()).toBe(before + 1)
+  await cluster.run(actingAs(zoe, () => putCode(api, 'TEN')))
+  await expect(cluster.run(actingAs(zoe, () => api.discounts.delete('TEN', 1)))).rejects.toThrow()
+  await cluster.run(actingAs(zoe, () => putCode(api, 'TEN', { usesMax: 5 })))
+  const read = () =>
+    cluster.up.map(({ stores }) => stores.shop.audit.page({ type: 'discount', limit: 9 }).items)
+  await cluster.waitFor('all voters have applied it', () => read().every(({ length }) => length > 1))
+  const changes = [{ field: 'usesMax', before: null, after: '5' }]
+  const entries = [{ actor: zoe, action: 'discount.updated', changes }, { action: 'discount.created' }]
+  expect(read()).toMatchObject([entries, entries, entries])
+})
+
+test('a task that a request leaves behind does not act in its name', async () => {
+  const cluster = await stockedCluster(1)
+  const { api } = cluster.primary!
+  const ended = Promise.withResolvers<void>()
+  const { later } = await actingAs(zoe, () => ({ later: ended.promise.then(() => putCode(api, 'TEN')) }))
+  ended.resolve()
+  await cluster.run(later)
+  expect((await cluster.run(api.audit.list({ q: 'zoë', limit: 9 }))).items).toEqual([])
+})
+
+test('a search finds an entry behind many others, and pages end', async () => {
+  const cluster = await stockedCluster(1)
+  const { api, stores } = cluster.primary!
+  const entry = { at: '2026-01-01', actor: zoe, action: 'export.downloaded', changes: [] }
+  stores.shop.transaction(({ audit }) => {
+    for (let number = 0; number < 1_200; number += 1)
+      audit.append({ ...entry, subject: `file-${number % 599}.` })
+  })
+  const first = await cluster.run(api.audit.list({ q: 'FILE-1.', limit: 2 }))
+  const second = await cluster.run(api.audit.list({ q: 'FILE-1.', limit: 2, cursor: first.next! }))
+  expect([first.items.length, second.items.length, second.next]).toEqual([2, 1, null])
+})
+
+test('the objects of a list are compared by name', () => {
+  const [first, second] = [
+    { name: 'DHL', price: 490, countries: ['DE'] },
+    { name: 'UPS', price: 900 },
+  ]
+  expect(diffValues({ rates: [first, second] }, { rates: [{ ...second, price: 950 }] }, /price/)).toEqual([
+    { field: 'rates.DHL.name', before: null, after: null },
+    { field: 'rates.DHL.price', before: '490', after: null },
+    { field: 'rates.DHL.countries', before: null, after: null },
+    { field: 'rates.UPS.price', before: '900', after: '950' },
+  ])
+})

@@ -2,7 +2,9 @@
 
 import { SoukError, assert } from '../node/util/errors.ts'
 import { parseVariantId, type OrderId, type Tag } from '../node/util/ids.ts'
+import { sumMetadataSizeBytes } from '../node/util/metadata.ts'
 import { hashEdit } from './hash.ts'
+import { compareLines, toLineId, type LineKey } from './lines.ts'
 import { writerPattern } from './names.ts'
 import type { OperationSet } from './operation-set.ts'
 import {
@@ -12,7 +14,14 @@ import {
   soldOperation,
   type Operation,
 } from './operations.ts'
-import { cartEntriesMax, quantityMax, type CartEdit, type OrderOutcome, type RequestKey } from './types.ts'
+import {
+  cartEntriesMax,
+  cartMetadataSizeBytesMax,
+  quantityMax,
+  type CartEdit,
+  type OrderOutcome,
+  type RequestKey,
+} from './types.ts'
 
 function checkEdit(edit: CartEdit): void {
   if (edit.kind === 'clear') return
@@ -42,8 +51,18 @@ function newTag(set: OperationSet, edit: CartEdit, key: RequestKey): Tag | null 
  */
 function createTombstones(set: OperationSet, edit: CartEdit): Operation[] {
   if (edit.kind === 'add') return []
-  const seen = set.live().filter((entry) => edit.kind === 'clear' || entry.variant === edit.variant)
+  const line = edit.kind === 'clear' ? null : toLineId(edit)
+  const seen = set.live().filter((entry) => line === null || toLineId(entry) === line)
   return [...new Set(seen.flatMap((entry) => [entry.dot, entry.tag]))].map(tombstoneOperation)
+}
+
+/** @throws `too-large` if a new line would exceed the cart's limit on metadata */
+function checkMetadataFits(set: OperationSet, line: LineKey): void {
+  if (line.metadata === undefined) return
+  const { lines } = set.checkout()
+  if (lines.some((known) => compareLines(known, line) === 0)) return
+  if (sumMetadataSizeBytes([...lines, line]) > cartMetadataSizeBytesMax)
+    throw new SoukError('too-large', `a cart holds at most ${cartMetadataSizeBytesMax} bytes of metadata`)
 }
 
 /** Returns the operations of a shopper's edit; none for a retry or a no-op. Throws like `CartDocument.edit`. */
@@ -60,11 +79,11 @@ export function createEditOperations(
   const operations = createTombstones(set, edit)
   if (edit.kind === 'add' || (edit.kind === 'set' && edit.quantity > 0)) {
     if (set.live().length >= cartEntriesMax) throw new SoukError('too-large', 'the cart is full')
+    checkMetadataFits(set, edit)
     const dot = set.nextDot(writer)
     const kind = edit.kind === 'add' ? 'a' : 's'
-    operations.push(
-      entryOperation({ dot, kind, variant: edit.variant, quantity: edit.quantity, tag: tag ?? (dot as Tag) }),
-    )
+    const { variant, quantity, metadata } = edit
+    operations.push(entryOperation({ dot, kind, variant, quantity, tag: tag ?? (dot as Tag), metadata }))
   } else if (tag !== undefined) {
     operations.push(tombstoneOperation(tag))
   }

@@ -1,5 +1,6 @@
 import { hash } from 'node:crypto'
 import type { UserId } from '../node/util/ids.ts'
+import { toLineId } from './lines.ts'
 import type { CartEdit, RequestKey } from './types.ts'
 
 /** The length of the `writer` part of a cart entry's id, `writer.counter`. Its 72 bits avoid collisions. */
@@ -24,9 +25,9 @@ export function writerId(user: UserId, incarnation: string, nonce: number | stri
 
 /** Hashes an edit. The hash is stored with the edit's idempotency key, to detect reuse of the key for another edit. */
 export function hashEdit(edit: CartEdit): string {
-  const variant = edit.kind === 'clear' ? '' : edit.variant
+  const line = edit.kind === 'clear' ? '' : toLineId(edit)
   const quantity = edit.kind === 'add' || edit.kind === 'set' ? edit.quantity : 0
-  return hashText('operation', [edit.kind, variant, quantity], editHashLength)
+  return hashText('operation', [edit.kind, line, quantity], editHashLength)
 }
 
 /** Hashes an Idempotency-Key and its edit. Keys are scoped to the user. */

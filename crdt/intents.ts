@@ -9,6 +9,7 @@ import {
   type OrderId,
   type Tag,
 } from '../node/util/ids.ts'
+import { metadataSchema, type Metadata } from '../node/util/metadata.ts'
 import { invalidDocument } from './encoding.ts'
 import { dotPattern, tagPattern } from './names.ts'
 import { contactFields, contactSchema, orderDetailFields, type OrderDetails } from './order-details.ts'
@@ -64,22 +65,35 @@ function parseLine(value: unknown): IntentLine {
   }
 }
 
+/** Validates metadata, and puts its keys in canonical order. @throws `invalid-request` */
+export function parseMetadata(raw: unknown): Metadata {
+  const { data } = metadataSchema.safeParse(raw)
+  if (data === undefined) throw invalidDocument('metadata')
+  return data
+}
+
+function parseLineMetadata(raw: unknown): Pick<OrderIntent, 'lineMetadata'> {
+  if (raw === undefined) return {}
+  return {
+    lineMetadata: parseList(raw, 'line metadata', (item) => (item === null ? null : parseMetadata(item))),
+  }
+}
+
 /** The checkout fields that are objects, with their own fields. */
 const nestedFields: { readonly [field: string]: readonly string[] } = {
   contact: contactFields,
   billingAddress: contactSchema.shape.billingAddress.unwrap().keyof().options,
 }
 
-/** Parses the named checkout fields, skipping absent ones. All are strings, except for the nested ones. */
+/** Parses the named checkout fields, skipping absent ones. All are strings, except for the nested ones and metadata. */
 function parseDetails(raw: Raw, fields: readonly string[]): OrderDetails {
   const details: { [field: string]: unknown } = {}
   for (const field of fields) {
     if (raw[field] === undefined) continue
     const nested = nestedFields[field]
-    details[field] =
-      nested === undefined
-        ? parseText(raw[field], field, textLengthMax)
-        : parseDetails(parseObject(raw[field], field), nested)
+    if (field === 'metadata') details[field] = parseMetadata(raw[field])
+    else if (nested === undefined) details[field] = parseText(raw[field], field, textLengthMax)
+    else details[field] = parseDetails(parseObject(raw[field], field), nested)
   }
   return details
 }
@@ -108,6 +122,7 @@ function canonicalFields(raw: Raw): OrderIntent {
     cartHash: parseText(raw['cartHash'], 'cart hash', hashLengthMax),
     currency: parseMatching(raw['currency'], 'currency', /^[A-Z]{3}$/),
     lines: parseList(raw['lines'], 'intent lines', parseLine),
+    ...parseLineMetadata(raw['lineMetadata']),
     tags: parseList(raw['tags'], 'intent tags', (tag) => parseMatching(tag, 'tag', tagPattern) as Tag),
     dots: parseList(raw['dots'], 'intent dots', (dot) => parseMatching(dot, 'dot', dotPattern)),
     ...parseDetails(raw, orderDetailFields),

@@ -1,6 +1,7 @@
 import { RunningDigest } from '../node/util/digest.ts'
-import type { Digest, OrderId, VariantId, Tag, UserId } from '../node/util/ids.ts'
+import type { Digest, OrderId, Tag, UserId } from '../node/util/ids.ts'
 import type { RecordedOutcome } from './intents.ts'
+import { compareLines, toLineId, withMetadata } from './lines.ts'
 import { isKeyedTag, splitDot, splitKeyedTag } from './names.ts'
 import { mapNames, type CartEntry, type Operation, type OperationValue, type MapName } from './operations.ts'
 import { isRemovedInSummary, type Summary } from './summaries.ts'
@@ -15,7 +16,6 @@ function ascendingBy<Item>(key: (item: Item) => string): (a: Item, b: Item) => n
 
 const noOperations: ReadonlyMap<string, Operation> = new Map()
 const byDot = ascendingBy((entry: CartEntry) => entry.dot)
-const byVariant = ascendingBy((line: CartLine) => line.variant)
 
 /** Adds `value` to the list under `key`, unless it is there. Nearly all lists have one value, for which a Set is wasteful. */
 function addToList<Key, Value>(lists: Map<Key, readonly Value[]>, key: Key, value: Value): void {
@@ -31,6 +31,7 @@ export class OperationSet {
   readonly sold = new Map<Tag, readonly OrderId[]>()
   readonly summaries = new Map<string, Summary>()
   readonly forwarded = new Set<UserId>()
+  hasMetadata = false
   /** Has only the root maps in use, because an empty `Map` takes 200 bytes. */
   private readonly byMap: { [Name in MapName]?: Map<string, Operation> } = {}
   private readonly intentsByOrder = new Map<OrderId, OrderIntent[]>()
@@ -73,6 +74,7 @@ export class OperationSet {
     switch (operation.map) {
       case 'e':
         this.entries.set(operation.entry.dot, operation.entry)
+        this.hasMetadata ||= operation.entry.metadata !== undefined
         this.observe(operation.entry.dot)
         this.observe(operation.entry.tag)
         return
@@ -238,7 +240,7 @@ export class OperationSet {
     for (const intent of this.pendingIntents()) {
       if (intent.verdict !== 'agreed' || ordering.has(intent.id)) continue
       const lines = intent.lines.map(({ variant, quantity }) => ({ variant, quantity }))
-      ordering.set(intent.id, lines.sort(byVariant))
+      ordering.set(intent.id, lines.sort(compareLines))
     }
     return {
       lines: visibleLines,
@@ -262,18 +264,19 @@ export function hashAfter(before: string, operations: readonly Operation[]): str
   return digest.toDigest()
 }
 
-/** Returns the entries with their lines. A variant's quantity is its largest `set` plus all `add`s, counting retries once. */
+/** Returns the entries with their lines. A line's quantity is its largest `set` plus all `add`s, counting retries once. */
 export function toCheckout(entries: readonly CartEntry[]): Checkout {
   const tags = new Set<Tag>()
-  const sums = new Map<VariantId, { largestSet: number; added: number }>()
+  const sums = new Map<string, { entry: CartEntry; largestSet: number; added: number }>()
   for (const entry of entries) {
     if (tags.has(entry.tag)) continue
     tags.add(entry.tag)
-    const sum = sums.getOrInsert(entry.variant, { largestSet: 0, added: 0 })
+    const sum = sums.getOrInsert(toLineId(entry), { entry, largestSet: 0, added: 0 })
     if (entry.kind === 'a') sum.added += entry.quantity
     else sum.largestSet = Math.max(sum.largestSet, entry.quantity)
   }
   const lines: CartLine[] = []
-  for (const [variant, sum] of sums) lines.push({ variant, quantity: sum.largestSet + sum.added })
-  return { lines: lines.sort(byVariant), tags: [...tags].sort(), dots: entries.map((entry) => entry.dot) }
+  for (const { entry, largestSet, added } of sums.values())
+    lines.push(withMetadata({ variant: entry.variant, quantity: largestSet + added }, entry.metadata))
+  return { lines: lines.sort(compareLines), tags: [...tags].sort(), dots: entries.map((entry) => entry.dot) }
 }

@@ -3,7 +3,6 @@ import {
   parseVariantId,
   parseUserId,
   type OrderId,
-  type VariantId,
   type Tag,
   type UserId,
 } from '../node/util/ids.ts'
@@ -13,16 +12,18 @@ import {
   canonicalIntent,
   canonicalOutcome,
   parseIntent,
+  parseMetadata,
   parseOutcome,
   type RecordedOutcome,
 } from './intents.ts'
+import type { LineKey } from './lines.ts'
 import { dotPattern, keyedTagPattern, lineagePattern, tagPattern } from './names.ts'
 import { formatSummary, parseSummary, type Summary } from './summaries.ts'
 import { quantityMax, type OrderIntent, type OrderOutcome } from './types.ts'
 
 /**
  * The root maps of the Yjs document. Values are canonical JSON, so all replicas encode an operation identically.
- * - `e` cart entries: dot → ["a" (add) | "s" (set), variant id, quantity, tag?]
+ * - `e` cart entries: dot → ["a" (add) | "s" (set), variant id, quantity, tag?], or with metadata [kind, variant id, quantity, tag or null, metadata]
  * - `x` tombstones: dot or request id → 1
  * - `s` sales: tag/order id → 1
  * - `i` order intents: order id/content hash → intent
@@ -37,13 +38,12 @@ export type MapName = (typeof mapNames)[number]
 export type OperationValue = string | 1
 
 /**
- * A cart entry: adds to (`a`) or sets (`s`) a variant's quantity. `dot` is its unique id. `tag` identifies the shopper's
+ * A cart entry: adds to (`a`) or sets (`s`) a line's quantity. `dot` is its unique id. `tag` identifies the shopper's
  * request, so retries share it; without an idempotency key it equals `dot`.
  */
-export type CartEntry = {
+export type CartEntry = LineKey & {
   readonly dot: string
   readonly kind: 'a' | 's'
-  readonly variant: VariantId
   readonly quantity: number
   readonly tag: Tag
 }
@@ -63,15 +63,19 @@ export type Operation = Payload & { readonly key: string; readonly value: Operat
 const contentHashLength = 12
 
 /** Validates the fields of a cart entry. Without a `keyedTag`, the entry's tag is its dot. */
-function checkEntry(dot: string, [kind, variant, quantity, keyedTag]: readonly unknown[]): CartEntry {
+function checkEntry(
+  dot: string,
+  [kind, variant, quantity, keyedTag = null, metadata]: readonly unknown[],
+): CartEntry {
   if (!dotPattern.test(dot)) throw invalidDocument('entry')
   if (kind !== 'a' && kind !== 's') throw invalidDocument('entry kind')
   if (!Number.isInteger(quantity) || (quantity as number) < 1 || (quantity as number) > quantityMax) {
     throw invalidDocument('entry quantity')
   }
   const tag = (keyedTag ?? dot) as Tag
-  const entry: CartEntry = { dot, kind, variant: parseVariantId(variant), quantity: quantity as number, tag }
-  if (keyedTag !== undefined && !isValidTag(keyedTag, entry)) throw invalidDocument('entry tag')
+  const plain: CartEntry = { dot, kind, variant: parseVariantId(variant), quantity: quantity as number, tag }
+  const entry = metadata === undefined ? plain : { ...plain, metadata: parseMetadata(metadata) }
+  if (keyedTag !== null && !isValidTag(keyedTag, entry)) throw invalidDocument('entry tag')
   return entry
 }
 
@@ -90,10 +94,13 @@ function parseEntry(dot: string, value: OperationValue): CartEntry {
 function isValidTag(tag: unknown, entry: CartEntry): boolean {
   if (typeof tag !== 'string' || !keyedTagPattern.test(tag)) return false
   const kind = entry.kind === 'a' ? 'add' : 'set'
-  return tag.endsWith(hashEdit({ kind, variant: entry.variant, quantity: entry.quantity }))
+  return tag.endsWith(
+    hashEdit({ kind, variant: entry.variant, quantity: entry.quantity, metadata: entry.metadata }),
+  )
 }
 
-function toFields({ dot, kind, variant, quantity, tag }: CartEntry): unknown[] {
+function toFields({ dot, kind, variant, quantity, tag, metadata }: CartEntry): unknown[] {
+  if (metadata !== undefined) return [kind, variant, quantity, tag === dot ? null : tag, metadata]
   return tag === dot ? [kind, variant, quantity] : [kind, variant, quantity, tag]
 }
 
@@ -160,12 +167,8 @@ export function parseOperation(map: MapName, key: string, value: unknown): Opera
 
 /** Creates the operation that adds a cart entry. */
 export function entryOperation(entry: CartEntry): Operation {
-  return {
-    map: 'e',
-    key: entry.dot,
-    value: formatEntry(entry),
-    entry: checkEntry(entry.dot, toFields(entry)),
-  }
+  const checked = checkEntry(entry.dot, toFields(entry))
+  return { map: 'e', key: entry.dot, value: formatEntry(checked), entry: checked }
 }
 
 /** Creates the tombstone that removes cart entries by entry id (dot) or by request id (tag). */

@@ -1,5 +1,6 @@
 import { z } from 'zod'
 import { text } from '../node/util/id-schemas.ts'
+import { metadataSchema } from '../node/util/metadata.ts'
 import { addressSchema, billingAddressSchema, type Address } from '../node/util/postal-address.ts'
 
 /** Schema of an order's contact. Its own address is the destination, which decides shipping and tax. */
@@ -33,13 +34,19 @@ export const noteLengthMax = 2_000
 
 /**
  * Schema of what the shopper enters at checkout. The HTTP API, the RPCs, the log and the cart document all derive their
- * fields from it, and treat them as personal data. Every field but `contact` must be an optional text.
+ * fields from it, and treat them as personal data. Every field but `contact` and `metadata` must be an optional text.
  */
 export const orderDetailsSchema = z.object({
   contact: contactSchema.optional(),
   note: text().max(noteLengthMax).optional(),
+  metadata: metadataSchema.optional(),
 })
 /** What the shopper enters at checkout. */
 export type OrderDetails = z.infer<typeof orderDetailsSchema>
 /** The fields of `OrderDetails`, in the canonical order of the cart document. */
 export const orderDetailFields = orderDetailsSchema.keyof().options
+
+/** Schema of the metadata of an order's lines, by index. It is personal data, so it is kept apart from the lines. */
+export const lineMetadataSchema = z.array(metadataSchema.nullable())
+/** The metadata of an order's lines, by index. */
+export type LineMetadata = z.infer<typeof lineMetadataSchema>

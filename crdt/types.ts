@@ -1,18 +1,19 @@
 import type { OrderId, Sku, VariantId, Tag, UserId } from '../node/util/ids.ts'
-import type { OrderDetails } from './order-details.ts'
+import type { LineKey } from './lines.ts'
+import type { LineMetadata, OrderDetails } from './order-details.ts'
 
 /** A shopper's change. `set` with quantity 0 removes. Quantities are integers up to `quantityMax`. */
 export type CartEdit =
-  | { readonly kind: 'add'; readonly variant: VariantId; readonly quantity: number }
-  | { readonly kind: 'set'; readonly variant: VariantId; readonly quantity: number }
-  | { readonly kind: 'remove'; readonly variant: VariantId }
+  | (LineKey & { readonly kind: 'add'; readonly quantity: number })
+  | (LineKey & { readonly kind: 'set'; readonly quantity: number })
+  | (LineKey & { readonly kind: 'remove' })
   | { readonly kind: 'clear' }
 
 /** The hashes of an Idempotency-Key and of the edit that it was sent with. Created by `requestKey`. */
 export type RequestKey = { readonly keyHash: string; readonly operationHash: string }
 
-/** The total quantity of one variant in a cart. */
-export type CartLine = { readonly variant: VariantId; readonly quantity: number }
+/** The total quantity of one variant with the same metadata in a cart. */
+export type CartLine = LineKey & { readonly quantity: number }
 
 /** A priced line of an order intent. `unitPrice` is in minor units of the intent's currency. */
 export type IntentLine = {
@@ -46,6 +47,7 @@ export type OrderIntent = Readonly<OrderDetails> & {
   readonly cartHash: string
   readonly currency: string
   readonly lines: readonly IntentLine[]
+  readonly lineMetadata?: LineMetadata | undefined
   readonly tags: readonly Tag[]
   readonly dots: readonly string[]
   readonly catalogVersion: number
@@ -102,6 +104,8 @@ export const cartDocumentSizeBytesMax = 1_048_576
 export const cartEditSizeBytesMax = 262_144
 /** The number of unremoved, unsold entries at which a cart rejects further additions. */
 export const cartEntriesMax = 1_000
+/** The most metadata of a cart's lines together, as JSON. It fits one line with the longest keys and values in ASCII. */
+export const cartMetadataSizeBytesMax = 32_768
 /** Largest quantity of one edit. */
 export const quantityMax = 999
 /** Size below which a document is not compacted. */

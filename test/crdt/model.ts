@@ -7,14 +7,18 @@ import type { OrderId, VariantId, Tag } from '../../node/util/ids.ts'
 
 /** An operation of the reference model. */
 export type ModelOperation =
-  | { is: 'entry'; dot: string; set: boolean; variant: VariantId; quantity: number; tag: string }
+  | ({ is: 'entry'; dot: string; set: boolean; tag: string } & ModelLine)
   | { is: 'removed'; name: string }
   | { is: 'sold'; tag: string; order: OrderId }
   | { is: 'intent'; order: OrderId; holds: boolean; tags: readonly string[]; lines: readonly ModelLine[] }
   | { is: 'decided'; order: OrderId }
-type ModelLine = { variant: VariantId; quantity: number }
-type ModelEdit = { kind: 'add' | 'set' | 'remove' | 'clear'; variant: VariantId; quantity: number }
+type ModelLine = { variant: VariantId; quantity: number; metadata?: object | undefined }
+type ModelEdit = { kind: 'add' | 'set' | 'remove' | 'clear' } & ModelLine
 type EntryOperation = Extract<ModelOperation, { is: 'entry' }>
+
+function nameLine({ variant, metadata }: ModelLine): string {
+  return `${variant} ${JSON.stringify(metadata) ?? ''}`
+}
 
 /** One replica of the reference model. */
 export class CartModel {
@@ -59,15 +63,15 @@ export class CartModel {
 
   lines(): ModelLine[] {
     const visible = this.visible()
-    const variants = [...new Set(visible.map((entry) => entry.variant))].sort()
-    return variants.map((variant) => {
-      const byTag = new Map(
-        visible.filter((entry) => entry.variant === variant).map((entry) => [entry.tag, entry]),
-      )
+    return [...new Set(visible.map(nameLine))].sort().map((name) => {
+      const entries = visible.filter((entry) => nameLine(entry) === name)
+      const { variant, metadata } = entries[0]!
+      const byTag = new Map(entries.map((entry) => [entry.tag, entry]))
       const nodeConfig = [...byTag.values()].filter((entry) => entry.set).map((entry) => entry.quantity)
       const additions = [...byTag.values()].filter((entry) => !entry.set).map((entry) => entry.quantity)
       return {
         variant,
+        ...(metadata && { metadata }),
         quantity: Math.max(0, ...nodeConfig) + additions.reduce((sum, quantity) => sum + quantity, 0),
       }
     })
@@ -104,7 +108,7 @@ export class CartModel {
     const seen =
       edit.kind === 'add'
         ? []
-        : this.live().filter((entry) => edit.kind === 'clear' || entry.variant === edit.variant)
+        : this.live().filter((entry) => edit.kind === 'clear' || nameLine(entry) === nameLine(edit))
     const facts: ModelOperation[] = seen.flatMap((entry) => [
       { is: 'removed', name: entry.dot },
       { is: 'removed', name: entry.tag },
@@ -116,6 +120,7 @@ export class CartModel {
         dot,
         set: edit.kind === 'set',
         variant: edit.variant,
+        metadata: edit.metadata,
         quantity: edit.quantity,
         tag: tag ?? dot,
       })

@@ -234,6 +234,7 @@ export class CartSimulation {
       cartHash: 'c',
       currency: 'USD',
       lines: lines.map((line) => ({ ...line, sku: null, title: '', unitPrice: 100 })),
+      lineMetadata: lines.map(({ metadata }) => metadata ?? null),
       tags,
       dots,
       catalogVersion: 1,

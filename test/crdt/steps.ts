@@ -28,7 +28,11 @@ export function toVariant(step: Step): VariantId {
 export function toEdit(step: Step): CartEdit {
   const kind = step.kind.replace('keyed-', '')
   const variant = toVariant(step)
-  if (kind === 'add') return { kind, variant, quantity: 1 + (step.quantity % 9) }
-  if (kind === 'set') return { kind, variant, quantity: step.quantity % 10 }
-  return kind === 'remove' ? { kind, variant } : { kind: 'clear' }
+  const metadata = [undefined, undefined, { engraving: 'A' }, { engraving: 'B', font: 'serif' }][
+    step.pick % 4
+  ]
+  const line = metadata === undefined ? { variant } : { variant, metadata }
+  if (kind === 'add') return { kind, ...line, quantity: 1 + (step.quantity % 9) }
+  if (kind === 'set') return { kind, ...line, quantity: step.quantity % 10 }
+  return kind === 'remove' ? { kind, ...line } : { kind: 'clear' }
 }

@@ -37,3 +37,6 @@ export function pickFields({ shape }: z.ZodObject, record: Fields): Fields {
   for (const name in shape) if (record[name] !== undefined) body[name] = record[name]
   return body
 }
+
+/** The metadata of an object in a response. It is absent if there is none. */
+export const metadataResponse = z.record(z.string(), z.string()).optional()

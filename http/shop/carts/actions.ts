@@ -1,4 +1,5 @@
 import { createHash } from 'node:crypto'
+import type { LineKey } from '../../../crdt/lines.ts'
 import type { CartChange } from '../../../node/shop/carts/cart.ts'
 import { invalidField } from '../../../node/util/field-errors.ts'
 import type { Sku, VariantId } from '../../../node/util/ids.ts'
@@ -16,10 +17,7 @@ export function toSelector({ variant, sku }: SelectorFields): VariantSelector {
 }
 
 /** Returns the change that sets an item's quantity. Zero removes the item. */
-export function quantityChange(
-  selector: { variant: VariantId } | { item: string },
-  quantity: number,
-): CartChange {
+export function quantityChange(selector: LineKey | { item: string }, quantity: number): CartChange {
   return quantity === 0 ? { kind: 'remove', ...selector } : { kind: 'set', ...selector, quantity }
 }
 

@@ -1,5 +1,6 @@
 import { z } from '@hono/zod-openapi'
 import type { Context } from 'hono'
+import { withMetadata } from '../../../crdt/lines.ts'
 import { quantityMax, type CartChange } from '../../../node/shop/carts/cart.ts'
 import { orderRecordSchema } from '../../../node/shop/orders/order.ts'
 import { isSoukError, SoukError } from '../../../node/util/errors.ts'
@@ -10,6 +11,7 @@ import { keyHeader, requestObject } from '../../core/routes/request-schemas.ts'
 import { costs } from '../../core/server/rate-limits/costs.ts'
 import { skuField, variantField } from '../catalog/schemas.ts'
 import { toSelector, quantityChange } from './actions.ts'
+import { chargeMetadata, newMetadataField } from './metadata.ts'
 import { cartResponse } from './schemas.ts'
 import { serializeCart, serializePriceChanges } from './serializers.ts'
 
@@ -17,11 +19,12 @@ const addItemBody = requestObject('AddItem', {
   variant: variantField.optional(),
   sku: skuField.optional().describe('Instead of `variant`, if only one variant for sale has this SKU'),
   quantity: z.int().min(1).max(quantityMax),
+  metadata: newMetadataField.describe('Such as an engraving. Other metadata makes another item'),
 })
 
 const setItemBody = requestObject('SetItem', { quantity: z.int().min(0).max(quantityMax) })
 
-/** Returns the item in the path, which is a variant's id or its SKU. */
+/** Returns the item in the path, which is its id, or its variant's id or SKU. */
 function pathSelector(context: Context): { item: string } {
   return { item: parseSku(context.req.param('variant')) }
 }
@@ -30,6 +33,7 @@ function pathSelector(context: Context): { item: string } {
 async function respondToChange({ shop, context, user }: ShopperRequest, change: CartChange) {
   try {
     const { cart, acks, wanted } = await shop.node.carts.change(user, change, idempotencyKey(context))
+    chargeMetadata({ shop, context }, user, cart, change)
     return new JsonResult(serializeCart(shop, cart), { 'Souk-Cart-Acks': `${acks}/${wanted}` })
   } catch (error) {
     if (!isSoukError(error) || error.code !== 'not-for-sale') throw error
@@ -47,7 +51,7 @@ const changeEndpoint = {
 } as const
 const addEndpoint = {
   ...changeEndpoint,
-  problems: [...changeEndpoint.problems, 'not-found', 'not-for-sale'],
+  problems: [...changeEndpoint.problems, 'not-found', 'not-for-sale', 'too-large'],
 } as const
 
 /** The JSON API of the shopping cart. */
@@ -63,19 +67,22 @@ export const cartRoutes = [
     ...addEndpoint,
     summary: 'Add an item to the cart',
     body: addItemBody,
-    handler: (request) =>
-      respondToChange(request, { kind: 'add', ...toSelector(request.body), quantity: request.body.quantity }),
+    handler: (request) => {
+      const { body } = request
+      const change = { kind: 'add', ...toSelector(body), quantity: body.quantity } as const
+      return respondToChange(request, withMetadata(change, body.metadata))
+    },
   }),
   shopper.put('/api/cart/items/{variant}', {
     ...addEndpoint,
-    summary: 'Set the quantity of an item, named by its variant’s id or SKU; 0 removes it',
+    summary: 'Set the quantity of an item, named by its `id`, or its variant’s id or SKU; 0 removes it',
     body: setItemBody,
     handler: (request) =>
       respondToChange(request, quantityChange(pathSelector(request.context), request.body.quantity)),
   }),
   shopper.delete('/api/cart/items/{variant}', {
     ...changeEndpoint,
-    summary: 'Remove an item, named by its variant’s id or SKU. Idempotent',
+    summary: 'Remove an item, named by its `id`, or its variant’s id or SKU. Idempotent',
     handler: (request) => respondToChange(request, { kind: 'remove', ...pathSelector(request.context) }),
   }),
   shopper.delete('/api/cart', {

@@ -1,6 +1,6 @@
 import { z } from '@hono/zod-openapi'
 import { moneyResponse } from '../../core/routes/money.ts'
-import { nodeResponse, responseObject } from '../../core/routes/response-schemas.ts'
+import { metadataResponse, nodeResponse, responseObject } from '../../core/routes/response-schemas.ts'
 import { variantFields, pricePerUnitField } from '../catalog/response-schemas.ts'
 import { totalsFields, missingForFreeShippingField } from '../quotes/schemas.ts'
 
@@ -10,7 +10,9 @@ export const cartResponse = responseObject('Cart', {
   user: z.string(),
   items: z.array(
     z.object({
+      id: z.string().describe('Names the item in a path. Without `metadata`, it is the id of its variant'),
       ...variantFields,
+      metadata: metadataResponse,
       handle: z.string(),
       title: z.string(),
       image: z.string().nullable(),
@@ -56,5 +58,9 @@ export const cartProblemFields = {
     .array(z.string())
     .optional()
     .describe('conflict: the ids of the variants that have an ambiguous SKU'),
+  lines: z
+    .array(z.string())
+    .optional()
+    .describe('conflict: the ids of the variant’s items, which have metadata'),
   cart: cartResponse.optional().describe('cart-changed: the current cart'),
 }

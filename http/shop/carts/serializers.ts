@@ -1,4 +1,5 @@
 import type { z } from 'zod'
+import { toLineId } from '../../../crdt/lines.ts'
 import type { CartItemView, CartView } from '../../../node/shop/carts/cart.ts'
 import type { OrderRecord } from '../../../node/shop/orders/order.ts'
 import type { AppContext } from '../../core/context.ts'
@@ -18,8 +19,10 @@ export function isAvailable({ node }: AppContext, { variant, forSale }: CartItem
 export function serializeCart(shop: AppContext, cart: CartView): z.input<typeof cartResponse> {
   const currency = shop.node.catalog.currency()
   const items = cart.items.map((item) => ({
+    id: toLineId(item),
     variant: item.variant,
     sku: item.sku,
+    metadata: item.metadata,
     handle: item.handle,
     title: item.title,
     image: item.image,

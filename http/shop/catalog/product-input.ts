@@ -40,7 +40,7 @@ export function toProductFields(body: z.output<typeof productBody>, currency: Cu
   return { ...rest, options: options ?? deriveOptions(variants), variants: toVariants(variants, currency) }
 }
 
-const defaults: { readonly [name: string]: unknown } = productDefaults
+const defaults: { readonly [name: string]: unknown } = { ...productDefaults, metadata: null }
 
 /** Converts a JSON merge patch (RFC 7396): absent fields stay, `null` resets to the default, and arrays are replaced. */
 export function toProductPatch(body: z.output<typeof productPatchBody>, currency: Currency): ProductPatch {

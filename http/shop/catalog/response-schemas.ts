@@ -2,7 +2,12 @@ import { z } from '@hono/zod-openapi'
 import { productStatusSchema } from '../../../node/shop/catalog/product.ts'
 import { unitNames } from '../../../node/shop/catalog/unit-price.ts'
 import { moneyResponse, optionalMoneyResponse } from '../../core/routes/money.ts'
-import { createListSchema, timeField, responseObject } from '../../core/routes/response-schemas.ts'
+import {
+  createListSchema,
+  metadataResponse,
+  timeField,
+  responseObject,
+} from '../../core/routes/response-schemas.ts'
 import { measurementField } from './unit-price.ts'
 
 /** The response field with the unit price of a variant. */
@@ -55,6 +60,7 @@ export const productResponse = responseObject('Product', {
       taxClass: z.string().nullable().describe('Null for the standard rate'),
       unitPriceMeasurement: measurementField,
       pricePerUnit: pricePerUnitField,
+      metadata: metadataResponse.describe('Staff only'),
       priorPrice: moneyResponse
         .optional()
         .describe(
@@ -64,6 +70,7 @@ export const productResponse = responseObject('Product', {
   ),
   seoTitle: z.string(),
   seoDescription: z.string(),
+  metadata: metadataResponse.describe('Staff only'),
   catalogVersion: z.int(),
   updatedAt: timeField,
 })

@@ -11,6 +11,7 @@ import {
   parseVariantId,
   type VariantId,
 } from '../../../node/util/ids.ts'
+import { metadataPatchSchema } from '../../../node/util/metadata.ts'
 import { priceAmountMax } from '../../../node/util/money.ts'
 import { queryTextLengthMax } from '../../core/limits.ts'
 import { pathId } from '../../core/routes/input.ts'
@@ -99,6 +100,9 @@ export const saleEndField = z.iso
   .startsWith('2', 'must be in the years 2000 to 2999')
   .transform((time) => new Date(time).toISOString())
   .nullable()
+const metadataField = metadataPatchSchema
+  .optional()
+  .describe('Private to staff. A patch merges it: an empty string or null removes a key')
 /** A variant in a product patch. */
 export const variantPatchBody = z.strictObject({
   id: variantField
@@ -123,6 +127,7 @@ export const variantPatchBody = z.strictObject({
   taxClass: taxClassField.optional(),
   unitPriceMeasurement: measurementField.optional(),
   pricePerUnit: readOnlyField,
+  metadata: metadataField,
 })
 /** A validated variant of a product body or patch. */
 export type VariantBody = z.output<typeof variantPatchBody>
@@ -149,6 +154,7 @@ export const productBody = requestObject('ProductBody', {
   variants: z.array(variantBody).min(1).max(variantsMax),
   seoTitle: fields.seoTitle.optional(),
   seoDescription: fields.seoDescription.optional(),
+  metadata: metadataField,
   catalogVersion: readOnlyField,
   updatedAt: readOnlyField,
 })
@@ -172,6 +178,7 @@ export const productPatchBody = requestObject('ProductPatch', {
     .describe('All variants: the others are deleted. Each keeps the fields that it omits'),
   seoTitle: fields.seoTitle.nullable().optional(),
   seoDescription: fields.seoDescription.nullable().optional(),
+  metadata: metadataField,
   catalogVersion: readOnlyField,
   updatedAt: readOnlyField,
 })

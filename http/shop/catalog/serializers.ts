@@ -73,8 +73,16 @@ export function toApiJson({ catalog, stock }: SharedContext['node'], json: strin
   return addDerivedFields(json, catalog.currency(), stock.wasAnySoldOut() ? stock : null)
 }
 
-/** Applies `limitToPriorPrices` to a product's JSON, without parsing one that has no compare-at price. */
-function toPublicJson(node: SharedContext['node'], json: string): string {
+/** Matches the metadata of a product or a variant. An option or a key with that name has a string, not an object. */
+const metadataPattern = /,"metadata":\{(?:"(?:[^"\\]|\\.)*"[:,]?)*\}/g
+
+function omitMetadata(json: string): string {
+  return json.includes('"metadata":{') ? json.replace(metadataPattern, '') : json
+}
+
+/** Omits a product's metadata, and applies `limitToPriorPrices`, without parsing one that has no compare-at price. */
+function toPublicJson(node: SharedContext['node'], whole: string): string {
+  const json = omitMetadata(whole)
   if (!json.includes('"compareAtPrice":{') || !needsPriorPrice(node)) return json
   return JSON.stringify(limitToPriorPrices(node, JSON.parse(json) as Product))
 }
@@ -112,7 +120,7 @@ function formatProductEtag(
 export function serializeProduct(node: SharedContext['node'], product: Product) {
   const limited = limitToPriorPrices(node, product)
   return new JsonText(
-    toApiJson(node, JSON.stringify(limited)),
+    toApiJson(node, omitMetadata(JSON.stringify(limited))),
     formatProductEtag(node, product, limited !== product),
   )
 }

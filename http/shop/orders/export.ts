@@ -1,5 +1,6 @@
 import type { z } from '@hono/zod-openapi'
 import { countReturned, getLedger, getQuote, listCredits } from '../../../node/shop/orders/ledger.ts'
+import { getStaffMetadata } from '../../../node/shop/orders/metadata.ts'
 import type { OrderPage, OrderRecord, OrderStep } from '../../../node/shop/orders/order.ts'
 import { sum } from '../../../node/shop/quotes/rounding.ts'
 import { allocateTaxes, type TaxLine } from '../../../node/shop/quotes/totals.ts'
@@ -120,6 +121,9 @@ const columns: Columns<Row> = {
   'Billing country': ({ order }) => order.contact?.billingAddress?.country,
   'Line requires shipping': ({ line }) => line && String(line.requiresShipping ?? true),
   'Line backordered': ({ line }) => line && { value: String(line.backordered ?? 0) },
+  'Line metadata': ({ order, index }) => JSON.stringify(order.lineMetadata?.[index] ?? undefined),
+  // Only in the first row, so that a file does not grow with the product of lines and metadata.
+  Metadata: ({ order, index }) => (index === 0 ? JSON.stringify(getStaffMetadata(order)) : undefined),
 }
 
 function toRows(order: OrderRecord, { digits }: Currency, timeZone: string): Row[] {

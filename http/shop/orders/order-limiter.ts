@@ -2,10 +2,12 @@
 
 import type { NodeApi } from '../../../node/api.ts'
 import type { DiscountRefusal } from '../../../node/shop/discounts/discount.ts'
+import { withLineMetadata } from '../../../node/shop/orders/metadata.ts'
 import type { PlaceOrderResult, OrderRequest } from '../../../node/shop/orders/order.ts'
 import { ignoreNotFound, isSoukError } from '../../../node/util/errors.ts'
 import type { OrderId, UserId } from '../../../node/util/ids.ts'
 import { LruMap } from '../../../node/util/lru.ts'
+import { sumMetadataSizeBytes } from '../../../node/util/metadata.ts'
 import { defineService } from '../../core/context.ts'
 import type { Budget } from '../../core/server/rate-limits/budgets.ts'
 import type { Client, RateLimiter } from '../../core/server/rate-limits/rate-limiter.ts'
@@ -17,6 +19,8 @@ import type { Client, RateLimiter } from '../../core/server/rate-limits/rate-lim
 const rememberedOrdersMax = 10_000
 /** Every ten order lines are charged as one more order, because they take as much storage. */
 const linesPerOrder = 10
+/** This much metadata counts as one more order. */
+const metadataSizeBytesPerOrder = 8_192
 
 type Shopper = Client & { readonly user: UserId }
 type Admission = { isOutcomeCharged: boolean }
@@ -75,7 +79,12 @@ class OrderLimiter {
     if (admission.isOutcomeCharged) return result
     admission.isOutcomeCharged = true
     const { status, lines, discountRefusal } = result.order
-    this.#limiter.charge('orders', shopper, Math.floor(lines.length / linesPerOrder))
+    const sizeBytes = sumMetadataSizeBytes([request, ...withLineMetadata(result.order).lines])
+    this.#limiter.charge(
+      'orders',
+      shopper,
+      Math.floor(lines.length / linesPerOrder + sizeBytes / metadataSizeBytesPerOrder),
+    )
     if (isFailedGuess(discountRefusal)) this.#limiter.charge('discountCodes', shopper, 1)
     if (status === 'refused') this.#limiter.charge('refusedOrders', shopper, 1)
     else if (status === 'placed') this.#limiter.reset('refusedOrders', user)

@@ -28,9 +28,15 @@ import {
   requestObject,
   changeHeaders,
 } from '../../core/routes/request-schemas.ts'
-import { timeField, createListSchema, responseObject } from '../../core/routes/response-schemas.ts'
+import {
+  timeField,
+  createListSchema,
+  metadataResponse,
+  responseObject,
+} from '../../core/routes/response-schemas.ts'
 import { resolvePeriod } from '../../core/ui/i18n/days.ts'
 import { addressShape } from '../addresses/schemas.ts'
+import { newMetadataField } from '../carts/metadata.ts'
 import { variantFields } from '../catalog/response-schemas.ts'
 import { choiceFields, taxesResponse, totalsFields } from '../quotes/schemas.ts'
 
@@ -61,7 +67,7 @@ export const orderFilterQuery = z.object({
     .max(queryTextLengthMax)
     .optional()
     .describe(
-      'Words that must each be part of the number, contact, note, a title or a SKU, ignoring case and accents. `123` lists S-000123 first. A short or empty page may still have a `next`',
+      'Words that must each be part of the number, contact, note, metadata, a title or a SKU, ignoring case and accents. `123` lists S-000123 first. A short or empty page may still have a `next`',
     ),
   from: dayOrTimeSchema.optional(),
   to: dayOrTimeSchema.optional(),
@@ -108,6 +114,7 @@ export const orderBody = requestObject('NewOrder', {
     .max(shownCartLengthMax)
     .describe('The `hash` of the cart or quote that the shopper agreed to, or `*` for any'),
   ...orderDetailsSchema.shape,
+  metadata: newMetadataField.describe('For integrations. It is erased with the contact'),
   contact: contactBody
     .optional()
     .describe('The recipient. The built-in checkout requires name, email and address'),
@@ -170,6 +177,7 @@ export const orderResponse = responseObject('Order', {
   status: z.enum(orderStatusSchema.options),
   reason: z.enum(refusalReasonSchema.options).optional(),
   ...orderDetailsSchema.shape,
+  metadata: metadataResponse.describe('Shoppers see only what they sent'),
   erasure: z
     .literal('pending')
     .optional()
@@ -185,6 +193,7 @@ export const orderResponse = responseObject('Order', {
     z.object({
       ...variantFields,
       title: z.string(),
+      metadata: metadataResponse,
       quantity: z.int(),
       unitPrice: moneyResponse,
       lineTotal: moneyResponse.describe('Before the discount'),

@@ -1,5 +1,6 @@
 import { isBackordered } from '../../../node/shop/orders/fulfillment.ts'
 import { countReturned, getLedger, getQuote } from '../../../node/shop/orders/ledger.ts'
+import { getStaffMetadata } from '../../../node/shop/orders/metadata.ts'
 import type { OrderRecord, OrderReadResult, OrderPage } from '../../../node/shop/orders/order.ts'
 import { allocateTaxes } from '../../../node/shop/quotes/totals.ts'
 import type { Currency } from '../../../node/util/currencies.ts'
@@ -46,6 +47,7 @@ export function serializeOrder(order: OrderRecord, currency: Currency) {
     variant: line.variant,
     sku: line.sku,
     title: line.title,
+    metadata: order.lineMetadata?.[index] ?? undefined,
     quantity: line.quantity,
     unitPrice: serializeMoney(line.unitPrice, currency),
     lineTotal: serializeMoney(line.unitPrice * line.quantity, currency),
@@ -63,6 +65,7 @@ export function serializeOrder(order: OrderRecord, currency: Currency) {
   const { paid, refunded, refunding, credited, balance } = getLedger(order)
   return pickFields(orderResponse, {
     ...order,
+    metadata: getStaffMetadata(order),
     lines,
     shipment,
     // A pending or refused order has no quote, and its total is the one that the shopper saw.
@@ -76,9 +79,9 @@ export function serializeOrder(order: OrderRecord, currency: Currency) {
   })
 }
 
-/** Serializes an order for its shopper, without staff names, payment references, holds and the erasure flag. */
+/** Serializes an order for its shopper, without staff's names and metadata, payment references, holds and the erasure flag. */
 export function serializeOrderForShopper(
-  { erasure: _erasure, holds: _holds, ...order }: OrderRecord,
+  { erasure: _erasure, holds: _holds, staffMetadata: _added, editedMetadata: _edited, ...order }: OrderRecord,
   currency: Currency,
 ): object {
   const history = order.history.map(

@@ -1,5 +1,6 @@
 import { z } from '@hono/zod-openapi'
 import { getAmountDue } from '../../../node/shop/orders/ledger.ts'
+import { omitPersonalData } from '../../../node/shop/orders/order.ts'
 import { paymentMethodSchema } from '../../../node/shop/orders/payment-methods.ts'
 import { SoukError } from '../../../node/util/errors.ts'
 import { invalidField } from '../../../node/util/field-errors.ts'
@@ -67,7 +68,7 @@ export const paymentRoutes = [
         throw new SoukError('not-found', 'this payment reference is invalid or has expired')
       const currency = node.catalog.currency()
       return {
-        ...pickFields(visibleOrderSchema, serializeOrder(order, currency)),
+        ...pickFields(visibleOrderSchema, serializeOrder(omitPersonalData(order), currency)),
         order: order.id,
         due: serializeMoney(getAmountDue(order), currency),
         ...orderLinks.returnUrls(order),

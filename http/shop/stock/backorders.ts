@@ -31,9 +31,9 @@ export function findBackorderDate({ node }: SharedContext, { id, requiresShippin
 
 /** Returns whether all of a cart item is on backorder, or a part, or else null. */
 export function findBackorder({ node }: AppContext, item: CartItemView): 'all' | 'part' | null {
-  const units = node.stock.countBackordered(item.variant, item.quantity)
+  const units = node.stock.countBackordered(item.variant, (item.unitsBefore ?? 0) + item.quantity)
   if (units === 0 || !item.forSale || !node.quotes.requiresShipping({ items: [item] })) return null
-  return units === item.quantity ? 'all' : 'part'
+  return units >= item.quantity ? 'all' : 'part'
 }
 
 /** Returns a cart's quote without its delivery times if an item is on backorder, because they could not hold. */

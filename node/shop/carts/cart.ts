@@ -9,6 +9,7 @@ import {
   userIdSchema,
   variantIdSchema,
 } from '../../util/id-schemas.ts'
+import { metadataSchema } from '../../util/metadata.ts'
 import { currencySchema } from '../../util/money.ts'
 import { variantReferenceShape } from '../catalog/variant.ts'
 
@@ -31,6 +32,9 @@ export const cartViewSchema = z.object({
   items: z.array(
     z.object({
       ...lineShape,
+      metadata: metadataSchema.optional(),
+      /** The units of the same variant in earlier lines, which take its stock first. Absent if there are none. */
+      unitsBefore: z.int().optional(),
       /** Empty if the variant no longer exists. `unitPrice` is then zero. */
       handle: z.union([handleSchema, z.literal('')]),
       image: text().nullable(),
@@ -67,8 +71,9 @@ export type CartLineView = CartView['merged'][number]
 /** The result of a cart change. `acks` counts durable replicas, including this one; `wanted` is `--cart-acks`. */
 export type CartChangeResult = { cart: CartView; acks: number; wanted: number }
 
-const byId = { variant: variantIdSchema }
-/** `item` is a variant's id or its SKU, as in the URL of a cart item. */
+const metadata = metadataSchema.optional()
+const byId = { variant: variantIdSchema, metadata }
+/** `item` is the id of a line or a variant, or a SKU, as in the URL of a cart item. */
 const byItem = { item: text().min(1).max(255) }
 const add = { kind: z.literal('add'), quantity: z.int().min(1).max(quantityMax) }
 const set = { kind: z.literal('set'), quantity: z.int().min(0).max(quantityMax) }
@@ -77,7 +82,7 @@ const remove = { kind: z.literal('remove') }
 /** Schema of a cart change. The home server resolves a `sku` or an `item` with its cart and catalog. */
 export const cartChangeSchema = z.union([
   z.object({ ...add, ...byId }),
-  z.object({ ...add, sku: skuSchema }),
+  z.object({ ...add, sku: skuSchema, metadata }),
   z.object({ ...set, ...byId }),
   z.object({ ...set, ...byItem }),
   z.object({ ...remove, ...byId }),

@@ -1,8 +1,9 @@
 import { requestKey, type CartDocument } from '../../../crdt/cart.ts'
+import { toLineId, type LineKey } from '../../../crdt/lines.ts'
 import type { CartLine, OrderIntent, OrderOutcome, CartEdit } from '../../../crdt/types.ts'
 import { notHome } from '../../core/homes/retry-policy.ts'
 import { Emitter } from '../../util/emitter.ts'
-import type { MemberId, OrderId, UserId, VariantId } from '../../util/ids.ts'
+import type { MemberId, OrderId, UserId } from '../../util/ids.ts'
 import type { Lock } from '../../util/keyed-mutex.ts'
 import { repeatingTask } from '../../util/timing.ts'
 import { CartActivation } from './activation.ts'
@@ -28,15 +29,16 @@ import { buildCartView } from './view.ts'
 /** Interval at which a new home server retries the quorum read of carts for which too few replicas responded. */
 const retryIntervalMs = 1_000
 
-function getQuantity(document: CartDocument, variant: VariantId): number {
-  return document.contents().lines.find((line) => line.variant === variant)?.quantity ?? 0
+function getQuantity(document: CartDocument, key: LineKey): number {
+  const id = toLineId(key)
+  return document.contents().lines.find((line) => toLineId(line) === id)?.quantity ?? 0
 }
 
 /** Returns whether the cart reflects the change. A retried removal may have missed entries on its first attempt. */
 function hasEffect(document: CartDocument, change: CartEdit): boolean {
   if (change.kind === 'add') return true
   if (change.kind === 'clear') return document.contents().lines.length === 0
-  return getQuantity(document, change.variant) === (change.kind === 'set' ? change.quantity : 0)
+  return getQuantity(document, change) === (change.kind === 'set' ? change.quantity : 0)
 }
 
 /** Shopping carts. Forwards requests to the home server, serves carts as a home server, and stores replicas. */
@@ -69,7 +71,7 @@ export class CartService {
     this.sold = new SoldEntries(context, this.#store)
     this.#replication = new CartReplication(context, this.#store)
     this.#unfinished = new UnfinishedCarts(context, this.#store)
-    this.#redactor = new CartRedactor(context, this.#store)
+    this.#redactor = new CartRedactor(context, this.#store, this.sold)
     this.#activation = new CartActivation(context, (user) => this.#fetch(user))
     this.#guests = new GuestMerger(context, this.#store, {
       mutate: (user, work) => this.#mutate(user, work),
@@ -212,8 +214,7 @@ export class CartService {
     const { document, writer } = transaction.cart
     const toKey = key === undefined ? null : (edit: CartEdit) => requestKey(user, key, edit)
     const edit = resolveChange({ variants: stores.shop.variants, document }, change, toKey)
-    const raises =
-      edit.kind === 'add' || (edit.kind === 'set' && edit.quantity > getQuantity(document, edit.variant))
+    const raises = edit.kind === 'add' || (edit.kind === 'set' && edit.quantity > getQuantity(document, edit))
     const { update } = document.edit(edit, writer, toKey?.(edit))
     // Check that the variant is for sale only if the edit changed the cart, so that a retry of an applied change never fails.
     // Throwing rolls the edit back.
@@ -333,6 +334,7 @@ export class CartService {
   /** Records that entries of the user's cart are sold, if this node stores it. Writes no cart. */
   recordSales(user: UserId, sales: readonly Sale[]): void {
     this.sold.record(user, sales)
+    this.#unfinished.check(user)
     if (this.#store.get(user) !== null && this.#context.homes.isHome(user))
       this.changed.emit(user, () => this.#buildHomeView(user, false))
   }

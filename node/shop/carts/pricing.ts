@@ -1,26 +1,33 @@
 import { hash as hashOnce } from 'node:crypto'
+import { compareLines } from '../../../crdt/lines.ts'
 import { SoukError } from '../../util/errors.ts'
 import type { VariantId, Sku } from '../../util/ids.ts'
+import type { Metadata } from '../../util/metadata.ts'
 import { priceAmountMax } from '../../util/money.ts'
 import type { VariantInfo } from '../catalog/queries.ts'
 import { orderLinesMax } from './cart.ts'
 
-type HashedLine = { readonly variant: string; readonly quantity: number; readonly unitPrice: number }
+type HashedLine = {
+  readonly variant: string
+  readonly quantity: number
+  readonly unitPrice: number
+  readonly metadata?: Metadata | undefined
+}
 
-/** Hashes what the shopper sees (variants, quantities, unit prices, currency) to 64 hex digits, ignoring line order. */
+/** Hashes what the shopper sees (variants, metadata, quantities, unit prices, currency) to 64 hex digits, ignoring line order. */
 export function cartHash(lines: readonly HashedLine[], currency: string): string {
   return hashSorted(sortByVariant(lines), currency)
 }
 
 function hashSorted(sorted: readonly HashedLine[], currency: string): string {
-  const tuples = sorted.map(({ variant, quantity, unitPrice }) => [variant, quantity, unitPrice])
+  const tuples = sorted.map(({ variant, quantity, unitPrice, metadata }) =>
+    metadata === undefined ? [variant, quantity, unitPrice] : [variant, quantity, unitPrice, metadata],
+  )
   return hashOnce('sha256', JSON.stringify(['cart', currency, tuples]), 'hex')
 }
 
 function sortByVariant<Line extends HashedLine>(lines: readonly Line[]): Line[] {
-  return lines.toSorted((one, other) =>
-    one.variant < other.variant ? -1 : one.variant > other.variant ? 1 : 0,
-  )
+  return lines.toSorted(compareLines)
 }
 
 /**

@@ -3,6 +3,7 @@ import { isDiskFull } from '../../core/sqlite/disk-full.ts'
 import type { UserId } from '../../util/ids.ts'
 import { TimeSlice, repeatingTask } from '../../util/timing.ts'
 import type { CartContext } from './carts-table.ts'
+import type { SoldEntries } from './sold-entries.ts'
 import type { CartStore } from './store.ts'
 import { hasPersonalData, type StoredCart } from './stored-cart.ts'
 
@@ -11,31 +12,35 @@ const intervalMs = 2_000
 const waitingMax = 10_000
 
 function needsRedaction(document: CartDocument): boolean {
-  return document
-    .intents()
-    .some((intent) => hasPersonalData(intent) && document.getOutcome(intent.id) !== null)
+  return (
+    document.intents().some((intent) => hasPersonalData(intent) && document.getOutcome(intent.id) !== null) ||
+    document.ordered().some(({ lines }) => lines.some(({ metadata }) => metadata !== undefined))
+  )
 }
 
 /**
- * Removes the contact data of completed orders from carts, by compacting the carts. Deleting an erased person's own cart is
+ * Removes the contact data and the line metadata of completed orders from carts, by compacting the carts. Deleting an erased person's own cart is
  * not enough, because that person may be the contact of an order in someone else's cart.
  */
 export class CartRedactor {
   readonly #context: CartContext
   readonly #store: CartStore
+  readonly #sold: SoldEntries
   readonly #waiting = new Set<UserId>()
 
-  constructor(context: CartContext, store: CartStore) {
+  constructor(context: CartContext, store: CartStore, sold: SoldEntries) {
     this.#context = context
     this.#store = store
+    this.#sold = sold
   }
 
   start(): void {
     repeatingTask(this.#context, intervalMs, () => this.#redactWaiting(), 'failed to redact a cart; retrying')
   }
 
-  /** Queues the cart for compaction if it still holds the contact data of a completed order. */
+  /** Queues the cart for compaction if it still holds the personal data of a completed order. */
   check({ user, document }: Pick<StoredCart, 'user' | 'document'>): void {
+    if (document.hasMetadata()) this.#sold.mark(user, document)
     if (this.#waiting.size < waitingMax && needsRedaction(document)) this.#waiting.add(user)
   }
 
@@ -54,6 +59,7 @@ export class CartRedactor {
   async #redact(user: UserId): Promise<void> {
     using _lock = await this.#store.lock(user)
     const stored = this.#store.get(user)
+    if (stored?.document.hasMetadata() === true) this.#sold.mark(user, stored.document)
     if (stored !== null && needsRedaction(stored.document)) {
       using transaction = this.#store.begin(user)
       this.#store.compact(transaction.cart)

@@ -1,6 +1,7 @@
 /** Finds the variant of a cart change that names it by SKU. SKUs may repeat and change, so the home server decides. */
 
 import type { CartDocument } from '../../../crdt/cart.ts'
+import { toLineId, type LineKey } from '../../../crdt/lines.ts'
 import type { CartEdit, RequestKey } from '../../../crdt/types.ts'
 import { SoukError } from '../../util/errors.ts'
 import type { Sku, VariantId } from '../../util/ids.ts'
@@ -21,7 +22,7 @@ function requireUnambiguous(sku: Sku, candidates: readonly VariantId[]): Variant
 
 function findLines({ variants, document }: Scope, sku: Sku): VariantId[] {
   const ids = document.contents().lines.map(({ variant }) => variant)
-  return ids.filter((id) => variants.getLabel(id).sku === sku)
+  return [...new Set(ids)].filter((id) => variants.getLabel(id).sku === sku)
 }
 
 /** Returns the variant for sale with this SKU, or else any with it. @throws `conflict`, `not-found` */
@@ -50,6 +51,21 @@ function findItem(scope: Scope, item: string, isRemoval: boolean): VariantId {
   return only !== undefined && other === undefined ? only.id : asId
 }
 
+/**
+ * Returns the line that an item names. A variant stands for its line without metadata, so that a repeated request can't reach
+ * another line. @throws `conflict` with their ids in `lines` if it has only other lines
+ */
+function findLine(scope: Scope, item: string, isRemoval: boolean): LineKey {
+  const { lines } = scope.document.contents()
+  const named = lines.find((line) => toLineId(line) === item)
+  if (named !== undefined) return named
+  const variant = findItem(scope, item, isRemoval)
+  const own = lines.filter((line) => line.variant === variant)
+  if (own.length === 0 || own.some(({ metadata }) => metadata === undefined)) return { variant }
+  const message = `the lines of ${item} have metadata; name one of them by its id`
+  throw new SoukError('conflict', message, { lines: own.slice(0, candidatesMax).map(toLineId) })
+}
+
 /** Returns every variant that the SKU may have named when a request was first sent. */
 function listEarlierMeanings(scope: Scope, sku: Sku): VariantId[] {
   const current = scope.variants.findBySku(sku, candidatesMax).map(({ id }) => id)
@@ -68,11 +84,14 @@ export function resolveChange(
 ): CartEdit {
   if (change.kind === 'clear' || 'variant' in change) return change
   const name: string = change.kind === 'add' ? change.sku : change.item
-  const toEdit = (variant: VariantId): CartEdit =>
+  const toLineEdit = ({ variant, metadata }: LineKey): CartEdit =>
     change.kind === 'remove'
-      ? { kind: 'remove', variant }
-      : { kind: change.kind, variant, quantity: change.quantity }
+      ? { kind: 'remove', variant, metadata }
+      : { kind: change.kind, variant, metadata, quantity: change.quantity }
+  const toEdit = (variant: VariantId): CartEdit =>
+    toLineEdit({ variant, metadata: change.kind === 'add' ? change.metadata : undefined })
   const checkKey = (edit: CartEdit) => (toKey === null ? 'unused' : scope.document.checkKey(toKey(edit)))
+  // An edit's hash covers only the id of its line, so this also matches a retry that names a line which is gone.
   const literal = toEdit(name as VariantId)
   if (checkKey(literal) !== 'unused') {
     const edits = listEarlierMeanings(scope, name as Sku).map(toEdit)
@@ -80,5 +99,5 @@ export function resolveChange(
     return edits.find((edit) => checkKey(edit) === 'same-edit') ?? literal
   }
   if (change.kind === 'add') return toEdit(findInCatalog(scope, change.sku))
-  return toEdit(findItem(scope, name, change.kind === 'remove' || change.quantity === 0))
+  return toLineEdit(findLine(scope, name, change.kind === 'remove' || change.quantity === 0))
 }

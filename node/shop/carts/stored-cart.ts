@@ -18,7 +18,16 @@ const editsSizeBytesMax = 4_096
 
 /** Returns whether an intent has any of the details that the shopper entered. */
 export function hasPersonalData(intent: OrderIntent): boolean {
-  return orderDetailFields.some((field) => intent[field] !== undefined)
+  return intent.lineMetadata !== undefined || orderDetailFields.some((field) => intent[field] !== undefined)
+}
+
+/** Returns whether a cart is to be merged into an account's, has a pending order, or has personal data to remove after one. */
+export function needsMoreWork(document: CartDocument): boolean {
+  return (
+    document.forwardedTo !== null ||
+    document.hasMetadata() ||
+    document.intents().some((intent) => document.getOutcome(intent.id) === null || hasPersonalData(intent))
+  )
 }
 
 /** The document cache and callbacks that all of a node's `StoredCart`s share. */

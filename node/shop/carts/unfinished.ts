@@ -9,7 +9,7 @@ import type { StoredCart } from './stored-cart.ts'
 /** After an order has been pending for this many `--cart-sync-interval`s, any replica of its cart proposes it. */
 const pendingIntervals = 2
 
-/** Finds the carts that need more work: those with a pending order or its contact, and guests' carts without a merge mark. */
+/** Finds the carts that need more work: those with a pending order, its contact or metadata, and guests' carts without a merge mark. */
 export class UnfinishedCarts {
   readonly #context: CartContext
   readonly #store: CartStore

@@ -1,4 +1,5 @@
 import type { CartDocument } from '../../../crdt/cart.ts'
+import { withMetadata } from '../../../crdt/lines.ts'
 import type { CartContents, CartLine } from '../../../crdt/types.ts'
 import { initialCurrency } from '../../util/currencies.ts'
 import type { UserId, VariantId } from '../../util/ids.ts'
@@ -36,7 +37,8 @@ function labelLine({ stores }: CartContext, { variant, quantity }: CartLine): Ca
   return { variant, sku, title, quantity }
 }
 
-function priceLine({ stores }: CartContext, { variant, sku, title, quantity }: CartLineView): CartItemView {
+function priceLine({ stores }: CartContext, { variant, quantity }: CartLine): CartItemView {
+  const { sku, title } = stores.shop.variants.getLabel(variant)
   const info = stores.shop.variants.get(variant)
   const unitPrice = info?.price ?? 0
   return {
@@ -63,9 +65,17 @@ export function buildCartView(
   const { lines, ordering } = document?.contents() ?? noContents
   const agreed = document === null ? noPrices : findRefusedPrices(document)
   const label = (some: readonly CartLine[]) => sortBySku(some.map((line) => labelLine(context, line)))
-  const items = label(lines).map((line) =>
-    withPreviousPrice(priceLine(context, line), agreed.get(line.variant)),
-  )
+  let units = 0
+  const priced = lines.map((line, index) => {
+    const unitsBefore = lines[index - 1]?.variant === line.variant ? units : 0
+    units = unitsBefore + line.quantity
+    const item = withMetadata(
+      withPreviousPrice(priceLine(context, line), agreed.get(line.variant)),
+      line.metadata,
+    )
+    return unitsBefore === 0 ? item : { ...item, unitsBefore }
+  })
+  const items = sortBySku(priced)
   const currency = stores.shop.currency.code() ?? initialCurrency(nodeConfig.currency).code
   const assignment = homes.assignment(user)
   return {

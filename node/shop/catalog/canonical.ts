@@ -49,6 +49,7 @@ function encodeVariant(
     const { quantityValue, quantityUnit, referenceValue, referenceUnit } = variant.unitPriceMeasurement
     stored.unitPriceMeasurement = { quantityValue, quantityUnit, referenceValue, referenceUnit }
   }
+  if (variant.metadata !== undefined) stored.metadata = variant.metadata
   if (variant.priorPrice !== undefined) stored.priorPrice = copyMoney(variant.priorPrice)
   if (history !== undefined) stored.priceHistory = history
   return stored
@@ -64,7 +65,7 @@ export function encodeProduct(
   histories?: PriceHistories,
 ): StoredProduct {
   const positions = new Map(product.options.map(({ name }, position) => [name, position]))
-  const { seoTitle, seoDescription } = product
+  const { seoTitle, seoDescription, metadata } = product
   return {
     handle: product.handle,
     title: product.title,
@@ -80,6 +81,7 @@ export function encodeProduct(
     ),
     ...(seoTitle === '' ? {} : { seoTitle }),
     ...(seoDescription === '' ? {} : { seoDescription }),
+    ...(metadata === undefined ? {} : { metadata }),
     ...(imageCopies.length === 0 ? {} : { imageCopies: [...imageCopies] }),
     catalogVersion: product.catalogVersion,
     updatedAt: product.updatedAt,
@@ -108,6 +110,7 @@ function decodeVariant(stored: StoredVariant): Variant {
     taxClass: stored.taxClass ?? null,
     unitPriceMeasurement: stored.unitPriceMeasurement ?? null,
   }
+  if (stored.metadata !== undefined) variant.metadata = stored.metadata
   if (stored.priorPrice !== undefined) variant.priorPrice = stored.priorPrice
   return variant
 }

@@ -1,4 +1,5 @@
 import type { VariantId } from '../../util/ids.ts'
+import type { Metadata } from '../../util/metadata.ts'
 import type { Money } from '../../util/money.ts'
 import { fieldChangesMax, type FieldChange, type ProductFields } from './product.ts'
 import type { Measurement } from './unit-price.ts'
@@ -35,6 +36,18 @@ function formatValue(value: Money | Measurement | string | number | boolean | nu
   if (typeof value !== 'object') return String(value)
   if ('amount' in value) return `${value.amount} ${value.currency}`
   return `${value.quantityValue} ${value.quantityUnit}, priced per ${value.referenceValue} ${value.referenceUnit}`
+}
+
+/** Yields a change for each key, with a field such as `metadata[erp_id]`. No key has brackets, so that is unambiguous. */
+function* metadataChanges(
+  prefix: string,
+  before: Metadata = {},
+  after: Metadata = {},
+): Generator<FieldChange> {
+  const [old, now] = [new Map(Object.entries(before)), new Map(Object.entries(after))]
+  for (const key of new Set([...old.keys(), ...now.keys()]))
+    if (old.get(key) !== now.get(key))
+      yield fieldChange(`${prefix}metadata[${key}]`, old.get(key) ?? null, now.get(key) ?? null)
 }
 
 /** Formats a variant's fields as strings, in diff order. */
@@ -82,6 +95,7 @@ function* variantChanges(before: ProductFields, after: ProductFields): Generator
       const was = earlierTexts.get(name) ?? null
       if (was !== text) yield fieldChange(`variants.${getName(id)}.${name}`, was, text)
     }
+    yield* metadataChanges(`variants.${getName(id)}.`, earlier.metadata, variant.metadata)
   }
   const orderBefore = [...old.keys()].filter((id) => now.has(id))
   const orderAfter = [...now.keys()].filter((id) => old.has(id))
@@ -97,6 +111,7 @@ function* changes(before: ProductFields, after: ProductFields): Generator<FieldC
     const [was, is] = [JSON.stringify(before[field]), JSON.stringify(after[field])]
     if (was !== is) yield fieldChange(field, was, is)
   }
+  yield* metadataChanges('', before.metadata, after.metadata)
   yield* variantChanges(before, after)
 }
 

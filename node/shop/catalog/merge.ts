@@ -1,6 +1,7 @@
 /** Computes a product's fields after a change. */
 
 import type { VariantId } from '../../util/ids.ts'
+import { mergeMetadata } from '../../util/metadata.ts'
 import { productDefaults, type ProductChange, type ProductFields } from './product.ts'
 import { invalid, type Rejection } from './validation.ts'
 import { matchVariants } from './variant-matching.ts'
@@ -121,7 +122,10 @@ function mergeVariants(
     const title = patch.title ?? base?.title ?? variantTitle(patch.options ?? {})
     // Whoever sets a price without naming the end of the sale may not know of it, so the end must not overwrite that price.
     const { saleEndsAt = price.amount === base?.price.amount ? base.saleEndsAt : null } = patch
-    named.push(patchVariant(base ?? newVariant, patch, { id, title, price, saleEndsAt }))
+    const variant = patchVariant(base ?? newVariant, patch, { id, title, price, saleEndsAt })
+    const metadata = mergeMetadata(base?.metadata, patch.metadata)
+    if (metadata !== undefined) variant.metadata = metadata
+    named.push(variant)
   }
   if (kept === undefined) return { variants: named, named, others }
   // Existing variants keep their positions, and new ones follow.
@@ -155,6 +159,7 @@ export function mergeFields(
     isDerived && others.length > 0
       ? selectUsedOptions([...base.options], variants)
       : (patch.options ?? deriveOptions(variants, base.options))
+  const metadata = mergeMetadata(inherited?.metadata, patch.metadata)
   const fields = {
     title,
     description: patch.description ?? base.description,
@@ -167,6 +172,7 @@ export function mergeFields(
     variants,
     seoTitle: patch.seoTitle ?? base.seoTitle,
     seoDescription: patch.seoDescription ?? base.seoDescription,
+    ...(metadata === undefined ? {} : { metadata }),
   }
   return { fields, named, othersCount: others.length }
 }

@@ -2,6 +2,7 @@ import { z } from 'zod'
 import type { ErrorCode } from '../../util/errors.ts'
 import { digestSchema, handleSchema, text } from '../../util/id-schemas.ts'
 import type { Handle } from '../../util/ids.ts'
+import { metadataPatchSchema, metadataSchema } from '../../util/metadata.ts'
 import {
   priceHistorySchema,
   variantPatchSchema,
@@ -16,6 +17,8 @@ export const catalogChangeSizeBytesMax = 2 * 1024 * 1024
 export const catalogChangeItemsMax = 200
 /** Maximum length of a product's description. */
 export const descriptionLengthMax = 100_000
+/** Maximum JSON size of the metadata of a product and its variants together: 256 bytes for each of 2,048 variants. */
+export const productMetadataSizeBytesMax = 512 * 1024
 /** Maximum image copies that one product remembers. It exceeds the images that fit in a product. */
 export const imageCopiesMax = 5_000
 
@@ -40,6 +43,8 @@ export const productFieldsSchema = z.object({
   /** The page's title and description for search engines. If one is empty, pages derive it from the product. */
   seoTitle: text().max(500),
   seoDescription: text().max(2_000),
+  /** Private to staff. */
+  metadata: metadataSchema.optional(),
 })
 /** The editable fields of a product. */
 export type ProductFields = z.infer<typeof productFieldsSchema>
@@ -74,6 +79,7 @@ export type StoredProduct = z.infer<typeof storedProductSchema>
 
 const productPatchSchema = productFieldsSchema
   .omit({ variants: true })
+  .extend({ metadata: metadataPatchSchema })
   .partial()
   .extend({ variants: z.array(variantPatchSchema).min(1).max(variantsMax).optional() })
 /** A partial update of a product. */

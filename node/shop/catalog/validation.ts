@@ -1,6 +1,7 @@
 import type { ErrorCode } from '../../util/errors.ts'
 import type { Handle, VariantId } from '../../util/ids.ts'
-import type { ProductFields } from './product.ts'
+import { hasTooManyKeys, sumMetadataSizeBytes, tooManyKeys } from '../../util/metadata.ts'
+import { productMetadataSizeBytesMax, type ProductFields } from './product.ts'
 import { describeVariant, variantsMax, type Variant } from './variant.ts'
 
 /** Why a product change was rejected. */
@@ -35,7 +36,15 @@ function checkCurrency(variant: Variant, currency: string): Rejection | null {
   return invalid(`the price of ${name} is in ${foreign.currency}, the shop's currency is ${currency}`)
 }
 
-/** Validates variant ids, currency and options. Returns null if the product is valid. */
+function checkMetadata(fields: ProductFields): Rejection | null {
+  if (hasTooManyKeys(fields.metadata)) return invalid(tooManyKeys)
+  const crowded = fields.variants.find(({ metadata }) => hasTooManyKeys(metadata))
+  if (crowded !== undefined) return invalid(`variant ${describeVariant(crowded)}: ${tooManyKeys}`)
+  if (sumMetadataSizeBytes([fields, ...fields.variants]) <= productMetadataSizeBytesMax) return null
+  return invalid(`a product and its variants hold at most ${productMetadataSizeBytesMax} bytes of metadata`)
+}
+
+/** Validates variant ids, currency, options and metadata. Returns null if the product is valid. */
 export function validateFields(
   handle: Handle,
   fields: ProductFields,
@@ -53,5 +62,5 @@ export function validateFields(
     if (owner !== null && owner !== handle)
       return { code: 'conflict', reason: `variant id ${variant.id} belongs to product ${owner}` }
   }
-  return checkOptions(fields)
+  return checkOptions(fields) ?? checkMetadata(fields)
 }

@@ -1,6 +1,7 @@
 import { z } from 'zod'
 import { skuSchema, text, variantIdSchema } from '../../util/id-schemas.ts'
 import type { VariantId } from '../../util/ids.ts'
+import { metadataPatchSchema, metadataSchema } from '../../util/metadata.ts'
 import { currencySchema, priceAmountMax, type Money } from '../../util/money.ts'
 import { measurementSchema } from './unit-price.ts'
 
@@ -42,6 +43,8 @@ export const variantSchema = z.object({
   taxClass: taxClassSchema.nullable(),
   /** Null for a variant without a unit price. */
   unitPriceMeasurement: measurementSchema.nullable(),
+  /** Private to staff. */
+  metadata: metadataSchema.optional(),
   /** The lowest price in the 30 days before the current reduction. The state machine sets it, if the variant had a price then. */
   priorPrice: priceSchema.optional(),
 })
@@ -49,7 +52,10 @@ export const variantSchema = z.object({
 export type Variant = z.infer<typeof variantSchema>
 
 /** Schema of a variant in a product change. */
-export const variantPatchSchema = variantSchema.omit({ priorPrice: true }).partial()
+export const variantPatchSchema = variantSchema
+  .omit({ priorPrice: true })
+  .extend({ metadata: metadataPatchSchema })
+  .partial()
 /** A variant in a product change. Without an `id`, `matchVariants` decides which variant it is. */
 export type VariantPatch = z.infer<typeof variantPatchSchema>
 

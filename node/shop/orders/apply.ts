@@ -1,5 +1,6 @@
 /** Applies the commands that create orders. It is deterministic, and each order id gets one final result: placed or refused. */
 
+import { sumByVariant } from '../../../crdt/lines.ts'
 import type { IntentLine, OrderIntent } from '../../../crdt/types.ts'
 import type { EntryPosition } from '../../core/log/commands.ts'
 import { formatInstant, type ApplyOutcome } from '../../core/log/outcome.ts'
@@ -58,6 +59,7 @@ function checkPrices(tables: OrderRows, intent: OrderIntent): Refusal | null {
   const sameCurrency = tables.currency.code() === intent.currency
   const changes: PriceChange[] = []
   for (const line of intent.lines) {
+    if (changes.some(({ variant }) => variant === line.variant)) continue
     const info = tables.variants.get(line.variant)
     const price = info?.status === 'active' ? info.price : null
     if (price !== line.unitPrice || !sameCurrency)
@@ -69,7 +71,7 @@ function checkPrices(tables: OrderRows, intent: OrderIntent): Refusal | null {
 }
 
 /**
- * Returns the variants of which less is left than the lines want. A variant also counts if it has sold out since
+ * Returns the variants of which less is left than their lines want together. A variant also counts if it has sold out since
  * `availabilityIndex`, even if it is available again: a retry of this order may have been refused meanwhile without a log entry.
  */
 export function findShortages(
@@ -77,7 +79,7 @@ export function findShortages(
   lines: readonly Pick<IntentLine, 'variant' | 'sku' | 'quantity'>[],
   availabilityIndex: LogIndex,
 ): Shortage[] {
-  return lines.flatMap((line) => {
+  return sumByVariant(lines).flatMap((line) => {
     const { variant: id, quantity: requested } = line
     const level = tables.stock.get(id)
     if (canSell(level, requested) && !tables.availability.hasChangedSince(id, availabilityIndex)) return []
@@ -332,7 +334,7 @@ export function applyOrderPlace(tables: OrderRows, intent: OrderIntent, position
   const tags = [...new Set(intent.tags)]
   for (const tag of tags) tables.orders.insertSold(tag, index)
   const result = insert(tables, order, index, tags)
-  for (const { variant, quantity } of intent.lines) tables.stock.add(variant, -quantity, index)
+  for (const { variant, quantity } of sumByVariant(intent.lines)) tables.stock.add(variant, -quantity, index)
   if (discount !== undefined)
     tables.discounts.use(discount, order.id, discount.isOncePerCustomer ? toCustomer(tables, order) : null)
   const { client } = intent.terms

@@ -1,11 +1,19 @@
 import { hash as hashOnce } from 'node:crypto'
 import { titleLengthMax, type CartDocument } from '../../../crdt/cart.ts'
+import { withMetadata } from '../../../crdt/lines.ts'
 import { contactFields, orderDetailFields } from '../../../crdt/order-details.ts'
-import type { CartLine, IntentLine, OrderIntent, OrderOutcome } from '../../../crdt/types.ts'
+import {
+  cartMetadataSizeBytesMax,
+  type CartLine,
+  type IntentLine,
+  type OrderIntent,
+  type OrderOutcome,
+} from '../../../crdt/types.ts'
 import { formatInstant } from '../../core/log/outcome.ts'
 import { SoukError, assert } from '../../util/errors.ts'
 import { compiled, omitUndefined } from '../../util/id-schemas.ts'
 import type { OrderId, Tag, UserId } from '../../util/ids.ts'
+import { sumMetadataSizeBytes } from '../../util/metadata.ts'
 import {
   atShownPrices,
   cartHash,
@@ -37,7 +45,9 @@ const hashedFields = ['hash', ...orderDetailFields, ...contactFields, ...Object.
 
 /** Hashes a checkout request to detect a reused idempotency key. The hash is stored, and absent fields don't affect it. */
 function requestHash(request: OrderRequest): string {
-  return hashParts(['order-request', JSON.stringify(request, hashedFields)])
+  const parts = ['order-request', JSON.stringify(request, hashedFields)]
+  // The list of fields also filters the keys of the metadata.
+  return hashParts(request.metadata === undefined ? parts : [...parts, request.metadata])
 }
 
 /** Returns whether the request hashes to `bodyHash`. An empty hash (order cancelled before placement) matches all. */
@@ -71,15 +81,19 @@ type Proposal = {
   readonly isRefusal: boolean
 }
 
-type CartSnapshot = Pick<OrderIntent, 'cartHash' | 'lines' | 'tags' | 'dots' | 'verdict'>
+type PricedLine = IntentLine & CartLine
+type CartSnapshot = Pick<OrderIntent, 'cartHash' | 'tags' | 'dots' | 'verdict'> & {
+  readonly lines: PricedLine[]
+}
 type PricedCart = Pick<CartSnapshot, 'cartHash' | 'lines'> & { readonly matchesShown: boolean }
 
 /** Adds the SKUs, titles and current prices from this node's catalog. */
-function priceLines(lines: readonly CartLine[], { variants }: CheckoutInput['catalog']): IntentLine[] {
-  return lines.map(({ variant, quantity }) => {
+function priceLines(lines: readonly CartLine[], { variants }: CheckoutInput['catalog']): PricedLine[] {
+  return lines.map(({ variant, quantity, metadata }) => {
     const { sku, title } = variants.getLabel(variant)
     const unitPrice = variants.get(variant)?.price ?? 0
-    return { variant, sku, title: title.slice(0, titleLengthMax).toWellFormed(), quantity, unitPrice }
+    const line = { variant, sku, title: title.slice(0, titleLengthMax).toWellFormed(), quantity, unitPrice }
+    return withMetadata(line, metadata)
   })
 }
 
@@ -135,13 +149,22 @@ export function createIntent(document: CartDocument, input: CheckoutInput): Prop
   const { cartHash: seenHash, lines, tags, dots, verdict } = sold ?? now
   if (verdict === 'agreed' && cartTotal(lines) === Number.MAX_SAFE_INTEGER)
     throw new SoukError('too-large', 'the total of this cart is too large')
+  const metadataSizeBytes = sumMetadataSizeBytes(lines)
+  // Merged carts can exceed what one accepts.
+  if (metadataSizeBytes > cartMetadataSizeBytesMax)
+    throw new SoukError(
+      'too-large',
+      `an order’s lines hold at most ${cartMetadataSizeBytesMax} bytes of metadata`,
+    )
   const intent = compiled(orderIntentSchema).safeParse({
     id,
     user,
     bodyHash: requestHash(request),
     cartHash: seenHash,
     currency,
+    // The schema strips the metadata from the lines.
     lines,
+    ...(metadataSizeBytes > 0 && { lineMetadata: lines.map(({ metadata }) => metadata ?? null) }),
     tags,
     dots,
     ...pickPersonalData(request),
@@ -187,6 +210,24 @@ export function pendingOrder(intent: OrderIntent): OrderRecord {
 /** Returns the order with the personal data in `known` added. Orders returned by log commands lack that data. */
 export function withContact(order: OrderRecord, known: PersonalData): OrderRecord {
   return { ...pickPersonalData(known), ...order }
+}
+
+/**
+ * Returns a committed order with its intent's personal data. `tags` are the cart entries that it bought. If another home
+ * server's intent won, this one's line metadata may belong to other lines, and is left out.
+ */
+export function withIntentData(order: OrderRecord, tags: readonly Tag[], intent: OrderIntent): OrderRecord {
+  if (intent.lineMetadata === undefined) return withContact(order, intent)
+  const identify = (lines: readonly IntentLine[], sold: readonly Tag[]): string =>
+    JSON.stringify([lines.map(({ variant }) => variant), sold.toSorted()])
+  const { lineMetadata: _lineMetadata, ...details } = intent
+  return withContact(
+    order,
+    identify(order.lines, order.status === 'refused' ? intent.tags : tags) ===
+      identify(intent.lines, intent.tags)
+      ? intent
+      : details,
+  )
 }
 
 /**

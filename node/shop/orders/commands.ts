@@ -17,6 +17,7 @@ import { applyRelease, applyReviewEnd } from './apply-review.ts'
 import { applyLateRefusal, applyOrderPlace, applyOrderRefuse, findPlaceResult } from './apply.ts'
 import { applyDeletion } from './deletion.ts'
 import { orderIntentSchema } from './intent.ts'
+import { updateOrderMetadata } from './metadata.ts'
 import { correctionBody, deletionBody, releaseBody, transitionBody } from './order-change.ts'
 import { orderRecordSchema, type OrderRecord } from './order.ts'
 import type { OrderRows } from './orders-table.ts'
@@ -143,6 +144,7 @@ export const orderCommands = [
   markLateRefusal,
   transitionOrder,
   correctOrder,
+  updateOrderMetadata,
   deleteOrder,
   expireOrder,
   invoiceOrder,

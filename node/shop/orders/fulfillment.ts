@@ -8,11 +8,20 @@ import type { OrderRows } from './orders-table.ts'
 
 type Line = OrderRecord['lines'][number]
 
-/** Returns a line with the units that its stock lacks now. Call it before the order takes them. */
-export function withBackorder({ availability }: OrderRows, { backordered: _before, ...line }: Line): Line {
-  if (line.requiresShipping === false) return line
-  const backordered = countBackordered(availability.getBackorderThreshold(line.variant), line.quantity)
-  return backordered === 0 ? line : { ...line, backordered }
+/** Returns the lines with the units that the stock lacks now. Earlier lines of a variant come first. Call it before the order takes them. */
+export function withBackorders({ availability }: OrderRows, lines: readonly Line[]): Line[] {
+  const taken = new Map<Line['variant'], number>()
+  return lines.map(({ backordered: _before, ...line }) => {
+    if (line.requiresShipping === false) return line
+    const { variant, quantity } = line
+    const units = (taken.get(variant) ?? 0) + quantity
+    taken.set(variant, units)
+    const backordered = Math.min(
+      quantity,
+      countBackordered(availability.getBackorderThreshold(variant), units),
+    )
+    return backordered === 0 ? line : { ...line, backordered }
+  })
 }
 
 /** Returns a new order's lines with what needs no parcel and what is on backorder. Later changes of the catalog don't affect it. */
@@ -20,11 +29,10 @@ export function planFulfillment(
   tables: OrderRows,
   plain: readonly Line[],
 ): Pick<OrderRecord, 'lines' | 'requiresShipping'> {
-  const lines = plain.map((line): Line =>
-    tables.pricing.requiresShipping(line.variant)
-      ? withBackorder(tables, line)
-      : { ...line, requiresShipping: false },
+  const marked = plain.map((line): Line =>
+    tables.pricing.requiresShipping(line.variant) ? line : { ...line, requiresShipping: false },
   )
+  const lines = withBackorders(tables, marked)
   return lines.every((line) => line.requiresShipping === false)
     ? { lines, requiresShipping: false }
     : { lines }

@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import { titleLengthMax } from '../../../crdt/cart.ts'
-import { orderDetailsSchema } from '../../../crdt/order-details.ts'
+import { lineMetadataSchema, orderDetailsSchema } from '../../../crdt/order-details.ts'
 import type { OrderIntent } from '../../../crdt/types.ts'
 import { clientIdSchema, orderIdSchema, tagSchema, text, userIdSchema } from '../../util/id-schemas.ts'
 import { currencySchema, priceAmountMax } from '../../util/money.ts'
@@ -36,6 +36,7 @@ export const orderIntentSchema = z.object({
       }),
     )
     .max(orderLinesMax),
+  lineMetadata: lineMetadataSchema.max(orderLinesMax).optional(),
   tags: z.array(tagSchema).max(5_000),
   dots: z.array(text().max(200)).max(5_000),
   ...orderDetailsSchema.shape,

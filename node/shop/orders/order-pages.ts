@@ -39,6 +39,7 @@ export type OrderRow = {
   json: string
   contact: string | null
   note: string | null
+  metadata: string | null
   shipment: string | null
   is_erasure_pending: number | null
 }
@@ -77,6 +78,7 @@ export function toOrder(row: OrderRow): OrderRecord {
   const order = JSON.parse(row.json) as OrderRecord
   if (row.contact !== null) order.contact = JSON.parse(row.contact) as NonNullable<OrderRecord['contact']>
   if (row.note !== null) order.note = row.note
+  if (row.metadata !== null) Object.assign(order, JSON.parse(row.metadata))
   if (row.shipment !== null) order.shipment = JSON.parse(row.shipment) as NonNullable<OrderRecord['shipment']>
   if (row.is_erasure_pending !== null) order.erasure = 'pending'
   return order
@@ -239,7 +241,9 @@ function selectMatches(
   const select = 'SELECT log_index FROM (SELECT value AS log_index FROM json_each(?))'
   if (search === null)
     return reader.numbers(`${select} CROSS JOIN orders USING (log_index) WHERE ${checks} LIMIT ?`, ...bound)
-  const details = `ifnull(contact, ''), ifnull(note, '')`
+  // The values of the shopper's metadata are searched as part of the note.
+  const details = `ifnull(contact, ''), iif(metadata IS NULL, ifnull(note, ''),
+    concat_ws(char(10), note, (SELECT group_concat(atom, char(10)) FROM json_tree(metadata))))`
   const sql =
     pass === 'customer'
       ? `${select} CROSS JOIN order_contacts USING (log_index) CROSS JOIN orders USING (log_index)
@@ -250,7 +254,7 @@ function selectMatches(
 }
 
 function readRow(reader: Reader, index: LogIndex): OrderRow {
-  const sql = `SELECT json, contact, note, shipment, is_erasure_pending FROM orders
+  const sql = `SELECT json, contact, note, metadata, shipment, is_erasure_pending FROM orders
     LEFT JOIN order_contacts USING (log_index) WHERE log_index = ?`
   return reader.one<OrderRow>(sql, index) as OrderRow
 }
@@ -300,7 +304,7 @@ function* readPage(reader: Reader, query: Query): Steps<CommittedPage> {
         return { items, next: toNext(...last) }
       const row = readRow(reader, index)
       items.push(toOrder(row))
-      sizeBytes += Buffer.byteLength(row.json)
+      sizeBytes += Buffer.byteLength(row.json) + Buffer.byteLength(row.metadata ?? '')
       last = [index, pass]
     }
     if (candidates.length === limit) {

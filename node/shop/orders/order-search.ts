@@ -92,7 +92,7 @@ function joinDetails(contact: string, note: string): string {
 }
 
 /**
- * Returns the search for orders that contain every word of `q`, each as part of the number, contact, note, or a line's
+ * Returns the search for orders that contain every word of `q`, each as part of the number, contact, note, metadata, or a line's
  * title or SKU. Case and accents are ignored. An account's whole e-mail address also matches the orders of that account.
  */
 export function createSearch(reader: Reader, q: string): Search {
@@ -110,10 +110,11 @@ export function createSearch(reader: Reader, q: string): Search {
       pattern.test(note) ||
       users.some((id) => json.includes(id))
     if (!words.every(mayMatch) || byCustomer(contact, note)) return false
-    const { number, user, lines } = JSON.parse(json) as OrderRecord
+    const { number, user, lines, staffMetadata = {} } = JSON.parse(json) as OrderRecord
     const text = [
       number,
       joinDetails(contact, note),
+      ...Object.values(staffMetadata),
       ...lines.flatMap(({ title, sku }) => [title, sku]),
     ].join('\n')
     return words.every(({ pattern, users }) => pattern.test(text) || users.includes(user))

@@ -1,8 +1,14 @@
 import { z } from 'zod'
-import { orderDetailFields, orderDetailsSchema, type OrderDetails } from '../../../crdt/order-details.ts'
+import {
+  lineMetadataSchema,
+  orderDetailFields,
+  orderDetailsSchema,
+  type OrderDetails,
+} from '../../../crdt/order-details.ts'
 import type { OrderIntent } from '../../../crdt/types.ts'
 import { userEvent } from '../../core/cluster/user-events.ts'
 import { orderIdSchema, tagSchema, text, userIdSchema } from '../../util/id-schemas.ts'
+import { metadataSchema } from '../../util/metadata.ts'
 import { currencySchema } from '../../util/money.ts'
 import type { CartView } from '../carts/cart.ts'
 import { variantReferenceShape } from '../catalog/variant.ts'
@@ -198,6 +204,12 @@ export const orderRecordSchema = z.object({
   /** The length is the order's revision. */
   history: z.array(historyEntrySchema),
   ...orderDetailsSchema.shape,
+  /** Absent if no line has any. Read it with `withLineMetadata`. */
+  lineMetadata: lineMetadataSchema.optional(),
+  /** Staff's values for keys of the shopper's `metadata`. They are erased with it. Read all with `getStaffMetadata`. */
+  editedMetadata: metadataSchema.optional(),
+  /** The keys that staff added. */
+  staffMetadata: metadataSchema.optional(),
   shipment: shipmentSchema.optional(),
   /** Set if the customer was erased. The personal data is deleted when the order closes. */
   erasure: z.literal('pending').optional(),
@@ -322,7 +334,13 @@ export type OrderUpdate = z.infer<typeof orderUpdateSchema>
  * The order fields with personal data. They are stored separately and kept out of command results and digests, so that they
  * can be erased.
  */
-const personalFields = [...orderDetailFields, 'shipment', 'erasure'] as const
+const personalFields = [
+  ...orderDetailFields,
+  'lineMetadata',
+  'editedMetadata',
+  'shipment',
+  'erasure',
+] as const
 /** The fields of an order that an erasure deletes. */
 export type PersonalData = Pick<OrderRecord, (typeof personalFields)[number]>
 

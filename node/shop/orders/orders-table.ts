@@ -81,8 +81,13 @@ const ofOrder = 'log_index = (SELECT log_index FROM orders WHERE id = ?)'
 
 type UpdateRow = Omit<OrderUpdate, 'tags'> & { tags: string }
 
-const selectOrder = `SELECT o.json, o.changed_index, c.contact, c.note, c.shipment, c.is_erasure_pending FROM orders o
+const selectOrder = `SELECT o.json, o.changed_index, c.contact, c.note, c.metadata, c.shipment, c.is_erasure_pending FROM orders o
   LEFT JOIN order_contacts c USING (log_index)`
+
+/** Returns the column `metadata` of `order_contacts`. */
+function encodeMetadata({ metadata, lineMetadata, editedMetadata }: OrderRecord): string | null {
+  return (metadata ?? lineMetadata) ? JSON.stringify({ metadata, lineMetadata, editedMetadata }) : null
+}
 
 type OrdersState = { readonly count: number; readonly digest: Digest }
 const noOrders: OrdersState = { count: 0, digest: emptyDigest }
@@ -174,10 +179,11 @@ export class OrderTable {
     this.appendEvent(order, order.status)
     if (Object.keys(pickPersonalData(order)).length === 0) return
     this.#connection.run(
-      'INSERT INTO order_contacts (log_index, contact, note, is_erasure_pending) VALUES (?, ?, ?, ?)',
+      'INSERT INTO order_contacts (log_index, contact, note, metadata, is_erasure_pending) VALUES (?, ?, ?, ?, ?)',
       index,
       order.contact === undefined ? null : JSON.stringify(order.contact),
       order.note ?? null,
+      encodeMetadata(order),
       order.erasure === undefined ? null : 1,
     )
   }
@@ -194,6 +200,14 @@ export class OrderTable {
       SELECT log_index, ? FROM orders WHERE id = ?
       ON CONFLICT (log_index) DO UPDATE SET contact = excluded.contact`
     this.#connection.run(sql, JSON.stringify(contact), id)
+  }
+
+  /** Stores only an order's metadata. That does not count as a change, and does not list the order for review. */
+  setMetadata(order: OrderRecord): void {
+    const { id, staffMetadata } = order
+    this.#connection.run(`UPDATE order_contacts SET metadata = ? WHERE ${ofOrder}`, encodeMetadata(order), id)
+    const stored = this.#connection.oneJson<OrderRecord>('SELECT json FROM orders WHERE id = ?', id)!
+    this.rewrite({ ...stored, staffMetadata }, null)
   }
 
   /** Stores a changed order, and appends its event. */

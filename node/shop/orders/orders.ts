@@ -20,12 +20,14 @@ import {
   toOrderOutcome,
   pendingOrder,
   withContact,
+  withIntentData,
 } from './checkout.ts'
 import { correctOrder, deleteOrder, invoiceOrder, reissueOrderInvoice, transitionOrder } from './commands.ts'
 import { expireUnpaidOrders, issueHeldInvoices } from './expiry.ts'
 import { isInReview } from './holds.ts'
 import { findImpliedStatus, isOpenStatus } from './ledger.ts'
 import { orderPlaceRpc, type RoutedOrderRequest } from './messages.ts'
+import { updateOrderMetadata, type MetadataBody } from './metadata.ts'
 import type { CorrectionBody, OrderChange } from './order-change.ts'
 import {
   orderEvent,
@@ -229,7 +231,7 @@ export class OrderService {
     const change = await this.#recordResult(intent, result)
     lock.release()
     if (change !== null) await this.#carts.replicate(user, change)
-    return result.order
+    return withIntentData(result.order, result.tags, intent)
   }
 
   /**
@@ -349,6 +351,11 @@ export class OrderService {
   /** Replaces an order's contact. Throws like `change`. */
   async correctContact(id: OrderId, correction: Omit<CorrectionBody, 'order'>): Promise<OrderRecord> {
     return await this.#addContact(await this.#context.log.submit(correctOrder, { order: id, ...correction }))
+  }
+
+  /** Merges a patch into an order's metadata. @throws `not-found`, `precondition-failed`, `invalid-request` */
+  async updateMetadata(body: MetadataBody): Promise<void> {
+    await this.#context.log.submit(updateOrderMetadata, body)
   }
 
   /** Deletes an order as spam. @throws `conflict` if it has a payment or an invoice, or has shipped */

@@ -4,7 +4,7 @@ import { SoukError, assert, isSoukError } from '../../util/errors.ts'
 import type { OrderId, UserId } from '../../util/ids.ts'
 import { backoffMs } from '../../util/timing.ts'
 import type { CartService } from '../carts/carts.ts'
-import { validateIntent, toOrderOutcome, withContact } from './checkout.ts'
+import { validateIntent, toOrderOutcome, withIntentData } from './checkout.ts'
 import type { OrderRecord } from './order.ts'
 import type { OrderContext } from './orders-table.ts'
 import { planOutbox, type OutboxEntry } from './outbox-plan.ts'
@@ -186,7 +186,7 @@ export class Outbox {
 
   #setResult(task: Task, { order, tags }: OrderResult): void {
     const intent = task.intents.get(order.bodyHash)
-    task.result = { order: intent === undefined ? order : withContact(order, intent), tags }
+    task.result = { order: intent === undefined ? order : withIntentData(order, tags, intent), tags }
     task.failures = 0
     task.dueAtMs = 0
     task.stage = 'committed'

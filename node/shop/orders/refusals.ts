@@ -28,7 +28,7 @@ export function findEvidence(
   if (isSold) return { ...stripIntent(intent), tags: intent.tags.slice(0, 1) }
   const unavailable: OrderIntent['lines'][number][] = []
   const repriced: OrderIntent['lines'][number][] = []
-  for (const line of intent.lines) {
+  for (const line of new Map(intent.lines.map((one) => [one.variant, one])).values()) {
     const info = variants.get(line.variant)
     if (info?.status !== 'active') unavailable.push(line)
     else if (info.price !== line.unitPrice) repriced.push(line)

@@ -1,9 +1,10 @@
 /** Gives an expired order its stock, its code and a time to pay again. */
 
+import { sumByVariant } from '../../../crdt/lines.ts'
 import { omitUndefined } from '../../util/id-schemas.ts'
 import { canSell } from '../stock/stock.ts'
 import { isErased, startDeadline, toCustomer } from './apply.ts'
-import { withBackorder } from './fulfillment.ts'
+import { withBackorders } from './fulfillment.ts'
 import { isInReview } from './holds.ts'
 import { countRestocked } from './ledger.ts'
 import type { OrderRecord } from './order.ts'
@@ -24,8 +25,8 @@ export function checkReopening(tables: OrderRows, before: OrderRecord, after: Or
   // Nothing else is left of the erasure of a guest.
   if (before.contact === undefined) return { problem: 'the order has no contact, or it was erased' }
   const [earlier, later] = [countRestocked(before), countRestocked(after)]
-  for (const [line, { variant, title }] of before.lines.entries()) {
-    const units = earlier[line]! - later[line]!
+  const needed = before.lines.map((line, index) => ({ ...line, quantity: earlier[index]! - later[index]! }))
+  for (const { variant, title, quantity: units } of sumByVariant(needed)) {
     if (units > 0 && (tables.variants.get(variant) === null || !canSell(tables.stock.get(variant), units)))
       return { problem: `the order needs ${units} × ${title}, and fewer are in stock` }
   }
@@ -68,6 +69,6 @@ export function reopen(
   if (discount !== null)
     tables.discounts.use(discount, order.id, discount.isOncePerCustomer ? toCustomer(tables, order) : null)
   const voidedDocuments = tables.invoices.listNumbers(order.id).length
-  const lines = order.lines.map((line) => withBackorder(tables, line))
+  const lines = withBackorders(tables, order.lines)
   return restartDeadline(tables, { ...order, lines, voidedDocuments }, atMs)
 }

@@ -1,5 +1,6 @@
 /** Limits what one client's orders can take before they are paid or shipped, against denial of inventory (OWASP OAT-021). */
 
+import { sumByVariant } from '../../../crdt/lines.ts'
 import type { OrderIntent } from '../../../crdt/types.ts'
 import type { VariantId } from '../../util/ids.ts'
 import type { Discount } from '../discounts/discount.ts'
@@ -15,7 +16,7 @@ export function listUnpaidItems(
   { lines }: OrderIntent,
   discount?: Discount,
 ): UnpaidItem[] {
-  const units = lines
+  const units = sumByVariant(lines)
     .filter(({ variant }) => !canSell(tables.stock.get(variant), Infinity))
     .map(({ variant, quantity }) => ({ kind: 'variant', item: variant, count: quantity }) as const)
   if (discount === undefined || discount.usesMax === null) return units

@@ -4,6 +4,7 @@ import { computeOrderId } from '../../../node/shop/orders/checkout.ts'
 import type { OrderRecord } from '../../../node/shop/orders/order.ts'
 import type { OrderId, VariantId, UserId } from '../../../node/util/ids.ts'
 import { storedCart } from '../../fixtures/stored-cart.ts'
+import { isOfVariant } from '../clients/cart-model.ts'
 import { wasPlaced } from '../clients/order-book.ts'
 import type { SimShopper } from '../clients/shopper.ts'
 import type { Cluster } from '../machines/cluster.ts'
@@ -199,7 +200,7 @@ export function checkConservation(
       for (const line of order.lines) add(line.variant, line.quantity)
   for (const [variant, quantity] of sums) {
     const most = shopper.model.entries
-      .filter((entry) => entry.variant === variant && !entry.refused)
+      .filter((entry) => isOfVariant(entry, variant) && !entry.refused)
       .reduce((sum, entry) => sum + entry.quantity, 0)
     if (quantity > most)
       cluster.violation(

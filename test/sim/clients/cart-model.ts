@@ -3,7 +3,18 @@
  * read may return. Requests with an unknown outcome only widen the bounds.
  */
 
+import { sumByVariant, type LineKey } from '../../../crdt/lines.ts'
 import type { NodeName, OrderId, VariantId } from '../../../node/util/ids.ts'
+
+/** Returns the name by which the model knows a line: its variant's id, followed by its metadata. */
+export function nameLine({ variant, metadata }: LineKey): VariantId {
+  return metadata === undefined ? variant : (`${variant} ${JSON.stringify(metadata)}` as VariantId)
+}
+
+/** Returns whether an entry adds to any line of a variant. An erased order no longer tells its lines apart. */
+export function isOfVariant(entry: Entry, variant: VariantId): boolean {
+  return entry.variant === variant || entry.variant.startsWith(`${variant} {`)
+}
 
 /** The home server and epoch that served a request. */
 export type HomeEpoch = { epoch: number; node: NodeName }
@@ -115,10 +126,10 @@ export class CartModel {
     lines: readonly { variant: VariantId; quantity: number }[],
     stamp: Stamp,
   ): void {
-    for (const { variant, quantity } of lines) {
+    for (const { variant, quantity } of sumByVariant(lines)) {
       const held = this.entries.filter(
         (entry) =>
-          entry.variant === variant &&
+          isOfVariant(entry, variant) &&
           !entry.refused &&
           entry.removals.some((ending) => ending.order === order),
       )

@@ -1,5 +1,7 @@
+import type { LineKey } from '../../../crdt/lines.ts'
 import type { NodeApi } from '../../../node/api.ts'
 import type { CartView } from '../../../node/shop/carts/cart.ts'
+import { withLineMetadata } from '../../../node/shop/orders/metadata.ts'
 import type { OrderRecord, OrderRequest } from '../../../node/shop/orders/order.ts'
 import type { Shortage } from '../../../node/shop/stock/stock.ts'
 import { isSoukError } from '../../../node/util/errors.ts'
@@ -7,7 +9,7 @@ import type { NodeName, OrderId, UserId, VariantId } from '../../../node/util/id
 import type { Cluster } from '../machines/cluster.ts'
 import type { SimIncarnation } from '../machines/host.ts'
 import type { SeededRandom } from '../machines/random.ts'
-import type { CartModel } from './cart-model.ts'
+import { nameLine, type CartModel } from './cart-model.ts'
 import type { Client, ServedBy } from './client.ts'
 import type { Merchant } from './merchant.ts'
 
@@ -238,6 +240,12 @@ export class OrderBook {
           .map(({ variant, quantity, unitPrice }) => JSON.stringify([variant, quantity, unitPrice]))
           .sort((a, b) => (a < b ? -1 : 1)),
       )
+    const names = (items: readonly LineKey[]): string => items.map(nameLine).sort().join()
+    if (
+      record.lineMetadata !== undefined &&
+      names(withLineMetadata(record).lines) !== names(order.seen.items)
+    )
+      cluster.violation(`P7: ${key} has other metadata than ${names(order.seen.items)}`)
     if (lines(record.lines) !== lines(order.seen.items))
       cluster.violation(`P7: ${key} is of ${lines(record.lines)}, the shopper saw ${lines(order.seen.items)}`)
   }

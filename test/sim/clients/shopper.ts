@@ -1,3 +1,4 @@
+import type { LineKey } from '../../../crdt/lines.ts'
 import type { CartEdit } from '../../../crdt/types.ts'
 import type { CartView } from '../../../node/shop/carts/cart.ts'
 import type { OrderRequest } from '../../../node/shop/orders/order.ts'
@@ -5,7 +6,7 @@ import { isSoukError } from '../../../node/util/errors.ts'
 import type { CommandId, NodeName, VariantId, UserId } from '../../../node/util/ids.ts'
 import type { Cluster } from '../machines/cluster.ts'
 import type { SeededRandom } from '../machines/random.ts'
-import { CartModel, type Stamp, type CartRead } from './cart-model.ts'
+import { CartModel, nameLine, type Stamp, type CartRead } from './cart-model.ts'
 import { countries } from './checkout-settings.ts'
 import type { Client, Operation } from './client.ts'
 import type { Merchant } from './merchant.ts'
@@ -70,9 +71,8 @@ export class SimShopper {
     const draw = random.next()
     if (hasAccount && !this.isAccount && draw < 0.08) return await this.#register()
     if (draw < 0.5) return await this.change(this.#anyAddition())
-    if (draw < 0.58)
-      return await this.change({ kind: 'set', variant: this.#anyVariant(), quantity: random.below(6) })
-    if (draw < 0.66) return await this.change({ kind: 'remove', variant: this.#anyVariant() })
+    if (draw < 0.58) return await this.change({ kind: 'set', ...this.#anyLine(), quantity: random.below(6) })
+    if (draw < 0.66) return await this.change({ kind: 'remove', ...this.#anyLine() })
     if (draw < 0.68) return await this.change({ kind: 'clear' })
     if (draw < 0.8) return await this.readCart()
     if (draw < 0.86) return await this.#retryOrder()
@@ -82,11 +82,13 @@ export class SimShopper {
   }
 
   #anyAddition(): CartEdit {
-    return { kind: 'add', variant: this.#anyVariant(), quantity: this.#options.random.below(3) + 1 }
+    return { kind: 'add', ...this.#anyLine(), quantity: this.#options.random.below(3) + 1 }
   }
 
-  #anyVariant(): VariantId {
-    return this.#options.random.pick(this.#options.shop.variants)
+  #anyLine(): LineKey {
+    const { random, shop } = this.#options
+    const variant = random.pick(shop.variants)
+    return random.chance(0.2) ? { variant, metadata: { engraving: random.pick(['A', 'B']) } } : { variant }
   }
 
   #key(): string {
@@ -138,7 +140,7 @@ export class SimShopper {
     const { client, cluster } = this.#options
     const user = this.user as UserId
     const key = this.#key()
-    const variants = change.kind === 'clear' ? 'all' : change.variant
+    const variants = change.kind === 'clear' ? 'all' : nameLine(change)
     const removal = change.kind === 'add' ? null : this.model.beginRemoval(variants)
     const adds = change.kind === 'add' || (change.kind === 'set' && change.quantity > 0)
     const entry = adds && variants !== 'all' ? this.model.beginAddition(variants, change.quantity, key) : null
@@ -210,7 +212,7 @@ export class SimShopper {
   /** Checks the prices (P7), and that each quantity is within the model's bounds (P5, P6). */
   #check(what: string, cart: CartView, view: CartRead): void {
     const { cluster, shop } = this.#options
-    const shown = new Map(cart.items.map(({ variant, quantity }) => [variant, quantity]))
+    const shown = new Map(cart.items.map((item) => [nameLine(item), item.quantity]))
     for (const { variant, unitPrice } of cart.items) {
       const isKnown = unitPrice === 0 || shop.prices.get(variant)?.has(unitPrice) === true
       if (!isKnown)
@@ -227,7 +229,7 @@ export class SimShopper {
 
   /** Returns the violations of a cart read after convergence, when every acknowledged change must be visible. */
   findFinalViolations(cart: CartView): string[] {
-    const shown = new Map(cart.items.map(({ variant, quantity }) => [variant, quantity]))
+    const shown = new Map(cart.items.map((item) => [nameLine(item), item.quantity]))
     const variants = new Set([...this.model.variants(), ...shown.keys()])
     return [...variants].flatMap((variant) => {
       const quantity = shown.get(variant) ?? 0
@@ -262,7 +264,9 @@ export class SimShopper {
       ({ variant }) => variant,
     )
     for (const variant of [...order.soldOut, ...unavailable])
-      if (random.chance(0.8)) await this.change({ kind: 'remove', variant })
+      for (const item of seen.cart.items)
+        if (item.variant === variant && random.chance(0.8))
+          await this.change({ kind: 'remove', variant, metadata: item.metadata })
     return order
   }
 

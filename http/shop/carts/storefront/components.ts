@@ -17,10 +17,15 @@ import type { CartQuote } from '../../quotes/serializers.ts'
 import { totalsHtml } from '../../quotes/totals.ts'
 import { findBackorder } from '../../stock/backorders.ts'
 import type { VariantSelector } from '../actions.ts'
+import { metadataHtml } from '../metadata.ts'
 import { isAvailable } from '../serializers.ts'
 
+type LineSelector = VariantSelector & Pick<CartItemView, 'metadata'>
+
 /** Returns the cart item that a form has named. */
-export function findItem({ items }: CartView, selector: VariantSelector): CartItemView | undefined {
+export function findItem(cart: CartView, selector: LineSelector): CartItemView | undefined {
+  const wanted = JSON.stringify(selector.metadata)
+  const items = cart.items.filter(({ metadata }) => JSON.stringify(metadata) === wanted)
   if ('variant' in selector) return items.find(({ variant }) => variant === selector.variant)
   const named = items.filter(({ sku }) => sku === selector.sku)
   return named.find(({ forSale }) => forSale) ?? named[0]
@@ -98,7 +103,7 @@ export async function noticeFragment({ responses, i18n }: AppContext, content: H
 }
 
 /** Responds with the fragment that confirms an addition to the cart. */
-export function addedNotice(shop: AppContext, cart: CartView, selector: VariantSelector, quantity: number) {
+export function addedNotice(shop: AppContext, cart: CartView, selector: LineSelector, quantity: number) {
   const { i18n } = shop
   const item = findItem(cart, selector)
   const title = itemTitle(i18n, item)
@@ -108,7 +113,7 @@ export function addedNotice(shop: AppContext, cart: CartView, selector: VariantS
     <p>
       <strong>${i18n.t('cart.added')}</strong><br />
       ${quantity} × ${title}<br />
-      ${backorderRemark(shop, item)}
+      ${metadataHtml(item)} ${backorderRemark(shop, item)}
       <small>${i18n.t(totalKey, { total: i18n.money(total, cart.currency) })}</small>
     </p>
     <div class="next">

@@ -5,6 +5,7 @@ import type { Context } from 'hono'
 import { getCookie } from 'hono/cookie'
 import { html, raw } from 'hono/html'
 import { z } from 'zod'
+import { toLineId, withMetadata } from '../../../../crdt/lines.ts'
 import {
   quantityMax,
   type CartChange,
@@ -13,6 +14,7 @@ import {
 } from '../../../../node/shop/carts/cart.ts'
 import { SoukError, isSoukError } from '../../../../node/util/errors.ts'
 import { skuSchema, variantIdSchema } from '../../../../node/util/id-schemas.ts'
+import { metadataValueLengthMax } from '../../../../node/util/metadata.ts'
 import type { Shopper } from '../../../core/auth/auth.ts'
 import type { AppContext, AppRequest } from '../../../core/context.ts'
 import { check } from '../../../core/routes/input.ts'
@@ -32,6 +34,7 @@ import { noTaxNote } from '../../catalog/storefront/price-notes.ts'
 import { resolveVariant } from '../../catalog/storefront/product-page.ts'
 import { unpaidOrderNotices } from '../../orders/storefront/unpaid.ts'
 import { deriveIdempotencyKey, quantityChange, toSelector } from '../actions.ts'
+import { chargeMetadata, metadataHtml, newMetadataField, readMetadataFields } from '../metadata.ts'
 import { isAvailable } from '../serializers.ts'
 import {
   addedNotice,
@@ -52,6 +55,8 @@ const addForm = z
     variant: variantIdSchema.optional(),
     sku: skuSchema.optional(),
     quantity,
+    /** From `readMetadataFields`. It is checked later, so that the shopper gets a message. */
+    metadata: z.unknown().optional(),
   })
   .refine(({ variant, sku }) => (variant ?? sku) !== undefined, { path: ['variant'], message: 'missing' })
 const changeForm = addForm.safeExtend({
@@ -85,7 +90,7 @@ function cartChangeForm(content: Html): Html {
 function quantityField(i18n: I18n, item: CartItemView, isEditable: boolean): Html {
   const { variant, quantity: count } = item
   const title = itemTitle(i18n, item)
-  const id = encodeURIComponent(variant)
+  const id = encodeURIComponent(toLineId(item))
   const step = (value: string, sign: string, label: string): Html =>
     html`<button id="step${value}-${id}" class="step" name="step" value="${value}" aria-label="${label}">
       ${sign}
@@ -104,7 +109,7 @@ function quantityField(i18n: I18n, item: CartItemView, isEditable: boolean): Htm
     />
     ${step('1', '+', i18n.t('cart.more', { title }))}`
   return cartChangeForm(
-    html`${hidden({ key: randomUUID(), variant, title, was: String(count) })}
+    html`${hidden({ key: randomUUID(), variant, metadata: JSON.stringify(item.metadata), title, was: String(count) })}
       ${isEditable ? html`<span class="stepper">${stepper}</span>` : hidden({ quantity: String(count) })}
       <button
         id="remove-${id}"
@@ -128,10 +133,13 @@ function itemRow(shop: AppContext, item: CartItemView, shown: CartItemView, curr
   const title = itemTitle(i18n, item)
   const image = productImage(item.image, '', 'thumbnail')
   const href = `${productPath(handle)}${toQueryString({ variant })}`
-  return html`<li id="item-${encodeURIComponent(variant)}" ${raw(available ? '' : 'class="unavailable"')}>
+  return html`<li
+    id="item-${encodeURIComponent(toLineId(item))}"
+    ${raw(available ? '' : 'class="unavailable"')}
+  >
     ${forSale ? html`<a class="thumb" href="${href}" tabindex="-1" aria-hidden="true">${image}</a>` : html`<div class="thumb">${image}</div>`}
     <div class="item-details breakable">
-      ${forSale ? html`<a href="${href}">${title}</a>` : html`<span>${title}</span>`}
+      ${forSale ? html`<a href="${href}">${title}</a>` : html`<span>${title}</span>`} ${metadataHtml(item)}
       <small class="subline"
         >${i18n.t(prices.price === prices.net ? 'cart.each' : 'cart.eachWithTax', prices)}</small
       >
@@ -222,7 +230,7 @@ function cartForm<Form extends z.ZodType>(
   return visitors.post(path, { cost: costs.cartChange }, async ({ shop, context, shopper: known }) => {
     const chosen = resolveVariant(shop, await readForm(context))
     if ('page' in chosen) return seeOther(shop, chosen.page)
-    const form = check(schema, chosen.fields, 'form')
+    const form = check(schema, { ...chosen.fields, metadata: readMetadataFields(chosen.fields) }, 'form')
     const shopper = known ?? (await guestSession({ shop, context }))
     const request = { shop, context, shopper, form }
     const showError = (error: unknown) => cartErrorResult(request, error, errorFragment)
@@ -247,7 +255,10 @@ async function cartErrorResult(
 ): Promise<CartFormResult> {
   const key = isSoukError(error) ? cartErrors[error.code] : undefined
   if (key === undefined) throw error
-  const text = shop.i18n.t(key, { max: quantityMax })
+  const text =
+    isSoukError(error) && error.data['field'] === 'metadata'
+      ? shop.i18n.t('cart.metadataWrong', { max: metadataValueLengthMax })
+      : shop.i18n.t(key, { max: quantityMax })
   const cart = await shop.node.carts.view(shopper.claims.user)
   const view = cartView(shop, cart, { error: text })
   if (wantsFragment(context)) return { cart, response: (await errorFragment?.(shop, text)) ?? view }
@@ -259,6 +270,13 @@ async function cartErrorResult(
 function requireQuantity(typed: number | null, min: number): number {
   if (typed === null || typed < min) throw new SoukError('invalid-request', 'quantity: not a valid quantity')
   return typed
+}
+
+/** Returns the line that a form names. @throws `invalid-request` */
+function readLine(form: z.output<typeof addForm>) {
+  const { data, success } = newMetadataField.safeParse(form.metadata)
+  if (!success) throw new SoukError('invalid-request', 'metadata: not valid', { field: 'metadata' })
+  return withMetadata(toSelector(form), data)
 }
 
 /** The cookie that tells an addition from its repetition, in a browser without JavaScript. */
@@ -274,13 +292,14 @@ function deriveAdditionKey(context: Context, shopper: Shopper, change: CartChang
 
 async function add({ shop, context, shopper, form }: CartFormRequest<z.output<typeof addForm>>) {
   const count = requireQuantity(form.quantity, 1)
-  const selector = toSelector(form)
+  const selector = readLine(form)
   const change = { kind: 'add', ...selector, quantity: count } as const
   const { cart } = await shop.node.carts.change(
     shopper.claims.user,
     change,
     form.key ?? deriveAdditionKey(context, shopper, change),
   )
+  chargeMetadata({ shop, context }, shopper.claims.user, cart, change)
   if (!wantsFragment(context)) return { cart, response: seeOther(shop, '/cart') }
   return { cart, response: await addedNotice(shop, cart, selector, count) }
 }
@@ -289,12 +308,13 @@ async function add({ shop, context, shopper, form }: CartFormRequest<z.output<ty
 function changedText({ i18n, node }: AppContext, cart: CartView, form: z.output<typeof changeForm>): Html {
   const { variant, sku, title, was } = form
   const total = i18n.money(node.quotes.estimate(cart).quote.total, cart.currency)
-  const item = findItem(cart, toSelector(form))
+  const line = readLine(form)
+  const item = findItem(cart, line)
   if (item !== undefined)
     return html`${i18n.t('cart.changed', { title: item.title, quantity: item.quantity, total })}`
   const quantity = String(Math.min(Number(was) || 1, quantityMax))
   const undo = cartChangeForm(
-    html`${hidden({ key: randomUUID(), variant, sku, title, was: '0', quantity })}
+    html`${hidden({ key: randomUUID(), variant, sku, metadata: JSON.stringify(line.metadata), title, was: '0', quantity })}
       <button class="link" id="put-back">${i18n.t('cart.putBack')}</button>`,
   )
   return html`<span>${i18n.t('cart.removed', { title, total })}</span> ${undo}`
@@ -305,9 +325,10 @@ async function change({ shop, context, shopper, form }: CartFormRequest<z.output
   const count = remove === undefined ? Math.min(requireQuantity(typed, 0) + step, quantityMax) : 0
   // Add the quantity to the idempotency key. Successive edits send the same `key`, and would look like retries.
   const idempotencyKey = deriveIdempotencyKey(key, String(count))
-  const selector = toSelector(form)
+  const selector = readLine(form)
   const wanted = quantityChange('sku' in selector ? { item: selector.sku } : selector, Math.max(0, count))
   const { cart } = await shop.node.carts.change(shopper.claims.user, wanted, idempotencyKey)
+  chargeMetadata({ shop, context }, shopper.claims.user, cart, wanted)
   const done = changedText(shop, cart, form)
   const response = wantsFragment(context) ? cartView(shop, cart, { done }) : seeOther(shop, '/cart')
   return { cart, response }

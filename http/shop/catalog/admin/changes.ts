@@ -90,6 +90,9 @@ const variantFields: { readonly [field: string]: FieldFormat } = {
 const variantPattern = new RegExp(`^variants\\.(.+?)(?:\\.(${Object.keys(variantFields).join('|')}))?$`)
 
 function getFieldFormat(field: string): FieldFormat {
+  const [, variant, key] = /^(?:variants\.(.+)\.)?metadata\[([^[\]]*)\]$/s.exec(field) ?? []
+  if (key !== undefined)
+    return { label: variant === undefined || variant === singleVariantTitle ? key : `${key} (${variant})` }
   const [, name, part = ''] = variantPattern.exec(field) ?? []
   if (name === undefined) return productFields[field] ?? { label: capitalize(field) }
   const isOnly = name === singleVariantTitle

@@ -30,6 +30,7 @@ import {
 } from '../../payments/admin/order-stripe.ts'
 import { totalsHtml } from '../../quotes/totals.ts'
 import { withdrawalNotices } from '../../withdrawals/admin.ts'
+import { lineMetadataHtml, orderMetadataCard } from '../metadata.ts'
 import { pathOrder } from '../schemas.ts'
 import { parseRevision } from '../serializers.ts'
 import { addressLink } from './address.ts'
@@ -77,9 +78,9 @@ function itemsTable(shop: AppContext, order: OrderRecord): Html | '' {
   if (lines.length === 0) return changesTable(shop, order)
   const returned = countReturned(order)
   const rows = lines.map(({ title, sku, quantity, unitPrice, requiresShipping, backordered }, line) => [
-    html`${title}<small>${sku}</small>
-      ${requiresShipping === false ? html`<small>No shipping required</small>` : ''}
-      ${backordered !== undefined && isOpenStatus(order.status) ? html`<small>${backordered} on backorder when ordered</small>` : ''}`,
+    html`${title}<small>${sku}</small>${lineMetadataHtml(order, line, 'staff')}
+    ${requiresShipping === false ? html`<small>No shipping required</small>` : ''}
+    ${backordered !== undefined && isOpenStatus(order.status) ? html`<small>${backordered} on backorder when ordered</small>` : ''}`,
     html`<span class="number">${quantity} × ${i18n.money(unitPrice, currency)}</span>
       ${returned[line] === 0 || order.status === 'cancelled' ? '' : html`<small>${returned[line]} returned</small>`}`,
     i18n.money(unitPrice * quantity, currency),
@@ -206,7 +207,9 @@ async function orderView({ shop, context }: AdminVisit, typed: FormValues = {}, 
         ${holdCards(shop, order)} ${itemsTable(shop, order)} ${stripeCard(shop, order, atStripe)}
         ${invoicesCard(shop, found)} ${historyHtml(shop, order)}
       </div>
-      <div>${isPaymentNext ? cards.toReversed() : cards} ${customerCard(shop, order)}</div>
+      <div>
+        ${isPaymentNext ? cards.toReversed() : cards} ${customerCard(shop, order)} ${orderMetadataCard(order)}
+      </div>
     </div>`
   return { title, body, status, headers: staleHeaders(found) }
 }

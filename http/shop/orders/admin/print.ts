@@ -1,6 +1,7 @@
 import { html } from 'hono/html'
 import { z } from 'zod'
 import { listParcelLines } from '../../../../node/shop/orders/fulfillment.ts'
+import { withLineMetadata } from '../../../../node/shop/orders/metadata.ts'
 import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { adminPage } from '../../../core/routes/admin-page.ts'
@@ -10,6 +11,7 @@ import { selectedIds } from '../../../core/ui/admin-lists.ts'
 import { coreAssets } from '../../../core/ui/assets/sources.ts'
 import { table } from '../../../core/ui/components.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
+import { metadataHtml } from '../../carts/metadata.ts'
 import { printInvoices } from '../../invoices/admin/pages.ts'
 import { pathOrder } from '../schemas.ts'
 import {
@@ -25,9 +27,9 @@ const sheetSchema = z.enum(['slip', 'invoice'])
 
 function packingTable({ i18n }: AppContext, order: OrderRecord): Html {
   const method = order.quote?.shippingMethod?.name
-  const rows = listParcelLines(order).map(({ title, sku, quantity }) => [
-    html`${title}<small>${sku}</small>`,
-    quantity,
+  const rows = listParcelLines(withLineMetadata(order)).map((line) => [
+    html`${line.title}<small>${line.sku}</small>${metadataHtml(line)}`,
+    line.quantity,
     '☐',
   ])
   const heads = (['sheet.item', 'sheet.quantity', 'sheet.packed'] as const).map((name) => i18n.t(name))

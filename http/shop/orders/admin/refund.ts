@@ -33,6 +33,7 @@ import {
   loadStripeRecord,
   toRefundReference,
 } from '../../payments/admin/order-stripe.ts'
+import { lineMetadataHtml } from '../metadata.ts'
 import { pathOrder } from '../schemas.ts'
 import { formatRevision } from '../serializers.ts'
 import {
@@ -133,7 +134,7 @@ function choicesHtml({ i18n }: AppContext, order: OrderRecord, state: FormState)
   const quote = getQuote(order)
   const money = (amount: number): string => i18n.money(amount, order.currency)
   const rows = order.lines.map(({ title, sku, unitPrice }, line) => [
-    html`${title}<small
+    html`${title}${lineMetadataHtml(order, line, 'staff')}<small
         >${[sku, money(unitPrice), quote.lines[line]!.discount > 0 && 'discounted'].filter(Boolean).join(' · ')}</small
       >`,
     quantityInput(state, line, title, quantities[line]!),

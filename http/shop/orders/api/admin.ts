@@ -5,6 +5,7 @@ import { SoukError } from '../../../../node/util/errors.ts'
 import { invalidField } from '../../../../node/util/field-errors.ts'
 import { omitUndefined } from '../../../../node/util/id-schemas.ts'
 import { parseUserId, type OrderId } from '../../../../node/util/ids.ts'
+import { metadataPatchSchema } from '../../../../node/util/metadata.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { administrator } from '../../../core/routes/endpoint.ts'
 import { pathId } from '../../../core/routes/input.ts'
@@ -37,7 +38,12 @@ import {
 /** The body that changes an order's status. The order state machine rejects invalid transitions with `conflict`. */
 const orderStatusBody = z
   .strictObject({
-    status: orderStatusSchema,
+    status: orderStatusSchema.optional().describe('Required, except with `metadata`'),
+    metadata: metadataPatchSchema
+      .optional()
+      .describe(
+        'Merged into the order’s: an empty string or null removes a key. Send it without other fields',
+      ),
     reference: referenceBody
       .optional()
       .describe(
@@ -49,6 +55,14 @@ const orderStatusBody = z
   .refine(({ status, shipment }) => shipment === undefined || status === 'shipped', {
     path: ['shipment'],
     message: 'only with the status shipped',
+  })
+  .refine(({ status, metadata }) => status !== undefined || metadata !== undefined, {
+    path: ['status'],
+    message: 'missing',
+  })
+  .refine(({ metadata, ...others }) => metadata === undefined || Object.keys(others).length === 0, {
+    path: ['metadata'],
+    message: 'send it in a request of its own',
   })
   .openapi('OrderStatus')
 type Body = z.output<typeof orderStatusBody>
@@ -128,11 +142,17 @@ export const adminOrderRoutes = [
   }),
   administrator('orders:write').patch('/api/admin/orders/{id}', {
     ...orderChangeSpec,
-    summary: 'Mark an order as paid, shipped, canceled or refunded, or correct its tracking number',
+    summary:
+      'Mark an order as paid, shipped, canceled or refunded, correct its tracking number, or update its metadata',
     body: orderStatusBody,
     handler: async ({ shop, context, staff, body }) => {
       const { orders } = shop.node
       const id = pathOrder(context)
+      if (body.metadata !== undefined) {
+        const revision = parseRevision(shop, readIfMatch(context))
+        await orders.updateMetadata({ order: id, metadata: body.metadata, revision })
+        return respondWithOrder(shop, (await orders.get(id)).order)
+      }
       const step = orderStepSchema.safeParse(body.status)
       if (!step.success) {
         const { status } = (await orders.get(id)).order

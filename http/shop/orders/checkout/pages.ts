@@ -203,15 +203,16 @@ async function adjustCart(before: Checkout, json: string): Promise<View | Respon
   const { shop, context } = before
   const { user, items } = before.cart
   const left = new Map(check(quantitiesSchema, parseJson(json, 'the form'), 'form'))
-  const short = items.filter(
-    ({ variant, quantity, forSale }) => forSale && quantity > (left.get(variant) ?? quantity),
-  )
+  const short = items.flatMap(({ variant, metadata, quantity, unitsBefore = 0, forSale }) => {
+    const kept = Math.max(0, (left.get(variant) ?? Infinity) - unitsBefore)
+    return forSale && quantity > kept ? { variant, metadata, kept } : []
+  })
   const client = { address: shop.clientIps.of(context), user }
   shop.limiter.require('cartChanges', client)
   shop.limiter.charge('cartChanges', client, short.length)
   let { cart } = before
-  for (const { variant } of short) {
-    const change = quantityChange({ variant }, Math.min(left.get(variant) ?? 0, quantityMax))
+  for (const { kept, ...line } of short) {
+    const change = quantityChange(line, Math.min(kept, quantityMax))
     cart = (await shop.node.carts.change(user, change)).cart
   }
   const cookie = itemCountCookie(shop, context, cart)

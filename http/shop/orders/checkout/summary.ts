@@ -9,6 +9,7 @@ import { productImage } from '../../../core/ui/image.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
 import { decidesTax } from '../../addresses/api-input.ts'
 import { countryName } from '../../addresses/countries.ts'
+import { metadataHtml } from '../../carts/metadata.ts'
 import { itemRemark, itemTitle, itemUnitPrice, freeShippingHint } from '../../carts/storefront/components.ts'
 import { noTaxNote } from '../../catalog/storefront/price-notes.ts'
 import { describeMethod } from '../../payments/actions.ts'
@@ -161,6 +162,7 @@ export function summaryLines({ shop, cart, quoted: { quote } }: PricedCheckout):
       ${productImage(item.image, '', 'thumbnail')}
       <span class="item-details breakable">
         ${itemTitle(i18n, item)}<br />
+        ${metadataHtml(item)}
         <small>${item.quantity} × ${i18n.money(item.unitPrice, currency)}</small>
         ${itemUnitPrice(shop, item, currency)} ${itemRemark(shop, item, currency)}
       </span>

@@ -1,6 +1,7 @@
 /** Renders the checkout page. */
 
 import { html, raw } from 'hono/html'
+import { sumByVariant } from '../../../../crdt/lines.ts'
 import { noteLengthMax } from '../../../../crdt/order-details.ts'
 import { legalPageKinds } from '../../../../node/shop/content/legal.ts'
 import { hasRates, hasRatesByCity } from '../../../../node/shop/quotes/checkout-settings.ts'
@@ -119,7 +120,7 @@ function contactFields(checkout: PricedCheckout, filled: FormState): Html {
 function shortageNotice({ shop, cart }: Checkout, shortages: readonly Shortage[]): Html | '' {
   const { i18n } = shop
   const reported = new Map(shortages.map((shortage) => [shortage.variant, shortage]))
-  const short = cart.items.flatMap((item) => {
+  const short = sumByVariant(cart.items).flatMap((item) => {
     const { available } = reported.get(item.variant) ?? { available: isAvailable(shop, item) ? Infinity : 0 }
     return item.forSale && (available ?? 0) < item.quantity ? { ...item, available } : []
   })

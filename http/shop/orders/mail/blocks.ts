@@ -1,10 +1,12 @@
 /** The parts that e-mails about an order share. */
 
 import { getDeadline, getQuote } from '../../../../node/shop/orders/ledger.ts'
+import { withLineMetadata } from '../../../../node/shop/orders/metadata.ts'
 import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
 import type { AppContext } from '../../../core/context.ts'
 import type { I18n } from '../../../core/ui/i18n/messages.ts'
 import { paragraph, section, table, type Block } from '../../../core/ui/mail/content.ts'
+import { listMetadata, type TitledLine } from '../../carts/metadata.ts'
 import { findWayToPay, findPaymentUrl } from '../../payments/provider.ts'
 import { createTransferQr, listTransferFacts } from '../../payments/transfer.ts'
 import { listTotals } from '../../quotes/totals.ts'
@@ -32,17 +34,21 @@ export function orderLink(shop: AppContext, order: OrderRecord, kind: 'button' |
   return [{ kind, label: shop.i18n.t('mail.viewOrder'), url: getOrderLinks(shop).url(order) }]
 }
 
+function labelLine(line: TitledLine): string {
+  return [line.title, ...listMetadata(line)].join('\n')
+}
+
 /** Lists lines with their quantities, but without prices. */
-export function quantities(lines: readonly { title: string; quantity: number }[]): Block[] {
-  const rows = lines.map(({ title, quantity }) => ({ label: title, value: `× ${quantity}` }))
+export function quantities(lines: readonly (TitledLine & { quantity: number })[]): Block[] {
+  const rows = lines.map((line) => ({ label: labelLine(line), value: `× ${line.quantity}` }))
   return table('items', rows)
 }
 
 /** Lists the lines and totals as they were ordered. */
 export function orderSummary(i18n: I18n, order: OrderRecord): Block[] {
-  const { lines, total, currency } = order
+  const { lines, total, currency } = withLineMetadata(order)
   const items = lines.map((line) => ({
-    label: line.title,
+    label: labelLine(line),
     detail: describeLine(i18n, order, line),
     value: i18n.money(line.unitPrice * line.quantity, currency),
   }))

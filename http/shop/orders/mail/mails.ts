@@ -10,6 +10,7 @@ import {
 } from '../../../../node/shop/orders/fulfillment.ts'
 import { hasHold } from '../../../../node/shop/orders/holds.ts'
 import { getLedger, isAborted } from '../../../../node/shop/orders/ledger.ts'
+import { withLineMetadata } from '../../../../node/shop/orders/metadata.ts'
 import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { formatEmail } from '../../../core/ui/email.ts'
@@ -96,7 +97,7 @@ function shipment(shop: AppContext, order: OrderRecord): Block[] {
     ...(url === null ? [] : [{ kind: 'button', label: i18n.t('mail.shipped.track'), url } as const]),
     ...orderLink(shop, order, url === null ? 'button' : 'link'),
     ...howToPay(shop, order),
-    ...section(i18n.t('mail.shipped.items'), quantities(listParcelLines(order))),
+    ...section(i18n.t('mail.shipped.items'), quantities(listParcelLines(withLineMetadata(order)))),
     ...section(i18n.t('order.for'), address),
   ]
 }
@@ -112,7 +113,7 @@ const shipped: Compose = (shop, order, number) => {
       ...paragraph(pickup.instructions),
       ...orderLink(shop, order, 'button'),
       ...howToPay(shop, order),
-      ...section(i18n.t('mail.ready.items'), quantities(listParcelLines(order))),
+      ...section(i18n.t('mail.ready.items'), quantities(listParcelLines(withLineMetadata(order)))),
     ],
   }
 }
@@ -146,7 +147,7 @@ const cancelled: Compose = (shop, order, number) => {
       ...refundDue(i18n, order),
       ...owesNothing,
       ...orderLink(shop, order, 'button'),
-      ...section(i18n.t('mail.cancelled.items'), quantities(order.lines)),
+      ...section(i18n.t('mail.cancelled.items'), quantities(withLineMetadata(order).lines)),
     ],
   }
 }
@@ -161,7 +162,9 @@ const refunded: Compose = (shop, order, number) => {
   if (amount === 0 || isChargeback) return null
   const before = getLedger({ ...order, history: history.slice(0, -1) })
   const returned = (credit?.lines ?? []).flatMap(({ line, quantity }) =>
-    quantity === 0 ? [] : { title: lines[line]!.title, quantity },
+    quantity === 0
+      ? []
+      : { title: lines[line]!.title, quantity, metadata: order.lineMetadata?.[line] ?? undefined },
   )
   const sum = i18n.money(before.refunded + amount, currency)
   const remarks = [
@@ -196,7 +199,7 @@ const reopened: Compose = (shop, order, number) => ({
 })
 
 function refused({ i18n, shopUrl, branding }: AppContext, order: OrderRecord): Content {
-  const { reason = 'cart-changed', lines } = order
+  const { reason = 'cart-changed', lines } = withLineMetadata(order)
   return {
     subject: i18n.t('mail.refused.subject', { shop: branding.brand.name }),
     title: i18n.t('mail.refused.title'),

@@ -11,6 +11,7 @@ import {
   sumCredits,
   getLedger,
 } from '../../../../node/shop/orders/ledger.ts'
+import { withLineMetadata } from '../../../../node/shop/orders/metadata.ts'
 import type { HistoryEntry, OrderRecord } from '../../../../node/shop/orders/order.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { notice, factList } from '../../../core/ui/components.ts'
@@ -18,6 +19,7 @@ import { formatEmail } from '../../../core/ui/email.ts'
 import type { I18n, MessageKey } from '../../../core/ui/i18n/messages.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
 import { buyerLines, hasBuyerDetails, recipientLines, vatIdWarning } from '../../addresses/billing.ts'
+import { metadataHtml } from '../../carts/metadata.ts'
 import { itemTitle } from '../../carts/storefront/components.ts'
 import { totalsHtml } from '../../quotes/totals.ts'
 import { trackingUrl } from '../carriers.ts'
@@ -114,12 +116,14 @@ function amountSuffix(i18n: I18n, { currency }: OrderRecord, { amount, credit }:
 }
 
 /** Renders items or documents, each with a second line and its amount. */
-export function lineList(lines: readonly { title: Html | string; detail: string; sum: string }[]): Html {
+export function lineList(
+  lines: readonly { title: Html | string; metadata?: Html[]; detail: string; sum: string }[],
+): Html {
   return html`<ul class="lines">
     ${lines.map(
-      ({ title, detail, sum }) =>
+      ({ title, metadata, detail, sum }) =>
         html`<li>
-          <span>${title}<br /><small>${detail}</small></span> <span class="sum">${sum}</span>
+          <span>${title}<br />${metadata}<small>${detail}</small></span> <span class="sum">${sum}</span>
         </li>`,
     )}
   </ul>`
@@ -127,13 +131,14 @@ export function lineList(lines: readonly { title: Html | string; detail: string;
 
 /** Renders the lines and the total. A refused order may have no lines, and then has no total either. */
 function orderLines(i18n: I18n, order: OrderRecord): Html | '' {
-  const { lines, total, currency } = order
+  const { lines, total, currency } = withLineMetadata(order)
   if (lines.length === 0) return ''
   const returned = sumCredits(order) === 0 || order.status === 'cancelled' ? [] : countReturned(order)
   const remark = (count = 0): string =>
     count === 0 ? '' : ` · ${i18n.t('order.returned', { quantity: String(count) })}`
   const rows = lines.map((line, index) => ({
     title: line.title,
+    metadata: metadataHtml(line),
     detail: `${describeLine(i18n, order, line)}${remark(returned[index])}`,
     sum: i18n.money(line.unitPrice * line.quantity, currency),
   }))

@@ -5,6 +5,7 @@ import { quantityMax } from '../../../../node/shop/carts/cart.ts'
 import { hasParcel, isPickup } from '../../../../node/shop/orders/fulfillment.ts'
 import { isInReview } from '../../../../node/shop/orders/holds.ts'
 import { getDeadline } from '../../../../node/shop/orders/ledger.ts'
+import { withLineMetadata } from '../../../../node/shop/orders/metadata.ts'
 import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
 import { SoukError, isSoukError } from '../../../../node/util/errors.ts'
 import { omitUndefined } from '../../../../node/util/id-schemas.ts'
@@ -24,6 +25,7 @@ import type { Html, View } from '../../../core/ui/layouts/layout.ts'
 import { savedAddresses } from '../../accounts/storefront/prefill.ts'
 import { addressLines } from '../../addresses/address.ts'
 import { deriveIdempotencyKey } from '../../carts/actions.ts'
+import { chargeMetadata } from '../../carts/metadata.ts'
 import { itemCountCookie } from '../../carts/storefront/components.ts'
 import { invoiceListHtml, loadInvoiceHeads } from '../../invoices/storefront.ts'
 import { findWayToPay, getPaymentProvider } from '../../payments/provider.ts'
@@ -229,10 +231,17 @@ async function reorder({ shop, context }: Visit): Promise<Response> {
   const client = { address: shop.clientIps.of(context), user }
   shop.limiter.require('cartChanges', client)
   shop.limiter.charge('cartChanges', client, order.lines.length)
-  const add = async ({ variant, quantity }: OrderRecord['lines'][number]): Promise<boolean> => {
-    const change = { kind: 'add', variant, quantity: Math.min(quantity, quantityMax) } as const
+  const { lines } = withLineMetadata(order)
+  const add = async (line: (typeof lines)[number]): Promise<boolean> => {
+    const { variant, quantity, metadata } = line
+    const change = { kind: 'add', variant, metadata, quantity: Math.min(quantity, quantityMax) } as const
     try {
-      await shop.node.carts.change(user, change, deriveIdempotencyKey(key, variant))
+      const { cart } = await shop.node.carts.change(
+        user,
+        change,
+        deriveIdempotencyKey(key, String(lines.indexOf(line))),
+      )
+      chargeMetadata({ shop, context }, user, cart, change)
       return true
     } catch (error) {
       if (!isSoukError(error) || (error.code !== 'not-for-sale' && error.code !== 'not-found')) throw error
@@ -241,7 +250,7 @@ async function reorder({ shop, context }: Visit): Promise<Response> {
   }
   const added: boolean[] = []
   for (let at = 0; at < order.lines.length; at += changeConcurrency)
-    added.push(...(await Promise.all(order.lines.slice(at, at + changeConcurrency).map(add))))
+    added.push(...(await Promise.all(lines.slice(at, at + changeConcurrency).map(add))))
   const isMissing = added.includes(false)
   const cart = await shop.node.carts.view(user)
   return seeOther(shop, `/cart${isMissing ? '?missing=true' : ''}`, itemCountCookie(shop, context, cart))

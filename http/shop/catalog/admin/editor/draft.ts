@@ -7,6 +7,7 @@ import { formatAmount, type AmountFormat } from '../../../../core/ui/forms/numbe
 import { toLastDay } from '../../../../core/ui/i18n/days.ts'
 import type { Image } from '../../../images/admin/section.ts'
 import { formatMeasurement } from './measurement.ts'
+import { formatMetadata } from './metadata.ts'
 
 /** The most options of a product. */
 export const optionsMax = 10
@@ -22,6 +23,7 @@ const blankTexts = {
   status: 'draft',
   seoTitle: '',
   seoDescription: '',
+  metadata: '',
   handle: '',
 }
 /** The inputs of the product itself. */
@@ -42,6 +44,7 @@ const blankVariantTexts = {
   taxClass: '',
   quantity: '',
   reference: '',
+  metadata: '',
   remove: '',
 }
 /** The inputs of one variant. */
@@ -105,6 +108,7 @@ function toVariantDraft(
     requiresShipping: variant.requiresShipping ? checked : '',
     taxClass: variant.taxClass ?? '',
     ...formatMeasurement(variant.unitPriceMeasurement, locale),
+    metadata: formatMetadata(variant.metadata),
     remove: '',
   }
 }
@@ -116,9 +120,21 @@ export function toDraft(product: ProductFields | null, currency: AmountFormat, t
     return { texts: blankTexts, images: [], options: [], variants: [blankVariant], ...view }
   const { title, description, vendor, category, status, seoTitle, seoDescription, images } = product
   const tags = product.tags.join(', ')
+  const metadata = formatMetadata(product.metadata)
   const names = product.options.map(({ name }) => name)
   return {
-    texts: { title, description, vendor, category, tags, status, seoTitle, seoDescription, handle: '' },
+    texts: {
+      title,
+      description,
+      vendor,
+      category,
+      tags,
+      status,
+      seoTitle,
+      seoDescription,
+      metadata,
+      handle: '',
+    },
     images,
     options: product.options.map(({ name, values }) => toOptionDraft(name, values)),
     variants: product.variants.map((variant) => toVariantDraft(variant, names, currency, timeZone)),

@@ -47,7 +47,7 @@ export function toSource(shop: AppContext, product: Product, version = product.c
   }
 }
 
-/** Returns the source of a form for a new product. A duplicate starts as a draft, without SKUs and barcodes. */
+/** Returns the source of a form for a new product. A duplicate starts as a draft, without SKUs, barcodes and metadata. */
 export function toNewSource(shop: AppContext, from: string | undefined): Source {
   const toStored = (base: ProductFields | null) => toDraft(base, getAmountFormat(shop), shop.i18n.timeZone)
   if (from === undefined) return { base: null, stored: toStored(null), version: null, copyOf: null }
@@ -57,9 +57,10 @@ export function toNewSource(shop: AppContext, from: string | undefined): Source 
     sku: null,
     barcode: null,
     priorPrice: undefined,
+    metadata: undefined,
   }))
   const title = `Copy of ${product.title}`.slice(0, 500).toWellFormed().trim()
-  const base = { ...product, title, status: 'draft', variants } as const
+  const base = { ...product, title, status: 'draft', variants, metadata: undefined } as const
   return { base, stored: toStored(base), version: null, copyOf: product.handle }
 }
 

@@ -13,6 +13,7 @@ import { imageSection } from '../../../images/admin/section.ts'
 import { productHref } from '../../paths.ts'
 import type { ProductTexts } from './draft.ts'
 import { draftField, type Section, type FormContent } from './inputs.ts'
+import { metadataField } from './metadata.ts'
 import { optionsSection } from './options-section.ts'
 import { selectPage } from './paging.ts'
 import { encodeState } from './submission.ts'
@@ -85,6 +86,7 @@ export function productForm(
           ${text(form, 'description', 'Description', { rows: 8, isRich: true, hint: richTextHint })}
         </section>
         ${optionsSection(form)} ${variantsSection(form)} ${seoSection(form, handle)}
+        <section class="box">${metadataField(errors, 'metadata', draft.texts.metadata)}</section>
       </div>
       <div>${organizationSection(form)} ${aside} ${imageSection(draft.images, errors['images'])}</div>
     </div>

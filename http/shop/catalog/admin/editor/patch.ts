@@ -13,6 +13,7 @@ import {
 } from '../../../../../node/shop/catalog/variant.ts'
 import { invalidRequest } from '../../../../../node/util/field-errors.ts'
 import type { Handle, VariantId } from '../../../../../node/util/ids.ts'
+import type { Metadata } from '../../../../../node/util/metadata.ts'
 import { priceAmountMax } from '../../../../../node/util/money.ts'
 import type { AppContext } from '../../../../core/context.ts'
 import { type Errors, hasErrors } from '../../../../core/ui/forms/fields.ts'
@@ -28,6 +29,7 @@ import { productPatchBody } from '../../schemas.ts'
 import { readSaleEnd } from '../sale-end.ts'
 import { toCombinationKey, type Draft, type VariantDraft } from './draft.ts'
 import { readMeasurement } from './measurement.ts'
+import { formatMetadata, readMetadata } from './metadata.ts'
 import { optionLengthMax, tooManyVariants } from './option-edits.ts'
 import type { Row } from './paging.ts'
 
@@ -57,8 +59,17 @@ function describeIssue(name: string, issue: z.core.$ZodIssue | undefined): strin
   return name === 'status' ? 'Select a status.' : `Invalid value: ${issue?.message}.`
 }
 
+/** Returns the patch of the metadata input `name`, unless its text is that of `before`. */
+function convertMetadata({ errors }: Conversion, name: string, typed: string, before: Metadata | undefined) {
+  if (typed === formatMetadata(before)) return {}
+  const metadata = readMetadata(typed, before)
+  if (typeof metadata !== 'string') return { metadata }
+  errors[name] = metadata
+  return {}
+}
+
 function convertTexts({ draft: { texts, images }, stored, errors }: Conversion): ProductPatch {
-  const { handle: _handle, ...given } = texts
+  const { handle: _handle, metadata: _metadata, ...given } = texts
   const tags = texts.tags.split(',').flatMap((tag) => tag.trim() || [])
   const description = markdownToHtml(texts.description, stored?.texts.description)
   if (description === null) errors['description'] = tooComplex
@@ -138,6 +149,8 @@ function convertVariant(conversion: Conversion, row: Row): VariantPatch {
   const before = storedById.get(variant.id)
   const patch = convertAttributes(conversion, row)
   Object.assign(patch, convertSaleEnd(conversion, row, patch))
+  const { metadata } = conversion.baseById.get(variant.id) ?? {}
+  Object.assign(patch, convertMetadata(conversion, `metadata.${index}`, variant.metadata, metadata))
   if (variant.id !== null) patch.id = variant.id
   const entries = toOptionValues(draft, variant)
   const earlier = stored === null || before === undefined ? null : toOptionValues(stored, before)
@@ -207,6 +220,7 @@ export function toPatch(
   const rows = [...draft.variants.entries()].filter(([, { remove }]) => remove === '')
   const fields = {
     ...convertTexts(conversion),
+    ...convertMetadata(conversion, 'metadata', draft.texts.metadata, base?.metadata),
     options: convertOptions(conversion),
     variants: rows.map((row) => convertVariant(conversion, row)),
   }

@@ -25,6 +25,7 @@ import { listTaxClassChoices } from '../tax-classes.ts'
 import { checked, nameVariant, type Draft, type VariantDraft, type VariantTexts } from './draft.ts'
 import { stepButton, draftField, type Section } from './inputs.ts'
 import { readMeasurement } from './measurement.ts'
+import { metadataField } from './metadata.ts'
 import { findMissingCombinations } from './option-edits.ts'
 import { pageLength, type Row } from './paging.ts'
 import { filterLengthMax, keepImage } from './submission.ts'
@@ -144,7 +145,8 @@ function detailsHtml(list: List, row: Row, isOnly: boolean): Html {
     isOnly ? '' : checkbox(row, 'remove', 'Remove this variant'),
   ]
   return html`<div class="variant-fields">${fields}</div>
-    <div class="checks">${boxes}</div>`
+    <div class="checks">${boxes}</div>
+    ${isOnly && variant.metadata === '' ? '' : metadataField(errors, `metadata.${index}`, variant.metadata)}`
 }
 
 function needsDetails({ errors, draft }: List, [index, { id, values, remove, saleLastDay }]: Row): boolean {
@@ -157,7 +159,7 @@ function needsDetails({ errors, draft }: List, [index, { id, values, remove, sal
     isBlank ||
     remove !== '' ||
     saleLastDay !== '' ||
-    [...inputs, ...valueInputs].some((name) => name in errors)
+    [...inputs, ...valueInputs, `metadata.${index}`].some((name) => name in errors)
   )
 }
 

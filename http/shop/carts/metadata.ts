@@ -1,0 +1,71 @@
+/** The metadata that shoppers send with a cart line or an order, and how it is shown to them. */
+
+import { html } from 'hono/html'
+import { toLineId } from '../../../crdt/lines.ts'
+import type { CartChange, CartView } from '../../../node/shop/carts/cart.ts'
+import type { UserId } from '../../../node/util/ids.ts'
+import { tryParseJson } from '../../../node/util/json.ts'
+import {
+  hasTooManyKeys,
+  mergeMetadata,
+  metadataPatchSchema,
+  sumMetadataSizeBytes,
+  tooManyKeys,
+  type Metadata,
+} from '../../../node/util/metadata.ts'
+import type { AppRequest } from '../../core/context.ts'
+import type { FormValues } from '../../core/ui/forms/fields.ts'
+import type { Html } from '../../core/ui/layouts/layout.ts'
+
+/** The metadata of a new cart line or order. Empty values are left out, like the blank inputs of a form. */
+export const newMetadataField = metadataPatchSchema
+  .transform((patch) => mergeMetadata(undefined, patch))
+  .refine((metadata) => !hasTooManyKeys(metadata), tooManyKeys)
+  .optional()
+
+/** Returns a form's unvalidated metadata: its fields `metadata[KEY]`, or the JSON in `metadata`, which keeps line breaks exact. */
+export function readMetadataFields(fields: FormValues): unknown {
+  const json = fields['metadata']
+  if (json !== undefined) return tryParseJson(json) ?? json
+  const entries = Object.entries(fields).filter(([name]) => name.startsWith('metadata['))
+  if (entries.length === 0) return undefined
+  return Object.fromEntries(
+    entries.map(([name, value]) => [/^metadata\[(.*)\]$/s.exec(name)?.[1] ?? name, value]),
+  )
+}
+
+/** This much metadata counts as one more cart change. It is a few times the size of an entry without any. */
+const changeSizeBytes = 256
+
+/** Charges the rate limit for the metadata that a cart change stores. */
+export function chargeMetadata(
+  { shop, context }: AppRequest,
+  user: UserId,
+  { items }: CartView,
+  change: CartChange,
+): void {
+  if (change.kind === 'remove' || change.kind === 'clear') return
+  const lines = 'item' in change ? items.filter((item) => toLineId(item) === change.item) : [change]
+  const count = Math.floor(sumMetadataSizeBytes(lines) / changeSizeBytes)
+  if (count > 0) shop.limiter.charge('cartChanges', { address: shop.clientIps.of(context), user }, count)
+}
+
+/** A line that may have metadata. */
+export type TitledLine = { readonly title: string; readonly metadata?: Metadata | undefined }
+
+/** Returns a line's metadata as `key: value`. As in Shopify, shoppers don't see the keys that start with an underscore. */
+export function listMetadata(
+  { metadata = {} }: TitledLine,
+  audience: 'shopper' | 'staff' = 'shopper',
+): string[] {
+  return Object.entries(metadata)
+    .filter(([key]) => audience === 'staff' || !key.startsWith('_'))
+    .map(([key, value]) => `${key}: ${value}`)
+}
+
+/** Renders a line's metadata below its title. */
+export function metadataHtml(line: TitledLine | undefined, audience?: 'shopper' | 'staff'): Html[] {
+  return (line === undefined ? [] : listMetadata(line, audience)).map(
+    (text) => html`<small class="subline breakable metadata">${text}</small>`,
+  )
+}

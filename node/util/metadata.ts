@@ -1,0 +1,81 @@
+/** Key-value pairs for integrations, with the limits and the update rules of Stripe (https://docs.stripe.com/metadata). */
+
+import { z } from 'zod'
+import { text } from './id-schemas.ts'
+
+/** The most keys of one object's metadata. */
+export const metadataKeysMax = 50
+/** The longest key, in characters. */
+export const metadataKeyLengthMax = 40
+/** The longest value, in characters. */
+export const metadataValueLengthMax = 500
+
+/** Texts by key. Its keys are in canonical order, so equal metadata has equal JSON. An object without any omits the field. */
+export type Metadata = { readonly [key: string]: string }
+/** A change of metadata. An empty string or null removes a key, and null in place of the whole removes all. */
+export type MetadataPatch = { readonly [key: string]: string | null } | null
+
+const keyRule = `a key has 1 to ${metadataKeyLengthMax} characters and no square brackets, and is not __proto__`
+/** The message for metadata with too many keys. */
+export const tooManyKeys = `metadata has at most ${metadataKeysMax} keys`
+
+function sortKeys<Value>(entries: [string, Value][]): { [key: string]: Value } {
+  return Object.fromEntries(entries.sort(([one], [other]) => (one < other ? -1 : 1)))
+}
+
+const keySchema = text()
+  .min(1)
+  .max(metadataKeyLengthMax)
+  .regex(/^(?!__proto__$)[^[\]]*$/)
+const valueSchema = text().max(metadataValueLengthMax)
+
+function createSchema<Value extends string | null>(value: z.ZodType<Value, Value>, keysMax: number) {
+  // Keys are checked first, because `z.record` drops `__proto__` in silence.
+  const checkKeys = (raw: unknown, context: z.RefinementCtx): unknown => {
+    const keys = typeof raw === 'object' && raw !== null ? Object.keys(raw) : []
+    if (keys.length > keysMax) context.addIssue({ code: 'custom', message: tooManyKeys })
+    else if (!keys.every((key) => keySchema.safeParse(key).success))
+      context.addIssue({ code: 'custom', message: keyRule })
+    return raw
+  }
+  return z.preprocess(
+    checkKeys,
+    z.record(text(), value).overwrite((record) => sortKeys(Object.entries(record))),
+  )
+}
+
+/** Validates `Metadata`, and puts its keys in canonical order. It is never empty. */
+export const metadataSchema: z.ZodType<Metadata> = createSchema(valueSchema.min(1), metadataKeysMax).refine(
+  (metadata) => Object.keys(metadata).length > 0,
+  'empty',
+)
+/** Validates a `MetadataPatch`, which may remove every key and set as many others. */
+export const metadataPatchSchema: z.ZodType<MetadataPatch> = createSchema(
+  valueSchema.nullable(),
+  2 * metadataKeysMax,
+).nullable()
+
+/** Returns the metadata after a patch, or undefined if none is left. Check the result with `hasTooManyKeys`. */
+export function mergeMetadata(before: Metadata | undefined, patch?: MetadataPatch): Metadata | undefined {
+  if (patch === undefined) return before
+  if (patch === null) return undefined
+  const entries = Object.entries({ ...before, ...patch }).filter((entry): entry is [string, string] =>
+    Boolean(entry[1]),
+  )
+  return entries.length === 0 ? undefined : sortKeys(entries)
+}
+
+/** Returns whether merged metadata exceeds `metadataKeysMax`. */
+export function hasTooManyKeys(metadata: Metadata | undefined): boolean {
+  return metadata !== undefined && Object.keys(metadata).length > metadataKeysMax
+}
+
+/** Returns the size of the objects' metadata as JSON, in bytes. */
+export function sumMetadataSizeBytes(
+  objects: readonly { readonly metadata?: Metadata | undefined }[],
+): number {
+  let sizeBytes = 0
+  for (const { metadata } of objects)
+    if (metadata !== undefined) sizeBytes += Buffer.byteLength(JSON.stringify(metadata))
+  return sizeBytes
+}

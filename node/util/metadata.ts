@@ -15,7 +15,7 @@ export type Metadata = { readonly [key: string]: string }
 /** A change of metadata. An empty string or null removes a key, and null in place of the whole removes all. */
 export type MetadataPatch = { readonly [key: string]: string | null } | null
 
-const keyRule = `a key has 1 to ${metadataKeyLengthMax} characters and no square brackets, and is not __proto__`
+const keyRule = `a key has 1 to ${metadataKeyLengthMax} characters and no square brackets, and is not __proto__, constructor or prototype`
 /** The message for metadata with too many keys. */
 export const tooManyKeys = `metadata has at most ${metadataKeysMax} keys`
 
@@ -23,10 +23,11 @@ function sortKeys<Value>(entries: [string, Value][]): { [key: string]: Value } {
   return Object.fromEntries(entries.sort(([one], [other]) => (one < other ? -1 : 1)))
 }
 
+/** The API rejects the reserved names in any JSON, so a form must not store them either. */
 const keySchema = text()
   .min(1)
   .max(metadataKeyLengthMax)
-  .regex(/^(?!__proto__$)[^[\]]*$/)
+  .regex(/^(?!(?:__proto__|constructor|prototype)$)[^[\]]*$/)
 const valueSchema = text().max(metadataValueLengthMax)
 
 function createSchema<Value extends string | null>(value: z.ZodType<Value, Value>, keysMax: number) {

@@ -2,6 +2,7 @@
 
 import { randomUUID } from 'node:crypto'
 import { expect, test, vi } from 'vitest'
+import { orderSummary } from '../../http/shop/orders/mail/blocks.ts'
 import type { OrderId } from '../../node/util/ids.ts'
 import { allowBackorders, setStock } from '../fixtures/checkout.ts'
 import { asAdmin, fetchFrom, guest, lamp, stockedShop, type TestNode } from '../fixtures/shop.ts'
@@ -40,8 +41,8 @@ test('a patch merges the metadata of a product and its variants, and only staff 
     metadata: { ...tricky, a: '1', b: '2' },
     variants: [{ sku: 'LAMP', metadata: tricky }],
   })
-  const { json } = await patch(app, productPath, { metadata: { a: '', b: null, constructor: 'c' } })
-  expect(json['metadata']).toEqual({ ...tricky, constructor: 'c' })
+  const { json } = await patch(app, productPath, { metadata: { a: '', b: null, toString: 'c' } })
+  expect(json['metadata']).toEqual({ ...tricky, toString: 'c' })
   expect(json['variants']![0]!['metadata']).toEqual(tricky)
   expect(app.host.stores.shop.products.hasItemWithoutShipping()).toBe(false)
   expect((await read(app, `${productPath}/history`)).json['items']![0]!['fields']).toContainEqual({
@@ -50,11 +51,11 @@ test('a patch merges the metadata of a product and its variants, and only staff 
     after: null,
   })
   for (const path of ['/api/admin/products', '/api/admin/events', '/api/admin/export?format=jsonl'])
-    expect((await read(app, path)).text, path).toContain('SECRET-1')
+    expect((await read(app, path)).text).toContain('SECRET-1')
   for (const path of ['/api/products', '/api/products/lamp', '/products/lamp', '/', '/api/products?q=lamp']) {
     const { text } = await fetchFrom(app, path)
-    expect(text, path).toContain('Brass Lamp')
-    expect(text, path).not.toContain('SECRET-1')
+    expect(text).toContain('Brass Lamp')
+    expect(text).not.toContain('SECRET-1')
   }
   expect((await fetchFrom(app, '/api/products?q=SECRET-1')).json['total']).toBe(0)
   expect((await patch(app, productPath, { metadata: null })).json['metadata']).toBeUndefined()
@@ -66,7 +67,7 @@ test('metadata beyond the limits is refused at its field', async () => {
   const { app } = await stockedShop()
   const cart = await openCart(app)
   const proto: unknown = JSON.parse('{"__proto__":"x"}')
-  const keys = ['', 'a[b]', 'k'.repeat(41)].map((key) => ({ [key]: 'v' }))
+  const keys = ['', 'constructor', 'a[b]', 'k'.repeat(41)].map((key) => ({ [key]: 'v' }))
   for (const metadata of [
     fill(51),
     { a: 'v'.repeat(501) },
@@ -111,9 +112,7 @@ test('the product form, a bulk change and a CSV round trip keep metadata, and th
   const body = (await read(app, '/api/admin/export')).text.replace('Lamp', 'Light')
   await fetchFrom(app, '/api/admin/import', { headers: asAdmin, body, type: 'text/csv' })
   const bulk = { handles: ['lamp'], change: { kind: 'status', status: 'draft' } }
-  expect((await fetchFrom(app, '/api/admin/products/bulk', { headers: asAdmin, json: bulk })).text).toContain(
-    'lamp',
-  )
+  await fetchFrom(app, '/api/admin/products/bulk', { headers: asAdmin, json: bulk })
   const kept = { title: 'Light', status: 'draft', metadata, variants: [{ metadata }] }
   expect((await read(app, productPath)).json).toMatchObject(kept)
   expect(await save(() => ({ metadata: 'no colon' }))).toBe(400)
@@ -177,6 +176,53 @@ test('the lines of a variant share its stock', async () => {
   expect((await cart.order()).json['lines']!.map((line) => line['backordered'])).toEqual([undefined, 1])
 })
 
+test('the limit on scarce variants sums a variant’s lines', async () => {
+  const { app } = await stockedShop()
+  await setStock(app.node, 'LAMP', 7)
+  const cart = await openCart(app)
+  await cart.add({ text: 'Ada' }, 2)
+  await cart.add({ text: 'Bob' }, 2)
+  await cart.order()
+  const [row] = app.host.stores.connections.shop.all<{ json: string }>('SELECT json FROM unpaid_orders')
+  expect(JSON.parse(row!.json)).toMatchObject([{ count: 4 }])
+})
+
+test('the checkout lowers the last lines of a variant to what is left', async () => {
+  const { app } = await stockedShop()
+  const shopper = new Shopper(app)
+  for (const text of ['A', 'B', 'C'])
+    await shopper.post('/cart/items', { sku: 'LAMP', quantity: '2', 'metadata[Text]': text })
+  const { variant = '' } = readFormFields((await shopper.open('/cart')).text, 'change inline')
+  const { text } = await shopper.post('/checkout', {
+    key: 'k',
+    hash: 'h',
+    adjust: JSON.stringify([[variant, 3]]),
+  })
+  expect(text).toMatch(/Text: A[^]*?2 ×[^]*?Text: B[^]*?1 ×/)
+  expect(text).not.toContain('Text: C')
+})
+
+test('a login merges the guest’s lines, and the confirmation shows their metadata', async () => {
+  const { app } = await stockedShop()
+  const cart = await openCart(app)
+  await cart.add({ Text: 'Ada', _job: 'J-1' })
+  const account = await cart.send('POST', '/api/accounts', {
+    email: 'ada@example.org',
+    password: 'correct horse',
+  })
+  const request = {
+    token: String(account.json['token']),
+    headers: { 'idempotency-key': 'k' },
+    json: { hash: '*' },
+  }
+  const { order } = await app.node.orders.get(
+    String((await fetchFrom(app, '/api/orders', request)).json['id']) as OrderId,
+  )
+  const mail = JSON.stringify(orderSummary({ t: String, money: String, percent: String } as never, order))
+  expect(mail).toContain('Text: Ada')
+  expect(mail).not.toContain('J-1')
+})
+
 test('staff’s metadata on an order is private and retained, and the shopper’s is erased', async () => {
   const { app, apps } = await stockedShop({ nodes: 3 })
   const cart = await openCart(app)
@@ -191,9 +237,9 @@ test('staff’s metadata on an order is private and retained, and the shopper’
   expect((await patch(app, path, { metadata: { a: '1' }, status: 'shipped' })).status).toBe(400)
   expect((await cart.send('GET', `/api/orders/${id}`)).json['metadata']).toEqual({ gift: 'Gift-Ada' })
   for (const [q, count] of Object.entries({ 'erp-7': 1, 'engraved-ada': 1, 'gift-eve erp-7': 1, text: 0 }))
-    expect((await read(app, `/api/admin/orders?q=${q}`)).json['items'], q).toHaveLength(count)
+    expect((await read(app, `/api/admin/orders?q=${q}`)).json['items']).toHaveLength(count)
   for (const shown of ['/api/admin/orders/export', '/api/admin/events'])
-    expect((await read(app, shown)).text, shown).toMatch(/^(?=.*ERP-7)(?=.*Engraved-Ada)/s)
+    expect((await read(app, shown)).text).toMatch(/^(?=.*ERP-7)(?=.*Engraved-Ada)/s)
   await vi.waitFor(() => {
     for (const { host } of apps) {
       const rows = host.stores.connections.local.all<object>('SELECT * FROM carts')

@@ -76,7 +76,7 @@ function nodeFiles(...names: readonly string[]): RegExp {
 }
 
 /** The value files outside `node/shop/`. */
-const baseValues = /^(node\/(util\/.+|core\/cluster\/(member|user-events))|crdt\/order-details)\.ts$/
+const baseValues = /^(node\/(util\/.+|core\/cluster\/(member|user-events))|crdt\/(order-details|lines))\.ts$/
 const values = new Map<string, boolean>()
 
 /**
@@ -171,6 +171,7 @@ export const pureFiles = [
   'shop/monitoring/health',
   'shop/monitoring/replication-issues',
   'shop/orders/apply-change',
+  'shop/orders/apply-metadata',
   'shop/orders/apply-review',
   'shop/orders/deletion',
   'shop/orders/intent',

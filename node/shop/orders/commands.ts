@@ -13,12 +13,12 @@ import {
   applyInvoice,
   applyTransition,
 } from './apply-change.ts'
+import { applyMetadata } from './apply-metadata.ts'
 import { applyRelease, applyReviewEnd } from './apply-review.ts'
 import { applyLateRefusal, applyOrderPlace, applyOrderRefuse, findPlaceResult } from './apply.ts'
 import { applyDeletion } from './deletion.ts'
 import { orderIntentSchema } from './intent.ts'
-import { updateOrderMetadata } from './metadata.ts'
-import { correctionBody, deletionBody, releaseBody, transitionBody } from './order-change.ts'
+import { correctionBody, deletionBody, metadataBody, releaseBody, transitionBody } from './order-change.ts'
 import { orderRecordSchema, type OrderRecord } from './order.ts'
 import type { OrderRows } from './orders-table.ts'
 import { applyReissue } from './reissue.ts'
@@ -92,6 +92,13 @@ export const correctOrder = command('order.correct', {
   body: correctionBody,
   apply: applyCorrection,
   ...resultByReference,
+})
+
+/** Updates an order's metadata, without a history entry or an event. */
+export const updateOrderMetadata = command('order.update-metadata', {
+  level: 1,
+  body: metadataBody,
+  apply: applyMetadata,
 })
 
 /** Deletes an order as spam. It is idempotent per order id, forever. */

@@ -3,6 +3,7 @@
 import { z } from 'zod'
 import { contactSchema } from '../../../crdt/order-details.ts'
 import { orderIdSchema, text, userIdSchema } from '../../util/id-schemas.ts'
+import { metadataPatchSchema } from '../../util/metadata.ts'
 import { orderLinesMax } from '../carts/cart.ts'
 import { orderStepSchema, referenceLengthMax, shipmentSchema } from './order.ts'
 
@@ -62,6 +63,13 @@ export const correctionBody = transitionBody.pick({ order: true, by: true, revis
 })
 /** The body of `order.correct`. */
 export type CorrectionBody = z.infer<typeof correctionBody>
+
+/** Schema of the body of `order.update-metadata`. */
+export const metadataBody = transitionBody
+  .pick({ order: true, revision: true })
+  .extend({ metadata: metadataPatchSchema })
+/** The body of `order.update-metadata`. */
+export type MetadataBody = z.infer<typeof metadataBody>
 
 /** Schema of the body of `order.delete`. */
 export const deletionBody = transitionBody.pick({ order: true, by: true })

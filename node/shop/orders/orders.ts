@@ -22,13 +22,19 @@ import {
   withContact,
   withIntentData,
 } from './checkout.ts'
-import { correctOrder, deleteOrder, invoiceOrder, reissueOrderInvoice, transitionOrder } from './commands.ts'
+import {
+  correctOrder,
+  deleteOrder,
+  invoiceOrder,
+  reissueOrderInvoice,
+  transitionOrder,
+  updateOrderMetadata,
+} from './commands.ts'
 import { expireUnpaidOrders, issueHeldInvoices } from './expiry.ts'
 import { isInReview } from './holds.ts'
 import { findImpliedStatus, isOpenStatus } from './ledger.ts'
 import { orderPlaceRpc, type RoutedOrderRequest } from './messages.ts'
-import { updateOrderMetadata, type MetadataBody } from './metadata.ts'
-import type { CorrectionBody, OrderChange } from './order-change.ts'
+import type { CorrectionBody, MetadataBody, OrderChange } from './order-change.ts'
 import {
   orderEvent,
   type CommittedPage,

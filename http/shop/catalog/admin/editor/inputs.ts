@@ -2,7 +2,14 @@
 
 import { html } from 'hono/html'
 import type { AppContext } from '../../../../core/context.ts'
-import { type Errors, type Field, field, type FormValues } from '../../../../core/ui/forms/fields.ts'
+import {
+  type Errors,
+  type Field,
+  disclosure,
+  field,
+  type FormValues,
+} from '../../../../core/ui/forms/fields.ts'
+import { t } from '../../../../core/ui/i18n/admin.ts'
 import type { Html } from '../../../../core/ui/layouts/layout.ts'
 import type { Draft } from './draft.ts'
 import type { Source } from './editing.ts'
@@ -42,4 +49,11 @@ export function stepButton(target: string, step: string, text: string, label?: s
   const name = label === undefined ? '' : html`aria-label="${label}" title="${label}"`
   const attributes = html`name="step" value="${step}" formaction="${target}" ${name}`
   return html`<button class="secondary outline" formnovalidate ${attributes}>${text}</button>`
+}
+
+/** Renders the input of metadata, closed unless it has an error. */
+export function metadataField(errors: Errors, name: string, value: string): Html {
+  const hint = t('One per line, such as “erp_id: 4711”. Customers don’t see them.')
+  const input = draftField(errors, name, t('Keys and values'), value, { rows: 3, hint })
+  return disclosure(t('Metadata'), input, name in errors)
 }

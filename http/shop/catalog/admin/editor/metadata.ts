@@ -1,6 +1,5 @@
 /** Metadata as one input of the product form, with a `key: value` on each line. */
 
-import { html } from 'hono/html'
 import { tryParseJson } from '../../../../../node/util/json.ts'
 import {
   metadataKeyLengthMax,
@@ -10,10 +9,7 @@ import {
   type Metadata,
   type MetadataPatch,
 } from '../../../../../node/util/metadata.ts'
-import { disclosure, type Errors } from '../../../../core/ui/forms/fields.ts'
 import { t } from '../../../../core/ui/i18n/admin.ts'
-import type { Html } from '../../../../core/ui/layouts/layout.ts'
-import { draftField } from './inputs.ts'
 
 /** Writes a text that a line could not hold as a JSON string. */
 function quote(text: string, isKey: boolean): string {
@@ -49,11 +45,4 @@ export function readMetadata(typed: string, before: Metadata = {}): MetadataPatc
     'Use at most {keys} keys of up to {keyLength} characters without square brackets, and values of up to {valueLength} characters.',
     { keys: metadataKeysMax, keyLength: metadataKeyLengthMax, valueLength: metadataValueLengthMax },
   )
-}
-
-/** Renders the input, closed unless it has an error. */
-export function metadataField(errors: Errors, name: string, value: string): Html {
-  const hint = t('One per line, such as “erp_id: 4711”. Customers don’t see them.')
-  const input = draftField(errors, name, t('Keys and values'), value, { rows: 3, hint })
-  return html`<div class="metadata-field">${disclosure(t('Metadata'), input, name in errors)}</div>`
 }

@@ -176,7 +176,7 @@ test('the lines of a variant share its stock', async () => {
   expect((await cart.order()).json['lines']!.map((line) => line['backordered'])).toEqual([undefined, 1])
 })
 
-test('the limit on scarce variants sums a variant’s lines', async () => {
+test('the limits on unpaid orders sum a variant’s lines', async () => {
   const { app } = await stockedShop()
   await setStock(app.node, 'LAMP', 7)
   const cart = await openCart(app)

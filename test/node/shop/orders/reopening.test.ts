@@ -109,3 +109,17 @@ test('an expired order that was deleted as spam stays canceled', async () => {
   await cluster.run(api.orders.delete(id, 'Zoë'))
   await expect(change({ to: 'reopened' })).rejects.toMatchObject({ code: 'conflict' })
 })
+
+test('reopening needs the stock of all lines of a variant together', async () => {
+  const { cluster, api, change, count, expire } = await startShop(3)
+  const guest = cluster.guest()
+  for (const text of ['Ada', 'Bob'])
+    await cluster.run(
+      api.carts.change(guest, { kind: 'add', variant: lamp, quantity: 1, metadata: { text } }),
+    )
+  const { order } = await cluster.run(api.orders.place(guest, { key: 'k', hash: '*', contact: buyerContact }))
+  await expire()
+  await cluster.waitFor('both have expired', () => count().left === 3)
+  await cluster.run(api.stock.update([{ variant: lamp, quantity: 1 }]))
+  await expect(change({ to: 'reopened' }, order.id)).rejects.toThrow('needs 2 ×')
+})

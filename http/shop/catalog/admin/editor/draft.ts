@@ -8,6 +8,7 @@ import { t } from '../../../../core/ui/i18n/admin.ts'
 import { toLastDay } from '../../../../core/ui/i18n/days.ts'
 import type { Image } from '../../../images/admin/section.ts'
 import { formatMeasurement } from './measurement.ts'
+import { formatMetadata } from './metadata.ts'
 
 /** The most options of a product. */
 export const optionsMax = 10
@@ -23,6 +24,7 @@ const blankTexts = {
   status: 'draft',
   seoTitle: '',
   seoDescription: '',
+  metadata: '',
   handle: '',
 }
 /** The inputs of the product itself. */
@@ -43,6 +45,7 @@ const blankVariantTexts = {
   taxClass: '',
   quantity: '',
   reference: '',
+  metadata: '',
   remove: '',
 }
 /** The inputs of one variant. */
@@ -106,6 +109,7 @@ function toVariantDraft(
     requiresShipping: variant.requiresShipping ? checked : '',
     taxClass: variant.taxClass ?? '',
     ...formatMeasurement(variant.unitPriceMeasurement, locale),
+    metadata: formatMetadata(variant.metadata),
     remove: '',
   }
 }
@@ -117,9 +121,21 @@ export function toDraft(product: ProductFields | null, currency: AmountFormat, t
     return { texts: blankTexts, images: [], options: [], variants: [blankVariant], ...view }
   const { title, description, vendor, category, status, seoTitle, seoDescription, images } = product
   const tags = product.tags.join(', ')
+  const metadata = formatMetadata(product.metadata)
   const names = product.options.map(({ name }) => name)
   return {
-    texts: { title, description, vendor, category, tags, status, seoTitle, seoDescription, handle: '' },
+    texts: {
+      title,
+      description,
+      vendor,
+      category,
+      tags,
+      status,
+      seoTitle,
+      seoDescription,
+      metadata,
+      handle: '',
+    },
     images,
     options: product.options.map(({ name, values }) => toOptionDraft(name, values)),
     variants: product.variants.map((variant) => toVariantDraft(variant, names, currency, timeZone)),

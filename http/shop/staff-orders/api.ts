@@ -23,6 +23,7 @@ import { responseObject } from '../../core/routes/response-schemas.ts'
 import { readIfMatch } from '../../core/routes/versions.ts'
 import { invalidAddress } from '../addresses/api-input.ts'
 import { toSelector } from '../carts/actions.ts'
+import { newMetadataField } from '../carts/metadata.ts'
 import { skuField, variantField } from '../catalog/schemas.ts'
 import { readContact } from '../orders/order-contact.ts'
 import { itemsFields, orderBody, orderChangeSpec, orderResponse, pathOrder } from '../orders/schemas.ts'
@@ -42,6 +43,9 @@ const lineFields = {
   variant: variantField.optional(),
   sku: skuField.optional().describe('Instead of `variant`'),
   quantity: z.int().min(1).max(lineQuantityMax),
+  metadata: newMetadataField.describe(
+    'Default: that of the edited line, or of a returned one with the variant',
+  ),
   unitPrice: moneyBody
     .optional()
     .describe(
@@ -68,6 +72,7 @@ const lineIndex = z.int().min(0).describe('An index into the order’s `lines`, 
 const createBody = requestObject('NewStaffOrder', {
   ...draftFields,
   ...orderBody.pick({ contact: true, note: true, paymentMethod: true }).shape,
+  metadata: newMetadataField.describe('Only staff see it'),
 })
 const editBody = requestObject('OrderEdit', {
   ...draftFields,

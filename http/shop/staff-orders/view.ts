@@ -23,6 +23,7 @@ import type { Html, View } from '../../core/ui/layouts/layout.ts'
 import { addressFields } from '../addresses/address.ts'
 import { billingInput } from '../addresses/billing.ts'
 import { formatOrderNumber, orderHref, restockCheckbox } from '../orders/admin/components.ts'
+import { lineMetadataHtml } from '../orders/metadata.ts'
 import { totalsHtml } from '../quotes/totals.ts'
 import { createDraftInputs, formatPriceField, type Task } from './form.ts'
 
@@ -54,7 +55,7 @@ function returnsHtml({ shop, form }: DraftPage, order: OrderRecord): Html {
   const rows = order.lines.flatMap(({ title, sku }, line) => {
     const max = quantities[line]!
     const input = createDraftInputs(shop).returned(t('Returned, of {max}', { max }), max)
-    const name = html`<span>${title}<small>${sku}</small></span>`
+    const name = html`<span>${title}<small>${sku}</small>${lineMetadataHtml(order, line, 'staff')}</span>`
     return max === 0 ? [] : [html`${name}${input.definition.render(form, `returned-${line}`)}`]
   })
   return section(
@@ -63,13 +64,14 @@ function returnsHtml({ shop, form }: DraftPage, order: OrderRecord): Html {
   )
 }
 
-function linesHtml({ shop, form, rows, preview }: DraftPage): Html {
+function linesHtml({ shop, task: { order }, form, rows, preview }: DraftPage): Html {
   const inputs = createDraftInputs(shop)
   const items = preview.lines.map(({ variant, title, sku }, index) => {
     const row = rows[index]!
     const listed = shop.node.catalog.variant(variant)?.price
     const price = inputs.price(listed === undefined ? '' : formatPriceField(shop, listed))
-    return html`<span>${title}<small>${sku}</small></span>
+    const metadata = order && lineMetadataHtml(order, Number(form.typed[`line-${row}`]), 'staff')
+    return html`<span>${title}<small>${sku}</small>${metadata}</span>
       ${hidden({ [`variant-${row}`]: variant, [`line-${row}`]: form.typed[`line-${row}`] })}
       ${inputs.quantity.definition.render(form, `quantity-${row}`)}
       ${price.definition.render(form, `price-${row}`)}

@@ -117,7 +117,12 @@ function watchOrder(rows: Rows, id: OrderId, verb?: string): () => Audited[] {
     const money = { total, paid: paid || null, refunded: refunded || null, credited: credited || null }
     const items = lines.map(({ title, quantity, unitPrice }) => ({ name: title, quantity, unitPrice }))
     const facts = { status, ...money, holds, invoice: listDocuments(rows, order)[0], items }
-    return { number, history, facts, personal: pickPersonalData(order) }
+    return {
+      number,
+      history,
+      facts,
+      personal: { ...pickPersonalData(order), staffMetadata: order.staffMetadata },
+    }
   }
   const before = read()
   return () => {
@@ -178,6 +183,7 @@ export const descriptions = new Map<string, Describe>([
   on(requestPayment, (rows, { order }) => watchOrder(rows, order, 'payment-requested')),
   on(orders.transitionOrder, (rows, { order }) => watchOrder(rows, order)),
   on(orders.correctOrder, (rows, { order }) => watchOrder(rows, order)),
+  on(orders.updateOrderMetadata, (rows, { order }) => watchOrder(rows, order)),
   on(orders.deleteOrder, (rows, { order }) => watchOrder(rows, order, 'deleted')),
   on(orders.invoiceOrder, (rows, { order }) => watchOrder(rows, order, 'invoiced')),
   on(orders.reissueOrderInvoice, (rows, { order }) => watchOrder(rows, order, 'invoiced')),

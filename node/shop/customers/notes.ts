@@ -38,9 +38,6 @@ export class NoteTable {
       subject,
       JSON.stringify(note),
     )
-    // An erasure finds an order by this row.
-    const sql = 'INSERT OR IGNORE INTO order_contacts (log_index) SELECT log_index FROM orders WHERE id = ?'
-    this.#connection.run(sql, subject)
   }
 
   delete(id: number): void {
@@ -59,6 +56,7 @@ export const addNote = command('note.add', {
     if (found === null) return failed('not-found', 'there is no such order or customer')
     if (notes.list(subject).length >= notesMax)
       return failed('conflict', `there are ${notesMax} notes already`)
+    orders.addContactRow(subject as OrderId)
     notes.insert({ id: index, subject, isAboutCustomer, text, by, at: formatInstant(atMs) })
     return succeeded(index)
   },

@@ -120,7 +120,11 @@ export const ordersModule = defineModule({
     },
     load: ({ orders }, { subject, subjectVersion }) => {
       const order = orders.get(subject as OrderId)
-      return { order: order && { ...getOrderAtRevision(order, subjectVersion), ...pickPersonalData(order) } }
+      if (order === null) return {}
+      const personal = pickPersonalData(order)
+      // It belongs to the current lines.
+      if (order.history.slice(subjectVersion).some(({ previous }) => previous)) delete personal.lineMetadata
+      return { order: { ...getOrderAtRevision(order, subjectVersion), ...personal } }
     },
   },
   digest: ({ orders }) => [orders.state().count, orders.state().digest],

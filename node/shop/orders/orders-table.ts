@@ -204,10 +204,18 @@ export class OrderTable {
     this.#connection.run(sql, JSON.stringify(contact), id)
   }
 
+  /** Makes sure that an order has the row for its personal data, by which an erasure finds it. */
+  addContactRow(id: OrderId): void {
+    const sql = 'INSERT OR IGNORE INTO order_contacts (log_index) SELECT log_index FROM orders WHERE id = ?'
+    this.#connection.run(sql, id)
+  }
+
   /** Stores only an order's metadata. That does not count as a change, and does not list the order for review. */
   setMetadata(order: OrderRecord): void {
     const { id, staffMetadata } = order
-    this.#connection.run(`UPDATE order_contacts SET metadata = ? WHERE ${ofOrder}`, encodeMetadata(order), id)
+    const metadata = encodeMetadata(order)
+    if (metadata !== null) this.addContactRow(id)
+    this.#connection.run(`UPDATE order_contacts SET metadata = ? WHERE ${ofOrder}`, metadata, id)
     const stored = this.#connection.oneJson<OrderRecord>('SELECT json FROM orders WHERE id = ?', id)!
     this.rewrite({ ...stored, staffMetadata }, null)
   }

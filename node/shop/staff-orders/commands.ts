@@ -95,6 +95,15 @@ function reserve(tables: OrderRows, order: OrderRecord, plan: DraftPlan, index: 
   discounts.confirm(order.id)
 }
 
+/** Returns the metadata of a draft's lines, or undefined if none has any. */
+function toLineMetadata({ draft, base }: Subject, { origins }: DraftPlan): OrderRecord['lineMetadata'] {
+  const list = draft.lines.map(({ variant, metadata }, index) => {
+    const returned = draft.exchange?.lines?.find(({ line }) => base?.lines[line]?.variant === variant)
+    return metadata ?? base?.lineMetadata?.[returned?.line ?? origins[index]!] ?? null
+  })
+  return list.some(Boolean) ? list : undefined
+}
+
 function toNewOrder(
   tables: OrderRows,
   { id, hash, by: name }: z.infer<typeof createBody>,
@@ -122,6 +131,7 @@ function toNewOrder(
     ...omitUndefined({
       contact,
       note: draft.note,
+      staffMetadata: draft.metadata,
       paymentMethod: items.total > 0 ? draft.paymentMethod : undefined,
     }),
     ...(base !== null && { exchangeFor: { order: base.id, number: base.number! } }),
@@ -160,7 +170,11 @@ export const createOrder = command('order.create', {
       return failed('key-reused', 'this Idempotency-Key was used for another order', { order: known.id })
     const draft = { ...body.draft, edit: undefined }
     return applyDraft(tables, loadSubject(tables, draft, body.id), position, (subject, plan) => {
-      const placed = toNewOrder(tables, body, subject, toItems(tables, plan), position.atMs)
+      const items = {
+        ...toItems(tables, plan),
+        ...omitUndefined({ lineMetadata: toLineMetadata(subject, plan) }),
+      }
+      const placed = toNewOrder(tables, body, subject, items, position.atMs)
       const settled = subject.base === null ? placed : payByReturn(tables, placed, subject, plan, position)
       const order = restartDeadline(tables, settled, position.atMs)
       // The confirmation must not ask for money that the return has paid.
@@ -179,24 +193,29 @@ function pickItems({ lines, requiresShipping, total, quote }: OrderRecord): Orde
   return { lines, total, ...omitUndefined({ requiresShipping, quote }) }
 }
 
-function isUnchanged(before: OrderRecord, { lines, quote }: DraftPlan): boolean {
-  const describe = (items: Pick<OrderItems, 'lines' | 'total' | 'quote'>): string =>
+function isUnchanged(
+  before: OrderRecord,
+  { lines, quote, units }: DraftPlan,
+  lineMetadata: OrderRecord['lineMetadata'],
+): boolean {
+  const describe = (items: Pick<OrderRecord, 'lines' | 'total' | 'quote' | 'lineMetadata'>): string =>
     JSON.stringify([
       items.lines.map(({ variant, quantity, unitPrice }) => [variant, quantity, unitPrice]),
-      [items.total, items.quote?.discountCode?.id, items.quote?.shippingMethod?.name],
+      [items.total, items.quote?.discountCode?.id, items.quote?.shippingMethod?.name, items.lineMetadata],
     ])
-  return describe(before) === describe({ lines, total: quote.total, quote })
+  const isStockSame = units.values().every((count) => count === 0)
+  return isStockSame && describe(before) === describe({ lines, total: quote.total, quote, lineMetadata })
 }
 
 function applyEdit(
   tables: OrderRows,
   { hash: reference, by: name, draft }: z.infer<typeof editBody>,
-  before: OrderRecord,
+  subject: Subject,
   plan: DraftPlan,
   position: EntryPosition,
 ): Outcome {
-  if (isUnchanged(before, plan) && plan.units.values().every((units) => units === 0))
-    return succeeded(omitPersonalData(before))
+  const [before, lineMetadata] = [subject.base!, toLineMetadata(subject, plan)]
+  if (isUnchanged(before, plan, lineMetadata)) return succeeded(omitPersonalData(before))
   const entry = { status: 'edited', at: formatInstant(position.atMs), by: 'admin', reference } as const
   const history = [
     ...before.history,
@@ -208,7 +227,8 @@ function applyEdit(
     ...rest
   } = withItems(before, toItems(tables, plan, before))
   const terms = rest.total === 0 ? {} : omitUndefined({ payBy, paymentMethod })
-  const edited = withHistory({ ...rest, ...terms }, history)
+  const edited = withHistory({ ...rest, ...terms, lineMetadata }, history)
+  tables.orders.setMetadata(edited)
   reserve(tables, before, plan, position.index)
   // Staff have decided what the order takes, so it no longer counts toward its client's limits.
   tables.unpaid.delete(before.id)
@@ -228,8 +248,8 @@ export const editOrder = command('order.edit', {
     const history = subject?.base?.history ?? []
     const known = history.findIndex(({ status, reference }) => status === 'edited' && reference === body.hash)
     if (known >= 0) return succeeded(getOrderAtRevision(subject!.base!, known + 1))
-    return applyDraft(tables, subject, position, ({ base }, plan) =>
-      applyEdit(tables, body, base!, plan, position),
+    return applyDraft(tables, subject, position, (found, plan) =>
+      applyEdit(tables, body, found, plan, position),
     )
   },
   ...resultByReference,

@@ -3,6 +3,7 @@
 import { z } from 'zod'
 import { orderDetailsSchema } from '../../../crdt/order-details.ts'
 import { orderIdSchema, text, variantIdSchema } from '../../util/id-schemas.ts'
+import { metadataSchema } from '../../util/metadata.ts'
 import { priceAmountSchema } from '../../util/money.ts'
 import { orderLinesMax } from '../carts/cart.ts'
 import { discountCodeSchema } from '../discounts/discount.ts'
@@ -26,6 +27,8 @@ export const draftSchema = z.object({
         quantity: z.int().min(1).max(lineQuantityMax),
         /** By default that of the edited order's line, or else the catalog's. */
         unitPrice: priceAmountSchema.optional(),
+        /** By default that of the edited line, or of a returned one with the variant. */
+        metadata: metadataSchema.optional(),
         /** The index of the edited order's line that this one continues. By default, the first unused one of the variant. */
         line: z.int().min(0).optional(),
       }),

@@ -131,6 +131,14 @@ describe('an edit', () => {
     expect(await documents()).toEqual([3_490, -1_490, -300, -1_700, 2_000, -300])
   })
 
+  test('keeps each line’s metadata with it', async () => {
+    const { create, edit, get } = await startShop()
+    const engraved = (name: string) => ({ ...lamps(1), metadata: { engraving: name } })
+    const { id } = await create({ lines: [engraved('Ada'), engraved('Bob')] })
+    await edit(id, { lines: [shades(1), { ...lamps(1), line: 1 }] })
+    expect(get(id).lineMetadata).toEqual([null, { engraving: 'Bob' }])
+  })
+
   test('takes the home tax off an export only once', async () => {
     const taxRates = exportingSettings.taxRates.map((rate) =>
       rate.country === 'CH' ? { ...rate, deductsHomeTax: true as const } : rate,

@@ -22,6 +22,8 @@ export function createApi({ parts, services }: ClusterNode<typeof application.mo
   return {
     ...services,
     metrics: parts.metrics,
+    /** Hashes passwords, within the same limits as those of accounts. */
+    hasher: parts.hasher,
     self: { node: nodeConfig.node, url: nodeConfig.nodeUrl },
     /** The clocks for everything that expires. They do not depend on this node's wall clock. */
     clusterTime: parts.clusterTime as ClusterTime,

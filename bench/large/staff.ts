@@ -10,6 +10,7 @@ export class Staff {
   readonly failures: string[] = []
   readonly #cluster: Cluster
   #count = 0
+  #cookie: Promise<string> | null = null
 
   constructor(cluster: Cluster) {
     this.#cluster = cluster
@@ -49,13 +50,24 @@ export class Staff {
     return !signal.aborted
   }
 
-  #fetch(path: string, request: RequestInit): Promise<Response> {
+  async #logIn(): Promise<string> {
     const { urls, adminHeaders } = this.#cluster
-    const cookie = `souk_admin=${adminHeaders.authorization.replace('Bearer ', '')}`
+    const body = new URLSearchParams({ token: adminHeaders.authorization.replace('Bearer ', '') })
+    const response = await fetch(`${cycle(urls, 0)}/admin/login`, {
+      method: 'POST',
+      body,
+      redirect: 'manual',
+    })
+    return response.headers.getSetCookie()[0]?.split(';')[0] ?? ''
+  }
+
+  async #fetch(path: string, request: RequestInit): Promise<Response> {
+    const { urls, adminHeaders } = this.#cluster
+    const cookie = await (this.#cookie ??= this.#logIn())
     const headers = path.startsWith('/api/')
       ? { ...adminHeaders, 'content-type': 'application/json' }
       : { cookie }
     this.#count += 1
-    return fetch(cycle(urls, this.#count) + path, { ...request, headers })
+    return await fetch(cycle(urls, this.#count) + path, { ...request, headers })
   }
 }

@@ -14,6 +14,7 @@ type ApiKey = {
   readonly key?: string
 }
 
+const roleNames = 'reader, orders, catalog, packer, accountant, manager or operator'
 const path = '/api/admin/keys'
 
 async function listKeys(client: ClusterClient): Promise<CommandResult> {
@@ -40,7 +41,7 @@ export const command = defineCommand({
   operands: ['[NAME]'],
   flags: {
     ...clusterFlags,
-    role: { value: 'reader|orders|catalog|operator', help: 'the key’s role', optional: true },
+    role: { value: 'ROLE', help: `the key’s role: ${roleNames}`, optional: true },
     for: timeFlag('expire the key after TIME, such as 30d'),
     revoke: { help: 'revoke the key; takes effect on all nodes within a second', typed: true },
   },
@@ -54,7 +55,7 @@ export const command = defineCommand({
       await client.write(keyPath, { method: 'DELETE' })
       return { json: { revoked: name }, text: `Revoked the API key ${name}.` }
     }
-    if (flags.role === null) throw new UsageError('--role is missing: reader, orders, catalog or operator')
+    if (flags.role === null) throw new UsageError(`--role is missing: ${roleNames}`)
     const ends = flags.for === null ? null : new Date(Date.now() + flags.for).toISOString()
     const response = await client.write(keyPath, {
       method: 'PUT',

@@ -6,6 +6,8 @@ import type { ProcessLog } from '../../node/util/log-level.ts'
 import { ApiKeys } from './auth/api-keys.ts'
 import { Authenticator } from './auth/auth.ts'
 import type { PasswordLinks } from './auth/password-links.ts'
+import { People } from './auth/people.ts'
+import { StaffTokens } from './auth/staff-tokens.ts'
 import { SessionTokens, type TokenSigner } from './auth/tokens.ts'
 import { combineEventFormats } from './events.ts'
 import { defaultTimeouts, type Timeouts } from './limits.ts'
@@ -133,6 +135,8 @@ export function createServices(
     (user) => node.getHomeAddress(user)?.node ?? null,
   )
   const apiKeys = new ApiKeys(node.settings, { signer, now, logger })
+  const people = new People(node)
+  const staffTokens = new StaffTokens(node, signer, people)
   const metrics = new RequestMetrics(node)
   node.cluster.logLevelRequested.on((level) => (logger.level = level))
   const isPublicUrlSecure = publicUrl?.startsWith('https:') === true
@@ -150,6 +154,8 @@ export function createServices(
     signer,
     tokens,
     apiKeys,
+    people,
+    staffTokens,
     /** The base of links that leave the shop. */
     shopUrl: options.shopUrl ?? publicUrl ?? node.self.url,
     paymentUrl,
@@ -158,7 +164,10 @@ export function createServices(
     responses: new ResponseFactory(node),
     branding,
     assets: new Assets(branding, assets),
-    auth: new Authenticator({ node, tokens, apiKeys, clientIps, publicUrl, logger }, adminToken),
+    auth: new Authenticator(
+      { node, signer, tokens, staffTokens, people, apiKeys, clientIps, publicUrl, logger },
+      adminToken,
+    ),
     passwordLinks: options.passwordLinks,
     streams: new StreamRegistry(limits),
     channels: new ChannelRegistry(() => performance.now()),

@@ -22,6 +22,7 @@ const labels = [
   'order',
   'password',
   'key',
+  'staff',
   'client',
   'hello',
   'certificate',

@@ -74,7 +74,7 @@ export function visitedShop(
 
 /** Logs in to the admin. `name` is recorded in the change history. */
 export async function logInToAdmin(page: Page, name = ''): Promise<void> {
-  await page.goto('/admin')
+  await page.goto('/admin/login?with=token')
   await page.fill('input[name=token]', adminToken)
   await page.fill('input[name=name]', name)
   await page.click('article button')

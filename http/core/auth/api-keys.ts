@@ -21,6 +21,8 @@ const keySchema = z.object({
   hash: z.string(),
   /** The name of the staff member who created the key. */
   by: z.string(),
+  /** Their id, if that was a person. */
+  byPerson: z.string().optional(),
   createdAt: z.string(),
   ends: z.string().nullable(),
 })
@@ -42,11 +44,16 @@ const uses: Setting<{ readonly [id: string]: string }> = {
 /** The result of `ApiKeys.put`. `secret` is the key in plain text, or null if an earlier request created the key. */
 export type PutKeyResult = { readonly key: ApiKey; readonly secret: string | null; readonly isNew: boolean }
 
+/** Returns the identity of whoever has the key. */
+export function toKeyStaff({ id, name, role, ends }: ApiKey): Staff {
+  return { kind: 'key', id, name, role, ends }
+}
+
 function hashSecret(secret: string): string {
   return createHash('sha256').update(secret).digest('base64url')
 }
 
-/** Manages the API keys of staff and integrations. The list is replicated to every node, and holds only hashes. */
+/** Manages the API keys of integrations. The list is replicated to every node, and holds only hashes. */
 export class ApiKeys {
   readonly #settings: NodeApi['settings']
   readonly #signer: TokenSigner
@@ -86,11 +93,6 @@ export class ApiKeys {
       this.#byHash = { of: keys, keys: new Map(keys.map((key) => [key.hash, key])) }
     const key = this.#byHash.keys.get(hashSecret(secret))
     return key === undefined || this.isExpired(key) ? null : key
-  }
-
-  /** Returns false if no primary has confirmed this node's key list for 10 seconds, so a revocation may be missing. */
-  isCurrent(): boolean {
-    return this.#settings.isCurrent()
   }
 
   /** Returns the UTC day of the key's last use, such as `2026-12-24`, or null if it was never used. */
@@ -151,7 +153,8 @@ export class ApiKeys {
     const id = randomUUID()
     const createdAt = new Date(this.#now()).toISOString()
     const hash = hashSecret(this.#deriveSecrets(id, requestKey)[0] ?? '')
-    const fresh: ApiKey = { id, name, role, hash, by: creator.name, createdAt, ends }
+    const byPerson = creator.kind === 'person' ? creator.id : undefined
+    const fresh: ApiKey = { id, name, role, hash, by: creator.name, byPerson, createdAt, ends }
     const keys = await this.#settings.update(registry, (known) => {
       const former = known.find((key) => key.name === name)
       if (former !== undefined) {

@@ -10,9 +10,12 @@ import { throttledLogIntervalMs } from '../limits.ts'
 import { getIncoming } from '../routes/input.ts'
 import type { ClientIpResolver } from '../server/client-ip.ts'
 import { WindowCounter } from '../server/rate-limits/window-counter.ts'
-import type { ApiKeys } from './api-keys.ts'
-import { parseStaffName, defaultAdminName, roles, type Role, type Staff } from './roles.ts'
-import { isSessionToken, type SessionClaims, type SessionTokens } from './tokens.ts'
+import { toKeyStaff, type ApiKeys } from './api-keys.ts'
+import type { People } from './people.ts'
+import { parseStaffName, toTokenStaff, roles, type Role, type Staff } from './roles.ts'
+import { requireCurrent, StaffSessions } from './staff-sessions.ts'
+import type { StaffTokens } from './staff-tokens.ts'
+import { isSessionToken, type SessionClaims, type SessionTokens, type TokenSigner } from './tokens.ts'
 
 /** The limit of wrong admin tokens and API keys per IP address in `adminGuessWindowMs`. */
 export const adminGuessesMax = 30
@@ -23,7 +26,7 @@ const adminGuessWindowMs = 60_000
 export const sessionCookie = 'souk_session'
 /** The name of the cookie from which `shop.js` shows the account's name on shared pages. It grants nothing. */
 const nameCookie = 'souk_account'
-/** The name of the cookie that holds the API key of a staff member who has logged in. */
+/** The name of the cookie that holds the session token of a staff member. */
 export const adminCookie = 'souk_admin'
 
 /** Returns a name's first 50 characters, more than the header shows. Browsers ignore a cookie above 4 kB. */
@@ -83,6 +86,9 @@ function sha256(text: string): Buffer {
 type Dependencies = {
   readonly node: NodeApi
   readonly tokens: SessionTokens
+  readonly signer: TokenSigner
+  readonly staffTokens: StaffTokens
+  readonly people: People
   readonly apiKeys: ApiKeys
   readonly clientIps: ClientIpResolver
   readonly publicUrl: string | null
@@ -91,6 +97,7 @@ type Dependencies = {
 
 /** Authenticates requests as a shopper or as staff, checks for CSRF, and creates session cookies. */
 export class Authenticator {
+  readonly staffSessions: StaffSessions
   readonly #deps: Dependencies
   #adminHash: Buffer
   readonly #publicHost: string | null
@@ -100,11 +107,12 @@ export class Authenticator {
   constructor(deps: Dependencies, adminToken: string) {
     this.#deps = deps
     this.#adminHash = sha256(adminToken)
+    this.staffSessions = new StaffSessions(deps, () => this.#adminHash.toString('hex'))
     this.#publicHost = deps.publicUrl === null ? null : new URL(deps.publicUrl).host
     this.#log = new ThrottledLog(deps.logger, throttledLogIntervalMs, () => performance.now())
   }
 
-  /** Replaces the admin token. The previous token stops working immediately. */
+  /** Replaces the admin token. The previous token and its sessions stop working immediately. */
   setAdminToken(token: string): void {
     this.#adminHash = sha256(token)
   }
@@ -118,18 +126,12 @@ export class Authenticator {
   authenticateStaff(context: Context, token: string, name: () => string | null): Staff | null {
     const address = this.#deps.clientIps.of(context)
     this.#guesses.requireBelow(address, adminGuessesMax)
-    if (this.#isAdminToken(token)) return { name: name() ?? defaultAdminName, role: 'operator', ends: null }
+    if (this.#isAdminToken(token)) return toTokenStaff(name())
     const key = this.#deps.apiKeys.find(token)
     if (key !== null) {
-      if (!this.#deps.apiKeys.isCurrent())
-        throw new SoukError(
-          'behind',
-          'this node cannot reach the primary, so it rejects API keys; use another node or the admin token',
-          {},
-          { retryAfterSeconds: 1 },
-        )
+      requireCurrent(this.#deps.node)
       this.#deps.apiKeys.recordUse(key)
-      return { name: key.name, role: key.role, ends: key.ends }
+      return toKeyStaff(key)
     }
     const guess = `${address} ${sha256(token).toString('base64url')}`
     // Count each distinct wrong token once: a client that retries a revoked token is not guessing.
@@ -143,13 +145,22 @@ export class Authenticator {
     return timingSafeEqual(sha256(token), this.#adminHash)
   }
 
-  /** Returns a function that checks whether the request's key is still valid with the same role, for long-lived streams. */
-  createKeyCheck(context: Context): () => boolean {
-    const token = readBearerToken(context) ?? getCookie(context, adminCookie) ?? ''
-    const role = this.#deps.apiKeys.find(token)?.role
-    return () =>
-      this.#isAdminToken(token) ||
-      (role !== undefined && this.#deps.apiKeys.isCurrent() && this.#deps.apiKeys.find(token)?.role === role)
+  /** Returns a function that checks whether the request's key or session is still valid with the same role, for streams. */
+  createStaffCheck(context: Context): () => boolean {
+    const token = readBearerToken(context)
+    const findRole = (): Role | undefined => {
+      try {
+        if (typeof token !== 'string') return this.#findCookieRole(context)
+        if (this.#isAdminToken(token)) return 'operator'
+        requireCurrent(this.#deps.node)
+        return this.#deps.apiKeys.find(token)?.role
+      } catch (error) {
+        if (!isSoukError(error)) throw error
+        return undefined
+      }
+    }
+    const role = findRole()
+    return () => role !== undefined && findRole() === role
   }
 
   /** Returns whether the session is neither expired nor revoked. */
@@ -249,9 +260,14 @@ export class Authenticator {
    */
   requireViewer(context: Context): void {
     if (readBearerToken(context) !== undefined) return void this.requireStaff(context, roles)
-    const token = getCookie(context, adminCookie)
-    if (token === undefined || this.authenticateStaff(context, token, () => null) === null)
+    if (this.#findCookieRole(context) === undefined)
       throw new SoukError('unauthorized', 'this requires an API key or the admin token')
+  }
+
+  /** Returns the role of the admin's session. Somebody who must first add a passkey has none. @throws `behind` */
+  #findCookieRole(context: Context): Role | undefined {
+    const session = this.staffSessions.find(getCookie(context, adminCookie) ?? '')
+    return session?.person && this.#deps.people.mustEnroll(session.person) ? undefined : session?.staff.role
   }
 
   /** Returns the name in the Souk-Admin header, or null without one. @throws `invalid-request` if it is malformed. */

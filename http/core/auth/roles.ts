@@ -1,12 +1,20 @@
 import { normalizeUnicode } from '../../../node/util/unicode.ts'
 
-/** The roles that an API key can have. */
-export const roles = ['operator', 'catalog', 'orders', 'reader'] as const
-/** The role of an API key. */
+/** The roles that a person can have. */
+export const jobRoles = ['owner', 'manager', 'packer', 'catalog', 'accountant'] as const
+/** The roles that an API key can have. `operator` may do what `owner` may. */
+export const roles = [...jobRoles, 'operator', 'orders', 'reader'] as const
+/** The role of a person or an API key. */
 export type Role = (typeof roles)[number]
+
+/** How staff are known: by a person's login, an API key, or the admin token. */
+export const staffKinds = ['person', 'key', 'admin-token'] as const
 
 /** An authenticated staff member or integration. `name` appears in change histories. */
 export type Staff = {
+  readonly kind: (typeof staffKinds)[number]
+  /** The id of the person or the API key, which is never reused. It is `admin` for the admin token. */
+  readonly id: string
   readonly name: string
   readonly role: Role
   /** When the API key expires (RFC 3339), or null if it never does. */
@@ -16,6 +24,12 @@ export type Staff = {
 /** The name recorded for a user of the admin token who gives no name. */
 export const defaultAdminName = 'admin'
 
+/** Returns the identity of somebody who has the admin token. */
+export function toTokenStaff(name: string | null): Staff {
+  const id = defaultAdminName
+  return { kind: 'admin-token', id, name: name ?? defaultAdminName, role: 'operator', ends: null }
+}
+
 const namePattern = /^[\p{L}\p{N}][\p{L}\p{M}\p{N} .,'_@-]{0,59}$/u
 /** Returns the normalized staff name, or null if `raw` is not a valid name. */
 export function parseStaffName(raw: string | undefined): string | null {
@@ -24,32 +38,61 @@ export function parseStaffName(raw: string | undefined): string | null {
   return namePattern.test(name) ? name : null
 }
 
+const owners = ['owner', 'operator'] as const
+const managers = [...owners, 'manager'] as const
+
 /** The roles that have each permission. The catalog role cannot read orders, because they contain personal data. */
 export const rolesByPermission = {
   'catalog:read': roles,
-  'catalog:write': ['operator', 'catalog'],
-  'stock:write': ['operator', 'catalog'],
+  'catalog:write': [...managers, 'catalog'],
+  'stock:read': roles,
+  'stock:write': [...managers, 'catalog', 'packer'],
+  // Whoever reads a code can spend it.
+  'discounts:read': [...managers, 'catalog', 'accountant', 'orders', 'reader'],
+  'discounts:write': [...managers, 'catalog'],
   // What the shop states as the seller: checkout settings, legal settings and content pages. Orders, emails and invoices repeat it.
   'settings:read': roles,
-  'settings:write': ['operator'],
-  'orders:read': ['operator', 'orders', 'reader'],
+  'settings:write': managers,
+  'orders:read': [...managers, 'packer', 'accountant', 'orders', 'reader'],
   // Create, edit, correct and cancel orders.
-  'orders:write': ['operator', 'orders'],
+  'orders:write': [...managers, 'orders'],
   // Ship orders, cancel shipments, and write notes on orders.
-  'shipments:write': ['operator', 'orders'],
+  'shipments:write': [...managers, 'packer', 'orders'],
   // Record payments, refunds and credits, and issue invoices.
-  'payments:write': ['operator', 'orders'],
+  'payments:write': [...managers, 'accountant', 'orders'],
   // Invoices, sales figures, the month-end and the export of orders.
-  'finances:read': ['operator', 'orders', 'reader'],
-  'customers:read': ['operator', 'orders', 'reader'],
-  'customers:write': ['operator', 'orders'],
-  system: ['operator'],
+  'finances:read': [...managers, 'accountant', 'orders', 'reader'],
+  // Customers, their withdrawals and emails, and the event feed.
+  'customers:read': [...managers, 'accountant', 'orders', 'reader'],
+  'customers:write': [...managers, 'orders'],
+  // One's own name, password and passkeys.
+  profile: roles,
+  system: owners,
 } as const satisfies { readonly [permission: string]: readonly Role[] }
 
-/** The permission that a staff route requires. `system` covers the cluster, backups, API keys, webhooks and erasures. */
+/**
+ * The permission that a staff route requires. `system` covers staff, API keys, payment methods, the cluster, backups, webhooks
+ * and erasures.
+ */
 export type Permission = keyof typeof rolesByPermission
 
 /** Returns whether a staff member's role has a permission. */
-export function hasPermission({ role }: Staff, permission: Permission): boolean {
+export function hasPermission({ role }: Pick<Staff, 'role'>, permission: Permission): boolean {
   return rolesByPermission[permission].some((allowed) => allowed === role)
+}
+
+/** The permissions of the forms on the pages that need a read permission. */
+const writePermissions: { readonly [permission in Permission]?: readonly Permission[] } = {
+  'catalog:read': ['catalog:write'],
+  'stock:read': ['stock:write'],
+  'discounts:read': ['discounts:write'],
+  'settings:read': ['settings:write'],
+  'orders:read': ['orders:write', 'shipments:write', 'payments:write'],
+  'finances:read': ['payments:write'],
+  'customers:read': ['customers:write'],
+}
+
+/** Returns whether a staff member can change nothing on a page that needs `permission`. */
+export function isReadOnly(staff: Staff, permission: Permission): boolean {
+  return !(writePermissions[permission] ?? [permission]).some((write) => hasPermission(staff, write))
 }

@@ -1,4 +1,4 @@
-/** Signed tokens for sessions, order links, payment references and password resets. Any node verifies them locally. */
+/** Signed tokens for sessions, order links, payment references, password resets and staff. Any node verifies them locally. */
 
 import { randomUUID } from 'node:crypto'
 import { z } from 'zod'
@@ -9,7 +9,7 @@ import { LruMap } from '../../../node/util/lru.ts'
 import { sessionLifetimeMs } from '../limits.ts'
 
 /** The purposes of tokens, each with its version prefix. */
-const versions = { session: 's1', payment: 'p1', order: 'o1', password: 'w1' } as const
+const versions = { session: 's1', payment: 'p1', order: 'o1', password: 'w1', staff: 'a1' } as const
 type Label = keyof typeof versions
 
 /** Signs and verifies with the cluster's keyring. Signatures are base64url. */

@@ -1,20 +1,14 @@
-/** Authentication for the admin UI. Staff log in with an API key, which is then stored in a cookie. */
+/** Authentication for the admin UI. A cookie holds the session that a login has started. */
 
 import type { Context } from 'hono'
 import { getCookie } from 'hono/cookie'
 import { html } from 'hono/html'
 import { isSoukError } from '../../../node/util/errors.ts'
 import { adminCookie } from '../auth/auth.ts'
-import {
-  parseStaffName,
-  hasPermission,
-  rolesByPermission,
-  type Role,
-  type Staff,
-  type Permission,
-} from '../auth/roles.ts'
+import { hasPermission, type Staff, type Permission } from '../auth/roles.ts'
 import type { AppContext } from '../context.ts'
 import { toQueryString } from '../ui/format.ts'
+import { t } from '../ui/i18n/admin.ts'
 import { findLandingPath, adminLayout } from '../ui/layouts/admin-layout.ts'
 import { render, type View } from '../ui/layouts/layout.ts'
 import { staffProblemView } from '../ui/problem-view.ts'
@@ -24,8 +18,8 @@ import type { RouteFacts } from './facts.ts'
 import { createPageBuilder, seeOther, wantsPage, type Page, type PageResult, asPage } from './page.ts'
 import { waitForVersion } from './versions.ts'
 
-/** The cookie that holds the name given with the admin token. */
-export const nameCookie = 'souk_admin_name'
+/** The page on which people manage their own login. */
+export const profilePath = '/admin/profile'
 /** The cookie that holds the catalog version that the browser last saw, for read-your-writes across nodes. */
 const versionCookie = 'souk_admin_version'
 /**
@@ -37,15 +31,19 @@ const versionMaxAgeSeconds = 10
 /** A request to an admin page by an authenticated staff member. */
 export type AdminVisit = { readonly shop: AppContext; readonly context: Context; readonly staff: Staff }
 
-/** Defines admin pages. Each checks the origin (CSRF), the API key and `permission`, then renders in the admin layout. */
+/** Defines admin pages. Each checks the origin (CSRF), the session and `permission`, then renders in the admin layout. */
 export function adminPage(permission: Permission) {
   const shared = { permission, cost: 'free' } as const
   const serve = async (shop: AppContext, context: Context, handler: (visit: AdminVisit) => PageResult) => {
     const { path } = context.req
     shop.auth.requireSameOrigin(context)
-    const token = getCookie(context, adminCookie)
-    const staff = token === undefined ? null : authenticateStaff({ shop, context }, token)
-    if (staff === null) return redirectToLogin(shop, context, token !== undefined)
+    const token = getCookie(context, adminCookie) ?? ''
+    await shop.staffTokens.catchUp(token)
+    const session = shop.auth.staffSessions.find(token)
+    if (session === null) return redirectToLogin(shop, context, token !== '')
+    const { staff, person } = session
+    if (permission !== 'profile' && person !== null && shop.people.mustEnroll(person))
+      return seeOther(shop, profilePath)
     // Redirect roles that may not open the dashboard to their first menu item.
     if (path === '/admin' && !hasPermission(staff, permission))
       return seeOther(shop, findLandingPath(shop, staff))
@@ -73,6 +71,7 @@ export function adminPage(permission: Permission) {
 /** Returns `page` for staff only. A browser that is not logged in is sent to the login page, if this port has one. */
 export function restrictPage(page: Page): Page {
   const respond: Page['respond'] = async (shop, context) => {
+    await shop.staffTokens.catchUp(getCookie(context, adminCookie) ?? '')
     try {
       shop.auth.requireViewer(context)
     } catch (error) {
@@ -85,12 +84,12 @@ export function restrictPage(page: Page): Page {
   return { ...page, respond: asPage(respond) }
 }
 
-function forbiddenView({ role }: Staff, allowed: readonly Role[]): View {
-  const title = 'Access denied'
+function forbiddenView(): View {
+  const title = t('Access denied')
   const body = html`<article class="problem">
     <h1>${title}</h1>
-    <p>Your API key has the role ${role}. This page requires the role ${allowed.join(' or ')}.</p>
-    <p><a href="/admin" role="button" class="secondary">Back to admin</a></p>
+    <p>${t('Your role doesn’t allow this. Ask an owner of the shop if you need it.')}</p>
+    <p><a href="/admin" role="button" class="secondary">${t('Back to admin')}</a></p>
   </article>`
   return { title, body, status: 403 }
 }
@@ -102,7 +101,7 @@ async function runAuthorized(
   handler: (visit: AdminVisit) => PageResult,
 ): Promise<View | Response> {
   const { shop, context, staff } = visit
-  if (!hasPermission(staff, permission)) return forbiddenView(staff, rolesByPermission[permission])
+  if (!hasPermission(staff, permission)) return forbiddenView()
   try {
     return await handler(visit)
   } catch (error) {
@@ -111,25 +110,16 @@ async function runAuthorized(
   }
 }
 
-/** Returns the staff member whose API key is `token`, or null if it is invalid. */
-export function authenticateStaff({ shop, context }: Omit<AdminVisit, 'staff'>, token: string): Staff | null {
-  return shop.auth.authenticateStaff(context, token, () => parseStaffName(getCookie(context, nameCookie)))
-}
-
 /** Redirects to the login page. A GET is resumed after login; a form submission is lost. */
-function redirectToLogin(shop: AppContext, context: Context, hadKey: boolean): Response {
+function redirectToLogin(shop: AppContext, context: Context, hadSession: boolean): Response {
   const { method, path } = context.req
   const next = method === 'GET' && path !== '/admin' ? { next: path } : {}
-  const over = hadKey ? { over: 'true' } : {}
-  return seeOther(shop, `/admin/login${toQueryString({ ...next, ...over })}`, ...logoutCookies(shop, context))
+  const over = hadSession ? { over: 'true' } : {}
+  const cookies = shop.auth.deleteAdminCookie(context, adminCookie)
+  return seeOther(shop, `/admin/login${toQueryString({ ...next, ...over })}`, ...cookies)
 }
 
 /** Returns the request's non-empty query parameters. */
 export function nonEmptyQuery(context: Context): { [name: string]: string } {
   return Object.fromEntries(Object.entries(context.req.query()).filter(([, value]) => value !== ''))
-}
-
-/** Returns the Set-Cookie values that log a staff member out. */
-export function logoutCookies({ auth }: AppContext, context: Context): string[] {
-  return [adminCookie, nameCookie].flatMap((name) => auth.deleteAdminCookie(context, name))
 }

@@ -26,7 +26,7 @@ export function openStream(
   if (context.req.method === 'HEAD') return shop.responses.raw(null, 200, headers)
   const address = shop.clientIps.of(context)
   const isAuthorized =
-    client.kind === 'administrator' ? shop.auth.createKeyCheck(context) : client.isAuthorized
+    client.kind === 'administrator' ? shop.auth.createStaffCheck(context) : client.isAuthorized
   const stream = shop.streams.open({ ...client, isAuthorized, address }, () => end())
   const end = listen(stream)
   for (const frame of first) stream.send(frame)

@@ -3,10 +3,10 @@ import type { OpenOrders, OrderSummary } from '../../../node/shop/orders/order.t
 import { dayMs } from '../../../node/util/durations.ts'
 import { ignoreExpected } from '../../../node/util/errors.ts'
 import { formatCount } from '../../../node/util/format-count.ts'
-import { defaultAdminName } from '../../core/auth/roles.ts'
+import { defaultAdminName, hasPermission } from '../../core/auth/roles.ts'
 import type { AppContext } from '../../core/context.ts'
 import { adminPage, type AdminVisit } from '../../core/routes/admin-page.ts'
-import { bestEffort } from '../../core/routes/page.ts'
+import { bestEffort, seeOther } from '../../core/routes/page.ts'
 import { relativeTime } from '../../core/ui/admin-components.ts'
 import { listTable, emptyState, pageHead } from '../../core/ui/admin-lists.ts'
 import { notice } from '../../core/ui/components.ts'
@@ -22,6 +22,7 @@ import { listStripeProblems } from '../payments/admin/stripe.ts'
 import { taxGapsNotice } from '../quotes/tax-gaps.ts'
 import { checklistSection } from '../setup/admin.ts'
 import { countSampleItems } from '../setup/sample.ts'
+import { staffNotices } from '../staff/notices.ts'
 import { soldOutSection } from '../stock/admin/summaries.ts'
 import { isFailing } from '../webhooks/admin.ts'
 import { openWithdrawalItems } from '../withdrawals/admin.ts'
@@ -210,7 +211,7 @@ async function dashboardView(visit: AdminVisit): Promise<View> {
   // The checklist asks for the sample's rates to be replaced first.
   const taxNotice = countSampleItems(shop, 'taxRates') > 0 && checklist !== '' ? '' : taxGapsNotice(shop)
   const body = html`${pageHead(html`Dashboard <small>${date}${name}</small>`)}
-    ${reviewNotice(dashboard.review)} ${taxNotice} ${checklist}
+    ${reviewNotice(dashboard.review)} ${staffNotices(visit)} ${taxNotice} ${checklist}
     ${sales === null ? noSales : html`${figuresHtml(shop, sales)} ${chartsHtml(shop, sales)}`}
     <div class="columns even">
       ${toShipHtml(shop, toShip)}
@@ -222,5 +223,11 @@ async function dashboardView(visit: AdminVisit): Promise<View> {
   return { title: 'Dashboard', body }
 }
 
-/** The admin dashboard: orders to ship, sales, best sellers and recent problems. */
-export const dashboardPages = [adminPage('orders:read').get('/admin', dashboardView)]
+/** The admin dashboard: orders to ship, sales, best sellers and recent problems. A packer gets only the orders to ship. */
+export const dashboardPages = [
+  adminPage('orders:read').get('/admin', (visit) =>
+    hasPermission(visit.staff, 'finances:read')
+      ? dashboardView(visit)
+      : seeOther(visit.shop, listHref('to-ship')),
+  ),
+]

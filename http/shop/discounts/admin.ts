@@ -193,7 +193,7 @@ const codeOptions = {
 }
 
 const formPages = editPages({
-  route: { ...toRecordPaths(path, 'code'), read: 'catalog:read', write: 'catalog:write' },
+  route: { ...toRecordPaths(path, 'code'), read: 'discounts:read', write: 'discounts:write' },
   noun: 'code',
   load: async ({ shop, context }) => {
     const value = await shop.node.discounts.get(pathCode(context))
@@ -237,4 +237,4 @@ const formPages = editPages({
 })
 
 /** The admin pages that list, add, edit and delete discount codes. No code is `new`, because codes are in capitals. */
-export const discountPages = [adminPage('catalog:read').get(path, listView), ...formPages]
+export const discountPages = [adminPage('discounts:read').get(path, listView), ...formPages]

@@ -140,7 +140,7 @@ const listPath = '/api/admin/discounts'
 
 /** The endpoints that list, read and change discount codes. */
 export const discountRoutes = [
-  administrator('catalog:read').get(listPath, {
+  administrator('discounts:read').get(listPath, {
     summary: 'List the discount codes, by code',
     query: pageQuery.extend({ cursor: z.string().min(1).max(discountCodeLengthMax).optional() }),
     responses: { 200: createListSchema(discountResponse) },
@@ -150,7 +150,7 @@ export const discountRoutes = [
       return { items: items.map((discount) => serializeNow(shop, discount)), next }
     },
   }),
-  administrator('catalog:write').post(listPath, {
+  administrator('discounts:write').post(listPath, {
     summary: 'Create a discount code. Fails if the code exists',
     body: discountBody.extend({ code: codeField }),
     responses: { 201: discountResponse },
@@ -159,13 +159,13 @@ export const discountRoutes = [
       return toResult(shop, discount, { Location: `${listPath}/${encodeURIComponent(discount.code)}` })
     },
   }),
-  administrator('catalog:read').get(`${listPath}/{code}`, {
+  administrator('discounts:read').get(`${listPath}/{code}`, {
     summary: 'Get a discount code',
     responses: { 200: discountResponse },
     problems: ['not-found', 'no-primary'],
     handler: async ({ shop, context }) => toResult(shop, await requireDiscount(shop, context)),
   }),
-  administrator('catalog:write').put(`${listPath}/{code}`, {
+  administrator('discounts:write').put(`${listPath}/{code}`, {
     ...replaceSpec,
     summary: 'Create or replace a discount code. Its uses stay',
     body: discountBody,
@@ -176,7 +176,7 @@ export const discountRoutes = [
       return toResult(shop, await replace(shop, context, toFields(shop, code, body)))
     },
   }),
-  administrator('catalog:write').delete(`${listPath}/{code}`, {
+  administrator('discounts:write').delete(`${listPath}/{code}`, {
     summary: 'Delete a discount code. The orders that used it keep their totals',
     headers: ifMatchHeader,
     responses: { 204: 'Deleted' },

@@ -2,6 +2,7 @@ import { z } from '@hono/zod-openapi'
 import type { ShopEvent } from '../../../node/api.ts'
 import type { FeedPage, FeedQuery } from '../../../node/shop/events/event.ts'
 import { SoukError, isSoukError } from '../../../node/util/errors.ts'
+import { hasPermission } from '../../core/auth/roles.ts'
 import type { AppContext } from '../../core/context.ts'
 import { administrator } from '../../core/routes/endpoint.ts'
 import type { EventStream } from '../../core/routes/event-streams.ts'
@@ -98,7 +99,7 @@ function streamFeed(
 
 /** The endpoint for the shop's event feed, as JSON pages or as server-sent events. */
 export const feedRoutes = [
-  administrator('orders:read').get('/api/admin/events', {
+  administrator('customers:read').get('/api/admin/events', {
     summary:
       'Read the event feed of orders, accounts and products, in order. Streams with `Accept: text/event-stream`',
     query: feedQuery,
@@ -115,7 +116,7 @@ export const feedRoutes = [
     },
     problems: ['too-old', 'other-timeline', 'conflict', 'no-primary', 'overloaded'],
     handler: async ({ shop, context, staff, query: { after: given, types, limit } }) => {
-      const links = staff.role === 'operator' ? shop.passwordLinks : null
+      const links = hasPermission(staff, 'system') ? shop.passwordLinks : null
       const isStream = (context.req.header('accept') ?? '').includes('text/event-stream')
       const last = isStream ? (context.req.header('last-event-id') ?? '') : ''
       const after = parseFeedCursor(last === '' ? given : check(feedCursorSchema, last, 'Last-Event-ID'))

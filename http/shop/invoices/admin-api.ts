@@ -17,7 +17,7 @@ import {
 
 /** The admin endpoints that list, export, read, issue and replace invoices and credit notes. */
 export const adminInvoiceRoutes = [
-  administrator('orders:read').get('/api/admin/invoices', {
+  administrator('finances:read').get('/api/admin/invoices', {
     summary: 'List invoices and credit notes by time of issue',
     query: invoicesQuery,
     responses: { 200: invoiceListResponse },
@@ -28,21 +28,21 @@ export const adminInvoiceRoutes = [
     },
   }),
   // This route must precede `/api/admin/invoices/{number}`, which would otherwise treat `export` as a number.
-  administrator('orders:read').get('/api/admin/invoices/export', {
+  administrator('finances:read').get('/api/admin/invoices/export', {
     summary: 'Export invoices and credit notes as CSV (one row per document and tax rate) or JSON Lines',
     query: invoiceExportQuery,
     responses: { 200: { 'text/csv': z.string(), 'application/jsonl': z.string() } },
     problems: ['no-primary'],
     handler: (request) => exportInvoices(request, request.query),
   }),
-  administrator('orders:read').get('/api/admin/invoices/{number}', {
+  administrator('finances:read').get('/api/admin/invoices/{number}', {
     summary: 'Get an invoice or credit note',
     responses: { 200: invoiceResponse },
     problems: ['not-found', 'no-primary'],
     handler: async ({ shop, context }) =>
       serializeInvoiceForStaff(shop, await requireInvoice(shop, context.req.param('number'))),
   }),
-  administrator('orders:read').get('/api/admin/invoices/{number}/pdf', {
+  administrator('finances:read').get('/api/admin/invoices/{number}/pdf', {
     summary:
       'Download an invoice or credit note as PDF. It is a Factur-X e-invoice if the buyer has a VAT ID',
     responses: { 200: pdfResponse },
@@ -54,7 +54,7 @@ export const adminInvoiceRoutes = [
         'staff',
       ),
   }),
-  administrator('orders:write').post('/api/admin/invoices/{number}/reissue', {
+  administrator('payments:write').post('/api/admin/invoices/{number}/reissue', {
     summary:
       'Withdraw an invoice by a credit note, issue it anew, and return the order’s current invoice. Idempotent',
     responses: { 200: invoiceResponse },
@@ -64,7 +64,7 @@ export const adminInvoiceRoutes = [
       return serializeInvoiceForStaff(shop, await requireInvoice(shop, number))
     },
   }),
-  administrator('orders:write').post('/api/admin/orders/{id}/invoice', {
+  administrator('payments:write').post('/api/admin/orders/{id}/invoice', {
     summary: 'Issue an order’s invoice unless it has one, and return it. Idempotent',
     responses: { 200: invoiceResponse },
     handler: async ({ shop, context }) => {

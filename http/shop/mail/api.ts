@@ -74,7 +74,7 @@ function serializeSummary({ event, audience, mail }: Preview): z.input<typeof su
 
 /** The endpoints that configure e-mail, and show and resend e-mails. */
 export const mailRoutes = [
-  administrator('orders:read').get('/api/admin/mail', {
+  administrator('customers:read').get('/api/admin/mail', {
     summary: 'Get the state of email delivery, with recent attempts',
     responses: { 200: statusResponse },
     handler: async ({ shop }) => {
@@ -93,7 +93,7 @@ export const mailRoutes = [
   }),
   ...settingEndpoints('/api/admin/mail/settings', mailSetting, {
     get: {
-      permission: 'orders:read',
+      permission: 'customers:read',
       summary: 'Get the sender’s and the merchant’s email address, and the limits',
     },
     put: {
@@ -117,7 +117,7 @@ export const mailRoutes = [
     responses: { 204: 'Discarded' },
     handler: ({ shop }) => shop.node.mail.discard(),
   }),
-  administrator('orders:read').get('/api/admin/mail/messages', {
+  administrator('customers:read').get('/api/admin/mail/messages', {
     summary: 'List the emails of past events, newest first, whether or not they were sent',
     query: z.object({ cursor: eventIdField.optional().describe('`next` of the previous page') }),
     responses: { 200: createListSchema(summaryResponse) },
@@ -127,7 +127,7 @@ export const mailRoutes = [
       return { items: items.map(serializeSummary), next: next?.toString() ?? null }
     },
   }),
-  administrator('orders:read').get('/api/admin/mail/messages/{event}/{audience}', {
+  administrator('customers:read').get('/api/admin/mail/messages/{event}/{audience}', {
     summary: 'Render an email as it would be sent now. Emails about accounts need the role `operator`',
     responses: { 200: summaryResponse.extend({ text: z.string(), html: z.string() }) },
     problems: ['not-found', 'no-primary'],

@@ -151,11 +151,11 @@ async function monthEndView({ shop, context }: AdminVisit): Promise<View> {
 
 /** The month-end page, the export of its tables, and the archive of its documents. */
 export const monthEndPages = [
-  adminPage('orders:read').get(path, monthEndView),
-  adminPage('orders:read').get(`${path}/export`, (visit) =>
+  adminPage('finances:read').get(path, monthEndView),
+  adminPage('finances:read').get(`${path}/export`, (visit) =>
     exportSums(visit, checkQuery(nonEmptyQuery(visit.context), sumsExportQuery)),
   ),
-  adminPage('orders:read').get(`${path}/documents`, (visit) =>
+  adminPage('finances:read').get(`${path}/documents`, (visit) =>
     downloadArchive(visit, checkQuery(nonEmptyQuery(visit.context), archiveQuery)),
   ),
 ]

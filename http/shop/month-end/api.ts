@@ -8,7 +8,7 @@ import { loadMonthEnd } from './summary.ts'
 
 /** The endpoints of a month's sums, their export, and the archive of its documents. */
 export const monthEndRoutes = [
-  administrator('orders:read').get('/api/admin/month-end', {
+  administrator('finances:read').get('/api/admin/month-end', {
     summary: 'Get the sums of a month’s invoices and credit notes by country and rate, and the open balances',
     query: monthQuery,
     responses: { 200: monthEndResponse },
@@ -16,14 +16,14 @@ export const monthEndRoutes = [
     handler: async ({ shop, query }) =>
       encode(monthEndResponse, await loadMonthEnd(shop, query.month), shop.node.catalog.currency()),
   }),
-  administrator('orders:read').get('/api/admin/month-end/export', {
+  administrator('finances:read').get('/api/admin/month-end/export', {
     summary: 'Export a month’s sums as CSV',
     query: sumsExportQuery,
     responses: { 200: { 'text/csv': z.string() } },
     problems: ['no-primary', 'overloaded'],
     handler: (request) => exportSums(request, request.query),
   }),
-  administrator('orders:read').get('/api/admin/month-end/documents', {
+  administrator('finances:read').get('/api/admin/month-end/documents', {
     summary: 'Download a month’s invoices and credit notes as a ZIP archive of PDFs, with their CSV exports',
     query: archiveQuery,
     responses: { 200: { 'application/zip': z.string().openapi({ format: 'binary' }) } },

@@ -72,7 +72,7 @@ const recordResponse = responseObject('StripeOrder', {
 
 /** The endpoints about Stripe. None makes a request to it. */
 export const stripeRoutes = [
-  administrator('orders:read').get('/api/admin/stripe', {
+  administrator('finances:read').get('/api/admin/stripe', {
     summary:
       'Get each node’s connection to Stripe, and the refunds, disputes and payments that need attention',
     responses: { 200: statusResponse },
@@ -85,7 +85,7 @@ export const stripeRoutes = [
       }
     },
   }),
-  administrator('orders:read').get('/api/admin/orders/{id}/stripe', {
+  administrator('finances:read').get('/api/admin/orders/{id}/stripe', {
     summary: 'Get an order’s Checkout sessions, refunds and disputes at Stripe, oldest first',
     responses: { 200: recordResponse },
     problems: ['not-found', 'no-primary'],
@@ -96,7 +96,7 @@ export const stripeRoutes = [
       return encode(recordResponse, { sessions, refunds: marked, disputes }, shop.node.catalog.currency())
     },
   }),
-  administrator('orders:write').post('/api/admin/orders/{id}/refunds/withdraw', {
+  administrator('payments:write').post('/api/admin/orders/{id}/refunds/withdraw', {
     summary: 'Withdraw the order’s refunds that were not sent to Stripe yet. Their money is then due again',
     responses: orderChangeSpec.responses,
     handler: async ({ shop, context, staff }) => {
@@ -104,7 +104,7 @@ export const stripeRoutes = [
       return respondWithOrder(shop, (await shop.node.orders.get(pathOrder(context))).order)
     },
   }),
-  administrator('orders:write').post('/api/admin/stripe/unmatched-payments/{payment}/settle', {
+  administrator('payments:write').post('/api/admin/stripe/unmatched-payments/{payment}/settle', {
     summary: 'Take a payment without an order off the list, after you have refunded it or sent its goods',
     responses: { 204: 'Settled' },
     problems: ['not-found', 'no-primary', 'outcome-unknown'],

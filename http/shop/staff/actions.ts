@@ -1,14 +1,22 @@
 import { invalidField } from '../../../node/util/field-errors.ts'
+import type { ApiKey } from '../../core/auth/api-keys.ts'
 import { parseStaffName } from '../../core/auth/roles.ts'
+import type { AppContext } from '../../core/context.ts'
+import { t } from '../../core/ui/i18n/admin.ts'
 
-/** Names that an API key may not have, because order and catalog histories use them for other actors. */
+/** Names that people and API keys may not have, because order and catalog histories use them for other actors. */
 const reservedNames = ['admin', 'system', 'user']
 
-/** Validates the name of a new API key. @throws `invalid-request` */
-export function parseNewKeyName(raw: string | undefined): string {
+/** Validates the name of a person or a new API key. @throws `invalid-request` */
+export function parseNewName(raw: string | undefined): string {
   const name = parseStaffName(raw)
   if (name === null)
-    throw invalidField('name', "1 to 60 letters, digits, spaces and .,'_@-, the first a letter or digit")
-  if (reservedNames.includes(name.toLowerCase())) throw invalidField('name', 'this name is reserved')
+    throw invalidField('name', t("1 to 60 letters, digits, spaces and .,'_@-, the first a letter or digit"))
+  if (reservedNames.includes(name.toLowerCase())) throw invalidField('name', t('this name is reserved'))
   return name
+}
+
+/** Returns whether the person who created a key was removed or is no longer an owner. They may know its secret. */
+export function isOrphaned({ people, apiKeys }: AppContext, key: ApiKey): boolean {
+  return key.byPerson !== undefined && people.find(key.byPerson)?.role !== 'owner' && !apiKeys.isExpired(key)
 }

@@ -1,12 +1,22 @@
 import { defineFeature } from '../../core/feature.ts'
 import { appendTo } from '../../core/ui/assets/sources.ts'
-import { keyPages } from './admin.ts'
-import { keyRoutes } from './api.ts'
+import { msg } from '../../core/ui/i18n/admin.ts'
+import { keyRoutes } from './key-api.ts'
+import { keyPages } from './key-pages.ts'
 import { loginPages } from './login.ts'
+import { passkeyScript } from './passkeys.ts'
+import { passwordPages } from './password-pages.ts'
+import { peopleRoutes } from './people-api.ts'
+import { peoplePages } from './people-pages.ts'
+import { profilePages } from './profile.ts'
 
-/** API keys, and the login to the admin. */
+/** The people who work in the admin, their logins, and API keys. */
 export const staffFeature = defineFeature({
-  routes: [keyRoutes, keyPages, loginPages],
-  menu: [{ section: 'system', position: 30, href: '/admin/keys', label: 'API keys' }],
-  assets: [appendTo('admin.css', new URL('./admin.css', import.meta.url))],
+  routes: [peopleRoutes, keyRoutes, peoplePages, profilePages, keyPages, loginPages, passwordPages],
+  menu: [
+    { section: 'system', position: 25, href: '/admin/staff', label: msg('Staff') },
+    { section: 'system', position: 30, href: '/admin/keys', label: msg('API keys') },
+    { section: 'system', position: 70, href: '/admin/profile', label: msg('Profile') },
+  ],
+  assets: [appendTo('admin.css', new URL('./admin.css', import.meta.url)), passkeyScript],
 })

@@ -1,67 +1,210 @@
+import { getCookie } from 'hono/cookie'
 import { html } from 'hono/html'
+import { z } from 'zod'
+import { minuteMs } from '../../../node/util/durations.ts'
+import { ignoreExpected, SoukError } from '../../../node/util/errors.ts'
 import { adminCookie } from '../../core/auth/auth.ts'
+import type { Person } from '../../core/auth/people.ts'
 import { parseStaffName } from '../../core/auth/roles.ts'
-import { authenticateStaff, nameCookie, logoutCookies } from '../../core/routes/admin-page.ts'
-import { readForm, seeOther, visitors, movedPage } from '../../core/routes/page.ts'
+import { requireCurrent } from '../../core/auth/staff-sessions.ts'
+import type { AppRequest } from '../../core/context.ts'
+import { readForm, seeOther, movedPage } from '../../core/routes/page.ts'
 import { costs } from '../../core/server/rate-limits/costs.ts'
-import { alert, hidden } from '../../core/ui/components.ts'
+import { alert, hidden, narrowView } from '../../core/ui/components.ts'
+import { toQueryString } from '../../core/ui/format.ts'
+import type { Content, FormValues } from '../../core/ui/forms/fields.ts'
+import { buttonForm } from '../../core/ui/forms/form-page.ts'
+import { attempt } from '../../core/ui/forms/submission.ts'
+import { t } from '../../core/ui/i18n/admin.ts'
 import type { View } from '../../core/ui/layouts/layout.ts'
+import { actionForm, currentPassword, entryPage } from './forms.ts'
+import {
+  challengePath,
+  createChallenge,
+  passkeyForm,
+  passkeyScript,
+  toRequestOptions,
+  verifyPasskey,
+} from './passkeys.ts'
+
+const path = '/admin/login'
+/** How long a person has for their passkey, after they gave their password. */
+const secondFactorMs = 10 * minuteMs
+const ticketSchema = z.object({ id: z.string(), version: z.int(), atMs: z.number() })
+
+/** The cost of checking a password or a passkey. A flood of shoppers' requests does not use its time budget up. */
+export const credentialCost = { budget: 'system', ms: 1, counts: 'passwords' } as const
 
 /** Returns `next` if it is a page for staff, and otherwise `/admin`, to prevent an open redirect. */
 function safeRedirectPath(next: string | undefined): string {
   return next !== undefined && /^\/(cluster|docs|admin(\/\w[\w.-]*)*)$/.test(next) ? next : '/admin'
 }
 
-/** Renders the login page, prefilled from `typed` (the submitted form or the query). The API key is never echoed. */
-function loginView(message: string | null, typed: { readonly [name: string]: string }): View {
+/** Redirects with the cookie of a session. The session that the browser had before ends. */
+export async function enter(
+  { shop, context }: AppRequest,
+  token: string,
+  location: string,
+): Promise<Response> {
+  // A full disk must not keep operators out.
+  await shop.auth.staffSessions.end(getCookie(context, adminCookie) ?? '').catch(ignoreExpected)
+  return seeOther(shop, location, shop.auth.createAdminCookie(context, adminCookie, token))
+}
+
+/** Starts the session of a person who has shown every factor. @throws `forbidden` until a restored list is reviewed */
+async function admit(request: AppRequest, person: Person, next: string | undefined): Promise<Response> {
+  const { people, auth } = request.shop
+  if (people.needsReview() && person.role !== 'owner')
+    throw new SoukError(
+      'forbidden',
+      t('the shop was restored, and an owner must confirm the staff list before you can log in'),
+    )
+  return await enter(request, auth.staffSessions.issueForPerson(person), safeRedirectPath(next))
+}
+
+/** Continues the login of a person who has given their password: with their passkey if they have one. */
+export async function continueLogin(
+  request: AppRequest,
+  person: Person,
+  next = '',
+): Promise<View | Response> {
+  if (person.passkeys.length === 0) return await admit(request, person, next)
+  const { staffTokens, node } = request.shop
+  const { id, version } = person
+  const ticket = staffTokens.sign('second-factor', { id, version, atMs: node.clusterTime.nowMs() })
+  const content = html`${hidden({ ticket, next })}<button>${t('Use your passkey')}</button>`
+  const body = html`<p>${t('Finish logging in with your passkey.')}</p>
+    ${passkeyForm(request, `${path}/passkey`, toRequestOptions(person), content)}
+    <p>
+      <small>${t('If you lost it, ask an owner to reset your login. Owners can use the admin token.')}</small>
+    </p>`
+  return { ...narrowView(t('Confirm it’s you'), body), scripts: [passkeyScript] }
+}
+
+/** Returns the person who gave their password. @throws `unauthorized` */
+async function readTicket(
+  { shop: { staffTokens, people, node } }: AppRequest,
+  ticket: string,
+): Promise<Person> {
+  await staffTokens.catchUp(ticket)
+  const claims = staffTokens.verify('second-factor', ticketSchema, ticket)
+  const person =
+    claims && claims.atMs + secondFactorMs > node.clusterTime.nowMs() ? people.find(claims.id) : null
+  if (person !== null && person.version === claims?.version) return person
+  throw new SoukError('unauthorized', t('this took too long; log in again'))
+}
+
+function otherFormHref(form: 'token' | 'password', { next = '' }: FormValues): string {
+  return `${path}${toQueryString({ with: form, ...(next === '' ? {} : { next }) })}`
+}
+
+const passwordForm = actionForm({
+  inputs: (input) => ({
+    next: input.hidden(),
+    email: input.email(t('Email address'), { autocomplete: 'username' }),
+    password: currentPassword(input),
+  }),
+  async run({ email, password, next }, request) {
+    const { node, people, attempts, clientIps } = request.shop
+    requireCurrent(node)
+    // The prefix keeps a shopper's account with the same address from resetting the count.
+    const known = await attempts.withPassword(
+      `staff ${email}`,
+      clientIps.of(request.context),
+      'unauthorized',
+      async () => {
+        const person = people.findByEmail(email)
+        // Hash even for an unknown address, so that timing does not reveal staff.
+        const isRight = await node.hasher.verify(password, person?.passwordHash ?? null)
+        if (person === null || !isRight)
+          throw new SoukError('unauthorized', t('wrong email address or password'))
+        return person
+      },
+    )
+    return await continueLogin(request, known, next)
+  },
+  view(fields, { typed, message, ...request }) {
+    const passkey = html`${hidden({ next: typed['next'] ?? '' })}<button class="secondary outline">
+        ${t('Log in with a passkey')}
+      </button>`
+    const body = html`${message} ${buttonForm(`${path}/password`, t('Log in'), '', Object.values(fields))}
+      ${passkeyForm(request, `${path}/passkey`, toRequestOptions(null), passkey)}
+      <p class="row spread">
+        <a href="/admin/forgot">${t('Forgot your password?')}</a>
+        <a href="${otherFormHref('token', typed)}">${t('Use the admin token or an API key')}</a>
+      </p>`
+    return { ...narrowView(t('Log in to admin'), body), scripts: [passkeyScript] }
+  },
+})
+
+/** Renders the form for the admin token and API keys, prefilled from `typed`. The token is never echoed. */
+function tokenView({ shop }: AppRequest, typed: FormValues, message: Content): View {
   const { next = '', name = '' } = typed
-  const body = html`<article class="narrow">
-    <h1>Log in to admin</h1>
-    ${alert(message)}
-    <form method="post" action="/admin/login">
-      ${hidden({ next })}
-      <label
-        >API key <input name="token" type="password" required autocomplete="off" />
-        <small>Ask your administrator for a key, or use the admin token.</small>
-      </label>
-      <label
-        >Your name <input name="name" value="${name}" maxlength="60" autocomplete="name" />
-        <small>Needed only with the admin token. It appears in the change history.</small>
-      </label>
-      <button>Log in</button>
-    </form>
-  </article>`
-  return { title: 'Log in', body }
+  const fields = html`${hidden({ next })}
+    <label
+      >${t('Admin token or API key')} <input name="token" type="password" required autocomplete="off" />
+      <small>${t('Whoever installed the shop has the admin token, in the file admin-token.')}</small>
+    </label>
+    <label
+      >${t('Your name')} <input name="name" value="${name}" maxlength="60" autocomplete="name" />
+      <small>${t('Optional, for the admin token. It appears in the change history.')}</small>
+    </label>`
+  const other = html`<p>
+    <a href="${otherFormHref('password', typed)}">${t('Log in with your email address')}</a>
+  </p>`
+  const body = html`${message} ${buttonForm(path, t('Log in'), '', fields)}
+  ${shop.people.list().length > 0 ? other : ''}`
+  return narrowView(t('Log in to admin'), body)
+}
+
+/** Renders the login page below `message`. It asks for the admin token as long as the shop has no people. */
+export function loginView(request: AppRequest, typed: FormValues, message: Content): View {
+  const isForToken = typed['with'] === 'token' || request.shop.people.list().length === 0
+  return isForToken ? tokenView(request, typed, message) : passwordForm.show(request, typed, message)
 }
 
 /** The login and logout routes of the admin UI. */
 export const loginPages = [
-  visitors.get('/admin/login', { cost: costs.system }, ({ context }) => {
-    const query = context.req.query()
-    const isExpired = query['over'] !== undefined
-    return loginView(isExpired ? 'You were logged out because your API key is no longer valid.' : null, query)
+  entryPage.get(path, { cost: costs.system }, (request) => {
+    const query = request.context.req.query()
+    return loginView(
+      request,
+      query,
+      alert(query['over'] === undefined ? null : t('Your session has ended. Log in again.')),
+    )
   }),
-  visitors.post('/admin/login', { cost: costs.system }, async ({ shop, context }) => {
+  entryPage.post(path, { cost: costs.system }, async (request) => {
+    const { shop, context } = request
     const typed = await readForm(context)
-    const { token = '', name = '', next } = typed
-    if (authenticateStaff({ shop, context }, token.trim()) === null)
-      return {
-        ...loginView('Invalid API key. Check that it is complete and has not expired.', typed),
-        status: 401,
-      }
-    const staffName = parseStaffName(name)
-    const cookies = [
-      shop.auth.createAdminCookie(context, adminCookie, token.trim()),
-      ...(staffName === null
-        ? shop.auth.deleteAdminCookie(context, nameCookie)
-        : [shop.auth.createAdminCookie(context, nameCookie, staffName)]),
-    ]
-    return seeOther(shop, safeRedirectPath(next), ...cookies)
+    const { token = '', name, next } = typed
+    const logIn = async (): Promise<Response> => {
+      const staff = shop.auth.authenticateStaff(context, token.trim(), () => parseStaffName(name))
+      if (staff === null)
+        throw new SoukError(
+          'unauthorized',
+          t('Invalid token or API key. Check that it is complete and has not expired.'),
+        )
+      return await enter(request, shop.auth.staffSessions.issueForKey(staff), safeRedirectPath(next))
+    }
+    return await attempt(logIn, (message) => tokenView(request, typed, message))
   }),
-  visitors.post('/admin/logout', { cost: costs.system }, ({ shop, context }) =>
-    seeOther(shop, '/', ...logoutCookies(shop, context)),
+  entryPage.post(`${path}/password`, { cost: credentialCost }, (request) => passwordForm.submit(request)),
+  entryPage.get(challengePath, { cost: costs.system }, ({ shop }) =>
+    shop.responses.json({ challenge: createChallenge(shop) }, 200, { 'Cache-Control': 'no-store' }),
   ),
-  movedPage('get', '/admin/log-on', '/admin/login'),
-  movedPage('post', '/admin/log-on', '/admin/login'),
+  entryPage.post(`${path}/passkey`, { cost: credentialCost }, async (request) => {
+    const { credential = '', ticket, next = '' } = await readForm(request.context)
+    const logIn = async (): Promise<Response> => {
+      const known = ticket === undefined ? null : await readTicket(request, ticket)
+      return await admit(request, await verifyPasskey(request, credential, known), next)
+    }
+    return await attempt(logIn, (message) => passwordForm.show(request, { next }, message))
+  }),
+  entryPage.post('/admin/logout', { cost: costs.system }, async ({ shop, context }) => {
+    await shop.auth.staffSessions.end(getCookie(context, adminCookie) ?? '')
+    return seeOther(shop, '/', ...shop.auth.deleteAdminCookie(context, adminCookie))
+  }),
+  movedPage('get', '/admin/log-on', path),
+  movedPage('post', '/admin/log-on', path),
   movedPage('post', '/admin/log-off', '/admin/logout'),
 ]

@@ -195,7 +195,7 @@ async function update({ shop, context }: AdminRequest, requested: readonly Reque
 
 /** The endpoints that read and change stock. */
 export const stockRoutes = [
-  administrator('catalog:read').get('/api/admin/stock', {
+  administrator('stock:read').get('/api/admin/stock', {
     summary: 'List variants with their stock',
     query: stockQuery,
     responses: { 200: createListSchema(stockResponse) },
@@ -205,7 +205,7 @@ export const stockRoutes = [
       return { items: items.map(serializeStock), next }
     },
   }),
-  administrator('catalog:write').post('/api/admin/stock', {
+  administrator('stock:write').post('/api/admin/stock', {
     summary: `Change the stock of up to ${stockChangesMax} variants: all of them, or none`,
     headers: keyHeader,
     body: batchBody,
@@ -217,7 +217,7 @@ export const stockRoutes = [
       return { items: await update(request, requested) }
     },
   }),
-  administrator('catalog:read').get('/api/admin/stock/{variant}', {
+  administrator('stock:read').get('/api/admin/stock/{variant}', {
     summary: 'Get the stock of a variant, by its id or its SKU',
     responses: { 200: stockResponse },
     problems: ['not-found', 'conflict', 'no-primary'],
@@ -226,7 +226,7 @@ export const stockRoutes = [
       return serializeStock(item!)
     },
   }),
-  administrator('catalog:write').patch('/api/admin/stock/{variant}', {
+  administrator('stock:write').patch('/api/admin/stock/{variant}', {
     summary: 'Set or adjust the stock of a variant, by its id or its SKU',
     headers: keyHeader,
     body: changeBody,

@@ -13,7 +13,7 @@ import {
 
 /** The admin endpoints for withdrawals. */
 export const adminWithdrawalRoutes = [
-  administrator('orders:read').get('/api/admin/withdrawals', {
+  administrator('customers:read').get('/api/admin/withdrawals', {
     summary: 'List withdrawals, newest first',
     query: withdrawalsQuery,
     responses: { 200: createListSchema(withdrawalResponse) },
@@ -25,13 +25,13 @@ export const adminWithdrawalRoutes = [
     },
   }),
   // This route must precede `/api/admin/withdrawals/{id}`, which would otherwise treat `export` as an id.
-  administrator('orders:read').get('/api/admin/withdrawals/export', {
+  administrator('customers:read').get('/api/admin/withdrawals/export', {
     summary: 'Export all withdrawals as JSON Lines',
     responses: { 200: { 'application/jsonl': z.string() } },
     problems: ['no-primary'],
     handler: exportWithdrawals,
   }),
-  administrator('orders:read').get('/api/admin/withdrawals/{id}', {
+  administrator('customers:read').get('/api/admin/withdrawals/{id}', {
     summary: 'Get a withdrawal',
     responses: { 200: withdrawalResponse },
     problems: ['not-found', 'no-primary'],

@@ -163,7 +163,7 @@ function statusCard(shop: AppContext, { id, resolvedAt }: Withdrawal): Html {
 
 /** The form of the order number. The button of the status posts to the same route, without that input. */
 const withdrawalPages = editPages({
-  route: { path: `${path}/:id`, donePath: `${path}/:id`, read: 'orders:read', write: 'orders:write' },
+  route: { path: `${path}/:id`, donePath: `${path}/:id`, read: 'customers:read', write: 'orders:write' },
   noun: 'withdrawal',
   load: async ({ shop, context }) => {
     const withdrawal = await shop.node.withdrawals.get(pathWithdrawal(context))
@@ -197,8 +197,8 @@ async function changeSelected({ shop, context }: AdminVisit): Promise<Response> 
 
 /** The admin list of withdrawals, its export, and the page of one withdrawal. */
 export const adminWithdrawalPages = [
-  adminPage('orders:read').get(path, listView),
+  adminPage('customers:read').get(path, listView),
   adminPage('orders:write').post(path, changeSelected),
-  adminPage('orders:read').get(`${path}/export`, exportWithdrawals),
+  adminPage('customers:read').get(`${path}/export`, exportWithdrawals),
   ...withdrawalPages,
 ]

@@ -118,14 +118,18 @@ export class MailChannel implements Channel<Attempt> {
 
   /** Sends an e-mail that belongs to no event, once. */
   async sendTest(mail: Mail): Promise<MailDelivery> {
-    const { clock, random } = this.#context
-    const startedAtMs = clock.monotonicMs()
-    const result = await this.#transmit(mail, Buffer.from(random.bytes(16)).toString('hex'))
+    const startedAtMs = this.#context.clock.monotonicMs()
+    const result = await this.sendOnce(mail)
     return this.#record(
       { event: null, type: 'mail.test', subject: '', audience: 'merchant' },
       result,
       startedAtMs,
     )
+  }
+
+  /** Makes one attempt to send an e-mail that belongs to no event. */
+  async sendOnce(mail: Mail): Promise<Result> {
+    return await this.#transmit(mail, Buffer.from(this.#context.random.bytes(16)).toString('hex'))
   }
 
   onAttempt(_reader: string, { delivery }: Attempt, next: NextStep): void {

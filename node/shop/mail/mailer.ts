@@ -5,7 +5,7 @@ import type { Run } from '../events/delivery/delivery.ts'
 import { Dispatcher, tickIntervalMs } from '../events/delivery/dispatcher.ts'
 import { collectReports, mergeDeliveries } from '../events/delivery/history.ts'
 import { MailChannel, mailRunSetting, type MailContext } from './channel.ts'
-import { audiences, mailSetting, type Audience } from './mail.ts'
+import { audiences, mailSetting, type Audience, type Mail } from './mail.ts'
 import { mailReportRpc, resendMailRpc } from './messages.ts'
 import type { SendMail } from './port.ts'
 import { MailPreviews } from './previews.ts'
@@ -82,6 +82,13 @@ export class MailService {
     const html = `<!doctype html><html lang="en"><body><p>${testText}</p></body></html>`
     const mail = { to, senderName, subject: 'Test email', text: testText, html, attachments: [] }
     return await this.#channel.sendTest(mail)
+  }
+
+  /** Makes one attempt to send an e-mail from this node, and returns whether it was accepted. No queue or preview has it. */
+  async sendOnce(mail: Mail): Promise<boolean> {
+    const { problem, answer } = await this.#channel.sendOnce(mail)
+    if (problem !== null) this.#context.logger.warn({ reason: answer }, 'failed to send an e-mail to staff')
+    return problem === null
   }
 
   /**

@@ -1,5 +1,5 @@
 import { html, raw } from 'hono/html'
-import { hasPermission, type Staff, type Permission } from '../../auth/roles.ts'
+import { hasPermission, isReadOnly, type Staff, type Permission } from '../../auth/roles.ts'
 import type { AppContext } from '../../context.ts'
 import { coreAssets } from '../assets/sources.ts'
 import type { Layout, Html } from './layout.ts'
@@ -48,8 +48,7 @@ export function adminLayout(
 ): Layout {
   const { node, assets } = shop
   // If the role cannot write on this page, the header gets the class `read-only`, and CSS hides the write buttons.
-  const isReader =
-    staff !== null && !hasPermission(staff, permission.replace(':read', ':write') as Permission)
+  const isReader = staff !== null && isReadOnly(staff, permission)
   const header = html`<header class="admin-bar row ${isReader ? 'read-only' : ''}">
     <a class="brand" href="/admin"><img src="/assets/souk.svg" alt="" width="28" height="28" />Admin</a>
     <form role="search" action="/admin/search" method="get">

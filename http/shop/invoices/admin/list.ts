@@ -81,8 +81,8 @@ async function listView({ shop, context }: AdminVisit): Promise<View> {
 
 /** The admin list of documents and its export. They must precede the page of one document. */
 export const invoiceListPages = [
-  adminPage('orders:read').get(path, listView),
-  adminPage('orders:read').get(`${path}/export`, (visit) =>
+  adminPage('finances:read').get(path, listView),
+  adminPage('finances:read').get(`${path}/export`, (visit) =>
     exportInvoices(visit, checkQuery(nonEmptyQuery(visit.context), invoiceExportQuery)),
   ),
 ]

@@ -157,17 +157,17 @@ export async function printInvoices(shop: AppContext, orders: readonly OrderReco
 
 /** The pages of one document and of all documents of an order, its PDF, and the forms that issue an invoice and replace one. */
 export const adminInvoicePages = [
-  adminPage('orders:read').get('/admin/invoices/:number', async ({ shop, context }) => {
+  adminPage('finances:read').get('/admin/invoices/:number', async ({ shop, context }) => {
     const invoice = await requireInvoice(shop, context.req.param('number'))
     return documentsView(shop, [invoice], backToOrder(invoice.order, invoice.orderNumber))
   }),
-  adminPage('orders:read').get('/admin/invoices/:number/pdf', async (visit) =>
+  adminPage('finances:read').get('/admin/invoices/:number/pdf', async (visit) =>
     downloadPdf(visit, await requireInvoice(visit.shop, visit.context.req.param('number')), 'staff'),
   ),
-  adminPage('orders:write').post('/admin/invoices/:number/reissue', async ({ shop, context }) =>
+  adminPage('payments:write').post('/admin/invoices/:number/reissue', async ({ shop, context }) =>
     seeOther(shop, `/admin/invoices/${await reissueInvoice(shop, context.req.param('number'))}`),
   ),
-  adminPage('orders:read').get('/admin/orders/:id/invoice', async ({ shop, context }) => {
+  adminPage('finances:read').get('/admin/orders/:id/invoice', async ({ shop, context }) => {
     const { order } = await shop.node.orders.get(pathOrder(context))
     const number = formatOrderNumber(order)
     const invoices = await loadInvoices(shop, order.id)
@@ -175,7 +175,7 @@ export const adminInvoicePages = [
     const { title, body } = narrowView(`Invoice for order ${number}`, issueForm(shop, order))
     return { title, body: html`${breadcrumb(orderHref(order.id), `Order ${number}`)} ${body}` }
   }),
-  adminPage('orders:write').post('/admin/orders/:id/invoice', async ({ shop, context }) => {
+  adminPage('payments:write').post('/admin/orders/:id/invoice', async ({ shop, context }) => {
     const [number] = await shop.node.orders.issueInvoice(pathOrder(context), shop.branding.brand.name)
     return seeOther(shop, `/admin/invoices/${number}`)
   }),

@@ -55,8 +55,8 @@ async function messageView({ shop, context, staff }: AdminVisit, message: Conten
 
 /** The admin pages that show an e-mail and send it again. */
 export const mailMessagePages = [
-  adminPage('orders:read').get('/admin/mail/:event/:audience', (visit) => messageView(visit)),
-  adminPage('orders:read').get('/admin/mail/:event/:audience/html', async ({ shop, context, staff }) => {
+  adminPage('customers:read').get('/admin/mail/:event/:audience', (visit) => messageView(visit)),
+  adminPage('customers:read').get('/admin/mail/:event/:audience/html', async ({ shop, context, staff }) => {
     const { mail } = await requireMail(shop, context, staff)
     // The shop's pages refuse to be framed, so links must open in a new tab.
     const document = inlineAttachments(mail).replace('<head>', '<head><base target="_blank">')

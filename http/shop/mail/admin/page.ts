@@ -199,7 +199,7 @@ const editor = new Editor({
 
 /** The admin pages about e-mail. Only an operator sets the addresses, because the merchant's copies have personal data. */
 export const mailPages = [
-  ...editor.routes({ read: 'orders:read', write: 'system' }),
+  ...editor.routes({ read: 'customers:read', write: 'system' }),
   adminPage('system').post(`${path}/discard`, (visit) =>
     editor.act(visit, async () => {
       await visit.shop.node.mail.discard()

@@ -23,7 +23,7 @@ async function providerSection({ shop, staff }: AdminVisit): Promise<Html> {
       : html`<p>Shoppers pay online through <strong>${provider.name}</strong>.</p>`
   const isOther = provider !== null && !shop.node.stripe.hasKey
   // Stripe's status names orders.
-  const showsStripe = !isOther && hasPermission(staff, 'orders:read')
+  const showsStripe = !isOther && hasPermission(staff, 'finances:read')
   return section('Online payments', html`${status} ${showsStripe ? await stripeSection(shop) : ''}`)
 }
 

@@ -46,7 +46,7 @@ function formatHref(visit: AdminVisit, saved?: number): string {
 }
 
 function formHtml(visit: AdminVisit, rows: readonly StockRow[], key: string): Html {
-  const canWrite = hasPermission(visit.staff, 'catalog:write')
+  const canWrite = hasPermission(visit.staff, 'stock:write')
   const firstError = rows.findIndex(({ error }) => error !== undefined)
   return html`<form method="post" action="${formatHref(visit)}" class="stock-form" autocomplete="off">
     ${hidden({ key })}
@@ -148,6 +148,6 @@ async function saveStock(visit: AdminVisit): Promise<View | Response> {
 
 /** The admin pages that list and save stock. */
 export const stockPages = [
-  adminPage('catalog:read').get(path, showStock),
-  adminPage('catalog:write').post(path, { bodySizeBytesMax: largeJsonSizeBytesMax }, saveStock),
+  adminPage('stock:read').get(path, showStock),
+  adminPage('stock:write').post(path, { bodySizeBytesMax: largeJsonSizeBytesMax }, saveStock),
 ]

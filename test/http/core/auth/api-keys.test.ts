@@ -138,13 +138,13 @@ test('staff log in with their key, see what their role allows, and are notified 
   const refused = await clerk.get('/admin/orders')
   expect([refused.status, refused.text]).toEqual([
     403,
-    expect.stringContaining('Your API key has the role catalog.'),
+    expect.stringContaining('Your role doesn’t allow this.'),
   ])
   await fetchFrom(app, `${keys}/Zo%C3%AB`, { method: 'DELETE', headers: asAdmin })
   const gone = await clerk.get('/admin/products')
   expect(gone.headers.get('location')).toBe('/admin/login?next=%2Fadmin%2Fproducts&over=true')
   const entry = await clerk.get(String(gone.headers.get('location')))
-  expect(entry.text).toContain('You were logged out because your API key is no longer valid.')
+  expect(entry.text).toContain('Your session has ended. Log in again.')
   const wrong = await clerk.post('/admin/login', {
     token: 'souk_wrong',
     name: 'Ada',

@@ -83,19 +83,19 @@ describe('the administrator token', () => {
   const guess = async (app: TestNode, from: string, token: string): Promise<number> =>
     (await fetchFrom(app, '/api/admin/orders', { token, from })).status
 
-  test('allows few guesses per minute by header, cookie or form, and logs one warning without the token', async () => {
+  test('allows few guesses per minute by header or form, and logs one warning without the token', async () => {
     const shop = await startShop()
     const { app } = shop
     const from = attackerIp(1)
-    for (let count = 2; count < adminGuessesMax; count += 1)
+    for (let count = 1; count < adminGuessesMax; count += 1)
       expect(await guess(app, from, `a-wrong-token-${count}`)).toBe(401)
-    const cookie = { cookie: 'souk_admin=a-wrong-token' }
-    expect((await fetchFrom(app, '/admin', { headers: cookie, from })).status).toBe(303)
     const form = { body: 'token=a-wrong-token-too', type: 'application/x-www-form-urlencoded', from }
     expect((await fetchFrom(app, '/admin/login', form)).status).toBe(401)
     expect(await guess(app, from, adminToken)).toBe(429)
     expect((await fetchFrom(app, '/admin/login', form)).status).toBe(429)
-    expect((await fetchFrom(app, '/admin', { headers: cookie, from })).status).toBe(429)
+    // The cookie holds only sessions, so it can't test a guess.
+    const cookie = `souk_admin=${adminToken}`
+    expect((await fetchFrom(app, '/admin', { headers: { cookie }, from })).status).toBe(303)
     // Store endpoints are throttled too, because their response would also reveal a correct token.
     expect((await fetchFrom(app, '/api/cart', { token: adminToken, from })).status).toBe(429)
     expect(await guess(app, attackerIp(2), adminToken)).toBe(200)

@@ -18,6 +18,8 @@ import { adminToken, asAdmin, fetchFrom, guest, stockedShop } from '../../../fix
 import { withOwnCertificate } from '../../../fixtures/simulated-domain.ts'
 import { isListening, requestTls } from '../../../fixtures/tls-client.ts'
 import { needs, program } from '../../../harness/requirements.ts'
+import { AdminClient } from '../../admin-client.ts'
+import { hire, staffPath } from '../../staff.ts'
 
 const [host, origin] = ['127.0.0.1', 'https://shop.test']
 const groups = {
@@ -97,7 +99,7 @@ describe('access at --https', needs(program('openssl')), () => {
     const body = `token=${adminToken}&next=/cluster`
     expect((await send('/admin/login', { ...form, origin: 'http://shop.test' }, body)).status).toBe(403)
     const { headers } = await send('/admin/login', { ...form, origin }, body)
-    const cookie = `souk_admin=${adminToken}`
+    const [cookie = ''] = String(headers['set-cookie']).split(';')
     expect(headers).toMatchObject({ location: '/cluster', 'strict-transport-security': 'max-age=15552000' })
     expect(headers['set-cookie']).toContain(`${cookie}; Path=/; HttpOnly; Secure; SameSite=Strict`)
     expect(await statuses({ cookie })).toEqual(restricted.map(() => 200))
@@ -107,14 +109,16 @@ describe('access at --https', needs(program('openssl')), () => {
     )
   })
 
-  test('the cluster’s event stream ends with its key', async () => {
+  test.each(['the admin token', 'a person'])('the cluster’s event stream ends with %s', async (kind) => {
     const { app, open } = await start()
+    const person = await hire(app, 'Pat', 'packer')
+    const { cookie } = (kind === 'a person' ? person.client : await AdminClient.at(app)).headers()
     const socket = open(true)
-    socket.write(
-      `GET /api/cluster/events HTTP/1.0\r\nAccept: text/event-stream\r\nCookie: souk_admin=${adminToken}\r\n\r\n`,
-    )
+    socket.write(`GET /api/cluster/events HTTP/1.0\r\nAccept: text/event-stream\r\nCookie: ${cookie}\r\n\r\n`)
     expect(String(await once(socket, 'data'))).toContain('200 OK')
-    app.app.setAdminToken('another-token-of-the-administrator')
+    if (kind === 'a person')
+      await fetchFrom(app, `${staffPath}/${person.id}`, { method: 'DELETE', headers: asAdmin })
+    else app.app.setAdminToken('another-token-of-the-administrator')
     await until('the stream ends', () => socket.closed)
   })
 
@@ -139,7 +143,7 @@ describe('access at --https', needs(program('openssl')), () => {
     cluster.host('n3').kill()
     cluster.setClusterTime(340 * dayMs)
     await until('n3 is dead', () => app.node.cluster.view().condition.sentence.includes('n3 is dead'))
-    expect((await send('/admin', { cookie: `souk_admin=${adminToken}` })).text).toContain(
+    expect((await send('/admin', (await AdminClient.at(app)).headers())).text).toContain(
       'The certificate for shop.test at n1 expires on',
     )
   })

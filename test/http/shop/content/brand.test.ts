@@ -2,7 +2,6 @@
 
 import { expect, test, vi } from 'vitest'
 import {
-  adminToken,
   asAdmin,
   fetchFrom,
   startShop,
@@ -10,6 +9,7 @@ import {
   type TestResponse,
   type TestNode,
 } from '../../../fixtures/shop.ts'
+import { AdminClient } from '../../admin-client.ts'
 
 const browser = { accept: 'text/html' }
 const path = '/api/admin/shop'
@@ -85,7 +85,7 @@ test('the second of two concurrent edits gets a conflict', async () => {
 
 test('the form keeps its input on error, and saves only values that differ from the inherited brand', async () => {
   const { app } = await stockedShop()
-  const headers = { ...browser, cookie: `souk_admin=${adminToken}` }
+  const headers = (await AdminClient.at(app)).headers()
   const send = async (fields: { [name: string]: string }, logo?: File): Promise<Response> => {
     const body = new FormData()
     const all = { revision: '0', name: 'Souk', locale: 'en', accent: '#1c5d57', paper: '#fbfaf7', ...fields }

@@ -4,7 +4,8 @@ import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { resolveBrand } from '../../../../../http/core/ui/theme/brand.ts'
 import { readTheme } from '../../../../../http/core/ui/theme/theme.ts'
-import { adminToken, asAdmin, fetchFrom, startShop, type TestNode } from '../../../../fixtures/shop.ts'
+import { asAdmin, fetchFrom, startShop, type TestNode } from '../../../../fixtures/shop.ts'
+import { AdminClient } from '../../../admin-client.ts'
 
 const toLogo = (text: string) => ({ type: 'image/svg+xml', base64: btoa(text) }) as const
 const [logo, darkLogo] = [toLogo('black'), toLogo('white')]
@@ -30,7 +31,7 @@ test('dark mode shows the dark logo, or else the logo on its own background', as
       (await fetchFrom(app, '/api/admin/shop', { headers: asAdmin })).headers.get('etag')!.slice(1, -1),
     )
     body.set(name, value)
-    const headers = { accept: 'text/html', cookie: `souk_admin=${adminToken}` }
+    const headers = (await AdminClient.at(app)).headers()
     return (await app.app.fetch(new Request(`${app.url}/admin/shop`, { method: 'POST', headers, body })))
       .status
   }

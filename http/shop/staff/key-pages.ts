@@ -1,7 +1,7 @@
 import { html } from 'hono/html'
 import { dayMs } from '../../../node/util/durations.ts'
 import type { ApiKey, PutKeyResult } from '../../core/auth/api-keys.ts'
-import { roles, type Role } from '../../core/auth/roles.ts'
+import { roles } from '../../core/auth/roles.ts'
 import type { AppContext } from '../../core/context.ts'
 import { adminPage } from '../../core/routes/admin-page.ts'
 import { check } from '../../core/routes/input.ts'
@@ -11,17 +11,12 @@ import { listTable } from '../../core/ui/admin-lists.ts'
 import { Editor } from '../../core/ui/forms/editor.ts'
 import type { Content } from '../../core/ui/forms/fields.ts'
 import { confirmButton } from '../../core/ui/forms/form-page.ts'
+import { getAdminLanguage, msg, t, tHtml } from '../../core/ui/i18n/admin.ts'
 import type { Html, View } from '../../core/ui/layouts/layout.ts'
-import { parseNewKeyName } from './actions.ts'
+import { isOrphaned, parseNewName } from './actions.ts'
+import { nameRole, toRoleChoices } from './role-texts.ts'
 
 const path = '/admin/keys'
-
-const roleDescriptions: { readonly [role in Role]: string } = {
-  operator: 'full access, including the cluster and API keys',
-  catalog: 'manages products, stock and discounts, but not settings',
-  orders: 'manages orders and carts; can view products',
-  reader: 'read-only access to products and orders',
-}
 
 function keyHref({ name }: Pick<ApiKey, 'name'>): string {
   return `${path}/${encodeURIComponent(name)}`
@@ -33,28 +28,44 @@ function lastValidDay(ends: string): string {
 }
 
 function dayText(iso: string): string {
-  return new Date(iso).toLocaleDateString('en', { dateStyle: 'medium', timeZone: 'UTC' })
+  return new Date(iso).toLocaleDateString(getAdminLanguage(), { dateStyle: 'medium', timeZone: 'UTC' })
 }
 
 function expiryText({ apiKeys }: AppContext, key: ApiKey): Html | string {
-  if (key.ends === null) return 'never'
-  const text = html`<time datetime="${key.ends}" title="${key.ends}"
-    >${dayText(lastValidDay(key.ends))}</time
-  >`
-  return apiKeys.isExpired(key) ? html`<span class="error">expired ${text}</span>` : html`after ${text}`
+  if (key.ends === null) return t('never')
+  const day = html`<time datetime="${key.ends}" title="${key.ends}">${dayText(lastValidDay(key.ends))}</time>`
+  return apiKeys.isExpired(key)
+    ? html`<span class="error">${tHtml('expired {day}', { day })}</span>`
+    : tHtml('after {day}', { day })
 }
 
 function lastUseText({ apiKeys }: AppContext, key: ApiKey): string {
   const used = apiKeys.lastUsed(key)
-  if (used === null) return 'never'
-  return used === apiKeys.today() ? 'today' : dayText(used)
+  if (used === null) return t('never')
+  return used === apiKeys.today() ? t('today') : dayText(used)
+}
+
+function creatorHtml(shop: AppContext, key: ApiKey): Html {
+  const text = tHtml('created by {name}, {time}', { name: key.by, time: relativeTime(shop, key.createdAt) })
+  const warning = html`<small class="error"
+    >${t('{name} is no longer an owner, but may still know this key. Replace it.', { name: key.by })}</small
+  >`
+  return html`<small>${text}</small> ${isOrphaned(shop, key) ? warning : ''}`
 }
 
 /** Renders a new API key's secret. The secret is not stored, so it cannot be shown again later. */
 function newKeyNotice({ key: { name }, secret }: PutKeyResult): Html {
   return html`<div class="notice done" role="status">
-    <p>Created an API key for <strong>${name}</strong>. Copy it now; it won’t be shown again.</p>
-    <input type="text" class="secret" value="${secret ?? ''}" readonly aria-label="API key for ${name}" />
+    <p>
+      ${tHtml('Created an API key for <strong>{name}</strong>. Copy it now; it won’t be shown again.', { name })}
+    </p>
+    <input
+      type="text"
+      class="secret"
+      value="${secret ?? ''}"
+      readonly
+      aria-label="${t('API key for {name}', { name })}"
+    />
   </div>`
 }
 
@@ -63,42 +74,37 @@ function listHtml(shop: AppContext, form: Html, message: Content): Html {
     .list()
     .toSorted((one, other) => one.name.localeCompare(other.name, 'en'))
     .map((key) => [
-      html`<a href="${keyHref(key)}">${key.name}</a
-        ><small>by ${key.by}, ${relativeTime(shop, key.createdAt)}</small>`,
-      key.role,
+      html`<a href="${keyHref(key)}">${key.name}</a>${creatorHtml(shop, key)}`,
+      nameRole(key.role),
       lastUseText(shop, key),
       expiryText(shop, key),
     ])
-  const heads = ['Name', 'Role', 'Last used', 'Expires']
-  return html`<h1>API keys</h1>
+  const heads = [t('Name'), t('Role'), t('Last used'), t('Expires')]
+  return html`<h1>${t('API keys')}</h1>
     ${message}
     <div class="columns">
-      <section>${listTable('list', heads, rows, 'No API keys yet.')}</section>
+      <section>${listTable('list', heads, rows, t('No API keys yet.'))}</section>
       <section class="box">
-        <h2>New key</h2>
+        <h2>${t('New key')}</h2>
         ${form}
       </section>
     </div>`
 }
 
 function keyHtml(shop: AppContext, key: ApiKey, form: Html, message: Content): Html {
-  const { name, by, createdAt } = key
-  return html`${breadcrumb(path, 'API keys')}
+  const { name } = key
+  return html`${breadcrumb(path, t('API keys'))}
     <header class="page-head">
-      <h1>${name} <small>created by ${by}, ${relativeTime(shop, createdAt)}</small></h1>
-      ${confirmButton(`${keyHref(key)}/revoke`, ['Revoke key', 'Yes, revoke key'], `The key stops working within a second. ${name} will need a new one.`)}
+      <h1>${name} ${creatorHtml(shop, key)}</h1>
+      ${confirmButton(`${keyHref(key)}/revoke`, [t('Revoke key'), t('Yes, revoke key')], t('The key stops working within a second. {name} will need a new one.', { name }))}
     </header>
     ${message}
     <section class="box">${form}</section>`
 }
 
-const roleChoices = roles
-  .toReversed()
-  .map((role) => [role, html`<strong>${role}</strong>`, roleDescriptions[role]] as const)
-
 const editor = new Editor({
   route: { path: `${path}/:name`, addPath: path, listPath: path, donePath: path },
-  noun: 'API key',
+  noun: msg('API key'),
   load: ({ shop, context }) => {
     const value = shop.apiKeys.list().find(({ name }) => name === context.req.param('name'))
     return value === undefined ? null : { value }
@@ -108,19 +114,23 @@ const editor = new Editor({
     key: input.idempotencyKey(),
     name: stored
       ? input.fixed(stored.value.name)
-      : input.text('Name of the person or integration', {
+      : input.text(t('Name of the integration'), {
           lengthMax: 60,
-          hint: 'Shown in the change history.',
+          hint: t('Shown in the change history.'),
         }),
-    role: input.radios('Role', roleChoices),
+    // An operator may do what an owner may.
+    role: input.radios(
+      t('Role'),
+      toRoleChoices(roles.toReversed().filter((role) => role !== 'owner' || role === stored?.value.role)),
+    ),
     ends: input
-      .day('Valid through', { marker: '(UTC). Leave empty for no expiration.' })
+      .day(t('Valid through'), { marker: t('(UTC). Leave empty for no expiration.') })
       .convert((last) => new Date(Date.parse(last) + dayMs).toISOString(), lastValidDay)
       .optional(),
   }),
   save: ({ key, ...fields }, { shop, staff, stored }) => {
     if (stored) return shop.apiKeys.put(fields, staff)
-    const name = parseNewKeyName(fields.name)
+    const name = parseNewName(fields.name)
     return shop.apiKeys.put({ ...fields, name }, staff, {
       requestKey: check(keyField, key, 'key'),
       isNew: true,
@@ -130,14 +140,14 @@ const editor = new Editor({
     submit.stored ? path : editor.show(submit, newKeyNotice(result)),
   remove: ({ shop, context }) => shop.apiKeys.revoke(context.req.param('name') ?? ''),
   layout: (fields, { shop, stored }) => ({
-    title: stored ? `API key for ${stored.value.name}` : 'API keys',
-    fields: [Object.values(fields), html`<button>${stored ? 'Save' : 'Create key'}</button>`],
+    title: stored ? t('API key for {name}', { name: stored.value.name }) : t('API keys'),
+    fields: [Object.values(fields), html`<button>${stored ? t('Save') : t('Create key')}</button>`],
     buttons: '',
     body: (...parts) => (stored ? keyHtml(shop, stored.value, ...parts) : listHtml(shop, ...parts)),
   }),
 })
 
-/** The admin pages on which operators create, edit and revoke API keys. */
+/** The admin pages on which owners create, edit and revoke API keys. */
 export const keyPages = [
   ...editor.routes({ read: 'system', write: 'system' }),
   adminPage('system').post(`${path}/:name/revoke`, editor.remove),

@@ -1,19 +1,20 @@
 import { z } from '@hono/zod-openapi'
 import type { Context } from 'hono'
 import { SoukError } from '../../../node/util/errors.ts'
-import type { ApiKey, ApiKeys } from '../../core/auth/api-keys.ts'
+import type { ApiKey } from '../../core/auth/api-keys.ts'
 import { roles, parseStaffName } from '../../core/auth/roles.ts'
+import type { AppContext } from '../../core/context.ts'
 import { administrator } from '../../core/routes/endpoint.ts'
 import { idempotencyKey, requireSameAsPath } from '../../core/routes/input.ts'
 import { writeProblems } from '../../core/routes/problems.ts'
 import { keyHeader, pathField, readOnlyField, requestObject } from '../../core/routes/request-schemas.ts'
 import { createListSchema, responseObject } from '../../core/routes/response-schemas.ts'
-import { parseNewKeyName } from './actions.ts'
+import { isOrphaned, parseNewName } from './actions.ts'
 
 const role = z
   .enum(roles)
   .describe(
-    '`catalog`: manages products, images, imports, synonyms and branding. `orders`: manages orders and reads the catalog. `reader`: reads both. `operator`: everything, including API keys and the cluster',
+    '`catalog`: manages products, images, imports, synonyms and branding. `orders`: manages orders and reads the catalog. `reader`: reads both. `packer`: ships orders and corrects stock. `accountant`: reads orders and invoices, and records payments and refunds. `manager`: everything except staff, keys, payment methods and the cluster. `operator` and `owner`: everything',
   )
 const ends = z.iso.datetime({ offset: true }).nullable().describe('When the key expires; null for never')
 const keyFields = {
@@ -22,6 +23,9 @@ const keyFields = {
   ends,
   createdAt: z.iso.datetime(),
   by: z.string().describe('Who created the key'),
+  orphaned: z
+    .boolean()
+    .describe('Whether the person who created the key was removed or is no longer an owner'),
   lastUsedOn: z.iso.date().nullable().describe('The UTC day of the last use; null if never used'),
 }
 const apiKeySchema = responseObject('Key', keyFields)
@@ -41,13 +45,22 @@ const keyBody = requestObject('KeyWish', {
   name: pathField,
   createdAt: readOnlyField,
   by: readOnlyField,
+  orphaned: readOnlyField,
   lastUsedOn: readOnlyField,
 })
 
 /** Returns the API representation of an API key, without its secret. */
-function serializeApiKey(apiKeys: ApiKeys, key: ApiKey): z.infer<typeof apiKeySchema> {
+function serializeApiKey(shop: AppContext, key: ApiKey): z.infer<typeof apiKeySchema> {
   const { name, role: given, ends: end, createdAt, by } = key
-  return { name, role: given, ends: end, createdAt, by, lastUsedOn: apiKeys.lastUsed(key) }
+  return {
+    name,
+    role: given,
+    ends: end,
+    createdAt,
+    by,
+    orphaned: isOrphaned(shop, key),
+    lastUsedOn: shop.apiKeys.lastUsed(key),
+  }
 }
 
 function keyName(context: Context): string {
@@ -61,8 +74,8 @@ export const keyRoutes = [
   administrator('system').get('/api/admin/keys', {
     summary: 'List API keys, without their secrets',
     responses: { 200: createListSchema(apiKeySchema) },
-    handler: ({ shop: { apiKeys } }) => ({
-      items: apiKeys.list().map((key) => serializeApiKey(apiKeys, key)),
+    handler: ({ shop }) => ({
+      items: shop.apiKeys.list().map((key) => serializeApiKey(shop, key)),
       next: null,
     }),
   }),
@@ -72,14 +85,16 @@ export const keyRoutes = [
     body: keyBody,
     responses: { 200: createdApiKeySchema, 201: createdApiKeySchema },
     problems: writeProblems,
-    handler: async ({ shop: { responses, apiKeys }, context, staff, body }) => {
-      const name = parseNewKeyName(context.req.param('name'))
+    handler: async ({ shop, context, staff, body }) => {
+      const name = parseNewName(context.req.param('name'))
       requireSameAsPath('name', name, body.name)
       const until = body.ends === null ? null : new Date(body.ends).toISOString()
       const input = { name, role: body.role, ends: until }
-      const { key, secret, isNew } = await apiKeys.put(input, staff, { requestKey: idempotencyKey(context) })
+      const { key, secret, isNew } = await shop.apiKeys.put(input, staff, {
+        requestKey: idempotencyKey(context),
+      })
       const shown = secret === null ? {} : { key: secret }
-      return responses.json({ ...serializeApiKey(apiKeys, key), ...shown }, isNew ? 201 : 200)
+      return shop.responses.json({ ...serializeApiKey(shop, key), ...shown }, isNew ? 201 : 200)
     },
   }),
   administrator('system').delete('/api/admin/keys/{name}', {

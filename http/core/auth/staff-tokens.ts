@@ -1,0 +1,49 @@
+import { z } from 'zod'
+import type { NodeApi } from '../../../node/api.ts'
+import type { People } from './people.ts'
+import { signToken, verifyToken, type TokenSigner } from './tokens.ts'
+
+/** What a token is for. One never counts as another. */
+type Purpose = 'session' | 'link' | 'second-factor' | 'challenge'
+
+const envelopeSchema = z.object({
+  for: z.string(),
+  cluster: z.string(),
+  revision: z.int(),
+  data: z.unknown(),
+})
+
+/** Signs the tokens of staff. None is valid after a restore or recovery, which may have lost its revocation. */
+export class StaffTokens {
+  readonly #node: NodeApi
+  readonly #signer: TokenSigner
+  readonly #people: People
+
+  constructor(node: NodeApi, signer: TokenSigner, people: People) {
+    this.#node = node
+    this.#signer = signer
+    this.#people = people
+  }
+
+  sign(purpose: Purpose, data: object): string {
+    const envelope = { for: purpose, cluster: this.#node.users.cluster(), revision: this.#people.revision() }
+    return signToken(this.#signer, 'staff', { ...envelope, data })
+  }
+
+  /** Returns the token's data, or null if it is forged or for another purpose. The caller checks its expiry. */
+  verify<Data>(purpose: Purpose, schema: z.ZodType<Data>, token: string): Data | null {
+    const envelope = this.#open(token)
+    return envelope?.for === purpose ? (schema.safeParse(envelope.data).data ?? null) : null
+  }
+
+  /** Waits briefly until this node knows the people that the token's issuer knew. */
+  async catchUp(token: string): Promise<void> {
+    const revision = this.#open(token)?.revision ?? 0
+    if (revision > this.#people.revision()) await this.#node.settings.waitForRevision(revision)
+  }
+
+  #open(token: string): z.infer<typeof envelopeSchema> | null {
+    const { data } = envelopeSchema.safeParse(verifyToken(this.#signer, 'staff', token))
+    return data?.cluster === this.#node.users.cluster() ? data : null
+  }
+}

@@ -1,0 +1,110 @@
+/** The links with which staff choose a password. They are signed and never stored, and no event, preview or log has them. */
+
+import { z } from 'zod'
+import { hourMs } from '../../../node/util/durations.ts'
+import type { Person } from '../../core/auth/people.ts'
+import { defineService, type AppContext, type AppRequest } from '../../core/context.ts'
+import { WindowCounter } from '../../core/server/rate-limits/window-counter.ts'
+import { t } from '../../core/ui/i18n/admin.ts'
+import type { Block, Content } from '../../core/ui/mail/content.ts'
+import { renderHtml } from '../../core/ui/mail/html.ts'
+import { renderText } from '../../core/ui/mail/text.ts'
+
+/** The page that a link opens. */
+export const linkPath = '/admin/new-password'
+/** The most reset e-mails that a node sends to one person in an hour. Each link lasts that long, so the limit locks nobody out. */
+export const resetMailsPerHourMax = 3
+
+const claimsSchema = z.object({ id: z.string(), version: z.int(), expiresAt: z.string() })
+const getResetCounter = defineService(() => new WindowCounter(hourMs))
+
+/** An invitation's link, and whether the SMTP server accepted an e-mail with it. */
+export type InvitationLink = { readonly url: string; readonly expiresAt: string; readonly emailed: boolean }
+
+function createUrl(shop: AppContext, base: string, { id, version }: Person, expiresAt: string): string {
+  return `${base}${linkPath}?token=${shop.staffTokens.sign('link', { id, version, expiresAt })}`
+}
+
+/** Returns the person for whom a link is valid, or null. Choosing a password ends all of the person's links. */
+export async function findLinkedPerson(
+  { staffTokens, people }: AppContext,
+  token: string,
+): Promise<Person | null> {
+  await staffTokens.catchUp(token)
+  const claims = staffTokens.verify('link', claimsSchema, token)
+  if (claims === null || claims.expiresAt <= people.now()) return null
+  const person = people.find(claims.id)
+  if (person?.version !== claims.version) return null
+  if (person.passwordHash === null) return person.invitation === null ? null : person
+  // Otherwise a mailbox would be enough to add the passkey that the shop requires.
+  return people.mustEnroll(person) ? null : person
+}
+
+async function send(shop: AppContext, { email }: Person, content: Omit<Content, 'title'>): Promise<boolean> {
+  if (!shop.node.mail.isConfigured()) return false
+  const { brand } = shop.branding
+  const titled = { ...content, title: content.subject }
+  const frame = { name: brand.name, footer: '', links: [] }
+  const bodies = { text: renderText(titled, frame), html: renderHtml(titled, frame, brand, null) }
+  const { subject } = content
+  return await shop.node.mail.sendOnce({
+    to: email,
+    senderName: brand.name,
+    subject,
+    ...bodies,
+    attachments: [],
+  })
+}
+
+function linkBlocks(url: string, note: string): Block[] {
+  return [
+    { kind: 'button', label: t('Choose a password'), url },
+    { kind: 'paragraph', text: note },
+  ]
+}
+
+/** Returns the link of a person's new invitation, and e-mails it if `sendEmail` is set. */
+export async function deliverInvitation(
+  { shop, context }: AppRequest,
+  person: Person,
+  sendEmail: boolean,
+): Promise<InvitationLink> {
+  const expiresAt = person.invitation?.expiresAt ?? shop.people.now()
+  // The admin may have an address of its own (--admin-http), which only the owner's browser knows.
+  const isFromPage = context.req.header('sec-fetch-site') === 'same-origin'
+  const origin = isFromPage ? URL.parse(context.req.header('origin') ?? '')?.origin : undefined
+  const url = createUrl(shop, origin ?? shop.shopUrl, person, expiresAt)
+  const values = { shop: shop.branding.brand.name }
+  const content = {
+    subject: t('Your login to the admin of {shop}', values),
+    intro: t('An owner of {shop} has invited you to its admin. Choose a password to log in.', values),
+    blocks: linkBlocks(url, t('The link works once, and expires in 7 days.')),
+  }
+  return { url, expiresAt, emailed: sendEmail && (await send(shop, person, content)) }
+}
+
+/** E-mails a reset link if the address belongs to a person with a password. It writes no log entry. */
+export async function sendResetLink(shop: AppContext, email: string): Promise<void> {
+  const { people } = shop
+  const person = people.findByEmail(email)
+  const counter = getResetCounter(shop)
+  if (person === null || person.passwordHash === null) return
+  // With the version, a link that was used or has ended does not count.
+  const key = `${person.id} ${person.version}`
+  if (counter.count(key) >= resetMailsPerHourMax) return
+  counter.increment(key)
+  const values = { shop: shop.branding.brand.name }
+  const url = createUrl(shop, shop.shopUrl, person, people.now(hourMs))
+  await send(shop, person, {
+    subject: t('Reset your password for the admin of {shop}', values),
+    intro: t('Somebody asked to reset your password. If it wasn’t you, ignore this email.'),
+    blocks: people.mustEnroll(person)
+      ? [
+          {
+            kind: 'paragraph',
+            text: t('This shop requires a passkey, and you have none yet. Ask an owner to reset your login.'),
+          },
+        ]
+      : linkBlocks(url, t('The link works once, and expires in one hour.')),
+  })
+}

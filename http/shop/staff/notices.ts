@@ -1,0 +1,30 @@
+import { html } from 'hono/html'
+import { hasPermission } from '../../core/auth/roles.ts'
+import type { AdminVisit } from '../../core/routes/admin-page.ts'
+import { linkTo, tHtml } from '../../core/ui/i18n/admin.ts'
+import type { Html } from '../../core/ui/layouts/layout.ts'
+import { isOrphaned } from './actions.ts'
+
+/** Renders what an owner should do about staff: create the first owner, review a restored list, or replace keys. */
+export function staffNotices({ shop, staff }: AdminVisit): Html[] {
+  if (!hasPermission(staff, 'system')) return []
+  const { people, apiKeys } = shop
+  const orphans = apiKeys.list().filter((key) => isOrphaned(shop, key))
+  const texts = [
+    !people.hasOwner() &&
+      tHtml('<a>Create your owner account</a>, to log in with your email address and invite staff.', {
+        a: linkTo('/admin/staff/owner'),
+      }),
+    people.needsReview() &&
+      tHtml(
+        'The shop was restored, so people and API keys that you removed may be back. Only owners can log in until you <a>confirm the staff list</a>.',
+        { a: linkTo('/admin/staff') },
+      ),
+    orphans.length > 0 &&
+      tHtml(
+        'A former owner created {count, plural, one {an API key that still works} other {# API keys that still work}}. <a>Review the API keys</a>.',
+        { count: orphans.length, a: linkTo('/admin/keys') },
+      ),
+  ]
+  return texts.filter((text) => text !== false).map((text) => html`<p class="notice warning">${text}</p>`)
+}

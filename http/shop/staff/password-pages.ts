@@ -1,0 +1,100 @@
+/** The page that requests a reset link, and the page that such a link or an invitation opens. */
+
+import { setImmediate } from 'node:timers/promises'
+import { html } from 'hono/html'
+import type { Person } from '../../core/auth/people.ts'
+import type { AppRequest } from '../../core/context.ts'
+import { readForm } from '../../core/routes/page.ts'
+import { costs } from '../../core/server/rate-limits/costs.ts'
+import { narrowView } from '../../core/ui/components.ts'
+import { formatEmail } from '../../core/ui/email.ts'
+import { buttonForm } from '../../core/ui/forms/form-page.ts'
+import { attempt } from '../../core/ui/forms/submission.ts'
+import { t } from '../../core/ui/i18n/admin.ts'
+import type { Html, View } from '../../core/ui/layouts/layout.ts'
+import { actionForm, entryPage, newPassword, usernameField } from './forms.ts'
+import { findLinkedPerson, linkPath, sendResetLink } from './links.ts'
+import { continueLogin, credentialCost, loginView } from './login.ts'
+import { nameRole } from './role-texts.ts'
+
+const forgotPath = '/admin/forgot'
+
+function otherWaysHtml(): Html {
+  return html`<p>
+      ${t('An owner can give you a new link. If you are the only owner, log in with the admin token and reset your login under Staff.')}
+    </p>
+    <p><a href="/admin/login">${t('Back to login')}</a></p>`
+}
+
+const forgotForm = actionForm({
+  inputs: (input) => ({ email: input.email(t('Email address'), { autocomplete: 'username' }) }),
+  run({ email }, { shop, context }) {
+    shop.attempts.count('passwordLinksPerHour', shop.clientIps.of(context))
+    // The response does not wait, so that its timing does not reveal staff.
+    setImmediate()
+      .then(() => sendResetLink(shop, email))
+      .catch((error: unknown) => shop.logger.error({ err: error }, 'failed to send a reset link to staff'))
+    const text = t('If {email} belongs to a staff member, a link is on its way. It expires in one hour.', {
+      email: formatEmail(email),
+    })
+    return narrowView(
+      t('Check your email'),
+      html`<p>${text}</p>
+        ${otherWaysHtml()}`,
+    )
+  },
+  view({ email }, { shop, message }) {
+    const form = shop.node.mail.isConfigured()
+      ? buttonForm(forgotPath, t('Send a reset link'), '', email)
+      : html`<p>${t('This shop can’t send emails yet.')}</p>`
+    return narrowView(t('Forgot your password?'), html`${message} ${form} ${otherWaysHtml()}`)
+  },
+})
+
+function expiredView(): View {
+  const body = html`<p>${t('It has expired, or was used or replaced.')}</p>
+    ${otherWaysHtml()}`
+  return { ...narrowView(t('This link no longer works'), body), status: 410 }
+}
+
+const passwordForm = actionForm({
+  inputs: (input) => ({ token: input.hidden(), password: newPassword(input) }),
+  async run({ password }, request: AppRequest & { readonly person: Person }) {
+    const { people, node } = request.shop
+    const passwordHash = await node.hasher.hash(password, 'owner')
+    const person = await people.changeOwn(request.person, ({ version, joinedAt }) => ({
+      passwordHash,
+      version: version + 1,
+      invitation: null,
+      joinedAt: joinedAt ?? people.now(),
+    }))
+    return await attempt(
+      () => continueLogin(request, person),
+      (message) => loginView(request, {}, message),
+    )
+  },
+  view({ token, password }, { person, message }) {
+    const values = { email: formatEmail(person.email), role: nameRole(person.role) }
+    const body = html`${message}
+      <p>${t('You will log in as {email}, with the role {role}.', values)}</p>
+      ${buttonForm(linkPath, t('Save and log in'), '', [token, usernameField(person.email), password])}`
+    return narrowView(t('Choose a password'), body)
+  },
+})
+
+/** The pages `/admin/forgot` and `/admin/new-password`. */
+export const passwordPages = [
+  entryPage.get(forgotPath, { cost: costs.system }, (request) => forgotForm.show(request)),
+  entryPage.post(forgotPath, { cost: costs.system }, (request) => forgotForm.submit(request)),
+  // Only submitting the form uses a link up, because e-mail scanners open links.
+  entryPage.get(linkPath, { cost: costs.system }, async (request) => {
+    const { token = '' } = request.context.req.query()
+    const person = await findLinkedPerson(request.shop, token)
+    return person === null ? expiredView() : passwordForm.show({ ...request, person }, { token })
+  }),
+  entryPage.post(linkPath, { cost: credentialCost }, async (request) => {
+    const typed = await readForm(request.context)
+    const person = await findLinkedPerson(request.shop, typed['token'] ?? '')
+    return person === null ? expiredView() : await passwordForm.submit({ ...request, person }, typed)
+  }),
+]

@@ -1,0 +1,148 @@
+import { z } from '@hono/zod-openapi'
+import type { Person } from '../../core/auth/people.ts'
+import { jobRoles } from '../../core/auth/roles.ts'
+import type { AppContext } from '../../core/context.ts'
+import { administrator } from '../../core/routes/endpoint.ts'
+import { writeProblems } from '../../core/routes/problems.ts'
+import { emailField, readOnlyField, requestObject } from '../../core/routes/request-schemas.ts'
+import { createListSchema, responseObject } from '../../core/routes/response-schemas.ts'
+import { parseNewName } from './actions.ts'
+import { deliverInvitation } from './links.ts'
+
+const path = '/api/admin/staff'
+const owners = administrator('system')
+const problems = [...writeProblems, 'not-found'] as const
+
+const name = z.string().describe('Shown in change histories. No two people have the same')
+const role = z.enum(jobRoles)
+const sendEmail = z
+  .boolean()
+  .default(true)
+  .describe('Whether to email the link too, if the shop can send emails')
+const personFields = {
+  id: z.string(),
+  name,
+  email: z.string(),
+  role,
+  status: z.enum(['invited', 'active']).describe('`invited` until the person has chosen a password'),
+  invitationExpiresAt: z.iso
+    .datetime()
+    .nullable()
+    .describe('Null without an invitation, or if it was canceled'),
+  passkeys: z.int().describe('How many passkeys the person has'),
+}
+const personSchema = responseObject('StaffMember', personFields)
+const invitedSchema = responseObject('InvitedStaffMember', {
+  ...personFields,
+  link: z
+    .object({ url: z.string(), expiresAt: z.iso.datetime(), emailed: z.boolean() })
+    .describe(
+      'The link with which the person chooses a password. It works once, and only this response has it',
+    ),
+})
+const settingsSchema = responseObject('StaffSettings', {
+  requirePasskeys: z.boolean(),
+  needsReview: z
+    .boolean()
+    .describe('True after a restore or recovery. Only owners can log in until the list is confirmed'),
+})
+
+/** Returns the API representation of a person, without credentials. */
+function serialize(person: Person): z.infer<typeof personSchema> {
+  return {
+    id: person.id,
+    name: person.name,
+    email: person.email,
+    role: person.role,
+    status: person.passwordHash === null ? 'invited' : 'active',
+    invitationExpiresAt: person.invitation?.expiresAt ?? null,
+    passkeys: person.passkeys.length,
+  }
+}
+
+function serializeSettings({ people }: AppContext): z.infer<typeof settingsSchema> {
+  return { requirePasskeys: people.requiresPasskeys(), needsReview: people.needsReview() }
+}
+
+/** The endpoints that list, invite, change and remove staff. */
+export const peopleRoutes = [
+  owners.get(path, {
+    summary: 'List the people who can log in to the admin',
+    responses: { 200: createListSchema(personSchema) },
+    handler: ({ shop }) => ({ items: shop.people.list().map(serialize), next: null }),
+  }),
+  owners.post(path, {
+    summary: 'Invite a person. If the response is lost, reset them for a new link',
+    body: requestObject('StaffInvitation', { name, email: emailField, role, sendEmail }),
+    responses: { 201: invitedSchema },
+    problems: writeProblems,
+    handler: async (request) => {
+      const { shop, staff, body } = request
+      const person = await shop.people.invite(
+        { name: parseNewName(body.name), email: body.email, role: body.role },
+        staff,
+      )
+      return { ...serialize(person), link: await deliverInvitation(request, person, body.sendEmail) }
+    },
+  }),
+  owners.get(`${path}/{id}`, {
+    summary: 'Get a staff member',
+    responses: { 200: personSchema },
+    handler: ({ shop, context }) => serialize(shop.people.get(context.req.param('id') ?? '')),
+  }),
+  owners.patch(`${path}/{id}`, {
+    summary: 'Change a person’s name or role. It applies to their open sessions too',
+    body: requestObject('StaffChange', { name: name.optional(), role: role.optional() }),
+    responses: { 200: personSchema },
+    problems,
+    handler: async ({ shop, context, staff, body }) => {
+      const fields = {
+        ...(body.name !== undefined && { name: parseNewName(body.name) }),
+        ...(body.role && { role: body.role }),
+      }
+      return serialize(await shop.people.update(context.req.param('id') ?? '', fields, staff))
+    },
+  }),
+  owners.post(`${path}/{id}/reset`, {
+    summary: 'End a person’s password, passkeys, sessions and links, and invite them again',
+    body: requestObject('StaffReset', { sendEmail }),
+    responses: { 200: invitedSchema },
+    problems,
+    handler: async (request) => {
+      const { shop, context, staff, body } = request
+      const person = await shop.people.reset(context.req.param('id') ?? '', staff)
+      return { ...serialize(person), link: await deliverInvitation(request, person, body.sendEmail) }
+    },
+  }),
+  owners.delete(`${path}/{id}`, {
+    summary:
+      'Remove a person or revoke their invitation: at once on this node, and within a second on all connected nodes',
+    responses: { 204: 'Removed, or did not exist' },
+    problems: writeProblems,
+    handler: ({ shop, context }) => shop.people.remove(context.req.param('id') ?? ''),
+  }),
+  owners.get(`${path}-settings`, {
+    summary: 'Get whether passkeys are required, and whether the staff list needs a review',
+    responses: { 200: settingsSchema },
+    handler: ({ shop }) => serializeSettings(shop),
+  }),
+  owners.put(`${path}-settings`, {
+    summary: 'Require passkeys, or make them optional. An owner must have one first',
+    body: requestObject('StaffSettingsChange', { requirePasskeys: z.boolean(), needsReview: readOnlyField }),
+    responses: { 200: settingsSchema },
+    problems: writeProblems,
+    handler: async ({ shop, staff, body }) => {
+      await shop.people.setRequiresPasskeys(body.requirePasskeys, staff)
+      return serializeSettings(shop)
+    },
+  }),
+  owners.post(`${path}-settings/finish-review`, {
+    summary: 'Confirm the staff list after a restore or recovery, so that everybody on it can log in again',
+    responses: { 200: settingsSchema },
+    problems: writeProblems,
+    handler: async ({ shop }) => {
+      await shop.people.finishReview()
+      return serializeSettings(shop)
+    },
+  }),
+]

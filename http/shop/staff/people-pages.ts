@@ -1,0 +1,241 @@
+/** The pages on which owners invite, change and remove staff. */
+
+import { html } from 'hono/html'
+import type { Person } from '../../core/auth/people.ts'
+import { jobRoles } from '../../core/auth/roles.ts'
+import type { AppContext } from '../../core/context.ts'
+import { adminPage, type AdminVisit } from '../../core/routes/admin-page.ts'
+import { readForm, seeOther, type Page, type PageResult } from '../../core/routes/page.ts'
+import { breadcrumb } from '../../core/ui/admin-components.ts'
+import { addLink, listTable, pageHead } from '../../core/ui/admin-lists.ts'
+import { alert, hidden } from '../../core/ui/components.ts'
+import { formatEmail } from '../../core/ui/email.ts'
+import { checkbox, section, type Content } from '../../core/ui/forms/fields.ts'
+import { buttonForm, confirmButton, doneNotice, settingsView } from '../../core/ui/forms/form-page.ts'
+import { attempt } from '../../core/ui/forms/submission.ts'
+import { t } from '../../core/ui/i18n/admin.ts'
+import type { Html, View } from '../../core/ui/layouts/layout.ts'
+import { parseNewName } from './actions.ts'
+import { actionForm, newPassword, personName } from './forms.ts'
+import { deliverInvitation } from './links.ts'
+import { enter } from './login.ts'
+import { staffNotices } from './notices.ts'
+import { nameRole, toRoleChoices } from './role-texts.ts'
+
+const path = '/admin/staff'
+const owners = adminPage('system')
+
+function getPerson({ shop, context }: AdminVisit): Person {
+  return shop.people.get(context.req.param('id') ?? '')
+}
+
+function describeLogin(
+  { people }: AppContext,
+  { passwordHash, passkeys, invitation }: Person,
+): Html | string {
+  if (passwordHash !== null) return passkeys.length > 0 ? t('Passkey') : t('Password only')
+  const isOpen = invitation !== null && invitation.expiresAt > people.now()
+  return html`<span class="badge">${isOpen ? t('Invited') : t('Invitation expired')}</span>`
+}
+
+function listView(visit: AdminVisit, message: Content): View {
+  const { people } = visit.shop
+  const rows = people
+    .list()
+    .map((person) => [
+      html`<a href="${path}/${person.id}">${person.name}</a><small>${formatEmail(person.email)}</small>`,
+      nameRole(person.role),
+      describeLogin(visit.shop, person),
+    ])
+  const isRequired = people.requiresPasskeys()
+  const passkeys = section(
+    t('Passkeys'),
+    buttonForm(
+      `${path}/passkeys`,
+      isRequired ? t('Make passkeys optional') : t('Require passkeys'),
+      'secondary',
+      hidden({ required: String(!isRequired) }),
+    ),
+    isRequired
+      ? t('Passkeys are required. Staff without one can do nothing until they add one.')
+      : t('Passkeys are optional. If you require them, staff without one can do nothing until they add one.'),
+  )
+  const review = section(
+    t('Confirm the staff list'),
+    buttonForm(`${path}/review`, t('This list is correct')),
+    t(
+      'Remove everybody who has left since, and correct the roles. Passwords and passkeys are those of that time too.',
+    ),
+  )
+  const body = html`${pageHead(t('Staff'), addLink(`${path}/new`, t('Invite staff')))} ${message}
+    ${staffNotices(visit)} ${listTable('list', [t('Name'), t('Role'), t('Login')], rows, t('No staff yet.'))}
+    <div class="settings-form">${people.needsReview() ? review : ''} ${passkeys}</div>`
+  return settingsView(t('Staff'), body)
+}
+
+function subpageView(title: string, body: Content): View {
+  return settingsView(title, html`${breadcrumb(path, t('Staff'))} ${pageHead(title)} ${body}`)
+}
+
+/** Renders a new invitation's link. No other page shows it, so it ends with the rights of whoever saw it. */
+async function linkView(visit: AdminVisit, person: Person, sendEmail: boolean): Promise<View> {
+  const { url, emailed } = await deliverInvitation(visit, person, sendEmail)
+  const values = { name: person.name, email: formatEmail(person.email) }
+  const body = html`${sendEmail && !emailed ? alert(t('The email could not be sent.')) : ''}
+    <div class="notice done" role="status">
+      <p>
+        ${emailed ? t('The link was sent to {email}. You can also pass it on yourself.', values) : t('Copy this link now, and give it to {name} only.', values)}
+      </p>
+      <input type="text" class="secret" value="${url}" readonly aria-label="${t('Invitation link')}" />
+      <p>${t('The link works once, and expires in 7 days.')}</p>
+    </div>`
+  return subpageView(t('Invitation for {name}', values), body)
+}
+
+function sendEmailField({ node }: AppContext): Html | '' {
+  const state = { typed: { sendEmail: 'true' }, optional: '' }
+  return node.mail.isConfigured() ? checkbox(state, 'sendEmail', t('Send the link by email')) : ''
+}
+
+const inviteForm = actionForm({
+  inputs: (input) => ({
+    name: personName(input),
+    email: input.email(t('Email address')),
+    role: input.radios(t('Role'), toRoleChoices(jobRoles)),
+    sendEmail: input.checkbox(t('Send the link by email')),
+  }),
+  async run({ name, sendEmail, ...fields }, visit: AdminVisit) {
+    const person = await visit.shop.people.invite({ ...fields, name: parseNewName(name) }, visit.staff)
+    return await linkView(visit, person, sendEmail)
+  },
+  view({ sendEmail, ...fields }, { shop, message }) {
+    const delivery = shop.node.mail.isConfigured()
+      ? sendEmail
+      : html`<p>${t('This shop can’t send emails yet, so you get a link to pass on.')}</p>`
+    const form = buttonForm(`${path}/new`, t('Create invitation'), '', [Object.values(fields), delivery])
+    return subpageView(
+      t('Invite staff'),
+      html`${message}
+        <section class="box">${form}</section>`,
+    )
+  },
+})
+
+const ownerForm = actionForm({
+  inputs: (input) => ({
+    name: personName(input),
+    email: input.email(t('Email address'), { autocomplete: 'username' }),
+    password: newPassword(input),
+  }),
+  async run({ name, email, password }, visit: AdminVisit) {
+    const { people, node, auth } = visit.shop
+    const fields = { name: parseNewName(name), email }
+    const owner = await people.createOwner(fields, await node.hasher.hash(password, 'owner'), visit.staff)
+    return await enter(visit, auth.staffSessions.issueForPerson(owner), '/admin')
+  },
+  view(fields, { message }) {
+    const body = html`${message}
+      <p>
+        ${t('From now on, you log in with this email address and password. Keep the admin token in a safe place: it lets you back in if you are locked out.')}
+      </p>
+      <section class="box">
+        ${buttonForm(`${path}/owner`, t('Create account'), '', Object.values(fields))}
+      </section>`
+    return subpageView(t('Create your owner account'), body)
+  },
+})
+
+function accessHtml({ shop, staff }: AdminVisit, person: Person): Html {
+  const { id, name } = person
+  const isInvited = person.passwordHash === null
+  const reset = confirmButton(
+    `${path}/${id}/reset`,
+    isInvited
+      ? [t('Renew invitation'), t('Yes, renew invitation')]
+      : [t('Reset login'), t('Yes, reset login')],
+    isInvited
+      ? t('You get a new link, and the earlier one stops working.')
+      : t(
+          '{name} is logged out everywhere, and loses their password and passkeys. You get a link with which they choose a new password.',
+          { name },
+        ),
+    sendEmailField(shop),
+  )
+  const remove = confirmButton(
+    `${path}/${id}/delete`,
+    person.joinedAt === null
+      ? [t('Revoke invitation'), t('Yes, revoke invitation')]
+      : [t('Remove staff member'), t('Yes, remove staff member')],
+    t('{name} loses all access within a second. This can’t be undone, but you can invite them again.', {
+      name,
+    }),
+  )
+  return section(t('Access'), [
+    html`<p>${formatEmail(person.email)} · ${describeLogin(shop, person)}</p>`,
+    id === staff.id ? '' : reset,
+    remove,
+  ])
+}
+
+const personForm = actionForm({
+  inputs: (input) => ({ name: personName(input), role: input.radios(t('Role'), toRoleChoices(jobRoles)) }),
+  async run({ name, role }, visit: AdminVisit) {
+    const { id } = await visit.shop.people.update(
+      getPerson(visit).id,
+      { name: parseNewName(name), role },
+      visit.staff,
+    )
+    return seeOther(visit.shop, id === visit.staff.id && role !== 'owner' ? '/admin' : `${path}?done=changed`)
+  },
+  view(fields, visit) {
+    const person = getPerson(visit)
+    const body = html`${visit.message}
+      <div class="settings-form">
+        <section class="box">
+          ${buttonForm(`${path}/${person.id}`, t('Save'), '', Object.values(fields))}
+        </section>
+        ${accessHtml(visit, person)}
+      </div>`
+    return subpageView(person.name, body)
+  },
+})
+
+/** Defines a button's route. If it is refused, the list says why. */
+function action(name: string, run: (visit: AdminVisit) => Promise<Awaited<PageResult> | void>): Page {
+  return owners.post(`${path}/${name}`, (visit) =>
+    attempt(
+      async () => (await run(visit)) ?? seeOther(visit.shop, `${path}?done=changed`),
+      (message) => listView(visit, message),
+    ),
+  )
+}
+
+/** The staff list and its forms. Fixed paths come before `:id`. */
+export const peoplePages = [
+  owners.get(path, (visit) => listView(visit, doneNotice(visit, '', { changed: t('Staff updated.') }))),
+  owners.get(`${path}/new`, (visit) => inviteForm.show(visit, { role: 'packer', sendEmail: 'true' })),
+  owners.post(`${path}/new`, (visit) => inviteForm.submit(visit)),
+  owners.get(`${path}/owner`, (visit) =>
+    visit.shop.people.hasOwner() ? seeOther(visit.shop, path) : ownerForm.show(visit),
+  ),
+  owners.post(`${path}/owner`, (visit) => ownerForm.submit(visit)),
+  action('passkeys', async ({ shop, context, staff }) => {
+    const { required } = await readForm(context)
+    await shop.people.setRequiresPasskeys(required !== 'false', staff)
+  }),
+  action('review', ({ shop }) => shop.people.finishReview()),
+  owners.get(`${path}/:id`, (visit) => {
+    const { name, role } = getPerson(visit)
+    return personForm.show(visit, { name, role })
+  }),
+  owners.post(`${path}/:id`, (visit) => personForm.submit(visit)),
+  action(':id/reset', async (visit) => {
+    const { sendEmail } = await readForm(visit.context)
+    return await linkView(
+      visit,
+      await visit.shop.people.reset(getPerson(visit).id, visit.staff),
+      sendEmail !== undefined,
+    )
+  }),
+  action(':id/delete', ({ shop, context }) => shop.people.remove(context.req.param('id') ?? '')),
+]

@@ -1,0 +1,30 @@
+import { html } from 'hono/html'
+import type { Role } from '../../core/auth/roles.ts'
+import { msg, t } from '../../core/ui/i18n/admin.ts'
+
+const texts: { readonly [role in Role]: readonly [name: string, description: string] } = {
+  owner: [msg('Owner'), msg('everything, including staff, bank details, API keys and the cluster')],
+  manager: [
+    msg('Manager'),
+    msg('orders, products, finances and settings, but not staff, bank details, API keys or the cluster'),
+  ],
+  packer: [msg('Packer'), msg('ships orders and corrects stock; no payments, refunds or sales figures')],
+  catalog: [msg('Catalog editor'), msg('manages products, stock and discounts, but not settings')],
+  accountant: [
+    msg('Accountant'),
+    msg('reads orders, invoices and the month-end, and records payments and refunds'),
+  ],
+  operator: [msg('Operator'), msg('full access, including the cluster and API keys')],
+  orders: [msg('role|Orders'), msg('manages orders and carts; can view products')],
+  reader: [msg('Reader'), msg('read-only access to products and orders')],
+}
+
+/** Returns the name of a role in the admin's language. */
+export function nameRole(role: Role): string {
+  return t(texts[role][0])
+}
+
+/** Returns roles as the choices of radio buttons. */
+export function toRoleChoices<Some extends Role>(roles: readonly Some[]) {
+  return roles.map((role) => [role, html`<strong>${nameRole(role)}</strong>`, t(texts[role][1])] as const)
+}

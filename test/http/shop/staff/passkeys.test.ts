@@ -1,0 +1,94 @@
+/** Passkeys, with an authenticator that can misbehave. `test/browser/staff.test.ts` uses that of Chromium. */
+
+import { expect, test, vi } from 'vitest'
+import { startShop, type TestNode } from '../../../fixtures/shop.ts'
+import { AdminClient } from '../../admin-client.ts'
+import { hire, isLoggedIn, logIn, readToken, SoftwarePasskey, toEmail } from '../../staff.ts'
+
+const http = { publicUrl: SoftwarePasskey.origin }
+const path = '/admin/login/passkey'
+const readTicket = (text: string): string => /name="ticket" value="([^"]+)"/.exec(text)?.[1] ?? ''
+
+async function hireWithPasskey(app: TestNode, name: string, role: string) {
+  const person = await hire(app, name, role)
+  const passkey = new SoftwarePasskey()
+  expect((await passkey.enroll(person.client)).status).toBe(303)
+  return { ...person, passkey }
+}
+
+/** Returns the token in the reset e-mail, which is empty if it has no link. */
+async function requestReset(app: TestNode, name: string): Promise<string> {
+  vi.spyOn(app.node.mail, 'isConfigured').mockReturnValue(true)
+  const sent = vi.spyOn(app.node.mail, 'sendOnce').mockResolvedValue(true).mockClear()
+  await new AdminClient(app).post('/admin/forgot', { email: toEmail(name) })
+  await vi.waitFor(() => expect(sent).toHaveBeenCalled())
+  return readToken(sent.mock.calls[0]?.[0].text ?? '')
+}
+
+test('a passkey logs in by itself at any node, once per challenge, if it verified its user at the shop’s origin', async () => {
+  const { app, apps } = await startShop({ nodes: 3, http })
+  const { passkey, client: enrolled } = await hireWithPasskey(app, 'Ada', 'owner')
+  for (const at of apps) expect(await isLoggedIn(enrolled, at)).toBe(true)
+  const client = new AdminClient(app)
+  const forged = (await new SoftwarePasskey().assert(client)).replaceAll(
+    /(?<=d":")[\w-]{22}(?=")/g,
+    passkey.id,
+  )
+  const unverified = await passkey.assert(client, { isVerified: false })
+  for (const credential of [
+    '',
+    '{}',
+    forged,
+    unverified,
+    await passkey.assert(client, { origin: 'https://evil.test' }),
+  ])
+    expect((await client.post(path, { credential })).status).toBe(401)
+  const credential = await passkey.assert(client)
+  const use = async (at: TestNode) => (await new AdminClient(at).post(path, { credential })).status
+  expect((await Promise.all(apps.map(use))).toSorted((one, other) => one - other)).toEqual([303, 401, 401])
+  expect(await use(app)).toBe(401)
+})
+
+test('with a passkey, neither the password nor a reset by e-mail is enough, nor is another person’s passkey', async () => {
+  const { app } = await startShop({ http })
+  const { client: own } = await hire(app, 'Ada', 'owner')
+  const { client: earlier } = await logIn(app, 'Ada')
+  const passkey = new SoftwarePasskey()
+  await passkey.enroll(own)
+  const other = await hireWithPasskey(app, 'Pat', 'packer')
+  const { client, response } = await logIn(app, 'Ada')
+  const ticket = readTicket(response.text)
+  expect([await isLoggedIn(own), await isLoggedIn(earlier), await isLoggedIn(client)]).toEqual([
+    true,
+    false,
+    false,
+  ])
+  expect((await client.post(path, { ticket, credential: await other.passkey.assert(client) })).status).toBe(
+    401,
+  )
+  await client.post(path, { ticket, credential: await passkey.assert(client, { isVerified: false }) })
+  expect(await isLoggedIn(client)).toBe(true)
+
+  const thief = new AdminClient(app)
+  const token = await requestReset(app, 'Ada')
+  const { text } = await thief.post('/admin/new-password', { token, password: 'the password of a thief' })
+  expect([text.includes('Use your passkey'), await isLoggedIn(thief)]).toEqual([true, false])
+})
+
+test('an owner with a passkey can require one, and people without one can then only add one', async () => {
+  const { app } = await startShop({ http })
+  const [ada, pat] = [await hire(app, 'Ada', 'owner'), await hire(app, 'Pat', 'packer')]
+  const earlierLink = await requestReset(app, 'Pat')
+  const require = async () => (await ada.client.post('/admin/staff/passkeys', { required: 'true' })).status
+  expect(await require()).toBe(409)
+  const passkey = new SoftwarePasskey()
+  await passkey.enroll(ada.client)
+  expect(await require()).toBe(303)
+  expect((await ada.client.post('/admin/profile/remove-passkey', { id: passkey.id })).status).toBe(409)
+  expect((await pat.client.get('/admin/orders')).headers.get('location')).toBe('/admin/profile')
+  expect(await requestReset(app, 'Pat')).toBe('')
+  expect((await pat.client.get(`/admin/new-password?token=${earlierLink}`)).status).toBe(410)
+  expect((await passkey.enroll(pat.client)).status).toBe(409)
+  await new SoftwarePasskey().enroll(pat.client)
+  expect(await isLoggedIn(pat.client)).toBe(true)
+})

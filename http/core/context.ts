@@ -119,24 +119,31 @@ export function defineService<Service>(create: (shop: Services) => Service): (sh
   return (shop) => shop.instances.getOrInsertComputed(create, () => create(shop)) as Service
 }
 
-/** Creates the services. `corsPaths` are the endpoints that `corsOrigins` may call. */
-export function createServices(
-  options: HttpOptions,
-  corsPaths: readonly string[],
-  assets: readonly AssetSource[],
+function createAuthServices(
+  { node, signer, adminToken, logger, publicUrl }: HttpOptions,
+  clientIps: ClientIpResolver,
 ) {
-  const { node, signer, adminToken, logger, version, publicUrl, trustedProxies } = options
-  const { timeouts = defaultTimeouts, paymentUrl = null } = options
-  const now = (): number => node.clusterTime.calendarMs()
   const tokens = new SessionTokens(
     signer,
     () => node.clusterTime.nowMs(),
     () => node.users.cluster(),
     (user) => node.getHomeAddress(user)?.node ?? null,
   )
-  const apiKeys = new ApiKeys(node.settings, { signer, now, logger })
+  const apiKeys = new ApiKeys(node.settings, { signer, now: () => node.clusterTime.calendarMs(), logger })
   const people = new People(node)
-  const staffTokens = new StaffTokens(node, signer, people)
+  const credentials = { tokens, apiKeys, people, staffTokens: new StaffTokens(node, signer, people) }
+  const auth = new Authenticator({ node, signer, clientIps, publicUrl, logger, ...credentials }, adminToken)
+  return { ...credentials, auth }
+}
+
+/** Creates the services. `corsPaths` are the endpoints that `corsOrigins` may call. */
+export function createServices(
+  options: HttpOptions,
+  corsPaths: readonly string[],
+  assets: readonly AssetSource[],
+) {
+  const { node, signer, logger, version, publicUrl, trustedProxies } = options
+  const { timeouts = defaultTimeouts, paymentUrl = null } = options
   const metrics = new RequestMetrics(node)
   node.cluster.logLevelRequested.on((level) => (logger.level = level))
   const isPublicUrlSecure = publicUrl?.startsWith('https:') === true
@@ -152,10 +159,7 @@ export function createServices(
     now: options.now,
     publicUrl,
     signer,
-    tokens,
-    apiKeys,
-    people,
-    staffTokens,
+    ...createAuthServices(options, clientIps),
     /** The base of links that leave the shop. */
     shopUrl: options.shopUrl ?? publicUrl ?? node.self.url,
     paymentUrl,
@@ -164,10 +168,6 @@ export function createServices(
     responses: new ResponseFactory(node),
     branding,
     assets: new Assets(branding, assets),
-    auth: new Authenticator(
-      { node, signer, tokens, staffTokens, people, apiKeys, clientIps, publicUrl, logger },
-      adminToken,
-    ),
     passwordLinks: options.passwordLinks,
     streams: new StreamRegistry(limits),
     channels: new ChannelRegistry(() => performance.now()),

@@ -253,7 +253,7 @@ test('an API key can be created, used within its role, and revoked', async () =>
   writeFileSync(file('clerk.csv'), 'Handle,Title,Variant Price\nclerks-pen,Pen,1.50\n')
   expect((await souk('import', file('clerk.csv'), ...asClerk)).text).toMatch(/^1 created/m)
   await expect(souk('primary', ...asClerk)).rejects.toThrow(
-    /requires an API key with the role operator; yours is catalog/,
+    /requires an API key with the role owner or operator; yours is catalog/,
   )
   await expect(souk('key', 'Bob', '--role', 'reader', '--for', '999999999d')).rejects.toThrow(
     '--for: at most',

@@ -33,6 +33,10 @@ describe('the repository', () => {
     expect(findCycles(new Map(imports))).toEqual([])
   })
 
+  test('loads the WebAuthn library only inside the functions that need it', () => {
+    expect(read('http/shop/staff/passkeys.ts')).not.toMatch(/from '@simplewebauthn/)
+  })
+
   test('loads acme-client, stripe and nodemailer only inside the functions that need them', () => {
     const lines = files
       .filter((path) => isSource(path) && /^(cli|node|http|crdt|scripts)\//.test(path))

@@ -7,12 +7,9 @@ export const roles = [...jobRoles, 'operator', 'orders', 'reader'] as const
 /** The role of a person or an API key. */
 export type Role = (typeof roles)[number]
 
-/** How staff are known: by a person's login, an API key, or the admin token. */
-export const staffKinds = ['person', 'key', 'admin-token'] as const
-
 /** An authenticated staff member or integration. `name` appears in change histories. */
 export type Staff = {
-  readonly kind: (typeof staffKinds)[number]
+  readonly kind: 'person' | 'key' | 'admin-token'
   /** The id of the person or the API key, which is never reused. It is `admin` for the admin token. */
   readonly id: string
   readonly name: string

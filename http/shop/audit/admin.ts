@@ -61,7 +61,7 @@ const verbs: Labels = {
   'refund-withdrawn': msg('refund withdrawn'),
   'payment-requested': msg('payment requested'),
 }
-const actorKinds: Labels = { key: msg('API key'), token: msg('Admin token') }
+const actorKinds: Labels = { key: msg('API key'), 'admin-token': msg('Admin token') }
 
 /** Matches the fields that hold an amount. */
 const amountField =

@@ -26,7 +26,7 @@ const entryResponse = responseObject('AuditEntry', {
   actor: z.object({
     kind: z
       .string()
-      .describe('`person`, `key`, `token` for the admin token, or `job` for an import or the end of a sale'),
+      .describe('`person`, `key`, `admin-token`, or `job` for an import or the end of a sale'),
     name: z.string(),
     id: z.string().optional(),
   }),

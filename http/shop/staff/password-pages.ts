@@ -2,6 +2,7 @@
 
 import { setImmediate } from 'node:timers/promises'
 import { html } from 'hono/html'
+import { actingAs } from '../../core/auth/actor.ts'
 import type { Person } from '../../core/auth/people.ts'
 import type { AppRequest } from '../../core/context.ts'
 import { readForm } from '../../core/routes/page.ts'
@@ -62,12 +63,15 @@ const passwordForm = actionForm({
   async run({ password }, request: AppRequest & { readonly person: Person }) {
     const { people, node } = request.shop
     const passwordHash = await node.hasher.hash(password, 'owner')
-    const person = await people.changeOwn(request.person, ({ version, joinedAt }) => ({
-      passwordHash,
-      version: version + 1,
-      invitation: null,
-      joinedAt: joinedAt ?? people.now(),
-    }))
+    const { id, name } = request.person
+    const person = await actingAs({ kind: 'person', id, name }, () =>
+      people.changeOwn(request.person, ({ version, joinedAt }) => ({
+        passwordHash,
+        version: version + 1,
+        invitation: null,
+        joinedAt: joinedAt ?? people.now(),
+      })),
+    )
     return await attempt(
       () => continueLogin(request, person),
       (message) => loginView(request, {}, message),

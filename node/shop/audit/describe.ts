@@ -61,7 +61,13 @@ function on<Body>(
 }
 
 /** Describes the change of a value, which is null while it does not exist. */
-function describeChange(noun: string, subject: string, before: unknown, after: unknown, shown?: RegExp | null): Audited[] {
+function describeChange(
+  noun: string,
+  subject: string,
+  before: unknown,
+  after: unknown,
+  shown?: RegExp | null,
+): Audited[] {
   const verb = before === null ? 'created' : after === null ? 'deleted' : 'updated'
   const changes = diffValues(before, after, shown)
   return changes.length === 0 ? [] : [{ action: `${noun}.${verb}`, subject, changes }]
@@ -75,7 +81,13 @@ function watch(noun: string, subject: string, read: () => unknown, shown?: RegEx
 const directorySchema = z.object({
   requiresPasskeys: z.boolean(),
   people: z.array(
-    z.object({ id: text(), name: text(), role: text(), passwordHash: text().nullable(), passkeys: z.array(z.unknown()) }),
+    z.object({
+      id: text(),
+      name: text(),
+      role: text(),
+      passwordHash: text().nullable(),
+      passkeys: z.array(z.unknown()),
+    }),
   ),
 })
 
@@ -89,7 +101,14 @@ function watchStaff(read: () => unknown): () => Audited[] {
     const people = [...names].flatMap(([id, name]) => {
       const [was, is] = [before, after].map((directory) => {
         const person = directory.people.find((one) => one.id === id)
-        return person && { name: person.name, role: person.role, password: person.passwordHash, passkeys: person.passkeys.length || null }
+        return (
+          person && {
+            name: person.name,
+            role: person.role,
+            password: person.passwordHash,
+            passkeys: person.passkeys.length || null,
+          }
+        )
       })
       return describeChange('staff', name, was ?? null, is ?? null, /^(?!password)/)
     })

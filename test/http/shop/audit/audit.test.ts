@@ -3,6 +3,7 @@ import { expect, test } from 'vitest'
 import { featureParts } from '../../../../http/shop/features.ts'
 import { asAdmin, fetchFrom, type TestNode, type TestRequest } from '../../../fixtures/shop.ts'
 import { AdminClient } from '../../admin-client.ts'
+import { hire } from '../../staff.ts'
 import { contact, mailingShop, order } from '../mail/mailbox.ts'
 
 function call(app: TestNode, path: string, request: TestRequest = {}) {
@@ -60,6 +61,19 @@ test('it has what was done to an order, and nothing that an erasure would have t
   ])
   expect(text).not.toMatch(/ada/i)
   expect((await clerk.get('/admin/audit-log?type=order')).text).toContain('note added')
+})
+
+test('it has who hired and removed a person, without the password', async () => {
+  const app = await mailingShop()
+  const { id } = await hire(app, 'Pat', 'packer')
+  await call(app, `staff/${id}`, { method: 'DELETE' })
+  const { json, text } = await call(app, 'audit-log?type=staff')
+  expect(json['items']).toMatchObject([
+    { action: 'staff.deleted', subject: 'Pat', actor: { kind: 'admin-token' } },
+    { action: 'staff.updated', actor: { id }, changes: [{ field: 'password', after: null }] },
+    { action: 'staff.created', changes: [{ after: 'Pat' }, { after: 'packer' }] },
+  ])
+  expect(text).not.toContain('scrypt')
 })
 
 test('each export but the catalog’s is recorded', async () => {

@@ -66,7 +66,7 @@ function addOrders({ shop }: ShopStores, { size, nowMs }: BuiltShop): void {
     const tags = sold.map((_, position) => `k:${order.id.slice(1, 24)}${position}` as Tag)
     for (const tag of tags) orders.insertSold(tag, index)
     orders.insert(order, index, tags)
-    if (order.shipment !== undefined) orders.setShipment(order)
+    if (order.tracking !== undefined) orders.setTracking(order)
     const isPaid = order.history.some(({ status }) => status === 'paid')
     issueDocuments(shop, order, listDueDocuments(shop, order, isPaid), seller, order.createdAt)
   }

@@ -175,7 +175,7 @@ export function createOrder(number: number, size: Size, nowMs: number): OrderRec
       country: 'US',
     },
     ...(number % 10 === 0 ? { note: `Leave it at the ${cycle(words, person)} door.` } : {}),
-    ...(steps.includes('shipped') ? { shipment: { carrier: 'UPS', tracking: `1Z${number}` } } : {}),
+    ...(steps.includes('shipped') ? { tracking: { 1: { carrier: 'UPS', tracking: `1Z${number}` } } } : {}),
   }
 }
 

@@ -90,6 +90,7 @@ const requiredResponses = [
   'cancellations done',
   'orders paid done',
   'orders shipped done',
+  'orders shipment-cancelled done',
   'orders credited done',
   'orders refunded done',
   'invoices issued anew done',

@@ -1,4 +1,5 @@
-import type { Shipment } from '../../../node/shop/orders/order.ts'
+import type { Tracking } from '../../../node/shop/orders/order.ts'
+import { listTrackingNumbers } from '../../../node/shop/orders/shipments.ts'
 
 /** The tracking URL prefix of each known carrier. The tracking number is appended. */
 const trackingPages = {
@@ -18,10 +19,32 @@ const trackingPages = {
 export const carrierNames = Object.keys(trackingPages)
 
 /** Returns a shipment's tracking URL, or null if it has no tracking number or an unknown carrier. */
-export function trackingUrl({ carrier = '', tracking }: Shipment): string | null {
+export function trackingUrl({ carrier = '', tracking }: Tracking): string | null {
   if (tracking === undefined) return null
   const known = Object.entries(trackingPages).find(
     ([name]) => name.toLowerCase() === carrier.trim().toLowerCase(),
   )
   return known === undefined ? null : `${known[1]}${encodeURIComponent(tracking.replaceAll(' ', ''))}`
+}
+
+/** Returns the tracking numbers in a text that separates them with commas, semicolons, bars or line breaks. */
+export function splitTracking(text: string): string[] {
+  return text.split(/[,;|\r\n]/).flatMap((number) => number.trim() || [])
+}
+
+/** Returns the tracking of a shipment, without empty fields. A carrier alone is valid: the shopper still sees who delivers. */
+export function toTracking(carrier = '', [tracking, ...additionalTracking]: readonly string[]): Tracking {
+  return {
+    ...(carrier !== '' && { carrier }),
+    ...(tracking !== undefined && { tracking }),
+    ...(additionalTracking.length > 0 && { additionalTracking }),
+  }
+}
+
+/** Returns each tracking number of a shipment with its URL. */
+export function listTrackingLinks(shipment: Tracking): { number: string; url: string | null }[] {
+  return listTrackingNumbers(shipment).map((number) => ({
+    number,
+    url: trackingUrl({ ...shipment, tracking: number }),
+  }))
 }

@@ -1,6 +1,12 @@
 import type { z } from '@hono/zod-openapi'
 import { countReturned, getLedger, getQuote, listCredits } from '../../../node/shop/orders/ledger.ts'
 import type { OrderPage, OrderRecord, OrderStep } from '../../../node/shop/orders/order.ts'
+import {
+  countShipped,
+  findShippedAt,
+  listShipments,
+  listTrackingNumbers,
+} from '../../../node/shop/orders/shipments.ts'
 import { sum } from '../../../node/shop/quotes/rounding.ts'
 import { allocateTaxes, type TaxLine } from '../../../node/shop/quotes/totals.ts'
 import type { Currency } from '../../../node/util/currencies.ts'
@@ -31,7 +37,14 @@ function computeAccounts(order: OrderRecord) {
   const quote = getQuote(order)
   const creditedTax = sumTax(listCredits(order).flatMap(({ taxes }) => taxes))
   const taxes = allocateTaxes(quote)
-  return { ...getLedger(order), quote, taxes, creditedTax, returned: countReturned(order) }
+  return {
+    ...getLedger(order),
+    quote,
+    taxes,
+    creditedTax,
+    returned: countReturned(order),
+    shipped: countShipped(order),
+  }
 }
 
 function sumTax(taxes: readonly TaxLine[]): number {
@@ -82,8 +95,9 @@ const columns: Columns<Row> = {
   'Contact country': ({ order }) => order.contact?.country,
   'Contact phone': ({ order }) => order.contact?.phone,
   Note: ({ order }) => order.note,
-  Carrier: ({ order }) => order.shipment?.carrier,
-  'Tracking number': ({ order }) => order.shipment?.tracking,
+  Carrier: ({ order }) =>
+    [...new Set(listShipments(order).flatMap(({ carrier }) => carrier ?? []))].join(', '),
+  'Tracking number': ({ order }) => listShipments(order).flatMap(listTrackingNumbers).join(', '),
   Payment: ({ order }) => order.payment,
   'Paid at': ({ order, time }) => time(findSteps(order, 'paid')[0]?.at),
   'Payment reference': ({ order }) => joinReferences(order, 'paid'),
@@ -120,6 +134,8 @@ const columns: Columns<Row> = {
   'Billing country': ({ order }) => order.contact?.billingAddress?.country,
   'Line requires shipping': ({ line }) => line && String(line.requiresShipping ?? true),
   'Line backordered': ({ line }) => line && { value: String(line.backordered ?? 0) },
+  'Line shipped': ({ accounts, index }) => accounts && { value: String(accounts.shipped[index]) },
+  'Shipped at': ({ order, time }) => time(findShippedAt(order) ?? undefined),
 }
 
 function toRows(order: OrderRecord, { digits }: Currency, timeZone: string): Row[] {

@@ -1,8 +1,10 @@
 import { defineFeature } from '../../core/feature.ts'
 import { tagged } from '../../core/routes/endpoint.ts'
 import { appendTo } from '../../core/ui/assets/sources.ts'
+import { msg } from '../../core/ui/i18n/admin.ts'
 import { orderAddressPages } from './admin/address.ts'
-import { cancelPages } from './admin/cancel.ts'
+import { carrierPages } from './admin/carrier-files.ts'
+import { confirmedActionPages } from './admin/confirmed-actions.ts'
 import { orderListPages } from './admin/list.ts'
 import { adminOrderPages } from './admin/page.ts'
 import { printPages } from './admin/print.ts'
@@ -11,6 +13,7 @@ import { reviewPages } from './admin/review.ts'
 import { shipPages } from './admin/ship.ts'
 import { adminOrderRoutes } from './api/admin.ts'
 import { orderChangeRoutes } from './api/changes.ts'
+import { shipmentRoutes } from './api/shipments.ts'
 import { orderRoutes } from './api/store.ts'
 import { checkoutStyles, checkoutScript } from './checkout/view.ts'
 import { orderMails } from './mail/mails.ts'
@@ -24,17 +27,19 @@ export const ordersFeature = defineFeature({
     tagged('orders', orderRoutes),
     adminOrderRoutes,
     orderChangeRoutes,
+    shipmentRoutes,
     orderPages,
     orderListPages,
     shipPages,
-    cancelPages,
+    carrierPages,
+    confirmedActionPages,
     printPages,
     reviewPages,
     adminOrderPages,
     refundPages,
     orderAddressPages,
   ],
-  menu: [{ section: 'shop', position: 20, href: '/admin/orders', label: 'Orders' }],
+  menu: [{ section: 'shop', position: 20, href: '/admin/orders', label: msg('Orders') }],
   assets: [
     checkoutStyles,
     checkoutScript,

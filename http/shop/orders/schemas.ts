@@ -11,6 +11,7 @@ import {
   unpaidLimitSchema,
   type OrderPageQuery,
   referenceLengthMax,
+  trackingNumbersMax,
 } from '../../../node/shop/orders/order.ts'
 import { paymentMethodSchema } from '../../../node/shop/orders/payment-methods.ts'
 import { lowQuantityMax } from '../../../node/shop/stock/stock.ts'
@@ -61,7 +62,7 @@ export const orderFilterQuery = z.object({
     .max(queryTextLengthMax)
     .optional()
     .describe(
-      'Words that must each be part of the number, contact, note, a title or a SKU, ignoring case and accents. `123` lists S-000123 first. A short or empty page may still have a `next`',
+      'Words that must each be part of the number, contact, note, a tracking number, a title or a SKU, ignoring case and accents. `123` lists S-000123 first. A short or empty page may still have a `next`',
     ),
   from: dayOrTimeSchema.optional(),
   to: dayOrTimeSchema.optional(),
@@ -129,7 +130,22 @@ const shipmentText = z.string().trim().min(1).max(100)
 export const shipmentFields = requestObject('Shipment', {
   carrier: shipmentText.optional(),
   tracking: shipmentText.optional(),
+  additionalTracking: z
+    .array(shipmentText)
+    .max(trackingNumbersMax - 1)
+    .optional()
+    .describe('The numbers of further boxes'),
 })
+
+const trackingResponse = z.object({
+  carrier: z.string().optional(),
+  tracking: z.string().optional(),
+  additionalTracking: z.array(z.string()).optional(),
+  url: z.string().optional().describe('The URL of `tracking`, for a known carrier'),
+})
+const unitsResponse = z.array(
+  z.object({ line: z.int().describe('An index into the order’s `lines`'), quantity: z.int() }),
+)
 
 /** The format of an export of orders or invoices. */
 export const reportQuery = exportQuery.extend({
@@ -174,13 +190,21 @@ export const orderResponse = responseObject('Order', {
     .literal('pending')
     .optional()
     .describe('Personal data is erased when the order closes. Staff only'),
-  shipment: z
-    .object({
-      carrier: z.string().optional(),
-      tracking: z.string().optional(),
-      url: z.string().optional().describe('The tracking URL, for a known carrier'),
-    })
-    .optional(),
+  shipment: trackingResponse
+    .optional()
+    .describe('The tracking of the latest of `shipments` that has any and is not canceled'),
+  shipments: z
+    .array(
+      z.object({
+        number: z.int(),
+        at: timeField,
+        lines: unitsResponse,
+        isCancelled: z.boolean(),
+        ...trackingResponse.shape,
+      }),
+    )
+    .optional()
+    .describe('Oldest first. Absent if there are none'),
   lines: z.array(
     z.object({
       ...variantFields,
@@ -192,6 +216,8 @@ export const orderResponse = responseObject('Order', {
       taxRate: z.string().describe('A percentage'),
       tax: moneyResponse.describe('Its share of the tax at that rate'),
       returned: z.int().describe('Units that were returned or canceled'),
+      shipped: z.int().describe('Units in shipments that are not canceled'),
+      unshipped: z.int().describe('Units that are left to ship'),
       requiresShipping: z.literal(false).optional().describe('The line goes into no parcel'),
       backordered: z
         .int()
@@ -264,6 +290,15 @@ export const orderResponse = responseObject('Order', {
         .describe('For `paid`, `refunded`, `refund-requested` and `refund-failed`'),
       credit: creditResponse.optional(),
       restock: z.boolean().optional().describe('If the change named it. Staff only'),
+      isReturn: z
+        .literal(true)
+        .optional()
+        .describe('The credited units came back while others had yet to ship'),
+      lines: unitsResponse.optional().describe('The units in a shipment'),
+      shipment: z
+        .int()
+        .optional()
+        .describe('The number of the shipment that was canceled, or whose tracking was changed'),
     }),
   ),
 })

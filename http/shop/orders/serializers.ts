@@ -1,6 +1,7 @@
-import { isBackordered } from '../../../node/shop/orders/fulfillment.ts'
+import { countUnshipped, isBackordered } from '../../../node/shop/orders/fulfillment.ts'
 import { countReturned, getLedger, getQuote } from '../../../node/shop/orders/ledger.ts'
-import type { OrderRecord, OrderReadResult, OrderPage } from '../../../node/shop/orders/order.ts'
+import type { OrderRecord, OrderReadResult, OrderPage, Tracking } from '../../../node/shop/orders/order.ts'
+import { countShipped, listAllShipments, listShipments } from '../../../node/shop/orders/shipments.ts'
 import { allocateTaxes } from '../../../node/shop/quotes/totals.ts'
 import type { Currency } from '../../../node/util/currencies.ts'
 import type { AppContext } from '../../core/context.ts'
@@ -38,10 +39,15 @@ function serializeHistory({ history }: OrderRecord, currency: Currency): object[
   }))
 }
 
+function withUrl<Tracked extends Tracking>(tracked: Tracked) {
+  return { ...tracked, url: trackingUrl(tracked) ?? undefined }
+}
+
 /** Serializes an order for staff and integrations. */
 export function serializeOrder(order: OrderRecord, currency: Currency) {
   const quote = getQuote(order)
   const [taxes, returned] = [allocateTaxes(quote).lines, countReturned(order)]
+  const [shipped, unshipped] = [countShipped(order), countUnshipped(order)]
   const lines = order.lines.map((line, index) => ({
     variant: line.variant,
     sku: line.sku,
@@ -53,18 +59,23 @@ export function serializeOrder(order: OrderRecord, currency: Currency) {
     taxRate: quote.lines[index]!.rate,
     tax: serializeMoney(taxes[index]!, currency),
     returned: returned[index],
+    shipped: shipped[index],
+    unshipped: unshipped[index],
     requiresShipping: line.requiresShipping,
     backordered: line.backordered,
   }))
   const method = quote.shippingMethod
   const shippingMethod = method && isBackordered(order) ? { ...method, deliveryDays: null } : method
-  const url = trackingUrl(order.shipment ?? {})
-  const shipment = url === null ? order.shipment : { ...order.shipment, url }
+  const shipments = listAllShipments(order).map(withUrl)
+  const shipment = listShipments(order)
+    .flatMap(({ number }) => order.tracking?.[number] ?? [])
+    .at(-1)
   const { paid, refunded, refunding, credited, balance } = getLedger(order)
   return pickFields(orderResponse, {
     ...order,
     lines,
-    shipment,
+    shipment: shipment && withUrl(shipment),
+    shipments: shipments.length === 0 ? undefined : shipments,
     // A pending or refused order has no quote, and its total is the one that the shopper saw.
     ...serializeTotals({ ...quote, shippingMethod, total: order.total }, currency),
     paid: serializeMoney(paid, currency),

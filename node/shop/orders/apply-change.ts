@@ -9,7 +9,7 @@ import { normalizeEmail } from '../../util/email.ts'
 import { omitUndefined } from '../../util/id-schemas.ts'
 import type { LogIndex, OrderId, UserId } from '../../util/ids.ts'
 import { insert, isErased, orderChanged } from './apply.ts'
-import { hasParcel, isDelivered, isReadyToComplete } from './fulfillment.ts'
+import { isDelivered, isReadyToComplete } from './fulfillment.ts'
 import { isInReview, withHold } from './holds.ts'
 import { issueDocuments, listDocuments, listDueDocuments } from './invoicing.ts'
 import {
@@ -25,6 +25,8 @@ import { omitPersonalData, type HistoryEntry, type Hold, type OrderRecord } from
 import type { OrderRows } from './orders-table.ts'
 import { completeErasure } from './pending-erasure.ts'
 import { checkReopening, reopen } from './reopening.ts'
+import { isShipmentUnchanged, withTracking } from './shipment-rules.ts'
+import { hasShipment, isShipment } from './shipments.ts'
 import {
   changesMax,
   getOrderAtRevision,
@@ -55,20 +57,21 @@ function release(tables: OrderRows, before: OrderRecord, after: OrderRecord, ind
   for (const [line, units] of countRestocked(after).entries())
     if (units !== earlier[line]) tables.stock.add(after.lines[line]!.variant, units - earlier[line]!, index)
   const code = after.quote?.discountCode ?? null
-  if (code !== null && isAborted(before.status, after.status)) tables.discounts.release(code, after.id)
+  if (code !== null && isAborted(before.status, after.status) && !hasShipment(after))
+    tables.discounts.release(code, after.id)
+  const isShipping = isShipment(after.history.at(-1)!)
   // A reopened order can go from canceled to paid.
-  if (before.status !== after.status && after.status !== 'placed') {
+  if (isShipping || (before.status !== after.status && after.status !== 'placed')) {
     tables.unpaid.delete(after.id)
     if (code !== null) tables.discounts.confirm(after.id)
   }
-  if (after.status !== 'placed' || after.payment !== undefined) tables.deadlines.delete(after.id)
+  if (isShipping || after.status !== 'placed' || after.payment !== undefined)
+    tables.deadlines.delete(after.id)
 }
 
 /** Appends the events of an order's latest history entry. `before` is the status until then. */
 export function publishEntry(tables: OrderRows, before: OrderRecord['status'], order: OrderRecord): void {
-  const step = order.history.at(-1)!.status
-  // A parcel is sent once, whatever becomes of its tracking number.
-  tables.orders.appendEvent(order, step === 'shipped' && before === 'shipped' ? 'changed' : step)
+  tables.orders.appendEvent(order, order.history.at(-1)!.status)
   const implied = order.status === before ? null : findImpliedStatus(order)
   if (implied !== null) tables.orders.appendEvent(order, implied)
 }
@@ -91,7 +94,8 @@ function update(
   const { status, withheldDocuments: withheld = [] } = changed
   const { seller } = tables.pricing.settings().value
   const isBillable =
-    status !== before.status && (status === 'paid' || (status === 'shipped' && isPaidOrShipped(changed)))
+    isShipment(changed.history.at(-1)!) ||
+    (status !== before.status && (status === 'paid' || (status === 'shipped' && isPaidOrShipped(changed))))
   const due = listDueDocuments(tables, changed, isBillable && seller !== null)
   // A credit note needs the number of its invoice.
   const isWithheld = due.length > 0 && (isInReview(changed) || withheld.includes(0))
@@ -104,7 +108,7 @@ function update(
   return toOutcome(completeIfReady(tables, kept, position) ?? after, kept)
 }
 
-/** Records an order as `shipped` if it needs no parcel and nothing is due, which closes it. Returns it then, and otherwise null. */
+/** Records an order as `shipped` if it needs no further parcel, which closes it. Returns it then, and otherwise null. */
 export function completeIfReady(
   tables: OrderRows,
   order: OrderRecord,
@@ -167,7 +171,9 @@ function createEntry(
 
 /** Returns whether an entry has a change's target and reference. Another attempt of a refund may have requested it at Stripe. */
 function hasSameReference(entry: HistoryEntry, { to, reference }: TransitionBody): boolean {
-  const target = entry.status === 'refund-requested' && entry.by === 'admin' ? 'refunded' : entry.status
+  const isShipping = entry.status === 'partially-shipped' || entry.status === 'changed'
+  const isRefund = entry.status === 'refund-requested' && entry.by === 'admin'
+  const target = isShipping ? 'shipped' : isRefund ? 'refunded' : entry.status
   return target === to && reference !== undefined && entry.reference === reference
 }
 
@@ -188,8 +194,7 @@ export function applyTransition(tables: OrderRows, change: TransitionBody, posit
     )
   if (known >= 0) return toOutcome(getOrderAtRevision(before, known + 1), null)
   if (user !== undefined && status === 'cancelled') return toOutcome(before, null)
-  // An integration may report every paid order as shipped.
-  if (to === 'shipped' && status === to && !hasParcel(before)) return toOutcome(before, null)
+  if (isShipmentUnchanged(change, before)) return toOutcome(before, null)
   if (user !== undefined && isInReview(before)) return reject({ problem: inReviewProblem }, before)
   if (to === 'reopened' && isSale(status) && history.some((entry) => entry.status === to))
     return toOutcome(before, null)
@@ -202,8 +207,12 @@ export function applyTransition(tables: OrderRows, change: TransitionBody, posit
     ...omitUndefined({ reference, restock }),
     ...plan,
   }
-  const after = withHistory(withShipment(tables, before, change), [...history, entry])
-  if (to === 'shipped') tables.orders.setShipment(after)
+  let after = withHistory(before, [...history, entry])
+  // No tracking is stored for an erased account.
+  if (to === 'shipped' && !isErased(tables, before.user)) {
+    after = withTracking(after, entry, change.shipment)
+    tables.orders.setTracking(after)
+  }
   if (to !== 'reopened') return update(tables, before, after, position)
   const rejection = checkReopening(tables, before, after)
   if (rejection !== null) return reject(rejection, before)
@@ -318,15 +327,4 @@ export function applyHeldInvoice(
   issueDocuments(tables, order, listDueDocuments(tables, order, true), seller, formatInstant(atMs))
   completeErasure(tables, order, index)
   return succeeded(true)
-}
-
-/** Sets the order's shipment if the transition is `shipped`. No shipment is stored for an erased account. */
-function withShipment(
-  tables: OrderRows,
-  before: OrderRecord,
-  { to, shipment = {} }: TransitionBody,
-): OrderRecord {
-  if (to !== 'shipped') return before
-  const { shipment: _before, ...rest } = before
-  return isErased(tables, before.user) || Object.keys(shipment).length === 0 ? rest : { ...rest, shipment }
 }

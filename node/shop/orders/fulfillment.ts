@@ -2,9 +2,10 @@
 
 import { countBackordered } from '../stock/stock.ts'
 import { hasHold } from './holds.ts'
-import { isOpenStatus, isUnpaid, listShippedLines } from './ledger.ts'
+import { countFulfillable, isOpenStatus, isUnpaid, listShippedLines } from './ledger.ts'
 import type { OrderRecord } from './order.ts'
 import type { OrderRows } from './orders-table.ts'
+import { countShipped, hasShipment, type LineUnits } from './shipments.ts'
 
 type Line = OrderRecord['lines'][number]
 
@@ -35,6 +36,32 @@ export function listParcelLines(order: OrderRecord): Line[] {
   return listShippedLines(order).filter((line) => line.requiresShipping !== false)
 }
 
+/** Returns how many units of each line have yet to go into a shipment. */
+export function countUnshipped(order: OrderRecord): number[] {
+  const shipped = countShipped(order)
+  return countFulfillable(order).map((units, line) =>
+    isOpenStatus(order.status) && order.lines[line]!.requiresShipping !== false ? units - shipped[line]! : 0,
+  )
+}
+
+/** Returns the lines that `units` name, with those quantities. */
+export function pickLines({ lines }: OrderRecord, units: readonly LineUnits[]): Line[] {
+  return units.flatMap(({ line, quantity }) => (quantity > 0 ? { ...lines[line]!, quantity } : []))
+}
+
+/** Returns the lines with the units that have yet to go into a shipment. */
+export function listUnshippedLines(order: OrderRecord): Line[] {
+  return pickLines(
+    order,
+    countUnshipped(order).map((quantity, line) => ({ line, quantity })),
+  )
+}
+
+/** Returns whether an open order has a shipment. */
+export function isPartiallyShipped(order: OrderRecord): boolean {
+  return isOpenStatus(order.status) && hasShipment(order)
+}
+
 /** Returns whether an order has a parcel. One whose physical goods were all credited before shipping has none. */
 export function hasParcel(order: OrderRecord): boolean {
   return order.lines.every((line) => line.requiresShipping !== false) || listParcelLines(order).length > 0
@@ -50,13 +77,14 @@ export function isDelivered(order: OrderRecord): boolean {
   return hasParcel(order) && !isPickup(order)
 }
 
-/** Returns whether an open order has nothing to ship and nothing to pay, so that nobody needs to act on it. */
+/** Returns whether the rest of a partially shipped order was credited, or an open order has nothing to ship and nothing to pay. */
 export function isReadyToComplete(order: OrderRecord): boolean {
+  if (isPartiallyShipped(order)) return listUnshippedLines(order).length === 0
   return isOpenStatus(order.status) && !hasParcel(order) && !isUnpaid(order) && !hasHold(order, 'credited')
 }
 
 /** Returns whether an order that has yet to ship has units on backorder. */
 export function isBackordered(order: OrderRecord): boolean {
   const isWaiting = (line: Line): boolean => line.backordered !== undefined
-  return isOpenStatus(order.status) && order.lines.some(isWaiting) && listParcelLines(order).some(isWaiting)
+  return order.lines.some(isWaiting) && listUnshippedLines(order).some(isWaiting)
 }

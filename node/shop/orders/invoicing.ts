@@ -11,6 +11,7 @@ import { getAmountDue, getLedger, getQuote, isUnpaid, listCredits } from './ledg
 import type { OrderRecord } from './order.ts'
 import type { OrderRows } from './orders-table.ts'
 import { getInstructions, paymentSetting } from './payment-methods.ts'
+import { findShippedAt, listShipments } from './shipments.ts'
 
 type Amounts = Pick<
   InvoiceDraft,
@@ -140,7 +141,7 @@ export function issueDocuments(
       order: order.id,
       orderNumber: order.number!,
       orderedAt: cap(order.placedAt ?? order.createdAt),
-      shippedAt: cap(order.history.find(({ status }) => status === 'shipped')?.at ?? null),
+      shippedAt: cap(findShippedAt(order) ?? listShipments(order).at(-1)?.at ?? null),
       paidAt: cap(findPaidAt(order)),
       ...omitUndefined({ requiresShipping: order.requiresShipping }),
       amountDue: getAmountDue(order),

@@ -10,7 +10,14 @@ import {
 import type { Quote } from '../quotes/quote.ts'
 import { sum } from '../quotes/rounding.ts'
 import { computeTotals } from '../quotes/totals.ts'
-import type { HistoryEntry, OrderPayment, OrderRecord, OrderStatus } from './order.ts'
+import {
+  orderStatusSchema,
+  type HistoryEntry,
+  type OrderPayment,
+  type OrderRecord,
+  type OrderStatus,
+} from './order.ts'
+import { countShipped, hasShipment, isShipment, sumByLine } from './shipments.ts'
 
 /** The fields of an order from which its ledger follows. */
 export type LedgerOrder = Pick<OrderRecord, 'total' | 'lines' | 'quote' | 'history'>
@@ -39,7 +46,7 @@ type Step = Ledger & {
 export function isPaidOrShipped(order: LedgerOrder): boolean {
   return (
     getLedger(order).paid > 0 ||
-    order.history.some(({ status, by }) => status === 'shipped' && by !== 'system')
+    order.history.some((entry) => isShipment(entry) || (entry.status === 'shipped' && entry.by !== 'system'))
   )
 }
 
@@ -53,7 +60,7 @@ export function isSale(status: OrderStatus): boolean {
   return isOpenStatus(status) || status === 'shipped'
 }
 
-/** Returns whether a change of status ends an order that has not shipped. Its units and its code are then given back. */
+/** Returns whether a change of status ends an order that has not fully shipped. The units that have not left are then given back. */
 export function isAborted(before: OrderStatus, after: OrderStatus): boolean {
   return isOpenStatus(before) && (after === 'cancelled' || after === 'refunded')
 }
@@ -63,19 +70,21 @@ function countUnits(lines: readonly { readonly quantity: number }[]): number {
 }
 
 /** Returns the status after a payment, credit or refund. A payment changes only the status `placed`. */
-function settleStatus(order: LedgerOrder, step: Omit<Step, 'status'>, returnedUnits: number): OrderStatus {
+function settleStatus(order: LedgerOrder, step: Omit<Step, 'status'>, isEmptied: boolean): OrderStatus {
   const { entry, before, paid, refunded, credited, balance, zeroPayments } = step
   const isAllCredited = credited === order.total
   if (entry.status === 'refunded' && isAllCredited && paid === refunded && zeroPayments === 0)
     return 'refunded'
-  if (isOpenStatus(before) && isAllCredited && returnedUnits === countUnits(order.lines)) return 'cancelled'
+  if (isOpenStatus(before) && isAllCredited && isEmptied) return 'cancelled'
   if (before === 'paid' && entry.isChargeback === true && balance > 0) return 'placed'
   return before === 'placed' && balance <= 0 && (order.total > 0 || entry.status === 'paid') ? 'paid' : before
 }
 
+const statuses = new Set<string>(orderStatusSchema.options)
+
 /** Returns whether a history entry is named after a status of the order. */
 function isStatus(name: HistoryEntry['status']): name is OrderStatus {
-  return !['changed', 'credited', 'refund-requested', 'refund-failed', 'reopened'].includes(name)
+  return statuses.has(name)
 }
 
 /** Returns whether an entry's credit or refund can cancel or settle an order. */
@@ -85,6 +94,7 @@ function isSettling({ status, isChargeback }: HistoryEntry): boolean {
 
 function replay(order: LedgerOrder): Step[] {
   const { total } = order
+  const units = countUnits(order.lines)
   let [paid, refunded, refunding, credited, zeroPayments, returnedUnits] = [0, 0, 0, 0, 0, 0]
   let status: OrderStatus = 'pending'
   const reopened = order.history.findLastIndex((entry) => entry.status === 'reopened')
@@ -103,7 +113,10 @@ function replay(order: LedgerOrder): Step[] {
     returnedUnits += countUnits(credit?.lines ?? [])
     const balance = total - credited - paid + refunded
     const step = { entry, before, paid, refunded, refunding, credited, balance, zeroPayments }
-    if (name === 'paid' || isSettling(entry)) status = settleStatus(order, step, returnedUnits)
+    const isEmptied = returnedUnits === units && !hasShipment({ history: order.history.slice(0, index) })
+    if (name === 'paid' || isSettling(entry)) status = settleStatus(order, step, isEmptied)
+    else if (name === 'shipment-cancelled')
+      status = balance <= 0 && total + zeroPayments > 0 ? 'paid' : 'placed'
     else if (isStatus(name)) status = name
     return { ...step, status }
   })
@@ -178,10 +191,14 @@ export function isFullyCredited(order: LedgerOrder): boolean {
   )
 }
 
-/** Returns the time at which an order expires, or null if it can't. Any payment ends the deadline, even if it is refunded. */
-export function getDeadline({ status, history, payBy, isPaymentProcessing }: OrderRecord): string | null {
-  if (isPaymentProcessing === true) return null
-  return status === 'placed' && history.every((entry) => entry.status !== 'paid') ? (payBy ?? null) : null
+/** Returns whether an order can expire. Any payment or shipment ends that, even if it is refunded or canceled. */
+export function canExpire({ status, history }: OrderRecord): boolean {
+  return status === 'placed' && history.every((entry) => entry.status !== 'paid' && !isShipment(entry))
+}
+
+/** Returns the time at which an order expires, or null if it can't. */
+export function getDeadline(order: OrderRecord): string | null {
+  return order.isPaymentProcessing !== true && canExpire(order) ? (order.payBy ?? null) : null
 }
 
 /** Returns a placed order's quote. For an order without rates and code, that is the sum of its lines. */
@@ -214,17 +231,22 @@ export function getRemainder(order: LedgerOrder): Remainder {
   return computeRemainder(getQuote(order), listCredits(order))
 }
 
-/** Sums the units of each line that the chosen steps credit. No unit is credited twice. */
-function countCredited(order: LedgerOrder, isChosen: (step: Step) => boolean): number[] {
-  const kept = order.lines.map(({ quantity }) => quantity)
-  const counts = kept.map(() => 0)
-  for (const step of replay(order)) {
-    const lines = isAborted(step.before, step.status)
-      ? kept.map((quantity, line) => ({ line, quantity }))
-      : step.entry.credit?.lines
-    for (const { line, quantity } of lines ?? []) {
-      kept[line]! -= quantity
-      if (isChosen(step)) counts[line]! += quantity
+/** Counts each line's units that were credited, those of them that were `removed` from an order that went on, and those restocked. */
+function countCredited(order: LedgerOrder) {
+  const counts = order.lines.map(({ quantity }) => ({ quantity, credited: 0, removed: 0, restocked: 0 }))
+  for (const [index, { entry, before, status }] of replay(order).entries()) {
+    const isEnd = isAborted(before, status)
+    if (!isEnd && entry.credit === undefined) continue
+    const shipped = countShipped({ ...order, history: order.history.slice(0, index) })
+    for (const [line, named] of sumByLine(order, entry.credit?.lines ?? []).entries()) {
+      const count = counts[line]!
+      const left = count.quantity - Math.max(count.credited, count.removed + shipped[line]!)
+      const unshipped = isOpenStatus(before) ? left : 0
+      const returned = entry.isReturn ? named : Math.max(0, named - unshipped)
+      const dropped = isEnd ? unshipped : named - returned
+      count.credited = isEnd ? count.quantity : count.credited + named
+      count.removed += isEnd ? 0 : dropped
+      count.restocked += (entry.restock === false ? 0 : dropped) + (entry.restock === true ? returned : 0)
     }
   }
   return counts
@@ -232,18 +254,30 @@ function countCredited(order: LedgerOrder, isChosen: (step: Step) => boolean): n
 
 /** Returns how many units of each line were returned or canceled. */
 export function countReturned(order: LedgerOrder): number[] {
-  return countCredited(order, () => true)
+  return countCredited(order).map(({ credited }) => credited)
 }
 
 /** Returns how many units of each line have gone back into stock. */
 export function countRestocked(order: LedgerOrder): number[] {
-  return countCredited(order, ({ entry, before }) => entry.restock ?? isOpenStatus(before))
+  return countCredited(order).map(({ restocked }) => restocked)
 }
 
-/** Returns the lines with the units that go or went into the parcel: those that were not credited before shipping. */
+/** Returns how many units of each line have shipped, and were not returned. */
+export function countReturnable(order: LedgerOrder): number[] {
+  const shipped = countShipped(order)
+  return countCredited(order).map(({ credited, removed }, line) =>
+    Math.max(0, shipped[line]! - credited + removed),
+  )
+}
+
+/** Returns how many units of each line go or went to the customer: those that were not credited before they shipped. */
+export function countFulfillable(order: LedgerOrder): number[] {
+  return countCredited(order).map(({ quantity, removed }) => quantity - removed)
+}
+
+/** Returns the lines of which units go or went to the customer, with those units. */
 export function listShippedLines(order: LedgerOrder): OrderRecord['lines'] {
-  const removed = countCredited(order, ({ before, status }) => isOpenStatus(before) && isOpenStatus(status))
-  return order.lines
-    .map((line, index) => ({ ...line, quantity: line.quantity - removed[index]! }))
-    .filter(({ quantity }) => quantity > 0)
+  return countFulfillable(order).flatMap((quantity, line) =>
+    quantity > 0 ? { ...order.lines[line]!, quantity } : [],
+  )
 }

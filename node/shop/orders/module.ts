@@ -64,7 +64,7 @@ export const ordersModule = defineModule({
         WHERE status = 'shipped' AND ifnull(json_extract(json, '$.payment'), 'partially-paid') = 'partially-paid';
       CREATE TABLE restored_intents ("order" TEXT PRIMARY KEY) WITHOUT ROWID;
       CREATE TABLE order_contacts (
-        log_index INTEGER PRIMARY KEY, contact TEXT, note TEXT, shipment TEXT, is_erasure_pending INTEGER
+        log_index INTEGER PRIMARY KEY, contact TEXT, note TEXT, tracking TEXT, is_erasure_pending INTEGER
       );
       CREATE TABLE sold (tag TEXT PRIMARY KEY, log_index INTEGER NOT NULL) WITHOUT ROWID;
       CREATE TABLE order_hours (

@@ -4,7 +4,7 @@ import { z } from 'zod'
 import { contactSchema } from '../../../crdt/order-details.ts'
 import { orderIdSchema, text, userIdSchema } from '../../util/id-schemas.ts'
 import { orderLinesMax } from '../carts/cart.ts'
-import { orderStepSchema, referenceLengthMax, shipmentSchema } from './order.ts'
+import { orderStepSchema, referenceLengthMax, trackingSchema } from './order.ts'
 
 /** Longest name of a staff member or API key. */
 const staffNameLengthMax = 60
@@ -12,7 +12,7 @@ const staffNameLengthMax = 60
 /** Schema of the body of `order.transition`. Amounts are in minor units, and include tax. */
 export const transitionBody = z.object({
   order: orderIdSchema,
-  to: z.enum([...orderStepSchema.options, 'credited', 'reopened']),
+  to: z.enum([...orderStepSchema.options, 'credited', 'reopened', 'shipment-cancelled']),
   /** Set if a shopper makes the request. Shoppers can only cancel, even an order that is not in the log yet. */
   user: userIdSchema.optional(),
   /** The name of the administrator or API key. */
@@ -21,8 +21,10 @@ export const transitionBody = z.object({
   reference: text().max(referenceLengthMax).optional(),
   /** Precondition: the order's current revision (optimistic concurrency). */
   revision: z.int().min(0).optional(),
-  /** Only with `shipped`. Correcting the shipment of a shipped order requires `revision`. */
-  shipment: shipmentSchema.optional(),
+  /** Only with `shipped`. With `shipmentNumber`, or for a shipped order with `revision`, it corrects a shipment. */
+  shipment: trackingSchema.optional(),
+  /** The shipment to correct or cancel. Null asks for a new one, whatever the order's status. */
+  shipmentNumber: z.int().min(1).nullable().optional(),
   /**
    * For `paid`, the default is what is owed, or else the total. For `refunded`, it is what is due after crediting `lines`
    * and `shipping`; if nothing is named, it is one payment that is due, or else everything. A refund beyond what is due
@@ -31,7 +33,8 @@ export const transitionBody = z.object({
   amount: z.int().min(1).optional(),
   /**
    * For `refunded` and `credited`: the units to credit, and an `amount` off the units that the customer keeps. `line` is an
-   * index into the order's lines. Like `shippingAmount` and `fee`, the amount includes tax only if prices do.
+   * index into the order's lines. Like `shippingAmount` and `fee`, the amount includes tax only if prices do. For `shipped`: the
+   * units in the shipment, by default all that are left.
    */
   lines: z
     .array(z.object({ line: z.int().min(0), quantity: z.int().min(0), amount: z.int().min(1).optional() }))
@@ -44,8 +47,10 @@ export const transitionBody = z.object({
   alreadyCredited: z.boolean().optional(),
   /** For a shipped order: the part of `lines` and `shipping` that is not credited. It includes tax only if prices do. */
   fee: z.int().min(1).optional(),
-  /** Whether credited or canceled units go back into stock. By default they do unless the order has shipped. */
+  /** Whether credited or canceled units go back into stock. By default those do that have not shipped. */
   restock: z.boolean().optional(),
+  /** Whether `lines` come back from a shipment. Otherwise the units that have yet to ship are credited first. */
+  isReturn: z.boolean().optional(),
   /** For `shipped`: records the shipment although the order has a hold. */
   ignoreHolds: z.boolean().optional(),
 })

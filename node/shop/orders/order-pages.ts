@@ -39,7 +39,7 @@ export type OrderRow = {
   json: string
   contact: string | null
   note: string | null
-  shipment: string | null
+  tracking: string | null
   is_erasure_pending: number | null
 }
 
@@ -77,7 +77,7 @@ export function toOrder(row: OrderRow): OrderRecord {
   const order = JSON.parse(row.json) as OrderRecord
   if (row.contact !== null) order.contact = JSON.parse(row.contact) as NonNullable<OrderRecord['contact']>
   if (row.note !== null) order.note = row.note
-  if (row.shipment !== null) order.shipment = JSON.parse(row.shipment) as NonNullable<OrderRecord['shipment']>
+  if (row.tracking !== null) order.tracking = JSON.parse(row.tracking) as NonNullable<OrderRecord['tracking']>
   if (row.is_erasure_pending !== null) order.erasure = 'pending'
   return order
 }
@@ -239,7 +239,7 @@ function selectMatches(
   const select = 'SELECT log_index FROM (SELECT value AS log_index FROM json_each(?))'
   if (search === null)
     return reader.numbers(`${select} CROSS JOIN orders USING (log_index) WHERE ${checks} LIMIT ?`, ...bound)
-  const details = `ifnull(contact, ''), ifnull(note, '')`
+  const details = `ifnull(contact, ''), ifnull(note, ''), ifnull(tracking, '')`
   const sql =
     pass === 'customer'
       ? `${select} CROSS JOIN order_contacts USING (log_index) CROSS JOIN orders USING (log_index)
@@ -250,7 +250,7 @@ function selectMatches(
 }
 
 function readRow(reader: Reader, index: LogIndex): OrderRow {
-  const sql = `SELECT json, contact, note, shipment, is_erasure_pending FROM orders
+  const sql = `SELECT json, contact, note, tracking, is_erasure_pending FROM orders
     LEFT JOIN order_contacts USING (log_index) WHERE log_index = ?`
   return reader.one<OrderRow>(sql, index) as OrderRow
 }

@@ -3,7 +3,8 @@
 import type { Contact } from '../../../crdt/order-details.ts'
 import type { Reader } from '../../core/state/reports/report.ts'
 import { toAsciiDomain, toComparableEmail, toStoredEmail } from '../../util/email.ts'
-import type { OrderRecord } from './order.ts'
+import type { OrderRecord, Tracking } from './order.ts'
+import { listTrackingNumbers } from './shipments.ts'
 
 /** Combining accents. U+0345 is left out, because it equals a letter when case is ignored. */
 const accents = String.raw`[\u0300-\u0344\u0346-\u036f]`
@@ -80,19 +81,20 @@ function parseWord(reader: Reader, text: string): Word {
 
 /** Two disjoint tests of an order's stored columns. A missing column is empty. */
 export type Search = {
-  /** The contact and the note contain every word. This needs no row of `orders`, so it is several times as fast. */
-  readonly byCustomer: (contact: string, note: string) => boolean
-  /** The order contains every word, but its contact and note alone don't. */
-  readonly byRest: (contact: string, note: string, json: string) => boolean
+  /** The contact, the note and the tracking numbers contain every word. This needs no row of `orders`, so it is several times as fast. */
+  readonly byCustomer: (contact: string, note: string, tracking: string) => boolean
+  /** The order contains every word, but those alone don't. */
+  readonly byRest: (contact: string, note: string, tracking: string, json: string) => boolean
 }
 
-function joinDetails(contact: string, note: string): string {
+function joinDetails(contact: string, note: string, tracking: string): string {
   const { billingAddress = {}, ...texts } = JSON.parse(contact || '{}') as Contact
-  return [...Object.values(texts), ...Object.values(billingAddress), note].join('\n')
+  const numbers = Object.values<Tracking>(JSON.parse(tracking || '{}') as {}).flatMap(listTrackingNumbers)
+  return [...Object.values(texts), ...Object.values(billingAddress), note, ...numbers].join('\n')
 }
 
 /**
- * Returns the search for orders that contain every word of `q`, each as part of the number, contact, note, or a line's
+ * Returns the search for orders that contain every word of `q`, each as part of the number, contact, note, a tracking number, or a line's
  * title or SKU. Case and accents are ignored. An account's whole e-mail address also matches the orders of that account.
  */
 export function createSearch(reader: Reader, q: string): Search {
@@ -100,20 +102,23 @@ export function createSearch(reader: Reader, q: string): Search {
   const texts = new Set(q.split(/[\s,"\\\p{Cc}]+/u).filter((text) => fold(text) !== ''))
   const words = [...texts].map((text) => parseWord(reader, text))
   // Parsing costs more than reading the row, so both tests first rule out the orders whose stored text lacks a word.
-  const byCustomer: Search['byCustomer'] = (contact, note) =>
-    words.every(({ pattern, jsonPattern }) => jsonPattern.test(contact) || pattern.test(note)) &&
-    words.every(({ pattern }) => pattern.test(joinDetails(contact, note)))
-  const byRest: Search['byRest'] = (contact, note, json) => {
+  const byCustomer: Search['byCustomer'] = (contact, note, tracking) =>
+    words.every(
+      ({ pattern, jsonPattern }) =>
+        jsonPattern.test(contact) || pattern.test(note) || jsonPattern.test(tracking),
+    ) && words.every(({ pattern }) => pattern.test(joinDetails(contact, note, tracking)))
+  const byRest: Search['byRest'] = (contact, note, tracking, json) => {
     const mayMatch = ({ pattern, jsonPattern, users }: Word): boolean =>
       jsonPattern.test(contact) ||
       jsonPattern.test(json) ||
       pattern.test(note) ||
+      jsonPattern.test(tracking) ||
       users.some((id) => json.includes(id))
-    if (!words.every(mayMatch) || byCustomer(contact, note)) return false
+    if (!words.every(mayMatch) || byCustomer(contact, note, tracking)) return false
     const { number, user, lines } = JSON.parse(json) as OrderRecord
     const text = [
       number,
-      joinDetails(contact, note),
+      joinDetails(contact, note, tracking),
       ...lines.flatMap(({ title, sku }) => [title, sku]),
     ].join('\n')
     return words.every(({ pattern, users }) => pattern.test(text) || users.includes(user))

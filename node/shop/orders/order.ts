@@ -12,13 +12,20 @@ import { quoteSchema } from '../quotes/quote.ts'
 import { shortageSchema } from '../stock/stock.ts'
 import { paymentMethodSchema, type PaymentMethod } from './payment-methods.ts'
 
-/** Schema of a shipment. `carrier` is free text; the pages recognize some names. */
-export const shipmentSchema = z.object({
+/** The most tracking numbers of one shipment. */
+export const trackingNumbersMax = 20
+/** Schema of a shipment's tracking. `carrier` is free text; the pages recognize some names. */
+export const trackingSchema = z.object({
   carrier: text().max(100).optional(),
   tracking: text().max(100).optional(),
+  /** The numbers of further boxes. */
+  additionalTracking: z
+    .array(text().max(100))
+    .max(trackingNumbersMax - 1)
+    .optional(),
 })
-/** The carrier and tracking number of a shipped order. */
-export type Shipment = z.infer<typeof shipmentSchema>
+/** The carrier and tracking numbers of a shipment. */
+export type Tracking = z.infer<typeof trackingSchema>
 
 /** Schema of an order's status. */
 export const orderStatusSchema = z.enum([
@@ -100,7 +107,8 @@ const historyEntrySchema = z.object({
   /**
    * The target of a transition, `credited` for a credit without a refund, or `changed` for a corrected contact. A refund at
    * Stripe is `refund-requested`, and then `refunded` or `refund-failed`. It can also fail after it was `refunded`. One that
-   * staff withdraw is `refund-failed` by `admin`. `reopened` undoes an expiry.
+   * staff withdraw is `refund-failed` by `admin`. `reopened` undoes an expiry. A shipment is `shipped` if it leaves nothing to
+   * ship, and otherwise `partially-shipped`.
    */
   status: z.enum([
     ...orderStatusSchema.options,
@@ -109,6 +117,8 @@ const historyEntrySchema = z.object({
     'refund-requested',
     'refund-failed',
     'reopened',
+    'partially-shipped',
+    'shipment-cancelled',
   ]),
   at: text(),
   by: z.enum(['system', 'user', 'admin']),
@@ -119,8 +129,14 @@ const historyEntrySchema = z.object({
   amount: z.int().optional(),
   /** What the entry takes off the amount owed. A cancellation has none, because it always credits all that remains. */
   credit: creditSchema.optional(),
-  /** Whether the units that the entry credits went back into stock. If absent, they did unless the order had shipped. */
+  /** Whether the units that the entry credits went back into stock. If absent, those did that had not shipped. */
   restock: z.boolean().optional(),
+  /** Set if the credited units come back from a shipment. Otherwise those that have yet to ship are credited first. */
+  isReturn: z.literal(true).optional(),
+  /** The units in a shipment. No other entry has them. */
+  lines: z.array(z.object({ line: z.int(), quantity: z.int() })).optional(),
+  /** The number of the shipment that the entry cancels, or whose tracking it has `changed`. */
+  shipment: z.int().optional(),
   /** Set if the entry is the outcome of a `refund-requested` entry. */
   wasPending: z.literal(true).optional(),
   /** Set on the `refunded` of a lost dispute, which credits nothing, and on the `refund-failed` that reverses it. */
@@ -198,7 +214,8 @@ export const orderRecordSchema = z.object({
   /** The length is the order's revision. */
   history: z.array(historyEntrySchema),
   ...orderDetailsSchema.shape,
-  shipment: shipmentSchema.optional(),
+  /** By the number of the shipment. */
+  tracking: z.record(text(), trackingSchema).optional(),
   /** Set if the customer was erased. The personal data is deleted when the order closes. */
   erasure: z.literal('pending').optional(),
 })
@@ -206,9 +223,11 @@ export const orderRecordSchema = z.object({
 export type OrderRecord = z.infer<typeof orderRecordSchema>
 
 /** Returns why the shop must keep an order, or null. An invoice is another reason, which the order does not show. */
-export function findReasonToKeep({ payment, isPaymentProcessing, history }: OrderRecord): string | null {
+export function findReasonToKeep({ payment, isPaymentProcessing, history }: OrderRecord) {
   if (payment !== undefined || isPaymentProcessing === true) return 'it has a payment'
-  return history.some(({ status }) => status === 'shipped') ? 'it has shipped' : null
+  return history.some(({ status }) => status === 'shipped' || status === 'partially-shipped')
+    ? 'it has shipped'
+    : null
 }
 
 /** Returns whether the shop owes neither goods nor money for the order, so its contact data may be erased. */
@@ -322,7 +341,7 @@ export type OrderUpdate = z.infer<typeof orderUpdateSchema>
  * The order fields with personal data. They are stored separately and kept out of command results and digests, so that they
  * can be erased.
  */
-const personalFields = [...orderDetailFields, 'shipment', 'erasure'] as const
+const personalFields = [...orderDetailFields, 'tracking', 'erasure'] as const
 /** The fields of an order that an erasure deletes. */
 export type PersonalData = Pick<OrderRecord, (typeof personalFields)[number]>
 

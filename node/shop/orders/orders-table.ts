@@ -36,7 +36,9 @@ export const orderEventTypes = [
   'order.placed',
   'order.refused',
   'order.paid',
+  'order.partially-shipped',
   'order.shipped',
+  'order.shipment-cancelled',
   'order.cancelled',
   'order.refunded',
   'order.refund-requested',
@@ -81,7 +83,7 @@ const ofOrder = 'log_index = (SELECT log_index FROM orders WHERE id = ?)'
 
 type UpdateRow = Omit<OrderUpdate, 'tags'> & { tags: string }
 
-const selectOrder = `SELECT o.json, o.changed_index, c.contact, c.note, c.shipment, c.is_erasure_pending FROM orders o
+const selectOrder = `SELECT o.json, o.changed_index, c.contact, c.note, c.tracking, c.is_erasure_pending FROM orders o
   LEFT JOIN order_contacts c USING (log_index)`
 
 type OrdersState = { readonly count: number; readonly digest: Digest }
@@ -182,11 +184,11 @@ export class OrderTable {
     )
   }
 
-  setShipment({ id, shipment }: OrderRecord): void {
-    const sql = `INSERT INTO order_contacts (log_index, shipment)
+  setTracking({ id, tracking }: OrderRecord): void {
+    const sql = `INSERT INTO order_contacts (log_index, tracking)
       SELECT log_index, ? FROM orders WHERE id = ?
-      ON CONFLICT (log_index) DO UPDATE SET shipment = excluded.shipment`
-    this.#connection.run(sql, shipment === undefined ? null : JSON.stringify(shipment), id)
+      ON CONFLICT (log_index) DO UPDATE SET tracking = excluded.tracking`
+    this.#connection.run(sql, tracking === undefined ? null : JSON.stringify(tracking), id)
   }
 
   setContact({ id, contact }: OrderRecord): void {

@@ -325,7 +325,9 @@ export class OrderService {
     if (isInReview(before) && isOpenStatus(before.status))
       throw new SoukError('conflict', inReviewProblem, { status: before.status })
     // A fixed command id, so that the log deduplicates retries. A reopened order can be canceled again.
-    const reopenings = before.history.filter(({ status }) => status === 'reopened').length
+    const reopenings = before.history.filter(
+      ({ status }) => status === 'reopened' || status === 'shipment-cancelled',
+    ).length
     const command = `order-cancel:${id}:${user}:${reopenings}` as CommandId
     const after = await this.#context.log.propose(transitionOrder, command, {
       order: id,

@@ -5,7 +5,7 @@ import { canSell } from '../stock/stock.ts'
 import { isErased, startDeadline, toCustomer } from './apply.ts'
 import { withBackorder } from './fulfillment.ts'
 import { isInReview } from './holds.ts'
-import { countRestocked } from './ledger.ts'
+import { canExpire, countRestocked } from './ledger.ts'
 import type { OrderRecord } from './order.ts'
 import type { OrderRows } from './orders-table.ts'
 import type { Rejection } from './state-machine.ts'
@@ -46,8 +46,8 @@ export function restartDeadline(
   { payBy: _payBy, ...order }: OrderRecord,
   atMs: number,
 ): OrderRecord {
-  const { id, status, history, paymentMethod, total, isPaymentProcessing } = order
-  if (status !== 'placed' || history.some((entry) => entry.status === 'paid')) return order
+  const { id, paymentMethod, total, isPaymentProcessing } = order
+  if (!canExpire(order)) return order
   const deadline = startDeadline(tables, { id, terms: omitUndefined({ paymentMethod }) }, total, atMs)
   if (isPaymentProcessing === true) tables.deadlines.hold(id, true)
   if (!isInReview(order)) return { ...order, ...deadline }

@@ -12,7 +12,7 @@ import {
 } from '../quotes/credits.ts'
 import { sum } from '../quotes/rounding.ts'
 import { sumGross } from '../quotes/totals.ts'
-import { isInReview, withHold } from './holds.ts'
+import { withHold } from './holds.ts'
 import {
   canReopen,
   getExpectedLedger,
@@ -28,11 +28,15 @@ import {
 } from './ledger.ts'
 import type { OrderChange } from './order-change.ts'
 import { omitPersonalData, type HistoryEntry, type OrderRecord, type OrderStatus } from './order.ts'
+import { checkReturn, planShipment } from './shipment-rules.ts'
+import { hasShipment } from './shipments.ts'
 
 type History = OrderRecord['history']
 type Derived = Pick<OrderRecord, 'status' | 'payment'>
-/** The money of a history entry. */
-export type Plan = Pick<HistoryEntry, 'amount' | 'credit'>
+/** The money and the goods of a history entry, and its name if that is not the change's target. */
+export type Plan = Partial<
+  Pick<HistoryEntry, 'amount' | 'credit' | 'isReturn' | 'status' | 'lines' | 'shipment'>
+>
 /** Why a transition is not allowed. `path` names the field at fault, and `max` its limit, in units or minor units. */
 export type Rejection = { readonly problem: string; readonly path?: string; readonly max?: number }
 
@@ -98,11 +102,18 @@ function readLines(change: OrderChange, order: OrderRecord, remainder: Remainder
   return { quantities, reductions }
 }
 
+/** Returns whether a change takes back shipped units although the order is open. Later, every credit of units does. */
+function isReturn(change: OrderChange, { status }: OrderRecord): boolean {
+  return change.isReturn === true && isOpenStatus(status) && (change.lines ?? []).length > 0
+}
+
 /** Returns the request for the lines and the shipping that a change names. */
 function readGoods(change: OrderChange, order: OrderRecord, remainder: Remainder): CreditRequest | Rejection {
   const { shipping = false, shippingAmount, alreadyCredited = false, fee = 0 } = change
   const lines = readLines(change, order, remainder)
   if (lines.problem !== undefined) return lines
+  const rejection = isReturn(change, order) ? checkReturn(change, order) : null
+  if (rejection !== null) return rejection
   const max = sum(remainder.shipping)
   if (shipping && !remainder.hasShipping)
     return { problem: 'the order has no shipping left to credit', path: 'shipping' }
@@ -127,7 +138,7 @@ export function prepareCredit(
   const createCredit = (amount: number): Credit =>
     computeCredit(getQuote(order), remainder, { ...request, amount })
   // An order that has not shipped would stay open for its fee, with nothing left to ship.
-  if (fee > 0 && isOpenStatus(order.status))
+  if (fee > 0 && isOpenStatus(order.status) && !isReturn(change, order))
     return { problem: 'a fee can be kept only after the order has shipped', path: 'fee' }
   const max = fee === 0 ? 0 : (createCredit(0).fee ?? 0)
   if (fee <= max) return createCredit
@@ -199,12 +210,12 @@ function isWholeRefund(change: OrderChange, order: OrderRecord): boolean {
 
 /** Returns the amount and credit of a transition, or why it is not allowed. */
 export function planTransition(change: OrderChange, order: OrderRecord): Plan | Rejection {
-  const { to, reference, revision, shipment } = change
+  const { to, reference } = change
   const { status, number, history } = order
-  const isCorrection = status === 'shipped' && shipment !== undefined && revision !== undefined
   const isPossible = {
     paid: number !== null && reference !== undefined,
-    shipped: isOpenStatus(status) || isCorrection,
+    shipped: isSale(status),
+    'shipment-cancelled': isSale(status),
     cancelled: isOpenStatus(status),
     refunded: number !== null && reference !== undefined,
     // The units of an order that was refunded as an amount may still come back.
@@ -212,15 +223,15 @@ export function planTransition(change: OrderChange, order: OrderRecord): Plan | 
     reopened: canReopen(order),
   }[to]
   if (!isPossible) return { problem: `an order that is ${status} can't become ${to}` }
-  // In review, a shipment is the record of a parcel that has left already.
-  const isHeld = order.holds !== undefined && !isInReview(order) && change.ignoreHolds !== true
-  if (to === 'shipped' && isOpenStatus(status) && isHeld)
-    return { problem: `the order is on hold: ${order.holds!.join(', ')}`, path: 'ignoreHolds' }
+  if (to === 'cancelled' && hasShipment(order))
+    return { problem: 'part of the order has shipped; credit the rest, or cancel its shipments first' }
   if (history.length >= changesMax && !isWholeRefund(change, order))
     return { problem: `an order has at most ${changesMax} changes` }
-  if (to === 'credited') return planCredit(change, order)
+  if (to === 'shipped' || to === 'shipment-cancelled') return planShipment(change, order)
   if (to === 'paid') return planPayment(change, order)
-  return to === 'refunded' ? planRefund(change, order) : {}
+  if (to !== 'credited' && to !== 'refunded') return {}
+  const plan = to === 'credited' ? planCredit(change, order) : planRefund(change, order)
+  return 'problem' in plan || !isReturn(change, order) ? plan : { ...plan, isReturn: true }
 }
 
 /** Returns the data of the `conflict` error that reports a rejection. */
@@ -231,11 +242,10 @@ export function toErrorData({ problem, path, max }: Rejection, status: OrderStat
 
 /** Returns whether a change asks for the money and goods that the history entry at `index` recorded. */
 export function isRetryOf(change: OrderChange, order: OrderRecord, index: number): boolean {
-  const { amount, credit } = order.history[index]!
+  const entry = order.history[index]!
   if (change.to !== 'credited' && !namesGoods(change))
-    return change.amount === undefined || change.amount === amount
-  const plan = planTransition(change, getOrderAtRevision(order, index))
-  return (
-    !('problem' in plan) && JSON.stringify([plan.amount, plan.credit]) === JSON.stringify([amount, credit])
-  )
+    return change.amount === undefined || change.amount === entry.amount
+  const plan = planTransition({ ...change, ignoreHolds: true }, getOrderAtRevision(order, index))
+  const describe = (one: Plan): string => JSON.stringify([one.amount, one.credit, one.lines, one.isReturn])
+  return !('problem' in plan) && describe(plan) === describe(entry)
 }

@@ -31,7 +31,10 @@ import type { PaymentRows } from './stripe-table.ts'
 /** The body of `stripe.refunds`. */
 export type RefundsBody = { order: OrderId; payment: string; refunds: RefundReport[] }
 /** The body of `stripe.refund`. */
-export type RefundRequest = Omit<TransitionBody, 'to' | 'user' | 'shipment' | 'ignoreHolds'> & {
+export type RefundRequest = Omit<
+  TransitionBody,
+  'to' | 'user' | 'shipment' | 'shipmentNumber' | 'ignoreHolds'
+> & {
   reference: string
 }
 

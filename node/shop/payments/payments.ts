@@ -230,7 +230,14 @@ export class StripeService {
     command?: CommandId,
   ): Promise<OrderRecord> {
     const { log } = this.#context
-    const { to: _to, shipment: _shipment, ignoreHolds: _ignoreHolds, reference = '', ...fields } = change
+    const {
+      to: _to,
+      shipment: _shipment,
+      shipmentNumber: _number,
+      ignoreHolds: _ignoreHolds,
+      reference = '',
+      ...fields
+    } = change
     // The read must not be stale: without its Stripe payment, the refund would be recorded but not made.
     const state = await this.#reconciler.read({ order: id })
     if (state?.record.sessions.some(({ status }) => status === 'paid') !== true)

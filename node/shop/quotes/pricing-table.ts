@@ -147,6 +147,10 @@ export class PricingTable {
     return this.#getAttributes(variant).requiresShipping
   }
 
+  weightGrams(variant: VariantId): number | null {
+    return this.#getAttributes(variant).weightGrams
+  }
+
   /** Returns the measurement from which a variant's unit price follows, or null. */
   measurement(variant: VariantId): Measurement | null {
     return this.#getAttributes(variant).unitPriceMeasurement

@@ -58,6 +58,11 @@ export class QuoteService {
     return this.#context.shop.pricing.rules()
   }
 
+  /** Returns a variant's weight, or null if it has none or was deleted. */
+  weightGrams(variant: VariantId): number | null {
+    return this.#context.shop.pricing.weightGrams(variant)
+  }
+
   /** Returns the measurement from which a variant's unit price follows, or null. */
   measurement(variant: VariantId): Measurement | null {
     return this.#context.shop.pricing.measurement(variant)

@@ -6,6 +6,7 @@ import { orderIdSchema, text, userIdSchema } from '../../util/id-schemas.ts'
 import type { LogIndex, OrderId } from '../../util/ids.ts'
 import { setHold } from '../orders/apply-change.ts'
 import { isPaidOrShipped } from '../orders/ledger.ts'
+import { findShippedAt } from '../orders/shipments.ts'
 import { statementSchema, withdrawalIdSchema, type Withdrawal } from './withdrawal.ts'
 import type { WithdrawalRow, WithdrawalRows } from './withdrawals-table.ts'
 
@@ -23,16 +24,15 @@ type Link = Pick<WithdrawalRow, 'order' | 'orderNumber' | 'isLate'>
 
 /**
  * Returns the columns that link a withdrawal to an order. The period begins on the day after delivery, which is estimated
- * from the day of shipping and the method's longest delivery time.
+ * from the day of the last shipment and the method's longest delivery time.
  */
 function linkOrder(rows: WithdrawalRows, id: OrderId | null, receivedAtMs: number, periodDays: number): Link {
   const order = id === null ? null : rows.orders.get(id)
   if (order === null || order.number === null || rows.withdrawals.countOfOrder(order.id) >= linkedMax)
     return { order: null, orderNumber: null, isLate: 0 }
-  const shippedAt = order.history.find(({ status }) => status === 'shipped')?.at
+  const shippedAt = findShippedAt(order)
   const days = (order.quote?.shippingMethod?.deliveryDays?.max ?? 0) + 1 + periodDays
-  const isLate =
-    shippedAt !== undefined && shippedAt < formatInstant(Math.max(0, receivedAtMs - days * dayMs))
+  const isLate = shippedAt !== null && shippedAt < formatInstant(Math.max(0, receivedAtMs - days * dayMs))
   return { order: order.id, orderNumber: order.number, isLate: Number(isLate) }
 }
 

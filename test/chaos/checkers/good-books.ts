@@ -33,7 +33,7 @@ export const goodBooks: Books = {
     createOrder('canceled', 'cancelled', [{ status: 'cancelled' }]),
     createOrder('returned', 'refunded', [
       { status: 'paid', amount: 3_808 },
-      { status: 'shipped' },
+      { status: 'shipped', lines: [{ line: 0, quantity: 3 }] },
       {
         status: 'refunded',
         amount: 1_071,

@@ -1,4 +1,4 @@
-/** An admin client that pays, credits and refunds the newest orders, and reads their invoices. */
+/** An admin client that pays, ships in parts, credits and refunds the newest orders, and reads their invoices. */
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { OrderChange } from '../../../node/shop/orders/order-change.ts'
@@ -13,7 +13,12 @@ import type { StaffOptions } from './store-manager.ts'
 
 const [thinkMinMs, thinkMaxMs] = [150, 900]
 const timeoutMs = 3_000
-const resources = { paid: 'payments', refunded: 'refunds', credited: 'credits' } as const
+const resources = {
+  paid: 'payments',
+  refunded: 'refunds',
+  credited: 'credits',
+  shipped: 'shipments',
+} as const
 
 /** Returns a change as the API takes it. One that names nothing is for the order's total. */
 export function toChangeBody(
@@ -60,13 +65,23 @@ export class Cashier {
   async #change(order: OrderSeen): Promise<void> {
     const change = drawTransition(this.#options.random, order)
     const { to } = change
-    // The administrators ship and cancel.
-    if (to === 'shipped' || to === 'cancelled' || to === 'reopened') return
+    // The administrators cancel.
+    if (to === 'cancelled' || to === 'reopened') return
+    const orderPath = `/api/admin/orders/${order.id}`
+    if (to === 'shipment-cancelled')
+      return void (await this.#send(
+        'order.change',
+        `${orderPath}/shipments/${change.shipmentNumber}/cancel`,
+        { method: 'POST' },
+        'order',
+      ))
     const reference = `${to}-${this.restocks.size + 1}`
     this.restocks.set(reference, change.restock)
-    const json = { reference, ...toChangeBody(change, order.total) }
-    const path = `/api/admin/orders/${order.id}/${resources[to]}`
-    await this.#send('order.change', path, { method: 'POST', json }, 'order')
+    const json = {
+      reference,
+      ...(to === 'shipped' ? { lines: change.lines } : toChangeBody(change, order.total)),
+    }
+    await this.#send('order.change', `${orderPath}/${resources[to]}`, { method: 'POST', json }, 'order')
   }
 
   async #readDocuments({ id }: OrderSeen): Promise<void> {

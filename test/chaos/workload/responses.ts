@@ -39,6 +39,9 @@ export type BookedOrderDocument = OrderDocument & {
     by: string
     reference?: string
     amount?: Money
+    isReturn?: true
+    lines?: { line: number; quantity: number }[]
+    shipment?: number
     credit?: {
       lines: { line: number; quantity: number }[]
       taxes: TaxDocument[]
@@ -110,8 +113,11 @@ export function toBookedOrder(
     shipping: order.shipping?.price.amount ?? 0,
     taxes: toTaxes(order.taxes),
     total: order.total.amount,
-    history: history.map(({ status, reference = '', amount, credit }) => ({
+    history: history.map(({ status, reference = '', amount, credit, isReturn, lines, shipment }) => ({
       status,
+      isReturn,
+      lines,
+      shipment,
       amount: amount?.amount,
       restock: getRestock(reference),
       credit: credit && {

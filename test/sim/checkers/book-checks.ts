@@ -1,4 +1,4 @@
-/** Reads the books of a simulated shop from its voters' tables, and checks them (P7, P17 to P20, P23). */
+/** Reads the books of a simulated shop from its voters' tables, and checks them (P7, P17 to P20, P23, P25). */
 
 import type { Invoice } from '../../../node/shop/invoices/invoice.ts'
 import type { OrderRecord } from '../../../node/shop/orders/order.ts'

@@ -1,8 +1,10 @@
 /**
- * Checks a shop's books: totals (P7), stock (P17), discount codes (P18), refunds (P19), invoices (P20) and unpaid units (P23).
- * The simulator and the chaos run share it. It imports nothing from the product, so an error in the product's arithmetic
+ * Checks a shop's books: totals (P7), stock (P17), discount codes (P18), refunds (P19), invoices (P20), unpaid units (P23) and
+ * shipments (P25). The simulator and the chaos run share it. It imports nothing from the product, so an error in the product's arithmetic
  * can't hide itself.
  */
+
+import { Units } from './units.ts'
 
 /** The net amount at one tax rate, and its tax. All amounts are in minor units. */
 export type BookedTax = { readonly rate: string; readonly net: number; readonly tax: number }
@@ -12,6 +14,10 @@ export type BookedEntry = {
   readonly status: string
   readonly amount?: number | undefined
   readonly restock?: boolean | undefined
+  readonly isReturn?: boolean | undefined
+  /** The units in a shipment, and the number of the shipment that the entry cancels or corrects. */
+  readonly lines?: readonly { readonly line: number; readonly quantity: number }[] | undefined
+  readonly shipment?: number | undefined
   readonly credit?:
     | {
         readonly lines: readonly { readonly line: number; readonly quantity: number }[]
@@ -77,15 +83,14 @@ export type Finding = { readonly guarantee: string; readonly text: string }
 /** What an order's history adds up to. */
 type Balance = {
   readonly order: BookedOrder
-  /** The units of each line that have left the stock and not come back. */
-  readonly taken: number[]
+  readonly units: Units
   readonly credits: BookedTax[]
   paid: number
   refunded: number
   isOverRefunded: boolean
   /** Whether a refund has left nothing of the payments until then. More may arrive later. */
   wasAllRefunded: boolean
-  /** Whether the order ended before it shipped. */
+  /** Whether the order ended before any of it shipped. */
   isAborted: boolean
 }
 
@@ -107,29 +112,22 @@ function formatTaxes(taxes: readonly BookedTax[]): string {
 }
 
 function computeBalance(order: BookedOrder): Balance {
-  const kept = order.lines.map(({ quantity }) => quantity)
+  const units = new Units(order.lines.map(({ quantity }) => quantity))
   const money = { credits: [], paid: 0, refunded: 0, isOverRefunded: false, wasAllRefunded: false }
-  const balance: Balance = { order, taken: [...kept], isAborted: false, ...money }
-  let hasShipped = false
-  for (const { status, amount = 0, credit, restock } of order.history) {
-    hasShipped ||= status === 'shipped'
+  const balance: Balance = { order, units, isAborted: false, ...money }
+  for (const entry of order.history) {
+    const { status, amount = 0, credit, restock } = entry
+    units.record(entry)
     if (status === 'paid') balance.paid += amount
     if (status === 'refunded') balance.refunded += amount
     balance.isOverRefunded ||= balance.refunded > balance.paid
     balance.credits.push(...(credit?.taxes ?? []))
-    const returned = kept.map(() => 0)
-    for (const { line, quantity } of credit?.lines ?? []) returned[line]! += quantity
     const isAllCredited = sumGross(balance.credits) === order.total
-    const isAllReturned = kept.every((units, line) => units === returned[line])
     const isAllRefunded = status === 'refunded' && balance.paid === balance.refunded
     balance.wasAllRefunded ||= isAllRefunded
-    const ends = status === 'cancelled' || (isAllCredited && (isAllReturned || isAllRefunded))
-    balance.isAborted ||= ends && !hasShipped
-    for (const [line, left] of kept.entries()) {
-      const units = balance.isAborted ? left : returned[line]!
-      kept[line] = left - units
-      if (restock ?? !hasShipped) balance.taken[line]! -= units
-    }
+    const ends = status === 'cancelled' || (isAllCredited && (units.areAllRemoved() || isAllRefunded))
+    balance.isAborted ||= ends && !units.isClosed && !units.hasShipment()
+    if (ends) units.end(restock)
   }
   return balance
 }
@@ -146,7 +144,9 @@ function* checkTotal(order: BookedOrder): Generator<string> {
 
 function countTaken(balances: readonly Balance[], variant: string): number {
   return sum(
-    balances.flatMap(({ order, taken }) => taken.filter((_, line) => order.lines[line]?.variant === variant)),
+    balances.flatMap(({ order, units }) =>
+      units.taken.filter((_, line) => order.lines[line]?.variant === variant),
+    ),
   )
 }
 
@@ -154,7 +154,9 @@ function countTaken(balances: readonly Balance[], variant: string): number {
 export function countUnpaidUnits({ orders, stock }: Books): number {
   const lines = orders
     .filter(
-      ({ status, history }) => status === 'placed' && history.every((entry) => entry.status !== 'cancelled'),
+      ({ status, history }) =>
+        status === 'placed' &&
+        history.every((entry) => entry.status !== 'cancelled' && entry.lines === undefined),
     )
     .flatMap((order) => order.lines.filter((line) => stock.some(({ variant }) => variant === line.variant)))
   return sum(lines.map(({ quantity }) => quantity))
@@ -257,6 +259,9 @@ export function checkBooks(books: Books, earlier: readonly BookedDocument[]): Fi
       ...balances.flatMap((balance) => [...checkOrderDocuments(books, balance)]),
     ],
     P23: [...checkUnpaid(books)],
+    P25: balances.flatMap(({ order, units }) =>
+      units.check(order.status).map((text) => `order ${order.id} ${text}`),
+    ),
   }
   return Object.entries(texts).flatMap(([guarantee, found]) => found.map((text) => ({ guarantee, text })))
 }
@@ -274,7 +279,7 @@ function hasAssignment({ history, total }: BookedOrder): boolean {
 export function countCoverage({ orders, stock, codes, documents }: Books) {
   const balances = orders.map(computeBalance)
   const isTracked = (variant: string): boolean => stock.some((level) => level.variant === variant)
-  const hasReturned = ({ order, taken }: Balance): boolean =>
+  const hasReturned = ({ order, units: { taken } }: Balance): boolean =>
     order.lines.some(({ variant, quantity }, line) => isTracked(variant) && taken[line]! < quantity)
   const hasParts = ({ status, history }: BookedOrder): boolean =>
     status === 'refunded' && history.filter(({ credit }) => credit !== undefined).length > 1
@@ -282,6 +287,8 @@ export function countCoverage({ orders, stock, codes, documents }: Books) {
     isMeant: (credit: NonNullable<BookedEntry['credit']>, order: BookedOrder) => boolean,
   ) =>
     orders.flatMap((order) => order.history.filter(({ credit }) => credit && isMeant(credit, order))).length
+  const countWith = (name: string): number =>
+    orders.filter(({ history }) => history.some(({ status }) => status === name)).length
   return {
     'orders with tax': orders.filter(({ taxes }) => taxes.some(({ tax }) => tax > 0)).length,
     'tracked units sold': sum(stock.map(({ variant }) => countTaken(balances, variant))),
@@ -293,6 +300,8 @@ export function countCoverage({ orders, stock, codes, documents }: Books) {
     'orders paid too much': balances.filter(({ order, paid }) => paid > order.total).length,
     'orders with a refund': balances.filter(({ refunded }) => refunded > 0).length,
     'orders refunded in parts': orders.filter(hasParts).length,
+    'orders shipped in parts': countWith('partially-shipped'),
+    'orders with a canceled shipment': countWith('shipment-cancelled'),
     'price reductions': countCredits(({ lines }) => lines.some(({ quantity }) => quantity === 0)),
     'parts of shipping credited': countCredits(
       ({ shipping }, order) => (shipping ?? Infinity) < order.shipping,

@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util'
 import type { OrderChange } from '../../../node/shop/orders/order-change.ts'
 import type { OrderRecord } from '../../../node/shop/orders/order.ts'
 import type { OrderId } from '../../../node/util/ids.ts'
@@ -49,9 +50,17 @@ export class Cashier {
   async #handle(order: OrderRecord, shouldContinue: () => boolean): Promise<void> {
     for (let left = 1 + this.#random.below(4); left > 0 && shouldContinue(); left -= 1)
       await this.send(order.id, drawTransition(this.#random, order))
+    if (shouldContinue() && this.#random.chance(0.2)) await this.#split(order.id)
     if (shouldContinue() && this.#random.chance(0.15)) await this.#assign(order.id)
     if (shouldContinue() && this.#random.chance(0.3)) await this.readDocuments(order.id)
     if (shouldContinue() && this.#random.chance(0.15)) await this.#reissue(order.id)
+  }
+
+  /** Ships one unit, and may cancel the first shipment. Drawn transitions seldom come in that order. */
+  async #split(order: OrderId): Promise<void> {
+    const isSent = await this.send(order, { to: 'shipped', lines: [{ line: 0, quantity: 1 }] })
+    if (isSent && this.#random.chance(0.5))
+      await this.send(order, { to: 'shipment-cancelled', shipmentNumber: 1 })
   }
 
   /** Credits a small amount, and then says that it was for a line. Drawn transitions seldom come in that order. */
@@ -109,11 +118,27 @@ export class Cashier {
     for (const { order, change, outcome } of this.#sent) {
       const { to, reference, amount, restock } = change
       const history = orders.get(order)?.history ?? []
-      const entries = history.filter((entry) => entry.status === to && entry.reference === reference)
-      const count = entries.length
+      const entries = history.filter((entry) => entry.status.endsWith(to) && entry.reference === reference)
+      // Canceling a canceled shipment succeeds without an entry.
+      const isRepeat =
+        outcome === 'done' &&
+        history.some(
+          (entry) =>
+            entry.status === to &&
+            entry.shipment !== undefined &&
+            entry.shipment === change.shipmentNumber &&
+            entry.reference !== reference,
+        )
+      const count = entries.length + Number(isRepeat)
       const isRight = outcome === 'unknown' ? count <= 1 : count === (outcome === 'done' ? 1 : 0)
       if (!isRight)
         this.#cluster.violation(`P2: ${reference} of ${order} was ${outcome}, and is there ${count} times`)
+      if (
+        to === 'shipped' &&
+        change.lines !== undefined &&
+        entries.some(({ lines }) => !isDeepStrictEqual(lines, change.lines))
+      )
+        this.#cluster.violation(`P25: ${JSON.stringify(change)} is recorded as ${JSON.stringify(entries)}`)
       const movesAmount = amount !== undefined && to !== 'credited'
       for (const entry of entries)
         if (entry.restock !== restock || (movesAmount && entry.amount !== amount))

@@ -8,7 +8,9 @@ import * as discountRules from '../../../node/shop/discounts/discount.ts'
 import { DiscountTable } from '../../../node/shop/discounts/discounts-table.ts'
 import { InvoiceTable } from '../../../node/shop/invoices/invoices-table.ts'
 import * as orderApply from '../../../node/shop/orders/apply.ts'
+import * as fulfillment from '../../../node/shop/orders/fulfillment.ts'
 import * as ledger from '../../../node/shop/orders/ledger.ts'
+import * as shipments from '../../../node/shop/orders/shipments.ts'
 import * as stateMachine from '../../../node/shop/orders/state-machine.ts'
 import * as unpaidLimits from '../../../node/shop/orders/unpaid-limits.ts'
 import { UnpaidTable } from '../../../node/shop/orders/unpaid-table.ts'
@@ -170,6 +172,22 @@ const refundInParts: Scenario = {
   },
 }
 
+/** Of four paid units, one ships and one is refunded. Then three are to ship, and then the rest. */
+const shipmentInParts: Scenario = {
+  async run(simulation) {
+    const { cashier } = simulation
+    const units = (quantity: number) => [{ line: 0, quantity }]
+    await openShop(simulation, 5)
+    const id = await buy(simulation, 4)
+    assert(await simulation.finish(cashier.send(id, { to: 'paid' })))
+    assert(await simulation.finish(cashier.send(id, { to: 'shipped', lines: units(1) })))
+    assert(await simulation.finish(cashier.send(id, { to: 'refunded', lines: units(1) })))
+    await simulation.finish(cashier.send(id, { to: 'shipped', lines: units(3) }))
+    await simulation.finish(cashier.send(id, { to: 'shipped' }))
+    await check(simulation)
+  },
+}
+
 /** Two orders get their invoices, and the seller changes in between. Then a backup from before both is restored twice. */
 const invoicing: Scenario = {
   async run(simulation) {
@@ -184,7 +202,7 @@ const invoicing: Scenario = {
   },
 }
 
-/** Mutants that charge an unseen total, or break a guarantee of stock, codes, refunds or invoices (P7, P17 to P20, P23). */
+/** Mutants that charge an unseen total, or break a guarantee of stock, codes, refunds, invoices or shipments (P7, P17 to P20, P23, P25). */
 export const bookMutants: readonly Mutant[] = [
   {
     name: 'applying an order accepts a total that has changed',
@@ -261,6 +279,21 @@ export const bookMutants: readonly Mutant[] = [
           taxes: credit.taxes.map(({ rate, net, tax }) => ({ rate, net: net + tax, tax: 0 })),
         }
       }),
+  },
+  {
+    name: 'a shipment ignores earlier shipments',
+    scenario: shipmentInParts,
+    violation: /P25: order \S+ ships 3 of line 0, with 2 left/,
+    apply: () => mutate(shipments, 'countShipped', (_count, { lines }) => lines.map(() => 0)),
+  },
+  {
+    name: 'a shipment ignores refunds',
+    scenario: shipmentInParts,
+    violation: /P25: order \S+ ships 3 of line 0, with 2 left/,
+    apply: () =>
+      mutate(fulfillment, 'countUnshipped', (count, order) =>
+        count({ ...order, history: order.history.filter(({ status }) => status !== 'refunded') }),
+      ),
   },
   {
     name: 'an invoice skips a number',

@@ -13,7 +13,8 @@ import type { Html } from '../../../core/ui/layouts/layout.ts'
 
 /** Returns whether the order has another buyer or recipient than its invoice. */
 async function isOutdated({ node }: AppContext, order: OrderRecord, number: string): Promise<boolean> {
-  if (!order.history.some(({ status }) => status === 'changed')) return false
+  if (!order.history.some(({ status, shipment }) => status === 'changed' && shipment === undefined))
+    return false
   const invoice = await node.invoices.get(number).catch(ignoreExpected)
   return (
     invoice !== null && !isDeepStrictEqual(invoice.buyer, omitUndefined(toBuyer(order, invoice).buyer ?? {}))

@@ -4,9 +4,11 @@ import { html } from 'hono/html'
 import { pickAddress } from '../../../../crdt/order-details.ts'
 import { isSale } from '../../../../node/shop/orders/ledger.ts'
 import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
+import { hasPermission, type Staff } from '../../../core/auth/roles.ts'
 import { adminPage } from '../../../core/routes/admin-page.ts'
 import { seeOther } from '../../../core/routes/page.ts'
 import { Editor } from '../../../core/ui/forms/editor.ts'
+import { msg, t } from '../../../core/ui/i18n/admin.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
 import { type AddressFormOptions, addressInput } from '../../addresses/address.ts'
 import { billingInput } from '../../addresses/billing.ts'
@@ -21,9 +23,9 @@ function isCorrectable({ contact, status }: OrderRecord): boolean {
 }
 
 /** Renders the link to the address page, if the order has an address that can be corrected. */
-export function addressLink(order: OrderRecord): Html | '' {
-  if (!isCorrectable(order)) return ''
-  return html`<p class="needs-write"><a href="${addressHref(order)}">Edit address</a></p>`
+export function addressLink(staff: Staff, order: OrderRecord): Html | '' {
+  if (!isCorrectable(order) || !hasPermission(staff, 'orders:write')) return ''
+  return html`<p><a href="${addressHref(order)}">${t('Edit address')}</a></p>`
 }
 
 /** An order that was priced by destination keeps its country. */
@@ -35,7 +37,7 @@ const path = '/admin/orders/:id/address'
 
 const editor = new Editor({
   route: { path, listPath: '/admin/orders/:id', donePath: '/admin/orders/:id' },
-  noun: 'order',
+  noun: msg('order'),
   load: async ({ shop, context }) => {
     const { order } = await shop.node.orders.get(pathOrder(context))
     const { contact = {} } = order
@@ -44,10 +46,10 @@ const editor = new Editor({
   },
   inputs: (input, { shop, stored }) => ({
     address: addressInput(shop.branding.admin, toOptions(stored.order)),
-    email: input.email('Email').default(undefined),
+    email: input.email(t('Email')).default(undefined),
     billing: billingInput(shop.branding.admin),
     ignoreShippingRates: input.checkbox(
-      'Keep the shipping method and its price, whatever my rates say for this address',
+      t('Keep the shipping method and its price, whatever my rates say for this address'),
     ),
   }),
   save: ({ address, email, billing, ignoreShippingRates }, { shop, staff, stored, typed }) => {
@@ -61,17 +63,16 @@ const editor = new Editor({
     })
   },
   layout: ({ address, email, billing, ignoreShippingRates }, { stored: { order }, isRejected }) => ({
-    title: 'Edit address',
-    listLabel: `Order ${formatOrderNumber(order)}`,
+    title: t('Edit address'),
+    listLabel: t('Order {number}', { number: formatOrderNumber(order) }),
     isWide: true,
     formClass: 'box correction',
     fields: html`<p>
-        Shipping and tax stay as they are, so the new address must have the same tax. If the order has an
-        invoice, its page then offers a new one.
-        ${toOptions(order).countries && 'For another country, cancel the order and place a new one.'}
+        ${t('Shipping and tax stay as they are, so the new address must have the same tax. If the order has an invoice, its page then offers a new one.')}
+        ${toOptions(order).countries && t('For another country, cancel the order and place a new one.')}
       </p>
       ${address} ${email} ${billing} ${isRejected && order.quote?.shippingMethod ? ignoreShippingRates : ''}
-      <button formnovalidate>Save</button>`,
+      <button formnovalidate>${t('Save')}</button>`,
     buttons: '',
   }),
 })

@@ -5,8 +5,10 @@ import { html, raw } from 'hono/html'
 import {
   hasParcel,
   isBackordered,
+  isPartiallyShipped,
   isPickup,
   listParcelLines,
+  listUnshippedLines,
 } from '../../../../node/shop/orders/fulfillment.ts'
 import {
   countReturned,
@@ -17,98 +19,96 @@ import {
   isSale,
   listShippedLines,
 } from '../../../../node/shop/orders/ledger.ts'
-import type { Hold, OrderRecord, OrderStatus } from '../../../../node/shop/orders/order.ts'
+import type { Hold, OrderRecord, OrderStatus, Tracking } from '../../../../node/shop/orders/order.ts'
+import { listShipments } from '../../../../node/shop/orders/shipments.ts'
 import { isSoukError } from '../../../../node/util/errors.ts'
 import { type FieldError, invalidRequest } from '../../../../node/util/field-errors.ts'
-import { orderIdSchema } from '../../../../node/util/id-schemas.ts'
 import type { OrderId } from '../../../../node/util/ids.ts'
 import type { AppContext } from '../../../core/context.ts'
-import { listLimitMax } from '../../../core/limits.ts'
-import { check } from '../../../core/routes/input.ts'
 import { describeError, relativeTime } from '../../../core/ui/admin-components.ts'
 import { selectAllCheckbox } from '../../../core/ui/admin-lists.ts'
 import { notice, table, hidden } from '../../../core/ui/components.ts'
-import type { Content, Errors, FormValues } from '../../../core/ui/forms/fields.ts'
+import {
+  fieldError,
+  type Content,
+  type Errors,
+  type FormState,
+  type FormValues,
+} from '../../../core/ui/forms/fields.ts'
 import { formatMoney } from '../../../core/ui/forms/numbers.ts'
+import { msg, t } from '../../../core/ui/i18n/admin.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
 import { recipientLines } from '../../addresses/billing.ts'
-import { trackingUrl } from '../carriers.ts'
+import { listTrackingLinks } from '../carriers.ts'
 import { parseRevision, formatRevision } from '../serializers.ts'
+import { isReadyToShip } from '../shipping/ready.ts'
 
 /** The label of each order status in the admin UI. */
 export const statusLabels = {
-  pending: 'Processing',
-  placed: 'To ship',
-  paid: 'Paid',
-  shipped: 'Shipped',
-  cancelled: 'Canceled',
-  refunded: 'Refunded',
-  refused: 'Rejected',
+  pending: msg('Processing'),
+  placed: msg('To ship'),
+  paid: msg('Paid'),
+  shipped: msg('Shipped'),
+  cancelled: msg('Canceled'),
+  refunded: msg('Refunded'),
+  refused: msg('Rejected'),
 } as const satisfies { [status in OrderStatus]: string }
-
-/** Returns whether the order is open, has no hold, and is paid if it must be paid first. */
-export function isReadyToShip({ node }: AppContext, order: OrderRecord): boolean {
-  return isOpenStatus(order.status) && order.holds === undefined && !node.payments.isAwaited(order)
-}
 
 /** The label of each hold in the admin UI. */
 const holdLabels = {
-  restored: 'In review',
-  disputed: 'Disputed',
-  withdrawn: 'Withdrawn',
-  credited: 'Fully credited',
+  restored: msg('In review'),
+  disputed: msg('Disputed'),
+  withdrawn: msg('Withdrawn'),
+  credited: msg('Fully credited'),
 } as const satisfies { [hold in Hold]: string }
 
 /** Returns why an order must not be packed now, or null if it may. An order that has shipped keeps its packing slip. */
 export function explainNotPacked(order: OrderRecord): string | null {
   const { status, holds = [] } = order
-  if (isSale(status) && !hasParcel(order)) return 'Nothing to ship'
+  if (isSale(status) && !hasParcel(order)) return t('Nothing to ship')
   if (status === 'shipped') return null
-  if (!isOpenStatus(status)) return statusLabels[status]
-  return holds.length === 0 ? null : holds.map((hold) => holdLabels[hold]).join(', ')
-}
-
-/** Returns what the carrier must collect for an order that is paid on delivery, in minor units. For others it is 0. */
-export function getAmountToCollect(order: OrderRecord): number {
-  return order.paymentMethod === 'on-delivery' ? getAmountDue(order) : 0
+  if (!isOpenStatus(status)) return t(statusLabels[status])
+  return holds.length === 0 ? null : holds.map((hold) => t(holdLabels[hold])).join(', ')
 }
 
 /** The explanation of each reason for which an order can be refused. */
 export const refusalMessages = {
-  'price-changed': 'A price changed during checkout.',
-  'not-for-sale': 'An item was no longer available.',
-  'cart-changed': 'The cart changed during checkout.',
-  'empty-cart': 'The cart was empty.',
-  'already-sold': 'The items were already in another order.',
-  'out-of-stock': 'An item was out of stock.',
-  'discount-invalid': 'The discount code did not apply.',
-  'not-shippable': 'No shipping rate covered the order.',
-  'unpaid-limit':
+  'price-changed': msg('A price changed during checkout.'),
+  'not-for-sale': msg('An item was no longer available.'),
+  'cart-changed': msg('The cart changed during checkout.'),
+  'empty-cart': msg('The cart was empty.'),
+  'already-sold': msg('The items were already in another order.'),
+  'out-of-stock': msg('An item was out of stock.'),
+  'discount-invalid': msg('The discount code did not apply.'),
+  'not-shippable': msg('No shipping rate covered the order.'),
+  'unpaid-limit': msg(
     'The unpaid orders from its IP address would have exceeded a limit in your checkout settings.',
-  'total-changed': 'The total changed during checkout.',
+  ),
+  'total-changed': msg('The total changed during checkout.'),
 } as const satisfies { [reason in NonNullable<OrderRecord['reason']>]: string }
 
 /** The label of each payment state in the admin UI. */
 export const paymentLabels = {
-  'partially-paid': 'Partially paid',
-  paid: 'Paid',
-  'refund-due': 'Refund due',
-  'partially-refunded': 'Partially refunded',
-  refunded: 'Refunded',
+  'partially-paid': msg('Partially paid'),
+  paid: msg('Paid'),
+  'refund-due': msg('Refund due'),
+  'partially-refunded': msg('Partially refunded'),
+  refunded: msg('Refunded'),
 } as const satisfies { [payment in NonNullable<OrderRecord['payment']>]: string }
 
 function nameStatus(shop: AppContext, order: OrderRecord): string {
   const { status, lines } = order
-  if (order.isDeleted === true) return 'Deleted as spam'
-  if (status === 'placed' && order.isPaymentProcessing === true) return 'Payment processing'
-  if (isOpenStatus(status) && order.holds !== undefined) return getAmountDue(order) > 0 ? 'Unpaid' : 'Paid'
-  if (isOpenStatus(order.status) && !isReadyToShip(shop, order)) return 'Awaiting payment'
-  if (isExpired(order)) return 'Expired'
+  if (order.isDeleted === true) return t('Deleted as spam')
+  if (status === 'placed' && order.isPaymentProcessing === true) return t('Payment processing')
+  if (isOpenStatus(status) && order.holds !== undefined)
+    return getAmountDue(order) > 0 ? t('Unpaid') : t('Paid')
+  if (isOpenStatus(order.status) && !isReadyToShip(shop, order)) return t('Awaiting payment')
+  if (isExpired(order)) return t('Expired')
   const isReturned =
     status === 'shipped' && countReturned(order).every((units, line) => units === lines[line]?.quantity)
-  if (isReturned) return 'Returned'
-  if (status === 'shipped' && !hasParcel(order)) return 'Completed'
-  return status === 'shipped' && isPickup(order) ? 'Ready for pickup' : statusLabels[status]
+  if (isReturned) return t('Returned')
+  if (status === 'shipped' && !hasParcel(order)) return t('Completed')
+  return status === 'shipped' && isPickup(order) ? t('Ready for pickup') : t(statusLabels[status])
 }
 
 /** Renders an order's status badge, plus badges for its holds, for a payment that is not simply whole or is due on delivery, and for a pending erasure. */
@@ -116,12 +116,14 @@ export function statusBadge(shop: AppContext, order: OrderRecord): Html {
   const { status, payment } = order
   const isPlain = payment === undefined || payment === 'paid' || payment === status
   const isRefunding = payment === 'refund-due' && getExpectedLedger(order).balance >= 0
+  const isDueOnDelivery = order.paymentMethod === 'on-delivery' && getAmountDue(order) > 0
   return html`<span class="badge ${status}">${nameStatus(shop, order)}</span>
-    ${order.holds?.map((hold) => html`<span class="badge hold">${holdLabels[hold]}</span> `)}
-    ${isPlain ? '' : html`<span class="badge ${payment}">${isRefunding ? 'Refund pending' : paymentLabels[payment]}</span>`}
-    ${isBackordered(order) ? html`<span class="badge">Backorder</span>` : ''}
-    ${getAmountToCollect(order) > 0 ? html`<span class="badge">Due on delivery</span>` : ''}
-    ${order.erasure === undefined ? '' : html`<span class="badge">Erasure pending</span>`}`
+    ${isPartiallyShipped(order) ? html`<span class="badge">${isPickup(order) ? t('Partially ready for pickup') : t('Partially shipped')}</span>` : ''}
+    ${order.holds?.map((hold) => html`<span class="badge hold">${t(holdLabels[hold])}</span> `)}
+    ${isPlain ? '' : html`<span class="badge ${payment}">${isRefunding ? t('Refund pending') : t(paymentLabels[payment])}</span>`}
+    ${isBackordered(order) ? html`<span class="badge">${t('Backorder')}</span>` : ''}
+    ${isDueOnDelivery ? html`<span class="badge">${t('Due on delivery')}</span>` : ''}
+    ${order.erasure === undefined ? '' : html`<span class="badge">${t('Erasure pending')}</span>`}`
 }
 
 /** Returns the path of an order's admin page. */
@@ -141,7 +143,7 @@ export function orderLink(order: OrderRecord): Html {
 
 /** Returns the customer's name, falling back to the email. */
 export function formatCustomer({ contact }: OrderRecord): string {
-  return contact?.name ?? contact?.email ?? 'No name'
+  return contact?.name ?? contact?.email ?? t('No name')
 }
 
 /** Renders the shipping address as lines separated by `<br>`. */
@@ -152,41 +154,62 @@ export function addressHtml({ i18n }: Pick<AppContext, 'i18n'>, { contact = {} }
 
 const itemsShownMax = 3
 
-/** Renders the first three lines of the parcel, or of an order without one, and a count of the rest. */
+/** Renders the first three lines of what is left to ship, or else of all that the customer gets, and a count of the rest. */
 export function itemsHtml(order: OrderRecord): Html {
-  const lines = hasParcel(order) ? listParcelLines(order) : listShippedLines(order)
+  const all = hasParcel(order) ? listParcelLines(order) : listShippedLines(order)
+  const lines = isPartiallyShipped(order) ? listUnshippedLines(order) : all
   const rest = lines.length - itemsShownMax
   return html`<ul class="items plain-list">
     ${lines.slice(0, itemsShownMax).map(({ quantity, title }) => html`<li class="truncated">${quantity} × ${title}</li>`)}
-    ${rest > 0 ? html`<li class="truncated">and ${rest} more</li>` : ''}
+    ${rest > 0 ? html`<li class="truncated">${t('and {count} more', { count: rest })}</li>` : ''}
   </ul>`
 }
 
-/** Renders the carrier and tracking number, linked if the carrier's tracking URL is known. */
-export function shipmentHtml({ shipment }: OrderRecord): Html | '' {
-  if (shipment === undefined) return ''
-  const url = trackingUrl(shipment)
-  const { carrier, tracking } = shipment
-  return html`<small class="parcel">
-    ${carrier} ${url === null ? tracking : html`<a href="${url}" rel="noopener">${tracking}</a>`}
-  </small>`
+/** Renders a carrier and tracking numbers, linked if the carrier's tracking URL is known. */
+export function trackingHtml(tracking: Tracking): Html | '' {
+  const links = listTrackingLinks(tracking).map(
+    ({ number, url }) =>
+      html` ${url === null ? number : html`<a href="${url}" rel="noopener">${number}</a>`}`,
+  )
+  if (tracking.carrier === undefined && links.length === 0) return ''
+  return html`<small class="parcel breakable">${tracking.carrier}${links}</small>`
 }
 
-const readConcurrency = 20
+/** Renders the tracking of an order's latest shipment. */
+export function shipmentHtml(order: OrderRecord): Html | '' {
+  return trackingHtml(listShipments(order).at(-1) ?? {})
+}
 
-/**
- * Loads orders by id, sorted oldest first.
- * @throws `invalid-request` for a malformed id or too many ids, `not-found`, `no-primary`
- */
-export async function loadOrders(shop: AppContext, ids: readonly string[]): Promise<OrderRecord[]> {
-  if (ids.length > listLimitMax) throw invalidRequest(`select at most ${listLimitMax} orders at a time`)
-  const wanted = [...new Set(ids)].map((id) => check(orderIdSchema, id, 'form: pick'))
-  const found: OrderRecord[] = []
-  for (let at = 0; at < wanted.length; at += readConcurrency) {
-    const reads = wanted.slice(at, at + readConcurrency).map((id) => shop.node.orders.get(id))
-    found.push(...(await Promise.all(reads)).map(({ order }) => order))
-  }
-  return found.toSorted((one, other) => Date.parse(one.createdAt) - Date.parse(other.createdAt))
+/** Renders the input for some of `max` units. */
+export function unitsInput(
+  { typed, errors = {} }: FormState,
+  name: string,
+  title: string,
+  max: number,
+): Html {
+  const error = errors[name]
+  return html`<span class="units nowrap">
+      <input
+        type="number"
+        name="${name}"
+        value="${typed[name] ?? ''}"
+        min="0"
+        max="${max}"
+        aria-label="${t('Quantity of {title}', { title })}"
+        ${error === undefined ? '' : html`aria-invalid="true" aria-describedby="${name}-error"`}
+      />
+      ${t('of {max}', { max })}
+    </span>
+    ${fieldError(`${name}-error`, error)}`
+}
+
+/** Renders a button that opens a list of further actions, unless there are none. */
+export function actionMenu(label: string, items: readonly (Html | '')[]): Html | '' {
+  if (items.every((item) => item === '')) return ''
+  return html`<details class="action-menu">
+    <summary role="button" class="secondary outline">${label}</summary>
+    <div class="popup">${items}</div>
+  </details>`
 }
 
 /** Renders the choice to put units back into stock. The hidden field tells an unchecked box from a form without one. */
@@ -194,7 +217,7 @@ export function restockCheckbox({ restock }: FormValues): Html {
   return html`<input type="hidden" name="restock" value="false" />
     <label
       ><input type="checkbox" name="restock" value="true" ${raw(restock === 'false' ? '' : 'checked')} />
-      Restock items</label
+      ${t('Restock items')}</label
     >`
 }
 
@@ -205,17 +228,19 @@ export function readRevision(shop: AppContext, { revision = '' }: FormValues): n
 }
 
 /** Tells staff that a form was rendered before the order's latest change. */
-export const staleMessage = 'This order has changed since you opened the page. Check it, and try again.'
+export const staleMessage = msg('This order has changed since you opened the page. Check it, and try again.')
 
 /** Returns a message that explains why an order change failed. Rethrows anything but a SoukError. */
 export function describeOrderError(error: unknown): string {
   if (!isSoukError(error)) throw error
-  if (error.code === 'precondition-failed') return staleMessage
+  if (error.code === 'precondition-failed') return t(staleMessage)
   const { status, errors } = error.data as { status?: OrderStatus; errors?: FieldError[] }
   if (errors?.[0]?.path === 'ignoreHolds')
-    return 'The order is on hold. To ship it anyway, open it and confirm that.'
+    return t('The order is on hold. To ship it anyway, open it and confirm that.')
   const isTooLate = status !== undefined && error.message.startsWith(`an order that is ${status}`)
-  return isTooLate ? `The order’s status has changed to “${statusLabels[status]}”.` : describeError(error)
+  return isTooLate
+    ? t('The order’s status has changed to “{status}”.', { status: t(statusLabels[status]) })
+    : describeError(error)
 }
 
 /** Why a form was not saved: a message for the page, or errors at its fields. */
@@ -228,7 +253,7 @@ export function describeFailure(shop: AppContext, error: unknown): Failure {
   const path = errors?.[0]?.path
   const status = 409
   if (path === 'amount' && max !== undefined)
-    return { status, errors: { amount: `Enter at most ${formatMoney(shop, max)}.` } }
+    return { status, errors: { amount: t('Enter at most {amount}.', { amount: formatMoney(shop, max) }) } }
   const message = describeOrderError(error)
   return path === 'reference' ? { status, errors: { reference: message } } : { status, message }
 }
@@ -245,8 +270,8 @@ export function orderCells(shop: AppContext, order: OrderRecord): (Html | string
 }
 
 /** Renders rows of a checkbox and the columns of `orderCells`. */
-export function ordersTable(rows: readonly (Html | string)[][]): Html {
-  const heads = [selectAllCheckbox, 'Order', 'Customer', 'Items', 'Status', 'Total']
+export function ordersTable(rows: readonly (Html | string)[][], amountTitle: string = msg('Total')): Html {
+  const heads = [selectAllCheckbox, t('Order'), t('Customer'), t('Items'), t('Status'), t(amountTitle)]
   return table('list orders amounts', heads, rows)
 }
 
@@ -259,6 +284,6 @@ export function stepForm(shop: AppContext, order: OrderRecord, status: string, .
 
 /** Renders a warning if the orders were read without a quorum and may be stale. */
 export function staleNotice({ stale }: { readonly stale: boolean }): Html | '' {
-  const text = 'The cluster has no reachable primary right now, so this information may be out of date.'
+  const text = t('The cluster has no reachable primary right now, so this information may be out of date.')
   return stale ? notice(text) : ''
 }

@@ -1,73 +1,93 @@
 import { html } from 'hono/html'
 import type { HistoryEntry, OrderRecord } from '../../../../node/shop/orders/order.ts'
+import { hasShipment, listAllShipments } from '../../../../node/shop/orders/shipments.ts'
 import { sumGross } from '../../../../node/shop/quotes/totals.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { capitalize, relativeTime } from '../../../core/ui/admin-components.ts'
 import { section } from '../../../core/ui/forms/fields.ts'
+import { msg, t } from '../../../core/ui/i18n/admin.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
 import { statusLabels } from './components.ts'
 
 /** Status labels for an order's history, which names events ("Placed") and not states ("To ship"). */
 const historyLabels = {
   ...statusLabels,
-  pending: 'Submitted',
-  placed: 'Placed',
-  credited: 'Credited',
-  'refund-requested': 'Refund requested',
-  'refund-failed': 'Refund failed',
-  reopened: 'Reopened',
-  changed: 'Address corrected',
+  placed: msg('Placed'),
+  credited: msg('Credited'),
+  'refund-requested': msg('Refund requested'),
+  'refund-failed': msg('Refund failed'),
+  reopened: msg('Reopened'),
+  changed: msg('Address corrected'),
+  'partially-shipped': msg('Partially shipped'),
+  'shipment-cancelled': msg('Shipment canceled'),
 } as const
-const actorLabels = { user: 'the customer', admin: 'staff', system: null } as const
 
-function describeEvent(entry: HistoryEntry, hasShipped: boolean): string {
+function nameEvent({ status, by, shipment }: HistoryEntry): string {
+  if (status === 'changed' && shipment !== undefined) return t('Tracking updated')
+  return status === 'refund-failed' && by !== 'system' ? t('Refund withdrawn') : t(historyLabels[status])
+}
+
+function describeEvent(order: OrderRecord, entry: HistoryEntry): string {
   const { status, by, name } = entry
-  if (status === 'cancelled' && by === 'system') return 'Expired without payment'
-  if (status === 'shipped' && by === 'system') return 'Completed, with nothing to ship'
-  if (entry.isChargeback) return status === 'refunded' ? 'Charged back' : 'Chargeback reversed'
-  if (by === 'system' && name !== undefined) return `${historyLabels[status]} at ${name}`
-  const labels = {
-    ...historyLabels,
-    'refund-failed': 'Refund withdrawn',
-    ...(hasShipped ? { shipped: 'Tracking updated' } : {}),
-  }
-  const label = labels[status]
-  const person = name ?? actorLabels[by]
-  return person === null ? label : `${label} by ${person}`
+  if (status === 'cancelled' && by === 'system') return t('Expired without payment')
+  if (status === 'shipped' && by === 'system')
+    return hasShipment(order)
+      ? t('Completed, with nothing left to ship')
+      : t('Completed, with nothing to ship')
+  if (entry.isChargeback) return status === 'refunded' ? t('Charged back') : t('Chargeback reversed')
+  const event = nameEvent(entry)
+  if (by === 'system') return name === undefined ? event : t('{event} at {name}', { event, name })
+  if (name !== undefined) return t('{event} by {name}', { event, name })
+  return by === 'user' ? t('{event} by the customer', { event }) : t('{event} by staff', { event })
 }
 
 function describeGoods(
   { i18n }: AppContext,
   { lines, currency }: OrderRecord,
-  { credit, restock }: HistoryEntry,
+  { credit, restock, isReturn }: HistoryEntry,
 ): string {
   const money = (amount: number): string => i18n.money(amount, currency)
-  const units = (credit?.lines ?? []).map(
-    ({ line, quantity, amount }) =>
-      `${quantity === 0 ? `${money(amount)} off` : `${quantity} ×`} ${lines[line]?.title}`,
+  const units = (credit?.lines ?? []).map(({ line, quantity, amount }) =>
+    quantity === 0
+      ? t('{amount} off {title}', { amount: money(amount), title: lines[line]?.title ?? '' })
+      : `${quantity} × ${lines[line]?.title}`,
   )
-  const shipping = typeof credit?.shipping === 'number' ? [`shipping (${money(credit.shipping)})`] : []
+  const shipping =
+    typeof credit?.shipping === 'number' ? [t('shipping ({amount})', { amount: money(credit.shipping) })] : []
   const unassigned = sumGross(credit?.unassigned ?? [])
-  const earlier = unassigned < 0 ? [`${money(-unassigned)} of it credited earlier`] : []
-  const fee = credit?.fee === undefined ? [] : [`less a fee of ${money(credit.fee)}`]
-  const stock = restock === undefined ? [] : [restock ? 'restocked' : 'not restocked']
-  return capitalize([...units, ...shipping, ...fee, ...earlier, ...stock].join(', '))
+  const earlier = unassigned < 0 ? [t('{amount} of it credited earlier', { amount: money(-unassigned) })] : []
+  const fee = credit?.fee === undefined ? [] : [t('less a fee of {amount}', { amount: money(credit.fee) })]
+  const stock = restock === undefined ? [] : [restock ? t('restocked') : t('not restocked')]
+  return capitalize(
+    [
+      ...units,
+      ...shipping,
+      ...fee,
+      ...earlier,
+      ...(isReturn ? [t('returned from a shipment')] : []),
+      ...stock,
+    ].join(', '),
+  )
 }
 
 /** Renders an order's changes, newest first, with their amounts and items. */
 export function historyHtml(shop: AppContext, order: OrderRecord): Html {
   const { history, currency } = order
-  const shipped = history.findIndex(({ status }) => status === 'shipped')
+  // The first entry is the submission, which only the cluster tells apart from the placement.
   const items = history.map((entry, index) => {
+    if (entry.status === 'pending' && history.length > 1) return ''
     const { status, at, reference, credit } = entry
     // A request's money is shown at its outcome, so that the column does not count it twice.
     const reversed = status === 'refund-failed' && entry.wasPending !== true ? entry.amount : undefined
     const other = status === 'credited' ? credit?.total : reversed
     const amount = status === 'paid' || status === 'refunded' ? entry.amount : other
-    const goods = describeGoods(shop, order, entry)
+    const number =
+      entry.shipment ?? (entry.lines && listAllShipments({ history: history.slice(0, index + 1) }).length)
+    const goods =
+      number === undefined ? describeGoods(shop, order, entry) : t('Shipment {number}', { number })
     return html`<li>
       <span>
-        ${describeEvent(entry, index > shipped)} <small>${relativeTime(shop, at)}</small>
+        ${describeEvent(order, entry)} <small>${relativeTime(shop, at)}</small>
         ${reference === undefined || status === 'refund-requested' ? '' : html`<small>· ${reference}</small>`}
         ${goods === '' ? '' : html`<br /><small>${goods}</small>`}
       </span>
@@ -77,5 +97,5 @@ export function historyHtml(shop: AppContext, order: OrderRecord): Html {
   const card = html`<ol class="history ledger">
     ${items.toReversed()}
   </ol>`
-  return section('History', card)
+  return section(t('History'), card)
 }

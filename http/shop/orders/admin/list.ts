@@ -1,32 +1,30 @@
-/** The admin order list, with filters and bulk actions for shipping, printing, canceling and deleting. */
+/** The admin order list, with filters and bulk actions that fit each tab. */
 
 import { randomUUID } from 'node:crypto'
 import { getCookie } from 'hono/cookie'
 import { html } from 'hono/html'
 import { getDeadline } from '../../../../node/shop/orders/ledger.ts'
 import type { OrderPage, OrderRecord } from '../../../../node/shop/orders/order.ts'
-import { formatCount } from '../../../../node/util/format-count.ts'
+import { hasPermission, type Permission, type Staff } from '../../../core/auth/roles.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { nonEmptyQuery, adminPage, type AdminVisit } from '../../../core/routes/admin-page.ts'
 import { checkQuery } from '../../../core/routes/input.ts'
 import { seeOther } from '../../../core/routes/page.ts'
 import { staleHeaders } from '../../../core/routes/response-schemas.ts'
 import { relativeTime, tabs } from '../../../core/ui/admin-components.ts'
-import {
-  searchInput,
-  searchForm,
-  dateRange,
-  emptyState,
-  pageHead,
-  exportLinks,
-} from '../../../core/ui/admin-lists.ts'
+import { searchInput, searchForm, dateRange, emptyState, pageHead } from '../../../core/ui/admin-lists.ts'
 import { hidden, nextPageLink, select } from '../../../core/ui/components.ts'
 import { formatEmail } from '../../../core/ui/email.ts'
+import { toQueryString } from '../../../core/ui/format.ts'
 import type { FormValues } from '../../../core/ui/forms/fields.ts'
+import { msg, t, tHtml, linkTo } from '../../../core/ui/i18n/admin.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
 import { exportOrders } from '../export.ts'
-import { toOrderQuery, adminOrdersQuery, orderExportQuery } from '../schemas.ts'
+import { pathOrder, toOrderQuery, adminOrdersQuery, orderExportQuery } from '../schemas.ts'
+import { carrierPath } from './carrier-files.ts'
 import {
+  actionMenu,
+  orderHref,
   statusBadge,
   formatCustomer,
   itemsHtml,
@@ -36,6 +34,7 @@ import {
   ordersTable,
   staleNotice,
 } from './components.ts'
+import { pickListPath } from './print.ts'
 import { noImplicitSubmit } from './selection.ts'
 import { shipmentCheckbox } from './ship.ts'
 
@@ -45,20 +44,21 @@ const filterNames = ['status', 'payment', 'open', 'q', 'user', 'from', 'to', 'so
 const pageLength = 50
 
 const statusTabs: readonly (readonly [string, FormValues])[] = [
-  ['To ship', { open: 'to-ship' }],
-  ['Awaiting payment', { open: 'awaiting-payment' }],
-  ['On hold', { open: 'on-hold' }],
-  ['Shipped', { status: 'shipped' }],
-  ['Shipped, unpaid', { open: 'shipped-unpaid' }],
-  ['Canceled', { status: 'cancelled' }],
-  ['Refund due', { payment: 'refund-due' }],
-  ['Refunded', { status: 'refunded' }],
-  ['Rejected', { status: 'refused' }],
-  ['All', {}],
+  [msg('To ship'), { open: 'to-ship' }],
+  [msg('Awaiting payment'), { open: 'awaiting-payment' }],
+  [msg('On hold'), { open: 'on-hold' }],
+  [msg('Shipped'), { status: 'shipped' }],
+  [msg('Shipped, unpaid'), { open: 'shipped-unpaid' }],
+  [msg('Canceled'), { status: 'cancelled' }],
+  [msg('Refund due'), { payment: 'refund-due' }],
+  [msg('Refunded'), { status: 'refunded' }],
+  [msg('Rejected'), { status: 'refused' }],
+  [msg('All'), {}],
 ]
 
 /** The query parameters that the order list's tabs set. */
 const tabParams = ['status', 'payment', 'open'] as const
+const noTab = { status: '', payment: '', open: '' }
 
 /**
  * Returns the order list's URL for a filter. It always includes `status`, even if empty (all orders), because a URL without
@@ -71,22 +71,32 @@ function listHref(filter: FormValues, change: FormValues = {}): string {
 }
 
 function filterForm(filter: FormValues): Html {
-  const sorts = Object.entries({ newest: 'Newest first', oldest: 'Oldest first' })
-  const payments = Object.entries({ '': 'Any payment', ...paymentLabels })
-  const { status = '', payment, open, user } = filter
-  return searchForm('/admin/orders', 'Find orders', [
+  const sorts = Object.entries({ newest: t('Newest first'), oldest: t('Oldest first') })
+  const payments = Object.entries({ '': msg('Any payment'), ...paymentLabels }).map(
+    ([value, label]) => [value, t(label)] as const,
+  )
+  const { status = '', payment, open, user, from, to } = filter
+  const isNarrowed = (from ?? to) !== undefined || (payment !== undefined && payment !== 'refund-due')
+  const more = html`<details class="more-filters" ${isNarrowed ? 'open' : ''}>
+    <summary>${t('Filter and sort')}</summary>
+    <div class="row">
+      ${dateRange(filter)} ${select('payment', t('Payment'), payments, payment)}
+      ${select('sort', t('Sort by'), sorts, filter['sort'])}
+    </div>
+  </details>`
+  return searchForm('/admin/orders', t('Find orders'), [
     html`<input type="hidden" name="status" value="${status}" />${hidden({ open, user })}`,
-    searchInput(filter['q'], { placeholder: 'Name, email, number or product' }),
-    dateRange(filter),
-    select('payment', 'Payment', payments, payment),
-    select('sort', 'Sort by', sorts, filter['sort']),
+    searchInput(filter['q'], { placeholder: t('Name, email, product, order or tracking number') }),
+    more,
   ])
 }
 
 /** Renders when an unpaid order expires. In a shop without payment methods, that is one of the orders to ship. */
 function deadlineHtml({ branding }: AppContext, order: OrderRecord): Html | '' {
   const deadline = getDeadline(order)
-  return deadline === null ? '' : html`<small>Expires ${branding.admin.time(deadline)}</small>`
+  return deadline === null
+    ? ''
+    : html`<small>${t('Expires {time}', { time: branding.admin.time(deadline) })}</small>`
 }
 
 function orderRow(shop: AppContext, order: OrderRecord): (Html | string)[] {
@@ -102,46 +112,106 @@ function orderRow(shop: AppContext, order: OrderRecord): (Html | string)[] {
   ]
 }
 
-const shipButtons = html`<button formaction="/admin/orders/ship">Ship</button>
-  <button class="secondary" formaction="/admin/orders/parcels">Ship with tracking numbers…</button>`
+const sheet = (name: string): Html => html`name="sheet" value="${name}" formtarget="_blank"`
 
-const actionButton = (action: string, label: string, attributes?: Html): Html =>
-  html`<button class="secondary outline" formaction="/admin/orders/${action}" ${attributes}>${label}</button>`
+/** The label, the permission, the path and further attributes of each bulk action. */
+const bulkActions = {
+  ship: [msg('Ship'), 'shipments:write', 'ship'],
+  track: [msg('Ship with tracking numbers…'), 'shipments:write', 'parcels'],
+  pick: [msg('Pick list'), 'shipments:write', 'pick-list', html`formtarget="_blank"`],
+  slips: [msg('Packing slips'), 'orders:read', 'print', sheet('slip')],
+  addresses: [msg('Addresses for the carrier…'), 'shipments:write', 'addresses'],
+  paid: [msg('Mark as paid…'), 'payments:write', 'paid'],
+  invoices: [msg('Invoices'), 'payments:write', 'print', sheet('invoice')],
+  cancel: [msg('Cancel orders…'), 'orders:write', 'cancel'],
+  delete: [msg('Delete as spam…'), 'orders:write', 'delete'],
+} satisfies Record<string, readonly [string, Permission, string, Html?]>
 
-const printButton = (sheet: string, label: string): Html =>
-  actionButton('print', label, html`name="sheet" value="${sheet}" formtarget="_blank"`)
-
-/** Renders the order list's bulk actions. The ship buttons appear only on tabs that can list shippable orders. */
-const actions = ({ status = '', payment }: FormValues): Html =>
-  html`<div class="actions" role="toolbar" aria-label="Bulk actions">
-    <span class="count" role="status"></span>
-    ${payment !== 'refund-due' && payment !== 'refunded' && ['', 'placed', 'paid'].includes(status) ? shipButtons : ''}
-    ${printButton('slip', 'Packing slips')} ${printButton('invoice', 'Invoices')}
-    ${['', 'placed', 'paid'].includes(status) && payment !== 'refund-due' ? actionButton('cancel', 'Cancel…') : ''}
-    ${['', 'placed', 'cancelled', 'refused'].includes(status) && payment === undefined ? actionButton('delete', 'Delete as spam…') : ''}
-  </div>`
-
-function emptyText({ next }: OrderPage, filter: FormValues): Html | string {
-  if (next !== null) return 'No orders found so far. The next page searches further.'
-  const { open, sort: _sort, ...others } = filter
-  if (open !== 'to-ship' || Object.keys(others).length > 0) return 'No orders found.'
-  return html`Nothing to ship.
-    <a href="${listHref(filter, { open: 'awaiting-payment' })}">View orders that await payment</a>`
+/** Returns the bulk actions that can succeed in a tab, the most likely first. */
+function listActions({ status = '', payment, open }: FormValues): (keyof typeof bulkActions)[] {
+  if (open === 'awaiting-payment' || open === 'unpaid')
+    return ['paid', 'cancel', 'invoices', 'slips', 'delete']
+  if (open === 'shipped-unpaid') return ['paid', 'invoices', 'slips']
+  if (open === 'on-hold') return ['cancel', 'invoices']
+  if (status === 'cancelled' || status === 'refused') return ['delete']
+  if (status === 'shipped') return ['invoices', 'slips']
+  if (status === 'refunded' || payment === 'refund-due' || payment === 'refunded') return ['invoices']
+  return ['ship', 'track', 'pick', 'slips', 'addresses', 'paid', 'invoices', 'cancel', 'delete']
 }
 
-function listHtml(shop: AppContext, found: OrderPage, filter: FormValues): Html {
+/** More buttons would not fit in one row. */
+const shownActionsMax = 4
+
+function actionsHtml(staff: Staff, filter: FormValues): Html {
+  const buttons = listActions(filter)
+    .map((name) => bulkActions[name])
+    .filter(([, permission]) => hasPermission(staff, permission))
+    .map(([label, , path, attributes], index) => {
+      const isMain = index === 0 && path !== 'cancel' && path !== 'delete'
+      return html`<button
+        class="${isMain ? '' : 'secondary outline'}"
+        formaction="/admin/orders/${path}"
+        ${attributes}
+      >
+        ${t(label)}
+      </button>`
+    })
+  return html`<div class="actions bulk" role="toolbar" aria-label="${t('Bulk actions')}">
+    ${buttons.slice(0, shownActionsMax)} ${actionMenu(t('More actions'), buttons.slice(shownActionsMax))}
+    <span class="count" role="status"></span>
+  </div>`
+}
+
+/** Renders the actions beside the heading, which need no selection. */
+function headActions(staff: Staff, filter: FormValues): Html {
+  const link = (href: string, label: string): Html =>
+    html`<a role="button" class="secondary outline" href="${href}">${label}</a>`
+  const file = (label: string, format: string, decimalMark?: string): Html =>
+    html`<a href="/admin/orders/export${toQueryString({ ...filter, format, decimalMark })}">${label}</a>`
+  const files = [
+    file('CSV', 'csv'),
+    file(t('CSV with decimal commas'), 'csv', 'comma'),
+    file('JSON Lines', 'jsonl'),
+  ]
+  return html`<div class="toolbar order-actions">
+    ${hasPermission(staff, 'shipments:write') ? [link(pickListPath, t('Pick all')), link(carrierPath, t('Carrier files'))] : ''}
+    ${hasPermission(staff, 'finances:read') ? actionMenu(t('Export'), files) : ''}
+  </div>`
+}
+
+function emptyText({ next }: OrderPage, filter: FormValues): Html | string {
+  if (next !== null) return t('No orders found so far. The next page searches further.')
+  const { open, sort: _sort, ...others } = filter
+  if (open !== 'to-ship' || Object.keys(others).length > 0) return t('No orders found.')
+  return tHtml('Nothing to ship. <a>View orders that await payment</a>', {
+    a: linkTo(listHref(filter, { open: 'awaiting-payment' })),
+  })
+}
+
+function listHtml({ shop, staff }: AdminVisit, found: OrderPage, filter: FormValues): Html {
   if (found.items.length === 0) return emptyState(emptyText(found, filter))
   const rows = found.items.map((order) => orderRow(shop, order))
   return html`<form method="post" class="selectable" action="/admin/orders/ship">
-    ${noImplicitSubmit} ${hidden({ key: randomUUID(), back: listHref(filter) })} ${actions(filter)}
+    ${noImplicitSubmit} ${hidden({ key: randomUUID(), back: listHref(filter) })} ${actionsHtml(staff, filter)}
     ${ordersTable(rows)}
   </form>`
 }
 
-/** Renders the success notice after the redirect from a bulk action. */
-function doneNotice([done, count]: [string, string | undefined]): Html | '' {
-  if (count === undefined || !/^\d{1,3}$/.test(count)) return ''
-  return html`<p class="notice done" role="status">${formatCount(Number(count), 'order')} ${done}.</p>`
+/** The success message after the redirect from a bulk action, by the query parameter that has its count. */
+const doneMessages = {
+  shipped: msg('{count, plural, one {# order} other {# orders}} shipped.'),
+  paid: msg('{count, plural, one {# order} other {# orders}} marked as paid.'),
+  canceled: msg('{count, plural, one {# order} other {# orders}} canceled.'),
+  deleted: msg('{count, plural, one {# order} other {# orders}} deleted.'),
+}
+
+function doneNotices(query: FormValues): Html[] {
+  return Object.entries(doneMessages)
+    .filter(([name]) => /^\d{1,3}$/.test(query[name] ?? ''))
+    .map(
+      ([name, text]) =>
+        html`<p class="notice done" role="status">${t(text, { count: Number(query[name]) })}</p>`,
+    )
 }
 
 /** Parses the filter cookie. Defaults to the orders to ship; an invalid filter is dropped. */
@@ -152,35 +222,62 @@ function restoreFilter(text: string | undefined): FormValues {
   return isValid ? Object.fromEntries(known) : {}
 }
 
-async function ordersView({ shop, context }: AdminVisit): Promise<View | Response> {
+async function ordersView(visit: AdminVisit): Promise<View | Response> {
+  const { shop, context, staff } = visit
   if (Object.keys(context.req.query()).length === 0)
     return seeOther(shop, listHref(restoreFilter(getCookie(context, filterCookie))))
-  const { shipped, canceled, deleted, ...given } = nonEmptyQuery(context)
+  const given = Object.fromEntries(
+    Object.entries(nonEmptyQuery(context)).filter(([name]) => !Object.hasOwn(doneMessages, name)),
+  )
   const { local: _local, ...query } = checkQuery({ limit: String(pageLength), ...given }, adminOrdersQuery)
   const found = await shop.node.orders.list(toOrderQuery(shop, query))
   const filter = Object.fromEntries(filterNames.flatMap((name) => (given[name] ? [[name, given[name]]] : [])))
+  const isInTab = tabParams.some((name) => name in filter)
+  const everywhere = filter['q'] !== undefined && isInTab ? listHref(filter, noTab) : null
+  if (everywhere !== null && found.items.length === 0 && given['cursor'] === undefined)
+    return seeOther(shop, everywhere)
   // Only one payment state has a tab. The others narrow down the current tab.
   const tabFilter: Partial<FormValues> =
     filter['payment'] === 'refund-due' ? filter : { ...filter, payment: undefined }
   const links = statusTabs.map(([text, list]) => ({
-    href: listHref(filter, { status: '', payment: '', open: '', ...list }),
-    text,
+    href: listHref(filter, { ...noTab, ...list }),
+    text: t(text),
     isCurrent: tabParams.every((name) => tabFilter[name] === list[name]),
   }))
   const { user } = filter
-  const body = html`${pageHead('Orders', exportLinks('/admin/orders', filter))}
-  ${Object.entries({ shipped, canceled, deleted }).map(doneNotice)} ${staleNotice(found)}
-  ${tabs('Status', links)} ${filterForm(filter)}
-  ${user === undefined ? '' : html`<p class="active-filters breakable"><a href="${listHref(filter, { user: '' })}">Customer filter ×</a></p>`}
-  ${listHtml(shop, found, filter)} ${nextPageLink('/admin/orders', filter, found.next)}`
+  const body = html`${pageHead(t('Orders'), headActions(staff, filter))} ${doneNotices(context.req.query())}
+  ${staleNotice(found)} ${tabs(t('Status'), links)} ${filterForm(filter)}
+  ${everywhere === null ? '' : html`<p><a href="${everywhere}">${t('Search all orders')}</a></p>`}
+  ${user === undefined ? '' : html`<p class="active-filters breakable"><a href="${listHref(filter, { user: '' })}">${t('Customer filter')} ×</a></p>`}
+  ${listHtml(visit, found, filter)} ${nextPageLink('/admin/orders', filter, found.next, t('Next page'))}`
   const cookie = shop.auth.createAdminCookie(context, filterCookie, new URLSearchParams(filter).toString())
-  return { title: 'Orders', body, headers: staleHeaders(found), cookies: [cookie] }
+  return { title: t('Orders'), body, headers: staleHeaders(found), cookies: [cookie] }
 }
 
-/** The admin order list and its export. */
+/** Redirects to the order before or after one in the list that was last shown, even if it has left that list. At the end, it is the list. */
+async function goToNeighbor({ shop, context }: AdminVisit): Promise<Response> {
+  const { order } = await shop.node.orders.get(pathOrder(context))
+  const filter = restoreFilter(getCookie(context, filterCookie))
+  const { local: _local, ...given } = checkQuery({ ...filter, limit: String(pageLength) }, adminOrdersQuery)
+  const { oldest = false, from = '', to = '~', ...query } = toOrderQuery(shop, given)
+  const isLater = oldest === (context.req.query('direction') !== 'previous')
+  // The period includes the order's own millisecond, which it may share with others.
+  const end = new Date(Date.parse(order.createdAt) + 1).toISOString()
+  const period = isLater
+    ? { from: from > order.createdAt ? from : order.createdAt, to, oldest: true as const }
+    : { from, to: to < end ? to : end }
+  const { items } = await shop.node.orders.list({ ...query, ...period })
+  const neighbor = items.find(
+    ({ id, createdAt }) => createdAt !== order.createdAt || (id !== order.id && id > order.id === isLater),
+  )
+  return seeOther(shop, neighbor === undefined ? listHref(filter) : orderHref(neighbor.id))
+}
+
+/** The admin order list, its export, and the way from one of its orders to the next. */
 export const orderListPages = [
   adminPage('orders:read').get('/admin/orders', ordersView),
-  adminPage('orders:read').get('/admin/orders/export', (visit) =>
+  adminPage('orders:read').get('/admin/orders/:id/neighbor', goToNeighbor),
+  adminPage('finances:read').get('/admin/orders/export', (visit) =>
     exportOrders(visit, checkQuery(nonEmptyQuery(visit.context), orderExportQuery)),
   ),
 ]

@@ -11,31 +11,37 @@ import { referenceLengthMax, type OrderRecord } from '../../../../node/shop/orde
 import type { PaymentMethod } from '../../../../node/shop/orders/payment-methods.ts'
 import { isPaidAtStripe } from '../../../../node/shop/payments/payment.ts'
 import type { AppContext } from '../../../core/context.ts'
+import type { AdminVisit } from '../../../core/routes/admin-page.ts'
 import { hidden, factList } from '../../../core/ui/components.ts'
-import { field, type FormState, type Field, disclosure } from '../../../core/ui/forms/fields.ts'
+import { field, type FormState, type Field, disclosure, pair } from '../../../core/ui/forms/fields.ts'
 import { formatAmount, readAmount } from '../../../core/ui/forms/numbers.ts'
+import { msg, t, tHtml } from '../../../core/ui/i18n/admin.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
+import { canChange } from '../permissions.ts'
 import { stepForm } from './components.ts'
 
 const paymentMessages = {
-  paid: 'Paid in full.',
-  'partially-paid': 'Part of the total is still unpaid.',
-  'partially-refunded': 'Part of the payment was refunded.',
-  'refund-due': 'This order needs a refund.',
-  refunded: 'The payment was refunded.',
+  paid: msg('Paid in full.'),
+  'partially-paid': msg('Part of the total is still unpaid.'),
+  'partially-refunded': msg('Part of the payment was refunded.'),
+  'refund-due': msg('This order needs a refund.'),
+  refunded: msg('The payment was refunded.'),
 } as const satisfies { [payment in NonNullable<OrderRecord['payment']>]: string }
 
 const methodLabels = {
-  online: 'Online',
-  'bank-transfer': 'Bank transfer',
-  'on-delivery': 'Payment on delivery',
+  online: msg('Online'),
+  'bank-transfer': msg('Bank transfer'),
+  'on-delivery': msg('Payment on delivery'),
 } as const satisfies { [method in PaymentMethod]: string }
 
 const actions = {
-  paid: { button: 'Record payment', hint: 'The transaction reference from your bank or payment provider.' },
+  paid: {
+    button: msg('Record payment'),
+    hint: msg('The transaction reference from your bank or payment provider.'),
+  },
   refunded: {
-    button: 'Record refund',
-    hint: 'Issue the refund with your bank or payment provider first, then enter its reference here.',
+    button: msg('Record refund'),
+    hint: msg('Issue the refund with your bank or payment provider first, then enter its reference here.'),
   },
 }
 type Action = keyof typeof actions
@@ -43,7 +49,12 @@ type Action = keyof typeof actions
 /** Renders the field for the reference of a payment or refund. */
 export function referenceField(state: FormState, to: Action): Html {
   const { hint } = actions[to]
-  return field(state, { name: 'reference', label: 'Reference', lengthMax: referenceLengthMax, hint })
+  return field(state, {
+    name: 'reference',
+    label: t('Reference'),
+    lengthMax: referenceLengthMax,
+    hint: t(hint),
+  })
 }
 
 /** Renders a field for money in the shop's currency. */
@@ -56,11 +67,19 @@ export function readMoney({ i18n, node }: AppContext, typed: string, min: 0 | 1)
   const { digits } = node.catalog.currency()
   const amount = readAmount(typed, i18n.locale, digits)
   if (typeof amount === 'number' && Number.isSafeInteger(amount))
-    return amount < min ? 'Enter an amount above 0.' : amount
-  return `Enter an amount such as ${formatAmount(12 * 10 ** digits, i18n.locale, digits)}.`
+    return amount < min ? t('Enter an amount above 0.') : amount
+  return t('Enter an amount such as {example}.', {
+    example: formatAmount(12 * 10 ** digits, i18n.locale, digits),
+  })
 }
 
-function moneyForm(shop: AppContext, order: OrderRecord, to: Action, failed: FormState): Html {
+function moneyForm(
+  shop: AppContext,
+  order: OrderRecord,
+  to: Action,
+  failed: FormState,
+  isNext = false,
+): Html {
   const { balance } = getExpectedLedger(order)
   const due = to === 'paid' ? balance : -balance
   const amount = due > 0 ? formatAmount(due, shop.i18n.locale, shop.node.catalog.currency().digits) : ''
@@ -70,22 +89,32 @@ function moneyForm(shop: AppContext, order: OrderRecord, to: Action, failed: For
       : { typed: { amount }, optional: '' }
   const isZeroRefund = to === 'refunded' && order.total === 0 && due === 0
   const fields = [
-    isZeroRefund ? '' : amountField(state, order, { name: 'amount', label: 'Amount' }),
+    isZeroRefund ? '' : amountField(state, order, { name: 'amount', label: t('Amount') }),
     referenceField(state, to),
   ]
-  const button = html`<button class="secondary">${actions[to].button}</button>`
-  return stepForm(shop, order, to, isPaidAtStripe(order) ? hidden({ manual: 'true' }) : '', fields, button)
+  const button = html`<button class="${isNext ? '' : 'secondary'}">${t(actions[to].button)}</button>`
+  return stepForm(
+    shop,
+    order,
+    to,
+    isPaidAtStripe(order) ? hidden({ manual: 'true' }) : '',
+    pair(fields),
+    button,
+  )
 }
 
 /** Renders the button that sends what is due through Stripe, and the form for money that went back another way. */
 function stripeRefundForms(shop: AppContext, order: OrderRecord, amount: number, failed: FormState): Html {
   const typed = formatAmount(amount, shop.i18n.locale, shop.node.catalog.currency().digits)
   const button = html`<p>
-    <button>Refund ${shop.i18n.money(amount, order.currency)} through Stripe</button>
+    <button>
+      ${t('Refund {amount} through Stripe', { amount: shop.i18n.money(amount, order.currency) })}
+    </button>
+    <small>${t('This can’t be undone.')}</small>
   </p>`
   const isOpen = failed.typed['status'] === 'refunded' && failed.typed['manual'] === 'true'
   return html`${stepForm(shop, order, 'refunded', hidden({ amount: typed }), button)}
-  ${disclosure('Record a refund sent another way', moneyForm(shop, order, 'refunded', failed), isOpen)}`
+  ${disclosure(t('Record a refund sent another way'), moneyForm(shop, order, 'refunded', failed), isOpen)}`
 }
 
 function ledgerHtml({ i18n }: AppContext, order: OrderRecord): Html {
@@ -93,48 +122,59 @@ function ledgerHtml({ i18n }: AppContext, order: OrderRecord): Html {
   const { balance } = getExpectedLedger(order)
   const money = (amount: number): string => i18n.money(amount, order.currency)
   const rows = factList('totals', [
-    ['Total', money(order.total)],
-    credited !== 0 && ['Credited', `−${money(credited)}`],
-    ['Paid', money(paid)],
-    refunded !== 0 && ['Refunded', money(refunded)],
-    refunding !== 0 && ['Refund pending', money(refunding)],
+    [t('Total'), money(order.total)],
+    credited !== 0 && [t('Credited'), `−${money(credited)}`],
+    [t('Paid'), money(paid)],
+    refunded !== 0 && [t('Refunded'), money(refunded)],
+    refunding !== 0 && [t('Refund pending'), money(refunding)],
   ])
   return html`${rows}
     <p class="total">
-      ${balance < 0 ? 'Refund due' : 'Balance'} <strong>${money(Math.abs(balance))}</strong>
+      ${balance < 0 ? t('Refund due') : t('Balance')} <strong>${money(Math.abs(balance))}</strong>
     </p>`
 }
 
-/** Renders the form for the money that is due. A payment can arrive at any time, so its form is otherwise folded away. */
-function formsHtml(shop: AppContext, order: OrderRecord, failed: FormState, refundable: number): Html {
-  if (getAmountDue(order) > 0) return moneyForm(shop, order, 'paid', failed)
-  const due = -getExpectedLedger(order).balance
-  if (due > 0 && refundable > 0 && isPaidAtStripe(order))
-    return stripeRefundForms(shop, order, Math.min(due, refundable), failed)
-  if (order.payment === 'refund-due' && (due > 0 || order.total === 0))
-    return moneyForm(shop, order, 'refunded', failed)
-  const isOpen = failed.typed['status'] === 'paid'
-  return disclosure('Record a surplus payment', moneyForm(shop, order, 'paid', failed), isOpen)
-}
-
-/** Renders an order's money and its form. `failed` restores the input and errors of a failed submission. `refundable` is what Stripe can return. */
-export function paymentCard(
+/** Renders the form for the money that is due. A payment can arrive at any time, so its form is there but folded away unless it `isNext`. */
+function formsHtml(
   shop: AppContext,
   order: OrderRecord,
   failed: FormState,
   refundable: number,
+  isNext: boolean,
+): Html {
+  const isOpen = failed.typed['status'] === 'paid'
+  if (getAmountDue(order) > 0) {
+    const form = moneyForm(shop, order, 'paid', failed, isNext)
+    return isNext ? form : disclosure(t('Enter a payment'), form, isOpen)
+  }
+  const due = -getExpectedLedger(order).balance
+  if (due > 0 && refundable > 0 && isPaidAtStripe(order))
+    return stripeRefundForms(shop, order, Math.min(due, refundable), failed)
+  if (order.payment === 'refund-due' && (due > 0 || order.total === 0))
+    return moneyForm(shop, order, 'refunded', failed, isNext)
+  return disclosure(t('Record a surplus payment'), moneyForm(shop, order, 'paid', failed), isOpen)
+}
+
+/** Renders an order's money and its form. `failed` restores the input and errors of a failed submission. `refundable` is what Stripe can return. */
+export function paymentCard(
+  { shop, staff }: AdminVisit,
+  order: OrderRecord,
+  failed: FormState,
+  refundable: number,
+  isNext: boolean,
 ): Html | '' {
   const { payment, paymentMethod: method, number, total } = order
   if (number === null || (total === 0 && payment === undefined)) return ''
   const deadline = getDeadline(order)
   const isRefunding = getLedger(order).refunding > 0 && getExpectedLedger(order).balance >= 0
   return html`<section class="box payment">
-    <h2>Payment</h2>
-    ${method === undefined ? '' : html`<p>Payment method: <strong>${methodLabels[method]}</strong></p>`}
+    <h2>${t('Payment')}</h2>
+    ${method === undefined ? '' : html`<p>${tHtml('Payment method: <strong>{method}</strong>', { method: t(methodLabels[method]) })}</p>`}
     <p>
-      ${payment === undefined ? 'No payment recorded.' : isRefunding ? 'A refund is on its way.' : paymentMessages[payment]}
-      ${deadline === null ? '' : `Without one, the order expires on ${shop.branding.admin.time(deadline)}.`}
+      ${payment === undefined ? t('No payment recorded.') : isRefunding ? t('A refund is on its way.') : t(paymentMessages[payment])}
+      ${deadline === null ? '' : t('Without one, the order expires on {time}.', { time: shop.branding.admin.time(deadline) })}
     </p>
-    ${ledgerHtml(shop, order)} ${formsHtml(shop, order, failed, refundable)}
+    ${ledgerHtml(shop, order)}
+    ${canChange(staff, 'paid') ? formsHtml(shop, order, failed, refundable, isNext) : ''}
   </section>`
 }

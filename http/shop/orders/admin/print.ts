@@ -1,7 +1,8 @@
 import { html } from 'hono/html'
 import { z } from 'zod'
-import { listParcelLines } from '../../../../node/shop/orders/fulfillment.ts'
+import { listUnshippedLines, pickLines } from '../../../../node/shop/orders/fulfillment.ts'
 import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
+import { listShipments, type Shipment } from '../../../../node/shop/orders/shipments.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { adminPage } from '../../../core/routes/admin-page.ts'
 import { check } from '../../../core/routes/input.ts'
@@ -9,38 +10,36 @@ import { readForm } from '../../../core/routes/page.ts'
 import { selectedIds } from '../../../core/ui/admin-lists.ts'
 import { coreAssets } from '../../../core/ui/assets/sources.ts'
 import { table } from '../../../core/ui/components.ts'
+import { t } from '../../../core/ui/i18n/admin.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
 import { printInvoices } from '../../invoices/admin/pages.ts'
+import { requirePermission } from '../permissions.ts'
 import { pathOrder } from '../schemas.ts'
-import {
-  addressHtml,
-  explainNotPacked,
-  formatOrderNumber,
-  getAmountToCollect,
-  loadOrders,
-} from './components.ts'
-import { selectionLimits } from './selection.ts'
+import { createPickList, getAmountToCollect, loadOrders, type PickList } from '../shipping/ready.ts'
+import { addressHtml, explainNotPacked, formatOrderNumber } from './components.ts'
+import { selectionLimits, selectionPage } from './selection.ts'
 
 const sheetSchema = z.enum(['slip', 'invoice'])
 
-function packingTable({ i18n }: AppContext, order: OrderRecord): Html {
+/** Without a shipment, the slip is for what is left to ship. */
+type Slip = { readonly order: OrderRecord; readonly shipment?: Shipment }
+
+function packingTable({ i18n }: AppContext, { order, shipment }: Slip): Html {
   const method = order.quote?.shippingMethod?.name
-  const rows = listParcelLines(order).map(({ title, sku, quantity }) => [
-    html`${title}<small>${sku}</small>`,
-    quantity,
-    '☐',
-  ])
+  const lines = shipment === undefined ? listUnshippedLines(order) : pickLines(order, shipment.lines)
+  const rows = lines.map(({ title, sku, quantity }) => [html`${title}<small>${sku}</small>`, quantity, '☐'])
   const heads = (['sheet.item', 'sheet.quantity', 'sheet.packed'] as const).map((name) => i18n.t(name))
   return html`${method === undefined ? '' : html`<p>${i18n.t('sheet.shipping', { method })}</p>`}
   ${table('list lines', heads, rows)}`
 }
 
 /** Renders a packing slip. It goes to the shopper, so it uses the shop's locale and brand, unlike the admin UI. */
-function slipHtml(shop: AppContext, order: OrderRecord): Html {
+function slipHtml(shop: AppContext, slip: Slip): Html {
+  const { order } = slip
   const { i18n, branding } = shop
   const { createdAt, note } = order
   const from = branding.brand.footer?.text
-  const collect = getAmountToCollect(order)
+  const collect = getAmountToCollect(order, slip.shipment?.number)
   const due = i18n.t('sheet.collect', { amount: i18n.money(collect, order.currency) })
   return html`<article class="sheet" lang="${i18n.locale}">
     <p class="from">${branding.brand.name}</p>
@@ -49,37 +48,94 @@ function slipHtml(shop: AppContext, order: OrderRecord): Html {
       <p>${i18n.day(createdAt)}</p>
     </header>
     <address>${addressHtml(shop, order)}</address>
-    ${packingTable(shop, order)} ${note === undefined ? '' : html`<p>${i18n.t('sheet.note', { note })}</p>`}
+    ${packingTable(shop, slip)} ${note === undefined ? '' : html`<p>${i18n.t('sheet.note', { note })}</p>`}
     ${collect === 0 ? '' : html`<p><strong>${due}</strong></p>`}
     ${from === undefined ? '' : html`<footer>${from}</footer>`}
   </article>`
 }
 
-function slipsView(shop: AppContext, selected: readonly OrderRecord[]): View {
-  const orders = selected.filter((order) => explainNotPacked(order) === null)
-  const others = selected
-    .filter((order) => !orders.includes(order))
-    .map((order) => `${formatOrderNumber(order)} (${explainNotPacked(order)})`)
-  const pages = orders.length === 1 ? 'One page' : `${orders.length} pages, one per order`
+function printView(title: string, remarks: readonly string[], sheets: Html | Html[]): View {
   const body = html`<p class="on-screen no-print">
-      <button class="print" hidden>Print</button>
-      ${selected.length === 0 ? 'Select at least one order.' : orders.length === 0 ? '' : `${pages}.`}
-      ${others.length === 0 ? '' : `No packing slip for ${others.join(', ')}.`}
+      <button class="print" hidden>${t('Print')}</button> ${remarks.join(' ')}
     </p>
-    ${orders.map((order) => slipHtml(shop, order))}`
-  return { title: 'Packing slips', body, scripts: [coreAssets.printScript] }
+    ${sheets}`
+  return { title, body, scripts: [coreAssets.printScript] }
 }
 
-/** The packing slip of an order, and the packing slips or invoices of a selection of orders. */
+/** Returns the slip of the shipment with a number. Without one, it is for the rest of an open order, or each shipment of a shipped one. */
+function listSlips(order: OrderRecord, number?: string): Slip[] {
+  const sent = listShipments(order).map((shipment) => ({ order, shipment }))
+  if (number !== undefined) return sent.filter(({ shipment }) => String(shipment.number) === number)
+  if (explainNotPacked(order) !== null) return []
+  return order.status === 'shipped' ? sent : [{ order }]
+}
+
+function slipsView(shop: AppContext, selected: readonly OrderRecord[], number?: string): View {
+  const slips = selected.flatMap((order) => listSlips(order, number))
+  const others = selected
+    .filter((order) => slips.every((slip) => slip.order !== order))
+    .map((order) => `${formatOrderNumber(order)} (${explainNotPacked(order) ?? t('Nothing to ship')})`)
+  const remarks = [
+    selected.length === 0 ? t('Select at least one order.') : '',
+    slips.length === 0
+      ? ''
+      : t('{count, plural, one {One page} other {# pages, one per parcel}}.', { count: slips.length }),
+    others.length === 0 ? '' : t('No packing slip for {orders}.', { orders: others.join(', ') }),
+  ]
+  return printView(
+    t('Packing slips'),
+    remarks,
+    slips.map((slip) => slipHtml(shop, slip)),
+  )
+}
+
+function pickListView({ branding, now }: AppContext, { items, orders, leftOut, isComplete }: PickList): View {
+  const rows = items.map((item) => [
+    '☐',
+    html`<strong>${item.quantity}</strong>`,
+    html`${item.title}<small>${item.sku}</small>
+      ${item.backordered === 0 ? '' : html`<small>${t('{count} on backorder when ordered', { count: item.backordered })}</small>`}`,
+    html`<small
+      >${Object.entries(item.orders).map(([number, units]) => html`<span class="nowrap">${number} × ${units}</span> `)}</small
+    >`,
+  ])
+  const others = leftOut.map(formatOrderNumber).join(', ')
+  const sheet = html`<article class="sheet pick-list">
+    <header class="spread">
+      <h1>
+        ${t('Pick list')}
+        <small>${t('{count, plural, one {# order} other {# orders}}', { count: orders })}</small>
+      </h1>
+      <p>${branding.admin.time(new Date(now()).toISOString())}</p>
+    </header>
+    ${isComplete ? '' : html`<p class="notice">${t('This list has only the oldest orders. Ship them, and then print the next.')}</p>`}
+    ${others === '' ? '' : html`<p class="notice">${t('Left out, because they are not ready to ship: {orders}.', { orders: others })}</p>`}
+    ${rows.length === 0 ? t('Nothing to ship.') : table('list', ['', t('Quantity'), t('Item'), t('Orders')], rows)}
+  </article>`
+  return printView(t('Pick list'), [], sheet)
+}
+
+/** The path of the pick list. */
+export const pickListPath = '/admin/orders/pick-list'
+
+/** The pick list, the packing slips of an order, and the packing slips or invoices of a selection of orders. */
 export const printPages = [
-  adminPage('orders:write').post('/admin/orders/print', selectionLimits, async ({ shop, context }) => {
+  adminPage('shipments:write').get(pickListPath, async ({ shop }) =>
+    pickListView(shop, await createPickList(shop)),
+  ),
+  selectionPage('shipments:write', pickListPath, async ({ shop, orders }) =>
+    pickListView(shop, await createPickList(shop, [...orders])),
+  ),
+  adminPage('orders:read').post('/admin/orders/print', selectionLimits, async ({ shop, context, staff }) => {
     const form = await readForm(context)
     const sheet = check(sheetSchema, form['sheet'], 'form: sheet')
+    // Printing issues the invoices that are missing.
+    if (sheet === 'invoice') requirePermission(staff, 'payments:write')
     const orders = await loadOrders(shop, selectedIds(form))
     return sheet === 'slip' ? slipsView(shop, orders) : await printInvoices(shop, orders)
   }),
   adminPage('orders:read').get('/admin/orders/:id/slip', async ({ shop, context }) => {
     const { order } = await shop.node.orders.get(pathOrder(context))
-    return slipsView(shop, [order])
+    return slipsView(shop, [order], context.req.query('shipment'))
   }),
 ]

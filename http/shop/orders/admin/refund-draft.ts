@@ -1,6 +1,13 @@
 /** Reads the refund form, and computes the credit and the refund that it asks for. */
 
-import { getExpectedLedger, getQuote, getRemainder, isSale } from '../../../../node/shop/orders/ledger.ts'
+import { countUnshipped, isPartiallyShipped } from '../../../../node/shop/orders/fulfillment.ts'
+import {
+  countReturnable,
+  getExpectedLedger,
+  getQuote,
+  getRemainder,
+  isSale,
+} from '../../../../node/shop/orders/ledger.ts'
 import type { OrderChange } from '../../../../node/shop/orders/order-change.ts'
 import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
 import { computeCredit, valueKept, type Credit } from '../../../../node/shop/quotes/credits.ts'
@@ -9,6 +16,7 @@ import { sumGross } from '../../../../node/shop/quotes/totals.ts'
 import { omitUndefined } from '../../../../node/util/id-schemas.ts'
 import type { AppContext } from '../../../core/context.ts'
 import type { Errors, FormValues } from '../../../core/ui/forms/fields.ts'
+import { msg, t } from '../../../core/ui/i18n/admin.ts'
 import { readMoney } from './payment.ts'
 
 /** What the refund form asks for. Amounts are in minor units. */
@@ -36,10 +44,12 @@ export function sumUnassigned(order: OrderRecord): number {
   return sumGross(getRemainder(order).unassigned)
 }
 
-/** Returns the form's first values. `isAll` chooses all that is left of the order, and `isAssigning` says what an earlier amount was for. */
-export function createRefundValues(order: OrderRecord, isAll: boolean, isAssigning: boolean): FormValues {
+/** Returns the form's first values. `all` chooses all that is left of the order, `unshipped` what has yet to ship, and `assign` says what an earlier amount was for. */
+export function createRefundValues(order: OrderRecord, { all, unshipped, assign }: FormValues): FormValues {
+  const [isAll, isAssigning] = [all === 'true', assign === 'true']
+  const chosen = unshipped === 'true' ? countUnshipped(order) : []
   const lines = getRemainder(order).quantities.map(
-    (left, line) => [`quantity-${line}`, String(isAll ? left : 0)] as const,
+    (left, line) => [`quantity-${line}`, String(isAll ? left : (chosen[line] ?? 0))] as const,
   )
   return {
     ...Object.fromEntries(lines),
@@ -53,27 +63,33 @@ export function createRefundValues(order: OrderRecord, isAll: boolean, isAssigni
 export function readRefundDraft(shop: AppContext, order: OrderRecord, typed: FormValues): RefundDraft {
   const remainder = getRemainder(order)
   const errors: Record<string, string> = {}
-  const quantities = remainder.quantities.map((left, line) => {
+  const isReturn = typed['isReturn'] === 'true' && isPartiallyShipped(order)
+  const quantities = (isReturn ? countReturnable(order) : remainder.quantities).map((left, line) => {
     const text = (typed[`quantity-${line}`] ?? '').trim()
     if (/^\d*$/.test(text) && Number(text) <= left) return Number(text)
-    errors[`quantity-${line}`] = `Enter a quantity from 0 to ${left}.`
+    errors[`quantity-${line}`] = t('Enter a quantity from 0 to {max}.', { max: left })
     return 0
   })
-  const atMost = (max: number): string => `Enter at most ${shop.i18n.money(max, order.currency)}`
-  const readOptional = (name: string, max = Infinity, what = ''): number => {
+  const atMost = (text: string, max: number): string =>
+    t(text, { amount: shop.i18n.money(max, order.currency) })
+  const readOptional = (name: string, max = Infinity, tooMuch = ''): number => {
     const amount = readMoney(shop, typed[name]?.trim() || '0', 0)
     if (typeof amount === 'number' && amount <= max) return amount
-    errors[name] = typeof amount === 'number' ? `${atMost(max)}, ${what}.` : amount
+    errors[name] = typeof amount === 'number' ? atMost(tooMuch, max) : amount
     return 0
   }
   const reductions = valueKept(getQuote(order), remainder, quantities).map((value, line) =>
-    readOptional(`reduction-${line}`, value, 'the value of what the customer keeps'),
+    readOptional(
+      `reduction-${line}`,
+      value,
+      msg('Enter at most {amount}, the value of what the customer keeps.'),
+    ),
   )
   const shipping = remainder.hasShipping && typed['shipping'] === 'true'
   const shippingLeft = sum(remainder.shipping)
   const shippingAmount = shipping
     ? 0
-    : readOptional('shippingAmount', shippingLeft, 'the rest of the shipping')
+    : readOptional('shippingAmount', shippingLeft, msg('Enter at most {amount}, the rest of the shipping.'))
   const namesGoods = shipping || shippingAmount + sum(quantities) + sum(reductions) > 0
   const alreadyCredited = typed['alreadyCredited'] === 'true' && namesGoods && sumUnassigned(order) > 0
   const fee = readOptional('fee')
@@ -83,8 +99,13 @@ export function readRefundDraft(shop: AppContext, order: OrderRecord, typed: For
     shipping: shipping ? shippingLeft : shippingAmount || null,
   })
   const keptFee = goods.fee ?? 0
-  if (fee !== keptFee) errors['fee'] = `${atMost(keptFee)}, the value of the selected items.`
-  const extra = readOptional('amount', sumGross(remainder.taxes) - goods.total, 'the rest of the order')
+  if (fee !== keptFee)
+    errors['fee'] = atMost(msg('Enter at most {amount}, the value of the selected items.'), keptFee)
+  const extra = readOptional(
+    'amount',
+    sumGross(remainder.taxes) - goods.total,
+    msg('Enter at most {amount}, the rest of the order.'),
+  )
   const due = goods.total - getExpectedLedger(order).balance
   const refund = due < 0 ? 0 : due + extra
   const lines = goods.lines.map(({ line, quantity, amount }) => ({
@@ -100,6 +121,7 @@ export function readRefundDraft(shop: AppContext, order: OrderRecord, typed: For
       amount: refund || extra || undefined,
       shippingAmount: shippingAmount || undefined,
       alreadyCredited: alreadyCredited || undefined,
+      isReturn: isReturn || undefined,
       fee: goods.fee,
       // A refund of everything ends an open order, and then returns its units even if none was chosen.
       restock: sum(quantities) > 0 || typed['restock'] !== 'true' ? typed['restock'] === 'true' : undefined,

@@ -2,6 +2,7 @@
 
 import { randomUUID } from 'node:crypto'
 import { html } from 'hono/html'
+import { isPartiallyShipped } from '../../../../node/shop/orders/fulfillment.ts'
 import {
   getExpectedLedger,
   getQuote,
@@ -13,6 +14,7 @@ import { getOrderAtRevision } from '../../../../node/shop/orders/state-machine.t
 import { isPaidAtStripe } from '../../../../node/shop/payments/payment.ts'
 import type { Credit } from '../../../../node/shop/quotes/credits.ts'
 import { sum } from '../../../../node/shop/quotes/rounding.ts'
+import type { Staff } from '../../../core/auth/roles.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { adminPage, type AdminVisit } from '../../../core/routes/admin-page.ts'
 import { computeCommandId } from '../../../core/routes/input.ts'
@@ -26,6 +28,7 @@ import {
   checkable,
   fieldError,
 } from '../../../core/ui/forms/fields.ts'
+import { msg, t } from '../../../core/ui/i18n/admin.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
 import {
   countRefundable,
@@ -33,6 +36,7 @@ import {
   loadStripeRecord,
   toRefundReference,
 } from '../../payments/admin/order-stripe.ts'
+import { canChange } from '../permissions.ts'
 import { pathOrder } from '../schemas.ts'
 import { formatRevision } from '../serializers.ts'
 import {
@@ -42,6 +46,7 @@ import {
   readRevision,
   restockCheckbox,
   staleMessage,
+  unitsInput,
   type Failure,
 } from './components.ts'
 import { amountField, referenceField } from './payment.ts'
@@ -61,48 +66,30 @@ const refundHref = ({ id }: OrderRecord): string => `${orderHref(id)}/refund`
 /** Returns the page's name. An order that is not fully paid is credited first. */
 function nameAction(order: OrderRecord): string {
   const { paid, refunded, balance } = getExpectedLedger(order)
-  return paid > refunded && balance <= 0 ? 'Refund' : 'Return or credit'
+  return paid > refunded && balance <= 0 ? t('action|Refund') : t('Return or credit')
 }
 
-/** Renders the link to the refund page, if anything is left to refund or credit. */
-export function refundLink(order: OrderRecord): Html | '' {
-  if (!isCreditable(order)) return ''
-  return html`<a role="button" class="secondary outline needs-write" href="${refundHref(order)}"
-    >${nameAction(order)}</a
-  >`
+/** Renders the links to the refund page, if anything is left to refund or credit. Taking off the rest of a partially shipped order closes it. */
+export function refundLinks(staff: Staff, order: OrderRecord): Html | '' {
+  if (!isCreditable(order) || !canChange(staff, 'credited')) return ''
+  const link = (query: string, label: string): Html =>
+    html`<a role="button" class="secondary outline" href="${refundHref(order)}${query}">${label}</a>`
+  return html`${link('', nameAction(order))}
+  ${isPartiallyShipped(order) ? link('?unshipped=true', t('Cancel remaining items')) : ''}`
 }
 
 /** Renders a reminder to say what an amount was for, if one names nothing. */
-export function unassignedNotice({ i18n }: AppContext, order: OrderRecord): Html | '' {
+export function unassignedNotice({ shop: { i18n }, staff }: AdminVisit, order: OrderRecord): Html | '' {
   const amount = isCreditable(order) ? sumUnassigned(order) : 0
   if (amount <= 0) return ''
   return html`<p class="muted">
-    ${i18n.money(amount, order.currency)} of the credits names no item.
-    <a class="needs-write" href="${refundHref(order)}?assign=true">Say what it was for</a>
+    ${t('{amount} of the credits names no item.', { amount: i18n.money(amount, order.currency) })}
+    ${canChange(staff, 'credited') ? html`<a href="${refundHref(order)}?assign=true">${t('Say what it was for')}</a>` : ''}
   </p>`
 }
 
 function flagBox(typed: FormValues, name: string, label: string): Html {
   return checkable('checkbox', name, ['true', label], typed[name] === 'true')
-}
-
-function quantityInput({ typed, errors = {} }: FormState, line: number, title: string, left: number): Html {
-  if (left === 0) return html`<small>Returned</small>`
-  const name = `quantity-${line}`
-  const error = errors[name]
-  return html`<span class="units nowrap">
-      <input
-        type="number"
-        name="${name}"
-        value="${typed[name] ?? ''}"
-        min="0"
-        max="${left}"
-        aria-label="Quantity of ${title}"
-        ${error === undefined ? '' : html`aria-invalid="true" aria-describedby="${name}-error"`}
-      />
-      of ${left}
-    </span>
-    ${fieldError(`${name}-error`, error)}`
 }
 
 /** Renders the input of an amount in a cell of the table. */
@@ -123,9 +110,11 @@ function reductionInput({ typed, errors = {} }: FormState, name: string, label: 
 function amountFields(state: FormState, order: OrderRecord): Html {
   const optional = (name: string, label: string, hint: string): Html =>
     amountField(state, order, { name, label, hint, isOptional: true })
-  const feeHint = `The part of the items’ value that you keep, ${getQuote(order).pricesIncludeTax ? 'including' : 'before'} tax.`
-  return html`${isOpenStatus(order.status) ? '' : optional('fee', 'Restocking fee', feeHint)}
-  ${optional('amount', 'Additional amount', 'Goodwill that is for no item. It includes tax, and does not shorten a later return.')}`
+  const feeHint = getQuote(order).pricesIncludeTax
+    ? t('The part of the items’ value that you keep, including tax.')
+    : t('The part of the items’ value that you keep, before tax.')
+  return html`${isOpenStatus(order.status) && !isPartiallyShipped(order) ? '' : optional('fee', t('Restocking fee'), feeHint)}
+  ${optional('amount', t('Additional amount'), t('Goodwill that is for no item. It includes tax, and does not shorten a later return.'))}`
 }
 
 function choicesHtml({ i18n }: AppContext, order: OrderRecord, state: FormState): Html {
@@ -134,25 +123,34 @@ function choicesHtml({ i18n }: AppContext, order: OrderRecord, state: FormState)
   const money = (amount: number): string => i18n.money(amount, order.currency)
   const rows = order.lines.map(({ title, sku, unitPrice }, line) => [
     html`${title}<small
-        >${[sku, money(unitPrice), quote.lines[line]!.discount > 0 && 'discounted'].filter(Boolean).join(' · ')}</small
+        >${[sku, money(unitPrice), quote.lines[line]!.discount > 0 && t('discounted')].filter(Boolean).join(' · ')}</small
       >`,
-    quantityInput(state, line, title, quantities[line]!),
-    values[line] === 0 ? '' : reductionInput(state, `reduction-${line}`, `Amount off ${title}`),
+    quantities[line] === 0
+      ? html`<small>${t('Returned')}</small>`
+      : unitsInput(state, `quantity-${line}`, title, quantities[line]!),
+    values[line] === 0 ? '' : reductionInput(state, `reduction-${line}`, t('Amount off {title}', { title })),
   ])
   if (sum(shares) > 0)
     rows.push([
-      html`Shipping<small>${money(sum(shares))}</small>`,
-      flagBox(state.typed, 'shipping', 'All shipping'),
-      reductionInput(state, 'shippingAmount', 'Amount off shipping'),
+      html`${t('Shipping')}<small>${money(sum(shares))}</small>`,
+      flagBox(state.typed, 'shipping', t('All shipping')),
+      reductionInput(state, 'shippingAmount', t('Amount off shipping')),
     ])
   const unassigned = sumUnassigned(order)
-  const assignment = `The ${money(unassigned)} that was credited earlier was for this. Don’t credit it again.`
-  const heads = ['Item', 'Quantity', `Amount off${quote.pricesIncludeTax ? '' : ', before tax'}`]
+  const assignment = t('The {amount} that was credited earlier was for this. Don’t credit it again.', {
+    amount: money(unassigned),
+  })
+  const heads = [
+    t('Item'),
+    t('Quantity'),
+    quote.pricesIncludeTax ? t('Amount off') : t('Amount off, before tax'),
+  ]
   return html`<section class="box">
       <h2>
-        Items <small><a href="${refundHref(order)}?all=true">Select all</a></small>
+        ${t('Items')} <small><a href="${refundHref(order)}?all=true">${t('Select all')}</a></small>
       </h2>
       ${table('list amounts returns', heads, rows)} ${restockCheckbox(state.typed)}
+      ${isPartiallyShipped(order) ? flagBox(state.typed, 'isReturn', t('These items came back from a shipment. Otherwise, items that have not shipped are removed first.')) : ''}
       ${unassigned > 0 ? flagBox(state.typed, 'alreadyCredited', assignment) : ''}
     </section>
     <section class="box">${amountFields(state, order)}</section>`
@@ -163,7 +161,7 @@ function manualField(order: OrderRecord, typed: FormValues, refundable: number):
   if (!isPaidAtStripe(order)) return ''
   if (refundable === 0) return html`${hidden({ manual: 'true' })}`
   return html`<section class="box">
-    ${flagBox(typed, 'manual', 'I’ve sent the money another way. Don’t refund it through Stripe.')}
+    ${flagBox(typed, 'manual', t('I’ve sent the money another way. Don’t refund it through Stripe.'))}
   </section>`
 }
 
@@ -175,13 +173,13 @@ function listRows(order: OrderRecord, { goods, extra, refund }: RefundDraft): [s
   const tax = getQuote(order).pricesIncludeTax ? 0 : sumTax(goods.taxes) - sumTax(goods.unassigned)
   const balance = refund > 0 ? getExpectedLedger(order).balance : 0
   const rows: [string, number][] = [
-    ['Items', items],
-    ['Shipping', shipping],
-    ['Restocking fee', -fee],
-    ['Tax', tax],
-    ['Credited earlier', goods.total - items - shipping + fee - tax],
-    ['Additional amount', extra],
-    [balance > 0 ? 'Not paid' : 'Already due', -balance],
+    [t('Items'), items],
+    [t('Shipping'), shipping],
+    [t('Restocking fee'), -fee],
+    [t('Tax'), tax],
+    [t('Credited earlier'), goods.total - items - shipping + fee - tax],
+    [t('Additional amount'), extra],
+    [balance > 0 ? t('Not paid') : t('Already due'), -balance],
   ]
   return rows.filter(([, amount], index) => amount !== 0 || index === 0)
 }
@@ -202,41 +200,54 @@ function summaryHtml(
 ): Html {
   const { change, goods, extra, refund, errors } = draft
   // Enter presses the first button, which must not be the one that confirms.
-  const update = html`<button class="secondary outline" formnovalidate>Update summary</button>`
+  const update = html`<button class="secondary outline" formnovalidate>${t('Update summary')}</button>`
   if (hasErrors(errors) || change === null)
     return html`<p role="status">
-        ${Object.values(errors)[0] ?? 'Select items or shipping, or enter an amount.'}
+        ${Object.values(errors)[0] ?? t('Select items or shipping, or enter an amount.')}
       </p>
       ${update}`
   const money = (amount: number): string =>
     `${amount < 0 ? '−' : ''}${i18n.money(Math.abs(amount), order.currency)}`
-  const [action, total] = refund > 0 ? ['Refund', refund] : ['Credit', goods.total + extra]
+  const total = refund > 0 ? refund : goods.total + extra
   const balance = getExpectedLedger(order).balance - total
   const outcome =
-    balance < 0 ? `A refund of ${money(-balance)} is then due.` : `The customer then owes ${money(balance)}.`
+    balance < 0
+      ? t('A refund of {amount} is then due.', { amount: money(-balance) })
+      : t('The customer then owes {amount}.', { amount: money(balance) })
   const isAtStripe = refundable > 0 && isStripeRefund(order, state.typed)
-  const rest = `Send the other ${money(refund - refundable)} yourself, and then record it on the order.`
+  const rest = t('Send the other {amount} yourself, and then record it on the order.', {
+    amount: money(refund - refundable),
+  })
   const method = isAtStripe
     ? html`<p>
-        Stripe returns ${money(Math.min(refund, refundable))} to the original payment method. This can’t be
-        undone. ${refund > refundable ? rest : ''}
+        ${t('Stripe returns {amount} to the original payment method. This can’t be undone.', { amount: money(Math.min(refund, refundable)) })}
+        ${refund > refundable ? rest : ''}
       </p>`
     : referenceField(state, 'refunded')
   const rows = listRows(order, draft).map(([label, amount]) => [label, money(amount)] as const)
+  const action =
+    refund === 0
+      ? msg('Credit {amount}')
+      : isAtStripe
+        ? msg('Refund {amount}')
+        : msg('Record refund of {amount}')
   return html`${factList('totals', rows)}
-    <p class="total" role="status">${action} total <strong>${money(total)}</strong></p>
-    ${refund > 0 ? method : html`<p>No money is sent back. ${total === 0 ? '' : outcome}</p>`} ${update}
+    <p class="total" role="status">
+      ${refund > 0 ? t('Refund total') : t('Credit total')} <strong>${money(total)}</strong>
+    </p>
+    ${refund > 0 ? method : html`<p>${t('No money is sent back.')} ${total === 0 ? '' : outcome}</p>`}
+    ${update}
     <button name="confirm" value="${describeDraft(draft, isAtStripe)}">
-      ${total === 0 ? 'Save' : `${refund > 0 && !isAtStripe ? 'Record refund of' : action} ${money(total)}`}
+      ${total === 0 ? t('Save') : t(action, { amount: money(total) })}
     </button>`
 }
 
 async function refundView(shop: AppContext, order: OrderRecord, typed: FormValues, failure: Failure = {}) {
   const refundable = countRefundable(await loadStripeRecord(shop, order))
   const draft = readRefundDraft(shop, order, typed)
-  const state = { typed, errors: { ...draft.errors, ...failure.errors }, optional: '(optional)' }
+  const state = { typed, errors: { ...draft.errors, ...failure.errors }, optional: t('(optional)') }
   const title = nameAction(order)
-  const body = html`${breadcrumb(orderHref(order.id), `Order ${formatOrderNumber(order)}`)}
+  const body = html`${breadcrumb(orderHref(order.id), t('Order {number}', { number: formatOrderNumber(order) }))}
     <h1>${title}</h1>
     ${alert(failure.message ?? null)}
     <form class="refund" method="post" action="${refundHref(order)}" autocomplete="off">
@@ -253,7 +264,7 @@ async function refundView(shop: AppContext, order: OrderRecord, typed: FormValue
           ${choicesHtml(shop, order, state)} ${manualField(order, typed, refundable)}
         </div>
         <section id="summary" class="box">
-          <h2>Summary</h2>
+          <h2>${t('Summary')}</h2>
           ${summaryHtml(shop, order, draft, state, refundable)}
         </section>
       </div>
@@ -269,16 +280,23 @@ async function submit({ shop, context, staff }: AdminVisit): Promise<View | Resp
   const { order } = await orders.get(id)
   if (order.number === null) return seeOther(shop, orderHref(id))
   if (typed['confirm'] === undefined)
-    return refundView(shop, order, typed, revision === order.history.length ? {} : { message: staleMessage })
+    return refundView(
+      shop,
+      order,
+      typed,
+      revision === order.history.length ? {} : { message: t(staleMessage) },
+    )
   // A second submission must compute the same change as the first, although that has changed the order.
   const draft = readRefundDraft(shop, getOrderAtRevision(order, Math.max(revision, placedRevision)), typed)
   const isAtStripe = isStripeRefund(order, typed)
   const isConfirmed = !hasErrors(draft.errors) && typed['confirm'] === describeDraft(draft, isAtStripe)
-  const message = 'Your selection has changed. Check it, and confirm again.'
+  const message = t('Your selection has changed. Check it, and confirm again.')
   if (draft.change === null || !isConfirmed) return refundView(shop, order, typed, { status: 400, message })
   const reference = isAtStripe ? toRefundReference(typed) : (typed['reference'] ?? '').trim()
   if (draft.refund > 0 && (reference === '' || reference.length > referenceLengthMax)) {
-    const errors = { reference: `Enter the refund’s reference, in at most ${referenceLengthMax} characters.` }
+    const errors = {
+      reference: t('Enter the refund’s reference, in at most {max} characters.', { max: referenceLengthMax }),
+    }
     return refundView(shop, order, typed, { status: 400, errors })
   }
   const change = { ...draft.change, ...(draft.refund > 0 ? { reference } : {}), revision, by: staff.name }
@@ -296,11 +314,10 @@ async function submit({ shop, context, staff }: AdminVisit): Promise<View | Resp
 
 /** The refund page of an order. */
 export const refundPages = [
-  adminPage('orders:write').get('/admin/orders/:id/refund', async ({ shop, context }) => {
+  adminPage('payments:write').get('/admin/orders/:id/refund', async ({ shop, context }) => {
     const { order } = await shop.node.orders.get(pathOrder(context))
     if (!isCreditable(order)) return seeOther(shop, orderHref(order.id))
-    const { all, assign } = context.req.query()
-    return refundView(shop, order, createRefundValues(order, all === 'true', assign === 'true'))
+    return refundView(shop, order, createRefundValues(order, context.req.query()))
   }),
-  adminPage('orders:write').post('/admin/orders/:id/refund', submit),
+  adminPage('payments:write').post('/admin/orders/:id/refund', submit),
 ]

@@ -4,8 +4,8 @@ import { html } from 'hono/html'
 import type { Release } from '../../../../node/shop/orders/order-change.ts'
 import { reviewCountMax, type OrderPage, type Review } from '../../../../node/shop/orders/order.ts'
 import type { UnmatchedPayment } from '../../../../node/shop/payments/payment.ts'
-import { formatCount } from '../../../../node/util/format-count.ts'
 import { orderIdSchema } from '../../../../node/util/id-schemas.ts'
+import { hasPermission } from '../../../core/auth/roles.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { adminPage, nonEmptyQuery, type AdminVisit } from '../../../core/routes/admin-page.ts'
 import { check, checkQuery } from '../../../core/routes/input.ts'
@@ -14,6 +14,7 @@ import { breadcrumb } from '../../../core/ui/admin-components.ts'
 import { rowCheckbox, selectedIds, emptyState } from '../../../core/ui/admin-lists.ts'
 import { nextPageLink, table } from '../../../core/ui/components.ts'
 import type { FormValues } from '../../../core/ui/forms/fields.ts'
+import { t, tHtml, linkTo } from '../../../core/ui/i18n/admin.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
 import { pathPayment } from '../../payments/actions.ts'
 import { pathOrder, adminOrdersQuery } from '../schemas.ts'
@@ -24,98 +25,106 @@ import { emptySelectionView, noImplicitSubmit } from './selection.ts'
 const pageLength = 50
 
 function formatOrders({ orders }: Review): string {
-  return `${orders === reviewCountMax ? 'At least ' : ''}${formatCount(orders, 'order')}`
+  return orders === reviewCountMax
+    ? t('At least {count, number} orders', { count: orders })
+    : t('{count, plural, one {# order} other {# orders}}', { count: orders })
 }
 
 /** Renders the dashboard's notice while a review is open. */
 export function reviewNotice(review: Review | null): Html | '' {
   if (review?.isOpen !== true) return ''
-  const waiting = `${formatOrders(review)} from before then ${review.orders === 1 ? 'awaits' : 'await'} review.`
+  const waiting = t('{orders} from before then {count, plural, one {awaits} other {await}} review.', {
+    orders: formatOrders(review),
+    count: review.orders,
+  })
   return html`<p class="notice warning">
-    This shop was restored or recovered. ${review.orders === 0 ? '' : waiting}
-    <a href="${reviewPath}">${review.orders === 0 ? 'Finish the review' : 'Review orders'}</a>
+    ${t('This shop was restored or recovered.')} ${review.orders === 0 ? '' : waiting}
+    <a href="${reviewPath}">${review.orders === 0 ? t('Finish the review') : t('Review orders')}</a>
   </p>`
 }
 
 function ordersHtml(shop: AppContext, { items, next }: OrderPage): Html {
-  if (items.length === 0) return emptyState('No orders await review.')
+  if (items.length === 0) return emptyState(t('No orders await review.'))
   const rows = items.map((order) => [
     rowCheckbox(order.id, formatOrderNumber(order)),
     ...orderCells(shop, order),
   ])
-  return html`${ordersTable(rows)} ${nextPageLink(reviewPath, {}, next)}`
+  return html`${ordersTable(rows)} ${nextPageLink(reviewPath, {}, next, t('Next page'))}`
 }
 
-function reviewForm(shop: AppContext, review: Review, page: OrderPage): Html {
+function releaseButtons(review: Review): Html {
   const isEmpty = review.orders === 0
+  return html`${isEmpty ? '' : releaseCheckboxes()}
+    <div class="toolbar">
+      ${isEmpty ? '' : html`<button>${t('Release selected')}</button> <span class="count" role="status"></span>`}
+      <button class="secondary" name="finish" value="true">
+        ${isEmpty ? t('Finish the review') : t('Release all ({orders}) and finish', { orders: formatOrders(review) })}
+      </button>
+    </div>`
+}
+
+function reviewForm({ shop, staff }: AdminVisit, review: Review, page: OrderPage): Html {
   return html`<p>
-      The shop has lost what happened between its backup and the restore. Until you release an older order, it
-      does not expire or ship, and gets no email, invoice or refund.
+      ${t('The shop has lost what happened between its backup and the restore. Until you release an older order, it does not expire or ship, and gets no email, invoice or refund.')}
     </p>
     <ol>
       <li>
-        Compare each order with your bank statements and your carrier’s list. Payments and refunds at Stripe
-        appear by themselves within minutes.
+        ${t('Compare each order with your bank statements and your carrier’s list. Payments and refunds at Stripe appear by themselves within minutes.')}
       </li>
       <li>
-        Open it, and record what it lacks. Do the same for returns and payments of
-        <a href="/admin/orders?status=shipped">orders that had shipped</a>.
+        ${tHtml('Open it, and record what it lacks. Do the same for returns and payments of <a>orders that had shipped</a>.', { a: linkTo('/admin/orders?status=shipped') })}
       </li>
       <li>
-        Look in your mailbox for the copies of lost orders and withdrawals. Their customers may have paid by
-        transfer, or expect a refund.
+        ${t('Look in your mailbox for the copies of lost orders and withdrawals. Their customers may have paid by transfer, or expect a refund.')}
       </li>
       <li>
-        Repeat your own lost changes. <strong>API keys that you revoked since the backup work again</strong>,
-        and bank details, webhooks, prices, discount codes and stock are as they were then.
+        ${tHtml('Repeat your own lost changes. <strong>API keys that you revoked since the backup work again</strong>, and bank details, webhooks, prices, discount codes and stock are as they were then.')}
       </li>
-      <li>Release the orders. Finish the review when nothing is left to record.</li>
+      <li>${t('Release the orders. Finish the review when nothing is left to record.')}</li>
     </ol>
     <form method="post" class="selectable" action="${reviewPath}">
       ${noImplicitSubmit} ${ordersHtml(shop, page)}
-      <div class="needs-write">
-        ${isEmpty ? '' : releaseCheckboxes}
-        <div class="toolbar">
-          ${isEmpty ? '' : html`<button>Release selected</button> <span class="count" role="status"></span>`}
-          <button class="secondary" name="finish" value="true">
-            ${isEmpty ? 'Finish the review' : `Release all (${formatOrders(review)}) and finish`}
-          </button>
-        </div>
-      </div>
+      ${hasPermission(staff, 'orders:write') ? releaseButtons(review) : ''}
     </form>`
 }
 
-function paymentsHtml({ i18n, node }: AppContext, payments: readonly UnmatchedPayment[]): Html | '' {
+function paymentsHtml(
+  { shop: { i18n, node }, staff }: AdminVisit,
+  payments: readonly UnmatchedPayment[],
+): Html | '' {
   if (payments.length === 0) return ''
   const mode = node.stripe.isTestMode() ? 'test/' : ''
   const rows = payments.map(({ payment, amount }) => [
     html`<a href="https://dashboard.stripe.com/${mode}payments/${payment}" rel="noreferrer">${payment}</a>`,
     i18n.money(amount, node.catalog.currency().code),
-    html`<form method="post" action="${reviewPath}/payments/${payment}" class="needs-write">
-      <button class="secondary outline" aria-label="Mark as settled: ${payment}">Mark as settled</button>
-    </form>`,
+    !hasPermission(staff, 'payments:write')
+      ? ''
+      : html`<form method="post" action="${reviewPath}/payments/${payment}">
+          <button class="secondary outline" aria-label="${t('Mark as settled: {payment}', { payment })}">
+            ${t('Mark as settled')}
+          </button>
+        </form>`,
   ])
-  return html`<h2 id="payments">Payments without an order</h2>
+  return html`<h2 id="payments">${t('Payments without an order')}</h2>
     <p>
-      Stripe has each order’s number and email address, and your copy of the order by email has its items and
-      address. Refund the payment in Stripe or send the goods, unless you have already, and then mark it as
-      settled.
+      ${t('Stripe has each order’s number and email address, and your copy of the order by email has its items and address. Refund the payment in Stripe or send the goods, unless you have already, and then mark it as settled.')}
     </p>
-    ${table('list', ['Payment', 'Amount', 'Action'], rows)}`
+    ${table('list', [t('Payment'), t('Amount'), t('Action')], rows)}`
 }
 
-async function reviewView({ shop, context }: AdminVisit): Promise<View> {
+async function reviewView(visit: AdminVisit): Promise<View> {
+  const { shop, context } = visit
   const { cursor } = checkQuery(nonEmptyQuery(context), adminOrdersQuery.pick({ cursor: true }))
   const [review, page, { backlog }] = await Promise.all([
     shop.node.review.get(),
     shop.node.orders.list({ review: true, oldest: true, limit: pageLength, cursor }),
     shop.node.stripe.status(),
   ])
-  const title = 'Review after a restore'
-  const body = html`${breadcrumb('/admin/orders', 'Orders')}
+  const title = t('Review after a restore')
+  const body = html`${breadcrumb('/admin/orders', t('Orders'))}
     <h1>${title}</h1>
-    ${review.isOpen ? reviewForm(shop, review, page) : emptyState('No review is open.')}
-    ${paymentsHtml(shop, backlog?.unmatchedPayments ?? [])}`
+    ${review.isOpen ? reviewForm(visit, review, page) : emptyState(t('No review is open.'))}
+    ${paymentsHtml(visit, backlog?.unmatchedPayments ?? [])}`
   return { title, body }
 }
 
@@ -134,7 +143,7 @@ export const reviewPages = [
     else await shop.node.review.release(ids, readRelease(form))
     return seeOther(shop, reviewPath)
   }),
-  adminPage('orders:write').post(`${reviewPath}/payments/:payment`, async ({ shop, context, staff }) => {
+  adminPage('payments:write').post(`${reviewPath}/payments/:payment`, async ({ shop, context, staff }) => {
     await shop.node.stripe.settleUnmatched(pathPayment(context), staff.name)
     return seeOther(shop, reviewPath)
   }),

@@ -4,14 +4,17 @@ import { randomUUID } from 'node:crypto'
 import { html } from 'hono/html'
 import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
 import type { OrderId } from '../../../../node/util/ids.ts'
+import type { Permission } from '../../../core/auth/roles.ts'
 import { largeForm } from '../../../core/limits.ts'
 import { type AdminVisit, adminPage } from '../../../core/routes/admin-page.ts'
 import { type PageResult, type Page, readForm, seeOther } from '../../../core/routes/page.ts'
 import { selectedIds } from '../../../core/ui/admin-lists.ts'
 import { hidden } from '../../../core/ui/components.ts'
 import type { Content, FormValues } from '../../../core/ui/forms/fields.ts'
+import { t, tHtml, linkTo } from '../../../core/ui/i18n/admin.ts'
 import type { View, Html } from '../../../core/ui/layouts/layout.ts'
-import { loadOrders, describeOrderError } from './components.ts'
+import { loadOrders } from '../shipping/ready.ts'
+import { describeOrderError } from './components.ts'
 
 /** A submitted form and the orders that it selects. `back` is the URL of the list that it came from. */
 export type OrderSelection = AdminVisit & {
@@ -30,14 +33,18 @@ export const noImplicitSubmit = html`<button disabled hidden></button>`
 
 /** Renders the response to a bulk action without any order. */
 export function emptySelectionView(back: string): View {
-  const body = html`<h1>No orders selected</h1>
-    <p>Select at least one order. <a href="${back}">Back to orders</a></p>`
-  return { title: 'No orders selected', body, status: 400 }
+  const body = html`<h1>${t('No orders selected')}</h1>
+    <p>${tHtml('Select at least one order. <a>Back to orders</a>', { a: linkTo(back) })}</p>`
+  return { title: t('No orders selected'), body, status: 400 }
 }
 
 /** Defines the route of a form that selects at least one order. */
-export function selectionPage(path: string, handler: (selection: OrderSelection) => PageResult): Page {
-  return adminPage('orders:write').post(path, selectionLimits, async (visit) => {
+export function selectionPage(
+  permission: Permission,
+  path: string,
+  handler: (selection: OrderSelection) => PageResult,
+): Page {
+  return adminPage(permission).post(path, selectionLimits, async (visit) => {
     const form = await readForm(visit.context)
     // Any other URL would make an open redirect.
     const back = form['back']?.startsWith('/admin/orders?') ? form['back'] : '/admin/orders'
@@ -50,14 +57,14 @@ export function selectionPage(path: string, handler: (selection: OrderSelection)
 export function selectionActions({ back }: OrderSelection, button: string, fields: Content = ''): Html {
   return html`<div class="actions">
     ${hidden({ key: randomUUID(), back })} ${fields} <button>${button}</button>
-    <span class="count" role="status"></span> <a href="${back}">Back to orders</a>
+    <span class="count" role="status"></span> <a href="${back}">${t('Back to orders')}</a>
   </div>`
 }
 
 /** Applies an action to each order. Returns to the list with the count in the parameter `done`, or shows the orders that failed. */
 export async function applyToEach(
   selection: OrderSelection,
-  done: 'shipped' | 'canceled' | 'deleted',
+  done: 'shipped' | 'canceled' | 'deleted' | 'paid',
   apply: (selection: OrderSelection, order: OrderRecord) => Promise<unknown>,
   showFailed: (failed: OrderSelection, doneCount: number) => View,
 ): Promise<View | Response> {

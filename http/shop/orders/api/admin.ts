@@ -14,6 +14,7 @@ import { readIfMatch } from '../../../core/routes/versions.ts'
 import { cartResponse } from '../../carts/schemas.ts'
 import { serializeCart } from '../../carts/serializers.ts'
 import { exportOrders } from '../export.ts'
+import { requireChange } from '../permissions.ts'
 import {
   toOrderQuery,
   pathOrder,
@@ -110,7 +111,7 @@ export const adminOrderRoutes = [
     },
   }),
   // This route must precede `/api/admin/orders/{id}`, which would otherwise treat `export` as an order id.
-  administrator('orders:read').get('/api/admin/orders/export', {
+  administrator('finances:read').get('/api/admin/orders/export', {
     summary: 'Export orders as CSV (one row per order line) or JSON Lines, newest first',
     query: orderExportQuery,
     responses: { 200: { 'text/csv': z.string(), 'application/jsonl': z.string() } },
@@ -126,14 +127,16 @@ export const adminOrderRoutes = [
     handler: async ({ shop, context }) =>
       toOrderResponse(shop, await shop.node.orders.get(pathOrder(context)), serializeOrder),
   }),
-  administrator('orders:write').patch('/api/admin/orders/{id}', {
+  administrator('orders:read').patch('/api/admin/orders/{id}', {
     ...orderChangeSpec,
-    summary: 'Mark an order as paid, shipped, canceled or refunded, or correct its tracking number',
+    summary:
+      'Mark an order as paid, shipped, canceled or refunded, or correct its last tracking number. Your role must also be allowed to do that',
     body: orderStatusBody,
     handler: async ({ shop, context, staff, body }) => {
       const { orders } = shop.node
       const id = pathOrder(context)
       const step = orderStepSchema.safeParse(body.status)
+      requireChange(staff, step.data ?? 'cancelled')
       if (!step.success) {
         const { status } = (await orders.get(id)).order
         throw new SoukError('conflict', `an order that is ${status} can't become ${body.status}`, { status })

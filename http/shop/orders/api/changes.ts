@@ -29,7 +29,7 @@ const amountField = createMoneyCodec(priceBody.extend({ amount: z.int().min(1) }
 const restockField = z
   .boolean()
   .optional()
-  .describe('Whether the units go back into stock. By default they do unless the order has shipped')
+  .describe('Whether the units go back into stock. By default those do that have not shipped')
 const lineField = z
   .strictObject({
     line: z.int().min(0).describe('An index into the order’s `lines`, from 0'),
@@ -64,6 +64,12 @@ const goodsFields = {
       'Earlier amounts that named nothing, such as a refund in Stripe’s dashboard, were for `lines` and the shipping. Only the rest of their value is credited',
     ),
   restock: restockField,
+  isReturn: z
+    .boolean()
+    .optional()
+    .describe(
+      'For a partially shipped order: `lines` come back from a shipment. Otherwise the units that have yet to ship are taken off first',
+    ),
 }
 
 const paymentBody = requestObject('NewPayment', {
@@ -124,7 +130,8 @@ function readAuthorship({ shop, context, staff }: AdminRequest): Pick<OrderChang
   return { by: staff.name, ...omitUndefined({ revision: parseRevision(shop, readIfMatch(context)) }) }
 }
 
-async function commit(request: AdminRequest, change: OrderChange): Promise<Response> {
+/** Applies a change to the order in the path, with the request's author and If-Match, and responds with the order. */
+export async function commit(request: AdminRequest, change: OrderChange): Promise<Response> {
   const { shop, context } = request
   const order = await shop.node.orders.change(pathOrder(context), { ...change, ...readAuthorship(request) })
   return respondWithOrder(shop, order)
@@ -132,13 +139,13 @@ async function commit(request: AdminRequest, change: OrderChange): Promise<Respo
 
 /** The endpoints that record money and corrections. Only a refund at Stripe moves money. */
 export const orderChangeRoutes = [
-  administrator('orders:write').post('/api/admin/orders/{id}/payments', {
+  administrator('payments:write').post('/api/admin/orders/{id}/payments', {
     ...orderChangeSpec,
     summary: 'Record a payment of any amount',
     body: paymentBody,
     handler: (request) => commit(request, toChange('paid', request.body)),
   }),
-  administrator('orders:write').post('/api/admin/orders/{id}/refunds', {
+  administrator('payments:write').post('/api/admin/orders/{id}/refunds', {
     ...orderChangeSpec,
     summary:
       'Refund lines, shipping or an amount. A Stripe payment is refunded at Stripe (202); any other refund is recorded',
@@ -168,7 +175,7 @@ export const orderChangeRoutes = [
       return new JsonResult(preview, orderHeaders(shop, order))
     },
   }),
-  administrator('orders:write').post('/api/admin/orders/{id}/credits', {
+  administrator('payments:write').post('/api/admin/orders/{id}/credits', {
     ...orderChangeSpec,
     summary: 'Lower what is owed without a refund, as for the return of an unpaid order',
     body: creditBody,
@@ -176,7 +183,7 @@ export const orderChangeRoutes = [
   }),
   administrator('orders:write').post('/api/admin/orders/{id}/cancel', {
     ...orderChangeSpec,
-    summary: 'Cancel an order that has not shipped. Canceling it again changes nothing',
+    summary: 'Cancel an order of which nothing has shipped. Canceling it again changes nothing',
     body: cancelBody,
     isBodyOptional: true,
     handler: async (request) => {

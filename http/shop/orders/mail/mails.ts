@@ -6,11 +6,19 @@ import {
   hasParcel,
   isBackordered,
   isPickup,
-  listParcelLines,
+  listUnshippedLines,
+  pickLines,
 } from '../../../../node/shop/orders/fulfillment.ts'
 import { hasHold } from '../../../../node/shop/orders/holds.ts'
 import { getLedger, isAborted } from '../../../../node/shop/orders/ledger.ts'
 import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
+import {
+  hasShipment,
+  isShipment,
+  listAllShipments,
+  listTrackingNumbers,
+  type Shipment,
+} from '../../../../node/shop/orders/shipments.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { formatEmail } from '../../../core/ui/email.ts'
 import type { I18n } from '../../../core/ui/i18n/messages.ts'
@@ -28,6 +36,7 @@ import { recipientLines } from '../../addresses/billing.ts'
 import { listLegalTexts } from '../../content/mail.ts'
 import { trackingUrl } from '../carriers.ts'
 import { isLinkable } from '../order-links.ts'
+import { getAmountToCollect } from '../shipping/ready.ts'
 import { listRefusalDetails } from '../storefront/components.ts'
 import { howToPay, nextSteps, orderDetails, orderLink, orderSummary, quantities } from './blocks.ts'
 
@@ -83,20 +92,32 @@ const paid: Compose = (shop, order, number) => {
   }
 }
 
-function shipment(shop: AppContext, order: OrderRecord): Block[] {
+/** Lists a shipment's items, and those that are still to come. */
+function shipmentItems(i18n: I18n, order: OrderRecord, { lines }: Shipment): Block[] {
+  return [
+    ...section(
+      i18n.t(isPickup(order) ? 'mail.ready.items' : 'mail.shipped.items'),
+      quantities(pickLines(order, lines)),
+    ),
+    ...section(i18n.t('shipment.rest'), quantities(listUnshippedLines(order))),
+  ]
+}
+
+function parcel(shop: AppContext, order: OrderRecord, shipment: Shipment): Block[] {
   const { i18n } = shop
-  const { shipment: { carrier = '', tracking = '' } = {}, contact = {} } = order
-  const url = trackingUrl(order.shipment ?? {})
-  const address = paragraph(recipientLines(i18n, contact).join('\n'))
+  const url = trackingUrl(shipment)
+  const address = paragraph(recipientLines(i18n, order.contact ?? {}).join('\n'))
+  const isCollected =
+    order.paymentMethod === 'on-delivery' && getAmountToCollect(order, shipment.number) === 0
   return [
     ...table('facts', [
-      { label: i18n.t('mail.shipped.carrier'), value: carrier },
-      { label: i18n.t('mail.shipped.tracking'), value: tracking },
+      { label: i18n.t('mail.shipped.carrier'), value: shipment.carrier ?? '' },
+      { label: i18n.t('mail.shipped.tracking'), value: listTrackingNumbers(shipment).join('\n') },
     ]),
     ...(url === null ? [] : [{ kind: 'button', label: i18n.t('mail.shipped.track'), url } as const]),
     ...orderLink(shop, order, url === null ? 'button' : 'link'),
-    ...howToPay(shop, order),
-    ...section(i18n.t('mail.shipped.items'), quantities(listParcelLines(order))),
+    ...(isCollected ? [] : howToPay(shop, order)),
+    ...shipmentItems(i18n, order, shipment),
     ...section(i18n.t('order.for'), address),
   ]
 }
@@ -104,30 +125,34 @@ function shipment(shop: AppContext, order: OrderRecord): Block[] {
 const shipped: Compose = (shop, order, number) => {
   const { i18n } = shop
   const pickup = order.quote?.shippingMethod?.pickup
-  if (!hasParcel(order)) return null
-  if (pickup === undefined) return { ...opening(i18n, 'shipped', { number }), blocks: shipment(shop, order) }
+  if (!isShipment(order.history.at(-1)!)) return null
+  const shipment = listAllShipments(order).at(-1)!
+  const isLast = order.status === 'shipped'
+  if (pickup === undefined)
+    return {
+      ...opening(i18n, isLast ? 'shipped' : 'partShipped', { number }),
+      blocks: parcel(shop, order, shipment),
+    }
   return {
-    ...opening(i18n, 'ready', { number }),
+    ...opening(i18n, isLast ? 'ready' : 'partReady', { number }),
     blocks: [
       ...paragraph(pickup.instructions),
       ...orderLink(shop, order, 'button'),
       ...howToPay(shop, order),
-      ...section(i18n.t('mail.ready.items'), quantities(listParcelLines(order))),
+      ...shipmentItems(i18n, order, shipment),
     ],
   }
 }
 
 const trackingChanged: Compose = (shop, order, number) => {
-  const { history, shipment: { tracking } = {} } = order
-  // A correction adds a second entry. An order also changes without an entry, such as when a delayed payment fails.
-  const entries = history.filter(({ status }) => status === 'shipped')
-  const isCorrection = entries.length > 1 && entries.at(-1) === history.at(-1)
-  if (!isCorrection || tracking === undefined) return null
+  // An order also changes without an entry, such as when a delayed payment fails.
+  const shipment = listAllShipments(order).find((one) => one.number === order.history.at(-1)?.shipment)
+  if (shipment?.tracking === undefined || shipment.isCancelled) return null
   return {
     subject: shop.i18n.t('mail.tracking.subject', { number }),
     title: shop.i18n.t('mail.shipped.title'),
     intro: shop.i18n.t('mail.tracking.text', { number }),
-    blocks: shipment(shop, order),
+    blocks: parcel(shop, order, shipment),
   }
 }
 
@@ -165,7 +190,7 @@ const refunded: Compose = (shop, order, number) => {
   )
   const sum = i18n.money(before.refunded + amount, currency)
   const remarks = [
-    isAborted(before.status, status) ? i18n.t('mail.refunded.cancelled') : '',
+    isAborted(before.status, status) && !hasShipment(order) ? i18n.t('mail.refunded.cancelled') : '',
     before.refunded > 0 ? i18n.t('mail.refunded.sum', { amount: sum }) : '',
   ]
   return {
@@ -254,6 +279,7 @@ export const orderMails: readonly MailRule[] = [
   { on: 'order.placed', to: 'merchant', draft: describeNewOrder },
   { on: 'order.placed', to: 'customer', draft: forOrder(placed) },
   { on: 'order.paid', to: 'customer', draft: forOrder(paid) },
+  { on: 'order.partially-shipped', to: 'customer', draft: forOrder(shipped) },
   { on: 'order.shipped', to: 'customer', draft: forOrder(shipped) },
   // At `order.refused`, nobody knows yet whether the response will report the refusal.
   { on: 'order.changed', to: 'customer', draft: forOrder(trackingChanged, refused) },

@@ -1,7 +1,14 @@
 /** Storefront components that display an order. */
 
 import { html } from 'hono/html'
-import { hasParcel, isBackordered, isPickup } from '../../../../node/shop/orders/fulfillment.ts'
+import {
+  hasParcel,
+  isBackordered,
+  isPartiallyShipped,
+  isPickup,
+  listUnshippedLines,
+  pickLines,
+} from '../../../../node/shop/orders/fulfillment.ts'
 import { isInReview } from '../../../../node/shop/orders/holds.ts'
 import {
   countReturned,
@@ -12,15 +19,21 @@ import {
   getLedger,
 } from '../../../../node/shop/orders/ledger.ts'
 import type { HistoryEntry, OrderRecord } from '../../../../node/shop/orders/order.ts'
+import {
+  hasShipment,
+  isShipment,
+  listShipments,
+  type Shipment,
+} from '../../../../node/shop/orders/shipments.ts'
 import type { AppContext } from '../../../core/context.ts'
-import { notice, factList } from '../../../core/ui/components.ts'
+import { notice, factList, itemList } from '../../../core/ui/components.ts'
 import { formatEmail } from '../../../core/ui/email.ts'
 import type { I18n, MessageKey } from '../../../core/ui/i18n/messages.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
 import { buyerLines, hasBuyerDetails, recipientLines, vatIdWarning } from '../../addresses/billing.ts'
 import { itemTitle } from '../../carts/storefront/components.ts'
 import { totalsHtml } from '../../quotes/totals.ts'
-import { trackingUrl } from '../carriers.ts'
+import { listTrackingLinks } from '../carriers.ts'
 import { deliveryText, discountRefusalText, shortageText, unpaidLimitText } from './explanations.ts'
 
 function nameShipped(order: OrderRecord) {
@@ -28,6 +41,7 @@ function nameShipped(order: OrderRecord) {
 }
 
 function nameEntry(order: OrderRecord, { status, by, isChargeback }: HistoryEntry) {
+  if (status === 'partially-shipped' && isPickup(order)) return 'partially-ready'
   if (isChargeback) return status === 'refunded' ? 'chargeback' : 'chargeback-reversed'
   if (status === 'shipped') return nameShipped(order)
   if (status === 'cancelled' && by === 'system') return 'expired'
@@ -37,7 +51,8 @@ function nameEntry(order: OrderRecord, { status, by, isChargeback }: HistoryEntr
 /** Renders an order's status as a badge. */
 export function statusBadge(i18n: I18n, order: OrderRecord): Html {
   const name = order.status === 'shipped' ? nameShipped(order) : order.status
-  const label = i18n.t(`order.${isExpired(order) ? 'expired' : name}`)
+  const part = isPickup(order) ? 'partially-ready' : 'partially-shipped'
+  const label = i18n.t(`order.${isExpired(order) ? 'expired' : isPartiallyShipped(order) ? part : name}`)
   return html`<span class="badge ${order.status}">${label}</span>`
 }
 
@@ -62,7 +77,8 @@ export function statusNotice({ i18n }: AppContext, order: OrderRecord): Html | '
       <p><a href="/cart">${i18n.t('cart.show')}</a></p>
     </div>`
   if (isInReview(order)) return html`<p class="notice">${i18n.t('order.inReview')}</p>`
-  if (isBackordered(order)) return html`<p class="notice">${i18n.t('backorder.order')}</p>`
+  if (isBackordered(order) && !hasShipment(order))
+    return html`<p class="notice">${i18n.t('backorder.order')}</p>`
   return isExpired(order) ? html`<p class="notice">${i18n.t('order.expiredText')}</p>` : ''
 }
 
@@ -144,10 +160,10 @@ function orderLines(i18n: I18n, order: OrderRecord): Html | '' {
 /** Renders an order's status history. */
 export function orderHistory(i18n: I18n, order: OrderRecord): Html {
   const { history } = order
-  // Show only the first `shipped` entry of the history, because later ones only correct the tracking number.
-  const shipped = history.findIndex(({ status }) => status === 'shipped')
   const shown = history
-    .filter(({ status }, index) => status !== 'shipped' || index === shipped)
+    .filter(({ status, shipment }) => status !== 'changed' || shipment === undefined)
+    // The credit of what was left to ship sends nothing.
+    .filter((entry) => entry.status !== 'shipped' || isShipment(entry) || !hasParcel(order))
     // A credit of nothing only says what an earlier one was for.
     .filter(({ status, credit }) => status !== 'credited' || credit?.total !== 0)
   return html`<h2>${i18n.t('order.history')}</h2>
@@ -187,16 +203,38 @@ export function orderContact(i18n: I18n, order: OrderRecord): Html {
   ${note === undefined ? '' : html`<p class="note">${i18n.t('order.note', { note })}</p>`}`
 }
 
-/** Renders an order's carrier and tracking number for the shopper. */
-function shipmentHtml(i18n: I18n, { shipment }: Pick<OrderRecord, 'shipment'>): Html | '' {
-  if (shipment === undefined) return ''
-  const { carrier, tracking = '' } = shipment
-  const url = trackingUrl(shipment)
-  const number = url === null ? html`${tracking}` : html`<a href="${url}" rel="noopener">${tracking}</a>`
+/** Renders a shipment's carrier and tracking numbers for the shopper. */
+function trackingHtml(i18n: I18n, shipment: Shipment): Html | '' {
+  const { carrier } = shipment
+  const numbers = listTrackingLinks(shipment).map(
+    ({ number, url }, index) =>
+      html`${index > 0 ? ', ' : ''}${url === null ? number : html`<a href="${url}" rel="noopener">${number}</a>`}`,
+  )
+  if (carrier === undefined && numbers.length === 0) return ''
   return html`<p class="shipment">
     ${carrier === undefined ? '' : i18n.t('shipment.carrier', { carrier })}
-    ${tracking === '' ? '' : i18n.write('shipment.tracking', { number })}
+    ${numbers.length === 0 ? '' : i18n.write('shipment.tracking', { number: html`${numbers}` })}
   </p>`
+}
+
+/** Renders an order's tracking. If it goes out in parts, it also says what is in each, and what is still to come. */
+function shipmentsHtml(i18n: I18n, order: OrderRecord): Html | '' {
+  const shipments = listShipments(order)
+  const rest = listUnshippedLines(order)
+  if (shipments[0] === undefined) return ''
+  if (shipments.length === 1 && rest.length === 0) return trackingHtml(i18n, shipments[0])
+  const part = (title: string, lines: OrderRecord['lines'], tracking: Html | '' = ''): Html =>
+    html`<h2>${title}</h2>
+      ${tracking} ${itemList(lines.map((line) => `${line.quantity} × ${line.title}`))}`
+  const sent = shipments.map((shipment) =>
+    part(
+      i18n.t(isPickup(order) ? 'shipment.readyOn' : 'shipment.sentOn', { day: i18n.day(shipment.at) }),
+      pickLines(order, shipment.lines),
+      trackingHtml(i18n, shipment),
+    ),
+  )
+  return html`${sent} ${rest.length === 0 ? '' : part(i18n.t('shipment.rest'), rest)}
+    <h2>${i18n.t('checkout.summary')}</h2>`
 }
 
 /** Renders the heading of an order's page, with its status. */
@@ -214,7 +252,7 @@ export function orderContents(i18n: I18n, order: OrderRecord): Html {
     text &&
     html`<h2>${i18n.t(title)}</h2>
       <p>${text}</p>`
-  return html`${shipmentHtml(i18n, order)} ${orderLines(i18n, order)}
+  return html`${shipmentsHtml(i18n, order)} ${orderLines(i18n, order)}
   ${method('shipping.method', shippingMethodText(i18n, order))}
   ${method('pay.method', order.paymentMethod && i18n.t(`pay.method.${order.paymentMethod}`))}`
 }

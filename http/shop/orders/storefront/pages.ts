@@ -6,6 +6,7 @@ import { hasParcel, isPickup } from '../../../../node/shop/orders/fulfillment.ts
 import { isInReview } from '../../../../node/shop/orders/holds.ts'
 import { getDeadline } from '../../../../node/shop/orders/ledger.ts'
 import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
+import { hasShipment } from '../../../../node/shop/orders/shipments.ts'
 import { SoukError, isSoukError } from '../../../../node/util/errors.ts'
 import { omitUndefined } from '../../../../node/util/id-schemas.ts'
 import { isGuest } from '../../../../node/util/ids.ts'
@@ -112,7 +113,7 @@ function actionsHtml(i18n: I18n, order: OrderRecord, isNew: boolean): Html {
   const again = buttonForm(`/orders/${order.id}/again`, i18n.t('order.again'), 'secondary', key)
   return html`<div class="toolbar">
       ${order.number !== null && !isNew ? again : ''}
-      ${isOpen(order) && !isInReview(order) ? cancelForm(i18n, order) : ''}
+      ${isOpen(order) && !isInReview(order) && !hasShipment(order) ? cancelForm(i18n, order) : ''}
     </div>
     <p class="toolbar no-print">
       ${isNew ? html`<a href="/">${i18n.t('cart.look')}</a>` : ''}

@@ -5,6 +5,7 @@ import type { CartView } from '../../../../node/shop/carts/cart.ts'
 import { isInReview } from '../../../../node/shop/orders/holds.ts'
 import { isUnpaid } from '../../../../node/shop/orders/ledger.ts'
 import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
+import { hasShipment } from '../../../../node/shop/orders/shipments.ts'
 import { isGuest, type OrderId, type VariantId } from '../../../../node/util/ids.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { bestEffort } from '../../../core/routes/page.ts'
@@ -31,7 +32,8 @@ export function isResumable(order: OrderRecord): boolean {
     payment === undefined &&
     isPaymentProcessing !== true &&
     isUnpaid(order) &&
-    !isInReview(order)
+    !isInReview(order) &&
+    !hasShipment(order)
   )
 }
 

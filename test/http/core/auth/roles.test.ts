@@ -75,7 +75,13 @@ test('the OpenAPI document lists the roles of each endpoint, and they are enforc
     o-or GET /api/admin/orders
     o-or GET /api/admin/orders/export
     o-or GET /api/admin/orders/{id}
-    o-o- PATCH /api/admin/orders/{id}
+    o-or PATCH /api/admin/orders/{id}
+    o-o- POST /api/admin/orders/{id}/shipments
+    o-o- PUT /api/admin/orders/{id}/shipments/{number}/tracking
+    o-o- POST /api/admin/orders/{id}/shipments/{number}/cancel
+    o-o- GET /api/admin/shipments/pick-list
+    o-o- GET /api/admin/shipments/addresses
+    o-o- POST /api/admin/shipments/tracking
     o-o- DELETE /api/admin/orders/{id}
     o-or GET /api/admin/carts/{user}
     o-or GET /api/admin/invoices
@@ -237,14 +243,23 @@ test('admin pages have the same permissions as the API', () => {
     o-o- POST /admin/orders/parcels
     o-o- POST /admin/orders/cancel
     o-o- POST /admin/orders/delete
-    o-o- POST /admin/orders/print
+    o-or POST /admin/orders/print
+    o-o- POST /admin/orders/paid
+    o-o- GET /admin/orders/pick-list
+    o-o- POST /admin/orders/pick-list
+    o-o- GET /admin/orders/carrier
+    o-o- POST /admin/orders/carrier
+    o-o- POST /admin/orders/carrier/confirm
+    o-o- GET /admin/orders/addresses
+    o-o- POST /admin/orders/addresses
+    o-or GET /admin/orders/:id/neighbor
     o-or GET /admin/orders/:id/slip
     o-or GET /admin/orders/review
     o-o- POST /admin/orders/review
     o-o- POST /admin/orders/review/payments/:payment
     o-o- POST /admin/orders/:id/release
     o-or GET /admin/orders/:id
-    o-o- POST /admin/orders/:id
+    o-or POST /admin/orders/:id
     o-o- POST /admin/orders/:id/refunds/withdraw
     o-o- GET /admin/orders/:id/refund
     o-o- POST /admin/orders/:id/refund

@@ -82,7 +82,7 @@ describe('commands', () => {
     run({ kind: 'order.transition', order: orderId(2), to: 'shipped', shipment: { tracking: '0034' } })
     const { items } = shop.orders.page({ limit: 9 })
     expect(items).toHaveLength(2)
-    for (const order of items) expect([order.contact, order.shipment]).toEqual([undefined, undefined])
+    for (const order of items) expect([order.contact, order.tracking]).toEqual([undefined, undefined])
   })
 })
 

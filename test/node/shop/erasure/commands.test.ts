@@ -31,7 +31,7 @@ function openShop() {
     voter.place({ id: orderId(number), tags: [tag(`w.${number}`)], contact, note: 'Ring', ...more })
   const personal = (number = 1): unknown[] => {
     const found = voter.shop.orders.get(orderId(number))
-    return [found?.contact, found?.note, found?.shipment, found?.erasure].filter(Boolean)
+    return [found?.contact, found?.note, found?.tracking, found?.erasure].filter(Boolean)
   }
   return { voter, place, personal }
 }

@@ -242,15 +242,15 @@ describe('shipping', () => {
     shop.place()
     const shipped = shop.run(ship({ carrier: 'DHL', tracking: '0034' }))
     expect(toOrder(shipped)).toMatchObject({ status: 'shipped', history: [{}, {}, { status: 'shipped' }] })
-    expect(toOrder(shipped)).not.toHaveProperty('shipment')
-    expect(shop.shop.orders.get(orderId(1))?.shipment).toEqual({ carrier: 'DHL', tracking: '0034' })
+    expect(toOrder(shipped)).not.toHaveProperty('tracking')
+    expect(shop.shop.orders.get(orderId(1))?.tracking?.[1]).toEqual({ carrier: 'DHL', tracking: '0034' })
     // A request based on the unshipped order must not overwrite the shipment.
     expect(shop.run(ship({ tracking: 'other' })).result).toMatchObject({ code: 'conflict' })
     shop.run(ship({ carrier: 'DHL', tracking: '0035' }, 3))
     const corrected = shop.shop.orders.get(orderId(1))
-    expect([corrected?.shipment?.tracking, corrected?.history.length]).toEqual(['0035', 4])
+    expect([corrected?.tracking?.[1]?.tracking, corrected?.history.length]).toEqual(['0035', 4])
     shop.run(ship({}, 4))
-    expect(shop.shop.orders.get(orderId(1))).not.toHaveProperty('shipment')
+    expect(shop.shop.orders.get(orderId(1))).not.toHaveProperty('tracking')
     expect(shop.shop.orders.state()).toEqual(computeOrdersDigest(shop.shop.orders.page({ limit: 9 }).items))
   })
 
@@ -262,7 +262,7 @@ describe('shipping', () => {
     expect(shop.run(ship({ tracking: '1' }), 'same').result).toEqual(first.result)
     expect(shop.shop.orders.get(orderId(1))).toMatchObject({
       contact: { name: 'Ada' },
-      shipment: { tracking: '1' },
+      tracking: { 1: { tracking: '1' } },
     })
   })
 })

@@ -17,6 +17,7 @@ import { sum } from '../../../../node/shop/quotes/rounding.ts'
 import { allocateTaxes, type TotalsInput } from '../../../../node/shop/quotes/totals.ts'
 import { summarize } from '../../../fixtures/reports.ts'
 import { createStateMachine } from '../../../fixtures/stores.ts'
+import { Units } from '../../../sim/checkers/units.ts'
 import { seededRandom, type SeededRandom } from '../../../sim/machines/random.ts'
 import { computeOrdersDigest } from './digest.ts'
 import { PricedOrder } from './priced-order.ts'
@@ -90,6 +91,15 @@ function randomChange(random: SeededRandom, order: OrderRecord): OrderChange {
     { to: 'credited', ...amount, ...restock },
     { to: 'credited', ...restock, ...goods },
     random.pick<OrderChange>([{ to: 'shipped' }, { to: 'cancelled', ...restock }]),
+    { to: 'shipped', lines: goods.lines },
+    { to: 'shipped', lines: [{ line: random.below(lines.length), quantity: 1 }] },
+    { to: 'shipment-cancelled', shipmentNumber: 1 + random.below(2) },
+    {
+      to: 'credited',
+      lines: [{ line: random.below(lines.length), quantity: 1 }],
+      isReturn: true,
+      ...restock,
+    },
   ])
 }
 
@@ -101,7 +111,18 @@ function expectConsistent(priced: PricedOrder): void {
   const isEnded = status === 'cancelled' || status === 'refunded'
   const returned = countReturned(order)
   const taxes = allocateTaxes(getQuote(order))
+  const followed = new Units(order.lines.map(({ quantity }) => quantity))
+  for (const [index, entry] of order.history.entries()) {
+    followed.record(entry)
+    if (['cancelled', 'refunded'].includes(getOrderAtRevision(order, index + 1).status))
+      followed.end(entry.restock)
+  }
   const holds = {
+    shippedOnce: followed.check(status).length === 0,
+    restockedAsFollowed: priced.restocked.every(
+      (count, line) => count === order.lines[line]!.quantity - followed.taken[line]!,
+    ),
+    canceledHasNoShipment: status !== 'cancelled' || !followed.hasShipment(),
     status: status === order.status,
     refundsWithinPayments: refunded <= paid,
     creditsSum: sum(credits.map(({ total }) => total)) === credited,
@@ -128,7 +149,7 @@ function expectConsistent(priced: PricedOrder): void {
 }
 
 test(
-  'random histories keep money, tax, stock, past revisions and the sales figures consistent',
+  'random histories keep money, tax, stock, shipments, past revisions and the sales figures consistent',
   { tags: 'scale' },
   () => {
     const voter = createStateMachine()

@@ -129,9 +129,9 @@ describe('the order page', () => {
     // A form loaded before the shipment must not overwrite the tracking number.
     const late = await clerk.post(path, { ...fields, key: 'other', tracking: '99' })
     expect([late.status, late.text.includes('has changed since you opened the page')]).toEqual([409, true])
-    await clerk.post(path, { ...fields, revision: '3', key: 'third', tracking: '0035' })
+    await clerk.post(path, { ...fields, shipment: '1', revision: '3', key: 'third', tracking: '0035' })
     const { text } = await clerk.get(path)
-    for (const seen of ['0035', 'Shipped by Zoë', 'Submitted by the customer', '1 Bazaar Street<br />Lisbon'])
+    for (const seen of ['0035', 'Shipped by Zoë', 'Tracking updated by Zoë', '1 Bazaar Street<br />Lisbon'])
       expect(text).toContain(seen)
   })
 
@@ -142,7 +142,13 @@ describe('the order page', () => {
     app.node.orders.change = () => Promise.reject(new SoukError('no-primary', 'there is no primary now'))
     const paid = await clerk.post(path, { status: 'paid', key: 'b', reference: 'pay_7' })
     for (const value of ['pay_7', 'DHL', '0034']) expect(paid.text).toContain(`value="${value}"`)
-    const moved = await clerk.post(path, { status: 'shipped', key: 'c', carrier: 'UPS', tracking: '1Z' })
+    const moved = await clerk.post(path, {
+      status: 'shipped',
+      shipment: '1',
+      key: 'c',
+      carrier: 'UPS',
+      tracking: '1Z',
+    })
     for (const value of ['UPS', '1Z']) expect(moved.text).toContain(`value="${value}"`)
   })
 

@@ -1,0 +1,197 @@
+/** The pages that send addresses to a carrier, and take its tracking numbers back. */
+
+import { html } from 'hono/html'
+import { z } from 'zod'
+import type { AppContext } from '../../../core/context.ts'
+import { adminPage, nonEmptyQuery, type AdminVisit } from '../../../core/routes/admin-page.ts'
+import { parseJson, check, checkQuery } from '../../../core/routes/input.ts'
+import { readForm } from '../../../core/routes/page.ts'
+import { breadcrumb } from '../../../core/ui/admin-components.ts'
+import { alert, hidden, table } from '../../../core/ui/components.ts'
+import { section, toChecked, type Content } from '../../../core/ui/forms/fields.ts'
+import { attempt, readFormWithFiles } from '../../../core/ui/forms/submission.ts'
+import { t } from '../../../core/ui/i18n/admin.ts'
+import type { Html, View } from '../../../core/ui/layouts/layout.ts'
+import { reportQuery } from '../schemas.ts'
+import { formatRevision } from '../serializers.ts'
+import { exportAddresses, needsLabel } from '../shipping/address-file.ts'
+import {
+  importTracking,
+  readTrackingFile,
+  trackingFileLimits,
+  trackingOutcomes,
+  type TrackingResult,
+} from '../shipping/tracking-file.ts'
+import { formatCustomer, formatOrderNumber, orderLink, statusBadge } from './components.ts'
+import { selectionLimits, selectionPage } from './selection.ts'
+import { carrierField, carrierList } from './ship.ts'
+
+/** The path of the page for both files. */
+export const carrierPath = '/admin/orders/carrier'
+const addressesPath = '/admin/orders/addresses'
+const markQuery = reportQuery.pick({ decimalMark: true })
+
+function toView(title: string, ...content: Content[]): View {
+  return {
+    title,
+    body: html`${breadcrumb('/admin/orders', t('Orders'))}
+      <h1>${title}</h1>
+      ${content}`,
+  }
+}
+
+function downloadForm(method: 'get' | 'post', fields: Content = ''): Html {
+  return html`<form method="${method}" action="${addressesPath}" class="toolbar">
+    ${fields} <button name="decimalMark" value="point">${t('Download CSV')}</button>
+    <button class="secondary" name="decimalMark" value="comma">
+      ${t('With semicolons and decimal commas')}
+    </button>
+  </form>`
+}
+
+function carrierView(message: Html | '' = '', carrier = ''): View {
+  const upload = html`<form method="post" action="${carrierPath}" enctype="multipart/form-data">
+    <div class="pair">
+      <label
+        >${t('CSV file')} <input type="file" name="file" accept=".csv,.txt,.tsv,text/csv" required
+      /></label>
+      ${carrierField(carrier)} ${carrierList()}
+    </div>
+    <p><button>${t('Show preview')}</button></p>
+  </form>`
+  return toView(
+    t('Carrier files'),
+    message,
+    section(
+      t('1. Send addresses to your carrier'),
+      downloadForm('get'),
+      t(
+        'The file has one row for each order to ship, with its address, its weight and the amount to collect. The order number is the reference.',
+      ),
+    ),
+    section(
+      t('2. Import tracking numbers'),
+      upload,
+      t(
+        'The file needs a column for the order number or reference, and one for the tracking number. Nothing ships before you confirm the preview.',
+      ),
+    ),
+  )
+}
+
+const isChange = ({ outcome }: TrackingResult): boolean => outcome === 'shipped' || outcome === 'added'
+
+function resultsTable(shop: AppContext, results: readonly TrackingResult[], isDone: boolean): Html {
+  const rows = results.map((result) => {
+    const { line, reference, tracking, carrier, order, outcome } = result
+    const done = outcome === 'shipped' ? t('Shipped') : t('Tracking number added')
+    const text = isDone && isChange(result) ? done : t(trackingOutcomes[outcome])
+    return [
+      line,
+      order === null ? reference : html`${orderLink(order)}<small>${formatCustomer(order)}</small>`,
+      html`<span class="breakable">${tracking}</span><small>${carrier}</small>`,
+      html`<span class="${isChange(result) || outcome === 'unchanged' ? '' : 'error'}">${text}</span>
+        ${order !== null && outcome === 'not-ready' ? statusBadge(shop, order) : ''}`,
+    ]
+  })
+  return table('list', [t('file|Line'), t('Order'), t('Tracking number'), t('Result')], rows)
+}
+
+function summarize(results: readonly TrackingResult[]) {
+  const count = new Set(results.filter(isChange).map(({ order }) => order?.id)).size
+  const errors = results.filter((result) => !isChange(result) && result.outcome !== 'unchanged').length
+  const warning = t(
+    '{errors, plural, one {# row has an error, and is} other {# rows have errors, and are}} skipped.',
+    { errors },
+  )
+  return { count, warning: alert(errors === 0 ? null : warning) }
+}
+
+async function preview({ shop, context, staff }: AdminVisit): Promise<View> {
+  const { typed, files } = await readFormWithFiles(context)
+  const carrier = typed['carrier']?.trim() ?? ''
+  const file = files[0]?.file
+  if (file === undefined) return { ...carrierView(alert(t('Select a file.')), carrier), status: 400 }
+  const run = async (): Promise<View> => {
+    const rows = await readTrackingFile(Buffer.from(await file.arrayBuffer()), carrier)
+    const results = await importTracking(shop, rows, { by: staff.name, isDryRun: true })
+    const { count, warning } = summarize(results)
+    const revisions = results
+      .filter(isChange)
+      .map(({ order }) => [`revision.${order!.id}`, formatRevision(shop, order!)])
+    const form = html`<form method="post" action="${carrierPath}/confirm" class="tracking-import">
+      ${hidden({ rows: JSON.stringify(rows), ...Object.fromEntries(revisions) })}
+      <p>
+        ${t('Each order ships with all that is left of it, and its customer gets an email. The emails can’t be taken back.')}
+      </p>
+      <p><button>${t('{count, plural, one {Update # order} other {Update # orders}}', { count })}</button></p>
+    </form>`
+    const action = count === 0 ? html`<p>${t('This file changes no order.')}</p>` : form
+    return toView(t('Preview of tracking numbers'), warning, action, resultsTable(shop, results, false))
+  }
+  return await attempt(run, (message) => carrierView(message, carrier))
+}
+
+const rowsSchema = z
+  .array(z.object({ line: z.int(), reference: z.string(), tracking: z.string(), carrier: z.string() }))
+  .max(trackingFileLimits.rows)
+
+async function confirm({ shop, context, staff }: AdminVisit): Promise<View> {
+  const form = await readForm(context)
+  const rows = check(rowsSchema, parseJson(form['rows'] ?? '', 'form: rows'), 'form: rows')
+  const results = await importTracking(shop, rows, {
+    by: staff.name,
+    isDryRun: false,
+    revisions: ({ id }) => form[`revision.${id}`],
+  })
+  const { count, warning } = summarize(results)
+  const done = html`<p class="notice done" role="status">
+    ${t('{count, plural, one {# order} other {# orders}} updated.', { count })}
+  </p>`
+  return toView(t('Imported tracking numbers'), done, warning, resultsTable(shop, results, true))
+}
+
+const packer = adminPage('shipments:write')
+
+/** The page for both files, the download of addresses, and the import of tracking numbers. */
+export const carrierPages = [
+  packer.get(carrierPath, () => carrierView()),
+  packer.post(carrierPath, { uploadSizeBytesMax: trackingFileLimits.sizeBytes }, preview),
+  packer.post(`${carrierPath}/confirm`, selectionLimits, confirm),
+  packer.get(addressesPath, (visit) =>
+    exportAddresses(visit, checkQuery(nonEmptyQuery(visit.context), markQuery).decimalMark),
+  ),
+  selectionPage('shipments:write', addressesPath, (selection) => {
+    const { shop, form } = selection
+    const orders = selection.orders.filter((order) => needsLabel(shop, order))
+    const others = selection.orders
+      .filter((order) => !orders.includes(order))
+      .map(formatOrderNumber)
+      .join(', ')
+    if (others === '' && form['decimalMark'] !== undefined)
+      return exportAddresses(
+        selection,
+        check(markQuery, { decimalMark: form['decimalMark'] }, 'form').decimalMark,
+        orders,
+      )
+    const picked = hidden(
+      toChecked(
+        orders.map(({ id }) => id),
+        'pick.',
+      ),
+    )
+    return toView(
+      t('Addresses for the carrier'),
+      alert(
+        others === ''
+          ? null
+          : t('Left out, because they have no parcel that is ready to ship: {orders}.', { orders: others }),
+      ),
+      html`<p>
+        ${t('{count, plural, one {The file has # address.} other {The file has # addresses.}}', { count: orders.length })}
+      </p>`,
+      orders.length === 0 ? '' : downloadForm('post', picked),
+      html`<p><a href="${carrierPath}">${t('Import tracking numbers')}</a></p>`,
+    )
+  }),
+]

@@ -1,0 +1,160 @@
+/** Marks the selected orders as paid, cancels or deletes them, after a confirmation. */
+
+import { html } from 'hono/html'
+import { getAmountDue, isOpenStatus } from '../../../../node/shop/orders/ledger.ts'
+import { findReasonToKeep, type OrderRecord } from '../../../../node/shop/orders/order.ts'
+import { hasShipment } from '../../../../node/shop/orders/shipments.ts'
+import { sum } from '../../../../node/shop/quotes/rounding.ts'
+import { SoukError } from '../../../../node/util/errors.ts'
+import type { Permission } from '../../../core/auth/roles.ts'
+import { computeCommandId } from '../../../core/routes/input.ts'
+import { rowCheckbox } from '../../../core/ui/admin-lists.ts'
+import { alert, hidden } from '../../../core/ui/components.ts'
+import { msg, t } from '../../../core/ui/i18n/admin.ts'
+import type { Html, View } from '../../../core/ui/layouts/layout.ts'
+import { formatRevision } from '../serializers.ts'
+import {
+  formatCustomer,
+  formatOrderNumber,
+  itemsHtml,
+  orderLink,
+  readRevision,
+  restockCheckbox,
+  statusBadge,
+  ordersTable,
+} from './components.ts'
+import { type OrderSelection, selectionActions, selectionPage, applyToEach } from './selection.ts'
+
+type Action = {
+  readonly permission: Permission
+  readonly path: string
+  /** The query parameter with which the list reports the count. */
+  readonly done: 'canceled' | 'deleted' | 'paid'
+  readonly title: string
+  /** The message after a partial failure, with `count` and `total`. */
+  readonly failure: string
+  readonly explain: (selection: OrderSelection) => Html
+  /** The last column, if it is not the total. */
+  readonly amount?: { readonly title: string; readonly read: (order: OrderRecord) => number }
+  /** Returns why the action is known to fail for an order, or null. */
+  readonly findObstacle: (order: OrderRecord) => string | null
+  readonly apply: (selection: OrderSelection, order: OrderRecord) => Promise<unknown>
+}
+
+function findPaymentObstacle(order: OrderRecord): string | null {
+  if (order.isPaymentProcessing === true) return t('An online payment is being processed.')
+  return getAmountDue(order) > 0 ? null : t('Nothing is due for this order.')
+}
+
+const payment: Action = {
+  permission: 'payments:write',
+  path: '/admin/orders/paid',
+  done: 'paid',
+  title: msg('Mark as paid'),
+  failure: msg(
+    '{count} of {total, plural, one {# order} other {# orders}} marked as paid. See the errors below.',
+  ),
+  explain({ shop, orders }) {
+    const due = sum(orders.filter((order) => findPaymentObstacle(order) === null).map(getAmountDue))
+    const amount = shop.i18n.money(due, shop.node.catalog.currency().code)
+    return html`<p>
+      ${t('Compare each amount with your bank statement. Together they are {amount}. The customers are told, and invoices are issued. This can’t be undone. For another amount, open the order.', { amount })}
+    </p>`
+  },
+  amount: { title: msg('Amount due'), read: getAmountDue },
+  findObstacle: findPaymentObstacle,
+  async apply({ shop, staff, form }, order) {
+    // The revision fixes the amount that was shown. As the reference, it also makes a second submission a retry.
+    const shown = form[`revision.${order.id}`] ?? ''
+    const revision = readRevision(shop, { revision: shown })
+    const obstacle = revision === order.history.length ? findPaymentObstacle(order) : null
+    if (obstacle !== null) throw new SoukError('conflict', obstacle)
+    await shop.node.orders.change(order.id, {
+      to: 'paid',
+      by: staff.name,
+      reference: `${order.number}/${shown}`,
+      revision,
+    })
+  },
+}
+
+const cancellation: Action = {
+  permission: 'orders:write',
+  path: '/admin/orders/cancel',
+  done: 'canceled',
+  title: msg('Cancel orders'),
+  failure: msg('{count} of {total, plural, one {# order} other {# orders}} canceled. See the errors below.'),
+  explain: ({ form }) =>
+    html`<p>
+        ${t('The customers are told, and you will need to refund any payments. This can’t be undone.')}
+      </p>
+      ${restockCheckbox(form)}`,
+  findObstacle(order) {
+    if (!isOpenStatus(order.status)) return t('Only an open order can be canceled.')
+    return hasShipment(order) ? t('Part of this order has shipped. Open it to cancel the rest.') : null
+  },
+  async apply({ shop, staff, form }, { id }) {
+    // An order that was paid since the confirmation was shown must not be canceled unseen.
+    const revision = readRevision(shop, { revision: form[`revision.${id}`] ?? '' })
+    const restock = form['restock'] !== 'false'
+    const change = { to: 'cancelled', by: staff.name, restock, revision } as const
+    await shop.node.orders.change(id, change, computeCommandId('cancel', [form['key'] ?? '', id, change]))
+  },
+}
+
+const deletion: Action = {
+  permission: 'orders:write',
+  path: '/admin/orders/delete',
+  done: 'deleted',
+  title: msg('Delete orders as spam'),
+  failure: msg('{count} of {total, plural, one {# order} other {# orders}} deleted. See the errors below.'),
+  explain: () =>
+    html`<p>
+      ${t('Open orders are canceled and restocked, and no email is sent. Names, addresses and notes are erased, and the orders leave all lists and exports. This can’t be undone.')}
+    </p>`,
+  findObstacle(order) {
+    const reason = findReasonToKeep(order)
+    if (reason === null) return null
+    return reason === 'it has shipped'
+      ? t('This order can’t be deleted, because it has shipped.')
+      : t('This order can’t be deleted, because it has a payment.')
+  },
+  apply: ({ shop, staff }, { id }) => shop.node.orders.delete(id, staff.name),
+}
+
+function confirmationView(action: Action, selection: OrderSelection, message: string | null = null): View {
+  const { shop, orders, errors } = selection
+  const rows = orders.map((order) => {
+    const { id, total, currency } = order
+    const obstacle = action.findObstacle(order)
+    const reason = obstacle ?? errors?.get(id)
+    const revision = hidden({ [`revision.${id}`]: formatRevision(shop, order) })
+    return [
+      obstacle === null ? html`${rowCheckbox(id, formatOrderNumber(order), true)}${revision}` : '',
+      orderLink(order),
+      formatCustomer(order),
+      itemsHtml(order),
+      html`${statusBadge(shop, order)}${reason === undefined ? '' : html`<small class="error">${reason}</small>`}`,
+      shop.i18n.money(action.amount?.read(order) ?? total, currency),
+    ]
+  })
+  const title = t(action.title)
+  const body = html`<h1>${title}</h1>
+    ${alert(message)}
+    <form method="post" action="${action.path}" class="selectable">
+      ${hidden({ confirmed: 'true' })} ${action.explain(selection)} ${selectionActions(selection, title)}
+      ${ordersTable(rows, action.amount?.title)}
+    </form>`
+  return { title, body }
+}
+
+/** The routes that act on selected orders after a confirmation. */
+export const confirmedActionPages = [payment, cancellation, deletion].map((action) =>
+  selectionPage(action.permission, action.path, (selection) => {
+    if (selection.form['confirmed'] !== 'true') return confirmationView(action, selection)
+    const total = selection.orders.length
+    return applyToEach(selection, action.done, action.apply, (failed, count) =>
+      confirmationView(action, failed, t(action.failure, { count, total })),
+    )
+  }),
+)

@@ -1,0 +1,226 @@
+/** The cards of an order's page that make, correct and cancel shipments. */
+
+import { html } from 'hono/html'
+import {
+  countUnshipped,
+  hasParcel,
+  isBackordered,
+  isPickup,
+  pickLines,
+} from '../../../../node/shop/orders/fulfillment.ts'
+import { isInReview } from '../../../../node/shop/orders/holds.ts'
+import { getDeadline, isOpenStatus, isSale } from '../../../../node/shop/orders/ledger.ts'
+import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
+import {
+  listShipments,
+  listTrackingNumbers,
+  type LineUnits,
+  type Shipment,
+} from '../../../../node/shop/orders/shipments.ts'
+import type { AdminVisit } from '../../../core/routes/admin-page.ts'
+import { relativeTime } from '../../../core/ui/admin-components.ts'
+import { hidden, itemList, table } from '../../../core/ui/components.ts'
+import {
+  disclosure,
+  section,
+  type Errors,
+  type FormState,
+  type FormValues,
+} from '../../../core/ui/forms/fields.ts'
+import { t, tHtml } from '../../../core/ui/i18n/admin.ts'
+import type { Html } from '../../../core/ui/layouts/layout.ts'
+import { canChange } from '../permissions.ts'
+import { getAmountToCollect, isReadyToShip } from '../shipping/ready.ts'
+import { orderHref, stepForm, trackingHtml, unitsInput } from './components.ts'
+import { carrierField, carrierList } from './ship.ts'
+
+/** Reads the quantities of the form that ships. Without any, `lines` is undefined, which ships all that is left. */
+export function readShipmentLines(
+  order: OrderRecord,
+  typed: FormValues,
+): { lines?: LineUnits[]; errors: Errors } {
+  const errors: Record<string, string> = {}
+  const named = countUnshipped(order).flatMap((max, line) => {
+    const text = typed[`ship-${line}`]?.trim()
+    if (text !== undefined && !(/^\d*$/.test(text) && Number(text) <= max))
+      errors[`ship-${line}`] = t('Enter a quantity from 0 to {max}.', { max })
+    return text === undefined ? [] : { line, quantity: Number(text) }
+  })
+  const lines = named.filter(({ quantity }) => quantity > 0)
+  if (named.length > 0 && lines.length === 0)
+    errors[`ship-${named[0]!.line}`] ??= t('Select at least one item.')
+  return named.length === 0 ? { errors } : { lines, errors }
+}
+
+/** Returns the form's values that ship only the units that were in stock when they were ordered. */
+export function selectInStock(order: OrderRecord): FormValues {
+  const entries = countUnshipped(order).map((units, line) => [
+    `ship-${line}`,
+    String(Math.max(0, units - (order.lines[line]!.backordered ?? 0))),
+  ])
+  return { status: 'shipped', ...Object.fromEntries(entries) }
+}
+
+function trackingFields(state: FormState): Html {
+  const { carrier, tracking = '' } = state.typed
+  const error = state.errors?.['tracking']
+  return html`<div class="pair">
+    ${carrierField(carrier)}
+    <label
+      >${t('Tracking number')}
+      <input name="tracking" value="${tracking}" autocomplete="off" ${error && html`aria-invalid="true"`} />
+      <small class="${error && 'error'}">${error ?? t('Separate several numbers with commas.')}</small></label
+    >
+  </div>`
+}
+
+function quantitiesHtml(order: OrderRecord, state: FormState): Html | '' {
+  const unshipped = countUnshipped(order)
+  if (unshipped.reduce((total, units) => total + units, 0) < 2) return ''
+  const typed = {
+    ...Object.fromEntries(unshipped.map((units, line) => [`ship-${line}`, String(units)])),
+    ...state.typed,
+  }
+  const rows = order.lines.flatMap(({ title, sku }, line) =>
+    unshipped[line] === 0
+      ? []
+      : [
+          [
+            html`${title}<small>${sku}</small>`,
+            unitsInput({ ...state, typed }, `ship-${line}`, title, unshipped[line]!),
+          ],
+        ],
+  )
+  const isOpen = unshipped.some((units, line) => typed[`ship-${line}`] !== String(units))
+  return disclosure(
+    t('Select items for a partial shipment'),
+    table('list amounts lines returns', [], rows),
+    isOpen,
+  )
+}
+
+function nameAction(order: OrderRecord, isEarly: boolean): string {
+  if (isInReview(order)) return t('Record shipment')
+  if (isPickup(order)) return isEarly ? t('Ready for pickup without payment') : t('Ready for pickup')
+  return isEarly ? t('Ship without payment') : t('Ship')
+}
+
+/** Renders the form that ships what is left of an open order. It is folded away unless it `isNext`. */
+export function shipCard(
+  { shop, staff }: AdminVisit,
+  order: OrderRecord,
+  failed: FormState,
+  isNext: boolean,
+): Html | '' {
+  if (!isOpenStatus(order.status) || !canChange(staff, 'shipped')) return ''
+  if (!hasParcel(order)) {
+    const form = stepForm(
+      shop,
+      order,
+      'shipped',
+      html`<button class="secondary">${t('Complete without payment')}</button>`,
+    )
+    return section(
+      t('Nothing to ship'),
+      disclosure(t('Complete it now'), form),
+      t('The order is completed once it is paid.'),
+    )
+  }
+  const isTyped = failed.typed['status'] === 'shipped' && failed.typed['shipment'] === undefined
+  const state = isTyped ? failed : { typed: {}, optional: '' }
+  const isEarly = shop.node.payments.isAwaited(order)
+  const method = order.quote?.shippingMethod?.name
+  const collect = getAmountToCollect(order)
+  const unpaid =
+    order.payment === undefined
+      ? t('This order has not been paid.')
+      : t('This order has not been paid in full.')
+  const hasInStock =
+    isBackordered(order) && Object.values(selectInStock(order)).some((units) => Number(units) > 0)
+  const form = stepForm(
+    shop,
+    order,
+    'shipped',
+    isPickup(order) ? '' : trackingFields(state),
+    quantitiesHtml(order, state),
+    order.holds === undefined || isInReview(order)
+      ? ''
+      : html`<label
+          ><input type="checkbox" name="ignoreHolds" value="true" required />
+          ${t('Ship although it is on hold')}</label
+        >`,
+    html`<button ${isReadyToShip(shop, order) ? '' : html`class="secondary"`}>
+      ${nameAction(order, isEarly)}
+    </button>`,
+  )
+  return section(isPickup(order) ? t('Pickup') : t('Ship order'), [
+    method === undefined
+      ? ''
+      : html`<p>${tHtml('Shipping method: <strong>{method}</strong>', { method })}</p>`,
+    collect === 0
+      ? ''
+      : html`<p>
+          ${tHtml('Collect on delivery: <strong>{amount}</strong>', { amount: shop.i18n.money(collect, order.currency) })}
+        </p>`,
+    isEarly || getDeadline(order) !== null ? html`<p>${unpaid}</p>` : '',
+    hasInStock
+      ? html`<p>
+          <a href="${orderHref(order.id)}?ship=in-stock">${t('Select only the items that were in stock')}</a>
+        </p>`
+      : '',
+    isNext ? form : disclosure(t('Ship it anyway'), form, isTyped),
+  ])
+}
+
+function shipmentForms(
+  { shop }: AdminVisit,
+  order: OrderRecord,
+  shipment: Shipment,
+  failed: FormState,
+): Html {
+  const number = hidden({ shipment: String(shipment.number) })
+  const isTyped = failed.typed['status'] === 'shipped' && failed.typed['shipment'] === String(shipment.number)
+  const stored = { carrier: shipment.carrier ?? '', tracking: listTrackingNumbers(shipment).join(', ') }
+  const fields = trackingFields(isTyped ? failed : { typed: stored, optional: '' })
+  const correction = stepForm(
+    shop,
+    order,
+    'shipped',
+    number,
+    fields,
+    html`<button class="secondary">${t('Save')}</button>`,
+  )
+  const cancellation = stepForm(
+    shop,
+    order,
+    'shipment-cancelled',
+    number,
+    html`<p>
+        ${t('Its items are then to ship again. The customer gets no email, and the invoice stays. This can’t be undone.')}
+      </p>
+      <button class="secondary">${t('Yes, cancel shipment')}</button>`,
+  )
+  return html`${isPickup(order) ? '' : disclosure(t('Edit tracking'), correction, isTyped)}
+  ${disclosure(t('Cancel shipment'), cancellation)}`
+}
+
+/** Renders a card for each shipment that is not canceled. */
+export function shipmentCards(visit: AdminVisit, order: OrderRecord, failed: FormState): Html {
+  const isEditable = isSale(order.status) && canChange(visit.staff, 'shipped')
+  const cards = listShipments(order).map((shipment) => {
+    const { number, at, lines } = shipment
+    const items = pickLines(order, lines).map(({ quantity, title }) => `${quantity} × ${title}`)
+    const slip = html`<a href="${orderHref(order.id)}/slip?shipment=${number}" target="_blank"
+      >${t('Packing slip')}</a
+    >`
+    return html`<section class="box shipment-card">
+      <h2 class="spread">
+        <span>${t('Shipment {number}', { number })} <small>${relativeTime(visit.shop, at)}</small></span>
+        <small>${slip}</small>
+      </h2>
+      ${trackingHtml(shipment)} ${itemList(items, 'plain-list')}
+      ${isEditable ? shipmentForms(visit, order, shipment, failed) : ''}
+    </section>`
+  })
+  return html`${cards} ${carrierList()}`
+}

@@ -1,0 +1,174 @@
+/** The admin endpoints for shipments, the pick list, and the files that go to and come from a carrier. */
+
+import { z } from '@hono/zod-openapi'
+import type { Context } from 'hono'
+import { orderLinesMax } from '../../../../node/shop/carts/cart.ts'
+import { SoukError } from '../../../../node/util/errors.ts'
+import { omitUndefined } from '../../../../node/util/id-schemas.ts'
+import type { AppContext } from '../../../core/context.ts'
+import { administrator } from '../../../core/routes/endpoint.ts'
+import { pathId, readUpload, requireType } from '../../../core/routes/input.ts'
+import { dryRunQuery, requestObject } from '../../../core/routes/request-schemas.ts'
+import { responseObject } from '../../../core/routes/response-schemas.ts'
+import { variantFields } from '../../catalog/response-schemas.ts'
+import { orderChangeSpec, referenceBody, reportQuery, shipmentFields } from '../schemas.ts'
+import { exportAddresses, needsLabel } from '../shipping/address-file.ts'
+import { createPickList, loadOrders } from '../shipping/ready.ts'
+import {
+  importTracking,
+  readTrackingFile,
+  trackingFileLimits,
+  trackingOutcomes,
+} from '../shipping/tracking-file.ts'
+import { commit } from './changes.ts'
+
+const shipmentBody = requestObject('NewShipment', {
+  reference: referenceBody.describe('Your id for this shipment. It makes retries idempotent'),
+  lines: z
+    .array(
+      z.strictObject({
+        line: z.int().min(0).describe('An index into the order’s `lines`, from 0'),
+        quantity: z.int().min(1),
+      }),
+    )
+    .min(1)
+    .max(orderLinesMax)
+    .optional()
+    .describe('Default: all that is left to ship'),
+  ...shipmentFields.shape,
+  ignoreHolds: z.boolean().optional().describe('Record it although the order has `holds`'),
+})
+
+const selectionQuery = z.object({
+  orders: z
+    .string()
+    .min(1)
+    .optional()
+    .describe('Up to 200 order ids, separated by commas. Default: all orders to ship'),
+})
+
+const pickListResponse = responseObject('PickList', {
+  items: z.array(
+    z.object({
+      ...variantFields,
+      title: z.string(),
+      quantity: z.int(),
+      backordered: z.int().describe('Units that were not in stock when ordered'),
+      orders: z.record(z.string(), z.int()).describe('The units for each order, by its number'),
+    }),
+  ),
+  orders: z.int(),
+  leftOut: z.array(z.string()).describe('The ids of the selected orders that are not ready to ship'),
+  isComplete: z.boolean().describe('False if it has only the oldest 2,000 orders'),
+})
+
+const trackingResponse = responseObject('TrackingImport', {
+  rows: z.array(
+    z.object({
+      line: z.int(),
+      reference: z.string(),
+      tracking: z.string(),
+      carrier: z.string(),
+      order: z.string().nullable().describe('The order’s id'),
+      outcome: z.enum(Object.keys(trackingOutcomes)).describe('Only `shipped` and `added` change the order'),
+    }),
+  ),
+})
+
+function pathShipment(context: Context): number {
+  return pathId(
+    context,
+    'number',
+    (raw) =>
+      Number(
+        z
+          .string()
+          .regex(/^[1-9]\d{0,2}$/)
+          .parse(raw),
+      ),
+    'shipment',
+  )
+}
+
+async function loadSelection(shop: AppContext, ids: string | undefined) {
+  return ids === undefined ? undefined : await loadOrders(shop, ids.split(','))
+}
+
+const packer = administrator('shipments:write')
+
+/** The endpoints that get orders out of the door. */
+export const shipmentRoutes = [
+  packer.post('/api/admin/orders/{id}/shipments', {
+    ...orderChangeSpec,
+    summary: 'Ship some or all of an order’s units. The order is `shipped` when none is left',
+    body: shipmentBody,
+    handler: (request) => {
+      const { reference, lines, ignoreHolds, ...tracking } = request.body
+      // Without `lines`, a revision would make this a correction of a shipped order.
+      const shipment = { shipment: omitUndefined(tracking), shipmentNumber: null }
+      return commit(request, {
+        to: 'shipped',
+        reference,
+        ...shipment,
+        ...omitUndefined({ lines, ignoreHolds }),
+      })
+    },
+  }),
+  packer.put('/api/admin/orders/{id}/shipments/{number}/tracking', {
+    ...orderChangeSpec,
+    summary: 'Replace the carrier and tracking numbers of a shipment',
+    body: shipmentFields,
+    handler: (request) =>
+      commit(request, {
+        to: 'shipped',
+        shipmentNumber: pathShipment(request.context),
+        shipment: omitUndefined(request.body),
+      }),
+  }),
+  packer.post('/api/admin/orders/{id}/shipments/{number}/cancel', {
+    ...orderChangeSpec,
+    summary: 'Cancel a shipment, so that its units are to ship again. Canceling it again changes nothing',
+    handler: (request) =>
+      commit(request, { to: 'shipment-cancelled', shipmentNumber: pathShipment(request.context) }),
+  }),
+  packer.get('/api/admin/shipments/pick-list', {
+    summary: 'Sum the units that are left to ship, by variant',
+    query: selectionQuery,
+    responses: { 200: pickListResponse },
+    problems: ['not-found', 'no-primary'],
+    handler: async ({ shop, query }) => {
+      const list = await createPickList(shop, await loadSelection(shop, query.orders))
+      return { ...list, leftOut: list.leftOut.map(({ id }) => id) }
+    },
+  }),
+  packer.get('/api/admin/shipments/addresses', {
+    summary: 'Export the addresses of the orders to ship as CSV, for a carrier',
+    query: selectionQuery.extend({ decimalMark: reportQuery.shape.decimalMark }),
+    responses: { 200: { 'text/csv': z.string() } },
+    problems: ['not-found', 'conflict', 'no-primary'],
+    handler: async (request) => {
+      const { shop, query } = request
+      const selected = await loadSelection(shop, query.orders)
+      const other = selected?.find((order) => !needsLabel(shop, order))
+      if (other !== undefined)
+        throw new SoukError('conflict', `the order ${other.id} has no parcel that is ready to ship`)
+      return await exportAddresses(request, query.decimalMark, selected)
+    },
+  }),
+  packer.post('/api/admin/shipments/tracking', {
+    summary: 'Ship orders from a carrier’s CSV of tracking numbers. Sending it again changes nothing',
+    uploadSizeBytesMax: trackingFileLimits.sizeBytes,
+    query: dryRunQuery.extend({
+      carrier: shipmentFields.shape.carrier.describe('For the rows that name none'),
+    }),
+    body: z.string(),
+    bodyTypes: ['text/csv'],
+    responses: { 200: trackingResponse },
+    handler: async ({ shop, context, staff, query }) => {
+      requireType(context, ['text/csv'])
+      const rows = await readTrackingFile(await readUpload(context), query.carrier ?? '')
+      const results = await importTracking(shop, rows, { by: staff.name, isDryRun: query.dryRun === true })
+      return { rows: results.map((result) => ({ ...result, order: result.order?.id ?? null })) }
+    },
+  }),
+]

@@ -1,0 +1,31 @@
+/** Who may do what to an order, for the pages and endpoints that can do several things. */
+
+import type { OrderChange } from '../../../node/shop/orders/order-change.ts'
+import { SoukError } from '../../../node/util/errors.ts'
+import { hasPermission, type Permission, type Staff } from '../../core/auth/roles.ts'
+
+const permissions = {
+  paid: 'payments:write',
+  refunded: 'payments:write',
+  credited: 'payments:write',
+  shipped: 'shipments:write',
+  'shipment-cancelled': 'shipments:write',
+  cancelled: 'orders:write',
+  reopened: 'orders:write',
+} as const satisfies { [to in OrderChange['to']]: Permission }
+
+/** Returns whether a staff member may make a transition. */
+export function canChange(staff: Staff, to: OrderChange['to']): boolean {
+  return hasPermission(staff, permissions[to])
+}
+
+/** Requires a permission besides the one of the route. @throws `forbidden` */
+export function requirePermission(staff: Staff, permission: Permission): void {
+  if (!hasPermission(staff, permission))
+    throw new SoukError('forbidden', `the role ${staff.role} lacks the permission ${permission}`)
+}
+
+/** Requires the permission for a transition. @throws `forbidden` */
+export function requireChange(staff: Staff, to: OrderChange['to']): void {
+  requirePermission(staff, permissions[to])
+}

@@ -1,0 +1,86 @@
+/** The file of addresses from which a carrier's software prints labels. */
+
+import { isDelivered, listUnshippedLines } from '../../../../node/shop/orders/fulfillment.ts'
+import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
+import { sum } from '../../../../node/shop/quotes/rounding.ts'
+import type { AppContext, AppRequest } from '../../../core/context.ts'
+import { formatPages } from '../../../core/routes/responses.ts'
+import { formatPrice } from '../../../core/ui/i18n/price.ts'
+import {
+  formatHeader,
+  formatRows,
+  type Cell,
+  type Columns,
+  type DecimalMark,
+} from '../../imports/csv/report.ts'
+import { getAmountToCollect, isReadyToShip, readOrdersToShip } from './ready.ts'
+
+/** Returns whether an order needs a label now. */
+export function needsLabel(shop: AppContext, order: OrderRecord): boolean {
+  return isReadyToShip(shop, order) && isDelivered(order)
+}
+
+/** Leaves out the mark that keeps digits as text in a spreadsheet, because a carrier would print it. They can't be a formula. */
+function toDigits(text: string | undefined): Cell {
+  return text !== undefined && /^[\d(][\d ()/-]*$/.test(text) ? { value: text } : text
+}
+
+/** Splits `Hauptstraße 12a` or `12 Main St`. Any other line is all street. */
+function splitStreet(line: string): { street?: string; number?: string } {
+  const number = String.raw`(?<number>\d{1,5}(?: ?[a-z])?(?: ?[-/] ?\d{1,4}[a-z]?){0,2})`
+  const last = new RegExp(String.raw`^(?<street>\D.*?[^\s\d,/-]),? ${number}$`, 'i')
+  const first = new RegExp(String.raw`^${number.replace(' ?[a-z]', '[a-z]')},? (?<street>\S.*)$`, 'i')
+  return (last.exec(line) ?? first.exec(line))?.groups ?? { street: line }
+}
+
+function toRow({ node }: AppContext, order: OrderRecord) {
+  const { contact = {} } = order
+  const [line = '', ...more] = (contact.address ?? '').split('\n').map((text) => text.trim())
+  const lines = listUnshippedLines(order)
+  const grams = sum(
+    lines.map(({ variant, quantity }) => (node.quotes.weightGrams(variant) ?? NaN) * quantity),
+  )
+  const collect = getAmountToCollect(order)
+  const toCollect = collect === 0 ? null : { value: formatPrice(collect, node.catalog.currency().digits) }
+  return { order, contact, line, more, lines, grams, toCollect, ...splitStreet(line) }
+}
+
+const columns: Columns<ReturnType<typeof toRow>> = {
+  Reference: ({ order }) => order.number,
+  Name: ({ contact }) => contact.name,
+  Company: ({ contact }) => (contact.billingAddress === undefined ? contact.company : null),
+  'Address 1': ({ line }) => line,
+  'Address 2': ({ more }) => more.join(', '),
+  Street: ({ street }) => street,
+  'House number': ({ number }) => toDigits(number),
+  'Postal code': ({ contact }) => toDigits(contact.postalCode),
+  City: ({ contact }) => contact.city,
+  Region: ({ contact }) => toDigits(contact.region),
+  Country: ({ contact }) => contact.country,
+  Email: ({ contact }) => contact.email,
+  Phone: ({ contact }) => toDigits(contact.phone?.replace(/^\+/, '00')),
+  'Shipping method': ({ order }) => order.quote?.shippingMethod?.name,
+  Units: ({ lines }) => ({ value: String(sum(lines.map(({ quantity }) => quantity))) }),
+  // A sum without some of the items would buy too little postage.
+  'Weight (kg)': ({ grams }) => (Number.isNaN(grams) ? null : { value: (grams / 1_000).toFixed(3) }),
+  'Cash on delivery': ({ toCollect }) => toCollect,
+  Currency: ({ order }) => order.currency,
+}
+
+/** Streams a row for each order that needs a label, among the selected orders or else all. @throws `no-primary` */
+export async function exportAddresses(
+  { shop, context }: AppRequest,
+  decimalMark: DecimalMark,
+  selected?: OrderRecord[],
+): Promise<Response> {
+  const first = selected === undefined ? await readOrdersToShip(shop) : { items: selected, next: null }
+  const format = (order: OrderRecord): string =>
+    needsLabel(shop, order) ? formatRows(columns, [toRow(shop, order)], decimalMark) : ''
+  const read = (cursor: string) => readOrdersToShip(shop, cursor)
+  return shop.responses.file(
+    context,
+    'addresses',
+    'csv',
+    formatPages(first, read, format, formatHeader(columns, decimalMark)),
+  )
+}

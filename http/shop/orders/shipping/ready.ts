@@ -1,0 +1,113 @@
+/** The orders that are ready to ship, and what to pick for them. */
+
+import { listUnshippedLines } from '../../../../node/shop/orders/fulfillment.ts'
+import { getAmountDue, isOpenStatus } from '../../../../node/shop/orders/ledger.ts'
+import type { OrderPage, OrderRecord } from '../../../../node/shop/orders/order.ts'
+import { listShipments } from '../../../../node/shop/orders/shipments.ts'
+import { SoukError } from '../../../../node/util/errors.ts'
+import { invalidRequest } from '../../../../node/util/field-errors.ts'
+import { orderIdSchema } from '../../../../node/util/id-schemas.ts'
+import type { VariantId } from '../../../../node/util/ids.ts'
+import type { AppContext } from '../../../core/context.ts'
+import { listLimitMax } from '../../../core/limits.ts'
+import { check } from '../../../core/routes/input.ts'
+import { toOrderQuery } from '../schemas.ts'
+
+/** A pick list of all orders to ship ends with the page on which it reaches this many. */
+const pickedOrdersMax = 2_000
+const concurrency = 20
+
+/** Returns whether the order is open, has no hold, and is paid if it must be paid first. */
+export function isReadyToShip({ node }: AppContext, order: OrderRecord): boolean {
+  return isOpenStatus(order.status) && order.holds === undefined && !node.payments.isAwaited(order)
+}
+
+/**
+ * Returns what the carrier must collect with a shipment, by default the next one, in minor units. The first shipment of an
+ * order that is paid on delivery collects all that is due, so that no customer is asked twice.
+ */
+export function getAmountToCollect(order: OrderRecord, shipment?: number): number {
+  const isFirst = listShipments(order)[0]?.number === shipment
+  return order.paymentMethod === 'on-delivery' && isFirst ? getAmountDue(order) : 0
+}
+
+/** Maps items a few at a time, and keeps their order. */
+export async function mapInBatches<Item, Result>(
+  items: readonly Item[],
+  map: (item: Item) => Promise<Result>,
+): Promise<Result[]> {
+  const results: Result[] = []
+  for (let at = 0; at < items.length; at += concurrency)
+    results.push(...(await Promise.all(items.slice(at, at + concurrency).map(map))))
+  return results
+}
+
+/**
+ * Loads orders by id, sorted oldest first.
+ * @throws `invalid-request` for a malformed id or too many ids, `not-found`, `no-primary`
+ */
+export async function loadOrders(shop: AppContext, ids: readonly string[]): Promise<OrderRecord[]> {
+  if (ids.length > listLimitMax) throw invalidRequest(`select at most ${listLimitMax} orders at a time`)
+  const wanted = [...new Set(ids)].map((id) => check(orderIdSchema, id, 'form: pick'))
+  const found = await mapInBatches(wanted, async (id) => (await shop.node.orders.get(id)).order)
+  return found.toSorted((one, other) => Date.parse(one.createdAt) - Date.parse(other.createdAt))
+}
+
+/** Reads a page of the orders to ship, oldest first. @throws `no-primary`, because a stale page may list shipped orders */
+export async function readOrdersToShip(shop: AppContext, cursor?: string): Promise<OrderPage> {
+  const query = toOrderQuery(shop, { open: 'to-ship', sort: 'oldest', limit: listLimitMax, cursor })
+  const page = await shop.node.orders.list(query)
+  if (page.stale) throw new SoukError('no-primary', 'no quorum confirms which orders are left to ship')
+  return page
+}
+
+type PickItem = Pick<OrderRecord['lines'][number], 'variant' | 'sku' | 'title' | 'quantity'> & {
+  /** The units that were not in stock when they were ordered. */
+  backordered: number
+  /** The units for each order, by its number. */
+  orders: Record<string, number>
+}
+
+/** The units to fetch for some orders. `leftOut` has the selected ones that are not ready to ship. */
+export type PickList = {
+  readonly items: PickItem[]
+  readonly orders: number
+  readonly leftOut: OrderRecord[]
+  /** False if only the oldest orders to ship are in it. */
+  readonly isComplete: boolean
+}
+
+/** Sums the unshipped units of each variant over the selected orders, or else over all orders to ship. It is sorted by SKU. */
+export async function createPickList(shop: AppContext, selected?: OrderRecord[]): Promise<PickList> {
+  const items = new Map<VariantId, PickItem>()
+  const leftOut: OrderRecord[] = []
+  let orders = 0
+  let page = selected === undefined ? await readOrdersToShip(shop) : { items: selected, next: null }
+  for (;;) {
+    for (const order of page.items) {
+      const lines = isReadyToShip(shop, order) ? listUnshippedLines(order) : []
+      if (lines.length === 0) leftOut.push(order)
+      else orders += 1
+      for (const { variant, sku, title, quantity, backordered = 0 } of lines) {
+        const item = items.getOrInsert(variant, {
+          variant,
+          sku,
+          title,
+          quantity: 0,
+          backordered: 0,
+          orders: {},
+        })
+        item.quantity += quantity
+        item.backordered += Math.min(backordered, quantity)
+        item.orders[order.number!] = (item.orders[order.number!] ?? 0) + quantity
+      }
+    }
+    if (page.next === null || orders + leftOut.length >= pickedOrdersMax) break
+    page = await readOrdersToShip(shop, page.next)
+  }
+  const { compare } = new Intl.Collator(shop.i18n.locale, { numeric: true })
+  const sorted = [...items.values()].sort((one, other) =>
+    compare(one.sku ?? one.title, other.sku ?? other.title),
+  )
+  return { items: sorted, orders, leftOut, isComplete: page.next === null }
+}

@@ -1,0 +1,179 @@
+/** The file of tracking numbers that comes back from a carrier. A number that its order has already changes nothing. */
+
+import { Readable } from 'node:stream'
+import { isDelivered } from '../../../../node/shop/orders/fulfillment.ts'
+import type { OrderChange } from '../../../../node/shop/orders/order-change.ts'
+import { parseOrderNumber } from '../../../../node/shop/orders/order-number.ts'
+import { trackingNumbersMax, type OrderRecord } from '../../../../node/shop/orders/order.ts'
+import {
+  listAllShipments,
+  listShipments,
+  listTrackingNumbers,
+} from '../../../../node/shop/orders/shipments.ts'
+import { isSoukError } from '../../../../node/util/errors.ts'
+import { isCleanText } from '../../../../node/util/ids.ts'
+import type { AppContext } from '../../../core/context.ts'
+import { computeCommandId } from '../../../core/routes/input.ts'
+import { msg } from '../../../core/ui/i18n/admin.ts'
+import { parseCode } from '../../imports/csv/cells.ts'
+import { readCsv } from '../../imports/csv/records.ts'
+import { unreadable } from '../../imports/csv/table.ts'
+import { splitTracking, toTracking } from '../carriers.ts'
+import { formatRevision } from '../serializers.ts'
+import { isReadyToShip, mapInBatches } from './ready.ts'
+
+/** The limits of one file. */
+export const trackingFileLimits = { rows: 1_000, sizeBytes: 2 * 1024 * 1024 }
+const textLengthMax = 100
+
+/** The titles of the columns, best first. Case, accents and punctuation are ignored. */
+const titles = {
+  order:
+    'order number,order no,bestellnummer,bestellnr,reference,reference number,reference 1,reference no,ref,customer reference,shipment reference,order reference,your reference,referenz,referenznummer,referenznr,referenz 1,sendungsreferenz,kundenreferenz,auftragsnummer,référence,order,order id,order name,bestellung,commande,number',
+  tracking:
+    'tracking number,tracking numbers,tracking no,tracking nr,tracking code,tracking id,tracking,trackingnummer,sendungsnummer,sendungsnr,paketnummer,paketnr,paketscheinnummer,parcel number,parcel no,shipment number,consignment number,waybill,awb,numéro de suivi,numéro de colis,track and trace,barcode',
+  carrier:
+    'carrier,carrier name,shipping carrier,tracking company,courier,versanddienstleister,versanddienst,paketdienst,transporteur',
+}
+
+/** What becomes of a row. Only the first two change an order. */
+export const trackingOutcomes = {
+  shipped: msg('Ships the order'),
+  added: msg('Adds the number to the order’s last shipment'),
+  unchanged: msg('The order has this number already'),
+  'unknown-order': msg('No order has this number'),
+  'no-tracking': msg('The tracking number is missing'),
+  rounded: msg('A spreadsheet has rounded the tracking number. Use the carrier’s original file'),
+  invalid: msg('The tracking number or the carrier is too long, or has invalid characters'),
+  'too-many': msg('The order has too many tracking numbers'),
+  'not-ready': msg('The order is not ready to ship'),
+  'other-row': msg('Another row of this order has an error'),
+  changed: msg('The order has changed since the preview'),
+  failed: msg('This may not have been saved. Upload the file again'),
+} as const
+type Outcome = keyof typeof trackingOutcomes
+
+/** A row of the file, with its line number. */
+export type TrackingRow = { line: number; reference: string; tracking: string; carrier: string }
+/** A row with its order, as it was before the import. */
+export type TrackingResult = TrackingRow & { order: OrderRecord | null; outcome: Outcome }
+
+type Options = {
+  readonly by: string
+  readonly isDryRun: boolean
+  /** The revisions that a preview has shown, by order id. */
+  readonly revisions?: (order: OrderRecord) => string | undefined
+}
+
+/** Reads the rows of a file. `carrier` applies to those that name none. @throws `invalid-request` */
+export async function readTrackingFile(bytes: Buffer, carrier: string): Promise<TrackingRow[]> {
+  const { header, rows } = await readCsv(() => Readable.from([bytes]))
+  const [order, tracking, named] = Object.values(titles).map((names) => header.find(...names.split(',')))
+  if (order === undefined) throw unreadable('it needs a column “Order number” or “Reference”')
+  if (tracking === undefined) throw unreadable('it needs a column “Tracking number”')
+  const found: TrackingRow[] = []
+  for await (const row of rows) {
+    if (found.length === trackingFileLimits.rows)
+      throw unreadable(`it has more than ${trackingFileLimits.rows} rows; split it`)
+    // What is cut off here is still too long to be accepted.
+    const read = (column: number | undefined, lengthMax = textLengthMax): string =>
+      (row.cell(column) ?? '')
+        .trim()
+        .slice(0, lengthMax + 1)
+        .toWellFormed()
+    found.push({
+      line: row.line,
+      reference: read(order),
+      tracking: read(tracking, trackingNumbersMax * (textLengthMax + 2)),
+      carrier: read(named) || carrier,
+    })
+  }
+  return found
+}
+
+/** Returns the tracking numbers in a row, or what is wrong with it. */
+function readNumbers({ tracking, carrier }: TrackingRow): string[] | Outcome {
+  const cell = parseCode(tracking)
+  if (cell === null) return 'rounded'
+  const numbers = splitTracking(cell)
+  if (numbers.length === 0) return 'no-tracking'
+  return [...numbers, carrier].every((text) => text.length <= textLengthMax && isCleanText(text))
+    ? numbers
+    : 'invalid'
+}
+
+const toKey = (number: string): string => number.replaceAll(' ', '').toUpperCase()
+
+/** Returns the change that records an order's new numbers, or why there is none. */
+function planChange(
+  shop: AppContext,
+  order: OrderRecord,
+  numbers: string[],
+  carrier: string,
+): OrderChange | Outcome {
+  // A shipped order without a contact was erased, and must not get personal data again.
+  const last =
+    order.status === 'shipped' && order.contact !== undefined ? listShipments(order).at(-1) : undefined
+  if (!isDelivered(order) || (last === undefined && !isReadyToShip(shop, order))) return 'not-ready'
+  const all = [...listTrackingNumbers(last ?? {}), ...numbers]
+  if (all.length > trackingNumbersMax) return 'too-many'
+  const shipment = toTracking(
+    last?.tracking === undefined ? carrier || last?.carrier : (last.carrier ?? carrier),
+    all,
+  )
+  return {
+    to: 'shipped',
+    shipment,
+    revision: order.history.length,
+    ...(last && { shipmentNumber: last.number }),
+  }
+}
+
+/** Records the rows of one order in one change, so that its customer gets one e-mail. Returns the outcome of each. */
+async function importRows(
+  shop: AppContext,
+  order: OrderRecord,
+  rows: TrackingRow[],
+  options: Options,
+): Promise<Outcome[]> {
+  // The numbers of canceled shipments count too, or an old file would ship the order again.
+  const known = new Set(listAllShipments(order).flatMap(listTrackingNumbers).map(toKey))
+  const isNew = (number: string): boolean => !known.has(toKey(number))
+  const read = rows
+    .map(readNumbers)
+    .map((one) => (typeof one === 'string' || one.some(isNew) ? one : 'unchanged'))
+  const report = (outcome: Outcome) => read.map((one) => (typeof one === 'string' ? one : outcome))
+  const news = read.flatMap((one) => (typeof one === 'string' ? [] : one.filter(isNew)))
+  if (news.length === 0 || read.some((one) => typeof one === 'string' && one !== 'unchanged'))
+    return report('other-row')
+  const numbers = [...new Map(news.map((number) => [toKey(number), number])).values()]
+  const change = planChange(shop, order, numbers, rows.find(({ carrier }) => carrier !== '')?.carrier ?? '')
+  if (typeof change === 'string') return report(change)
+  const revision = formatRevision(shop, order)
+  if (options.revisions !== undefined && options.revisions(order) !== revision) return report('changed')
+  const command = computeCommandId('tracking', [order.id, revision, change, options.by])
+  if (!options.isDryRun) await shop.node.orders.change(order.id, { ...change, by: options.by }, command)
+  return report(change.shipmentNumber === undefined ? 'shipped' : 'added')
+}
+
+/** Ships all that is left of each row's order, or adds the numbers to a shipped one. Returns every row's outcome. */
+export async function importTracking(
+  shop: AppContext,
+  rows: readonly TrackingRow[],
+  options: Options,
+): Promise<TrackingResult[]> {
+  const groups = Map.groupBy(rows, ({ reference }) => parseOrderNumber(parseCode(reference) ?? ''))
+  const results = await mapInBatches([...groups], async ([number, group]) => {
+    let order: OrderRecord | null = null
+    let outcomes: Outcome[] = group.map(() => 'unknown-order')
+    try {
+      if (number !== null) order = (await shop.node.orders.list({ number, limit: 1 })).items[0] ?? null
+      if (order !== null) outcomes = await importRows(shop, order, group, options)
+    } catch (error) {
+      if (!isSoukError(error)) throw error
+      outcomes.fill(error.code === 'conflict' ? 'not-ready' : 'failed')
+    }
+    return group.map((row, index) => ({ ...row, order, outcome: outcomes[index]! }))
+  })
+  return results.flat().sort((one, other) => one.line - other.line)
+}

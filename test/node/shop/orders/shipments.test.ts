@@ -1,0 +1,114 @@
+/** Orders that go out in parts (P25). */
+
+import { expect, test } from 'vitest'
+import { countUnshipped } from '../../../../node/shop/orders/fulfillment.ts'
+import { getDeadline } from '../../../../node/shop/orders/ledger.ts'
+import type { OrderChange } from '../../../../node/shop/orders/order-change.ts'
+import { countShipped, findShippedAt } from '../../../../node/shop/orders/shipments.ts'
+import { createStateMachine } from '../../../fixtures/stores.ts'
+import { PricedOrder } from './priced-order.ts'
+
+const units = (quantity: number) => [{ line: 0, quantity }]
+const ship = (quantity: number): OrderChange => ({ to: 'shipped', lines: units(quantity) })
+const cancel = (shipmentNumber: number): OrderChange => ({ to: 'shipment-cancelled', shipmentNumber })
+
+/** Returns an order of five units after some changes. */
+function walk(...changes: OrderChange[]) {
+  const voter = createStateMachine()
+  const order = new PricedOrder(voter, {
+    pricesIncludeTax: true,
+    lines: [{ unitPrice: 1_000, quantity: 5, rate: '19' }],
+  })
+  for (const change of changes) expect(order.change(change).result).toMatchObject({ ok: true })
+  return { order, voter }
+}
+
+test('an order is shipped when nothing is left, and open again when a shipment is canceled', () => {
+  const { order } = walk({ to: 'paid' }, ship(2))
+  expect([order.record.status, findShippedAt(order.record)]).toEqual(['paid', null])
+  expect(order.change(ship(4)).result).toMatchObject({
+    data: { max: 3, errors: [{ path: 'lines.0.quantity' }] },
+  })
+  expect(order.change({ to: 'shipped', lines: [...units(2), ...units(2)] }).result.ok).toBe(false)
+  order.change({ to: 'shipped' })
+  expect(findShippedAt(order.record)).toBe(order.record.history.at(-1)!.at)
+  for (let time = 0; time < 2; time += 1) expect(order.change(cancel(1)).result.ok).toBe(true)
+  expect([order.record.status, countShipped(order.record), countUnshipped(order.record)]).toEqual([
+    'paid',
+    [3],
+    [2],
+  ])
+  expect(order.listEvents()).toEqual(['paid', 'partially-shipped', 'shipped', 'shipment-cancelled'])
+  expect(order.restocked).toEqual([0])
+})
+
+test('a reference makes one shipment, and can’t name another', () => {
+  const first = { ...ship(2), reference: 'box' }
+  const { order } = walk(first, first)
+  expect(countShipped(order.record)).toEqual([2])
+  expect(order.change({ ...first, lines: units(1) }).result).toMatchObject({
+    data: { errors: [{ path: 'reference' }] },
+  })
+})
+
+test.for([
+  ['takes unshipped units first, and restocks them', { lines: units(1) }, 'paid', 2, 1],
+  ['of the rest completes the order', { lines: units(3) }, 'shipped', 0, 3],
+  ['restocks no unit that has left', { lines: units(4) }, 'shipped', 0, 3],
+  ['of everything restocks what never left', {}, 'refunded', 0, 3],
+  ['of the whole amount does too', { amount: 5_000, restock: true }, 'refunded', 0, 3],
+  ['of a return leaves the rest to ship', { lines: units(2), isReturn: true }, 'paid', 3, 0],
+] as const)('a refund on a partially shipped order %s', ([, refund, status, unshipped, restocked]) => {
+  const { order } = walk({ to: 'paid' }, ship(2), { to: 'refunded', ...refund })
+  expect([order.record.status, ...countUnshipped(order.record), ...order.restocked]).toEqual([
+    status,
+    unshipped,
+    restocked,
+  ])
+})
+
+test('only shipped units come back, and their shipment can’t be canceled then', () => {
+  const { order } = walk(ship(2))
+  expect(order.change({ to: 'credited', lines: units(3), isReturn: true }).result).toMatchObject({
+    data: { max: 2 },
+  })
+  order.change({ to: 'credited', lines: units(1), isReturn: true })
+  expect(order.change(cancel(1)).result.ok).toBe(false)
+})
+
+test('an order with a shipment can’t be canceled, and never expires again', () => {
+  const { order } = walk(ship(1))
+  expect(order.change({ to: 'cancelled' }).result).toMatchObject({ code: 'conflict' })
+  order.change(cancel(1))
+  expect(getDeadline({ ...order.record, payBy: '2027-01-01T00:00:00.000Z' })).toBeNull()
+  order.change({ to: 'cancelled' })
+  expect([order.record.status, order.restocked]).toEqual(['cancelled', [5]])
+})
+
+test('each shipment has its own tracking, which is searched, corrected once, and erased', () => {
+  const correction = {
+    to: 'shipped',
+    shipmentNumber: 1,
+    shipment: { tracking: 'AA1', additionalTracking: ['BB2'] },
+  } as const
+  const { order, voter } = walk(
+    { ...ship(1), shipment: { tracking: 'XX9' } },
+    { ...ship(1), shipment: { tracking: 'CC3' } },
+    correction,
+    correction,
+  )
+  const find = (q: string): number => voter.shop.orders.page({ q, limit: 9 }).items.length
+  const findAll = (q: string): number => find(q) + find(`${q} item`)
+  expect(['aa1', 'BB2', 'CC3', 'XX9', 'tracking'].map(findAll).map(Boolean)).toEqual([
+    true,
+    true,
+    true,
+    false,
+    false,
+  ])
+  expect(order.listEvents()).toEqual(['partially-shipped', 'partially-shipped', 'changed'])
+  voter.run({ kind: 'orders.erase', orders: [order.id] })
+  order.change({ to: 'shipped', shipment: { tracking: 'DD4' } })
+  expect(JSON.stringify(order.record)).not.toMatch(/AA1|CC3|DD4/)
+  expect(order.change(cancel(1)).result.ok).toBe(false)
+})

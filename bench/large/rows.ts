@@ -150,6 +150,13 @@ export function createOrder(number: number, size: Size, nowMs: number): OrderRec
         amount: total,
         ...(status === 'refunded' && { credit: creditAll(lines) }),
       })
+    else if (status === 'shipped')
+      history.push({
+        status,
+        at,
+        by: 'admin',
+        lines: lines.map(({ quantity }, line) => ({ line, quantity })),
+      })
     else history.push({ status, at, by: history.length === 1 ? 'system' : 'admin' })
   const address = `${1 + (person % 200)} ${cycle(words, person)} Street`
   return {

@@ -103,6 +103,32 @@ export const holdSchema = z.enum(['restored', 'disputed', 'withdrawn', 'credited
 /** A reason why an order must not ship. */
 export type Hold = z.infer<typeof holdSchema>
 
+/** Schema of the part of an order that an edit replaces. */
+export const itemsSchema = z.object({
+  lines: z.array(
+    z.object({
+      ...variantReferenceShape,
+      title: text(),
+      quantity: z.int(),
+      unitPrice: z.int(),
+      /** Set for a line that goes into no parcel. */
+      requiresShipping: z.literal(false).optional(),
+      /** The units that were not in stock when the order took them. Absent if there were none. */
+      backordered: z.int().optional(),
+    }),
+  ),
+  /** Set if no line goes into a parcel. The order is then `shipped` by `system` as soon as nothing is due. */
+  requiresShipping: z.literal(false).optional(),
+  /** With shipping, tax and discount. Credits do not change it. */
+  total: z.int(),
+  /** Absent if the order has no code and the shop had no rates. Read it with `getQuote`. */
+  quote: quoteSchema.optional(),
+})
+/** The lines of an order, and what they cost. */
+export type OrderItems = z.infer<typeof itemsSchema>
+
+const orderReferenceSchema = z.object({ order: orderIdSchema, number: text() })
+
 const historyEntrySchema = z.object({
   /**
    * The target of a transition, `credited` for a credit without a refund, or `changed` for a corrected contact. A refund at
@@ -117,6 +143,7 @@ const historyEntrySchema = z.object({
     'refund-requested',
     'refund-failed',
     'reopened',
+    'edited',
     'partially-shipped',
     'shipment-cancelled',
   ]),
@@ -141,6 +168,10 @@ const historyEntrySchema = z.object({
   wasPending: z.literal(true).optional(),
   /** Set on the `refunded` of a lost dispute, which credits nothing, and on the `refund-failed` that reverses it. */
   isChargeback: z.literal(true).optional(),
+  /** For `edited`: what the order was until then. The lines of earlier entries refer to it, and their credits have ended. */
+  previous: itemsSchema.optional(),
+  /** The other order of an exchange. The entry's `amount` has moved between the two, and is no money that arrived or left. */
+  exchange: orderReferenceSchema.optional(),
 })
 /** One change of an order. A cancellation by `system` is the expiry of an unpaid order. */
 export type HistoryEntry = z.infer<typeof historyEntrySchema>
@@ -154,24 +185,7 @@ export const orderRecordSchema = z.object({
   status: orderStatusSchema,
   bodyHash: text(),
   currency: currencySchema,
-  lines: z.array(
-    z.object({
-      ...variantReferenceShape,
-      title: text(),
-      quantity: z.int(),
-      unitPrice: z.int(),
-      /** Set for a line that goes into no parcel. */
-      requiresShipping: z.literal(false).optional(),
-      /** The units that were not in stock when the order took them. Absent if there were none. */
-      backordered: z.int().optional(),
-    }),
-  ),
-  /** Set if no line goes into a parcel. The order is then `shipped` by `system` as soon as nothing is due. */
-  requiresShipping: z.literal(false).optional(),
-  /** With shipping, tax and discount. Credits do not change it. */
-  total: z.int(),
-  /** Absent if the order has no code and the shop had no rates. Read it with `getQuote`. */
-  quote: quoteSchema.optional(),
+  ...itemsSchema.shape,
   /** Absent if the order is free, or the shop offered no method. */
   paymentMethod: paymentMethodSchema.optional(),
   /** The order expires if no payment has arrived by then. */
@@ -209,6 +223,8 @@ export const orderRecordSchema = z.object({
   isRefusedLate: z.literal(true).optional(),
   /** Set if staff deleted the order as spam. It is in no list, unless money arrives for it. */
   isDeleted: z.literal(true).optional(),
+  /** The order whose returned items this one replaces. */
+  exchangeFor: orderReferenceSchema.optional(),
   /** Absent until a payment is recorded. */
   payment: orderPaymentSchema.optional(),
   /** The length is the order's revision. */

@@ -57,6 +57,21 @@ export const bookCorruptions: CorruptionCase[] = [
     corrupt: corruptBooks(({ orders }) => ({ orders: orders.map((order) => ({ ...order, shipping: 501 })) })),
   },
   {
+    what: 'a refunded unit ships',
+    guarantee: 'P25',
+    words: /ships 1 of line 0, with 0 left/,
+    corrupt: corruptBooks(({ orders }) => ({
+      orders: orders.map((order) =>
+        order.status === 'refunded'
+          ? {
+              ...order,
+              history: [...order.history, { status: 'shipped', lines: [{ line: 0, quantity: 1 }] }],
+            }
+          : order,
+      ),
+    })),
+  },
+  {
     what: 'a unit vanishes',
     guarantee: 'P17',
     words: /0 in stock and 5 sold, but 6 were supplied/,

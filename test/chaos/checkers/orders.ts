@@ -170,11 +170,22 @@ class OrderCheck {
     }
   }
 
+  /** Returns whether an order was shipped, and the cashier then canceled one of its shipments. */
+  #wasReopened(id: string | undefined): boolean {
+    const order = this.#history.final('books')[0]?.books.orders.find((one) => one.id === id)
+    const steps = order?.history.map(({ status }) => status) ?? []
+    return steps.includes('shipped') && steps.lastIndexOf('shipment-cancelled') > steps.indexOf('shipped')
+  }
+
   #checkShipped(): void {
     for (const { kind, outcome, input, returnedMs } of this.#history.operations) {
       if (kind !== 'order.status' || outcome !== 'ok') continue
       const stored = this.#stored.get(input.order ?? '')
-      if (stored?.status !== input.status && stored?.status !== 'refunded')
+      if (
+        stored?.status !== input.status &&
+        stored?.status !== 'refunded' &&
+        !(input.status === 'shipped' && this.#wasReopened(input.order))
+      )
         this.#violation(
           'P2',
           `order ${input.order} became ${input.status}, and is ${stored?.status}`,

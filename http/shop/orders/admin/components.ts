@@ -271,7 +271,7 @@ export function orderCells(shop: AppContext, order: OrderRecord): (Html | string
 
 /** Renders rows of a checkbox and the columns of `orderCells`. */
 export function ordersTable(rows: readonly (Html | string)[][], amountTitle: string = msg('Total')): Html {
-  const heads = [selectAllCheckbox, t('Order'), t('Customer'), t('Items'), t('Status'), t(amountTitle)]
+  const heads = [selectAllCheckbox(), t('Order'), t('Customer'), t('Items'), t('Status'), t(amountTitle)]
   return table('list orders amounts', heads, rows)
 }
 

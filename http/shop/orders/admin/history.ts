@@ -17,6 +17,7 @@ const historyLabels = {
   'refund-requested': msg('Refund requested'),
   'refund-failed': msg('Refund failed'),
   reopened: msg('Reopened'),
+  edited: msg('Edited'),
   changed: msg('Address corrected'),
   'partially-shipped': msg('Partially shipped'),
   'shipment-cancelled': msg('Shipment canceled'),

@@ -77,7 +77,7 @@ function parcelsView(selection: OrderSelection, message: string | null): View {
         />${reason === undefined ? '' : html`<small class="error">${reason}</small>`}`,
     ]
   })
-  const heads = [selectAllCheckbox, t('Order'), t('Ship to'), t('Items'), t('Tracking number')]
+  const heads = [selectAllCheckbox(), t('Order'), t('Ship to'), t('Items'), t('Tracking number')]
   const title = errors === undefined ? t('Ship orders') : t('Some orders were not shipped')
   const body = html`<h1>${title}</h1>
     ${alert(message)}

@@ -40,7 +40,8 @@ function nameShipped(order: OrderRecord) {
   return hasParcel(order) ? (isPickup(order) ? 'ready' : 'shipped') : 'completed'
 }
 
-function nameEntry(order: OrderRecord, { status, by, isChargeback }: HistoryEntry) {
+function nameEntry(order: OrderRecord, { status, by, isChargeback, exchange }: HistoryEntry) {
+  if (exchange) return 'exchanged'
   if (status === 'partially-shipped' && isPickup(order)) return 'partially-ready'
   if (isChargeback) return status === 'refunded' ? 'chargeback' : 'chargeback-reversed'
   if (status === 'shipped') return nameShipped(order)

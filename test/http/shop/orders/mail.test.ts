@@ -190,9 +190,12 @@ test('an event that has no history entry of its own is not told as an expiry or 
   const paid = [...placed.history, { ...entry, status: 'paid' } as const]
   const refunded = { ...placed, history: [...paid, { ...entry, status: 'refunded' } as const] }
   expect((await composeFor(app, 'order.cancelled', refunded))?.text).toContain('We’ve canceled your order')
-  const history = [...paid, { status: 'shipped', at: entry.at, by: 'admin' } as const]
+  const history = [
+    ...paid,
+    { status: 'shipped' as const, at: entry.at, by: 'admin' as const, lines: [{ line: 0, quantity: 2 }] },
+  ]
   expect(
-    await composeFor(app, 'order.changed', { ...placed, history, shipment: { tracking: '1Z9' } }),
+    await composeFor(app, 'order.changed', { ...placed, history, tracking: { 1: { tracking: '1Z9' } } }),
   ).toBeNull()
 })
 

@@ -86,11 +86,11 @@ test('an order with a shipment can’t be canceled, and never expires again', ()
 })
 
 test('each shipment has its own tracking, which is searched, corrected once, and erased', () => {
-  const correction = {
+  const correction: OrderChange = {
     to: 'shipped',
     shipmentNumber: 1,
     shipment: { tracking: 'AA1', additionalTracking: ['BB2'] },
-  } as const
+  }
   const { order, voter } = walk(
     { ...ship(1), shipment: { tracking: 'XX9' } },
     { ...ship(1), shipment: { tracking: 'CC3' } },

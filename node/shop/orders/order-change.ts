@@ -4,7 +4,7 @@ import { z } from 'zod'
 import { contactSchema } from '../../../crdt/order-details.ts'
 import { orderIdSchema, text, userIdSchema } from '../../util/id-schemas.ts'
 import { orderLinesMax } from '../carts/cart.ts'
-import { orderStepSchema, referenceLengthMax, trackingSchema } from './order.ts'
+import { orderStepSchema, referenceLengthMax, trackingSchema, type HistoryEntry } from './order.ts'
 
 /** Longest name of a staff member or API key. */
 const staffNameLengthMax = 60
@@ -58,6 +58,12 @@ export const transitionBody = z.object({
 export type TransitionBody = z.infer<typeof transitionBody>
 /** A transition that an administrator or an integration requests. */
 export type OrderChange = Omit<TransitionBody, 'order' | 'user'>
+/** The money and the goods of a history entry, and its name if that is not the change's target. */
+export type Plan = Partial<
+  Pick<HistoryEntry, 'amount' | 'credit' | 'isReturn' | 'status' | 'lines' | 'shipment'>
+>
+/** Why a transition is not allowed. `path` names the field at fault, and `max` its limit, in units or minor units. */
+export type Rejection = { readonly problem: string; readonly path?: string; readonly max?: number }
 
 /** Schema of the body of `order.correct`. */
 export const correctionBody = transitionBody.pick({ order: true, by: true, revision: true }).extend({

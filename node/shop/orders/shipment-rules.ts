@@ -3,16 +3,16 @@
 import { countUnshipped, hasParcel } from './fulfillment.ts'
 import { isInReview } from './holds.ts'
 import { countReturnable, isOpenStatus, isSale } from './ledger.ts'
-import type { OrderChange } from './order-change.ts'
+import type { OrderChange, Plan, Rejection } from './order-change.ts'
 import type { HistoryEntry, OrderRecord, Tracking } from './order.ts'
 import {
+  isShipment,
   listAllShipments,
   listShipments,
   listTrackingNumbers,
   sumByLine,
   type Shipment,
 } from './shipments.ts'
-import type { Plan, Rejection } from './state-machine.ts'
 
 /** Returns the number of the shipment whose tracking a change corrects. A shipped order's last one needs only a revision. */
 function findCorrected(change: OrderChange, order: OrderRecord): number | undefined {
@@ -95,8 +95,8 @@ export function isShipmentUnchanged(change: OrderChange, order: OrderRecord): bo
 
 /** Returns the order with the tracking of the shipment that its latest history entry makes or corrects. */
 export function withTracking(order: OrderRecord, entry: HistoryEntry, given: Tracking = {}): OrderRecord {
-  const number = entry.shipment ?? listAllShipments(order).length
-  if (number === 0) return order
+  const number = isShipment(entry) ? listAllShipments(order).length : entry.shipment
+  if (number === undefined) return order
   const { tracking: { [number]: _before, ...others } = {}, ...rest } = order
   const tracking = Object.keys(given).length === 0 ? others : { ...others, [number]: given }
   return Object.keys(tracking).length === 0 ? rest : { ...rest, tracking }

@@ -26,25 +26,14 @@ import {
   type Ledger,
   type LedgerOrder,
 } from './ledger.ts'
-import type { OrderChange } from './order-change.ts'
-import {
-  omitPersonalData,
-  type HistoryEntry,
-  type OrderItems,
-  type OrderRecord,
-  type OrderStatus,
-} from './order.ts'
+import type { OrderChange, Plan, Rejection } from './order-change.ts'
+import { omitPersonalData, type OrderItems, type OrderRecord, type OrderStatus } from './order.ts'
 import { checkReturn, planShipment } from './shipment-rules.ts'
 import { hasShipment } from './shipments.ts'
 
 type History = OrderRecord['history']
 type Derived = Pick<OrderRecord, 'status' | 'payment'>
-/** The money and the goods of a history entry, and its name if that is not the change's target. */
-export type Plan = Partial<
-  Pick<HistoryEntry, 'amount' | 'credit' | 'isReturn' | 'status' | 'lines' | 'shipment'>
->
-/** Why a transition is not allowed. `path` names the field at fault, and `max` its limit, in units or minor units. */
-export type Rejection = { readonly problem: string; readonly path?: string; readonly max?: number }
+export type { Rejection }
 
 /**
  * The most changes per order, which stops an API client that is stuck in a loop. A refund of a whole payment is exempt,

@@ -17,6 +17,7 @@ import {
 import type { OrderRecord } from '../orders/order.ts'
 import type { OrderRows } from '../orders/orders-table.ts'
 import { findReissueProblem } from '../orders/reissue.ts'
+import { hasShipment } from '../orders/shipments.ts'
 import { changesMax, planTransition, type Rejection } from '../orders/state-machine.ts'
 import { computeCredit, computeRemainder, type Credit } from '../quotes/credits.ts'
 import type { PricedLine } from '../quotes/pricing-table.ts'
@@ -51,6 +52,7 @@ const getEdited = ({ draft, base }: Subject): OrderRecord | null => (draft.edit 
 export function findEditProblem(order: OrderRecord): string | null {
   const { status, history, holds } = order
   if (!isOpenStatus(status)) return `an order that is ${status} can't be edited`
+  if (hasShipment(order)) return 'part of the order has shipped; cancel its shipments first'
   if (holds !== undefined) return `the order is on hold: ${holds.join(', ')}`
   if (order.isPaymentProcessing === true || getLedger(order).refunding > 0)
     return 'a payment or a refund of the order is still in progress'

@@ -49,8 +49,11 @@ export function adminLayout(
 ): Layout {
   const { node, assets } = shop
   // If the role cannot write on this page, the header gets the class `read-only`, and CSS hides the write buttons.
-  const isReader =
-    staff !== null && !hasPermission(staff, permission.replace(':read', ':write') as Permission)
+  const writes: Permission[] =
+    permission === 'orders:read'
+      ? ['orders:write', 'shipments:write', 'payments:write']
+      : [permission.replace(':read', ':write') as Permission]
+  const isReader = staff !== null && !writes.some((write) => hasPermission(staff, write))
   const header = html`<header
     class="admin-bar row ${isReader ? 'read-only' : ''}"
     data-selection="${t('{count} selected')}"

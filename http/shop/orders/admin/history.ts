@@ -84,8 +84,11 @@ export function historyHtml(shop: AppContext, order: OrderRecord): Html {
     const amount = status === 'paid' || status === 'refunded' ? entry.amount : other
     const number =
       entry.shipment ?? (entry.lines && listAllShipments({ history: history.slice(0, index + 1) }).length)
+    const { lines } = history.slice(index + 1).find(({ previous }) => previous)?.previous ?? order
     const goods =
-      number === undefined ? describeGoods(shop, order, entry) : t('Shipment {number}', { number })
+      number === undefined
+        ? describeGoods(shop, { ...order, lines }, entry)
+        : t('Shipment {number}', { number })
     return html`<li>
       <span>
         ${describeEvent(order, entry)} <small>${relativeTime(shop, at)}</small>

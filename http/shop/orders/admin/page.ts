@@ -211,7 +211,7 @@ async function orderView(visit: AdminVisit, given?: FormValues, failure: Failure
     ${await withdrawalNotices(shop, order)} ${unassignedNotice(visit, order)}
     ${reason === undefined ? '' : html`<p class="notice">${t(refusalMessages[reason])} ${t('The items are back in the cart.')}</p>`}
     ${order.erasure === undefined ? '' : html`<p class="notice">${t('This customer’s data will be erased when the order is closed. Print the packing slip first. An invoice keeps the name and address for the retention period.')}</p>`}
-    <div class="columns order">
+    <div class="columns order-page">
       <div>
         <div class="first">${holdCards(visit, order)} ${next === null ? '' : steps[next]}</div>
         ${mainCards}

@@ -99,7 +99,7 @@ describe('a shopper', () => {
     const refund = { status: 'refunded', reference: 're_1', revision: '4', key: 'k' }
     await clerk.post(`/admin/orders/${id}`, refund)
     expect((await clerk.get(`/admin/orders/${id}`)).text).toMatch(
-      /Refunded\s+by Zoë[^]*re_1[^]*The payment was refunded/,
+      /The payment was refunded[^]*Refunded\s+by Zoë[^]*re_1/,
     )
   })
 })

@@ -149,7 +149,7 @@ test('the refund form refunds once, and a failed refund can be sent again from t
   for (const _ of [1, 2]) expect((await submit(`${path}/refund`, { ...form, confirm })).status).toBe(303)
   await expect
     .poll(async () => (await admin(path)).text)
-    .toMatch(/It is disputed[^]*Refund \$10.00 through Stripe/)
+    .toMatch(/Refund \$10.00 through Stripe[^]*It is disputed/)
   expect((await admin('/admin')).text).toContain('failed. Try again')
   account.intercept = () => undefined
   const again = { key: 'second-key', revision: '5', status: 'refunded', amount: '10.00' }

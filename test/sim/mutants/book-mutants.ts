@@ -10,7 +10,6 @@ import { InvoiceTable } from '../../../node/shop/invoices/invoices-table.ts'
 import * as orderApply from '../../../node/shop/orders/apply.ts'
 import * as fulfillment from '../../../node/shop/orders/fulfillment.ts'
 import * as ledger from '../../../node/shop/orders/ledger.ts'
-import * as shipments from '../../../node/shop/orders/shipments.ts'
 import * as stateMachine from '../../../node/shop/orders/state-machine.ts'
 import * as unpaidLimits from '../../../node/shop/orders/unpaid-limits.ts'
 import { UnpaidTable } from '../../../node/shop/orders/unpaid-table.ts'
@@ -172,7 +171,7 @@ const refundInParts: Scenario = {
   },
 }
 
-/** Of four paid units, one ships and one is refunded. Then three are to ship, and then the rest. */
+/** Of four paid units, two ship and that is canceled twice, one ships, and one is refunded. Then three are to ship, and then the rest. */
 const shipmentInParts: Scenario = {
   async run(simulation) {
     const { cashier } = simulation
@@ -180,11 +179,15 @@ const shipmentInParts: Scenario = {
     await openShop(simulation, 5)
     const id = await buy(simulation, 4)
     assert(await simulation.finish(cashier.send(id, { to: 'paid' })))
+    assert(await simulation.finish(cashier.send(id, { to: 'shipped', lines: units(2) })))
+    for (let time = 0; time < 2; time += 1)
+      await simulation.finish(cashier.send(id, { to: 'shipment-cancelled', shipmentNumber: 1 }))
     assert(await simulation.finish(cashier.send(id, { to: 'shipped', lines: units(1) })))
     assert(await simulation.finish(cashier.send(id, { to: 'refunded', lines: units(1) })))
     await simulation.finish(cashier.send(id, { to: 'shipped', lines: units(3) }))
     await simulation.finish(cashier.send(id, { to: 'shipped' }))
     await check(simulation)
+    cashier.check()
   },
 }
 
@@ -284,7 +287,10 @@ export const bookMutants: readonly Mutant[] = [
     name: 'a shipment ignores earlier shipments',
     scenario: shipmentInParts,
     violation: /P25: order \S+ ships 3 of line 0, with 2 left/,
-    apply: () => mutate(shipments, 'countShipped', (_count, { lines }) => lines.map(() => 0)),
+    apply: () =>
+      mutate(fulfillment, 'countUnshipped', (count, order) =>
+        count({ ...order, history: order.history.filter(({ lines }) => lines === undefined) }),
+      ),
   },
   {
     name: 'a shipment ignores refunds',

@@ -119,6 +119,8 @@ function creditAll(lines: OrderRecord['lines']): Credit {
   return computeCredit(quote, whole, requestAll(whole))
 }
 
+const toUnits = ({ quantity }: { quantity: number }, line: number) => ({ line, quantity })
+
 /** Returns an order in its final status. The orders span the year before `nowMs`, and guests placed every other one. */
 export function createOrder(number: number, size: Size, nowMs: number): OrderRecord {
   const atMs = nowMs - Math.ceil(365 * dayMs * (1 - number / size.orders))
@@ -150,13 +152,7 @@ export function createOrder(number: number, size: Size, nowMs: number): OrderRec
         amount: total,
         ...(status === 'refunded' && { credit: creditAll(lines) }),
       })
-    else if (status === 'shipped')
-      history.push({
-        status,
-        at,
-        by: 'admin',
-        lines: lines.map(({ quantity }, line) => ({ line, quantity })),
-      })
+    else if (status === 'shipped') history.push({ status, at, by: 'admin', lines: lines.map(toUnits) })
     else history.push({ status, at, by: history.length === 1 ? 'system' : 'admin' })
   const address = `${1 + (person % 200)} ${cycle(words, person)} Street`
   return {

@@ -68,13 +68,11 @@ export class Cashier {
     // The administrators cancel.
     if (to === 'cancelled' || to === 'reopened') return
     const orderPath = `/api/admin/orders/${order.id}`
-    if (to === 'shipment-cancelled')
-      return void (await this.#send(
-        'order.change',
-        `${orderPath}/shipments/${change.shipmentNumber}/cancel`,
-        { method: 'POST' },
-        'order',
-      ))
+    if (to === 'shipment-cancelled') {
+      const path = `${orderPath}/shipments/${change.shipmentNumber}/cancel`
+      await this.#send('order.change', path, { method: 'POST' }, 'order')
+      return
+    }
     const reference = `${to}-${this.restocks.size + 1}`
     this.restocks.set(reference, change.restock)
     const json = {

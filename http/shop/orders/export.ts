@@ -1,5 +1,6 @@
 import type { z } from '@hono/zod-openapi'
 import { countReturned, getLedger, getQuote, listCredits } from '../../../node/shop/orders/ledger.ts'
+import { getStaffMetadata } from '../../../node/shop/orders/metadata.ts'
 import type { OrderPage, OrderRecord, OrderStep } from '../../../node/shop/orders/order.ts'
 import {
   countShipped,
@@ -134,6 +135,9 @@ const columns: Columns<Row> = {
   'Billing country': ({ order }) => order.contact?.billingAddress?.country,
   'Line requires shipping': ({ line }) => line && String(line.requiresShipping ?? true),
   'Line backordered': ({ line }) => line && { value: String(line.backordered ?? 0) },
+  'Line metadata': ({ order, index }) => JSON.stringify(order.lineMetadata?.[index] ?? undefined),
+  // Only in the first row, so that a file does not grow with the product of lines and metadata.
+  Metadata: ({ order, index }) => (index === 0 ? JSON.stringify(getStaffMetadata(order)) : undefined),
   'Line shipped': ({ accounts, index }) => accounts && { value: String(accounts.shipped[index]) },
   'Shipped at': ({ order, time }) => time(findShippedAt(order) ?? undefined),
 }

@@ -16,6 +16,7 @@ import {
 import { paymentMethodSchema } from '../../../node/shop/orders/payment-methods.ts'
 import { lowQuantityMax } from '../../../node/shop/stock/stock.ts'
 import { bankAccountSchema } from '../../../node/util/bank-account.ts'
+import { toStoredEmail } from '../../../node/util/email.ts'
 import { idSchema, omitUndefined } from '../../../node/util/id-schemas.ts'
 import { parseUserId, parseOrderId, type OrderId } from '../../../node/util/ids.ts'
 import type { AppContext } from '../../core/context.ts'
@@ -29,9 +30,15 @@ import {
   requestObject,
   changeHeaders,
 } from '../../core/routes/request-schemas.ts'
-import { timeField, createListSchema, responseObject } from '../../core/routes/response-schemas.ts'
+import {
+  timeField,
+  createListSchema,
+  metadataResponse,
+  responseObject,
+} from '../../core/routes/response-schemas.ts'
 import { resolvePeriod } from '../../core/ui/i18n/days.ts'
 import { addressShape } from '../addresses/schemas.ts'
+import { newMetadataField } from '../carts/metadata.ts'
 import { variantFields } from '../catalog/response-schemas.ts'
 import { choiceFields, taxesResponse, totalsFields } from '../quotes/schemas.ts'
 
@@ -55,6 +62,13 @@ export const orderFilterQuery = z.object({
     ),
   review: z.literal('true').optional().describe('Only the orders that await review after a restore'),
   user: idSchema(parseUserId).optional().openapi({ type: 'string' }),
+  email: z
+    .string()
+    .min(1)
+    .max(254)
+    .overwrite(toStoredEmail)
+    .optional()
+    .describe('The whole address, ignoring case'),
   number: z.string().min(1).max(40).optional().describe('The exact order number'),
   q: z
     .string()
@@ -62,7 +76,7 @@ export const orderFilterQuery = z.object({
     .max(queryTextLengthMax)
     .optional()
     .describe(
-      'Words that must each be part of the number, contact, note, a tracking number, a title or a SKU, ignoring case and accents. `123` lists S-000123 first. A short or empty page may still have a `next`',
+      'Words that must each be part of the number, contact, note, metadata, a tracking number, a title or a SKU, ignoring case and accents. `123` lists S-000123 first. A short or empty page may still have a `next`',
     ),
   from: dayOrTimeSchema.optional(),
   to: dayOrTimeSchema.optional(),
@@ -109,6 +123,7 @@ export const orderBody = requestObject('NewOrder', {
     .max(shownCartLengthMax)
     .describe('The `hash` of the cart or quote that the shopper agreed to, or `*` for any'),
   ...orderDetailsSchema.shape,
+  metadata: newMetadataField.describe('For integrations. It is erased with the contact'),
   contact: contactBody
     .optional()
     .describe('The recipient. The built-in checkout requires name, email and address'),
@@ -195,6 +210,7 @@ export const orderResponse = responseObject('Order', {
   status: z.enum(orderStatusSchema.options),
   reason: z.enum(refusalReasonSchema.options).optional(),
   ...orderDetailsSchema.shape,
+  metadata: metadataResponse.describe('Shoppers see only what they sent'),
   erasure: z
     .literal('pending')
     .optional()
@@ -218,6 +234,7 @@ export const orderResponse = responseObject('Order', {
     z.object({
       ...variantFields,
       title: z.string(),
+      metadata: metadataResponse,
       quantity: z.int(),
       unitPrice: moneyResponse,
       lineTotal: moneyResponse.describe('Before the discount'),

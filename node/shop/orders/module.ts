@@ -64,8 +64,11 @@ export const ordersModule = defineModule({
         WHERE status = 'shipped' AND ifnull(json_extract(json, '$.payment'), 'partially-paid') = 'partially-paid';
       CREATE TABLE restored_intents ("order" TEXT PRIMARY KEY) WITHOUT ROWID;
       CREATE TABLE order_contacts (
-        log_index INTEGER PRIMARY KEY, contact TEXT, note TEXT, tracking TEXT, is_erasure_pending INTEGER
+        log_index INTEGER PRIMARY KEY, contact TEXT, note TEXT, tracking TEXT, is_erasure_pending INTEGER,
+        metadata TEXT
       );
+      CREATE INDEX order_contacts_by_email ON order_contacts (lower(contact ->> '$.email'))
+        WHERE is_erasure_pending IS NULL AND lower(contact ->> '$.email') > '';
       CREATE TABLE sold (tag TEXT PRIMARY KEY, log_index INTEGER NOT NULL) WITHOUT ROWID;
       CREATE TABLE order_hours (
         hour TEXT PRIMARY KEY, placed INTEGER NOT NULL, refused INTEGER NOT NULL, total INTEGER NOT NULL,
@@ -117,7 +120,11 @@ export const ordersModule = defineModule({
     },
     load: ({ orders }, { subject, subjectVersion }) => {
       const order = orders.get(subject as OrderId)
-      return { order: order && { ...getOrderAtRevision(order, subjectVersion), ...pickPersonalData(order) } }
+      if (order === null) return {}
+      const personal = pickPersonalData(order)
+      // It belongs to the current lines.
+      if (order.history.slice(subjectVersion).some(({ previous }) => previous)) delete personal.lineMetadata
+      return { order: { ...getOrderAtRevision(order, subjectVersion), ...personal } }
     },
   },
   digest: ({ orders }) => [orders.state().count, orders.state().digest],

@@ -8,6 +8,7 @@ import type { Timeline } from '../../core/cluster/timelines/timeline.ts'
 import type { Value } from '../../core/sqlite/connection.ts'
 import { decodeCursor, encodeCursor } from '../../core/sqlite/cursor.ts'
 import type { Reader, Report, Steps } from '../../core/state/reports/report.ts'
+import { foldEmail } from '../../util/email.ts'
 import type { LogIndex } from '../../util/ids.ts'
 import { sum } from '../quotes/rounding.ts'
 import { parseOrderNumber } from './order-number.ts'
@@ -34,16 +35,21 @@ const dueMethod = `iif(json_type(json, '$.holds') IS NOT NULL, 'held', iif(statu
 /** A deleted order is listed only if the shop owes something for it after all. The status spares most orders the parsing. */
 const isListed = `(status NOT IN ('cancelled', 'refused') OR json ->> 'isDeleted' IS NULL OR json ->> 'payment' IS NOT NULL)`
 
+/** Matches the contacts with the e-mail address that follows it, by the index `order_contacts_by_email`. */
+export const contactEmail = `is_erasure_pending IS NULL AND lower(contact ->> '$.email') > '' AND lower(contact ->> '$.email')`
+
 /** A stored order joined with its personal data. */
 export type OrderRow = {
   json: string
   contact: string | null
   note: string | null
+  metadata: string | null
   tracking: string | null
   is_erasure_pending: number | null
 }
 
 type Filter = {
+  readonly table?: 'order_contacts'
   readonly index: string
   /**
    * The SQL expression that is indexed, and the values (`keys`) that it may have. Per value, the index lists orders in log
@@ -54,6 +60,8 @@ type Filter = {
   /** The same filter as a condition on one order, and its parameters. */
   readonly check: string
   readonly values: readonly Value[]
+  /** Another index, which has the rest of the matches. */
+  readonly other?: Filter
 }
 /** With `slicesMax`, a page may end early, even without orders, and still have a `next`. */
 type Query = OrderPageQuery & { readonly timeline: Timeline | null; readonly slicesMax?: number }
@@ -69,7 +77,7 @@ type Scan = {
 }
 type FilterQuery = Pick<
   OrderPageQuery,
-  'number' | 'user' | 'open' | 'review' | 'hasProvider' | 'payment' | 'status'
+  'number' | 'user' | 'email' | 'open' | 'review' | 'hasProvider' | 'payment' | 'status'
 >
 
 /** Parses a stored order and adds its personal data. */
@@ -77,6 +85,7 @@ export function toOrder(row: OrderRow): OrderRecord {
   const order = JSON.parse(row.json) as OrderRecord
   if (row.contact !== null) order.contact = JSON.parse(row.contact) as NonNullable<OrderRecord['contact']>
   if (row.note !== null) order.note = row.note
+  if (row.metadata !== null) Object.assign(order, JSON.parse(row.metadata))
   if (row.tracking !== null) order.tracking = JSON.parse(row.tracking) as NonNullable<OrderRecord['tracking']>
   if (row.is_erasure_pending !== null) order.erasure = 'pending'
   return order
@@ -109,22 +118,48 @@ const shippedUnpaidFilter: Filter = {
   values: [],
 }
 
+function toEmailFilter(email: string): Filter {
+  const check = `EXISTS (SELECT 1 FROM order_contacts WHERE log_index = orders.log_index AND ${contactEmail} = ?)`
+  const keys = [foldEmail(email)]
+  return {
+    table: 'order_contacts',
+    index: 'order_contacts_by_email',
+    expression: contactEmail,
+    keys,
+    check,
+    values: keys,
+  }
+}
+
+/** Matches the orders that `isOwner` gives to a user. */
+function toUserFilter(reader: Reader, user: string): Filter {
+  const guests = reader.all<{ guest: string }>('SELECT guest FROM linked_guests WHERE account = ?', user)
+  const keys = [user, ...guests.map(({ guest }) => guest)]
+  const owner = 'ifnull((SELECT account FROM linked_guests WHERE guest = user), user)'
+  const own = {
+    index: 'orders_by_user',
+    expression: 'user',
+    keys,
+    check: `? IN (user, ${owner})`,
+    values: [user],
+  }
+  const sql = `SELECT json ->> 'email' AS email FROM accounts WHERE id = ? AND json ->> 'isEmailVerified'`
+  const verified = reader.one<{ email: string }>(sql, user)
+  if (verified === undefined) return own
+  const other = toEmailFilter(verified.email)
+  const check = `(${own.check} OR (${owner} LIKE 'g%' AND status != 'refused' AND ${other.check}))`
+  return { ...own, other, check, values: [user, ...other.values] }
+}
+
 /** Returns the filters of a query that have an index. */
 function toFilters(reader: Reader, query: FilterQuery): Filter[] {
-  const { number, user, open, hasProvider = false, payment, status } = query
+  const { number, user, email, open, hasProvider = false, payment, status } = query
   const filters: Filter[] = []
   const add = (index: string, expression: string, key: Value, more: Partial<Filter> = {}): void =>
     void filters.push({ index, expression, keys: [key], check: `${expression} = ?`, values: [key], ...more })
   if (number !== undefined) add('orders_by_number', `json_extract(json, '$.number')`, number)
-  if (user !== undefined) {
-    const sql = 'SELECT guest FROM linked_guests WHERE account = ?'
-    const guests = reader.all<{ guest: string }>(sql, user)
-    add('orders_by_user', 'user', user, {
-      keys: [user, ...guests.map(({ guest }) => guest)],
-      check: '(user = ? OR (SELECT account FROM linked_guests WHERE guest = user) = ?)',
-      values: [user, user],
-    })
-  }
+  if (user !== undefined) filters.push(toUserFilter(reader, user))
+  if (email !== undefined) filters.push(toEmailFilter(email))
   if (open === 'shipped-unpaid') filters.push(shippedUnpaidFilter)
   else if (open !== undefined) filters.push(toOpenFilter(open, hasProvider))
   if (query.review === true) add('orders_in_review', `json_type(json, '$.publishedRevision')`, 'integer')
@@ -144,11 +179,13 @@ function scanByLogIndex(reader: Reader, filter: Filter | undefined, scan: Scan):
     return reader.numbers(`SELECT log_index FROM order_contacts WHERE ${range}`, start, limit)
   if (filter === undefined)
     return reader.numbers(`SELECT log_index FROM orders NOT INDEXED WHERE ${range}`, start, limit)
-  const sql = `SELECT log_index FROM orders INDEXED BY ${filter.index} WHERE ${filter.expression} = ? AND ${range}`
-  return filter.keys
-    .flatMap((key) => reader.numbers(sql, key, start, limit))
-    .sort((one, other) => (oldest ? one - other : other - one))
-    .slice(0, limit)
+  const found = [filter, filter.other ?? []]
+    .flat()
+    .flatMap(({ table = 'orders', index, expression, keys }) => {
+      const sql = `SELECT log_index FROM ${table} INDEXED BY ${index} WHERE ${expression} = ? AND ${range}`
+      return keys.flatMap((key) => reader.numbers(sql, key, start, limit))
+    })
+  return [...new Set(found)].sort((one, other) => (oldest ? one - other : other - one)).slice(0, limit)
 }
 
 /** Returns the log indexes of up to `limit` orders of the query's period that follow its cursor, by `createdAt` and id. */
@@ -240,7 +277,9 @@ function selectMatches(
   const select = 'SELECT log_index FROM (SELECT value AS log_index FROM json_each(?))'
   if (search === null)
     return reader.numbers(`${select} CROSS JOIN orders USING (log_index) WHERE ${checks} LIMIT ?`, ...bound)
-  const details = `ifnull(contact, ''), ifnull(note, ''), ifnull(tracking, '')`
+  // The values of the shopper's metadata are searched as part of the note.
+  const details = `ifnull(contact, ''), iif(metadata IS NULL, ifnull(note, ''),
+    concat_ws(char(10), note, (SELECT group_concat(atom, char(10)) FROM json_tree(metadata)))), ifnull(tracking, '')`
   const sql =
     pass === 'customer'
       ? `${select} CROSS JOIN order_contacts USING (log_index) CROSS JOIN orders USING (log_index)
@@ -251,7 +290,7 @@ function selectMatches(
 }
 
 function readRow(reader: Reader, index: LogIndex): OrderRow {
-  const sql = `SELECT json, contact, note, tracking, is_erasure_pending FROM orders
+  const sql = `SELECT json, contact, note, metadata, tracking, is_erasure_pending FROM orders
     LEFT JOIN order_contacts USING (log_index) WHERE log_index = ?`
   return reader.one<OrderRow>(sql, index) as OrderRow
 }
@@ -301,7 +340,7 @@ function* readPage(reader: Reader, query: Query): Steps<CommittedPage> {
         return { items, next: toNext(...last) }
       const row = readRow(reader, index)
       items.push(toOrder(row))
-      sizeBytes += Buffer.byteLength(row.json)
+      sizeBytes += Buffer.byteLength(row.json) + Buffer.byteLength(row.metadata ?? '')
       last = [index, pass]
     }
     if (candidates.length === limit) {

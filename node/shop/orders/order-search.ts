@@ -94,8 +94,8 @@ function joinDetails(contact: string, note: string, tracking: string): string {
 }
 
 /**
- * Returns the search for orders that contain every word of `q`, each as part of the number, contact, note, a tracking number, or a line's
- * title or SKU. Case and accents are ignored. An account's whole e-mail address also matches the orders of that account.
+ * Returns the search for orders that contain every word of `q`, each as part of the number, contact, note, metadata, a tracking
+ * number, or a line's title or SKU. Case and accents are ignored. An account's whole e-mail address also matches the orders of that account.
  */
 export function createSearch(reader: Reader, q: string): Search {
   // The separators include every character that JSON escapes, so a word looks the same in JSON text.
@@ -115,10 +115,11 @@ export function createSearch(reader: Reader, q: string): Search {
       jsonPattern.test(tracking) ||
       users.some((id) => json.includes(id))
     if (!words.every(mayMatch) || byCustomer(contact, note, tracking)) return false
-    const { number, user, lines } = JSON.parse(json) as OrderRecord
+    const { number, user, lines, staffMetadata = {} } = JSON.parse(json) as OrderRecord
     const text = [
       number,
       joinDetails(contact, note, tracking),
+      ...Object.values(staffMetadata),
       ...lines.flatMap(({ title, sku }) => [title, sku]),
     ].join('\n')
     return words.every(({ pattern, users }) => pattern.test(text) || users.includes(user))

@@ -16,7 +16,7 @@ import type { DeadlineTable } from './deadlines-table.ts'
 import { isInReview, toReviewed } from './holds.ts'
 import { addToHour } from './order-hours.ts'
 import { formatOrderNumber } from './order-number.ts'
-import { readFirstSlice, toOrder, type OrderRow } from './order-pages.ts'
+import { contactEmail, readFirstSlice, toOrder, type OrderRow } from './order-pages.ts'
 import {
   pickPersonalData,
   omitPersonalData,
@@ -85,8 +85,13 @@ const ofOrder = 'log_index = (SELECT log_index FROM orders WHERE id = ?)'
 
 type UpdateRow = Omit<OrderUpdate, 'tags'> & { tags: string }
 
-const selectOrder = `SELECT o.json, o.changed_index, c.contact, c.note, c.tracking, c.is_erasure_pending FROM orders o
+const selectOrder = `SELECT o.json, o.changed_index, c.contact, c.note, c.metadata, c.tracking, c.is_erasure_pending FROM orders o
   LEFT JOIN order_contacts c USING (log_index)`
+
+/** Returns the column `metadata` of `order_contacts`. */
+function encodeMetadata({ metadata, lineMetadata, editedMetadata }: OrderRecord): string | null {
+  return (metadata ?? lineMetadata) ? JSON.stringify({ metadata, lineMetadata, editedMetadata }) : null
+}
 
 type OrdersState = { readonly count: number; readonly digest: Digest }
 const noOrders: OrdersState = { count: 0, digest: emptyDigest }
@@ -178,10 +183,11 @@ export class OrderTable {
     this.appendEvent(order, order.number === null ? order.status : 'placed')
     if (Object.keys(pickPersonalData(order)).length === 0) return
     this.#connection.run(
-      'INSERT INTO order_contacts (log_index, contact, note, is_erasure_pending) VALUES (?, ?, ?, ?)',
+      'INSERT INTO order_contacts (log_index, contact, note, metadata, is_erasure_pending) VALUES (?, ?, ?, ?, ?)',
       index,
       order.contact === undefined ? null : JSON.stringify(order.contact),
       order.note ?? null,
+      encodeMetadata(order),
       order.erasure === undefined ? null : 1,
     )
   }
@@ -198,6 +204,22 @@ export class OrderTable {
       SELECT log_index, ? FROM orders WHERE id = ?
       ON CONFLICT (log_index) DO UPDATE SET contact = excluded.contact`
     this.#connection.run(sql, JSON.stringify(contact), id)
+  }
+
+  /** Makes sure that an order has the row for its personal data, by which an erasure finds it. */
+  addContactRow(id: OrderId): void {
+    const sql = 'INSERT OR IGNORE INTO order_contacts (log_index) SELECT log_index FROM orders WHERE id = ?'
+    this.#connection.run(sql, id)
+  }
+
+  /** Stores only an order's metadata. That does not count as a change, and does not list the order for review. */
+  setMetadata(order: OrderRecord): void {
+    const { id, staffMetadata } = order
+    const metadata = encodeMetadata(order)
+    if (metadata !== null) this.addContactRow(id)
+    this.#connection.run(`UPDATE order_contacts SET metadata = ? WHERE ${ofOrder}`, metadata, id)
+    const stored = this.#connection.oneJson<OrderRecord>('SELECT json FROM orders WHERE id = ?', id)!
+    this.rewrite({ ...stored, staffMetadata }, null)
   }
 
   /** Stores a changed order, and appends its event. */
@@ -233,6 +255,13 @@ export class OrderTable {
   /** Marks an open order for erasure of its personal data when it closes. */
   markErasurePending(id: OrderId): void {
     this.#connection.run(`UPDATE order_contacts SET is_erasure_pending = 1 WHERE ${ofOrder}`, id)
+  }
+
+  /** Returns some of the guests' orders with an e-mail address that are not erased. */
+  findGuestOrders(email: string, limit: number): OrderId[] {
+    const sql = `SELECT id FROM order_contacts INDEXED BY order_contacts_by_email CROSS JOIN orders USING (log_index)
+      WHERE ${contactEmail} = lower(?) AND user LIKE 'g%' AND NOT EXISTS (SELECT 1 FROM linked_guests WHERE guest = user) LIMIT ?`
+    return this.#connection.all<{ id: OrderId }>(sql, email, limit).map(({ id }) => id)
   }
 
   getHead(id: OrderId): OrderHead | null {

@@ -116,6 +116,9 @@ const variantPattern = new RegExp(`^variants\\.(.+?)(?:\\.(${Object.keys(variant
 
 /** Returns how a field is shown, with its label in the admin's language. */
 function getFieldFormat(field: string): FieldFormat {
+  const [, variant, key] = /^(?:variants\.(.+)\.)?metadata\[([^[\]]*)\]$/s.exec(field) ?? []
+  if (key !== undefined)
+    return { label: variant === undefined || variant === singleVariantTitle ? key : `${key} (${variant})` }
   const [, name, part = ''] = variantPattern.exec(field) ?? []
   if (name === undefined) {
     const own = productFields[field]

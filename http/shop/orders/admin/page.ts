@@ -40,6 +40,7 @@ import {
 } from '../../payments/admin/order-stripe.ts'
 import { totalsHtml } from '../../quotes/totals.ts'
 import { withdrawalNotices } from '../../withdrawals/admin.ts'
+import { lineMetadataHtml, orderMetadataCard } from '../metadata.ts'
 import { canChange, requireChange } from '../permissions.ts'
 import { pathOrder } from '../schemas.ts'
 import { parseRevision } from '../serializers.ts'
@@ -91,8 +92,9 @@ function itemsTable(shop: AppContext, order: OrderRecord): Html | '' {
       html`<span class="thumb"
         >${productImage(shop.node.catalog.variant(variant)?.image, '', 'thumbnail')}</span
       >`,
-      html`${title}<small>${sku}</small> ${remark(requiresShipping === false, t('No shipping required'))}
-        ${remark(backordered > 0 && unshipped[line]! > 0, t('{count} on backorder when ordered', { count: backordered }))}`,
+      html`${title}<small>${sku}</small>${lineMetadataHtml(order, line, 'staff')}
+      ${remark(requiresShipping === false, t('No shipping required'))}
+      ${remark(backordered > 0 && unshipped[line]! > 0, t('{count} on backorder when ordered', { count: backordered }))}`,
       html`<span class="number">${quantity} × ${i18n.money(unitPrice, currency)}</span>
         ${remark(isPartiallyShipped(order) && requiresShipping !== false, t('{shipped} shipped, {unshipped} to ship', { shipped: shipped[line]!, unshipped: unshipped[line]! }))}
         ${remark(returned[line] !== 0 && order.status !== 'cancelled', t('{count} returned', { count: returned[line]! }))}`,
@@ -199,7 +201,7 @@ async function orderView(visit: AdminVisit, given?: FormValues, failure: Failure
     seesFinances ? stripeCard(shop, order, atStripe) : '',
     historyHtml(shop, order),
   ]
-  const sideCards = [seesFinances ? await invoicesCard(shop, found) : '']
+  const sideCards = [orderMetadataCard(order), seesFinances ? await invoicesCard(shop, found) : '']
   const body = html`<div class="spread">
       ${breadcrumb('/admin/orders', t('Orders'))} ${neighborLinks(order)}
     </div>

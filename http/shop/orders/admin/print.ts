@@ -1,6 +1,7 @@
 import { html } from 'hono/html'
 import { z } from 'zod'
 import { listUnshippedLines, pickLines } from '../../../../node/shop/orders/fulfillment.ts'
+import { withLineMetadata } from '../../../../node/shop/orders/metadata.ts'
 import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
 import { listShipments, type Shipment } from '../../../../node/shop/orders/shipments.ts'
 import type { AppContext } from '../../../core/context.ts'
@@ -12,6 +13,7 @@ import { coreAssets } from '../../../core/ui/assets/sources.ts'
 import { table } from '../../../core/ui/components.ts'
 import { t } from '../../../core/ui/i18n/admin.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
+import { metadataHtml } from '../../carts/metadata.ts'
 import { printInvoices } from '../../invoices/admin/pages.ts'
 import { requirePermission } from '../permissions.ts'
 import { pathOrder } from '../schemas.ts'
@@ -26,8 +28,13 @@ type Slip = { readonly order: OrderRecord; readonly shipment?: Shipment }
 
 function packingTable({ i18n }: AppContext, { order, shipment }: Slip): Html {
   const method = order.quote?.shippingMethod?.name
-  const lines = shipment === undefined ? listUnshippedLines(order) : pickLines(order, shipment.lines)
-  const rows = lines.map(({ title, sku, quantity }) => [html`${title}<small>${sku}</small>`, quantity, '☐'])
+  const detailed = withLineMetadata(order)
+  const lines = shipment === undefined ? listUnshippedLines(detailed) : pickLines(detailed, shipment.lines)
+  const rows = lines.map((line) => [
+    html`${line.title}<small>${line.sku}</small>${metadataHtml(line)}`,
+    line.quantity,
+    '☐',
+  ])
   const heads = (['sheet.item', 'sheet.quantity', 'sheet.packed'] as const).map((name) => i18n.t(name))
   return html`${method === undefined ? '' : html`<p>${i18n.t('sheet.shipping', { method })}</p>`}
   ${table('list lines', heads, rows)}`

@@ -36,6 +36,7 @@ import {
   loadStripeRecord,
   toRefundReference,
 } from '../../payments/admin/order-stripe.ts'
+import { lineMetadataHtml } from '../metadata.ts'
 import { canChange } from '../permissions.ts'
 import { pathOrder } from '../schemas.ts'
 import { formatRevision } from '../serializers.ts'
@@ -122,7 +123,7 @@ function choicesHtml({ i18n }: AppContext, order: OrderRecord, state: FormState)
   const quote = getQuote(order)
   const money = (amount: number): string => i18n.money(amount, order.currency)
   const rows = order.lines.map(({ title, sku, unitPrice }, line) => [
-    html`${title}<small
+    html`${title}${lineMetadataHtml(order, line, 'staff')}<small
         >${[sku, money(unitPrice), quote.lines[line]!.discount > 0 && t('discounted')].filter(Boolean).join(' · ')}</small
       >`,
     quantities[line] === 0

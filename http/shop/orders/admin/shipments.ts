@@ -6,7 +6,6 @@ import {
   hasParcel,
   isBackordered,
   isPickup,
-  pickLines,
 } from '../../../../node/shop/orders/fulfillment.ts'
 import { isInReview } from '../../../../node/shop/orders/holds.ts'
 import { getDeadline, isOpenStatus, isSale } from '../../../../node/shop/orders/ledger.ts'
@@ -29,6 +28,7 @@ import {
 } from '../../../core/ui/forms/fields.ts'
 import { t, tHtml } from '../../../core/ui/i18n/admin.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
+import { lineMetadataHtml } from '../metadata.ts'
 import { canChange } from '../permissions.ts'
 import { getAmountToCollect, isReadyToShip } from '../shipping/ready.ts'
 import { orderHref, stepForm, trackingHtml, unitsInput } from './components.ts'
@@ -86,7 +86,7 @@ function quantitiesHtml(order: OrderRecord, state: FormState): Html | '' {
       ? []
       : [
           [
-            html`${title}<small>${sku}</small>`,
+            html`${title}<small>${sku}</small>${lineMetadataHtml(order, line, 'staff')}`,
             unitsInput({ ...state, typed }, `ship-${line}`, title, unshipped[line]!),
           ],
         ],
@@ -209,7 +209,10 @@ export function shipmentCards(visit: AdminVisit, order: OrderRecord, failed: For
   const isEditable = isSale(order.status) && canChange(visit.staff, 'shipped')
   const cards = listShipments(order).map((shipment) => {
     const { number, at, lines } = shipment
-    const items = pickLines(order, lines).map(({ quantity, title }) => `${quantity} × ${title}`)
+    const items = lines.map(
+      ({ line, quantity }) =>
+        html`${quantity} × ${order.lines[line]!.title}${lineMetadataHtml(order, line, 'staff')}`,
+    )
     const slip = html`<a href="${orderHref(order.id)}/slip?shipment=${number}" target="_blank"
       >${t('Packing slip')}</a
     >`

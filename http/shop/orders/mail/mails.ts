@@ -11,6 +11,7 @@ import {
 } from '../../../../node/shop/orders/fulfillment.ts'
 import { hasHold } from '../../../../node/shop/orders/holds.ts'
 import { getLedger, isAborted, isByStaff, sumTransferred } from '../../../../node/shop/orders/ledger.ts'
+import { withLineMetadata } from '../../../../node/shop/orders/metadata.ts'
 import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
 import {
   hasShipment,
@@ -105,9 +106,9 @@ function shipmentItems(i18n: I18n, order: OrderRecord, { lines }: Shipment): Blo
   return [
     ...section(
       i18n.t(isPickup(order) ? 'mail.ready.items' : 'mail.shipped.items'),
-      quantities(pickLines(order, lines)),
+      quantities(pickLines(withLineMetadata(order), lines)),
     ),
-    ...section(i18n.t('shipment.rest'), quantities(listUnshippedLines(order))),
+    ...section(i18n.t('shipment.rest'), quantities(listUnshippedLines(withLineMetadata(order)))),
   ]
 }
 
@@ -179,7 +180,7 @@ const cancelled: Compose = (shop, order, number) => {
       ...refundDue(i18n, order),
       ...owesNothing,
       ...orderLink(shop, order, 'button'),
-      ...section(i18n.t('mail.cancelled.items'), quantities(order.lines)),
+      ...section(i18n.t('mail.cancelled.items'), quantities(withLineMetadata(order).lines)),
     ],
   }
 }
@@ -194,7 +195,9 @@ const refunded: Compose = (shop, order, number) => {
   if (amount === 0 || isChargeback || exchange) return null
   const before = getLedger({ ...order, history: history.slice(0, -1) })
   const returned = (credit?.lines ?? []).flatMap(({ line, quantity }) =>
-    quantity === 0 ? [] : { title: lines[line]!.title, quantity },
+    quantity === 0
+      ? []
+      : { title: lines[line]!.title, quantity, metadata: order.lineMetadata?.[line] ?? undefined },
   )
   const sum = i18n.money(before.refunded + amount, currency)
   const remarks = [
@@ -229,7 +232,7 @@ const reopened: Compose = (shop, order, number) => ({
 })
 
 function refused({ i18n, shopUrl, branding }: AppContext, order: OrderRecord): Content {
-  const { reason = 'cart-changed', lines } = order
+  const { reason = 'cart-changed', lines } = withLineMetadata(order)
   return {
     subject: i18n.t('mail.refused.subject', { shop: branding.brand.name }),
     title: i18n.t('mail.refused.title'),

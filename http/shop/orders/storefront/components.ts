@@ -18,6 +18,7 @@ import {
   sumCredits,
   getLedger,
 } from '../../../../node/shop/orders/ledger.ts'
+import { withLineMetadata } from '../../../../node/shop/orders/metadata.ts'
 import type { HistoryEntry, OrderRecord } from '../../../../node/shop/orders/order.ts'
 import {
   hasShipment,
@@ -31,6 +32,7 @@ import { formatEmail } from '../../../core/ui/email.ts'
 import type { I18n, MessageKey } from '../../../core/ui/i18n/messages.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
 import { buyerLines, hasBuyerDetails, recipientLines, vatIdWarning } from '../../addresses/billing.ts'
+import { metadataHtml } from '../../carts/metadata.ts'
 import { itemTitle } from '../../carts/storefront/components.ts'
 import { totalsHtml } from '../../quotes/totals.ts'
 import { listTrackingLinks } from '../carriers.ts'
@@ -131,12 +133,14 @@ function amountSuffix(i18n: I18n, { currency }: OrderRecord, { amount, credit }:
 }
 
 /** Renders items or documents, each with a second line and its amount. */
-export function lineList(lines: readonly { title: Html | string; detail: string; sum: string }[]): Html {
+export function lineList(
+  lines: readonly { title: Html | string; metadata?: Html[]; detail: string; sum: string }[],
+): Html {
   return html`<ul class="lines">
     ${lines.map(
-      ({ title, detail, sum }) =>
+      ({ title, metadata, detail, sum }) =>
         html`<li>
-          <span>${title}<br /><small>${detail}</small></span> <span class="sum">${sum}</span>
+          <span>${title}<br />${metadata}<small>${detail}</small></span> <span class="sum">${sum}</span>
         </li>`,
     )}
   </ul>`
@@ -144,13 +148,14 @@ export function lineList(lines: readonly { title: Html | string; detail: string;
 
 /** Renders the lines and the total. A refused order may have no lines, and then has no total either. */
 function orderLines(i18n: I18n, order: OrderRecord): Html | '' {
-  const { lines, total, currency } = order
+  const { lines, total, currency } = withLineMetadata(order)
   if (lines.length === 0) return ''
   const returned = sumCredits(order) === 0 || order.status === 'cancelled' ? [] : countReturned(order)
   const remark = (count = 0): string =>
     count === 0 ? '' : ` · ${i18n.t('order.returned', { quantity: String(count) })}`
   const rows = lines.map((line, index) => ({
     title: line.title,
+    metadata: metadataHtml(line),
     detail: `${describeLine(i18n, order, line)}${remark(returned[index])}`,
     sum: i18n.money(line.unitPrice * line.quantity, currency),
   }))
@@ -221,16 +226,17 @@ function trackingHtml(i18n: I18n, shipment: Shipment): Html | '' {
 /** Renders an order's tracking. If it goes out in parts, it also says what is in each, and what is still to come. */
 function shipmentsHtml(i18n: I18n, order: OrderRecord): Html | '' {
   const shipments = listShipments(order)
-  const rest = listUnshippedLines(order)
+  const rest = listUnshippedLines(withLineMetadata(order))
   if (shipments[0] === undefined) return ''
   if (shipments.length === 1 && rest.length === 0) return trackingHtml(i18n, shipments[0])
   const part = (title: string, lines: OrderRecord['lines'], tracking: Html | '' = ''): Html =>
     html`<h2>${title}</h2>
-      ${tracking} ${itemList(lines.map((line) => `${line.quantity} × ${line.title}`))}`
+      ${tracking}
+      ${itemList(lines.map((line) => html`${line.quantity} × ${line.title}${metadataHtml(line)}`))}`
   const sent = shipments.map((shipment) =>
     part(
       i18n.t(isPickup(order) ? 'shipment.readyOn' : 'shipment.sentOn', { day: i18n.day(shipment.at) }),
-      pickLines(order, shipment.lines),
+      pickLines(withLineMetadata(order), shipment.lines),
       trackingHtml(i18n, shipment),
     ),
   )

@@ -218,6 +218,8 @@ test('a role that only reads gets no form, and changes nothing where one route d
   const reader = new AdminClient(app)
   await reader.post('/admin/login', { token })
   expect((await reader.get(`/admin/orders/${id}`)).text).not.toContain('name="status"')
+  const metadata = { method: 'PATCH', token, json: { metadata: { erp: '1' } } }
+  expect((await fetchFrom(app, `/api/admin/orders/${id}`, metadata)).status).toBe(403)
   for (const status of ['paid', 'shipped', 'cancelled', 'refunded']) {
     const json = { status, reference: 'r' }
     expect((await fetchFrom(app, `/api/admin/orders/${id}`, { method: 'PATCH', token, json })).status).toBe(

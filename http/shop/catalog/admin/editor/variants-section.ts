@@ -23,7 +23,7 @@ import { needsPriorPrice } from '../../shown-prices.ts'
 import { formatUnitPrice } from '../../storefront/price-notes.ts'
 import { listTaxClassChoices } from '../tax-classes.ts'
 import { checked, nameVariant, type Draft, type VariantDraft, type VariantTexts } from './draft.ts'
-import { stepButton, draftField, type Section } from './inputs.ts'
+import { stepButton, draftField, metadataField, type Section } from './inputs.ts'
 import { readMeasurement } from './measurement.ts'
 import { findMissingCombinations } from './option-edits.ts'
 import { pageLength, type Row } from './paging.ts'
@@ -146,7 +146,8 @@ function detailsHtml(list: List, row: Row, isOnly: boolean): Html {
     isOnly ? '' : checkbox(row, 'remove', t('Remove this variant')),
   ]
   return html`<div class="variant-fields">${fields}</div>
-    <div class="checks">${boxes}</div>`
+    <div class="checks">${boxes}</div>
+    ${isOnly && variant.metadata === '' ? '' : metadataField(errors, `metadata.${index}`, variant.metadata)}`
 }
 
 function needsDetails({ errors, draft }: List, [index, { id, values, remove, saleLastDay }]: Row): boolean {
@@ -159,7 +160,7 @@ function needsDetails({ errors, draft }: List, [index, { id, values, remove, sal
     isBlank ||
     remove !== '' ||
     saleLastDay !== '' ||
-    [...inputs, ...valueInputs].some((name) => name in errors)
+    [...inputs, ...valueInputs, `metadata.${index}`].some((name) => name in errors)
   )
 }
 

@@ -59,17 +59,29 @@ export function createRefundValues(order: OrderRecord, { all, unshipped, assign 
   }
 }
 
+function readQuantities(
+  maxima: readonly number[],
+  typed: FormValues,
+  errors: Record<string, string>,
+): number[] {
+  return maxima.map((max, line) => {
+    const text = (typed[`quantity-${line}`] ?? '').trim()
+    if (/^\d*$/.test(text) && Number(text) <= max) return Number(text)
+    errors[`quantity-${line}`] = t('Enter a quantity from 0 to {max}.', { max })
+    return 0
+  })
+}
+
+function toChangeLine({ line, quantity, amount }: Credit['lines'][number]) {
+  return { line, quantity, ...(quantity === 0 && { amount }) }
+}
+
 /** Computes the draft from the form's fields. An invalid field counts as empty, and gets an error. */
 export function readRefundDraft(shop: AppContext, order: OrderRecord, typed: FormValues): RefundDraft {
   const remainder = getRemainder(order)
   const errors: Record<string, string> = {}
   const isReturn = typed['isReturn'] === 'true' && isPartiallyShipped(order)
-  const quantities = (isReturn ? countReturnable(order) : remainder.quantities).map((left, line) => {
-    const text = (typed[`quantity-${line}`] ?? '').trim()
-    if (/^\d*$/.test(text) && Number(text) <= left) return Number(text)
-    errors[`quantity-${line}`] = t('Enter a quantity from 0 to {max}.', { max: left })
-    return 0
-  })
+  const quantities = readQuantities(isReturn ? countReturnable(order) : remainder.quantities, typed, errors)
   const atMost = (text: string, max: number): string =>
     t(text, { amount: shop.i18n.money(max, order.currency) })
   const readOptional = (name: string, max = Infinity, tooMuch = ''): number => {
@@ -108,14 +120,9 @@ export function readRefundDraft(shop: AppContext, order: OrderRecord, typed: For
   )
   const due = goods.total - getExpectedLedger(order).balance
   const refund = due < 0 ? 0 : due + extra
-  const lines = goods.lines.map(({ line, quantity, amount }) => ({
-    line,
-    quantity,
-    ...(quantity === 0 && { amount }),
-  }))
   const change: OrderChange = {
     to: refund > 0 ? 'refunded' : 'credited',
-    lines,
+    lines: goods.lines.map(toChangeLine),
     shipping,
     ...omitUndefined({
       amount: refund || extra || undefined,

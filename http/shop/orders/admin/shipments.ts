@@ -16,6 +16,7 @@ import {
   type LineUnits,
   type Shipment,
 } from '../../../../node/shop/orders/shipments.ts'
+import type { AppContext } from '../../../core/context.ts'
 import type { AdminVisit } from '../../../core/routes/admin-page.ts'
 import { relativeTime } from '../../../core/ui/admin-components.ts'
 import { hidden, itemList, table } from '../../../core/ui/components.ts'
@@ -105,6 +106,21 @@ function nameAction(order: OrderRecord, isEarly: boolean): string {
   return isEarly ? t('Ship without payment') : t('Ship')
 }
 
+/** Renders the form for a merchant who provides a service before it is paid. */
+function completionCard(shop: AppContext, order: OrderRecord): Html {
+  const form = stepForm(
+    shop,
+    order,
+    'shipped',
+    html`<button class="secondary">${t('Complete without payment')}</button>`,
+  )
+  return section(
+    t('Nothing to ship'),
+    disclosure(t('Complete it now'), form),
+    t('The order is completed once it is paid.'),
+  )
+}
+
 /** Renders the form that ships what is left of an open order. It is folded away unless it `isNext`. */
 export function shipCard(
   { shop, staff }: AdminVisit,
@@ -113,19 +129,7 @@ export function shipCard(
   isNext: boolean,
 ): Html | '' {
   if (!isOpenStatus(order.status) || !canChange(staff, 'shipped')) return ''
-  if (!hasParcel(order)) {
-    const form = stepForm(
-      shop,
-      order,
-      'shipped',
-      html`<button class="secondary">${t('Complete without payment')}</button>`,
-    )
-    return section(
-      t('Nothing to ship'),
-      disclosure(t('Complete it now'), form),
-      t('The order is completed once it is paid.'),
-    )
-  }
+  if (!hasParcel(order)) return completionCard(shop, order)
   const isTyped = failed.typed['status'] === 'shipped' && failed.typed['shipment'] === undefined
   const state = isTyped ? failed : { typed: {}, optional: '' }
   const isEarly = shop.node.payments.isAwaited(order)

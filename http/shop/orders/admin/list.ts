@@ -267,9 +267,11 @@ async function goToNeighbor({ shop, context }: AdminVisit): Promise<Response> {
     ? { from: from > order.createdAt ? from : order.createdAt, to, oldest: true as const }
     : { from, to: to < end ? to : end }
   const { items } = await shop.node.orders.list({ ...query, ...period })
-  const neighbor = items.find(
-    ({ id, createdAt }) => createdAt !== order.createdAt || (id !== order.id && id > order.id === isLater),
-  )
+  // The list has such orders in the order of their numbers.
+  const toKey = ({ createdAt, number, id }: OrderRecord): string => `${createdAt} ${number ?? id}`
+  const compare = (one: OrderRecord, other: OrderRecord): number =>
+    toKey(one).localeCompare(toKey(other), 'en') * (isLater ? 1 : -1)
+  const neighbor = items.toSorted(compare).find((other) => compare(other, order) > 0)
   return seeOther(shop, neighbor === undefined ? listHref(filter) : orderHref(neighbor.id))
 }
 

@@ -2,6 +2,12 @@ import type { z } from '@hono/zod-openapi'
 import { countReturned, getLedger, getQuote, listCredits } from '../../../node/shop/orders/ledger.ts'
 import { getStaffMetadata } from '../../../node/shop/orders/metadata.ts'
 import type { OrderPage, OrderRecord, OrderStep } from '../../../node/shop/orders/order.ts'
+import {
+  countShipped,
+  findShippedAt,
+  listShipments,
+  listTrackingNumbers,
+} from '../../../node/shop/orders/shipments.ts'
 import { sum } from '../../../node/shop/quotes/rounding.ts'
 import { allocateTaxes, type TaxLine } from '../../../node/shop/quotes/totals.ts'
 import type { Currency } from '../../../node/util/currencies.ts'
@@ -32,7 +38,14 @@ function computeAccounts(order: OrderRecord) {
   const quote = getQuote(order)
   const creditedTax = sumTax(listCredits(order).flatMap(({ taxes }) => taxes))
   const taxes = allocateTaxes(quote)
-  return { ...getLedger(order), quote, taxes, creditedTax, returned: countReturned(order) }
+  return {
+    ...getLedger(order),
+    quote,
+    taxes,
+    creditedTax,
+    returned: countReturned(order),
+    shipped: countShipped(order),
+  }
 }
 
 function sumTax(taxes: readonly TaxLine[]): number {
@@ -83,8 +96,9 @@ const columns: Columns<Row> = {
   'Contact country': ({ order }) => order.contact?.country,
   'Contact phone': ({ order }) => order.contact?.phone,
   Note: ({ order }) => order.note,
-  Carrier: ({ order }) => order.shipment?.carrier,
-  'Tracking number': ({ order }) => order.shipment?.tracking,
+  Carrier: ({ order }) =>
+    [...new Set(listShipments(order).flatMap(({ carrier }) => carrier ?? []))].join(', '),
+  'Tracking number': ({ order }) => listShipments(order).flatMap(listTrackingNumbers).join(', '),
   Payment: ({ order }) => order.payment,
   'Paid at': ({ order, time }) => time(findSteps(order, 'paid')[0]?.at),
   'Payment reference': ({ order }) => joinReferences(order, 'paid'),
@@ -124,6 +138,8 @@ const columns: Columns<Row> = {
   'Line metadata': ({ order, index }) => JSON.stringify(order.lineMetadata?.[index] ?? undefined),
   // Only in the first row, so that a file does not grow with the product of lines and metadata.
   Metadata: ({ order, index }) => (index === 0 ? JSON.stringify(getStaffMetadata(order)) : undefined),
+  'Line shipped': ({ accounts, index }) => accounts && { value: String(accounts.shipped[index]) },
+  'Shipped at': ({ order, time }) => time(findShippedAt(order) ?? undefined),
 }
 
 function toRows(order: OrderRecord, { digits }: Currency, timeZone: string): Row[] {

@@ -146,7 +146,7 @@ function scanAccounts(reader: Reader, { id: after }: Position, matches: Matches)
 function* readPage(reader: Reader, { id, q, limit, cursor }: CustomerQuery): Steps<CustomerPage> {
   if (id !== undefined) return { items: [findCustomer(reader, id) ?? []].flat(), next: null }
   const search = q === undefined ? null : createSearch(reader, q)
-  const matches: Matches = (contact) => search?.byCustomer(contact, '') ?? true
+  const matches: Matches = (contact) => search?.byCustomer(contact, '', '') ?? true
   const start = { key: Number.MAX_SAFE_INTEGER, id: '' }
   let position: Position | null =
     cursor === undefined ? start : (decodeCursor(cursorList, 'number', cursor) as Position)

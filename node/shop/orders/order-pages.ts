@@ -44,7 +44,7 @@ export type OrderRow = {
   contact: string | null
   note: string | null
   metadata: string | null
-  shipment: string | null
+  tracking: string | null
   is_erasure_pending: number | null
 }
 
@@ -86,7 +86,7 @@ export function toOrder(row: OrderRow): OrderRecord {
   if (row.contact !== null) order.contact = JSON.parse(row.contact) as NonNullable<OrderRecord['contact']>
   if (row.note !== null) order.note = row.note
   if (row.metadata !== null) Object.assign(order, JSON.parse(row.metadata))
-  if (row.shipment !== null) order.shipment = JSON.parse(row.shipment) as NonNullable<OrderRecord['shipment']>
+  if (row.tracking !== null) order.tracking = JSON.parse(row.tracking) as NonNullable<OrderRecord['tracking']>
   if (row.is_erasure_pending !== null) order.erasure = 'pending'
   return order
 }
@@ -279,7 +279,7 @@ function selectMatches(
     return reader.numbers(`${select} CROSS JOIN orders USING (log_index) WHERE ${checks} LIMIT ?`, ...bound)
   // The values of the shopper's metadata are searched as part of the note.
   const details = `ifnull(contact, ''), iif(metadata IS NULL, ifnull(note, ''),
-    concat_ws(char(10), note, (SELECT group_concat(atom, char(10)) FROM json_tree(metadata))))`
+    concat_ws(char(10), note, (SELECT group_concat(atom, char(10)) FROM json_tree(metadata)))), ifnull(tracking, '')`
   const sql =
     pass === 'customer'
       ? `${select} CROSS JOIN order_contacts USING (log_index) CROSS JOIN orders USING (log_index)
@@ -290,7 +290,7 @@ function selectMatches(
 }
 
 function readRow(reader: Reader, index: LogIndex): OrderRow {
-  const sql = `SELECT json, contact, note, metadata, shipment, is_erasure_pending FROM orders
+  const sql = `SELECT json, contact, note, metadata, tracking, is_erasure_pending FROM orders
     LEFT JOIN order_contacts USING (log_index) WHERE log_index = ?`
   return reader.one<OrderRow>(sql, index) as OrderRow
 }

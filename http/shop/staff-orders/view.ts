@@ -1,9 +1,10 @@
 /** Renders the form with which staff create, edit or exchange an order. */
 
 import { html } from 'hono/html'
-import { getExpectedLedger, getRemainder } from '../../../node/shop/orders/ledger.ts'
+import { getExpectedLedger } from '../../../node/shop/orders/ledger.ts'
 import type { OrderRecord } from '../../../node/shop/orders/order.ts'
 import type { Preview } from '../../../node/shop/staff-orders/draft.ts'
+import { countExchangeable } from '../../../node/shop/staff-orders/plan.ts'
 import { canSell, type StockItem } from '../../../node/shop/stock/stock.ts'
 import type { AppContext } from '../../core/context.ts'
 import { queryTextLengthMax } from '../../core/limits.ts'
@@ -51,7 +52,7 @@ function refreshes(id: string, trigger = 'input delay:200ms'): Html {
 }
 
 function returnsHtml({ shop, form }: DraftPage, order: OrderRecord): Html {
-  const { quantities } = getRemainder(order)
+  const quantities = countExchangeable(order)
   const rows = order.lines.flatMap(({ title, sku }, line) => {
     const max = quantities[line]!
     const input = createDraftInputs(shop).returned(t('Returned, of {max}', { max }), max)

@@ -186,6 +186,12 @@ export function sumTransferred({ exchangeFor, history }: OrderRecord): number {
   return sum(entries.map(({ status, amount = 0 }) => (status === 'paid' ? amount : -amount)))
 }
 
+/** Returns whether an order is `refunded` only because its money has paid for an exchange. */
+export function isExchanged({ status, history }: OrderRecord): boolean {
+  const last = history.findLast((entry) => entry.status === 'refunded')
+  return status === 'refunded' && last?.exchange !== undefined && last.credit !== undefined
+}
+
 /** Returns what the shopper still has to pay for a placed or shipped order, and otherwise 0. */
 export function getAmountDue(order: LedgerOrder): number {
   const { status, balance } = getLedger(order)

@@ -11,7 +11,7 @@ import { insert, orderChanged, toCustomer } from '../orders/apply.ts'
 import { resultByReference } from '../orders/commands.ts'
 import { planFulfillment } from '../orders/fulfillment.ts'
 import { listDocuments } from '../orders/invoicing.ts'
-import { getExpectedLedger, isUnpaid } from '../orders/ledger.ts'
+import { getExpectedLedger, isOpenStatus, isUnpaid } from '../orders/ledger.ts'
 import { transitionBody } from '../orders/order-change.ts'
 import { omitPersonalData, type OrderItems, type OrderRecord } from '../orders/order.ts'
 import type { OrderRows } from '../orders/orders-table.ts'
@@ -150,8 +150,9 @@ function payByReturn(
   const { status: _status, ...entry } = order.history.at(-1)!
   const exchange = { order: order.id, number: order.number! }
   const money = amount > 0 ? ({ status: 'refunded', amount } as const) : ({ status: 'credited' } as const)
-  const restock = omitUndefined({ restock: draft.exchange!.restock })
-  appendEntry(tables, base!, { ...entry, ...money, credit, ...restock, exchange }, position)
+  const isReturn = isOpenStatus(base!.status) || undefined
+  const goods = { credit, ...omitUndefined({ restock: draft.exchange!.restock, isReturn }) }
+  appendEntry(tables, base!, { ...entry, ...money, ...goods, exchange }, position)
   if (amount <= 0) return order
   return withHistory(order, [
     ...order.history,

@@ -7,6 +7,7 @@ import { isErased, toCustomer, withQuotedPrices } from '../orders/apply.ts'
 import { hasHold, isInReview } from '../orders/holds.ts'
 import { listDocuments } from '../orders/invoicing.ts'
 import {
+  countReturnable,
   countReturned,
   getExpectedLedger,
   getLedger,
@@ -61,9 +62,15 @@ export function findEditProblem(order: OrderRecord): string | null {
   return isFull ? `an order has at most ${editsMax} edits` : null
 }
 
+/** Returns the units of each line that the customer has. An order that is complete also has those that needed no parcel. */
+export function countExchangeable(order: OrderRecord): readonly number[] {
+  return order.status === 'shipped' ? getRemainder(order).quantities : countReturnable(order)
+}
+
 /** Returns why no item of an order can be exchanged, or null. */
 export function findExchangeProblem(order: OrderRecord): string | null {
-  if (order.status !== 'shipped') return 'only an item that has shipped can be exchanged'
+  if (!isSale(order.status) || sum(countExchangeable(order)) === 0)
+    return 'only an item that has shipped can be exchanged'
   if (isInReview(order) || hasHold(order, 'disputed'))
     return `the order is on hold: ${order.holds!.join(', ')}`
   return null
@@ -206,7 +213,7 @@ function settleEdit(order: OrderRecord, { quote }: QuoteResult): Settlement {
 function settleExchange(order: OrderRecord, { exchange }: Draft, { quote }: QuoteResult): Settlement {
   const { lines = [] } = exchange!
   const plan = lines.some(({ quantity }) => quantity > 0)
-    ? planTransition({ to: 'credited', lines }, order)
+    ? planTransition({ to: 'credited', lines, isReturn: true }, order)
     : { problem: 'select the items that come back', path: 'lines' }
   const owed = quote.total + getExpectedLedger(order).balance
   if (!('problem' in plan))

@@ -14,6 +14,7 @@ import {
   countReturned,
   getAmountDue,
   getExpectedLedger,
+  isExchanged,
   isExpired,
   isOpenStatus,
   isSale,
@@ -106,6 +107,7 @@ function nameStatus(shop: AppContext, order: OrderRecord): string {
   if (isExpired(order)) return t('Expired')
   const isReturned =
     status === 'shipped' && countReturned(order).every((units, line) => units === lines[line]?.quantity)
+  if (isExchanged(order)) return t('Exchanged')
   if (isReturned) return t('Returned')
   if (status === 'shipped' && !hasParcel(order)) return t('Completed')
   return status === 'shipped' && isPickup(order) ? t('Ready for pickup') : t(statusLabels[status])

@@ -1,5 +1,5 @@
 import { html } from 'hono/html'
-import type { HistoryEntry, OrderRecord } from '../../../../node/shop/orders/order.ts'
+import type { HistoryEntry, OrderItems, OrderRecord } from '../../../../node/shop/orders/order.ts'
 import { hasShipment, listAllShipments } from '../../../../node/shop/orders/shipments.ts'
 import { sumGross } from '../../../../node/shop/quotes/totals.ts'
 import type { AppContext } from '../../../core/context.ts'
@@ -36,7 +36,7 @@ function describeEvent(order: OrderRecord, entry: HistoryEntry): string {
       ? t('Completed, with nothing left to ship')
       : t('Completed, with nothing to ship')
   if (entry.isChargeback) return status === 'refunded' ? t('Charged back') : t('Chargeback reversed')
-  const event = nameEvent(entry)
+  const event = entry.exchange ? t('Offset against {number}', entry.exchange) : nameEvent(entry)
   if (by === 'system') return name === undefined ? event : t('{event} at {name}', { event, name })
   if (name !== undefined) return t('{event} by {name}', { event, name })
   return by === 'user' ? t('{event} by the customer', { event }) : t('{event} by staff', { event })
@@ -71,6 +71,11 @@ function describeGoods(
   )
 }
 
+function describePrevious({ i18n }: AppContext, { lines, total }: OrderItems, currency: string): string {
+  const items = lines.map(({ quantity, title }) => `${quantity} × ${title}`).join(', ')
+  return t('Before: {items} for {total}', { items, total: i18n.money(total, currency) })
+}
+
 /** Renders an order's changes, newest first, with their amounts and items. */
 export function historyHtml(shop: AppContext, order: OrderRecord): Html {
   const { history, currency } = order
@@ -85,14 +90,15 @@ export function historyHtml(shop: AppContext, order: OrderRecord): Html {
     const number =
       entry.shipment ?? (entry.lines && listAllShipments({ history: history.slice(0, index + 1) }).length)
     const { lines } = history.slice(index + 1).find(({ previous }) => previous)?.previous ?? order
-    const goods =
-      number === undefined
+    const goods = entry.previous
+      ? describePrevious(shop, entry.previous, currency)
+      : number === undefined
         ? describeGoods(shop, { ...order, lines }, entry)
         : t('Shipment {number}', { number })
     return html`<li>
       <span>
         ${describeEvent(order, entry)} <small>${relativeTime(shop, at)}</small>
-        ${reference === undefined || status === 'refund-requested' ? '' : html`<small>· ${reference}</small>`}
+        ${reference === undefined || status === 'refund-requested' || status === 'edited' ? '' : html`<small>· ${reference}</small>`}
         ${goods === '' ? '' : html`<br /><small>${goods}</small>`}
       </span>
       ${amount === undefined ? '' : html`<span class="number">${status === 'paid' || status === 'refund-failed' || amount === 0 ? '' : '−'}${shop.i18n.money(amount, currency)}</span>`}

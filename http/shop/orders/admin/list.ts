@@ -176,6 +176,7 @@ function headActions(staff: Staff, filter: FormValues): Html {
   return html`<div class="toolbar order-actions">
     ${hasPermission(staff, 'shipments:write') ? [link(pickListPath, t('Pick all')), link(carrierPath, t('Carrier files'))] : ''}
     ${hasPermission(staff, 'finances:read') ? actionMenu(t('Export'), files) : ''}
+    ${hasPermission(staff, 'orders:write') ? link('/admin/orders/new', t('Create order')) : ''}
   </div>`
 }
 

@@ -29,6 +29,8 @@ import { productImage } from '../../../core/ui/image.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
 import { buyerLines, hasBuyerDetails, vatIdWarning } from '../../addresses/billing.ts'
 import { hasZipOfOtherState } from '../../addresses/validation.ts'
+import { customerHref } from '../../customers/admin.ts'
+import { notesCard } from '../../customers/notes.ts'
 import { invoicesCard } from '../../invoices/admin/pages.ts'
 import {
   countRefundable,
@@ -39,6 +41,7 @@ import {
   toRefundReference,
 } from '../../payments/admin/order-stripe.ts'
 import { totalsHtml } from '../../quotes/totals.ts'
+import { staffOrderActions, staffOrderNotices } from '../../staff-orders/order-page.ts'
 import { withdrawalNotices } from '../../withdrawals/admin.ts'
 import { lineMetadataHtml, orderMetadataCard } from '../metadata.ts'
 import { canChange, requireChange } from '../permissions.ts'
@@ -125,14 +128,16 @@ function buyerHtml({ i18n, branding: { admin } }: AppContext, { contact = {} }: 
 function customerCard({ shop, staff }: AdminVisit, order: OrderRecord): Html {
   const { contact, note, user } = order
   const email = contact?.email
-  const all = toQueryString({ user, sort: 'newest' })
+  const isCustomer =
+    email && order.number !== null && !order.erasure && hasPermission(staff, 'customers:read')
+  const all = isCustomer ? customerHref(order.id) : `/admin/orders${toQueryString({ user, sort: 'newest' })}`
   const card = html`<address>${addressHtml(shop, order)}</address>
     ${order.quote?.lacksTaxRate ? html`<p class="notice warning">${tHtml('This place had no tax rate, so the order was not taxed. <a>Set tax rates</a>', { a: linkTo('/admin/tax') })}</p>` : ''}
     ${hasZipOfOtherState(contact ?? {}) ? html`<p class="notice">${t('This ZIP code is unusual for the state. Check the address and the tax before you ship.')}</p>` : ''}
     ${email === undefined ? '' : html`<p><a href="${toMailtoUrl(email)}">${formatEmail(email)}</a></p>`}
     ${contact?.phone === undefined ? '' : html`<p>${contact.phone}</p>`} ${buyerHtml(shop, order)}
     ${note === undefined ? '' : html`<p class="notice">${note}</p>`} ${addressLink(staff, order)}
-    <p><a href="/admin/orders${all}">${t('View this customer’s orders')}</a></p>`
+    <p><a href="${all}">${t('View this customer’s orders')}</a></p>`
   return section(t('Customer'), card)
 }
 
@@ -157,6 +162,7 @@ function headActions(visit: AdminVisit, order: OrderRecord): Html {
           >${t('Packing slip')}</a
         >`
       : '',
+    ...staffOrderActions(visit, order),
     refundLinks(visit.staff, order),
     cancelForm(visit, order),
   ]
@@ -201,6 +207,7 @@ async function orderView(visit: AdminVisit, given?: FormValues, failure: Failure
     seesFinances ? stripeCard(shop, order, atStripe) : '',
     historyHtml(shop, order),
   ]
+  const notes = found.stale ? null : await shop.node.customers.listNotes(order.id)
   const sideCards = [orderMetadataCard(order), seesFinances ? await invoicesCard(shop, found) : '']
   const body = html`<div class="spread">
       ${breadcrumb('/admin/orders', t('Orders'))} ${neighborLinks(order)}
@@ -211,6 +218,7 @@ async function orderView(visit: AdminVisit, given?: FormValues, failure: Failure
     </header>
     ${staleNotice(found)} ${alert(message)} ${disputeNotices(shop, order, atStripe)}
     ${await withdrawalNotices(shop, order)} ${unassignedNotice(visit, order)}
+    ${staffOrderNotices(visit, order)}
     ${reason === undefined ? '' : html`<p class="notice">${t(refusalMessages[reason])} ${t('The items are back in the cart.')}</p>`}
     ${order.erasure === undefined ? '' : html`<p class="notice">${t('This customer’s data will be erased when the order is closed. Print the packing slip first. An invoice keeps the name and address for the retention period.')}</p>`}
     <div class="columns order-page">
@@ -219,7 +227,9 @@ async function orderView(visit: AdminVisit, given?: FormValues, failure: Failure
         ${mainCards}
       </div>
       <div>
-        <div class="first customer">${customerCard(visit, order)}</div>
+        <div class="first customer">
+          ${customerCard(visit, order)} ${notes && notesCard(visit, 'orders', order.id, notes)}
+        </div>
         ${sideCards}
       </div>
     </div>`

@@ -1,0 +1,79 @@
+/** What staff orders add to the admin page of an order. */
+
+import { randomUUID } from 'node:crypto'
+import { html } from 'hono/html'
+import type { OrderRecord } from '../../../node/shop/orders/order.ts'
+import { findRequestProblem } from '../../../node/shop/staff-orders/commands.ts'
+import { findEditProblem, findExchangeProblem } from '../../../node/shop/staff-orders/plan.ts'
+import { hasPermission, type Staff } from '../../core/auth/roles.ts'
+import type { AdminVisit } from '../../core/routes/admin-page.ts'
+import { hidden, notice } from '../../core/ui/components.ts'
+import { formatEmail } from '../../core/ui/email.ts'
+import { field } from '../../core/ui/forms/fields.ts'
+import { buttonForm } from '../../core/ui/forms/form-page.ts'
+import { linkTo, t, tHtml } from '../../core/ui/i18n/admin.ts'
+import type { Html } from '../../core/ui/layouts/layout.ts'
+import { actionMenu, orderHref } from '../orders/admin/components.ts'
+import { isLinkable } from '../orders/order-links.ts'
+import { listWaysToPay } from '../payments/provider.ts'
+
+function link(staff: Staff, href: string, label: string): Html | '' {
+  if (!hasPermission(staff, 'orders:write')) return ''
+  return html`<a role="button" class="secondary outline" href="${href}">${label}</a>`
+}
+
+/** Renders the link to pay, and the button that e-mails the customer how to pay. */
+function requestMenu({ shop, staff }: AdminVisit, order: OrderRecord): Html | '' {
+  if (!hasPermission(staff, 'orders:write')) return ''
+  const url = isLinkable(order) ? listWaysToPay(shop, order).find((way) => way.url !== null)?.url : null
+  const copy = { name: 'link', label: t('Link to pay'), attributes: html`readonly` }
+  const email = formatEmail(order.contact?.email ?? '')
+  const content = [
+    hidden({ key: randomUUID() }),
+    html`<p>${t('Emails {email} what is due, and how to pay.', { email })}</p>`,
+  ]
+  const canMail = shop.node.mail.isConfigured() && findRequestProblem(order) === null
+  return actionMenu(t('Request payment'), [
+    canMail
+      ? buttonForm(`${orderHref(order.id)}/request-payment`, t('Send email'), 'secondary', content)
+      : '',
+    url ? field({ typed: { link: url }, optional: '' }, copy) : '',
+  ])
+}
+
+/** Renders the actions that edit an order, exchange its items, or ask for its payment, as far as they are possible. */
+export function staffOrderActions(visit: AdminVisit, order: OrderRecord): (Html | '')[] {
+  const href = orderHref(order.id)
+  return [
+    findEditProblem(order) === null ? link(visit.staff, `${href}/edit`, t('Edit items')) : '',
+    findExchangeProblem(order) === null ? link(visit.staff, `${href}/exchange`, t('Exchange items')) : '',
+    requestMenu(visit, order),
+  ]
+}
+
+/** Renders the links between the orders of an exchange, and the confirmation of a request to pay. */
+export function staffOrderNotices(
+  { context }: AdminVisit,
+  { exchangeFor, history }: OrderRecord,
+): (Html | '')[] {
+  const say = (text: Html): Html => html`<p class="notice">${text}</p>`
+  const toValues = ({ order, number }: NonNullable<typeof exchangeFor>) => ({
+    number,
+    a: linkTo(orderHref(order)),
+  })
+  const exchanges = history.flatMap(({ exchange, credit }) => (exchange && credit ? toValues(exchange) : []))
+  return [
+    context.req.query('done') === 'payment-requested' ? notice(t('The email is on its way.')) : '',
+    exchangeFor
+      ? say(
+          tHtml(
+            'This order replaces items of <a>{number}</a>. Money that it no longer needs goes back there.',
+            toValues(exchangeFor),
+          ),
+        )
+      : '',
+    ...exchanges.map((values) =>
+      say(tHtml('Items of this order were exchanged for <a>{number}</a>.', values)),
+    ),
+  ]
+}

@@ -3,8 +3,8 @@ import { actingAs } from '../auth/actor.ts'
 import type { Staff } from '../auth/roles.ts'
 import type { AppRequest } from '../context.ts'
 
-/** Matches the downloads with personal data: `…/NAME/export`, `…/NAME.csv`, and a backup. The catalog's is `/admin/export`. */
-const download = /\/admin\/(?:(?<name>.+)(?:\/export|\.csv)|backup)$/
+/** Matches the downloads with personal data: exports, the addresses for a carrier, and a backup. The catalog's is `/admin/export`. */
+const download = /\/admin\/(?:(?<name>.+)\/export|.+\/(?<name>addresses)|backup)$/
 
 /** Records a download before its first byte. Its filters stay out of the log, because they may name a customer. */
 async function recordDownload(

@@ -14,6 +14,7 @@ import {
   getQuote,
   getRemainder,
   isOpenStatus,
+  isSale,
 } from '../orders/ledger.ts'
 import type { OrderRecord } from '../orders/order.ts'
 import type { OrderRows } from '../orders/orders-table.ts'

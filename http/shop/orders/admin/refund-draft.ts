@@ -7,6 +7,7 @@ import {
   getQuote,
   getRemainder,
   isSale,
+  sumTransferred,
 } from '../../../../node/shop/orders/ledger.ts'
 import type { OrderChange } from '../../../../node/shop/orders/order-change.ts'
 import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
@@ -119,7 +120,8 @@ export function readRefundDraft(shop: AppContext, order: OrderRecord, typed: For
     msg('Enter at most {amount}, the rest of the order.'),
   )
   const due = goods.total - getExpectedLedger(order).balance
-  const refund = due < 0 ? 0 : due + extra
+  // The money of an exchange is refunded from the order that paid it.
+  const refund = due < 0 || sumTransferred(order) > 0 ? 0 : due + extra
   const change: OrderChange = {
     to: refund > 0 ? 'refunded' : 'credited',
     lines: goods.lines.map(toChangeLine),

@@ -8,6 +8,7 @@ import {
   getQuote,
   getRemainder,
   isOpenStatus,
+  sumTransferred,
 } from '../../../../node/shop/orders/ledger.ts'
 import { referenceLengthMax, type OrderRecord } from '../../../../node/shop/orders/order.ts'
 import { getOrderAtRevision } from '../../../../node/shop/orders/state-machine.ts'
@@ -215,6 +216,10 @@ function summaryHtml(
     balance < 0
       ? t('A refund of {amount} is then due.', { amount: money(-balance) })
       : t('The customer then owes {amount}.', { amount: money(balance) })
+  const transfer =
+    sumTransferred(order) > 0
+      ? t('What came from order {number} goes back there, and you refund it there.', order.exchangeFor)
+      : ''
   const isAtStripe = refundable > 0 && isStripeRefund(order, state.typed)
   const rest = t('Send the other {amount} yourself, and then record it on the order.', {
     amount: money(refund - refundable),
@@ -236,7 +241,7 @@ function summaryHtml(
     <p class="total" role="status">
       ${refund > 0 ? t('Refund total') : t('Credit total')} <strong>${money(total)}</strong>
     </p>
-    ${refund > 0 ? method : html`<p>${t('No money is sent back.')} ${total === 0 ? '' : outcome}</p>`}
+    ${refund > 0 ? method : html`<p>${t('No money is sent back.')} ${total === 0 ? '' : outcome} ${transfer}</p>`}
     ${update}
     <button name="confirm" value="${describeDraft(draft, isAtStripe)}">
       ${total === 0 ? t('Save') : t(action, { amount: money(total) })}

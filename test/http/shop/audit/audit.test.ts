@@ -80,8 +80,8 @@ test('each export but the catalog’s is recorded', async () => {
   const app = await mailingShop()
   const clerk = await AdminClient.at(app)
   const paths = featureParts.routes
-    .map(({ path }) => path)
-    .filter((path) => /\/admin\/.+\/export$/.test(path))
+    .flatMap(({ method, path }) => (method === 'get' ? path : []))
+    .filter((path) => /\/admin\/.+\/(export|addresses)$/.test(path))
   for (const path of paths) {
     const url = path.includes('month-end') ? `${path}?month=2026-01` : path
     const { status } = await (path.startsWith('/api/')

@@ -1,6 +1,7 @@
 /** Staff create, edit and exchange orders. The simulator checks the books after random sequences of these. */
 
 import { describe, expect, test } from 'vitest'
+import { countUnshipped } from '../../../../node/shop/orders/fulfillment.ts'
 import { getLedger } from '../../../../node/shop/orders/ledger.ts'
 import type { OrderChange } from '../../../../node/shop/orders/order-change.ts'
 import { getOrderAtRevision } from '../../../../node/shop/orders/state-machine.ts'
@@ -184,6 +185,16 @@ describe('an exchange', () => {
       expect(await documents()).toEqual([2_490, -1_000, ...(status === 'paid' ? [units * 250] : [])])
     },
   )
+
+  test('of a partly shipped order takes back only what has shipped, and leaves the rest to ship', async () => {
+    const { create, change, get } = await startShop()
+    const { id } = await create({ lines: [lamps(2)] })
+    await change(id, { to: 'paid' })
+    await change(id, { to: 'shipped', lines: [{ line: 0, quantity: 1 }] })
+    await create({ lines: [shades(4)], exchange: returning(id) })
+    await expect(create({ lines: [shades(1)], exchange: returning(id) })).rejects.toThrow('has shipped')
+    expect([get(id).status, countUnshipped(get(id))]).toEqual(['paid', [1]])
+  })
 
   test('gives its money back to the first order, even through another exchange', async () => {
     const { create, sell, change, ledger } = await startShop()

@@ -38,8 +38,17 @@ function computeAccounts(order: OrderRecord) {
   const quote = getQuote(order)
   const creditedTax = sumTax(listCredits(order).flatMap(({ taxes }) => taxes))
   const taxes = allocateTaxes(quote)
+  const { paid, refunded, credited, balance } = getLedger(order)
+  const [received, given] = (['paid', 'refunded'] as const).map((step) =>
+    sum(order.history.map(({ status, exchange, amount = 0 }) => (exchange && status === step ? amount : 0))),
+  ) as [number, number]
   return {
-    ...getLedger(order),
+    // What moves between the orders of an exchange is in no bank statement.
+    paid: paid - received,
+    refunded: refunded - given,
+    offset: received - given,
+    credited,
+    balance,
     quote,
     taxes,
     creditedTax,
@@ -57,7 +66,7 @@ function amountColumn(read: (accounts: Accounts, line: number) => number) {
 }
 
 function findSteps({ history }: OrderRecord, step: OrderStep): OrderRecord['history'] {
-  return history.filter(({ status }) => status === step)
+  return history.filter(({ status, exchange }) => status === step && exchange === undefined)
 }
 
 /**
@@ -140,6 +149,8 @@ const columns: Columns<Row> = {
   Metadata: ({ order, index }) => (index === 0 ? JSON.stringify(getStaffMetadata(order)) : undefined),
   'Line shipped': ({ accounts, index }) => accounts && { value: String(accounts.shipped[index]) },
   'Shipped at': ({ order, time }) => time(findShippedAt(order) ?? undefined),
+  'Exchange for': ({ order }) => order.exchangeFor?.number,
+  'Exchange offset': amountColumn(({ offset }) => offset),
 }
 
 function toRows(order: OrderRecord, { digits }: Currency, timeZone: string): Row[] {

@@ -256,8 +256,8 @@ export const orderResponse = responseObject('Order', {
     .optional()
     .describe('No line goes into a parcel. The order becomes `shipped` by itself once nothing is due'),
   ...totalsFields,
-  paid: moneyResponse,
-  refunded: moneyResponse,
+  paid: moneyResponse.describe('With what came from the other order of an exchange; see `history`'),
+  refunded: moneyResponse.describe('With what went to the other order of an exchange'),
   refunding: moneyResponse
     .optional()
     .describe('Refunds that are pending at Stripe. They are still in `balance`; do not send them again'),

@@ -86,14 +86,13 @@ export function setHold(tables: OrderRows, id: OrderId, hold: Hold, isHeld: bool
   if (after !== before) tables.orders.update(after, index, isHeld ? 'held' : 'released')
 }
 
-/** Stores a changed order with all that follows from the change, and completes a pending erasure if it closes the order. */
-export function update(
+/** Stores a changed order with its events, its stock and its documents, and returns it. It appends no further entry. */
+export function recordChange(
   tables: OrderRows,
   before: OrderRecord,
   changed: OrderRecord,
-  position: EntryPosition,
-): Changed {
-  const { index, atMs } = position
+  { index, atMs }: EntryPosition,
+): OrderRecord {
   const { status, withheldDocuments: withheld = [] } = changed
   const { seller } = tables.pricing.settings().value
   const isBillable =
@@ -107,7 +106,18 @@ export function update(
   publishEntry(tables, before.status, after)
   release(tables, before, after, index)
   if (!isWithheld) issueDocuments(tables, after, due, seller, formatInstant(atMs))
-  const kept = completeErasure(tables, after, index)
+  return after
+}
+
+/** Stores a changed order with all that follows from the change, and completes a pending erasure if it closes the order. */
+export function update(
+  tables: OrderRows,
+  before: OrderRecord,
+  changed: OrderRecord,
+  position: EntryPosition,
+): Changed {
+  const after = recordChange(tables, before, changed, position)
+  const kept = completeErasure(tables, after, position.index)
   const settled = returnTransfer(tables, kept, position) ?? completeIfReady(tables, kept, position)
   return toOutcome(settled ?? after, kept)
 }

@@ -90,7 +90,7 @@ function settleStatus(order: LedgerOrder, step: Omit<Step, 'status'>, isEmptied:
   if (entry.status === 'refunded' && isAllCredited && paid === refunded && zeroPayments === 0)
     return 'refunded'
   if (isOpenStatus(before) && isAllCredited && isEmptied) return 'cancelled'
-  if (before === 'paid' && entry.isChargeback === true && balance > 0) return 'placed'
+  if (before === 'paid' && (entry.isChargeback ?? entry.exchange) && balance > 0) return 'placed'
   return before === 'placed' && balance <= 0 && (order.total > 0 || entry.status === 'paid') ? 'paid' : before
 }
 

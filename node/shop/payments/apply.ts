@@ -6,10 +6,11 @@ import { formatInstant, type ApplyOutcome } from '../../core/log/outcome.ts'
 import { failed, succeeded } from '../../core/module.ts'
 import { omitUndefined } from '../../util/id-schemas.ts'
 import type { OrderId } from '../../util/ids.ts'
-import { appendEntry, applyTransition, setHold } from '../orders/apply-change.ts'
+import { appendEntry, applyTransition } from '../orders/apply-change.ts'
 import { orderChanged } from '../orders/apply.ts'
+import { reclaimTransfers } from '../orders/exchanges.ts'
 import { isInReview, toReviewed } from '../orders/holds.ts'
-import { getAmountDue, getExpectedLedger } from '../orders/ledger.ts'
+import { getAmountDue } from '../orders/ledger.ts'
 import type { TransitionBody } from '../orders/order-change.ts'
 import { omitPersonalData, type HistoryEntry, type OrderRecord } from '../orders/order.ts'
 import { getOrderAtRevision, planRefund, planTransition, toErrorData } from '../orders/state-machine.ts'
@@ -20,7 +21,6 @@ import {
   isLater,
   listRefundable,
   withdrawnFailure,
-  type Dispute,
   type Refund,
   type RefundReport,
   type SessionReport,
@@ -41,7 +41,13 @@ export type RefundRequest = Omit<
 /** The most expired and failed sessions that an order keeps. */
 const endedSessionsMax = 5
 
-function byStripe(status: HistoryEntry['status'], amount: number, reference: string | null, atMs: number) {
+/** Returns the history entry of something that Stripe has reported. */
+export function byStripe(
+  status: HistoryEntry['status'],
+  amount: number,
+  reference: string | null,
+  atMs: number,
+) {
   const at = formatInstant(atMs)
   return {
     status,
@@ -53,7 +59,8 @@ function byStripe(status: HistoryEntry['status'], amount: number, reference: str
   } as const
 }
 
-function store(tables: PaymentRows, record: StripeRecord, before: OrderRecord): ApplyOutcome<boolean> {
+/** Stores an order's record, and returns that it has changed. */
+export function store(tables: PaymentRows, record: StripeRecord, before: OrderRecord): ApplyOutcome<boolean> {
   tables.stripe.put({ ...record, changedMs: tables.clusterTimeMs() })
   const after = tables.orders.get(record.order)!
   return succeeded(true, after.history.length > before.history.length ? orderChanged(after) : undefined)
@@ -63,7 +70,7 @@ function store(tables: PaymentRows, record: StripeRecord, before: OrderRecord): 
  * Appends what Stripe reports to an order. Until the shop has caught up with Stripe after a restore, the lost data may have had
  * it, with its e-mail and document. An older order then returns to the review, even if staff have released it.
  */
-function appendReport(
+export function appendReport(
   tables: PaymentRows,
   order: OrderRecord,
   entry: HistoryEntry,
@@ -182,7 +189,9 @@ export function applyRefunds(
   if (record === null) return succeeded(false)
   const before = tables.orders.get(body.order)!
   const settle = (refund: Refund): Refund => {
-    const order = tables.orders.get(body.order)!
+    // A refund in Stripe's dashboard may be of money that has paid for an exchange.
+    const isNew = refund.recorded === null && refund.status !== 'failed'
+    const order = reclaimTransfers(tables, body.order, isNew ? refund.amount : 0, position)
     const entry = planEntry(order, refund, position.atMs)
     if (entry === null || refund.status === 'requested') return refund
     appendReport(tables, order, entry, position)
@@ -193,52 +202,6 @@ export function applyRefunds(
     .map((refund) => (refund.status === 'failed' ? settle(refund) : refund))
     .map(settle)
   return store(tables, { ...record, refunds }, before)
-}
-
-/** Returns the record with the new states of disputes, or null if the reports change nothing. */
-export function mergeDisputes(record: StripeRecord, reports: readonly Dispute[]): StripeRecord | null {
-  const disputes = new Map(record.disputes.map((dispute) => [dispute.id, dispute]))
-  const news = reports.filter(
-    ({ id, status }) => !disputes.has(id) || isLater(status, disputes.get(id)!.status),
-  )
-  for (const report of news) disputes.set(report.id, report)
-  return news.length === 0 ? null : { ...record, disputes: [...disputes.values()] }
-}
-
-/** Returns the entry with which a lost dispute takes its money back, or with which a late win returns it. */
-function planChargeback(
-  order: OrderRecord,
-  { id, status, amount }: Dispute,
-  atMs: number,
-): HistoryEntry | null {
-  const taken = order.history.find(({ isChargeback, reference }) => isChargeback && reference === id)
-  if (taken !== undefined)
-    return { ...byStripe('refund-failed', taken.amount!, id, atMs), isChargeback: true }
-  // Staff may have recorded the loss already.
-  const { paid, refunded } = getExpectedLedger(order)
-  const left = Math.min(amount, paid - refunded)
-  return status === 'lost' && left > 0
-    ? { ...byStripe('refunded', left, id, atMs), isChargeback: true }
-    : null
-}
-
-/** Records the states of disputes with their chargebacks, and holds the order unless all are won. Returns whether anything changed. */
-export function applyDisputes(
-  tables: PaymentRows,
-  { order: id, disputes }: { order: OrderId; disputes: Dispute[] },
-  position: EntryPosition,
-): ApplyOutcome<boolean> {
-  const [before, known] = [tables.orders.get(id), tables.stripe.get(id)]
-  const record = mergeDisputes(known, disputes)
-  if (before === null || record === null) return succeeded(false)
-  const isHeld = record.disputes.some(({ status }) => status !== 'won')
-  setHold(tables, id, 'disputed', isHeld, position.index)
-  for (const dispute of record.disputes.filter((one) => !known.disputes.includes(one))) {
-    const order = tables.orders.get(id)!
-    const entry = planChargeback(order, dispute, position.atMs)
-    if (entry !== null) appendReport(tables, order, entry, position)
-  }
-  return store(tables, record, before)
 }
 
 /** Notes that the primary is about to send a refund to Stripe. Returns false if it was withdrawn, or its order is in review. */

@@ -6,13 +6,13 @@ import { resultByReference } from '../orders/commands.ts'
 import { transitionBody } from '../orders/order-change.ts'
 import { referenceLengthMax } from '../orders/order.ts'
 import {
-  applyDisputes,
   applyRefundRequest,
   applyRefunds,
   applyRefundSending,
   applyRefundWithdrawal,
   applySession,
 } from './apply.ts'
+import { applyDisputes } from './disputes.ts'
 import {
   disputeSchema,
   refundReportSchema,

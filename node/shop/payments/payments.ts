@@ -7,7 +7,7 @@ import type { CommandId, OrderId } from '../../util/ids.ts'
 import { LruMap } from '../../util/lru.ts'
 import { overloaded, pause } from '../../util/timing.ts'
 import { withContact } from '../orders/checkout.ts'
-import { getAmountDue, getDeadline, getLedger } from '../orders/ledger.ts'
+import { getAmountDue, getDeadline, getLedger, sumTransferred } from '../orders/ledger.ts'
 import type { OrderChange } from '../orders/order-change.ts'
 import { omitPersonalData, type OrderRecord } from '../orders/order.ts'
 import type { OrderService } from '../orders/orders.ts'
@@ -221,7 +221,7 @@ export class StripeService {
 
   /**
    * Refunds an order. If it was paid through Stripe, the refund is requested there unless `isManual`. Any other refund is
-   * only recorded. Idempotent per reference, and throws like `OrderService.change`.
+   * only recorded, but that of an exchange needs `isManual`, because its money may have come through Stripe. Idempotent per reference, and throws like `OrderService.change`.
    */
   async refund(
     id: OrderId,
@@ -240,12 +240,16 @@ export class StripeService {
     } = change
     // The read must not be stale: without its Stripe payment, the refund would be recorded but not made.
     const state = await this.#reconciler.read({ order: id })
-    if (state?.record.sessions.some(({ status }) => status === 'paid') !== true)
-      return await this.#orders.change(id, change, command)
+    if (state === null) return await this.#orders.change(id, change, command)
     const current = state.order
     const has = (status: string): boolean =>
       current.history.some((entry) => entry.status === status && entry.reference === reference)
     if (has('refunded')) return await this.#orders.change(id, change, command)
+    if (!state.record.sessions.some(({ status }) => status === 'paid')) {
+      if (isManual || sumTransferred(current) === 0) return await this.#orders.change(id, change, command)
+      const problem = `order ${current.exchangeFor?.number} paid for this one; credit or cancel the items here and refund that order, or record a manual refund`
+      throw new SoukError('conflict', problem, toErrorData({ problem, path: 'manual' }, current.status))
+    }
     if (refundIdPattern.test(reference)) {
       const problem = 'a refund that was made at Stripe is recorded automatically, within about five minutes'
       throw new SoukError('conflict', problem, toErrorData({ problem, path: 'reference' }, current.status))

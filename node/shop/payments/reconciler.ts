@@ -4,9 +4,10 @@ import { orderIdSchema } from '../../util/id-schemas.ts'
 import type { OrderId } from '../../util/ids.ts'
 import { isInReview } from '../orders/holds.ts'
 import { fromStripeAmount, toStripeAmount } from './amounts.ts'
-import { isWanted, mergeDisputes, mergeRefunds, mergeSession } from './apply.ts'
+import { isWanted, mergeRefunds, mergeSession } from './apply.ts'
 import type { StripeClient } from './client.ts'
 import { recordDisputes, recordRefunds, recordSession, recordUnmatched, sendRefund } from './commands.ts'
+import { mergeDisputes } from './disputes.ts'
 import { orderStateQuery, type OrderState } from './messages.ts'
 import {
   isActive,

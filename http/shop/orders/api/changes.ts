@@ -148,7 +148,7 @@ export const orderChangeRoutes = [
   administrator('payments:write').post('/api/admin/orders/{id}/refunds', {
     ...orderChangeSpec,
     summary:
-      'Refund lines, shipping or an amount. A Stripe payment is refunded at Stripe (202); any other refund is recorded',
+      'Refund lines, shipping or an amount. A Stripe payment is refunded at Stripe (202); any other refund is recorded, which for an exchange needs `manual`',
     body: refundBody,
     responses: { 200: orderResponse, 202: orderResponse },
     handler: async (request) => {

@@ -1,5 +1,6 @@
 /** The endpoints, forms and e-mails of orders that staff create, edit and exchange. */
 
+import { parse } from 'csv-parse/sync'
 import { expect, test } from 'vitest'
 import type { OrderId } from '../../../../node/util/ids.ts'
 import { configure } from '../../../fixtures/checkout.ts'
@@ -51,6 +52,12 @@ test('the API creates, edits and exchanges an order, and the customer hears of e
     balance: usd(9_899),
     contact: { email: contact.email },
   })
+
+  const { text: csv } = await fetchFrom(app, '/api/admin/orders/export?format=csv', { headers: asAdmin })
+  expect(parse(csv, { columns: true, bom: true })).toMatchObject([
+    { Paid: '0.00', 'Paid at': '', 'Exchange for': 'S-000001', 'Exchange offset': '44.00' },
+    { Paid: '93.00', Refunded: '0.00', 'Refunded at': '', 'Exchange offset': '-44.00' },
+  ])
 
   const mails = await readMails(app)
   expect(mails.map(({ subject }) => subject)).toEqual([

@@ -1,0 +1,81 @@
+/** Edits and exchanges of orders that are paid through Stripe. */
+
+import { expect, test } from 'vitest'
+import { getLedger } from '../../../../node/shop/orders/ledger.ts'
+import type { OrderId } from '../../../../node/util/ids.ts'
+import { variantId } from '../../../fixtures/stores.ts'
+import { StripeShop } from './stripe-shop.ts'
+
+const lamps = (quantity: number) => [{ variant: variantId('LAMP'), quantity }]
+
+const notify = (shop: StripeShop) => shop.deliver(shop.account.events.at(-1)!)
+
+/** Pays for two lamps, and exchanges one of them, and then its replacement. The third order has yet to ship. */
+async function exchangeTwice() {
+  const shop = await new StripeShop().start()
+  const { cluster, node } = shop
+  const payment = shop.account.pay(await shop.checkOut())!
+  await notify(shop)
+  const ids = [shop.id]
+  for (const key of ['a', 'b']) {
+    const exchange = { order: ids.at(-1)!, lines: [{ line: 0, quantity: 1 }] }
+    await cluster.run(node.api.orders.change(exchange.order, { to: 'shipped' }))
+    ids.push((await cluster.run(node.api.staffOrders.create({ lines: lamps(1), exchange }, key, 'Zoë'))).id)
+  }
+  const get = (id: OrderId) => cluster.primary!.stores.shop.orders.get(id)!
+  return {
+    shop,
+    payment,
+    last: ids[2]!,
+    get,
+    listBalances: () => ids.map((id) => getLedger(get(id)).balance),
+  }
+}
+
+test('an edit ends the session for the earlier amount, and a payment that was faster counts as it was made', async () => {
+  const shop = await new StripeShop().start()
+  const edit = (quantity: number) => {
+    const base = { order: shop.id, revision: shop.order.history.length }
+    return shop.cluster.run(shop.node.api.staffOrders.edit({ lines: lamps(quantity), edit: base }, 'Zoë'))
+  }
+  await shop.checkOut()
+  await edit(3)
+  await shop.waitFor(() => shop.account.sessions[0]?.status === 'expired')
+  shop.account.pay(await shop.checkOut())
+  await edit(4)
+  await notify(shop)
+  await shop.waitFor(() => shop.order.payment === 'partially-paid')
+  expect(getLedger(shop.order)).toMatchObject({ paid: 3_000, balance: 1_000 })
+})
+
+test('a dispute holds the exchanges that its money has paid for, and its loss leaves them unpaid', async () => {
+  const { shop, payment, last, get, listBalances } = await exchangeTwice()
+  shop.account.dispute(payment)
+  await notify(shop)
+  await shop.waitFor(() => shop.order.holds !== undefined)
+  expect([get(last).holds, await shop.listToShip()]).toEqual([['disputed'], []])
+  shop.account.dispute(payment, 'lost')
+  await notify(shop)
+  await shop.waitFor(() => shop.steps.at(-1) === 'refunded 2000')
+  expect([listBalances(), get(last).status]).toEqual([[1_000, 0, 1_000], 'placed'])
+  shop.account.dispute(payment, 'won')
+  await notify(shop)
+  await shop.waitFor(() => shop.order.holds === undefined)
+  expect([listBalances(), get(last).holds]).toEqual([[-1_000, 0, 1_000], undefined])
+})
+
+test('a refund in the dashboard takes back from the exchanges what the first order lacks', async () => {
+  const { shop, payment, listBalances } = await exchangeTwice()
+  shop.account.refundInDashboard(payment, 1_200)
+  await notify(shop)
+  await shop.waitFor(() => shop.steps.at(-1) === 'refunded 1200')
+  expect(listBalances()).toEqual([0, 0, 200])
+})
+
+test('a refund of an exchange is not recorded as if Stripe had made it', async () => {
+  const { shop, last } = await exchangeTwice()
+  const refund = (isManual: boolean) =>
+    shop.cluster.run(shop.node.api.stripe.refund(last, { to: 'refunded', reference: 'a' }, isManual))
+  await expect(refund(false)).rejects.toMatchObject({ data: { errors: [{ path: 'manual' }] } })
+  for (const isManual of [true, false]) expect((await refund(isManual)).status).toBe('refunded')
+})

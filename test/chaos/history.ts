@@ -28,6 +28,9 @@ export type Kind =
   | 'order.pay'
   /** A refund of an order that was paid at Stripe. Its `key` is its reference. */
   | 'order.refund'
+  /** An order or an exchange by staff. */
+  | 'order.create'
+  | 'order.edit'
   | 'invoice.list'
   /** A change of rates, stock or codes. */
   | 'store.change'

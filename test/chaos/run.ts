@@ -3,6 +3,7 @@
 import { mkdtempSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import type { VariantId } from '../../node/util/ids.ts'
 import type { Requirement } from '../harness/requirements.ts'
 import { seededRandom } from '../sim/machines/random.ts'
 import { checkHistory } from './checkers/all.ts'
@@ -21,6 +22,7 @@ import { renderMarkdown, summarize, type Summary } from './summary.ts'
 import { Administrator } from './workload/administrator.ts'
 import { Cashier } from './workload/cashier.ts'
 import { ChaosCatalog } from './workload/catalog.ts'
+import { Clerk } from './workload/clerk.ts'
 import { Client } from './workload/client.ts'
 import { EventConsumers } from './workload/event-consumers.ts'
 import { Hoarder, hoarded } from './workload/hoarder.ts'
@@ -73,6 +75,7 @@ class Run {
   readonly #images: ImageUploader
   readonly #manager: StoreManager
   readonly #cashier: Cashier
+  readonly #clerk: Clerk
   readonly #stripe: ChaosStripe
   readonly #payer: Payer
   readonly #mailboxes: Mailboxes
@@ -87,6 +90,10 @@ class Run {
     this.#images = new ImageUploader(cluster, this.#random.fork('images'))
     this.#manager = new StoreManager(this.#staff('manager'))
     this.#cashier = new Cashier(this.#staff('cashier'))
+    this.#clerk = new Clerk(this.#staff('clerk'), () => ({
+      variants: this.#wares.steady.map((handle) => this.#wares.toSku(handle) as VariantId),
+      codes: this.#manager.codes.map(({ code }) => code),
+    }))
     this.#stripe = new ChaosStripe(cluster, this.#random.fork('stripe'))
     this.#payer = new Payer(this.#staff('payer'), this.#stripe)
     this.#mailboxes = new Mailboxes(cluster)
@@ -145,6 +152,7 @@ class Run {
     await Promise.all(this.#shoppers.slice(0, earlyShoppersCount).map((shopper) => shopper.open()))
     await this.#hoarder.open()
     await this.#payer.open()
+    await this.#clerk.open(hoarded.sku)
     print(`${nodes} nodes are up; ${minutes} minutes of chaos begin`)
     const scene = new Scene({
       cluster: this.#cluster,
@@ -201,6 +209,7 @@ class Run {
       this.#hoarder.work(this.#over),
       this.#manager.work(),
       this.#cashier.work(),
+      this.#clerk.work(),
       this.#payer.work(),
       this.#stripe.work(this.#over),
       intrude(intruder),

@@ -58,6 +58,8 @@ export function findShortfalls(history: History): string[] {
   const [coverage] = history.final('books').map(({ books }) => countCoverage(books))
   for (const what of ['orders with tax', 'orders with a refund', 'invoices'] as const)
     if (isLong && (coverage?.[what] ?? 0) === 0) found.push(`the books have no ${what}`)
+  for (const kind of ['order.create', 'order.edit'] as const)
+    if (!hasSucceeded(kind)) found.push(`no ${kind} succeeded`)
   if (
     isLong &&
     coverage !== undefined &&

@@ -1,6 +1,5 @@
 /** One seeded run: a cluster serves clients while the nemesis injects faults, then heals and is checked. */
 
-import { productionLimits } from '../../node/core/log/limits.ts'
 import type { UserId } from '../../node/util/ids.ts'
 import { checkShopBooks, checkUnpaidUnits } from './checkers/book-checks.ts'
 import { BucketChecker } from './checkers/bucket-checks.ts'
@@ -19,6 +18,7 @@ import { checkImages } from './checkers/image-checks.ts'
 import { AccountOwner } from './clients/account-owner.ts'
 import { BackupClient } from './clients/backup-client.ts'
 import { Cashier } from './clients/cashier.ts'
+import { Clerk } from './clients/clerk.ts'
 import { Client, type Tally } from './clients/client.ts'
 import { EventConsumers } from './clients/event-consumers.ts'
 import { Hoarder } from './clients/hoarder.ts'
@@ -28,14 +28,14 @@ import { Merchant } from './clients/merchant.ts'
 import { PrivacyOfficer } from './clients/privacy-officer.ts'
 import { SimShopper } from './clients/shopper.ts'
 import { StoreManager } from './clients/store-manager.ts'
+import { drawClusterOptions } from './cluster-options.ts'
 import { attachFaultyBucket } from './faults/bucket-faults.ts'
 import { breaksMajority, findSoleReplicas } from './faults/losses.ts'
 import { Nemesis } from './faults/nemesis.ts'
 import { Scene } from './faults/scene.ts'
 import { restoreTwice } from './faults/second-restore.ts'
-import { Cluster, type ClusterOptions } from './machines/cluster.ts'
+import { Cluster } from './machines/cluster.ts'
 import type { Host } from './machines/host.ts'
-import { seededRandom } from './machines/random.ts'
 
 /** The virtual duration of the fault phase. It extends up to the maximum until `runMin` is reached. */
 const faultPhaseMs = 40_000
@@ -80,27 +80,6 @@ type SimulationOptions = {
   trace: boolean
 }
 
-/** Draws the cluster's size and configuration from the seed. */
-function drawClusterOptions(seed: number): Omit<ClusterOptions, 'seed' | 'trace'> {
-  const random = seededRandom(seed).fork('settings')
-  const drawn = random.pick([3, 3, 4, 5, 5, 6, 7])
-  const nodes = Number(process.env['SIM_NODES'] ?? drawn)
-  const small = { logEntriesMax: 10, logStepEntriesMax: 5, snapshotChunkSizeBytes: 64 * 1024 }
-  const middling = { ...small, logEntriesMax: 40 }
-  return {
-    nodes,
-    eligible: random.chance(0.25) ? Math.max(3, nodes - 1) : nodes,
-    nodeConfig: {
-      idleAfterMs: random.chance(0.2) ? 4_000 : 600_000,
-      replaceVoterAfterMs: random.pick([4_000, 4_000, 20_000]),
-    },
-    limits: random.pick([small, middling, productionLimits]),
-    catalogVersionsMax: random.pick([2, 5, 2_000]),
-    // Far more than the few parts per million of real clocks, but within the lease's safety margin.
-    drift: random.pick([0.01, 0.05]),
-  }
-}
-
 class Simulation {
   readonly cluster: Cluster
   readonly invariants: InvariantChecker
@@ -118,6 +97,7 @@ class Simulation {
   readonly consumers: EventConsumers
   readonly mailboxes: Mailboxes
   readonly cashier: Cashier
+  readonly clerk: Clerk
   readonly uploader: ImageUploader
   readonly scene: Scene
   readonly nemesis: Nemesis
@@ -149,6 +129,17 @@ class Simulation {
     this.mailboxes = new Mailboxes(this.cluster, caller, random.fork('mail'))
     const till = new Client(this.cluster, random.fork('till'), this.tally)
     this.cashier = new Cashier(this.cluster, till, random.fork('cashier'), this.shoppers)
+    const { cluster, cashier, manager, merchant: shop, shoppers } = this
+    const phone = new Client(cluster, random.fork('phone'), this.tally)
+    this.clerk = new Clerk({
+      cluster,
+      client: phone,
+      random: random.fork('clerk'),
+      cashier,
+      manager,
+      shop,
+      shoppers,
+    })
     const desk = new Client(this.cluster, random.fork('desk'), this.tally)
     this.officer = new PrivacyOfficer(this.cluster, desk, random.fork('officer'), this.shoppers)
     this.scene = new Scene(this.cluster, random.fork('nemesis'), this.shoppers)
@@ -200,6 +191,7 @@ class Simulation {
     checkImages(cluster, this.uploader.acknowledged)
     checkOrders(cluster, this.shoppers)
     this.cashier.check()
+    this.clerk.check()
     this.officer.check()
     checkCatalogRows(cluster)
     checkOrderPrices(cluster)
@@ -246,6 +238,7 @@ class Simulation {
       this.consumers.run(shouldContinue),
       this.mailboxes.run(shouldContinue),
       this.cashier.run(shouldContinue),
+      this.clerk.run(shouldContinue),
       this.uploader.run(shouldContinue),
       this.officer.run(shouldContinue),
     ]

@@ -13,6 +13,7 @@ import { nodes } from './nodes.ts'
 import { orders } from './orders.ts'
 import { payments } from './payments.ts'
 import { scenarios } from './scenarios.ts'
+import { staffOrders } from './staff-orders.ts'
 import { timelines } from './timelines.ts'
 import type { Checker, Violation } from './violation.ts'
 
@@ -20,6 +21,7 @@ const checkers: readonly Checker[] = [
   nodes,
   catalog,
   orders,
+  staffOrders,
   books,
   hoarding,
   payments,

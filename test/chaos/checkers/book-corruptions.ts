@@ -130,6 +130,32 @@ export const bookCorruptions: CorruptionCase[] = [
     corrupt: corruptLastRefund({ credit: { lines: [{ line: 0, quantity: 2 }], taxes: at19(2_301, 436) } }),
   },
   {
+    what: 'an order of staff is acknowledged and lost',
+    guarantee: 'P4',
+    words: /of staff is lost/,
+    corrupt: (lines) => {
+      const attempt = lines.find(isAttempt(isPlaced))
+      return attempt !== undefined && lines.push({ ...attempt, kind: 'order.create', operation: -1 }) > 0
+    },
+  },
+  {
+    what: 'an order is edited without a request',
+    guarantee: 'P4',
+    words: /was edited to 3 A more often/,
+    corrupt: corruptBooks(({ orders }) => ({
+      orders: orders.map((order) => ({
+        ...order,
+        history: [{ status: 'edited', previous: order }, ...order.history],
+      })),
+    })),
+  },
+  {
+    what: 'money leaves an order for no exchange',
+    guarantee: 'P19',
+    words: /is offset against open, which is no exchange of it/,
+    corrupt: corruptLastRefund({ exchange: { order: 'open' } }),
+  },
+  {
     what: 'a number is skipped',
     guarantee: 'P20',
     words: /the series INV has the numbers 1, 3/,

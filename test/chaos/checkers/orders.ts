@@ -6,6 +6,7 @@
 import { computeOrderId } from '../../../node/shop/orders/checkout.ts'
 import type { UserId } from '../../../node/util/ids.ts'
 import type { Attempt, History, Line, Operation, OrderSeen } from '../history.ts'
+import { listStaffOrders } from './staff-orders.ts'
 import type { Checker, Violation } from './violation.ts'
 
 /** Returns whether the order was ever placed, whatever its current status. */
@@ -147,7 +148,7 @@ class OrderCheck {
   }
 
   #checkUnrequested(placing: readonly Operation[]): void {
-    const input = new Set(placing.map(getOrder))
+    const input = new Set([...placing.map(getOrder), ...listStaffOrders(this.#history)])
     for (const { id, number } of this.#stored.values())
       if (!input.has(id)) this.#violation('P4', `no client sent order ${id} (${number})`)
   }

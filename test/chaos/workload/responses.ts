@@ -7,6 +7,7 @@ import type { HttpResponse } from './http.ts'
 
 type Money = { amount: number }
 type LineDocument = { sku: string; quantity: number; unitPrice: Money }
+type ItemsDocument = { lines: LineDocument[]; total: Money }
 export type CartDocument = {
   user: string
   items: LineDocument[]
@@ -23,11 +24,13 @@ export type OrderDocument = {
   reason?: string
   lines: LineDocument[]
   total: Money
+  history: { previous?: ItemsDocument }[]
   stale?: boolean
 }
 type TaxDocument = { rate: string; net: Money; tax: Money }
 /** An order as staff get it. */
-export type BookedOrderDocument = OrderDocument & {
+export type BookedOrderDocument = Omit<OrderDocument, 'history'> & {
+  exchangeFor?: { order: string }
   contact?: { email?: string }
   pricesIncludeTax: boolean
   discount: Money
@@ -40,6 +43,9 @@ export type BookedOrderDocument = OrderDocument & {
     reference?: string
     amount?: Money
     isReturn?: true
+    restock?: boolean
+    previous?: ItemsDocument
+    exchange?: { order: string }
     lines?: { line: number; quantity: number }[]
     shipment?: number
     credit?: {
@@ -50,7 +56,14 @@ export type BookedOrderDocument = OrderDocument & {
     }
   }[]
 }
-export type InvoiceDocument = { number: string; kind: string; order: string; taxes: TaxDocument[] }
+export type InvoiceDocument = {
+  number: string
+  kind: string
+  order: string
+  corrects: string | null
+  replaces?: string
+  taxes: TaxDocument[]
+}
 type ProductDocument = { handle: string; catalogVersion: number; variants: { price: Money }[] }
 export type SessionDocument = {
   token: string
@@ -67,7 +80,10 @@ export function cartSeen({ user, items, total, hash, complete, home }: CartDocum
   return { user, home: home.node, complete, hash, items: toLines(items), total: total.amount }
 }
 
-export function orderSeen({ id, number, user, status, reason, lines, total }: OrderDocument): OrderSeen {
+/** Returns an order with the items that it had before any edit, which never change. */
+export function orderSeen(order: OrderDocument): OrderSeen {
+  const { id, number, user, status, reason, history } = order
+  const { lines, total } = history.find(({ previous }) => previous)?.previous ?? order
   return { id, number, user, status, reason: reason ?? null, lines: toLines(lines), total: total.amount }
 }
 
@@ -78,6 +94,10 @@ export function toMoney(amount: number): Money & { currency: string } {
 
 function toTaxes(taxes: readonly TaxDocument[]): BookedTax[] {
   return taxes.map(({ rate, net, tax }) => ({ rate, net: net.amount, tax: tax.amount }))
+}
+
+function toBookedItems({ lines, total }: ItemsDocument): Pick<BookedOrder, 'lines' | 'total'> {
+  return { lines: toLines(lines).map(({ sku, ...line }) => ({ variant: sku, ...line })), total: total.amount }
 }
 
 /** Returns the reference of the request that a refund's token was derived from. Throws if the order has no such request. */
@@ -105,34 +125,51 @@ export function toBookedOrder(
   return {
     id,
     status,
-    lines: toLines(order.lines).map(({ sku, ...line }) => ({ variant: sku, ...line })),
+    ...toBookedItems(order),
+    exchangeFor: order.exchangeFor?.order,
     client: order.contact?.email?.split('@')[1] ?? '',
     code: order.discountCode,
     pricesIncludeTax,
     discount: order.discount.amount,
     shipping: order.shipping?.price.amount ?? 0,
     taxes: toTaxes(order.taxes),
-    total: order.total.amount,
-    history: history.map(({ status, reference = '', amount, credit, isReturn, lines, shipment }) => ({
-      status,
-      isReturn,
-      lines,
-      shipment,
-      amount: amount?.amount,
-      restock: getRestock(reference),
-      credit: credit && {
-        lines: credit.lines,
-        taxes: toTaxes(credit.taxes),
-        shipping: credit.shipping?.amount,
-        unassigned: toTaxes(credit.unassigned ?? []),
-      },
-    })),
+    history: history.map(
+      ({
+        status,
+        reference = '',
+        amount,
+        credit,
+        isReturn,
+        lines,
+        shipment,
+        by,
+        exchange,
+        previous,
+        restock,
+      }) => ({
+        status,
+        by,
+        exchange,
+        previous: previous && toBookedItems(previous),
+        isReturn,
+        lines,
+        shipment,
+        amount: amount?.amount,
+        restock: exchange === undefined ? getRestock(reference) : restock,
+        credit: credit && {
+          lines: credit.lines,
+          taxes: toTaxes(credit.taxes),
+          shipping: credit.shipping?.amount,
+          unassigned: toTaxes(credit.unassigned ?? []),
+        },
+      }),
+    ),
   }
 }
 
 export function toBookedDocument(invoice: InvoiceDocument): BookedDocument {
-  const { number, kind, order, taxes } = invoice
-  return { number, kind, order, taxes: toTaxes(taxes), content: JSON.stringify(invoice) }
+  const { number, kind, order, corrects, replaces, taxes } = invoice
+  return { number, kind, order, corrects, replaces, taxes: toTaxes(taxes), content: JSON.stringify(invoice) }
 }
 
 export function productSeen({ handle, catalogVersion, variants }: ProductDocument): ProductSeen {

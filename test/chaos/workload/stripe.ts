@@ -98,8 +98,10 @@ export class ChaosStripe {
 
   async #read(): Promise<PaymentRecord> {
     const entries = (await readPlacedOrders(this.#cluster)).flatMap(({ id: order, history }) =>
-      history.flatMap(({ status, by, reference = '', amount }) =>
-        amount === undefined ? [] : [{ order, status, by, reference, amount: amount.amount }],
+      history.flatMap(({ status, by, reference = '', amount, exchange }) =>
+        amount === undefined || exchange !== undefined
+          ? []
+          : [{ order, status, by, reference, amount: amount.amount }],
       ),
     )
     const payments = this.account.sessions

@@ -26,9 +26,19 @@ export function toBookedDocument({ erasure: _erasure, ...invoice }: Invoice): Bo
   return { number, kind, order, corrects, replaces, taxes, content: JSON.stringify(fields) }
 }
 
-function toBookedOrder({ id, status, lines, quote, total, history }: OrderRecord): BookedOrder {
+/** Converts a placed order for the checks. */
+export function toBookedOrder({
+  id,
+  status,
+  lines,
+  quote,
+  total,
+  history,
+  exchangeFor,
+}: OrderRecord): BookedOrder {
   return {
     id,
+    exchangeFor: exchangeFor?.order,
     status,
     lines,
     code: quote?.discountCode?.code ?? null,

@@ -4,7 +4,7 @@
  * can't hide itself.
  */
 
-import { Units } from './units.ts'
+import { Units, type BookedLine } from './units.ts'
 
 /** The net amount at one tax rate, and its tax. All amounts are in minor units. */
 export type BookedTax = { readonly rate: string; readonly net: number; readonly tax: number }
@@ -12,6 +12,11 @@ export type BookedTax = { readonly rate: string; readonly net: number; readonly 
 /** An entry of an order's history. `amount` is the money of a payment or refund. */
 export type BookedEntry = {
   readonly status: string
+  readonly by?: string
+  /** For `edited`: the order until then. */
+  readonly previous?: { readonly lines: readonly BookedLine[]; readonly total: number } | undefined
+  /** The other order of an exchange, to or from which `amount` moves. */
+  readonly exchange?: { readonly order: string } | undefined
   readonly amount?: number | undefined
   readonly restock?: boolean | undefined
   readonly isReturn?: boolean | undefined
@@ -34,11 +39,9 @@ export type BookedEntry = {
 export type BookedOrder = {
   readonly id: string
   readonly status: string
-  readonly lines: readonly {
-    readonly variant: string
-    readonly quantity: number
-    readonly unitPrice: number
-  }[]
+  readonly lines: readonly (BookedLine & { readonly unitPrice: number })[]
+  /** The order whose returned items this one replaces. */
+  readonly exchangeFor?: string | undefined
   /** Who placed it, for the limit on unpaid units. */
   readonly client?: string
   readonly code: string | null
@@ -65,11 +68,12 @@ export type BookedDocument = {
 /** The state of a shop at rest. */
 export type Books = {
   readonly orders: readonly BookedOrder[]
-  /** `supplied` is the sum of the units that the merchant put in. No variant allows overselling. */
+  /** `supplied` is the sum of the units that the merchant put in. */
   readonly stock: readonly {
     readonly variant: string
     readonly quantity: number
     readonly supplied: number
+    readonly allowsOversell?: boolean
   }[]
   readonly codes: readonly { readonly code: string; readonly uses: number; readonly usesMax: number }[]
   readonly documents: readonly BookedDocument[]
@@ -84,7 +88,8 @@ export type Finding = { readonly guarantee: string; readonly text: string }
 type Balance = {
   readonly order: BookedOrder
   readonly units: Units
-  readonly credits: BookedTax[]
+  /** Since the latest edit. */
+  credits: BookedTax[]
   paid: number
   refunded: number
   isOverRefunded: boolean
@@ -112,18 +117,31 @@ function formatTaxes(taxes: readonly BookedTax[]): string {
 }
 
 function computeBalance(order: BookedOrder): Balance {
-  const units = new Units(order.lines.map(({ quantity }) => quantity))
+  const { history } = order
+  const versions = [...history.flatMap(({ previous }) => previous ?? []), order]
+  const units = new Units(versions[0]!.lines)
+  const reopened = history.findLastIndex(({ status }) => status === 'reopened')
   const money = { credits: [], paid: 0, refunded: 0, isOverRefunded: false, wasAllRefunded: false }
   const balance: Balance = { order, units, isAborted: false, ...money }
-  for (const entry of order.history) {
+  // No sum shows the payments of a free order.
+  let zeroPayments = 0
+  for (const [index, entry] of history.entries()) {
     const { status, amount = 0, credit, restock } = entry
+    if (status === 'cancelled' && index < reopened) continue
+    if (status === 'edited') {
+      versions.shift()
+      units.edit(versions[0]!.lines)
+      balance.credits = []
+      zeroPayments = 0
+    }
+    if (entry.amount === 0) zeroPayments += status === 'paid' ? 1 : -1
     units.record(entry)
     if (status === 'paid') balance.paid += amount
     if (status === 'refunded') balance.refunded += amount
     balance.isOverRefunded ||= balance.refunded > balance.paid
     balance.credits.push(...(credit?.taxes ?? []))
-    const isAllCredited = sumGross(balance.credits) === order.total
-    const isAllRefunded = status === 'refunded' && balance.paid === balance.refunded
+    const isAllCredited = sumGross(balance.credits) === versions[0]!.total
+    const isAllRefunded = status === 'refunded' && balance.paid === balance.refunded && zeroPayments === 0
     balance.wasAllRefunded ||= isAllRefunded
     const ends = status === 'cancelled' || (isAllCredited && (units.areAllRemoved() || isAllRefunded))
     balance.isAborted ||= ends && !units.isClosed && !units.hasShipment()
@@ -143,20 +161,19 @@ function* checkTotal(order: BookedOrder): Generator<string> {
 }
 
 function countTaken(balances: readonly Balance[], variant: string): number {
-  return sum(
-    balances.flatMap(({ order, units }) =>
-      units.taken.filter((_, line) => order.lines[line]?.variant === variant),
-    ),
-  )
+  return sum(balances.map(({ units }) => units.countTaken(variant)))
 }
 
-/** Counts the tracked units in orders that are neither paid nor shipped. One that was canceled and is open again has the consent of staff. */
+/** Counts the tracked units in orders that are neither paid nor shipped. One that staff created, edited or reopened has their consent. */
 export function countUnpaidUnits({ orders, stock }: Books): number {
   const lines = orders
     .filter(
       ({ status, history }) =>
         status === 'placed' &&
-        history.every((entry) => entry.status !== 'cancelled' && entry.lines === undefined),
+        history[0]?.by !== 'admin' &&
+        history.every(
+          (entry) => !['cancelled', 'edited'].includes(entry.status) && entry.lines === undefined,
+        ),
     )
     .flatMap((order) => order.lines.filter((line) => stock.some(({ variant }) => variant === line.variant)))
   return sum(lines.map(({ quantity }) => quantity))
@@ -170,9 +187,10 @@ function* checkUnpaid(books: Books): Generator<string> {
 }
 
 function* checkStock({ stock }: Books, balances: readonly Balance[]): Generator<string> {
-  for (const { variant, quantity, supplied } of stock) {
+  for (const { variant, quantity, supplied, allowsOversell = false } of stock) {
     const sold = countTaken(balances, variant)
-    if (quantity < 0 || sold > supplied) yield `${variant} is oversold: ${sold} of ${supplied} are sold`
+    if (!allowsOversell && (quantity < 0 || sold > supplied))
+      yield `${variant} is oversold: ${sold} of ${supplied} are sold`
     if (quantity + sold !== supplied)
       yield `${variant} has ${quantity} in stock and ${sold} sold, but ${supplied} were supplied`
   }
@@ -200,6 +218,28 @@ function* checkRefunds(balance: Balance): Generator<string> {
   const isWrong = isComplete && order.total > 0 && formatTaxes(credits) !== formatTaxes(taxes)
   if (isWrong || taxes.some(exceeds))
     yield `order ${id} is of ${formatTaxes(taxes)}, and its credits are ${formatTaxes(credits)}`
+}
+
+/** Lists the amounts that an order has received from another, and below 0 those that it has given to it. */
+function listTransfers({ history }: BookedOrder, other: string): number[] {
+  return history.flatMap(({ status, amount, exchange }) =>
+    exchange?.order === other && amount !== undefined ? (status === 'paid' ? amount : -amount) : [],
+  )
+}
+
+/** Checks that an exchange has one return, and that what leaves one of its orders arrives at the other. */
+function* checkExchanges({ orders }: Books, { id, exchangeFor, history }: BookedOrder): Generator<string> {
+  const find = (other?: string) => orders.find((order) => order.id === other)
+  for (const { exchange } of history)
+    if (exchange && exchange.order !== exchangeFor && find(exchange.order)?.exchangeFor !== id)
+      yield `order ${id} is offset against ${exchange.order}, which is no exchange of it`
+  if (exchangeFor === undefined) return
+  const first = find(exchangeFor)
+  const returns = first?.history.filter(({ exchange, credit }) => exchange?.order === id && credit) ?? []
+  if (returns.length !== 1) yield `the exchange ${id} has ${returns.length} returns`
+  const [received, given] = [listTransfers(find(id)!, exchangeFor), first ? listTransfers(first, id) : []]
+  if (sum(received) < 0 || received.join() !== given.map((amount) => -amount).join())
+    yield `the exchange ${id} has the transfers ${received.join()}, and its first order ${given.join()}`
 }
 
 function* checkOrderDocuments({ documents }: Books, { order, credits }: Balance): Generator<string> {
@@ -251,7 +291,7 @@ export function checkBooks(books: Books, earlier: readonly BookedDocument[]): Fi
     P7: orders.flatMap((order) => [...checkTotal(order)]),
     P17: [...checkStock(books, balances)],
     P18: [...checkCodes(books, balances)],
-    P19: balances.flatMap((balance) => [...checkRefunds(balance)]),
+    P19: balances.flatMap((balance) => [...checkRefunds(balance), ...checkExchanges(books, balance.order)]),
     P20: [
       ...checkSeries(documents),
       ...checkDocumentsUnchanged([...earlier, ...documents]),
@@ -302,6 +342,13 @@ export function countCoverage({ orders, stock, codes, documents }: Books) {
     'orders refunded in parts': orders.filter(hasParts).length,
     'orders shipped in parts': countWith('partially-shipped'),
     'orders with a canceled shipment': countWith('shipment-cancelled'),
+    'edited orders': countWith('edited'),
+    'exchanges paid by their return': orders.filter(
+      (order) => listTransfers(order, order.exchangeFor ?? '').length > 0,
+    ).length,
+    'exchanges that gave money back': orders.filter(
+      (order) => listTransfers(order, order.exchangeFor ?? '').length > 1,
+    ).length,
     'price reductions': countCredits(({ lines }) => lines.some(({ quantity }) => quantity === 0)),
     'parts of shipping credited': countCredits(
       ({ shipping }, order) => (shipping ?? Infinity) < order.shipping,

@@ -5,7 +5,7 @@ import type { CatalogVersionRecord } from '../../../node/shop/catalog/product.ts
 import type { Variant } from '../../../node/shop/catalog/variant.ts'
 import type { CatalogVersion, VariantId } from '../../../node/util/ids.ts'
 import { computeCatalogDigest } from '../../fixtures/catalog-digest.ts'
-import { wasPlaced } from '../clients/order-book.ts'
+import { toUnedited, wasPlaced } from '../clients/order-book.ts'
 import type { Cluster } from '../machines/cluster.ts'
 import type { SimIncarnation } from '../machines/host.ts'
 import { allOrders, voters } from './convergence.ts'
@@ -50,14 +50,14 @@ class VariantHistory {
   }
 }
 
-/** Checks that every placed order has the prices and SKUs of the catalog version that was current at its log index. */
+/** Checks that every order that a shopper placed had the prices and SKUs of the catalog version that was current at its log index. */
 export function checkOrderPrices(cluster: Cluster): void {
   const incarnation = voters(cluster.incarnations())[0]?.incarnation
   if (incarnation === undefined) return
   const history = new VariantHistory(incarnation)
   for (const order of allOrders(incarnation).values()) {
-    if (!wasPlaced(order)) continue
-    for (const line of order.lines) {
+    if (!wasPlaced(order) || order.history[0]?.by === 'admin') continue
+    for (const line of toUnedited(order).lines) {
       const variant = history.at(line.variant, order.catalogVersion)
       if (variant?.price.amount === line.unitPrice && variant.sku === line.sku) continue
       const sold = `${line.variant} at ${line.unitPrice} with the SKU ${line.sku}`

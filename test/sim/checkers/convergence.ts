@@ -5,7 +5,7 @@ import type { OrderRecord } from '../../../node/shop/orders/order.ts'
 import type { OrderId, VariantId, UserId } from '../../../node/util/ids.ts'
 import { storedCart } from '../../fixtures/stored-cart.ts'
 import { isOfVariant } from '../clients/cart-model.ts'
-import { wasPlaced } from '../clients/order-book.ts'
+import { toUnedited, wasPlaced } from '../clients/order-book.ts'
 import type { SimShopper } from '../clients/shopper.ts'
 import type { Cluster } from '../machines/cluster.ts'
 import type { Host, SimIncarnation } from '../machines/host.ts'
@@ -144,7 +144,7 @@ function checkSoldOut(
   for (const { user, request, soldOut } of shoppers.flatMap((shopper) => shopper.orders.all)) {
     const stored = orders.get(computeOrderId(user, request.key))
     if (stored === undefined || !wasPlaced(stored)) continue
-    if (stored.lines.some((line) => soldOut.includes(line.variant)))
+    if (toUnedited(stored).lines.some((line) => soldOut.includes(line.variant)))
       cluster.violation(`P17: ${request.key} was refused as sold out, and is placed as ${stored.number}`)
   }
 }
@@ -196,8 +196,8 @@ export function checkConservation(
   for (const { variant, quantity } of left) add(variant, quantity)
   const users = new Set(shopper.users)
   for (const order of allOrders(first.incarnation).values())
-    if (users.has(order.user) && wasPlaced(order))
-      for (const line of order.lines) add(line.variant, line.quantity)
+    if (users.has(order.user) && wasPlaced(order) && order.exchangeFor === undefined)
+      for (const line of toUnedited(order).lines) add(line.variant, line.quantity)
   for (const [variant, quantity] of sums) {
     const most = shopper.model.entries
       .filter((entry) => isOfVariant(entry, variant) && !entry.refused)

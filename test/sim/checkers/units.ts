@@ -1,6 +1,12 @@
 /** Follows each unit of an order, for P17 and P25. Like `books.ts`, it imports nothing from the product. */
 
 type Lines = readonly { readonly line: number; readonly quantity: number }[]
+/** A line of an order. */
+export type BookedLine = {
+  readonly variant: string
+  readonly quantity: number
+  readonly requiresShipping?: false | undefined
+}
 type Entry = {
   readonly status: string
   readonly restock?: boolean | undefined
@@ -10,22 +16,52 @@ type Entry = {
   readonly credit?: { readonly lines: Lines } | undefined
 }
 
-/** Moves the units of each line between the shelf, the customer and the credits. Every line goes into a parcel. */
+/** Moves the units of each line between the shelf, the customer and the credits. */
 export class Units {
   /** The units that have left the stock and not come back. */
-  readonly taken: number[]
+  taken: number[] = []
   /** Whether the order was declared shipped. */
   isClosed = false
-  readonly #waiting: number[]
-  readonly #sent: number[]
+  #lines: readonly BookedLine[] = []
+  #waiting: number[] = []
+  #sent: number[] = []
+  /** The units of lines before an edit that were credited without going back into stock. */
+  readonly #writtenOff: BookedLine[] = []
   /** Null once canceled. */
   readonly #shipments: (Lines | null)[] = []
   readonly #problems: string[] = []
 
-  constructor(quantities: readonly number[]) {
-    this.taken = [...quantities]
-    this.#waiting = [...quantities]
-    this.#sent = quantities.map(() => 0)
+  constructor(lines: readonly BookedLine[]) {
+    this.edit(lines)
+  }
+
+  /** Gives back the units that wait, and takes those of `lines`. */
+  edit(lines: readonly BookedLine[]): void {
+    if (this.hasShipment() || this.isClosed) this.#problems.push('is edited after it has shipped')
+    this.end()
+    this.#writtenOff.push(...this.#listTaken())
+    this.#lines = lines
+    this.taken = lines.map(({ quantity }) => quantity)
+    this.#waiting = [...this.taken]
+    this.#sent = lines.map(() => 0)
+  }
+
+  #listTaken(): BookedLine[] {
+    return this.#lines.map(({ variant }, line) => ({ variant, quantity: this.taken[line]! }))
+  }
+
+  /** Counts a variant's units that have left the stock and not come back, before and after edits. */
+  countTaken(variant: string): number {
+    const lines = [...this.#writtenOff, ...this.#listTaken()].filter((line) => line.variant === variant)
+    return lines.reduce((sum, { quantity }) => sum + quantity, 0)
+  }
+
+  /** Units without a parcel are the customer's while the order is shipped. */
+  #setClosed(isClosed: boolean): void {
+    const [from, to] = isClosed ? [this.#waiting, this.#sent] : [this.#sent, this.#waiting]
+    for (const [line, { requiresShipping }] of this.#lines.entries())
+      if (requiresShipping === false) this.#move([{ line, quantity: from[line]! }], from, to, 'delivers')
+    this.isClosed = isClosed
   }
 
   hasShipment(): boolean {
@@ -54,11 +90,13 @@ export class Units {
       this.#move(this.#shipments[shipment - 1] ?? [], this.#sent, this.#waiting, 'cancels the shipment of')
       this.#shipments[shipment - 1] = null
     }
-    if (status === 'shipped' || status === 'shipment-cancelled') this.isClosed = status === 'shipped'
+    if (status === 'shipped' || status === 'shipment-cancelled') this.#setClosed(status === 'shipped')
     if (status === 'shipped' && this.#waiting.some((units) => units > 0))
       this.#problems.push('is shipped with units left')
     for (const { line, quantity } of credit?.lines ?? []) {
       const unsent = isReturn === true ? 0 : Math.min(quantity, this.#waiting[line]!)
+      if (quantity - unsent > this.#sent[line]!)
+        this.#problems.push(`takes back more of line ${line} than it has`)
       this.#waiting[line]! -= unsent
       this.#sent[line]! -= quantity - unsent
       this.taken[line]! -= restock === undefined ? unsent : restock ? quantity : 0
@@ -73,8 +111,10 @@ export class Units {
 
   /** Returns what is wrong with the shipments of an order that has `status` in the end. */
   check(status: string): string[] {
-    const isStuck =
-      ['placed', 'paid'].includes(status) && this.hasShipment() && this.#waiting.every((units) => units === 0)
+    const isAllSent = this.#lines.every(
+      (one, line) => one.requiresShipping === false || this.#waiting[line] === 0,
+    )
+    const isStuck = ['placed', 'paid'].includes(status) && this.hasShipment() && isAllSent
     return isStuck ? [...this.#problems, 'is open with nothing left to ship'] : this.#problems
   }
 }

@@ -146,8 +146,12 @@ export class Cashier {
     }
     const references = new Set(this.#sent.map(({ change }) => change.reference))
     for (const { id, history } of orders.values())
-      for (const { status, reference } of history)
-        if (['paid', 'refunded', 'credited'].includes(status) && !references.has(reference))
+      for (const { status, reference, exchange } of history)
+        if (
+          ['paid', 'refunded', 'credited'].includes(status) &&
+          exchange === undefined &&
+          !references.has(reference)
+        )
           this.#cluster.violation(`P2: ${id} is ${status} without a request`)
   }
 }

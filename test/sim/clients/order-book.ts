@@ -48,6 +48,12 @@ export function wasPlaced(record: OrderRecord): boolean {
   return record.number !== null
 }
 
+/** Returns an order with the items that it had before any edit. */
+export function toUnedited(order: OrderRecord): OrderRecord {
+  const first = order.history.find(({ previous }) => previous)?.previous
+  return first === undefined ? order : { ...order, quote: undefined, lineMetadata: undefined, ...first }
+}
+
 /** Tracks one shopper's orders, and checks that each idempotency key gets one order and one final decision (P2, P3, P4, P7). */
 export class OrderBook {
   readonly #options: OrderBookOptions
@@ -177,7 +183,8 @@ export class OrderBook {
   }
 
   /** Checks a response against the earlier responses for the order, and updates the cart model. */
-  #recordResponse(order: PlacedOrder, record: OrderRecord, model: CartModel, served: ServedBy): void {
+  #recordResponse(order: PlacedOrder, response: OrderRecord, model: CartModel, served: ServedBy): void {
+    const record = toUnedited(response)
     const { cluster, client } = this.#options
     const { key } = order.request
     const before = order.record

@@ -11,12 +11,14 @@ import { logMutants } from './log-mutants.ts'
 import { orderMutants } from './order-mutants.ts'
 import { securityMutants } from './security-mutants.ts'
 import { runScenario } from './simulation.ts'
+import { staffOrderMutants } from './staff-order-mutants.ts'
 import { timelineMutants } from './timeline-mutants.ts'
 
 const groups = {
   log: logMutants,
   orders: orderMutants,
   books: bookMutants,
+  'staff orders': staffOrderMutants,
   catalog: catalogMutants,
   carts: cartMutants,
   images: imageMutants,

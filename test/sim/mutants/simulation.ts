@@ -5,6 +5,7 @@ import type { VariantId, UserId } from '../../../node/util/ids.ts'
 import { InvariantChecker } from '../checkers/checkers.ts'
 import { findUndecidedIntent, findCartDivergence, findDivergence, voters } from '../checkers/convergence.ts'
 import { Cashier } from '../clients/cashier.ts'
+import { Clerk } from '../clients/clerk.ts'
 import { Client } from '../clients/client.ts'
 import { Merchant } from '../clients/merchant.ts'
 import type { PlacedOrder } from '../clients/order-book.ts'
@@ -54,6 +55,7 @@ export class ScriptedSimulation {
   readonly manager: StoreManager
   readonly shopper: SimShopper
   readonly cashier: Cashier
+  readonly clerk: Clerk
 
   constructor(options: ClusterOptions) {
     const cluster = new Cluster(options)
@@ -75,6 +77,15 @@ export class ScriptedSimulation {
       hasAccount: false,
     })
     this.cashier = new Cashier(cluster, client, random.fork('cashier'), [this.shopper])
+    this.clerk = new Clerk({
+      cluster,
+      client,
+      random: random.fork('clerk'),
+      cashier: this.cashier,
+      manager,
+      shop,
+      shoppers: [this.shopper],
+    })
   }
 
   /** The node that holds the lease. */

@@ -111,7 +111,7 @@ function expectConsistent(priced: PricedOrder): void {
   const isEnded = status === 'cancelled' || status === 'refunded'
   const returned = countReturned(order)
   const taxes = allocateTaxes(getQuote(order))
-  const followed = new Units(order.lines.map(({ quantity }) => quantity))
+  const followed = new Units(order.lines)
   for (const [index, entry] of order.history.entries()) {
     followed.record(entry)
     if (['cancelled', 'refunded'].includes(getOrderAtRevision(order, index + 1).status))

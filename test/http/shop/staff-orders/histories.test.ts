@@ -1,0 +1,70 @@
+/** Entries from before an edit refer to other lines, and an exchange's to no money. Every view of an order must cope. */
+
+import { expect, test } from 'vitest'
+import { featureParts } from '../../../../http/shop/features.ts'
+import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
+import { ignoreExpected } from '../../../../node/util/errors.ts'
+import type { Sku } from '../../../../node/util/ids.ts'
+import { asAdmin, fetchFrom } from '../../../fixtures/shop.ts'
+import { cases, seed } from '../../../harness/settings.ts'
+import { drawDraft, drawEdit, drawExchange } from '../../../sim/clients/drafts.ts'
+import { drawTransition } from '../../../sim/clients/transitions.ts'
+import { seededRandom } from '../../../sim/machines/random.ts'
+import { AdminClient } from '../../admin-client.ts'
+import { contact, mailingShop, readMails } from '../mail/mailbox.ts'
+
+test('the pages, e-mails and exports of orders with random histories have no gaps', async () => {
+  const app = await mailingShop()
+  const { catalog, orders, staffOrders, feed } = app.node
+  const [admin, random] = [await AdminClient.at(app), seededRandom(seed)]
+  const variants = ['LAMP', 'SHIRT-S'].map((sku) => catalog.variantsBySku(sku as Sku, 1)[0]!.id)
+  const range = { variants, codes: [] }
+  const texts: string[] = []
+  const show = async (path: string): Promise<void> => {
+    const { status, text } = await (path.startsWith('/api')
+      ? fetchFrom(app, path, { headers: asAdmin })
+      : admin.get(path))
+    // The order may not allow an edit or an exchange.
+    expect([200, 303, 409], path).toContain(status)
+    texts.push(text)
+  }
+  const change = (order: OrderRecord, key: string): Promise<OrderRecord> => {
+    const { id, history, status, lines } = order
+    if (random.chance(0.3)) return orders.change(id, { ...drawTransition(random, order), reference: key })
+    if (status === 'shipped') return staffOrders.create(drawExchange(random, range, order), key, 'Zoë')
+    if (history.at(-1)?.status !== 'edited')
+      return staffOrders.edit(
+        { ...drawEdit(random, range, order), edit: { order: id, revision: history.length } },
+        'Zoë',
+      )
+    const last = [{ line: lines.length - 1, quantity: 1 }]
+    return orders.change(id, {
+      to: random.pick(['paid', 'credited', 'shipped']),
+      reference: key,
+      lines: last,
+    })
+  }
+  for (let run = 0; run < cases(30, 3); run += 1) {
+    let order = await staffOrders.create({ ...drawDraft(random, range), contact }, `${run}`, 'Zoë')
+    for (let step = 0; step < 12; step += 1) {
+      if (order.history.at(-1)?.lines && random.chance(0.4))
+        await orders.change(order.id, { to: 'shipment-cancelled', shipmentNumber: 1 }).catch(ignoreExpected)
+      order =
+        (await change(order, `${run} ${step}`).catch(ignoreExpected)) ?? (await orders.get(order.id)).order
+    }
+  }
+  for (const { id } of (await orders.list({ limit: 200 })).items)
+    for (const page of ['', '/refund', '/edit', '/exchange']) await show(`/admin/orders/${id}${page}`)
+  await show('/api/admin/orders/export?format=csv')
+  await show('/api/admin/events?limit=100')
+  for (let after: number | null = null, isEnd = false; !isEnd;) {
+    const page = await feed.read({ after, types: featureParts.mailedEvents.customer, limit: 100 })
+    for (const event of page.events) texts.push((await app.app.composeMail(event, 'customer'))?.text ?? '')
+    ;[after, isEnd] = [page.next, page.isEnd]
+  }
+  const links = (await readMails(app)).flatMap(
+    ({ text }) => /shop\.example(\/orders\/\S+)/.exec(text)?.[1] ?? [],
+  )
+  for (const link of new Set(links)) await show(link)
+  expect([links.length > 0, texts.filter((text) => /undefined|NaN/.test(text))]).toEqual([true, []])
+})

@@ -1,0 +1,170 @@
+import type { OrderRecord } from '../../../node/shop/orders/order.ts'
+import type { Draft } from '../../../node/shop/staff-orders/draft.ts'
+import type { OrderId } from '../../../node/util/ids.ts'
+import { allOrders, voters } from '../checkers/convergence.ts'
+import type { Cluster } from '../machines/cluster.ts'
+import type { SeededRandom } from '../machines/random.ts'
+import type { Cashier } from './cashier.ts'
+import type { Client, Outcome } from './client.ts'
+import { drawDraft, drawEdit, drawExchange, type Range } from './drafts.ts'
+import type { Merchant } from './merchant.ts'
+import { toUnedited, wasPlaced } from './order-book.ts'
+import type { SimShopper } from './shopper.ts'
+import type { StoreManager } from './store-manager.ts'
+import { drawTransition } from './transitions.ts'
+
+type ClerkOptions = {
+  readonly cluster: Cluster
+  readonly client: Client
+  readonly random: SeededRandom
+  readonly cashier: Cashier
+  readonly manager: StoreManager
+  readonly shop: Merchant
+  readonly shoppers: readonly SimShopper[]
+}
+
+/** A request with all its attempts. It is sent under its `name`, by which the orders' histories show what it has done. */
+type Sent = { readonly name: string; readonly draft: Draft; readonly outcomes: Outcome<OrderRecord>[] }
+
+/** Creates, edits and exchanges orders, and checks that each request applies once, however often it is sent (P4). */
+export class Clerk {
+  readonly #options: ClerkOptions
+  readonly #sent: Sent[] = []
+
+  constructor(options: ClerkOptions) {
+    this.#options = options
+  }
+
+  async run(shouldContinue: () => boolean): Promise<void> {
+    const { cluster, random } = this.#options
+    while (shouldContinue()) {
+      await cluster.sleep(random.between(1_000, 4_000))
+      let order = await this.#findOrCreate()
+      for (let left = 2 + random.below(3); left > 0 && order !== null && shouldContinue(); left -= 1)
+        order = await this.#change(order)
+      if (this.#sent.length > 0 && shouldContinue()) await this.#resend(random.pick(this.#sent))
+    }
+  }
+
+  get #range(): Range {
+    const { shop, manager } = this.#options
+    return { variants: shop.variants, codes: manager.codes.map(({ code }) => code) }
+  }
+
+  async #findOrCreate(): Promise<OrderRecord | null> {
+    const { random, shoppers } = this.#options
+    const placed = shoppers.flatMap(({ orders }) =>
+      orders.all.flatMap(({ record }) => (record !== null && wasPlaced(record) ? [record.id] : [])),
+    )
+    if (placed.length > 0 && random.chance(0.4)) return await this.#read(random.pick(placed))
+    const contact = { email: `caller-${this.#sent.length}@sim.test`, country: 'DE' }
+    return await this.send({ ...drawDraft(random, this.#range), contact })
+  }
+
+  /** Edits, changes or exchanges an order. Returns the order to go on with. */
+  async #change(order: OrderRecord): Promise<OrderRecord | null> {
+    const { random, cashier } = this.#options
+    const { id, history, status, exchangeFor } = order
+    const draw = random.next()
+    if (status !== 'shipped' && draw < 0.4) {
+      const edit = { order: id, revision: history.length }
+      await this.send({ ...drawEdit(random, this.#range, order), edit })
+    } else if (status !== 'shipped' && draw < 0.5) {
+      const shipmentNumber = history.filter(({ lines }) => lines !== undefined).length + 1
+      await cashier.send(id, { to: 'shipped', lines: [{ line: 0, quantity: 1 }] })
+      await cashier.send(id, { to: 'shipment-cancelled', shipmentNumber })
+    } else if (draw < 0.65) {
+      const isCanceled = exchangeFor !== undefined && random.chance(0.5)
+      await cashier.send(id, isCanceled ? { to: 'cancelled' } : drawTransition(random, order))
+    } else {
+      if (status === 'placed' && random.chance(0.8)) await cashier.send(id, { to: 'paid' })
+      if (status !== 'shipped') await cashier.send(id, { to: 'shipped' })
+      return (await this.send(drawExchange(random, this.#range, order))) ?? (await this.#read(id))
+    }
+    return await this.#read(id)
+  }
+
+  async #read(id: OrderId): Promise<OrderRecord | null> {
+    const { outcome } = await this.#options.client.callAnyNode((api) => api.orders.get(id))
+    return outcome.kind === 'done' ? outcome.value.order : null
+  }
+
+  /** Sends a draft twice at once, as by a double click. Returns its order if that was acknowledged. */
+  async send(draft: Draft): Promise<OrderRecord | null> {
+    const sent: Sent = { name: `clerk ${this.#sent.length + 1}`, draft, outcomes: [] }
+    this.#sent.push(sent)
+    await Promise.all([this.#attempt(sent), this.#attempt(sent)])
+    return sent.outcomes.find((outcome) => outcome.kind === 'done')?.value ?? null
+  }
+
+  async #resend(sent: Sent): Promise<void> {
+    const { cluster, client } = this.#options
+    const wasDone = sent.outcomes.some(({ kind }) => kind === 'done')
+    const outcome = await this.#attempt(sent)
+    client.count('staff orders sent again')
+    const isDecision = outcome.kind === 'refused' && ['conflict', 'key-reused'].includes(outcome.fault.code)
+    if (wasDone && isDecision) cluster.violation(`P4: ${sent.name} was done, and a retry is refused`)
+  }
+
+  async #attempt({ name, draft, outcomes }: Sent): Promise<Outcome<OrderRecord>> {
+    const { cluster, client } = this.#options
+    const { edit, exchange } = draft
+    const { outcome } = await client.callAnyNode(({ staffOrders }) =>
+      edit === undefined
+        ? staffOrders.create(draft, 'key', name)
+        : staffOrders.edit({ ...draft, edit: { order: edit.order, revision: edit.revision! } }, name),
+    )
+    outcomes.push(outcome)
+    client.count(`${edit ? 'edits' : exchange ? 'exchanges' : 'staff orders'} ${outcome.kind}`)
+    cluster.note(`${name} ${JSON.stringify(draft)}: ${outcome.kind}`)
+    return outcome
+  }
+
+  /** Checks after healing that an acknowledged request has applied once and as it was sent, and a refused one never. */
+  check(): void {
+    const { cluster } = this.#options
+    const [first] = voters(cluster.incarnations())
+    const results = Map.groupBy(
+      [...(first === undefined ? [] : allOrders(first.incarnation).values())].flatMap(listResults),
+      ({ name }) => name,
+    )
+    for (const sent of this.#sent) {
+      const problem = findProblem(sent, results.get(sent.name) ?? [])
+      if (problem !== null) cluster.violation(`P4: ${sent.name} ${problem}`)
+      results.delete(sent.name)
+    }
+    for (const name of results.keys()) cluster.violation(`P4: ${name} has no request`)
+  }
+}
+
+type Result = Pick<OrderRecord, 'id' | 'lines'> & { readonly name: string | undefined }
+
+/** Returns the lines that an order got from its creation by staff, and from each edit. */
+function listResults(order: OrderRecord): Result[] {
+  const { id, history } = order
+  return history.flatMap(({ status, by, name }, index) =>
+    by === 'admin' && (index === 0 || status === 'edited')
+      ? { id, name, lines: toUnedited({ ...order, history: history.slice(index + 1) }).lines }
+      : [],
+  )
+}
+
+function findProblem({ draft, outcomes }: Sent, results: readonly Result[]): string | null {
+  const done = outcomes.flatMap((outcome) => (outcome.kind === 'done' ? outcome.value : []))
+  // An edit that changes nothing succeeds without an entry.
+  const min = Number(done.some(({ history }) => history.length !== draft.edit?.revision))
+  const max = Number(outcomes.some(({ kind }) => kind !== 'refused'))
+  if (results.length < min || results.length > max)
+    return `was ${outcomes.map(({ kind }) => kind).join(' and ')}, and has applied ${results.length} times`
+  const isAsSent = ({ id, lines }: Pick<Result, 'id' | 'lines'>): boolean =>
+    id === (results[0]?.id ?? id) &&
+    lines.length === draft.lines.length &&
+    draft.lines.every((sent, index) => {
+      const { variant, quantity, unitPrice } = lines[index]!
+      return (
+        variant === sent.variant && quantity === sent.quantity && unitPrice === (sent.unitPrice ?? unitPrice)
+      )
+    })
+  const versions = draft.edit === undefined ? done.map(toUnedited) : done
+  return [...results, ...versions].every(isAsSent) ? null : `is recorded as ${JSON.stringify(results)}`
+}

@@ -1,0 +1,65 @@
+/** Mutants of the orders that staff create, edit and exchange. */
+
+import assert from 'node:assert/strict'
+import * as changes from '../../../node/shop/orders/apply-change.ts'
+import * as checkout from '../../../node/shop/orders/checkout.ts'
+import * as plans from '../../../node/shop/staff-orders/plan.ts'
+import { checkShopBooks } from '../checkers/book-checks.ts'
+import { mutate } from './mutations.ts'
+import { variant, type Mutant, type Scenario } from './simulation.ts'
+
+/** An order of three units is paid and edited to two. It ships, and one unit is exchanged. Each request is a double click. */
+const telephoneOrder: Scenario = {
+  async run(simulation) {
+    const { cashier, clerk, cluster, manager } = simulation
+    const units = (quantity: number) => ({ lines: [{ variant, quantity }] })
+    assert(await simulation.finish(manager.configure()))
+    assert(await simulation.finish(manager.track(variant, 20)))
+    const { id: order } = (await simulation.finish(clerk.send({ ...units(3), contact: { country: 'DE' } })))!
+    assert(await simulation.finish(cashier.send(order, { to: 'paid' })))
+    assert(await simulation.finish(clerk.send({ ...units(2), edit: { order, revision: 3 } })))
+    assert(await simulation.finish(cashier.send(order, { to: 'shipped' })))
+    const exchange = { order, lines: [{ line: 0, quantity: 1 }], restock: true }
+    assert(await simulation.finish(clerk.send({ ...units(1), exchange })))
+    await simulation.settle()
+    clerk.check()
+    checkShopBooks(cluster, manager, [])
+  },
+}
+
+/** Mutants that repeat an order of staff, or lose units or money in a change (P4, P17, P19). */
+export const staffOrderMutants: readonly Mutant[] = [
+  {
+    name: 'each attempt of staff makes an order',
+    scenario: telephoneOrder,
+    violation: /P4: clerk 1 was done and done, and has applied 2 times/,
+    apply: () => {
+      let attempts = 0
+      mutate(checkout, 'computeOrderId', (compute, user, key) => compute(user, `${key} ${(attempts += 1)}`))
+    },
+  },
+  {
+    name: 'an edit gives no stock back',
+    scenario: telephoneOrder,
+    violation: /P17: variant-0 has 17 in stock and 2 sold, but 20 were supplied/,
+    apply: () =>
+      mutate(plans, 'planDraft', (planDraft, ...values) => {
+        const plan = planDraft(...values)
+        return { ...plan, units: new Map([...plan.units].filter(([, units]) => units > 0)) }
+      }),
+  },
+  {
+    name: 'the money for an exchange also stays with the first order',
+    scenario: telephoneOrder,
+    violation: /P19: the exchange \S+ has the transfers \d+, and its first order $/,
+    apply: () =>
+      mutate(changes, 'appendEntry', (append, tables, order, entry, position) =>
+        append(
+          tables,
+          order,
+          entry.exchange ? { ...entry, status: 'credited', amount: undefined } : entry,
+          position,
+        ),
+      ),
+  },
+]

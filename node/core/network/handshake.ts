@@ -13,7 +13,7 @@ import type { ClusterId, MemberId } from '../../util/ids.ts'
  * The supported range of peer protocol versions. Two nodes need one version in common, so each release also supports the
  * previous release's newest.
  */
-export const peerProtocol = { oldest: 11, newest: 11 } as const
+export const peerProtocol = { oldest: 12, newest: 12 } as const
 /**
  * The handshake reports at most this many of the latest `souk recover` runs, each of which replaced a cluster. The report
  * tells surviving members of those replaced clusters to stop.

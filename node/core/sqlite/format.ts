@@ -6,7 +6,7 @@ import { closeSync, fstatSync, openSync, readSync } from 'node:fs'
  * The format of a data directory and of a backup. Increase it only for a change that no migration covers, and name the
  * last commit with the previous format below. All smaller numbers are taken.
  */
-export const formatVersion = 106
+export const formatVersion = 107
 const lastCommits: { readonly [version: number]: string } = {
   100: 'c9a528cd',
   101: '2f8c3a0c',
@@ -14,6 +14,7 @@ const lastCommits: { readonly [version: number]: string } = {
   103: '988e2c6a',
   104: '79dc14b2',
   105: '39f9c072',
+  106: 'c17a4673',
 }
 const lastCommitBefore100 = 'c16ba47a'
 /** Older formats also used all numbers above this one. */

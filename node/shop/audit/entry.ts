@@ -4,7 +4,7 @@ import { text } from '../../util/id-schemas.ts'
 import { fieldChangeSchema } from '../catalog/product.ts'
 
 /** Schema of an entry of the audit log. It never holds a secret, or the personal data of a customer. */
-export const auditEntrySchema = z.object({
+const auditEntrySchema = z.object({
   at: text(),
   actor: actorSchema,
   /** `NOUN.VERB`, such as `order.refunded`. */

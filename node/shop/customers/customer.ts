@@ -27,7 +27,7 @@ export const noteSchema = z.object({
 export type Note = z.infer<typeof noteSchema>
 
 /** Schema of a customer. Amounts are in minor units. */
-export const customerSchema = z.object({
+const customerSchema = z.object({
   /** The id of the oldest order, or else of the account. */
   id: subjectSchema,
   email: text(),

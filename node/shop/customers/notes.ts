@@ -7,7 +7,7 @@ import type { OrderRows } from '../orders/orders-table.ts'
 import { noteSchema, type Note } from './customer.ts'
 
 /** The most notes of one order or account. */
-export const notesMax = 100
+const notesMax = 100
 
 /** The tables that notes need. */
 export type NoteRows = OrderRows & { readonly notes: NoteTable }

@@ -71,11 +71,6 @@ export function assignErrors(inputs: Inputs, error: SoukError): { errors: Errors
   return { errors, message: alert(reason ?? (hasErrors(errors) ? t(correctFields) : describeError(error))) }
 }
 
-/** Tells staff that their form is older than its `subject`, such as "this product". In German, that is an accusative. */
-export function describeConflict(subject: string): string {
-  return t('Someone else changed {subject} while you were editing.', { subject })
-}
-
 /**
  * Runs an action. If it fails with a SoukError, returns the page that `show` renders around the reason, with the error's
  * HTTP status.

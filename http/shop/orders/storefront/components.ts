@@ -13,6 +13,7 @@ import { isInReview } from '../../../../node/shop/orders/holds.ts'
 import {
   countReturned,
   getQuote,
+  isExchanged,
   isExpired,
   isOpenStatus,
   sumCredits,
@@ -53,7 +54,8 @@ function nameEntry(order: OrderRecord, { status, by, isChargeback, exchange }: H
 
 /** Renders an order's status as a badge. */
 export function statusBadge(i18n: I18n, order: OrderRecord): Html {
-  const name = order.status === 'shipped' ? nameShipped(order) : order.status
+  const name =
+    order.status === 'shipped' ? nameShipped(order) : isExchanged(order) ? 'exchanged' : order.status
   const part = isPickup(order) ? 'partially-ready' : 'partially-shipped'
   const label = i18n.t(`order.${isExpired(order) ? 'expired' : isPartiallyShipped(order) ? part : name}`)
   return html`<span class="badge ${order.status}">${label}</span>`

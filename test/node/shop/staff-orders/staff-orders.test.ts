@@ -45,7 +45,7 @@ async function startShop(settings: Partial<CheckoutSettings> = {}) {
     count: () => [stock.get(lamp)?.quantity, stock.get(shade)?.quantity, discounts.get('TEN')?.uses],
     documents: async () =>
       (await listInvoices(cluster)).map(({ kind, total }) => (kind === 'invoice' ? total : -total)),
-    async sell(draft: Draft): Promise<OrderId> {
+    sell: async (draft: Draft): Promise<OrderId> => {
       const { id } = await create(draft)
       await change(id, { to: 'paid' })
       await change(id, { to: 'shipped' })

@@ -5,6 +5,7 @@ import { minuteMs, dayMs } from '../../../node/util/durations.ts'
 import { isSoukError, type ErrorCode } from '../../../node/util/errors.ts'
 import type { AppContext } from '../context.ts'
 import { msg, t } from './i18n/admin.ts'
+import { translateMessage } from './i18n/errors.ts'
 import type { I18n } from './i18n/messages.ts'
 import type { Html } from './layouts/layout.ts'
 
@@ -61,9 +62,10 @@ const errorMessages: { readonly [code in ErrorCode]?: string } = {
   'outcome-unknown': msg('The request timed out, but may have succeeded. Check before you try again.'),
 }
 
-/** Returns an error's message with a capital and a final period. */
+/** Returns an error's message in the admin's language, with a capital and a final period. */
 export function toSentence(message: string): string {
-  return capitalize(/[.!?]$/.test(message) ? message : `${message}.`)
+  const text = translateMessage(message)
+  return capitalize(/[.!?]$/.test(text) ? text : `${text}.`)
 }
 
 /** Returns a staff-facing message for a SoukError. Rethrows any other error. */

@@ -2,6 +2,7 @@ import { html } from 'hono/html'
 import type { ErrorCode, SoukError } from '../../../node/util/errors.ts'
 import { problemKinds, toProblem, type Problem } from '../routes/problems.ts'
 import { getAdminLanguage, t } from './i18n/admin.ts'
+import { translateMessage } from './i18n/errors.ts'
 import { getBuiltInMessages, type I18n, type MessageKey } from './i18n/messages.ts'
 import type { View } from './layouts/layout.ts'
 
@@ -51,12 +52,12 @@ export function shopperProblemView({ status, headers, body }: Problem, i18n: I18
 export function staffProblemView({ code, status, headers, body: { detail, requestId } }: Problem): View {
   const { title: exactTitle, meaning } = problemKinds[code]
   const language = getAdminLanguage()
-  // The titles of the error codes document the API, and exist only in English.
+  // The titles and meanings of the error codes document the API, and exist only in English.
   const title = language === 'en' ? exactTitle : getBuiltInMessages(language)[`problem.${kinds[status]}`]
   const body = html`<article class="problem">
     <h1>${title}</h1>
-    <p>${detail}</p>
-    <p><small>${meaning}</small></p>
+    <p>${translateMessage(detail)}</p>
+    ${language === 'en' ? html`<p><small>${meaning}</small></p>` : ''}
     ${typeof requestId === 'string' ? html`<p><small>${t('Request ID: {requestId}', { requestId })}</small></p>` : ''}
     <p><a href="/admin" role="button" class="secondary">${t('Back to admin')}</a></p>
   </article>`

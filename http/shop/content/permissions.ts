@@ -21,7 +21,7 @@ export function isCatalogText(key: string): boolean {
   return /^(catalog|product|suggestions)\./.test(key) && !sharedTexts.has(key)
 }
 
-/** Returns the parts of a brand that only an operator may change. A new field or text is among them by default. */
+/** Returns the parts of a brand that only an owner or a manager may change. A new field or text is among them by default. */
 export function pickRestricted({ texts = {}, ...fields }: Brand): Brand {
   return {
     ...Object.fromEntries(Object.entries(fields).filter(([name]) => !catalogFields.has(name))),
@@ -35,14 +35,14 @@ function toPaths(brand: Brand): Map<string, unknown> {
   return new Map<string, unknown>([...Object.entries(fields), ...entries])
 }
 
-/** @throws `forbidden`, naming the fields, if two brands differ in a part that only an operator may change */
+/** @throws `forbidden`, naming the fields, if two brands differ in a part that only an owner or a manager may change */
 function requireSameRestricted(before: Brand, after: Brand): void {
   const [old, next] = [toPaths(before), toPaths(after)]
   const changed = [...new Set([...old.keys(), ...next.keys()])].filter(
     (path) => !isDeepStrictEqual(old.get(path), next.get(path)),
   )
   if (changed.length > 0)
-    throw new SoukError('forbidden', `only the role operator may change ${changed.slice(0, 10).join(', ')}`)
+    throw new SoukError('forbidden', `only an owner or a manager may change ${changed.slice(0, 10).join(', ')}`)
 }
 
 /**

@@ -12,6 +12,7 @@ import { notice } from '../../core/ui/components.ts'
 import type { Content } from '../../core/ui/forms/fields.ts'
 import { formatMoney } from '../../core/ui/forms/numbers.ts'
 import { getAdminLanguage, t, tHtml } from '../../core/ui/i18n/admin.ts'
+import { translateMessage } from '../../core/ui/i18n/errors.ts'
 import type { Html, View } from '../../core/ui/layouts/layout.ts'
 import { productHref } from '../catalog/paths.ts'
 import { getImportJobs } from '../imports/jobs.ts'
@@ -204,7 +205,7 @@ function problemsHtml(shop: AppContext, dashboard: Dashboard): Html {
   // Hide a healthy cluster status if other problems are listed, since it would seem to contradict them.
   const isHealthHidden = problems.length > 0 && condition.state === 'well'
   const health = html`<p class="condition-line ${condition.state}">
-    <a href="/cluster">${condition.sentence}</a> ${condition.remedy ?? ''}
+    <a href="/cluster">${translateMessage(condition.sentence)}</a> ${translateMessage(condition.remedy ?? '')}
   </p>`
   return html`<section>
     <h2>${t('Needs attention')}</h2>

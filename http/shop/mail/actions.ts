@@ -33,7 +33,7 @@ export function mayReadMail(staff: Staff, { type }: Pick<ShopEvent, 'type'>): bo
 export async function requireMail(shop: AppContext, context: Context, staff: Staff): Promise<Preview> {
   const preview = await shop.node.mail.previews.get(...pathMail(context))
   if (!mayReadMail(staff, preview.event))
-    throw new SoukError('forbidden', 'only the role operator may read an email about an account')
+    throw new SoukError('forbidden', 'only an owner may read an email about an account')
   // A link would outlast the key. Staff who may change orders can have it sent to any address anyway.
   if (hasPermission(staff, 'orders:write')) return preview
   const { text, html } = preview.mail

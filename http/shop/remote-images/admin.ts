@@ -12,6 +12,7 @@ import type { Content } from '../../core/ui/forms/fields.ts'
 import { buttonForm } from '../../core/ui/forms/form-page.ts'
 import { attempt } from '../../core/ui/forms/submission.ts'
 import { t } from '../../core/ui/i18n/admin.ts'
+import { translateMessage } from '../../core/ui/i18n/errors.ts'
 import type { Html, View } from '../../core/ui/layouts/layout.ts'
 import { productLink } from '../catalog/paths.ts'
 import { failuresQuery } from './schemas.ts'
@@ -52,7 +53,7 @@ function describeProgress({ state, pauseReason, pending, copied, failed }: CopyS
           counts,
         )
   if (state === 'paused')
-    return `${summary} ${t('Copying is paused, and resumes automatically.')} ${pauseReason}`
+    return `${summary} ${t('Copying is paused, and resumes automatically.')} ${translateMessage(pauseReason ?? '')}`
   if (state === 'copying') return `${summary} ${t('Copying continues if you leave this page.')}`
   return copied + failed === 0 ? '' : summary
 }
@@ -78,7 +79,7 @@ function failureRow({ url, products, reason, willRetry }: CopyFailure): Html[] {
   const badge = willRetry
     ? html`<span class="badge">${t('retrying')}</span>`
     : html`<span class="badge dead">${t('failed')}</span>`
-  return [html`${links} <small>${url}</small>`, html`${badge} ${reason}`]
+  return [html`${links} <small>${url}</small>`, html`${badge} ${translateMessage(reason)}`]
 }
 
 function failuresHtml({ failures, next }: CopyStatus): Html | '' {

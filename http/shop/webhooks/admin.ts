@@ -28,6 +28,7 @@ import { buttonForm, type FormPage } from '../../core/ui/forms/form-page.ts'
 import { Input, Invalid } from '../../core/ui/forms/input.ts'
 import { InputTypes } from '../../core/ui/forms/inputs.ts'
 import { msg, t, tHtml } from '../../core/ui/i18n/admin.ts'
+import { translateMessage } from '../../core/ui/i18n/errors.ts'
 import type { Html, View } from '../../core/ui/layouts/layout.ts'
 import { deliveriesHtml, readerStateHtml } from '../events/deliveries.ts'
 import { parseFeedCursor, feedCursorSchema, eventSubjects } from '../events/schemas.ts'
@@ -160,7 +161,7 @@ function detailHtml(shop: AppContext, found: WebhookDetails, actions: Html, mess
   return html`${breadcrumb(path, t('Webhooks'))}
     ${pageHead(html`${name} <small class="receiver breakable">${url}</small>`)} ${message}
     <p>${stateHtml(shop, found)}</p>
-    ${disabled === null ? '' : html`<p>${disabled.why ?? t('Disabled by an operator.')} ${t('Delivery resumes where it stopped when you enable it.')}</p>`}
+    ${disabled === null ? '' : html`<p>${translateMessage(disabled.why ?? t('Disabled by an owner.'))} ${t('Delivery resumes where it stopped when you enable it.')}</p>`}
     ${actions} ${state === null ? '' : failedEventsHtml(shop, name, state)}
     <h2>${t('Recent deliveries')}</h2>
     ${deliveriesHtml(shop, deliveries, (event) => replayForm(name, event - 1))}`

@@ -1,4 +1,3 @@
-import { t } from '../i18n/admin.ts'
 import { findImageSource } from './media.ts'
 import { depthMax, mediaElements, parseMarkup } from './parse.ts'
 
@@ -24,9 +23,8 @@ export function findUnsupportedMarkup(html: string): string[] {
   const isParsed = parseMarkup(html, {
     open(name, attributes) {
       if (unsupportedElements.has(name)) found.add(name)
-      else if (name === 'img' && findImageSource(attributes) === null)
-        found.add(t('image with an unusable URL'))
+      else if (name === 'img' && findImageSource(attributes) === null) found.add('image with an unusable URL')
     },
   })
-  return isParsed ? [...found] : [t('deeply nested markup')]
+  return isParsed ? [...found] : ['deeply nested markup']
 }

@@ -18,6 +18,7 @@ import type { FormValues } from '../../../core/ui/forms/fields.ts'
 import { buttonForm } from '../../../core/ui/forms/form-page.ts'
 import { formatDecimal, getAmountFormat, readAmount, readPercent } from '../../../core/ui/forms/numbers.ts'
 import { msg, t } from '../../../core/ui/i18n/admin.ts'
+import { translateMessage } from '../../../core/ui/i18n/errors.ts'
 import { formatPrice } from '../../../core/ui/i18n/price.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
 import { previewRowsMax, differenceTable, warningTable } from '../../imports/admin/report.ts'
@@ -184,7 +185,7 @@ function skippedHtml({ rejected }: BulkResponse): Html | '' {
   if (rejected.length === 0) return ''
   const items = rejected
     .slice(0, previewRowsMax)
-    .map(({ handle, reason }) => [productLink(handle), ': ', reason])
+    .map(({ handle, reason }) => [productLink(handle), ': ', translateMessage(reason)])
   return html`<h2>${t('Skipped')}</h2>
     ${itemList(items)}`
 }

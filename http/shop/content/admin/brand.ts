@@ -231,7 +231,7 @@ export const brandPages = editPages({
   layout: ({ name, description, locale, logo, darkLogo, accent, paper, footer, texts }, visit) => ({
     isWide: true,
     formClass: 'brand-form',
-    intro: html`${isLimited(visit) && html`<p>${t('Only an operator can change the name, language, logo, footer and other texts, because orders, emails and invoices show them.')}</p>`}`,
+    intro: html`${isLimited(visit) && html`<p>${t('Only an owner or a manager can change the name, language, logo, footer and other texts, because orders, emails and invoices show them.')}</p>`}`,
     fields: html`${fieldset(t('General'), name, description, locale)}
     ${fieldset(t('Logo and colors'), html`<div class="grid">${logo} ${darkLogo}</div>`, html`<div class="grid">${accent} ${paper}</div>`, html`<small>${t('Colors are adjusted where needed to keep text readable.')}</small>`)}
     ${footer && fieldset(t('Footer'), footer)}

@@ -7,6 +7,7 @@ import { adminPage, type AdminVisit } from '../../../core/routes/admin-page.ts'
 import { contentType } from '../../../core/routes/input.ts'
 import { readFormWithFiles } from '../../../core/ui/forms/submission.ts'
 import { t } from '../../../core/ui/i18n/admin.ts'
+import { translateMessage } from '../../../core/ui/i18n/errors.ts'
 import { imageUploadSizeBytesMax, getUploader } from '../uploads.ts'
 import { describeUploaded, type Image, imageRow } from './section.ts'
 
@@ -20,7 +21,7 @@ async function uploadAll(shop: AppContext, files: File[]): Promise<{ images: Ima
       images.push({ src, alt: '' })
     } catch (error) {
       if (!isSoukError(error)) throw error
-      errors.push(`${file.name}: ${error.message}.`)
+      errors.push(`${file.name}: ${translateMessage(error.message)}.`)
     }
   }
   const uploaded = describeUploaded(images.length)

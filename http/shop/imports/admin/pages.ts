@@ -13,6 +13,7 @@ import { alert, hidden } from '../../../core/ui/components.ts'
 import type { Content } from '../../../core/ui/forms/fields.ts'
 import { attempt } from '../../../core/ui/forms/submission.ts'
 import { linkTo, msg, t, tHtml } from '../../../core/ui/i18n/admin.ts'
+import { translateMessage } from '../../../core/ui/i18n/errors.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
 import { imageCopyProgress, refreshLink } from '../../remote-images/admin.ts'
 import { exportCatalog } from '../catalog-export.ts'
@@ -137,7 +138,7 @@ function jobView(shop: AppContext, job: ImportJob, message: Content = ''): View 
   const body = html`<section id="import" data-state="${state}" ${endedAt === null ? raw(polling) : ''}>
     <h1>${title}</h1>
     ${message} ${endedAt === null ? progress : ''}
-    ${alert(problem === null ? null : String(problem['detail']))} ${countsHtml(job)} ${nextStepHtml(job)}
+    ${alert(problem === null ? null : translateMessage(String(problem['detail'])))} ${countsHtml(job)} ${nextStepHtml(job)}
     ${endedAt === null || job.dryRun ? '' : imageCopyProgress()}
     ${answer === null ? '' : reportHtml(shop, answer, job.dryRun)}
     <p><a href="/admin/products">${t('Products')}</a> · <a href="${path}">${t('All imports')}</a></p>

@@ -2,6 +2,7 @@ import { html } from 'hono/html'
 import type { AppContext } from '../../../core/context.ts'
 import { table, type Cells } from '../../../core/ui/components.ts'
 import { getAdminLanguage, linkTo, t, tHtml } from '../../../core/ui/i18n/admin.ts'
+import { translateMessage } from '../../../core/ui/i18n/errors.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
 import { changeHtml } from '../../catalog/admin/changes.ts'
 import { productLink } from '../../catalog/paths.ts'
@@ -33,7 +34,7 @@ function warningHtml({ message, count, products }: ImportWarning, isDryRun: bool
     return html`${index === 0 ? '' : ', '}${name}`
   })
   const rest = count > names.length ? ', …' : ''
-  return html`${message}
+  return html`${translateMessage(message)}
   ${count === 0 ? '' : html`<small>${t('{count, plural, one {# product} other {# products}}', { count })}: ${names}${rest}</small>`}`
 }
 
@@ -70,7 +71,7 @@ export function reportHtml(shop: AppContext, report: ImportResponse, isDryRun: b
   const { rejected, ignoredColumns = [], ignoredValues } = report
   const errorRows = rejected
     .slice(0, previewRowsMax)
-    .map(({ line, reason }) => [t('Line {line}', { line }), reason])
+    .map(({ line, reason }) => [t('Line {line}', { line }), translateMessage(reason)])
   const columnRows = ignoredColumns.map((name) => [
     name,
     ignoredValues?.[name]?.toLocaleString(getAdminLanguage()) ?? '',

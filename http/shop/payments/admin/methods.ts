@@ -103,7 +103,7 @@ function methodInputs(input: InputTypes) {
   }
 }
 
-/** The admin page for the payment methods. Only operators change them, because they say where the money goes. */
+/** The admin page for the payment methods. Only owners change them, because they say where the money goes. */
 export const paymentPages = editPages({
   route: { path: '/admin/payments', read: 'catalog:read', write: 'system' },
   noun: msg('payment methods'),
@@ -120,6 +120,6 @@ export const paymentPages = editPages({
     ${deadlineHtml(visit.shop)}`,
     ...(hasPermission(visit.staff, 'system')
       ? {}
-      : { buttons: t('Only an operator can change the payment methods.') }),
+      : { buttons: t('Only an owner can change the payment methods.') }),
   }),
 })

@@ -20,6 +20,7 @@ import type { AppContext } from '../../../core/context.ts'
 import { computeCommandId } from '../../../core/routes/input.ts'
 import { section, type FormValues } from '../../../core/ui/forms/fields.ts'
 import { msg, t } from '../../../core/ui/i18n/admin.ts'
+import { translateMessage } from '../../../core/ui/i18n/errors.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
 import { orderHref } from '../../orders/admin/components.ts'
 
@@ -91,7 +92,7 @@ function explainRefund(refund: Refund, order: OrderRecord): string {
   const isDue = getExpectedLedger(order).balance < 0
   if (failure === withdrawnFailure) return ''
   if (status === 'failed') {
-    const reason = t('Reason: {reason}.', { reason: failure?.replace(/\.$/, '') ?? t('unknown') })
+    const reason = t('Reason: {reason}.', { reason: translateMessage(failure?.replace(/\.$/, '') ?? t('unknown')) })
     return isDue
       ? `${reason} ${t('The customer has not received this money. Try again, or send it another way.')}`
       : reason

@@ -5,6 +5,7 @@ import { taxRateSchema, toTaxRateKey, type TaxRate } from '../../../../node/shop
 import { checkTaxRate, normalizeTaxRate } from '../../../../node/shop/quotes/validation.ts'
 import { invalidField, toFieldErrors } from '../../../../node/util/field-errors.ts'
 import { t } from '../../../core/ui/i18n/admin.ts'
+import { translateMessage } from '../../../core/ui/i18n/errors.ts'
 import { checkTaxPlace, withRegionCode } from '../../addresses/tax-places.ts'
 import { columns, isHead, readRate, splitLine } from './lines.ts'
 import { isWooCommerceLine, PriorityIndex, readWooCommerceLine, type Row } from './woocommerce.ts'
@@ -50,7 +51,7 @@ function findErrors({ line, rate }: Row): string[] {
   if (first === undefined) return []
   const column = columns[first.path.split('.')[0] as keyof typeof columns]
   return [
-    t('Line {line}, {column}: {message}', { line, column: column.toLowerCase(), message: first.message }),
+    t('Line {line}, {column}: {message}', { line, column: column.toLowerCase(), message: translateMessage(first.message) }),
   ]
 }
 

@@ -31,7 +31,7 @@ test('without SMTP, the admin shows the emails that would have been sent, in a s
   expect((await clerk.get('/admin')).text).not.toContain('Emails are waiting')
 })
 
-test('only an operator sees a password reset link', async () => {
+test('only an owner sees a password reset link', async () => {
   const { app } = await stockedShop()
   const email = 'ada@example.org'
   await fetchFrom(app, '/api/accounts', { json: { email, password: 'correct horse' } })

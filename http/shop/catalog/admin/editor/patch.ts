@@ -25,6 +25,7 @@ import {
   type AmountFormat,
 } from '../../../../core/ui/forms/numbers.ts'
 import { getAdminLanguage, t } from '../../../../core/ui/i18n/admin.ts'
+import { translateMessage } from '../../../../core/ui/i18n/errors.ts'
 import { markdownToHtml, tooComplex } from '../../../../core/ui/markdown.ts'
 import { productPatchBody } from '../../schemas.ts'
 import { readSaleEnd } from '../sale-end.ts'
@@ -60,7 +61,7 @@ function describeIssue(name: string, issue: z.core.$ZodIssue | undefined): strin
   if (name === 'weightGrams') return t('Enter a whole number of grams, such as 250.')
   return name === 'status'
     ? t('Select a status.')
-    : t('Invalid value: {reason}.', { reason: String(issue?.message) })
+    : t('Invalid value: {reason}.', { reason: translateMessage(String(issue?.message)) })
 }
 
 /** Returns the patch of the metadata input `name`, unless its text is that of `before`. */

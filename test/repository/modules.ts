@@ -151,6 +151,7 @@ export const pureFiles = [
   'core/state/entries',
   'core/state/scrubber/verdict',
   'core/state/state-digest',
+  'shop/audit/diff',
   'shop/backup/scheduler-choice',
   'shop/carts/guest-expiry',
   'shop/carts/pricing',
@@ -182,6 +183,7 @@ export const pureFiles = [
   'shop/orders/reopening',
   'shop/orders/state-machine',
   'shop/orders/unpaid-limits',
+  'shop/staff-orders/plan',
 ].map((name) => `node/${name}.ts`)
 const alwaysPure = nodeFiles('(core/raft|util)/.+', '.+/(commands|apply|digest)')
 

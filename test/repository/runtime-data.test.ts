@@ -65,6 +65,8 @@ test('the replicated modules use Unicode tables only where another version of th
       'node/shop/search/text/measures.ts',
       'node/shop/catalog/normalize.ts',
       'node/shop/orders/order-search.ts',
+      'node/shop/audit/audit-table.ts',
+      'node/shop/customers/customer-report.ts',
     ],
     'only ASCII letters are converted': [
       'node/process/s3-credentials.ts',

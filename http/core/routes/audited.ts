@@ -18,14 +18,10 @@ async function recordDownload(
   try {
     await shop.node.audit.record(name === undefined ? 'backup.downloaded' : 'export.downloaded', name)
   } catch (error) {
-    // A cluster that has lost its quorum is when a backup matters most.
-    if (name === undefined && isSoukError(error))
-      return shop.logger.warn(
-        { by: staff.name, reason: error.message },
-        'a backup is missing from the audit log',
-      )
-    await response.body?.cancel()
-    throw error
+    if (!isSoukError(error)) throw error
+    // A cluster that has lost its quorum is when its data is needed most.
+    const facts = { by: staff.name, path: context.req.routePath, reason: error.message }
+    shop.logger.warn(facts, 'a download is missing from the audit log')
   }
 }
 

@@ -42,7 +42,10 @@ function requireSameRestricted(before: Brand, after: Brand): void {
     (path) => !isDeepStrictEqual(old.get(path), next.get(path)),
   )
   if (changed.length > 0)
-    throw new SoukError('forbidden', `only an owner or a manager may change ${changed.slice(0, 10).join(', ')}`)
+    throw new SoukError(
+      'forbidden',
+      `only an owner or a manager may change ${changed.slice(0, 10).join(', ')}`,
+    )
 }
 
 /**

@@ -128,7 +128,8 @@ export const mailRoutes = [
     },
   }),
   administrator('customers:read').get('/api/admin/mail/messages/{event}/{audience}', {
-    summary: 'Render an email as it would be sent now. Emails about accounts need the role `owner` or `operator`',
+    summary:
+      'Render an email as it would be sent now. Emails about accounts need the role `owner` or `operator`',
     responses: { 200: summaryResponse.extend({ text: z.string(), html: z.string() }) },
     problems: ['not-found', 'no-primary'],
     handler: async ({ shop, context, staff }) => {

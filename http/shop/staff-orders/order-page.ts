@@ -3,8 +3,11 @@
 import { randomUUID } from 'node:crypto'
 import { html } from 'hono/html'
 import type { OrderRecord } from '../../../node/shop/orders/order.ts'
-import { findRequestProblem } from '../../../node/shop/staff-orders/commands.ts'
-import { findEditProblem, findExchangeProblem } from '../../../node/shop/staff-orders/plan.ts'
+import {
+  findRequestProblem,
+  findEditProblem,
+  findExchangeProblem,
+} from '../../../node/shop/staff-orders/problems.ts'
 import { hasPermission, type Staff } from '../../core/auth/roles.ts'
 import type { AdminVisit } from '../../core/routes/admin-page.ts'
 import { hidden, notice } from '../../core/ui/components.ts'

@@ -1,7 +1,7 @@
 /** The admin pages that create, edit and exchange orders, and that ask for a payment. */
 
 import type { Draft, Preview } from '../../../node/shop/staff-orders/draft.ts'
-import { findEditProblem, findExchangeProblem } from '../../../node/shop/staff-orders/plan.ts'
+import { findEditProblem, findExchangeProblem } from '../../../node/shop/staff-orders/problems.ts'
 import type { StockItem } from '../../../node/shop/stock/stock.ts'
 import { SoukError, isSoukError } from '../../../node/util/errors.ts'
 import { parseOrderId, type OrderId, type Sku } from '../../../node/util/ids.ts'

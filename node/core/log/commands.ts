@@ -1,6 +1,7 @@
 import { z } from 'zod'
+import { actorSchema, type Actor } from '../../util/actor.ts'
 import { SoukError } from '../../util/errors.ts'
-import { commandIdSchema, text } from '../../util/id-schemas.ts'
+import { commandIdSchema } from '../../util/id-schemas.ts'
 import type { CommandId, LogIndex, Term } from '../../util/ids.ts'
 import { calendarSchema, type Calendar } from './calendar.ts'
 import type { ApplyOutcome, CommandResult } from './outcome.ts'
@@ -21,15 +22,6 @@ export function commonFeatureLevel(members: readonly { readonly level: number }[
 export function unsupported({ kind }: { readonly kind: string }): SoukError {
   return new SoukError('conflict', `not every member's release supports ${kind} yet`)
 }
-
-/** Schema of who has requested a command. The application names the kinds. */
-export const actorSchema = z.object({
-  kind: text().max(20),
-  name: text().max(100),
-  id: text().max(100).optional(),
-})
-/** Who has requested a command. */
-export type Actor = z.infer<typeof actorSchema>
 
 /** A state machine command, as stored in a log entry. */
 export type Command = {

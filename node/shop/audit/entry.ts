@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { actorSchema } from '../../core/log/commands.ts'
+import { actorSchema } from '../../util/actor.ts'
 import { text } from '../../util/id-schemas.ts'
 import { fieldChangeSchema } from '../catalog/product.ts'
 

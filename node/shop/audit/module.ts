@@ -1,12 +1,14 @@
 import { z } from 'zod'
-import type { Actor, Command } from '../../core/log/commands.ts'
+import type { Command } from '../../core/log/commands.ts'
 import { formatInstant } from '../../core/log/outcome.ts'
 import { command, defineModule, query, succeeded } from '../../core/module.ts'
 import type { Core } from '../../core/wiring.ts'
+import type { Actor } from '../../util/actor.ts'
 import { text } from '../../util/id-schemas.ts'
 import { customersModule } from '../customers/module.ts'
+import { erasureModule } from '../erasure/module.ts'
 import { paymentsModule } from '../payments/module.ts'
-import { withdrawalsModule } from '../withdrawals/module.ts'
+import { staffOrdersModule } from '../staff-orders/module.ts'
 import { AuditTable } from './audit-table.ts'
 import { descriptions } from './describe.ts'
 import { auditPageSchema, auditQuerySchema, type AuditPage, type AuditQuery } from './entry.ts'
@@ -63,7 +65,7 @@ function findActor({ actor, body }: Command): Actor | undefined {
 /** The audit log. The log entry that makes a change also records it. */
 export const auditModule = defineModule({
   name: 'audit',
-  needs: [paymentsModule, withdrawalsModule, customersModule],
+  needs: [paymentsModule, erasureModule, staffOrdersModule, customersModule],
   tables: { audit_log: 'voters' },
   migrations: { shop: ['CREATE TABLE audit_log (id INTEGER PRIMARY KEY, json TEXT NOT NULL);'] },
   rows: ({ connection }) => ({ audit: new AuditTable(connection) }),

@@ -51,7 +51,7 @@ function listAddresses(
 }
 
 function listNotes(reader: Reader, email: string, account: AccountRecord | undefined): Note[] {
-  const sql = `SELECT json FROM notes WHERE subject IN (SELECT ? UNION ALL SELECT id FROM (
+  const sql = `SELECT json FROM staff_notes WHERE subject IN (SELECT ? UNION ALL SELECT id FROM (
     SELECT id FROM ${byEmail} CROSS JOIN orders USING (log_index) WHERE ${contactEmail} = lower(?) ORDER BY log_index DESC LIMIT ?))`
   const notes = parseRows<Note>(reader.all(sql, account?.id ?? '', email, notedOrdersMax))
   return notes

@@ -7,16 +7,16 @@ import { addNote, deleteNote, NoteTable } from './notes.ts'
 export const customersModule = defineModule({
   name: 'customers',
   needs: [ordersModule],
-  tables: { notes: 'voters' },
+  tables: { staff_notes: 'voters' },
   migrations: {
     shop: [
-      `CREATE TABLE notes (id INTEGER PRIMARY KEY, subject TEXT NOT NULL, json TEXT NOT NULL);
-      CREATE INDEX notes_by_subject ON notes (subject);
+      `CREATE TABLE staff_notes (id INTEGER PRIMARY KEY, subject TEXT NOT NULL, json TEXT NOT NULL);
+      CREATE INDEX staff_notes_by_subject ON staff_notes (subject);
       CREATE TRIGGER order_notes_erased AFTER DELETE ON order_contacts BEGIN
-        DELETE FROM notes WHERE subject = (SELECT id FROM orders WHERE log_index = old.log_index);
+        DELETE FROM staff_notes WHERE subject = (SELECT id FROM orders WHERE log_index = old.log_index);
       END;
       CREATE TRIGGER account_notes_erased AFTER DELETE ON accounts BEGIN
-        DELETE FROM notes WHERE subject = old.id;
+        DELETE FROM staff_notes WHERE subject = old.id;
       END;`,
     ],
   },

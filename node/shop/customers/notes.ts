@@ -12,7 +12,7 @@ const notesMax = 100
 /** The tables that notes need. */
 export type NoteRows = OrderRows & { readonly notes: NoteTable }
 
-/** The table `notes`. Triggers delete a note with the contact of its order, or with its account. */
+/** The table `staff_notes`. Triggers delete a note with the contact of its order, or with its account. */
 export class NoteTable {
   readonly #connection: Connection
 
@@ -21,19 +21,19 @@ export class NoteTable {
   }
 
   get(id: number): Note | null {
-    return this.#connection.oneJson('SELECT json FROM notes WHERE id = ?', id)
+    return this.#connection.oneJson('SELECT json FROM staff_notes WHERE id = ?', id)
   }
 
   /** Returns the notes of an order or an account, newest first. */
   list(subject: string): Note[] {
-    const sql = 'SELECT json FROM notes WHERE subject = ? ORDER BY id DESC'
+    const sql = 'SELECT json FROM staff_notes WHERE subject = ? ORDER BY id DESC'
     return this.#connection.all<{ json: string }>(sql, subject).map(({ json }) => JSON.parse(json) as Note)
   }
 
   insert(note: Note): void {
     const { id, subject } = note
     this.#connection.run(
-      'INSERT INTO notes (id, subject, json) VALUES (?, ?, ?)',
+      'INSERT INTO staff_notes (id, subject, json) VALUES (?, ?, ?)',
       id,
       subject,
       JSON.stringify(note),
@@ -41,7 +41,7 @@ export class NoteTable {
   }
 
   delete(id: number): void {
-    this.#connection.run('DELETE FROM notes WHERE id = ?', id)
+    this.#connection.run('DELETE FROM staff_notes WHERE id = ?', id)
   }
 }
 

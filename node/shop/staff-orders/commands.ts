@@ -11,7 +11,7 @@ import { insert, orderChanged, toCustomer } from '../orders/apply.ts'
 import { resultByReference } from '../orders/commands.ts'
 import { planFulfillment } from '../orders/fulfillment.ts'
 import { listDocuments } from '../orders/invoicing.ts'
-import { getExpectedLedger, isOpenStatus, isUnpaid } from '../orders/ledger.ts'
+import { getExpectedLedger, isOpenStatus } from '../orders/ledger.ts'
 import { transitionBody } from '../orders/order-change.ts'
 import { omitPersonalData, type OrderItems, type OrderRecord } from '../orders/order.ts'
 import type { OrderRows } from '../orders/orders-table.ts'
@@ -21,6 +21,7 @@ import { getOrderAtRevision, toErrorData, withHistory, withItems } from '../orde
 import { hasRates } from '../quotes/checkout-settings.ts'
 import { draftSchema, type Draft } from './draft.ts'
 import { planDraft, type DraftPlan, type Subject } from './plan.ts'
+import { findRequestProblem } from './problems.ts'
 
 /** `hash` identifies the request, so that a retry finds what its first attempt has done. */
 const editBody = z.object({ draft: draftSchema, hash: text().max(64), by: transitionBody.shape.by })
@@ -269,10 +270,3 @@ export const requestPayment = command('order.request-payment', {
     return succeeded(null)
   },
 })
-
-/** Returns why an order's customer can't be asked to pay, or null. */
-export function findRequestProblem(order: OrderRecord): string | null {
-  if (!isUnpaid(order) || order.isPaymentProcessing === true) return 'nothing is due for the order'
-  if (order.holds !== undefined) return `the order is on hold: ${order.holds.join(', ')}`
-  return order.contact?.email && order.erasure === undefined ? null : 'the order has no email address'
-}

@@ -4,32 +4,19 @@ import type { VariantId } from '../../util/ids.ts'
 import { fullTitle } from '../catalog/product.ts'
 import { checkConditions, type AppliedDiscount, type DiscountRefusal } from '../discounts/discount.ts'
 import { isErased, toCustomer, withQuotedPrices } from '../orders/apply.ts'
-import { hasHold, isInReview } from '../orders/holds.ts'
 import { listDocuments } from '../orders/invoicing.ts'
-import {
-  countReturnable,
-  countReturned,
-  getExpectedLedger,
-  getLedger,
-  getQuote,
-  getRemainder,
-  isOpenStatus,
-  isSale,
-} from '../orders/ledger.ts'
+import { countReturned, getExpectedLedger, getQuote, getRemainder } from '../orders/ledger.ts'
 import type { OrderRecord } from '../orders/order.ts'
 import type { OrderRows } from '../orders/orders-table.ts'
 import { findReissueProblem } from '../orders/reissue.ts'
-import { hasShipment } from '../orders/shipments.ts'
-import { changesMax, planTransition, type Rejection } from '../orders/state-machine.ts'
+import { planTransition, type Rejection } from '../orders/state-machine.ts'
 import { computeCredit, computeRemainder, type Credit } from '../quotes/credits.ts'
 import type { PricedLine } from '../quotes/pricing-table.ts'
 import type { QuoteResult } from '../quotes/quote.ts'
 import { sum } from '../quotes/rounding.ts'
 import { canSell } from '../stock/stock.ts'
 import type { Draft, Preview } from './draft.ts'
-
-/** The most edits of an order. Each keeps the earlier lines in its history. */
-const editsMax = 10
+import { findEditProblem, findExchangeProblem } from './problems.ts'
 
 /** A draft, with the order that it edits or exchanges, and its customer. */
 export type Subject = Pick<OrderRecord, 'user' | 'contact'> & {
@@ -49,33 +36,6 @@ export type DraftPlan = Omit<Preview, 'rejection'> & {
 }
 
 const getEdited = ({ draft, base }: Subject): OrderRecord | null => (draft.edit === undefined ? null : base)
-
-/** Returns why an order can't be edited, or null. */
-export function findEditProblem(order: OrderRecord): string | null {
-  const { status, history, holds } = order
-  if (!isOpenStatus(status)) return `an order that is ${status} can't be edited`
-  if (hasShipment(order)) return 'part of the order has shipped; cancel its shipments first'
-  if (holds !== undefined) return `the order is on hold: ${holds.join(', ')}`
-  if (order.isPaymentProcessing === true || getLedger(order).refunding > 0)
-    return 'a payment or a refund of the order is still in progress'
-  if (history.length >= changesMax) return `an order has at most ${changesMax} changes`
-  const isFull = history.filter((entry) => entry.status === 'edited').length >= editsMax
-  return isFull ? `an order has at most ${editsMax} edits` : null
-}
-
-/** Returns the units of each line that the customer has. An order that is complete also has those that needed no parcel. */
-export function countExchangeable(order: OrderRecord): readonly number[] {
-  return order.status === 'shipped' ? getRemainder(order).quantities : countReturnable(order)
-}
-
-/** Returns why no item of an order can be exchanged, or null. */
-export function findExchangeProblem(order: OrderRecord): string | null {
-  if (!isSale(order.status) || sum(countExchangeable(order)) === 0)
-    return 'only an item that has shipped can be exchanged'
-  if (isInReview(order) || hasHold(order, 'disputed'))
-    return `the order is on hold: ${order.holds!.join(', ')}`
-  return null
-}
 
 function checkBase(tables: OrderRows, subject: Subject): Rejection | null {
   const { base } = subject

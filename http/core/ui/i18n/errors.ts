@@ -16,7 +16,10 @@ function compilePatterns(): Pattern[] {
   return [...translations.keys()]
     .map((key) => ({ key, literals: key.split(placeholder) }))
     .filter(({ literals }) => literals.length > 1)
-    .toSorted(({ literals: a }, { literals: b }) => b[0]!.length - a[0]!.length || b.join('').length - a.join('').length)
+    .toSorted(
+      ({ literals: a }, { literals: b }) =>
+        b[0]!.length - a[0]!.length || b.join('').length - a.join('').length,
+    )
 }
 
 /** Returns the values between the literal parts, or null if the message does not match. It never backtracks. */
@@ -44,7 +47,9 @@ export function translateMessage(message: string): string {
     const values = capture(message, literals)
     if (values === null) continue
     const names: readonly string[] = key.match(placeholder)!
-    return translations.get(key)!.replace(placeholder, (name) => translateMessage(values[names.indexOf(name)]!))
+    return translations
+      .get(key)!
+      .replace(placeholder, (name) => translateMessage(values[names.indexOf(name)]!))
   }
   return message
 }

@@ -92,7 +92,9 @@ function explainRefund(refund: Refund, order: OrderRecord): string {
   const isDue = getExpectedLedger(order).balance < 0
   if (failure === withdrawnFailure) return ''
   if (status === 'failed') {
-    const reason = t('Reason: {reason}.', { reason: translateMessage(failure?.replace(/\.$/, '') ?? t('unknown')) })
+    const reason = t('Reason: {reason}.', {
+      reason: translateMessage(failure?.replace(/\.$/, '') ?? t('unknown')),
+    })
     return isDue
       ? `${reason} ${t('The customer has not received this money. Try again, or send it another way.')}`
       : reason

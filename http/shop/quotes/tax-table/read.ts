@@ -51,7 +51,11 @@ function findErrors({ line, rate }: Row): string[] {
   if (first === undefined) return []
   const column = columns[first.path.split('.')[0] as keyof typeof columns]
   return [
-    t('Line {line}, {column}: {message}', { line, column: column.toLowerCase(), message: translateMessage(first.message) }),
+    t('Line {line}, {column}: {message}', {
+      line,
+      column: column.toLowerCase(),
+      message: translateMessage(first.message),
+    }),
   ]
 }
 

@@ -45,6 +45,7 @@ function client(errors: readonly SoukError[], hasPrimary = true, voters = ['othe
     shop: { replaced: new Emitter() },
     failureDetector: { alive: () => true },
     random: { next: () => 0 },
+    currentActor: () => undefined,
   } as unknown as LogClientOptions
   const log = new LogClient(options)
   const code = async (timeoutMs: number, level = 1): Promise<{ code: unknown; tookMs: number }> => {

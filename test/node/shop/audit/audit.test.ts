@@ -36,7 +36,9 @@ test('a change at any node is recorded by its own log entry, on every voter, and
   await cluster.run(actingAs(zoe, () => putCode(api, 'TEN')))
   expect(appliedIndex()).toBe(before + 1)
   await cluster.run(actingAs(zoe, () => putCode(api, 'TEN')))
-  await expect(cluster.run(actingAs(zoe, () => api.discounts.delete('TEN', 1)))).rejects.toMatchObject({ code: 'precondition-failed' })
+  await expect(cluster.run(actingAs(zoe, () => api.discounts.delete('TEN', 1)))).rejects.toMatchObject({
+    code: 'precondition-failed',
+  })
   await cluster.run(actingAs(zoe, () => putCode(api, 'TEN', { usesMax: 5 })))
   const read = () =>
     cluster.up.map(({ stores }) => stores.shop.audit.page({ type: 'discount', limit: 9 }).items)

@@ -214,6 +214,6 @@ describe('an exchange', () => {
     await change(sold, { to: 'shipped' })
     const { id } = await create(draft)
     expect([ledger(sold), ledger(id)]).toMatchObject([{ balance: 490 }, { balance: 250, paid: 0 }])
-    await expect(create(draft)).rejects.toMatchObject({ data: { errors: [{ path: 'returns.0.quantity' }] } })
+    await expect(create(draft)).rejects.toMatchObject({ code: 'conflict' })
   })
 })

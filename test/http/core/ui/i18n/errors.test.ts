@@ -6,7 +6,9 @@ const inGerman = (message: string): string => withAdminLanguage('de', () => tran
 
 test('a message is translated, and keeps its values', () => {
   expect(inGerman('the price is missing')).toBe('der Preis fehlt')
-  expect(inGerman('at most 2 of line 1 are left to ship')).toBe('von Position 1 sind nur noch 2 Stück zu versenden')
+  expect(inGerman('at most 2 of line 1 are left to ship')).toBe(
+    'von Position 1 sind nur noch 2 Stück zu versenden',
+  )
   expect(inGerman('$& {title} is not in the catalog')).toBe('$& {title} ist nicht im Katalog')
 })
 
@@ -14,7 +16,9 @@ test('a value that is a message is translated too', () => {
   expect(inGerman("an order that is cancelled can't be edited")).toBe(
     'eine Bestellung im Status „storniert“ kann nicht bearbeitet werden',
   )
-  expect(inGerman("the file can't be imported: line 2, column 3: the row has too many cells; delete some")).toBe(
+  expect(
+    inGerman("the file can't be imported: line 2, column 3: the row has too many cells; delete some"),
+  ).toBe(
     'die Datei kann nicht importiert werden: Zeile 2, Spalte 3: die Zeile hat zu viele Zellen; löschen Sie einige',
   )
 })

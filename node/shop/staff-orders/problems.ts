@@ -1,0 +1,45 @@
+/** Which orders can be edited, exchanged, or asked to be paid. */
+
+import { hasHold, isInReview } from '../orders/holds.ts'
+import { countReturnable, getLedger, getRemainder, isOpenStatus, isSale, isUnpaid } from '../orders/ledger.ts'
+import type { OrderRecord } from '../orders/order.ts'
+import { hasShipment } from '../orders/shipments.ts'
+import { changesMax } from '../orders/state-machine.ts'
+import { sum } from '../quotes/rounding.ts'
+
+/** The most edits of an order. Each keeps the earlier lines in its history. */
+const editsMax = 10
+
+/** Returns why an order can't be edited, or null. */
+export function findEditProblem(order: OrderRecord): string | null {
+  const { status, history, holds } = order
+  if (!isOpenStatus(status)) return `an order that is ${status} can't be edited`
+  if (hasShipment(order)) return 'part of the order has shipped; cancel its shipments first'
+  if (holds !== undefined) return `the order is on hold: ${holds.join(', ')}`
+  if (order.isPaymentProcessing === true || getLedger(order).refunding > 0)
+    return 'a payment or a refund of the order is still in progress'
+  if (history.length >= changesMax) return `an order has at most ${changesMax} changes`
+  const isFull = history.filter((entry) => entry.status === 'edited').length >= editsMax
+  return isFull ? `an order has at most ${editsMax} edits` : null
+}
+
+/** Returns the units of each line that the customer has. An order that is complete also has those that needed no parcel. */
+export function countExchangeable(order: OrderRecord): readonly number[] {
+  return order.status === 'shipped' ? getRemainder(order).quantities : countReturnable(order)
+}
+
+/** Returns why no item of an order can be exchanged, or null. */
+export function findExchangeProblem(order: OrderRecord): string | null {
+  if (!isSale(order.status) || sum(countExchangeable(order)) === 0)
+    return 'only an item that has shipped can be exchanged'
+  if (isInReview(order) || hasHold(order, 'disputed'))
+    return `the order is on hold: ${order.holds!.join(', ')}`
+  return null
+}
+
+/** Returns why an order's customer can't be asked to pay, or null. */
+export function findRequestProblem(order: OrderRecord): string | null {
+  if (!isUnpaid(order) || order.isPaymentProcessing === true) return 'nothing is due for the order'
+  if (order.holds !== undefined) return `the order is on hold: ${order.holds.join(', ')}`
+  return order.contact?.email && order.erasure === undefined ? null : 'the order has no email address'
+}

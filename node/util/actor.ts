@@ -1,0 +1,11 @@
+import { z } from 'zod'
+import { text } from './id-schemas.ts'
+
+/** Schema of who has requested a command. The application names the kinds. */
+export const actorSchema = z.object({
+  kind: text().max(20),
+  name: text().max(100),
+  id: text().max(100).optional(),
+})
+/** Who has requested a command. */
+export type Actor = z.infer<typeof actorSchema>

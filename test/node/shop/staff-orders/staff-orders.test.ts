@@ -45,7 +45,7 @@ async function startShop(settings: Partial<CheckoutSettings> = {}) {
     count: () => [stock.get(lamp)?.quantity, stock.get(shade)?.quantity, discounts.get('TEN')?.uses],
     documents: async () =>
       (await listInvoices(cluster)).map(({ kind, total }) => (kind === 'invoice' ? total : -total)),
-    async sell(draft: Draft): Promise<OrderId> {
+    sell: async (draft: Draft): Promise<OrderId> => {
       const { id } = await create(draft)
       await change(id, { to: 'paid' })
       await change(id, { to: 'shipped' })
@@ -214,6 +214,6 @@ describe('an exchange', () => {
     await change(sold, { to: 'shipped' })
     const { id } = await create(draft)
     expect([ledger(sold), ledger(id)]).toMatchObject([{ balance: 490 }, { balance: 250, paid: 0 }])
-    await expect(create(draft)).rejects.toMatchObject({ data: { errors: [{ path: 'returns.0.quantity' }] } })
+    await expect(create(draft)).rejects.toMatchObject({ code: 'conflict' })
   })
 })

@@ -25,7 +25,7 @@ test('the pages, e-mails and exports of orders with random histories have no gap
       ? fetchFrom(app, path, { headers: asAdmin })
       : admin.get(path))
     // The order may not allow an edit or an exchange.
-    expect([200, 303, 409], path).toContain(status)
+    expect(`${status} ${path}`).toMatch(/^(200|303|409) /)
     texts.push(text)
   }
   const change = (order: OrderRecord, key: string): Promise<OrderRecord> => {

@@ -6,6 +6,13 @@ import { cartChangeKinds, type History, type Kind } from './history.ts'
 
 /** A shorter run on a busy machine may have no order and no catalog read by chance. */
 const longRunMinutesMin = 1
+/** The clerk reaches these before the faults begin. */
+const clerksMarks = [
+  'edited orders',
+  'exchanges paid by their return',
+  'orders shipped in parts',
+  'orders with a canceled shipment',
+] as const
 
 function* findProviderShortfalls(history: History, isLong: boolean): Generator<string> {
   for (const { record } of history.final('payments')) {
@@ -58,8 +65,7 @@ export function findShortfalls(history: History): string[] {
   const [coverage] = history.final('books').map(({ books }) => countCoverage(books))
   for (const what of ['orders with tax', 'orders with a refund', 'invoices'] as const)
     if (isLong && (coverage?.[what] ?? 0) === 0) found.push(`the books have no ${what}`)
-  for (const kind of ['order.create', 'order.edit'] as const)
-    if (!hasSucceeded(kind)) found.push(`no ${kind} succeeded`)
+  for (const what of clerksMarks) if (coverage?.[what] === 0) found.push(`the books have no ${what}`)
   if (
     isLong &&
     coverage !== undefined &&

@@ -175,6 +175,7 @@ export const pureFiles = [
   'shop/orders/apply-metadata',
   'shop/orders/apply-review',
   'shop/orders/deletion',
+  'shop/orders/exchanges',
   'shop/orders/intent',
   'shop/orders/invoicing',
   'shop/orders/outbox-plan',
@@ -183,6 +184,7 @@ export const pureFiles = [
   'shop/orders/reopening',
   'shop/orders/state-machine',
   'shop/orders/unpaid-limits',
+  'shop/payments/disputes',
   'shop/staff-orders/plan',
 ].map((name) => `node/${name}.ts`)
 const alwaysPure = nodeFiles('(core/raft|util)/.+', '.+/(commands|apply|digest)')

@@ -101,8 +101,6 @@ test('an empty run has no violations, but still does not pass', () => {
     'the books have no orders with tax',
     'the books have no orders with a refund',
     'the books have no invoices',
-    'no order.create succeeded',
-    'no order.edit succeeded',
   ])
 })
 

@@ -43,15 +43,16 @@ export class Clerk {
     this.#getRange = getRange
   }
 
-  /** Takes one order through an edit and an exchange, so that even a short run does. Call it before the faults begin. */
+  /** Takes one order through a canceled shipment, an edit, two shipments and an exchange, so that even a short run has them. */
   async open(sku: string): Promise<void> {
-    const units = (quantity: number) => ({ lines: [{ variant: sku as VariantId, quantity }] })
-    const { id } = (await this.#create('', { ...units(1), ...this.#createContact() }))!
-    await this.#edit(id, () => ({ lines: [...units(1).lines, ...units(1).lines] }))
-    await this.#exchange(id, () => ({
-      ...units(1),
-      exchange: { order: id as OrderId, lines: [{ line: 0, quantity: 1 }] },
-    }))
+    const line = { variant: sku as VariantId, quantity: 1, unitPrice: 100 }
+    const { id } = (await this.#create('', { lines: [line], ...this.#createContact() }))!
+    const first = [{ line: 0, quantity: 1 }]
+    await this.#change(id, 'shipments', { reference: 'canceled' })
+    await this.#change(id, 'shipments/1/cancel')
+    await this.#edit(id, () => ({ lines: [line, line] }))
+    await this.#change(id, 'shipments', { reference: 'first', lines: first })
+    await this.#exchange(id, (order) => ({ lines: [line], exchange: { order: order.id, lines: first } }))
   }
 
   async work(): Promise<void> {
@@ -125,17 +126,14 @@ export class Clerk {
 
   /** Pays and ships an order, and exchanges items of it. Returns the id of the exchange. */
   async #exchange(id: string, draw: Draw): Promise<string | undefined> {
-    const path = `/api/admin/orders/${id}`
-    const json = { reference: `clerk-${id}` }
-    await this.#send(
-      'order.change',
-      `${path}/payments`,
-      { method: 'POST', json: { ...json, amount: toMoney(2_000) } },
-      'order',
-    )
-    await this.#send('order.change', `${path}/shipments`, { method: 'POST', json }, 'order')
+    await this.#change(id, 'payments', { reference: 'clerk', amount: toMoney(2_000) })
+    await this.#change(id, 'shipments', { reference: 'clerk' })
     const order = await this.#read(id)
     return order === null ? undefined : (await this.#create(`/${id}/exchanges`, draw(order)))?.id
+  }
+
+  async #change(id: string, resource: string, json?: object): Promise<void> {
+    await this.#send('order.change', `/api/admin/orders/${id}/${resource}`, { method: 'POST', json }, 'order')
   }
 
   async #send(

@@ -54,10 +54,11 @@ export function adminPage(permission: Permission) {
     const seen = Number(getCookie(context, versionCookie))
     if (seen > shop.node.catalog.version()) await waitForVersion(shop, seen)
     const result = await runAuthorized({ shop, context, staff }, permission, handler)
+    const href = context.req.method === 'GET' ? path + new URL(context.req.url).search : undefined
     const response =
       result instanceof Response
         ? result
-        : await render(shop, result, adminLayout(shop, { staff, permission, path, q: result.q ?? '' }))
+        : await render(shop, result, adminLayout(shop, { staff, permission, path, href, q: result.q ?? '' }))
     const version = String(shop.node.catalog.version())
     response.headers.append(
       'Set-Cookie',

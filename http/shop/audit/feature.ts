@@ -7,6 +7,6 @@ import { auditRoutes } from './api.ts'
 /** The audit log. */
 export const auditFeature = defineFeature({
   routes: [auditRoutes, auditPages],
-  menu: [{ section: 'system', position: 35, href: '/admin/audit-log', label: msg('Audit log') }],
+  menu: [{ section: 'team', position: 35, href: '/admin/audit-log', label: msg('Audit log') }],
   assets: [appendTo('admin.css', new URL('./admin.css', import.meta.url))],
 })

@@ -31,14 +31,14 @@ export const catalogFeature = defineFeature({
   ],
   menu: [
     {
-      section: 'shop',
-      position: 50,
+      section: 'products',
+      position: 10,
       href: '/admin/products',
       label: msg('Products'),
       otherPaths: ['/admin/new', '/admin/bulk'],
     },
-    { section: 'shop', position: 110, href: '/admin/history', label: msg('History') },
-    { section: 'settings', position: 100, href: '/admin/feed', label: msg('Product feed') },
+    { section: 'products', position: 70, href: '/admin/history', label: msg('History') },
+    { section: 'store', position: 70, href: '/admin/feed', label: msg('Product feed') },
   ],
   assets: [
     productFormScript,

@@ -19,7 +19,13 @@ export const clusterFeature = defineFeature({
       label: msg('Cluster'),
       otherPaths: ['/admin/cluster'],
     },
-    { section: 'system', position: 60, href: '/docs', label: msg('API'), otherPaths: ['/problems'] },
+    {
+      section: 'system',
+      position: 60,
+      href: '/docs',
+      label: msg('API reference'),
+      otherPaths: ['/problems'],
+    },
   ],
   assets: [
     consoleScript,

@@ -26,13 +26,13 @@ export const collectionsFeature = defineFeature({
   ],
   menu: [
     {
-      section: 'shop',
-      position: 60,
+      section: 'products',
+      position: 20,
       href: '/admin/collections',
       label: msg('Collections'),
       otherPaths: ['/admin/add-collection'],
     },
-    { section: 'settings', position: 20, href: '/admin/home', label: msg('Home page') },
+    { section: 'store', position: 20, href: '/admin/home', label: msg('Home page') },
   ],
   assets: [adminCollectionStyles, collectionStyles],
   storefront: collectionMenu,

@@ -5,6 +5,7 @@ import { msg } from '../../core/ui/i18n/admin.ts'
 import { brandPages } from './admin/brand.ts'
 import { adminContentPages } from './admin/content-pages.ts'
 import { legalPages } from './admin/legal.ts'
+import { textPages } from './admin/texts.ts'
 import { brandRoutes, contentPageRoutes, legalRoutes, legalTextRoutes } from './api.ts'
 import { storefrontContentPages, contentLinks } from './storefront.ts'
 
@@ -17,13 +18,15 @@ export const contentFeature = defineFeature({
     tagged('orders', legalTextRoutes),
     storefrontContentPages,
     brandPages,
+    textPages,
     adminContentPages,
     legalPages,
   ],
   menu: [
-    { section: 'settings', position: 10, href: '/admin/shop', label: msg('Storefront') },
-    { section: 'settings', position: 30, href: '/admin/pages', label: msg('Pages') },
-    { section: 'settings', position: 80, href: '/admin/legal', label: msg('Legal') },
+    { section: 'store', position: 10, href: '/admin/shop', label: msg('Storefront') },
+    { section: 'store', position: 30, href: '/admin/pages', label: msg('Pages') },
+    { section: 'store', position: 40, href: '/admin/legal', label: msg('Legal') },
+    { section: 'store', position: 50, href: '/admin/texts', label: msg('Storefront text') },
   ],
   storefront: contentLinks,
   assets: [appendTo('admin.css', new URL('./admin/content.css', import.meta.url))],

@@ -16,6 +16,11 @@ const sharedTexts: ReadonlySet<string> = new Set([
   'catalog.next',
 ])
 
+/** Returns whether a staff member may change only the parts of the brand that belong to the catalog. */
+export function isLimited(staff: Staff): boolean {
+  return hasPermission(staff, 'catalog:write') && !hasPermission(staff, 'settings:write')
+}
+
 /** Returns whether a text appears only where shoppers browse products. */
 export function isCatalogText(key: string): boolean {
   return /^(catalog|product|suggestions)\./.test(key) && !sharedTexts.has(key)

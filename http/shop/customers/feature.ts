@@ -9,7 +9,7 @@ import { verificationMail, verificationRoutes } from './verification.ts'
 /** Customers by e-mail address, the notes of staff, and the verification that gives an account its guests' orders. */
 export const customersFeature = defineFeature({
   routes: [customerRoutes, customerPages, noteRoutes, verificationRoutes],
-  menu: [{ section: 'shop', position: 25, href: '/admin/customers', label: msg('Customers') }],
+  menu: [{ section: 'customers', position: 10, href: '/admin/customers', label: msg('Customers') }],
   assets: [appendTo('admin.css', new URL('./admin.css', import.meta.url))],
   mails: [verificationMail],
 })

@@ -87,22 +87,32 @@ function changeText(now: number, before: number): string {
   return t('{change}% vs. previous week', { change })
 }
 
-function figuresHtml(shop: AppContext, { days, summary }: Sales): Html {
+/** Renders a link to each list of orders that wait, with their number. */
+function tasksHtml({ toShip, awaitingPayment, onHold }: OrderSummary): Html {
+  const task = (open: OpenOrders, count: number, text: string): Html | '' =>
+    count === 0
+      ? ''
+      : html`<a class="task" href="${listHref(open)}"
+          ><strong>${count.toLocaleString(getAdminLanguage())}</strong> ${text}</a
+        >`
+  if (toShip + awaitingPayment + onHold === 0) return emptyState(t('Nothing to ship'))
+  return html`<div class="tasks">
+    ${task('to-ship', toShip, t('{count, plural, one {order} other {orders}} to ship', { count: toShip }))}
+    ${task('on-hold', onHold, t('on hold'))}
+    ${task('awaiting-payment', awaitingPayment, t('awaiting payment'))}
+  </div>`
+}
+
+function figuresHtml(shop: AppContext, { days }: Sales): Html {
   const money = (amount: number): string => formatMoney(shop, amount)
   const today = sumSales(days.slice(-1))
   const thisWeek = sumSales(days.slice(-week))
   const lastWeek = sumSales(days.slice(-2 * week, -week))
-  const { toShip, awaitingPayment: unpaid, onHold } = summary
+  const month = sumSales(days)
   return html`<dl class="figures">
-    ${figureHtml(
-      t('To ship'),
-      toShip.toLocaleString(getAdminLanguage()),
-      html`${toShip === 0 ? t('Nothing to ship') : html`<a href="${listHref('to-ship')}">${t('View orders')}</a>`}
-      ${unpaid === 0 ? '' : html`· <a href="${listHref('awaiting-payment')}">${t('{count, number} awaiting payment', { count: unpaid })}</a>`}
-      ${onHold === 0 ? '' : html`· <a href="${listHref('on-hold')}">${t('{count, number} on hold', { count: onHold })}</a>`}`,
-    )}
     ${figureHtml(t('Today'), money(today.total), formatOrders(today.placed))}
     ${figureHtml(t('Last 7 days'), money(thisWeek.total), html`${formatOrders(thisWeek.placed)} ${changeText(thisWeek.total, lastWeek.total)}`)}
+    ${figureHtml(t('Last 30 days'), money(month.total), formatOrders(month.placed))}
   </dl>`
 }
 
@@ -121,7 +131,7 @@ function chartsHtml(shop: AppContext, { days }: Sales): Html {
 function toShipHtml(shop: AppContext, toShip: Dashboard['toShip']): Html {
   const rows = (toShip ?? []).map((order) => orderCells(shop, order).slice(0, 3))
   const emptyText = toShip === null ? t('Orders are temporarily unavailable.') : t('No orders to ship.')
-  return html`<section>
+  return html`<section class="box">
     <h2>${t('To ship')} <small>${t('oldest first')}</small></h2>
     ${listTable('list brief', [], rows, emptyText)}
   </section>`
@@ -136,7 +146,7 @@ function bestSellersHtml(shop: AppContext, { best, lookedAt, isComplete }: Order
     const name = handle === undefined ? title : html`<a href="${productHref(handle)}">${title}</a>`
     return [html`${name}<small>${sku}</small>`, quantity, formatMoney(shop, total)]
   })
-  return html`<section>
+  return html`<section class="box">
     <h2>${t('Best sellers')} ${lookedAt === 0 ? '' : html`<small>${period}</small>`}</h2>
     ${listTable('list amounts', [], rows, t('No sales yet.'))}
   </section>`
@@ -167,13 +177,16 @@ function listDueRefunds({ sales, stripe }: Dashboard): Html[] {
   return count > 0 ? [html`<li>${text}</li>`] : []
 }
 
-function problemsHtml(shop: AppContext, dashboard: Dashboard): Html {
+function problemsHtml(shop: AppContext, dashboard: Dashboard): Html | '' {
   const { condition } = shop.node.cluster.view()
   // The health line shows only the worst problem, and a host that is down would hide a failing renewal or backup.
   const lesser = condition.troubles
     .slice(1)
     .filter(({ kind }) => kind === 'certificate' || kind === 'backup-behind')
   const problems = [
+    ...(condition.state === 'well'
+      ? []
+      : [problemItem('/cluster', condition.sentence, ' ', condition.remedy ?? '')]),
     ...lesser
       .toReversed()
       .map(({ sentence, remedy }) => problemItem('/cluster', sentence, ' ', remedy ?? '')),
@@ -197,19 +210,11 @@ function problemsHtml(shop: AppContext, dashboard: Dashboard): Html {
       return problemItem(`/admin/webhooks/${name}`, text, ', ', t('so its events are not being delivered'))
     }),
   ]
-  const list = html`<ul class="problems">
-    ${problems}
-  </ul>`
-  // Hide a healthy cluster status if other problems are listed, since it would seem to contradict them.
-  const isHealthHidden = problems.length > 0 && condition.state === 'well'
-  const health = html`<p class="condition-line ${condition.state}">
-    <a href="/cluster">${condition.sentence}</a> ${condition.remedy ?? ''}
-  </p>`
-  return html`<section>
-    <h2>${t('Needs attention')}</h2>
-    ${isHealthHidden ? '' : health}
-    ${problems.length === 0 ? emptyState(t('No rejected orders or failed imports.')) : list}
-  </section>`
+  if (problems.length === 0) return ''
+  return html`<h3>${t('Needs attention')}</h3>
+    <ul class="problems">
+      ${problems}
+    </ul>`
 }
 
 async function dashboardView(visit: AdminVisit): Promise<View> {
@@ -225,17 +230,18 @@ async function dashboardView(visit: AdminVisit): Promise<View> {
   const name = staff.name === defaultAdminName ? '' : ` · ${staff.name}`
   // The checklist asks for the sample's rates to be replaced first.
   const taxNotice = countSampleItems(shop, 'taxRates') > 0 && checklist !== '' ? '' : taxGapsNotice(shop)
-  const body = html`${pageHead(html`${t('Dashboard')} <small>${date}${name}</small>`)}
-    ${reviewNotice(dashboard.review)} ${taxNotice} ${checklist}
-    ${sales === null ? noSales : html`${figuresHtml(shop, sales)} ${chartsHtml(shop, sales)}`}
+  const body = html`${pageHead(html`${t('menu|Home')} <small>${date}${name}</small>`)}
+    ${reviewNotice(dashboard.review)} ${taxNotice}
+    <section class="box to-do">
+      <h2>${t('To do')}</h2>
+      ${sales === null ? '' : tasksHtml(sales.summary)} ${problemsHtml(shop, dashboard)}
+    </section>
+    ${checklist} ${sales === null ? noSales : html`${figuresHtml(shop, sales)} ${chartsHtml(shop, sales)}`}
     <div class="columns even">
       ${toShipHtml(shop, toShip)}
-      <div>
-        ${problemsHtml(shop, dashboard)} ${soldOut}
-        ${sales === null ? '' : bestSellersHtml(shop, sales.summary)}
-      </div>
+      <div>${soldOut} ${sales === null ? '' : bestSellersHtml(shop, sales.summary)}</div>
     </div>`
-  return { title: t('Dashboard'), body }
+  return { title: t('menu|Home'), body }
 }
 
 /** The admin dashboard: orders to ship, sales, best sellers and recent problems. */

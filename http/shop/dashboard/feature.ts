@@ -2,11 +2,12 @@ import { defineFeature } from '../../core/feature.ts'
 import { appendTo } from '../../core/ui/assets/sources.ts'
 import { msg } from '../../core/ui/i18n/admin.ts'
 import { dashboardPages } from './admin.ts'
+import { menuPages } from './menu.ts'
 import { searchPages } from './search.ts'
 
-/** The admin's first page, and its search. */
+/** The admin's first page, its search, and the routes of its menu. */
 export const dashboardFeature = defineFeature({
-  routes: [dashboardPages, searchPages],
-  menu: [{ section: 'shop', position: 10, href: '/admin', label: msg('Dashboard') }],
+  routes: [dashboardPages, searchPages, menuPages],
+  menu: [{ section: 'home', position: 10, href: '/admin', label: msg('menu|Home') }],
   assets: [appendTo('admin.css', new URL('./admin.css', import.meta.url))],
 })

@@ -14,6 +14,7 @@ import type { Html, View } from '../../core/ui/layouts/layout.ts'
 import { toProductQuery } from '../catalog/actions.ts'
 import { productRow } from '../catalog/admin/list.ts'
 import { adminProductsQuery } from '../catalog/schemas.ts'
+import { customerCells } from '../customers/admin.ts'
 import { orderHref, orderCells } from '../orders/admin/components.ts'
 
 const shownMax = 10
@@ -24,7 +25,7 @@ async function findOrderByNumber(shop: AppContext, q: string): Promise<OrderReco
 }
 
 function section(title: string, rows: (Html | string)[][], href: string, more: string | null): Html {
-  return html`<section>
+  return html`<section class="box">
     <h2>${title}</h2>
     ${listTable('list brief amounts', [], rows, t('No results.'))}
     ${more === null ? '' : html`<p><a href="${href}">${more}</a></p>`}
@@ -38,13 +39,20 @@ async function ordersSection(shop: AppContext, q: string): Promise<Html> {
   return section(t('Orders'), rows, `/admin/orders${toQueryString({ q })}`, more)
 }
 
+async function customersSection(shop: AppContext, q: string): Promise<Html> {
+  const { items, next } = await shop.node.customers.list({ q, limit: shownMax })
+  const rows = items.map((customer) => customerCells(shop, customer))
+  const more = next === null ? null : t('View all customers')
+  return section(t('Customers'), rows, `/admin/customers${toQueryString({ q })}`, more)
+}
+
 /** Does not wait for a search index that is being built, so that the orders appear at once. */
 async function productsSection(shop: AppContext, q: string): Promise<Html> {
   const { search } = shop.node
   const href = `/admin/products${toQueryString({ q })}`
   await search.preparingLists(q, true)
   if (search.preparingLists(q) !== null)
-    return html`<section>
+    return html`<section class="box">
       <h2>${t('Products')}</h2>
       <p class="empty-state">
         ${t('The search index is being built.')} <a href="${href}">${t('Wait for the results')}</a>
@@ -62,10 +70,15 @@ async function searchView({ shop, context, staff }: AdminVisit): Promise<View | 
   const mayReadOrders = hasPermission(staff, 'orders:read')
   const numbered = mayReadOrders ? await findOrderByNumber(shop, q) : undefined
   if (numbered !== undefined) return seeOther(shop, orderHref(numbered.id))
+  const sections = await Promise.all([
+    mayReadOrders ? ordersSection(shop, q) : '',
+    hasPermission(staff, 'customers:read') ? customersSection(shop, q) : '',
+    productsSection(shop, q),
+  ])
   const body = html`<h1>${t('“{text}”', { text: q })}</h1>
-    ${mayReadOrders ? await ordersSection(shop, q) : ''} ${await productsSection(shop, q)}`
+    ${sections}`
   return { title: q, body, q }
 }
 
-/** The admin search page, which finds products, and orders by number, name, email or content. */
+/** The admin search page, which finds products, customers, and orders by number, name, email or content. */
 export const searchPages = [adminPage('catalog:read').get('/admin/search', { isUnlisted: true }, searchView)]

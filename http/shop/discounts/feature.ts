@@ -7,7 +7,7 @@ import { discountRoutes, discountEvents } from './api.ts'
 /** Discount codes. */
 export const discountsFeature = defineFeature({
   routes: [discountRoutes, discountPages],
-  menu: [{ section: 'shop', position: 80, href: '/admin/discounts', label: msg('Discounts') }],
+  menu: [{ section: 'products', position: 40, href: '/admin/discounts', label: msg('Discounts') }],
   events: discountEvents,
   assets: [appendTo('admin.css', new URL('./admin.css', import.meta.url))],
 })

@@ -6,5 +6,5 @@ import { erasureRoutes } from './api.ts'
 /** The erasure of a person's data. */
 export const erasureFeature = defineFeature({
   routes: [erasureRoutes, erasurePages],
-  menu: [{ section: 'system', position: 20, href: '/admin/erasures', label: msg('Data erasure') }],
+  menu: [{ section: 'customers', position: 20, href: '/admin/erasures', label: msg('Data erasure') }],
 })

@@ -109,10 +109,14 @@ export class ImportTally {
       this.#count(item, outcomes[index])
       return false
     })
-    const lines = new Map(items.map(({ change, line }) => [change.handle, line]))
-    for (const { handle, change, fields } of history)
+    const byHandle = new Map(items.map((item) => [item.change.handle, item]))
+    for (const { handle, change, fields } of history) {
+      const item = byHandle.get(handle)
+      const title =
+        change === 'created' && item?.change.op !== 'delete' ? item?.change.fields.title : undefined
       if (change !== 'deleted')
-        this.#differences.push({ handle, line: lines.get(handle) ?? 0, change, fields })
+        this.#differences.push({ handle, line: item?.line ?? 0, change, fields, ...(title && { title }) })
+    }
     return retries
   }
 

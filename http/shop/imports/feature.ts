@@ -10,8 +10,8 @@ export const importsFeature = defineFeature({
   routes: [importRoutes, importPages],
   menu: [
     {
-      section: 'shop',
-      position: 90,
+      section: 'products',
+      position: 50,
       href: '/admin/import',
       label: msg('Import'),
       otherPaths: ['/admin/export'],

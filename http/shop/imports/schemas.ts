@@ -62,6 +62,7 @@ export const importResponse = responseObject('ImportAnswer', {
         handle: z.string(),
         line: z.int(),
         change: z.enum(['created', 'updated']),
+        title: z.string().optional().describe('Of a new product'),
         fields: z.array(fieldChangeSchema),
       }),
     )

@@ -20,7 +20,7 @@ export const invoicesFeature = defineFeature({
     invoicePages,
     adminInvoicePages,
   ],
-  menu: [{ section: 'shop', position: 30, href: '/admin/invoices', label: msg('Invoices') }],
+  menu: [{ section: 'finances', position: 10, href: '/admin/invoices', label: msg('Invoices') }],
   assets: [invoiceStyles],
   events: invoiceEvents,
   mails: invoiceMails,

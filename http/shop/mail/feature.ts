@@ -7,6 +7,6 @@ import { mailRoutes } from './api.ts'
 /** The settings, previews and delivery state of e-mails. */
 export const mailFeature = defineFeature({
   routes: [mailRoutes, mailPages],
-  menu: [{ section: 'system', position: 10, href: '/admin/mail', label: msg('Email') }],
+  menu: [{ section: 'settings', position: 90, href: '/admin/mail', label: msg('Email') }],
   assets: [mailStyles],
 })

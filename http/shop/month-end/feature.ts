@@ -7,6 +7,6 @@ import { monthEndRoutes } from './api.ts'
 /** The sums of a month's invoices and credit notes, the open balances, and the archive of the documents. */
 export const monthEndFeature = defineFeature({
   routes: [monthEndRoutes, monthEndPages],
-  menu: [{ section: 'shop', position: 35, href: '/admin/month-end', label: msg('Month-end') }],
+  menu: [{ section: 'finances', position: 20, href: '/admin/month-end', label: msg('Month-end') }],
   assets: [appendTo('admin.css', new URL('./admin.css', import.meta.url))],
 })

@@ -1,8 +1,10 @@
 import { defineFeature } from '../../core/feature.ts'
 import { tagged } from '../../core/routes/endpoint.ts'
 import { appendTo } from '../../core/ui/assets/sources.ts'
+import { msg } from '../../core/ui/i18n/admin.ts'
 import { orderAddressPages } from './admin/address.ts'
 import { cancelPages } from './admin/cancel.ts'
+import { countOpenOrders } from './admin/count.ts'
 import { orderListPages } from './admin/list.ts'
 import { adminOrderPages } from './admin/page.ts'
 import { printPages } from './admin/print.ts'
@@ -34,7 +36,9 @@ export const ordersFeature = defineFeature({
     refundPages,
     orderAddressPages,
   ],
-  menu: [{ section: 'shop', position: 20, href: '/admin/orders', label: 'Orders' }],
+  menu: [
+    { section: 'orders', position: 10, href: '/admin/orders', label: msg('Orders'), count: countOpenOrders },
+  ],
   assets: [
     checkoutStyles,
     checkoutScript,

@@ -6,5 +6,5 @@ import { remoteImageRoutes } from './api.ts'
 /** Copies product images from other hosts. */
 export const remoteImagesFeature = defineFeature({
   routes: [remoteImageRoutes, remoteImagePages],
-  menu: [{ section: 'shop', position: 100, href: '/admin/images', label: msg('Images') }],
+  menu: [{ section: 'products', position: 60, href: '/admin/images', label: msg('Images') }],
 })

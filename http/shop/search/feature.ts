@@ -9,7 +9,7 @@ import { suggestionsPage } from './storefront.ts'
 /** Suggestions and synonyms. */
 export const searchFeature = defineFeature({
   routes: [tagged('catalog', [suggestionsRoute]), suggestionsPage, synonymRoutes, synonymPages],
-  menu: [{ section: 'settings', position: 90, href: '/admin/synonyms', label: msg('Synonyms') }],
+  menu: [{ section: 'store', position: 60, href: '/admin/synonyms', label: msg('Synonyms') }],
   assets: [
     appendTo('shop.css', new URL('./search.css', import.meta.url)),
     appendTo('shop.js', new URL('./search.js', import.meta.url)),

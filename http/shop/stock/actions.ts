@@ -50,7 +50,8 @@ function hasState(level: StockLevel | null, state: StockQuery['state']): boolean
   return state === 'tracked' || (state === 'sold-out' && !canSell(level))
 }
 
-function listVariants({ handle, title, status, variants }: Product): StockItem[] {
+/** Returns a product's variants, without their stock. */
+export function listVariants({ handle, title, status, variants }: Product): StockItem[] {
   return variants.map(({ id, sku, title: variantTitle }) =>
     toStockItem({ id, sku, handle, title, variantTitle, status }, null),
   )

@@ -8,8 +8,8 @@ import { stockRoutes, stockEvents, stockProblemFields } from './api.ts'
 export const stockFeature = defineFeature({
   routes: [stockRoutes, stockPages, backorderRoutes, backorderPages],
   menu: [
-    { section: 'shop', position: 70, href: '/admin/stock', label: msg('Stock') },
-    { section: 'settings', position: 65, href: '/admin/backorders', label: msg('Backorders') },
+    { section: 'products', position: 30, href: '/admin/stock', label: msg('Stock') },
+    { section: 'settings', position: 80, href: '/admin/backorders', label: msg('Backorders') },
   ],
   assets: [stockStyles, stockScript],
   events: stockEvents,

@@ -11,7 +11,15 @@ import { withdrawalPages, withdrawalStyles, withdrawalButton } from './storefron
 /** The withdrawal function of EU consumer law. */
 export const withdrawalsFeature = defineFeature({
   routes: [tagged('orders', withdrawalRoutes), adminWithdrawalRoutes, withdrawalPages, adminWithdrawalPages],
-  menu: [{ section: 'shop', position: 40, href: '/admin/withdrawals', label: msg('Withdrawals') }],
+  menu: [
+    {
+      section: 'orders',
+      position: 20,
+      href: '/admin/withdrawals',
+      label: msg('Withdrawals'),
+      count: (node) => node.withdrawals.countOpen(),
+    },
+  ],
   assets: [withdrawalStyles],
   storefront: withdrawalButton,
   events: withdrawalEvents,

@@ -43,7 +43,7 @@ export const coreAssets = {
   ),
   htmx: defineAsset('htmx.js', import.meta.resolve('htmx.org/dist/htmx.min.js')),
   shopScript: defineAsset('shop.js', js('shop'), js('choices')),
-  adminScript: defineAsset('admin.js', js('admin')),
+  adminScript: defineAsset('admin.js', js('admin'), new URL('../forms/editor.js', import.meta.url)),
   printScript: defineAsset('print.js', new URL('../print.js', import.meta.url)),
   worker: defineAsset('worker.js', new URL('./worker.js', import.meta.url)),
 }

@@ -30,7 +30,7 @@ type Paths = {
   readonly path: string
   /** The form for a new record. It lacks a parameter of `path`. */
   readonly addPath?: string
-  /** Where saving, deleting and "Cancel" lead. Without it, the form is a tab of the settings. */
+  /** Where saving, deleting and "Cancel" lead. Without it, the form is a page of the menu. */
   readonly listPath?: string
   /** Replaces the URL with `?done=` that follows a change. */
   readonly donePath?: string

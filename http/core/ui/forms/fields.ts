@@ -1,6 +1,7 @@
 /** The HTML controls of forms, with their labels, hints and errors. */
 
 import { html, raw } from 'hono/html'
+import { findUnsupportedMarkup } from '../description/unsupported.ts'
 import { formatEmail } from '../email.ts'
 import { msg, t } from '../i18n/admin.ts'
 import type { Html } from '../layouts/layout.ts'
@@ -61,7 +62,7 @@ export const richTextHint = msg(
   'Use HTML or Markdown: a blank line starts a paragraph, - or 1. starts a list item, and **text** is bold.',
 )
 
-/** Returns the labels of the rich-text editor in admin.js, as JSON. */
+/** Returns the labels of the rich-text editor in editor.js, as JSON. */
 function formatEditorLabels(): string {
   return JSON.stringify({
     toolbar: t('Formatting'),
@@ -71,6 +72,12 @@ function formatEditorLabels(): string {
     paragraph: t('Paragraph'),
     bullets: t('Bulleted list'),
     numbers: t('Numbered list: 1., 2., 3.'),
+    link: t('Insert link'),
+    linkPrompt: t('Enter a URL or an email address. Leave it empty to remove the link.'),
+    image: t('Insert image'),
+    altPrompt: t('Describe the image for shoppers who can’t see it.'),
+    uploading: t('Images are still uploading. Save when they have finished.'),
+    failed: t('Upload failed.'),
     clear: t('Clear formatting'),
     source: t('Edit as HTML'),
   })
@@ -108,6 +115,17 @@ function control(spec: Field, value: string, attributes: Html): Html {
   return html`<input type="${type}" value="${type === 'password' ? '' : text}" ${attributes} />`
 }
 
+/** Renders a warning about the parts of a rich text that pages don't show, if it has any. */
+function unsupportedNotice(markup: string): Html | '' {
+  const names = findUnsupportedMarkup(markup).join(', ')
+  if (names === '') return ''
+  const text = t(
+    'Shoppers won’t see these parts of the text: {names}. Embedded videos and pages become links.',
+    { names },
+  )
+  return html`<p class="notice warning">${text}</p>`
+}
+
 /** Renders a field's error, if it has one. */
 export function fieldError(id: string, error: string | undefined): Html | '' {
   return error === undefined ? '' : html`<small class="error" id="${id}">${error}</small>`
@@ -139,7 +157,9 @@ export function field({ typed, errors = {}, optional }: FormState, spec: Field):
     hint && html`<small id="${id}-hint">${hint}</small>`,
     suggestions && datalist(`${id}-list`, suggestions),
   ]
-  return html`<div class="field field-${id}">${parts}</div>`
+  const warning = spec.isRich === true ? unsupportedNotice(typed[name] ?? '') : ''
+  return html`${warning}
+    <div class="field field-${id}">${parts}</div>`
 }
 
 /** Renders a checkbox or a radio button that submits the value of `choice`. */

@@ -3,7 +3,8 @@
 import { html } from 'hono/html'
 import type { AppContext } from '../../context.ts'
 import type { AdminVisit } from '../../routes/admin-page.ts'
-import { breadcrumb, tabs } from '../admin-components.ts'
+import { breadcrumb } from '../admin-components.ts'
+import { pageHead } from '../admin-lists.ts'
 import { notice, hidden } from '../components.ts'
 import { t } from '../i18n/admin.ts'
 import type { View, Html } from '../layouts/layout.ts'
@@ -12,7 +13,7 @@ import type { Content, FormValues } from './fields.ts'
 /** The content of a form, and the parts in which its page differs from the usual one. */
 export type FormPage = Partial<Pick<View, 'title' | 'scripts' | 'styles'>> & {
   readonly fields: Content
-  /** Replaces the tabs of a setting, or the breadcrumb, heading and "Delete" button of a record. */
+  /** Replaces the heading of a setting, or the breadcrumb, heading and "Delete" button of a record. */
   readonly head?: Content
   /** Follows the title in the heading of a record. */
   readonly badge?: Content
@@ -116,12 +117,8 @@ export function formPageView(shop: AppContext, frame: Frame, page: FormPage): Vi
   return { ...(page.isWide === true ? { title, body } : settingsView(title, body)), scripts, styles }
 }
 
-/** Renders the heading and the tabs of a settings page. */
+/** Renders the heading of a settings page, which is the label of its menu item. */
 export function settingsHead({ menu }: AppContext, current: string): Html {
-  const links = menu
-    .filter(({ section }) => section === 'settings')
-    .map(({ href, label }) => ({ href, text: t(label), isCurrent: href === current }))
-  const title = links.find(({ isCurrent }) => isCurrent)?.text
-  return html`<h1>${t('Settings')}<span class="visually-hidden">: ${title}</span></h1>
-    <div class="settings-tabs">${tabs(t('Settings'), links)}</div>`
+  const label = menu.find(({ href }) => href === current)?.label
+  return pageHead(label === undefined ? t('Settings') : t(label))
 }

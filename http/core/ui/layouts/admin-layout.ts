@@ -1,34 +1,36 @@
-import { html, raw } from 'hono/html'
-import { hasPermission, type Staff, type Permission } from '../../auth/roles.ts'
+import { html } from 'hono/html'
+import { hasPermission, rolesByPermission, type Staff, type Permission } from '../../auth/roles.ts'
 import type { AppContext } from '../../context.ts'
 import { coreAssets } from '../assets/sources.ts'
-import { getAdminLanguage, t, tHtml } from '../i18n/admin.ts'
+import { adminLanguages, getAdminLanguage, t, tHtml } from '../i18n/admin.ts'
+import { listMenuItems, menuHtml } from './admin-menu.ts'
 import type { Layout, Html } from './layout.ts'
-import { type MenuItem, type Menu, belongsTo } from './parts.ts'
+import { belongsTo } from './parts.ts'
 import { noIndex } from './seo.ts'
-
-/** Returns the items of a section that the staff member may open. Without a login, that is all. */
-function listItems({ menu }: AppContext, section: MenuItem['section'], staff: Staff | null): Menu {
-  const mayOpen = (permission?: Permission): boolean =>
-    !staff || !permission || hasPermission(staff, permission)
-  return menu.filter((item) => item.section === section && mayOpen(item.permission))
-}
 
 /** Returns the first admin page that the staff member may open. */
 export function findLandingPath(shop: AppContext, staff: Staff): string {
-  return listItems(shop, 'shop', staff)[0]?.href ?? '/'
+  return listMenuItems(shop, staff)[0]?.href ?? '/'
 }
 
-/** Renders the links of the menu. One link stands for all tabs of the settings. */
-function menuLinks(shop: AppContext, staff: Staff | null, path: string): Html {
-  const link = (label: string, items: Menu): Html => {
-    const isCurrent = items.some((item) => belongsTo(path, item))
-    return html`<a href="${items[0]?.href}" ${isCurrent ? raw('aria-current="page"') : ''}>${label}</a> `
-  }
-  const links = (section: MenuItem['section']): Html[] =>
-    listItems(shop, section, staff).map((item) => link(t(item.label), [item]))
-  return html`${links('shop')}${link(t('Settings'), listItems(shop, 'settings', staff))}
-    <span class="rest"></span> ${links('system')}`
+/** Renders a button for each other language, which returns to `next`. */
+function languageForm(next: string): Html {
+  const others = Object.entries(adminLanguages).filter(([language]) => language !== getAdminLanguage())
+  return html`<form method="post" action="/admin/language">
+    <input type="hidden" name="next" value="${next}" />
+    ${others.map(([language, name]) => html`<button class="link" name="language" value="${language}" lang="${language}">${name}</button>`)}
+  </form>`
+}
+
+function menuFoot(staff: Staff | null, next: string): Html {
+  return html`<div class="menu-foot">
+    ${staff && html`<strong class="person-name truncated">${staff.name}</strong>`}
+    <div class="row">
+      <a href="/">${t('View shop')}</a>
+      <form method="post" action="/admin/logout"><button class="link">${t('Log out')}</button></form>
+      ${staff && languageForm(next)}
+    </div>
+  </div>`
 }
 
 type LayoutOptions = {
@@ -38,6 +40,8 @@ type LayoutOptions = {
   readonly permission?: Permission
   /** The current path, which the menu highlights. */
   readonly path?: string
+  /** The path and query that show the page again. The response to a form has none. */
+  readonly href?: string | undefined
   /** The text in the search box. */
   readonly q?: string
 }
@@ -45,18 +49,21 @@ type LayoutOptions = {
 /** Returns the layout of the admin pages, the console and the API reference. */
 export function adminLayout(
   shop: AppContext,
-  { staff = null, permission = 'system', path = '', q = '' }: LayoutOptions = {},
+  { staff = null, permission = 'system', path = '', href, q = '' }: LayoutOptions = {},
 ): Layout {
   const { node, assets } = shop
   // If the role cannot write on this page, the header gets the class `read-only`, and CSS hides the write buttons.
-  const isReader =
-    staff !== null && !hasPermission(staff, permission.replace(':read', ':write') as Permission)
+  const write = permission.replace(':read', ':write')
+  const isReader = staff !== null && write in rolesByPermission && !hasPermission(staff, write as Permission)
+  const next = href ?? shop.menu.find((item) => belongsTo(path, item))?.href ?? '/admin'
   const header = html`<header
     class="admin-bar row ${isReader ? 'read-only' : ''}"
     data-selection="${t('{count} selected')}"
   >
     <a class="brand" href="/admin"
-      ><img src="/assets/souk.svg" alt="" width="28" height="28" />${t('Admin')}</a
+      ><img src="/assets/souk.svg" alt="" width="28" height="28" /><span class="truncated"
+        >${shop.branding.brand.name}</span
+      ></a
     >
     <form role="search" action="/admin/search" method="get">
       <input
@@ -65,15 +72,16 @@ export function adminLayout(
         value="${q}"
         maxlength="200"
         placeholder="${t('verb|Search')}"
-        aria-label="${t('Search orders and products')}"
+        aria-label="${t('Search orders, customers and products')}"
         aria-keyshortcuts="/"
       />
     </form>
-    <button class="secondary menu-button" popovertarget="admin-menu">${t('Menu')}</button>
+    <button class="secondary menu-button" popovertarget="admin-menu" aria-label="${t('Menu')}">
+      <svg viewBox="0 0 24 24" aria-hidden="true"><path d="M4 6h16M4 12h16M4 18h16" /></svg>
+    </button>
     ${isReader ? html`<small>${t('You have read-only access to this page.')}</small>` : ''}
     <nav id="admin-menu" aria-label="${t('Admin')}" popover>
-      ${menuLinks(shop, staff, path)} <a href="/">${t('View shop')}</a>
-      <form method="post" action="/admin/logout"><button class="link">${t('Log out')}</button></form>
+      ${menuHtml(shop, staff, path)} ${menuFoot(staff, next)}
     </nav>
   </header>`
   const server = html`<strong id="node">${node.self.node}</strong>`
@@ -90,7 +98,8 @@ export function adminLayout(
     skip: t('Skip to content'),
     head: () => noIndex,
     header,
-    footer,
+    // Only the pages for operators name the server.
+    footer: staff === null ? footer : '',
     styles: [coreAssets.adminStyles],
     scripts: [coreAssets.adminScript],
   }

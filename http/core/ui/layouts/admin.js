@@ -1,4 +1,4 @@
-/** Progressive enhancement for the admin pages: row selection, keyboard shortcuts, Enter in rows, dropped files, and a rich-text editor. */
+/** Progressive enhancement for the admin pages: row selection, keyboard shortcuts, Enter in rows, dropped files, and the menu's counts. */
 
 const describeSelection = (count) =>
   document.querySelector('.admin-bar').dataset.selection.replace('{count}', count)
@@ -80,109 +80,12 @@ addEventListener('drop', (event) => {
   dispatchEvent(new CustomEvent('files-dropped', { detail: event.dataTransfer.files }))
 })
 
-/** The tags that the editor keeps. The server's sanitizer allows all of them. */
-const allowedTags = new Set(
-  'P BR UL OL LI B STRONG I EM U S H2 H3 H4 H5 H6 BLOCKQUOTE CODE PRE TABLE THEAD TBODY TR TH TD A SPAN DIV HR IMG SUB SUP DEL INS MARK DL DT DD CAPTION TFOOT FIGURE FIGCAPTION'.split(
-    ' ',
-  ),
-)
-
-/** Strips disallowed elements and attributes. Parsing with DOMParser is safe: it runs no scripts and loads no resources. */
-function sanitize(html) {
-  const { body } = new DOMParser().parseFromString(html, 'text/html')
-  let isLossless = true
-  for (const element of body.querySelectorAll('*')) {
-    if (!allowedTags.has(element.tagName)) {
-      const isText = !['SCRIPT', 'STYLE', 'TEMPLATE'].includes(element.tagName)
-      isLossless &&= !isText
-      if (isText) element.replaceWith(...element.childNodes)
-      else element.remove()
-      continue
-    }
-    for (const { name, value } of Array.from(element.attributes)) {
-      const isAllowed =
-        /^(colspan|rowspan|scope|start|alt|width|height)$/.test(name) ||
-        (/^(href|src)$/.test(name) && /^(https?:|mailto:|tel:|\/)/i.test(value))
-      if (isAllowed) continue
-      // Pages show what these attributes say.
-      if (/^(style|align|hidden|src|data-src|srcset)$/.test(name) || value.includes('align'))
-        isLossless = false
-      element.removeAttribute(name)
-    }
-  }
-  return { html: body.innerHTML, isLossless }
+async function refreshCounts() {
+  const response = await fetch('/admin/counts', { redirect: 'error', priority: 'low' })
+  const counts = await response.json()
+  for (const count of document.querySelectorAll('.menu-count'))
+    count.textContent = counts[count.dataset.href] ?? ''
 }
 
-/** Each tool's symbol, the key of its title in the textarea's `data-labels`, and its command. */
-const tools = [
-  ['B', 'bold', 'bold'],
-  ['I', 'italic', 'italic'],
-  ['H', 'heading', 'formatBlock', 'h3'],
-  ['¶', 'paragraph', 'formatBlock', 'p'],
-  ['•', 'bullets', 'insertUnorderedList'],
-  ['1.', 'numbers', 'insertOrderedList'],
-  ['⌫', 'clear', 'removeFormat'],
-]
-
-const createElement = (tag, properties) => Object.assign(document.createElement(tag), properties)
-
-function toolButton(text, title, run) {
-  const button = createElement('button', { type: 'button', textContent: text, title, ariaLabel: title })
-  // Prevents the click from clearing the editor's selection.
-  button.addEventListener('mousedown', (event) => event.preventDefault())
-  button.addEventListener('click', run)
-  return button
-}
-
-/**
- * Adds a rich-text editor in front of a textarea. The textarea remains the submitted field and serves as the HTML source
- * view.
- */
-function attachEditor(area) {
-  const { html, isLossless } = sanitize(area.value)
-  const labels = JSON.parse(area.dataset.labels)
-  const field = area.closest('.field')
-  const name = createElement('div', { id: 'description-name', textContent: area.labels[0].textContent })
-  const editor = createElement('div', { className: 'editor', role: 'textbox', ariaMultiLine: 'true' })
-  editor.contentEditable = 'true'
-  editor.setAttribute('aria-labelledby', name.id)
-  editor.innerHTML = html
-  // Start an empty editor with a paragraph, because browsers do not wrap the first typed line in one.
-  editor.addEventListener('focus', () => {
-    if (editor.innerHTML !== '') return
-    editor.innerHTML = '<p><br></p>'
-    getSelection().collapse(editor.firstChild, 0)
-  })
-  editor.addEventListener('input', () => {
-    const isEmpty = editor.textContent.trim() === '' && editor.querySelector('img') === null
-    area.value = isEmpty ? '' : editor.innerHTML
-  })
-  editor.addEventListener('paste', (event) => {
-    const pasted = event.clipboardData.getData('text/html')
-    if (pasted === '') return
-    event.preventDefault()
-    document.execCommand('insertHTML', false, sanitize(pasted).html)
-  })
-  const bar = createElement('div', { className: 'tools chips', role: 'toolbar', ariaLabel: labels.toolbar })
-  const show = (isRich) => {
-    field.hidden = isRich
-    name.hidden = !isRich
-    editor.hidden = !isRich
-    for (const button of bar.querySelectorAll('button:not(.html)')) button.disabled = !isRich
-    source.setAttribute('aria-pressed', String(!isRich))
-  }
-  for (const [text, key, command, value] of tools)
-    bar.append(toolButton(text, labels[key], () => document.execCommand(command, false, value)))
-  const source = toolButton('HTML', labels.source, () => {
-    if (!field.hidden) editor.innerHTML = sanitize(area.value).html
-    show(!field.hidden)
-  })
-  source.className = 'html'
-  bar.append(source)
-  field.before(name, bar, editor)
-  document.execCommand('defaultParagraphSeparator', false, 'p')
-  // Start in the HTML view if the description has markup that the editor would drop on the first keystroke.
-  show(isLossless)
-}
-
-for (const area of document.querySelectorAll('textarea.rich')) attachEditor(area)
+// If this fails, the menu keeps the counts that came with the page.
+if (document.querySelector('.menu-count') !== null) refreshCounts().catch(() => {})

@@ -1,12 +1,23 @@
 /** What features add to the layouts. */
 
 import type { html } from 'hono/html'
+import type { NodeApi } from '../../../../node/api.ts'
 import type { Permission } from '../../auth/roles.ts'
 import type { AssetSource } from '../assets/sources.ts'
 
-/** A link in the admin's menu or, in the section `settings`, a tab of the settings. */
+/** A link in the admin's menu. */
 export type MenuItem = {
-  readonly section: 'shop' | 'settings' | 'system'
+  /** The entry that lists it. `settings`, `team` and `system` are the groups of the settings. */
+  readonly section:
+    | 'home'
+    | 'orders'
+    | 'products'
+    | 'customers'
+    | 'finances'
+    | 'store'
+    | 'settings'
+    | 'team'
+    | 'system'
   /** Lower positions come first. Without one, the item is the last of its section. */
   readonly position?: number
   readonly href: string
@@ -14,6 +25,8 @@ export type MenuItem = {
   readonly label: string
   /** The beginnings of other paths that belong to the item. */
   readonly otherPaths?: readonly string[]
+  /** Counts what waits for staff there. It must be cheap. No page waits for it. */
+  readonly count?: (node: NodeApi) => Promise<number>
 }
 
 /** The menu items in order, each with the permission of its page. */

@@ -20,6 +20,7 @@ import { formatMoney } from '../../../core/ui/forms/numbers.ts'
 import { getAdminLanguage, linkTo, t, tHtml } from '../../../core/ui/i18n/admin.ts'
 import { productImage } from '../../../core/ui/image.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
+import { listStockCells } from '../../stock/admin/summaries.ts'
 import { toProductQuery, parseProducts } from '../actions.ts'
 import { productHref } from '../paths.ts'
 import { adminProductsQuery } from '../schemas.ts'
@@ -86,7 +87,7 @@ function exportLinks(): Html {
   })
 }
 
-function productsView({ shop, context }: AdminVisit): View {
+async function productsView({ shop, context }: AdminVisit): Promise<View> {
   const { catalog, search } = shop.node
   const currency = catalog.currency()
   const given = { limit: String(pageLength), ...parseFilterParams(context.req.query(), currency) }
@@ -99,13 +100,15 @@ function productsView({ shop, context }: AdminVisit): View {
   const statuses = productStatusSchema.options.map(
     (status) => [status, capitalize(formatProductStatus(status))] as const,
   )
-  const rows = parseProducts(found).map((one) => [
+  const [products, facets] = [parseProducts(found), search.facets(wanted)]
+  const stock = await listStockCells(shop, products)
+  const rows = products.map((one, at) => [
     rowCheckbox(one.handle, one.title),
-    ...productRow(shop, one),
+    ...productRow(shop, one).toSpliced(3, 0, stock[at]!),
   ])
   const form = html`<form method="post" action="/admin/bulk" class="selectable">
     ${bulkActions(filter, found.total, shop)}
-    ${table('list products amounts', [selectAllCheckbox(), '', t('Product'), t('Status'), t('Category'), t('Updated'), t('Price')], rows)}
+    ${table('list products amounts', [selectAllCheckbox(), '', t('Product'), t('Status'), t('Stock'), t('Category'), t('Updated'), t('Price')], rows)}
   </form>`
   const { q: _q, ...others } = filter
   const isUntaxed = query.untaxed === true
@@ -122,7 +125,7 @@ function productsView({ shop, context }: AdminVisit): View {
     ${searchForm(path, t('Find products'), [hidden(others), searchInput(query.q, { placeholder: t('Search products') })])}
     <details class="filter-panel">
       <summary>${t('Filter')}</summary>
-      <div class="facets chips">${facetPanel(panel, search.facets(wanted))}</div>
+      <div class="facets chips">${facetPanel(panel, facets)}</div>
       ${isUntaxed ? '' : html`<p><a href="${toggled}">${t('Products with untaxed variants')}</a></p>`}
     </details>
     ${activeFilters(panel, isUntaxed ? [removalLink(panel.i18n, toggled, t('Untaxed'))] : [])}

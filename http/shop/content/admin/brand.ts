@@ -2,16 +2,13 @@ import { isDeepStrictEqual } from 'node:util'
 import { html } from 'hono/html'
 import { SoukError } from '../../../../node/util/errors.ts'
 import { invalidRequest } from '../../../../node/util/field-errors.ts'
-import { hasPermission } from '../../../core/auth/roles.ts'
 import type { AppContext } from '../../../core/context.ts'
 import type { AdminVisit } from '../../../core/routes/admin-page.ts'
 import { editPages } from '../../../core/ui/forms/editor.ts'
-import { disclosure, field, checkbox, type Content } from '../../../core/ui/forms/fields.ts'
+import { field, checkbox, section } from '../../../core/ui/forms/fields.ts'
 import { Input } from '../../../core/ui/forms/input.ts'
 import { InputTypes, type InputOptions } from '../../../core/ui/forms/inputs.ts'
-import { msg, t } from '../../../core/ui/i18n/admin.ts'
-import { getBuiltInMessages, type MessageKey } from '../../../core/ui/i18n/messages.ts'
-import type { Html } from '../../../core/ui/layouts/layout.ts'
+import { linkTo, msg, t, tHtml } from '../../../core/ui/i18n/admin.ts'
 import {
   brandSetting,
   brandFormSizeBytesMax,
@@ -24,64 +21,13 @@ import {
   type Brand,
   type ResolvedBrand,
 } from '../../../core/ui/theme/brand.ts'
-import { isCatalogText, pickRestricted, writeBrand } from '../permissions.ts'
+import { isLimited, pickRestricted, writeBrand } from '../permissions.ts'
 
 const languages = ['en', 'en-GB', 'de', 'de-AT', 'de-CH', 'fr', 'it', 'es', 'nl', 'pl', 'sv', 'da'] as const
-type TextGroup = MessageKey extends `${infer Prefix}.${string}` ? Prefix : never
-/** The form heading for each group of editable storefront texts. A group is the prefix of its texts' keys. */
-const textGroupTitles: { readonly [group in TextGroup]: string } = {
-  frame: msg('Header and footer'),
-  problem: msg('Error pages'),
-  cart: msg('Cart'),
-  totals: msg('Totals'),
-  checkout: msg('Checkout'),
-  shipping: msg('Shipping methods'),
-  discount: msg('Discount codes'),
-  address: msg('Addresses'),
-  billing: msg('Company and billing address'),
-  order: msg('Order page'),
-  pay: msg('Payment'),
-  orders: msg('Order list'),
-  find: msg('Order lookup'),
-  withdraw: msg('Withdrawal function'),
-  legal: msg('Titles of new legal pages'),
-  entry: msg('Login and registration'),
-  forgot: msg('Password reset'),
-  account: msg('Account'),
-  catalog: msg('Products and search'),
-  suggestions: msg('Search suggestions'),
-  product: msg('Product page'),
-  backorder: msg('Backorders'),
-  mail: msg('Emails'),
-  sheet: msg('Packing slips and invoices'),
-  shipment: msg('Shipping'),
-}
 
 /** Returns the brand without the merchant's overrides: the theme on top of the defaults. */
 function inheritedBrand({ node }: AppContext): ResolvedBrand {
   return resolveBrand(node.settings.read(themeSetting).value, {})
-}
-
-/** Returns whether a staff member may change only the parts of the brand that belong to the catalog. */
-function isLimited({ staff }: AdminVisit): boolean {
-  return hasPermission(staff, 'catalog:write') && !hasPermission(staff, 'settings:write')
-}
-
-function textsInput(input: InputTypes, visit: AdminVisit) {
-  const parts = Object.entries(getBuiltInMessages(inheritedBrand(visit.shop).locale)).map(([key, label]) => {
-    return [
-      key,
-      input.text(label, { name: `texts.${key}`, lengthMax: 2_000, marker: '' }).default(undefined),
-    ] as const
-  })
-  return input.group(Object.fromEntries(parts), (fields, { typed }) => {
-    const editable = Object.keys(fields).filter((key) => !isLimited(visit) || isCatalogText(key))
-    return Object.entries(textGroupTitles).map(([group, title]) => {
-      const keys = editable.filter((key) => key.startsWith(`${group}.`))
-      const isChanged = keys.some((key) => typed[`texts.${key}`])
-      return keys.length === 0 ? '' : disclosure(t(title), html`${keys.map((key) => fields[key])}`, isChanged)
-    })
-  })
 }
 
 const logoTexts = {
@@ -159,7 +105,7 @@ function brandInputs(input: InputTypes, visit: AdminVisit) {
     input.text(label, { ...options, marker: '' }).default('')
   // A restricted input is still read, so that `writeBrand` refuses a change instead of dropping it.
   const restrict = <Value>(one: Input<Value>) =>
-    isLimited(visit) ? new Input<Value>({ ...one.definition, render: () => '' }) : one
+    isLimited(visit.staff) ? new Input<Value>({ ...one.definition, render: () => '' }) : one
   const footer = input.group({
     text: text(t('Text'), { name: 'footer', rows: 3, hint: t(hints.footer) }),
     links: text(t('Links'), { rows: 3, hint: t(hints.links) }).convert(parseLinks, (links) =>
@@ -181,8 +127,7 @@ function brandInputs(input: InputTypes, visit: AdminVisit) {
     darkLogo: restrict(logoInput(visit.shop, 'darkLogo')),
     accent: text(t('Buttons and links'), { type: 'color' }),
     paper: text(t('Background'), { type: 'color' }),
-    footer: isLimited(visit) ? restrict(footer.default(undefined)) : footer,
-    texts: textsInput(input, visit),
+    footer: isLimited(visit.staff) ? restrict(footer.default(undefined)) : footer,
   }
 }
 
@@ -194,13 +139,6 @@ function toOverrides(shop: AppContext, values: object): Brand {
     ([key, value]) => value !== '' && !isDeepStrictEqual(value, base[key]),
   )
   return checkBrand(Object.fromEntries(own))
-}
-
-function fieldset(title: string, ...content: Content[]): Html {
-  return html`<fieldset>
-    <legend><h2>${title}</h2></legend>
-    ${content}
-  </fieldset>`
 }
 
 /** The admin page that edits the branding. */
@@ -215,27 +153,31 @@ export const brandPages = editPages({
   noun: msg('settings'),
   load: ({ shop }) => {
     const { value: own, revision } = shop.node.settings.read(brandSetting)
-    const value: object = { ...resolveBrand(inheritedBrand(shop), own), texts: own.texts }
+    const value: object = resolveBrand(inheritedBrand(shop), own)
     return { value, revision }
   },
   inputs: brandInputs,
   save: (values, submit) => {
     const { shop, staff, revision } = submit
-    const edited = toOverrides(shop, values)
-    const kept = pickRestricted(shop.node.settings.read(brandSetting).value)
-    const brand = isLimited(submit)
-      ? { ...kept, ...edited, texts: { ...kept.texts, ...edited.texts } }
-      : edited
+    const stored = shop.node.settings.read(brandSetting).value
+    const edited = toOverrides(shop, { ...values, texts: stored.texts ?? {} })
+    const brand = isLimited(staff) ? { ...pickRestricted(stored), ...edited } : edited
     return writeBrand(shop.node.settings, staff, brand, revision)
   },
-  layout: ({ name, description, locale, logo, darkLogo, accent, paper, footer, texts }, visit) => ({
-    isWide: true,
+  layout: ({ name, description, locale, logo, darkLogo, accent, paper, footer }, visit) => ({
     formClass: 'brand-form',
-    intro: html`${isLimited(visit) && html`<p>${t('Only an operator can change the name, language, logo, footer and other texts, because orders, emails and invoices show them.')}</p>`}`,
-    fields: html`${fieldset(t('General'), name, description, locale)}
-    ${fieldset(t('Logo and colors'), html`<div class="grid">${logo} ${darkLogo}</div>`, html`<div class="grid">${accent} ${paper}</div>`, html`<small>${t('Colors are adjusted where needed to keep text readable.')}</small>`)}
-    ${footer && fieldset(t('Footer'), footer)}
-    ${fieldset(t('Storefront text'), html`<p>${t("Override any text, or leave a field empty to keep the default. Placeholders in '{braces}' are filled in automatically.", {})}</p>`, texts)}`,
+    intro: html`${isLimited(visit.staff) && html`<p>${t('Only an operator can change the name, language, logo, footer and other texts, because orders, emails and invoices show them.')}</p>`}`,
+    fields: html`${section(t('General'), [name, description, locale])}
+      ${section(
+        t('Logo and colors'),
+        html`<div class="grid">${logo} ${darkLogo}</div>
+          <div class="grid">${accent} ${paper}</div>
+          <small>${t('Colors are adjusted where needed to keep text readable.')}</small>`,
+      )}
+      ${footer && section(t('Footer'), footer)}
+      <p>
+        ${tHtml('To change the wording of buttons, messages and emails, go to <a>Storefront text</a>.', { a: linkTo('/admin/texts') })}
+      </p>`,
     buttons: html`<button>${t('Save')}</button> <a href="/">${t('View shop')}</a>`,
   }),
 })

@@ -11,8 +11,10 @@ import { legalPageKinds, legalSetting } from '../../../../node/shop/content/lega
 import type { AppContext } from '../../../core/context.ts'
 import { largeForm } from '../../../core/limits.ts'
 import { check } from '../../../core/routes/input.ts'
+import { breadcrumb } from '../../../core/ui/admin-components.ts'
 import { pageHead } from '../../../core/ui/admin-lists.ts'
 import { table } from '../../../core/ui/components.ts'
+import { findUnsupportedMarkup } from '../../../core/ui/description/unsupported.ts'
 import { slugify } from '../../../core/ui/format.ts'
 import { Editor } from '../../../core/ui/forms/editor.ts'
 import type { Content } from '../../../core/ui/forms/fields.ts'
@@ -28,8 +30,8 @@ const donePath = `${listPath}?saved=true`
 const parseLegalKind = (raw: string | undefined) => legalPageKinds.find((kind) => kind === raw)
 
 function editLayout(page: ContentPage): Omit<FormPage, 'fields'> {
-  const head = html`<a href="${listPath}">${t('Pages')}</a>
-    ${pageHead(page.title, html`<a href="${contentPageHref(page)}">${t('View in shop')}</a>`)}`
+  const head = html`${breadcrumb(listPath, t('Pages'))}
+  ${pageHead(page.title, html`<a href="${contentPageHref(page)}">${t('View in shop')}</a>`)}`
   const buttons = html`<button>${t('Save')}</button>
     <details class="confirm">
       <summary role="button" class="secondary outline">${t('Delete')}</summary>
@@ -83,9 +85,11 @@ const editor = new Editor({
     await settings.write(contentPagesSetting, check(contentPagesSchema, pages, 'pages'), revision)
     if (legal)
       await settings.update(legalSetting, (old) => ({ ...old, pages: { ...old.pages, [legal]: name } }))
-    return legal
+    // The page's form says which parts won't be shown.
+    if (findUnsupportedMarkup(text).length > 0) return `${listPath}/${encodeURIComponent(name)}?saved=true`
+    return legal ? '/admin/legal?done=saved' : donePath
   },
-  next: (legal) => (legal ? '/admin/legal?done=saved' : donePath),
+  next: (href) => href,
   remove: async ({ shop: { node }, context }, revision) => {
     const pages = node.content.pages
     const others = pages.filter(({ name }) => name !== context.req.param('name'))
@@ -93,7 +97,7 @@ const editor = new Editor({
   },
   layout: (fields, { shop, stored }) => ({
     ...(stored ? editLayout(stored.value) : listLayout(shop)),
-    fields: Object.values(fields),
+    fields: html`<div class="box">${Object.values(fields)}</div>`,
   }),
 })
 

@@ -142,8 +142,8 @@ list.addEventListener('dragover', (event) => {
   if (dragged === null || row === null) return
   event.preventDefault()
   if (row === dragged) return
-  const { top, height } = row.getBoundingClientRect()
-  if (event.clientY < top + height / 2) row.before(dragged)
+  const { left, width } = row.getBoundingClientRect()
+  if (event.clientX < left + width / 2) row.before(dragged)
   else row.after(dragged)
 })
 list.addEventListener('dragend', () => {

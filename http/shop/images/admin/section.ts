@@ -13,7 +13,7 @@ export function imageRow({ src, alt }: Image, index: number, remark = ''): Html 
   const name = `picture.${index}`
   const number = index + 1
   return html`<li>
-    ${productImage(src, '', 'thumbnail')}
+    ${productImage(src, '')}
     <div>
       <input type="hidden" name="${name}.src" value="${src}" />
       <input
@@ -33,7 +33,7 @@ export function imageRow({ src, alt }: Image, index: number, remark = ''): Html 
           value="-1"
           aria-label="${t('Move image {number} up', { number })}"
         >
-          ↑
+          ←
         </button>
         <button
           type="button"
@@ -41,7 +41,7 @@ export function imageRow({ src, alt }: Image, index: number, remark = ''): Html 
           value="1"
           aria-label="${t('Move image {number} down', { number })}"
         >
-          ↓
+          →
         </button>
         <label><input type="checkbox" name="${name}.remove" value="yes" /> ${t('Remove')}</label>
       </div>

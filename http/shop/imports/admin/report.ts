@@ -1,4 +1,5 @@
 import { html } from 'hono/html'
+import type { Handle } from '../../../../node/util/ids.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { table, type Cells } from '../../../core/ui/components.ts'
 import { getAdminLanguage, linkTo, t, tHtml } from '../../../core/ui/i18n/admin.ts'
@@ -16,10 +17,17 @@ export function titledTable(title: string, name: string, heads: Cells, rows: rea
 }
 
 /** Renders the per-product diff of a dry run of an import or a bulk change. */
-export function differenceTable({ i18n }: AppContext, { diff = [] }: Pick<ImportResponse, 'diff'>): Html {
-  const rows = diff
-    .slice(0, previewRowsMax)
-    .map((one) => [one.change === 'created' ? one.handle : productLink(one.handle), changeHtml(i18n, one)])
+export function differenceTable(
+  { i18n, node }: AppContext,
+  { diff = [] }: Pick<ImportResponse, 'diff'>,
+): Html {
+  const rows = diff.slice(0, previewRowsMax).map((one) => {
+    const { handle, change, title = node.catalog.title(handle as Handle) ?? handle } = one
+    return [
+      html`${change === 'created' ? title : productLink(handle, title)}<small>${handle}</small>`,
+      changeHtml(i18n, one),
+    ]
+  })
   return html`${titledTable(t('Changes'), 'list differences', [t('Product'), t('noun|Change')], rows)}
   ${diff.length > previewRowsMax ? html`<p>${t('Showing the first {count}. Use the API to see more.', { count: previewRowsMax })}</p>` : ''}`
 }

@@ -2,7 +2,7 @@
 
 import { randomUUID } from 'node:crypto'
 import { html } from 'hono/html'
-import { lowQuantityMax, type StockChange } from '../../../../node/shop/stock/stock.ts'
+import { lowQuantityMax } from '../../../../node/shop/stock/stock.ts'
 import { hasPermission } from '../../../core/auth/roles.ts'
 import { largeJsonSizeBytesMax } from '../../../core/limits.ts'
 import { adminPage, nonEmptyQuery, type AdminVisit } from '../../../core/routes/admin-page.ts'
@@ -18,7 +18,7 @@ import { linkTo, t, tHtml } from '../../../core/ui/i18n/admin.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
 import { productHref } from '../../catalog/paths.ts'
 import { listStock, stockQuery, readConflicts } from '../actions.ts'
-import { readRows, rowHtml, rowsMax, toChange, toRow, withConflict, type StockRow } from './rows.ts'
+import { checkRows, readRows, rowsMax, stockTable, toRow, withConflicts, type StockRow } from './rows.ts'
 
 /** The script of the stock form. */
 export const stockScript = defineAsset('admin-stock.js', new URL('./stock.js', import.meta.url))
@@ -51,22 +51,8 @@ function formatHref(visit: AdminVisit, saved?: number): string {
 
 function formHtml(visit: AdminVisit, rows: readonly StockRow[], key: string): Html {
   const canWrite = hasPermission(visit.staff, 'catalog:write')
-  const firstError = rows.findIndex(({ error }) => error !== undefined)
   return html`<form method="post" action="${formatHref(visit)}" class="stock-form" autocomplete="off">
-    ${hidden({ key })}
-    <table class="list stock">
-      <thead>
-        <tr>
-          <th scope="col">${t('Variant')}</th>
-          <th scope="col">${t('Quantity')}</th>
-          <th scope="col">${t('stock|Track')}</th>
-          <th scope="col">${t('Sell when out of stock')}</th>
-        </tr>
-      </thead>
-      <tbody>
-        ${rows.map((row, at) => rowHtml(row, at, { canWrite, hasFocus: at === firstError }))}
-      </tbody>
-    </table>
+    ${hidden({ key })} ${stockTable(rows, { canWrite })}
     ${canWrite ? html`<div class="actions"><button>${t('Save')}</button> <small class="muted">${t('Quantities exclude units that are already ordered.')}</small></div>` : ''}
   </form>`
 }
@@ -128,13 +114,10 @@ async function saveStock(visit: AdminVisit): Promise<View | Response> {
     ...stockView(visit, { rows: shown, message: alert(`${t('Not saved.')} ${reason}`) }),
     status,
   })
-  const read = rows.map((row) => toChange(row, shop.i18n.locale))
-  const errorCount = read.filter((one) => typeof one === 'string').length
-  const withError = (row: StockRow, at: number): StockRow =>
-    typeof read[at] === 'string' ? { ...row, error: read[at] } : row
+  const { rows: checked, errorCount, changes } = checkRows(rows, shop.i18n.locale)
   if (errorCount > 0)
     return refuse(
-      rows.map(withError),
+      checked,
       t('Correct {count, plural, one {# error} other {# errors}} below.', { count: errorCount }),
       400,
     )
@@ -144,7 +127,6 @@ async function saveStock(visit: AdminVisit): Promise<View | Response> {
       t('A variant that you edited was deleted. Save again to keep your other changes.'),
       409,
     )
-  const changes = read.filter((one): one is StockChange => typeof one === 'object' && one !== null)
   const done = seeOther(shop, formatHref(visit, changes.length))
   if (changes.length === 0) return done
   const { key } = form
@@ -154,10 +136,7 @@ async function saveStock(visit: AdminVisit): Promise<View | Response> {
     // The form keeps its key, so saving again after an unknown outcome takes effect once.
     if (error.code !== 'precondition-failed') return stockView(visit, { rows, key, message })
     const quantities = readConflicts(error)
-    const shown = rows.map((row) => {
-      const quantity = quantities.get(row.item.variant)
-      return quantity === undefined ? row : withConflict(row, quantity)
-    })
+    const shown = withConflicts(rows, quantities)
     const conflict = t(
       'Someone else changed the stock of {count, plural, one {# variant} other {# variants}} while you were editing.',
       { count: quantities.size },

@@ -13,6 +13,7 @@ import {
 } from '../../../../node/shop/stock/stock.ts'
 import { invalidRequest } from '../../../../node/util/field-errors.ts'
 import { variantIdSchema } from '../../../../node/util/id-schemas.ts'
+import type { VariantId } from '../../../../node/util/ids.ts'
 import { tryParseJson } from '../../../../node/util/json.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { hidden } from '../../../core/ui/components.ts'
@@ -75,7 +76,7 @@ function isEdited(
 }
 
 /** Returns the change that a row asks for, null if it was not edited, or an error message. */
-export function toChange(row: StockRow, locale: string): StockChange | string | null {
+function toChange(row: StockRow, locale: string): StockChange | string | null {
   const { isTracked, allowsOversell } = row
   const { variant, level: seen } = row.item
   if (!isEdited(row, seen)) return null
@@ -96,8 +97,20 @@ export function toChange(row: StockRow, locale: string): StockChange | string | 
   }
 }
 
+/** Returns the rows with the errors of their inputs, and the changes that the others ask for. */
+export function checkRows(given: readonly StockRow[], locale: string) {
+  const read = given.map((row) => toChange(row, locale))
+  return {
+    rows: given.map((row, at): StockRow =>
+      typeof read[at] === 'string' ? { ...row, error: read[at] } : row,
+    ),
+    errorCount: read.filter((one) => typeof one === 'string').length,
+    changes: read.filter((one): one is StockChange => typeof one === 'object' && one !== null),
+  }
+}
+
 /** Returns the row after its stock has changed to `quantity`. It is now relative to that, so saving again overwrites it. */
-export function withConflict(row: StockRow, quantity: number | null): StockRow {
+function withConflict(row: StockRow, quantity: number | null): StockRow {
   const seen = row.item.level
   const level = quantity === null ? null : { quantity, allowsOversell: seen?.allowsOversell ?? false }
   const change =
@@ -116,6 +129,17 @@ export function withConflict(row: StockRow, quantity: number | null): StockRow {
   }
 }
 
+/** Returns the rows after the stock of some has changed to `quantities`. */
+export function withConflicts(
+  rows: readonly StockRow[],
+  quantities: ReadonlyMap<VariantId, number | null>,
+): StockRow[] {
+  return rows.map((row) => {
+    const quantity = quantities.get(row.item.variant)
+    return quantity === undefined ? row : withConflict(row, quantity)
+  })
+}
+
 /** Renders a badge for stock that needs attention, or nothing. */
 export function stockBadge(level: StockLevel | null): Html | '' {
   if (level === null || level.quantity > lowQuantityMax) return ''
@@ -123,17 +147,23 @@ export function stockBadge(level: StockLevel | null): Html | '' {
   return html`<span class="badge low">${level.quantity < 0 ? t('Oversold') : t('Low')}</span>`
 }
 
-type RowOptions = { readonly canWrite: boolean; readonly hasFocus: boolean }
+type TableOptions = {
+  readonly canWrite: boolean
+  /** The start of the name of each input. */
+  readonly prefix?: string
+  /** Returns the heading of a row. By default, that is a link to its product. */
+  readonly name?: (row: StockRow) => string
+}
 
-/** Renders the row at position `at`. */
-export function rowHtml(row: StockRow, at: number, { canWrite, hasFocus }: RowOptions): Html {
+function rowHtml(row: StockRow, at: number, hasFocus: boolean, options: TableOptions): Html {
+  const { canWrite, prefix = '' } = options
   const { variant, level, sku, handle, title, status } = row.item
   const disabled = canWrite ? '' : 'disabled'
   const checkbox = (name: string, label: string, isChecked: boolean): Html =>
     html`<label class="inline"
       ><input
         type="checkbox"
-        name="${name}.${at}"
+        name="${prefix}${name}.${at}"
         value="on"
         aria-label="${label}: ${title}"
         ${isChecked ? 'checked' : ''}
@@ -143,16 +173,16 @@ export function rowHtml(row: StockRow, at: number, { canWrite, hasFocus }: RowOp
   const invalid = row.error === undefined ? '' : raw(`aria-invalid="true" aria-describedby="error-${at}"`)
   return html`<tr>
     <th scope="row">
-      ${productLink(handle, title)}
-      ${status === 'active' ? '' : html`<span class="badge">${formatProductStatus(status)}</span>`}
+      ${options.name?.(row) ?? productLink(handle, title)}
+      ${status === 'active' || options.name !== undefined ? '' : html`<span class="badge">${formatProductStatus(status)}</span>`}
       ${stockBadge(level)}
       <small>${sku}</small>
       ${fieldError(`error-${at}`, row.error)}
     </th>
     <td>
-      ${hidden({ [`variant.${at}`]: variant, [`seen.${at}`]: JSON.stringify(level) })}
+      ${hidden({ [`${prefix}variant.${at}`]: variant, [`${prefix}seen.${at}`]: JSON.stringify(level) })}
       <input
-        name="quantity.${at}"
+        name="${prefix}quantity.${at}"
         value="${row.quantity}"
         inputmode="numeric"
         maxlength="20"
@@ -166,4 +196,22 @@ export function rowHtml(row: StockRow, at: number, { canWrite, hasFocus }: RowOp
     <td>${checkbox('tracked', t('stock|Track'), row.isTracked)}</td>
     <td>${checkbox('oversell', t('Sell when out of stock'), row.allowsOversell)}</td>
   </tr>`
+}
+
+/** Renders the rows as a table of inputs. The first with an error gets the focus. */
+export function stockTable(rows: readonly StockRow[], options: TableOptions): Html {
+  const firstError = rows.findIndex(({ error }) => error !== undefined)
+  return html`<table class="list stock">
+    <thead>
+      <tr>
+        <th scope="col">${t('Variant')}</th>
+        <th scope="col">${t('Quantity')}</th>
+        <th scope="col">${t('stock|Track')}</th>
+        <th scope="col">${t('Sell when out of stock')}</th>
+      </tr>
+    </thead>
+    <tbody>
+      ${rows.map((row, at) => rowHtml(row, at, at === firstError, options))}
+    </tbody>
+  </table>`
 }

@@ -2,47 +2,48 @@
 
 import { html } from 'hono/html'
 import type { Product } from '../../../../node/shop/catalog/product.ts'
-import { singleVariantTitle } from '../../../../node/shop/catalog/variant.ts'
-import { stockChangesMax, type StockLevel } from '../../../../node/shop/stock/stock.ts'
+import { canSell, stockChangesMax, type StockLevel } from '../../../../node/shop/stock/stock.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { bestEffort } from '../../../core/routes/page.ts'
-import { emptyState } from '../../../core/ui/admin-lists.ts'
 import { table } from '../../../core/ui/components.ts'
 import { toQueryString } from '../../../core/ui/format.ts'
-import { getAdminLanguage, t } from '../../../core/ui/i18n/admin.ts'
+import { t } from '../../../core/ui/i18n/admin.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
 import { stockBadge } from './rows.ts'
 
-const variantsShown = 12
+/** A list sums up the stock of products with up to this many variants. */
+const summedVariantsMax = 100
 const soldOutShown = 5
 /** How long another page waits for stock before it renders without it. */
-const timeoutMs = 1_000
+export const timeoutMs = 1_000
 
-function stockHref(handle: string): string {
+/** Returns the path of the page that edits a product's stock. */
+export function stockHref(handle: string): string {
   return `/admin/stock${toQueryString({ handle })}`
 }
 
-/** Renders the stock of a product's first variants, with a link to the page that edits it. */
-export async function productStock({ node }: AppContext, { handle, variants }: Product): Promise<Html> {
-  const shown = variants.slice(0, variantsShown)
-  const levels = await bestEffort(node.stock.getLevels(shown.map(({ id }) => id)), timeoutMs)
-  const describe = (level: StockLevel | null): Html =>
-    level === null
-      ? html`<small>${t('Not tracked')}</small>`
-      : html`${stockBadge(level)} ${level.quantity.toLocaleString(getAdminLanguage())}`
-  const rows = shown.map(({ title, sku }, at) => [
-    title === '' || title === singleVariantTitle ? (sku ?? t('Quantity')) : title,
-    describe(levels?.[at]?.level ?? null),
-  ])
-  const rest = variants.length - shown.length
-  return html`<section class="box" id="stock">
-    <h2>${t('Stock')}</h2>
-    ${levels === null ? emptyState(t('Stock is temporarily unavailable.')) : table('list amounts', [], rows)}
-    <p>
-      <a href="${stockHref(handle)}">${t('Manage stock')}</a>
-      ${rest === 0 ? '' : html`<small>${t('of these and {count, plural, one {# more variant} other {# more variants}}', { count: rest })}</small>`}
-    </p>
-  </section>`
+function totalHtml(levels: readonly (StockLevel | null)[]): Html {
+  const tracked = levels.filter((level) => level !== null)
+  if (tracked.length === 0) return html`<span class="muted">${t('Not tracked')}</span>`
+  const soldOutCount = tracked.filter((level) => !canSell(level)).length
+  if (soldOutCount === levels.length) return html`${stockBadge(tracked[0]!)}`
+  const count = tracked.reduce((total, { quantity }) => total + Math.max(quantity, 0), 0)
+  return html`${t('{count, number} in stock', { count })}
+  ${levels.length === 1 ? stockBadge(tracked[0]!) : ''}
+  ${soldOutCount === 0 ? '' : html`<small class="error">${t('{count, plural, one {# variant} other {# variants}} sold out', { count: soldOutCount })}</small>`}`
+}
+
+/** Renders the stock of each product for a list. Where it is not known, the cell links to it. */
+export async function listStockCells({ node }: AppContext, products: readonly Product[]): Promise<Html[]> {
+  const summed = products.filter(({ variants }) => variants.length <= summedVariantsMax)
+  const ids = summed.flatMap(({ variants }) => variants.map(({ id }) => id))
+  const found = await bestEffort(node.stock.getLevels(ids))
+  const levels = new Map(found?.map(({ variant, level }) => [variant, level]))
+  return products.map(({ handle, variants }) =>
+    variants.every(({ id }) => levels.has(id))
+      ? totalHtml(variants.map(({ id }) => levels.get(id) ?? null))
+      : html`<a href="${stockHref(handle)}">${t('Manage stock')}</a>`,
+  )
 }
 
 /** Renders the sold-out variants of active products for the dashboard, or nothing if there are none. */
@@ -59,7 +60,7 @@ export async function soldOutSection({ node }: AppContext): Promise<Html | ''> {
     ? t('{count, plural, one {# variant} other {# variants}}', { count: active.length })
     : t('View all')
   const link = html`<a href="/admin/stock?state=sold-out">${count}</a>`
-  return html`<section>
+  return html`<section class="box">
     <h2>${t('Sold out')} <small>${link}</small></h2>
     ${table('list', [], rows)}
   </section>`

@@ -59,12 +59,12 @@ function organizationSection(form: Section): Html {
   </section>`
 }
 
-/** Renders the form of the product `handle`, or of a new product. `aside` is shown beside the inputs. */
+/** Renders the form of the product `handle`, or of a new product. `stock` is the section of its stock. */
 export function productForm(
   shop: AppContext,
   handle: Handle | null,
   content: FormContent,
-  aside?: Html,
+  stock?: Html,
 ): Html {
   const { source, draft: given = source.stored, errors = {}, canWrite = true } = content
   const page = selectPage(given)
@@ -96,10 +96,13 @@ export function productForm(
           ${text(form, 'title', t('Title'), { isOptional: false, lengthMax: 500 })}
           ${text(form, 'description', t('Description'), { rows: 8, isRich: true, hint: t(richTextHint) })}
         </section>
-        ${optionsSection(form)} ${variantsSection(form)} ${seoSection(form, handle)}
+        ${imageSection(draft.images, errors['images'])} ${variantsSection(form)} ${stock}
+        ${optionsSection(form)}
+      </div>
+      <div>
+        ${organizationSection(form)} ${seoSection(form, handle)}
         <section class="box">${metadataField(errors, 'metadata', draft.texts.metadata)}</section>
       </div>
-      <div>${organizationSection(form)} ${aside} ${imageSection(draft.images, errors['images'])}</div>
     </div>
   </form>`
 }

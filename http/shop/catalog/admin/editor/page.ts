@@ -23,7 +23,9 @@ import { confirmButton } from '../../../../core/ui/forms/form-page.ts'
 import { linkTo, t, tHtml } from '../../../../core/ui/i18n/admin.ts'
 import type { Html, View } from '../../../../core/ui/layouts/layout.ts'
 import { imageFormLimits } from '../../../images/uploads.ts'
-import { productStock } from '../../../stock/admin/summaries.ts'
+import { stockStyles } from '../../../stock/admin/page.ts'
+import { productStock, readProductStock, saveProductStock } from '../../../stock/admin/product-stock.ts'
+import type { StockRow } from '../../../stock/admin/rows.ts'
 import { requireProduct } from '../../actions.ts'
 import { productHref, productPath } from '../../paths.ts'
 import { pathHandle } from '../../schemas.ts'
@@ -75,17 +77,22 @@ function deleteForm({ handle, title, catalogVersion }: Product): Html {
 }
 
 /** A form, and the message and HTTP status of a submission that was not saved. */
-type FormState = FormContent & { readonly message?: Html | string | null; readonly status?: number }
+type FormState = FormContent & {
+  readonly message?: Html | string | null
+  readonly status?: number
+  readonly stock?: readonly StockRow[]
+}
 
 function savedHref(handle: Handle): string {
   return `${productHref(handle)}?saved=true`
 }
 
-async function editView(shop: AppContext, product: Product, state: FormState, isSaved = false) {
+async function editView(visit: AdminVisit, product: Product, state: FormState, isSaved = false) {
+  const { shop } = visit
   const { handle, title, status, catalogVersion, updatedAt } = product
   const link = html`<a href="${productPath(handle)}">${t('View in shop')}</a>`
   const [stock, history] = await Promise.all([
-    productStock(shop, product),
+    productStock(visit, product, state.stock),
     productHistory(shop, handle, catalogVersion),
   ])
   const duplicateHref = `${newPath}${toQueryString({ from: handle })}`
@@ -103,7 +110,7 @@ async function editView(shop: AppContext, product: Product, state: FormState, is
     </header>
     ${isSaved ? notice(t('Saved.')) : ''} ${alert(state.message ?? null)}
     ${productForm(shop, handle, state, stock)} ${history}`
-  return { title, body, scripts, status: state.status ?? 200 }
+  return { title, body, scripts, styles: [stockStyles], status: state.status ?? 200 }
 }
 
 function newView(shop: AppContext, state: FormState): View {
@@ -120,8 +127,8 @@ async function deletedView(shop: AppContext, handle: Handle): Promise<View> {
   return { title: handle, body, status: 404 }
 }
 
-function toInvalidState({ source, draft }: Editing, errors: Errors): FormState {
-  const count = Object.keys(errors).length
+function toInvalidState({ source, draft }: Editing, errors: Errors, otherCount = 0): FormState {
+  const count = Object.keys(errors).length + otherCount
   const message = t('Not saved. Correct {count, plural, one {# error} other {# errors}} below.', { count })
   return { source, draft: showErrors(draft, errors), errors, message, status: 400 }
 }
@@ -156,24 +163,33 @@ async function saveProduct(visit: AdminVisit): Promise<Response | View> {
   const { shop, context } = visit
   const handle = pathHandle(context)
   const editing = await readEditing(visit, handle)
+  const stock = readProductStock(visit, editing.form)
   const show = async (state: FormState) => {
     await setImmediate()
-    return await editView(shop, requireProduct(shop, handle), state)
+    return await editView(visit, requireProduct(shop, handle), { stock: stock.rows, ...state })
   }
   const review = toReviewState(editing)
   if (review !== null) return await show(review)
   const read = validateEditing(shop, editing)
-  if ('errors' in read) return await show(toInvalidState(editing, read.errors))
+  if ('errors' in read || stock.errorCount > 0)
+    return await show(toInvalidState(editing, 'errors' in read ? read.errors : {}, stock.errorCount))
   const { base, version } = editing.source
   try {
     await save(visit, editing.form, { op: 'merge', handle, fields: read.fields, ifMatch: version ?? 0 })
-    return seeOther(shop, savedHref(handle))
   } catch (error) {
     if (!isSoukError(error)) throw error
     if (error.code !== 'precondition-failed') return await show(toFailedState(editing, error))
     const own = applyPatch(handle, read.fields, base)
     return await show(toConflictState(shop, editing.draft, requireProduct(shop, handle), own))
   }
+  const failure = await saveProductStock(visit, editing.form)
+  if (failure === null) return seeOther(shop, savedHref(handle))
+  return await show({
+    source: toSource(shop, requireProduct(shop, handle)),
+    stock: failure.rows,
+    message: `${t('The product was saved, but not its stock.')} ${failure.reason}`,
+    status: problemKinds[failure.error.code].status,
+  })
 }
 
 async function createProduct(visit: AdminVisit): Promise<Response | View> {
@@ -205,11 +221,11 @@ async function createProduct(visit: AdminVisit): Promise<Response | View> {
 }
 
 /** Shows the stored product after a failed deletion or restore. `outcome` is the first sentence of the message. */
-async function failedActionView(shop: AppContext, product: Product, outcome: string, error: SoukError) {
+async function failedActionView(visit: AdminVisit, product: Product, outcome: string, error: SoukError) {
   const conflict = `${describeProductConflict()} ${t('Review their changes first.')}`
   const message = `${outcome} ${error.code === 'precondition-failed' ? conflict : describeError(error)}`
   const { status } = problemKinds[error.code]
-  return await editView(shop, product, { source: toSource(shop, product), message, status })
+  return await editView(visit, product, { source: toSource(visit.shop, product), message, status })
 }
 
 async function deleteProduct(visit: AdminVisit): Promise<Response | View> {
@@ -221,7 +237,7 @@ async function deleteProduct(visit: AdminVisit): Promise<Response | View> {
     return seeOther(shop, '/admin/products')
   } catch (error) {
     if (!isSoukError(error)) throw error
-    return await failedActionView(shop, requireProduct(shop, handle), t('Not deleted.'), error)
+    return await failedActionView(visit, requireProduct(shop, handle), t('Not deleted.'), error)
   }
 }
 
@@ -241,7 +257,7 @@ async function restoreVersion(visit: AdminVisit): Promise<Response | View> {
   } catch (error) {
     const product = shop.node.catalog.product(handle)
     if (product === null || !isSoukError(error)) throw error
-    return await failedActionView(shop, product, t('Not restored.'), error)
+    return await failedActionView(visit, product, t('Not restored.'), error)
   }
 }
 
@@ -263,7 +279,8 @@ async function previewProduct(visit: AdminVisit): Promise<Response | View> {
   return await serveVisitor(shop, context, () => productPage({ shop, query: {} }, product))
 }
 
-async function showProduct({ shop, context, staff }: AdminVisit): Promise<View> {
+async function showProduct(visit: AdminVisit): Promise<View> {
+  const { shop, context, staff } = visit
   const handle = pathHandle(context)
   const product = shop.node.catalog.product(handle)
   if (product === null) return await deletedView(shop, handle)
@@ -271,7 +288,7 @@ async function showProduct({ shop, context, staff }: AdminVisit): Promise<View> 
   const page = context.req.query('page')
   const draft = page === undefined ? source.stored : { ...source.stored, page: Number(page) }
   const state = { source, draft, canWrite: hasPermission(staff, 'catalog:write') }
-  return await editView(shop, product, state, context.req.query('saved') === 'true')
+  return await editView(visit, product, state, context.req.query('saved') === 'true')
 }
 
 /** The admin pages that create, duplicate, edit, preview, delete and restore a product. */

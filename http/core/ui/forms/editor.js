@@ -1,0 +1,195 @@
+/** Progressive enhancement for rich text: an editor in front of its textarea. */
+
+/** The tags that the editor keeps. None of them runs a script or embeds a page. */
+const allowedTags = new Set(
+  'P BR UL OL LI B STRONG I EM U S H2 H3 H4 H5 H6 BLOCKQUOTE CODE PRE TABLE THEAD TBODY TR TH TD A SPAN DIV HR IMG SUB SUP DEL INS MARK DL DT DD CAPTION TFOOT FIGURE FIGCAPTION H1 FONT CENTER SMALL STRIKE SECTION ARTICLE COLGROUP COL ABBR CITE Q WBR'.split(
+    ' ',
+  ),
+)
+
+/** Makes an attribute inert while it is in the editor. */
+const keptPrefix = 'data-kept-'
+
+/**
+ * Returns the HTML for the editor. Other elements are replaced by their content, and other attributes are made inert or, unless
+ * it `keepsAttributes`, removed. Parsing with DOMParser is safe: it runs no scripts and loads no resources.
+ */
+function sanitize(html, keepsAttributes = true) {
+  // Even in DOMParser, an inline style would cause a report from the Content Security Policy.
+  const inert = html.replace(/<[a-z][^<>]*>/gi, (tag) => tag.replace(/\s(?=style\s*=)/gi, ` ${keptPrefix}`))
+  const { body } = new DOMParser().parseFromString(`<body>${inert}`, 'text/html')
+  let isLossless = true
+  for (const element of body.querySelectorAll('*')) {
+    if (!allowedTags.has(element.tagName)) {
+      isLossless &&= element.tagName === 'META'
+      if (['SCRIPT', 'STYLE', 'TEMPLATE'].includes(element.tagName)) element.remove()
+      else element.replaceWith(...element.childNodes)
+      continue
+    }
+    for (const { name, value } of Array.from(element.attributes)) {
+      const isAllowed =
+        /^(colspan|rowspan|scope|start|alt|width|height|align)$/.test(name) ||
+        (/^(href|src)$/.test(name) && /^(https?:|mailto:|tel:|\/)/i.test(value))
+      if (isAllowed) continue
+      element.removeAttribute(name)
+      if (keepsAttributes && /^(?!on)[\w:-]+$/.test(name))
+        element.setAttribute(name.startsWith(keptPrefix) ? name : keptPrefix + name, value)
+    }
+  }
+  return { html: body.innerHTML, isLossless }
+}
+
+/** Returns the editor's HTML with the attributes that it came with. */
+const readEditor = (editor) =>
+  editor.innerHTML.replace(/<[a-z][^<>]*>/gi, (tag) => tag.replaceAll(` ${keptPrefix}`, ' '))
+
+/** Completes what people type for a link, such as `example.org` or an email address. */
+function toHref(typed) {
+  if (/^(https?:|mailto:|tel:|\/)/i.test(typed)) return typed
+  return /^[^/]+@/.test(typed) ? `mailto:${typed}` : `https://${typed}`
+}
+
+/** Puts the cursor into the editor, at the end unless it is there already. */
+function focusEditor(editor) {
+  const isInside = editor.contains(getSelection().anchorNode)
+  editor.focus()
+  if (isInside) return
+  getSelection().selectAllChildren(editor.lastElementChild?.matches('p') ? editor.lastElementChild : editor)
+  getSelection().collapseToEnd()
+}
+
+function editLink(editor, labels) {
+  focusEditor(editor)
+  const link = getSelection().anchorNode.parentElement.closest('a')
+  const typed = prompt(labels.linkPrompt, link?.getAttribute('href') ?? '')?.trim()
+  if (typed === undefined) return
+  if (link !== null) getSelection().selectAllChildren(link)
+  link?.removeAttribute(`${keptPrefix}href`)
+  document.execCommand(typed === '' ? 'unlink' : 'createLink', false, toHref(typed))
+}
+
+/** Returns the URL of an uploaded image. @throws with the server's reason, if it gave one */
+async function uploadImage(file) {
+  const headers = { 'Content-Type': file.type || 'application/octet-stream' }
+  const response = await fetch('/admin/pictures', { method: 'POST', body: file, headers, redirect: 'error' })
+  if (response.status !== 201) throw new Error('upload refused', { cause: (await response.json()).detail })
+  const row = new DOMParser().parseFromString(await response.text(), 'text/html')
+  return row.querySelector('[name$=".src"]').value
+}
+
+/** Asks for a file, uploads it, and inserts it at the cursor. `status` shows the progress. */
+function insertImage(editor, labels, status) {
+  focusEditor(editor)
+  const range = getSelection().getRangeAt(0).cloneRange()
+  const chooser = createElement('input', { type: 'file', accept: 'image/*' })
+  chooser.addEventListener('change', async () => {
+    const uploading = new AbortController()
+    editor
+      .closest('form')
+      .addEventListener('submit', (event) => event.preventDefault(), {
+        capture: true,
+        signal: uploading.signal,
+      })
+    status.textContent = labels.uploading
+    try {
+      const image = createElement('img', {
+        src: await uploadImage(chooser.files[0]),
+        alt: prompt(labels.altPrompt) ?? '',
+      })
+      editor.focus()
+      getSelection().removeAllRanges()
+      getSelection().addRange(range)
+      document.execCommand('insertHTML', false, image.outerHTML)
+      status.textContent = ''
+    } catch (error) {
+      status.textContent = `${labels.failed} ${error.cause ?? ''}`
+    }
+    uploading.abort()
+  })
+  chooser.click()
+}
+
+/** Each tool's symbol, the key of its title in the textarea's `data-labels`, and its command. */
+const tools = [
+  ['B', 'bold', 'bold'],
+  ['I', 'italic', 'italic'],
+  ['H', 'heading', 'formatBlock', 'h3'],
+  ['¶', 'paragraph', 'formatBlock', 'p'],
+  ['•', 'bullets', 'insertUnorderedList'],
+  ['1.', 'numbers', 'insertOrderedList'],
+  ['⌫', 'clear', 'removeFormat'],
+]
+
+const createElement = (tag, properties) => Object.assign(document.createElement(tag), properties)
+
+function toolButton(text, title, run) {
+  const button = createElement('button', { type: 'button', textContent: text, title, ariaLabel: title })
+  // Prevents the click from clearing the editor's selection.
+  button.addEventListener('mousedown', (event) => event.preventDefault())
+  button.addEventListener('click', run)
+  return button
+}
+
+/**
+ * Adds a rich-text editor in front of a textarea. The textarea remains the submitted field and serves as the HTML source
+ * view.
+ */
+function attachEditor(area) {
+  const { html, isLossless } = sanitize(area.value)
+  const labels = JSON.parse(area.dataset.labels)
+  const field = area.closest('.field')
+  const name = createElement('div', { id: 'description-name', textContent: area.labels[0].textContent })
+  const editor = createElement('div', { className: 'editor', role: 'textbox', ariaMultiLine: 'true' })
+  editor.contentEditable = 'true'
+  editor.setAttribute('aria-labelledby', name.id)
+  editor.innerHTML = html
+  // Start an empty editor with a paragraph, because browsers do not wrap the first typed line in one.
+  editor.addEventListener('focus', () => {
+    if (editor.innerHTML !== '') return
+    editor.innerHTML = '<p><br></p>'
+    getSelection().collapse(editor.firstChild, 0)
+  })
+  editor.addEventListener('input', () => {
+    const isEmpty = editor.textContent.trim() === '' && editor.querySelector('img') === null
+    area.value = isEmpty ? '' : readEditor(editor)
+  })
+  editor.addEventListener('paste', (event) => {
+    const pasted = event.clipboardData.getData('text/html')
+    if (pasted === '') return
+    event.preventDefault()
+    document.execCommand('insertHTML', false, sanitize(pasted, false).html)
+  })
+  const bar = createElement('div', { className: 'tools chips', role: 'toolbar', ariaLabel: labels.toolbar })
+  const show = (isRich) => {
+    field.hidden = isRich
+    name.hidden = !isRich
+    editor.hidden = !isRich
+    for (const button of bar.querySelectorAll('button:not(.html)')) button.disabled = !isRich
+    source.setAttribute('aria-pressed', String(!isRich))
+  }
+  for (const [text, key, command, value] of tools)
+    bar.append(toolButton(text, labels[key], () => document.execCommand(command, false, value)))
+  const status = createElement('small', { role: 'status', className: 'subline' })
+  bar.append(
+    Object.assign(
+      toolButton('', labels.link, () => editLink(editor, labels)),
+      { className: 'link-tool' },
+    ),
+    Object.assign(
+      toolButton('', labels.image, () => insertImage(editor, labels, status)),
+      { className: 'image-tool' },
+    ),
+  )
+  const source = toolButton('HTML', labels.source, () => {
+    if (!field.hidden) editor.innerHTML = sanitize(area.value).html
+    show(!field.hidden)
+  })
+  source.className = 'html'
+  bar.append(source)
+  field.before(name, bar, status, editor)
+  document.execCommand('defaultParagraphSeparator', false, 'p')
+  // Start in the HTML view if the description has markup that the editor would drop on the first keystroke.
+  show(isLossless)
+}
+
+for (const area of document.querySelectorAll('textarea.rich')) attachEditor(area)

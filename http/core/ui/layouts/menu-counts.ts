@@ -1,0 +1,53 @@
+/** The counts in the admin's menu. A page shows the last known ones without waiting, and its script then asks for newer ones. */
+
+import { ignoreExpected } from '../../../../node/util/errors.ts'
+import { defineService, type Services } from '../../context.ts'
+import type { MenuItem } from './parts.ts'
+
+/** A node reads each count at most this often. */
+const reuseMs = 1_000
+/** An older count is not shown. */
+const ageMaxMs = 60_000
+const shownMax = 999
+
+class MenuCounts {
+  readonly #shop: Services
+  readonly #known = new Map<MenuItem, { readonly count: number | null; readonly atMs: number }>()
+  readonly #running = new Map<MenuItem, Promise<number | null>>()
+
+  constructor(shop: Services) {
+    this.#shop = shop
+  }
+
+  /** Returns the last count, or null if there is no recent one. */
+  peek(item: MenuItem): number | null {
+    return this.#isYounger(item, ageMaxMs) ? this.#known.get(item)!.count : null
+  }
+
+  /** Returns the current count, or null if the cluster can't tell. Concurrent calls share one read. */
+  async read(item: MenuItem): Promise<number | null> {
+    if (this.#isYounger(item, reuseMs)) return this.peek(item)
+    return await this.#running.getOrInsertComputed(item, () =>
+      this.#load(item).finally(() => this.#running.delete(item)),
+    )
+  }
+
+  async #load(item: MenuItem): Promise<number | null> {
+    const count = (await item.count?.(this.#shop.node).catch(ignoreExpected)) ?? null
+    this.#known.set(item, { count, atMs: this.#shop.now() })
+    return count
+  }
+
+  #isYounger(item: MenuItem, ageMs: number): boolean {
+    return Math.abs(this.#shop.now() - (this.#known.get(item)?.atMs ?? Infinity)) < ageMs
+  }
+}
+
+/** Returns the node's cache of counts. */
+export const getMenuCounts = defineService((shop) => new MenuCounts(shop))
+
+/** Returns a count as the menu shows it. Zero is empty. */
+export function formatCount(count: number | null): string {
+  if (count === null || count === 0) return ''
+  return count > shownMax ? `${shownMax}+` : String(count)
+}

@@ -1,0 +1,42 @@
+/** The routes behind the admin's menu. */
+
+import { z } from 'zod'
+import { dayMs } from '../../../node/util/durations.ts'
+import { languageCookie } from '../../core/routes/admin-language.ts'
+import { adminPage, type AdminVisit } from '../../core/routes/admin-page.ts'
+import { check } from '../../core/routes/input.ts'
+import { readForm, seeOther } from '../../core/routes/page.ts'
+import { adminLanguages } from '../../core/ui/i18n/admin.ts'
+import { listMenuItems } from '../../core/ui/layouts/admin-menu.ts'
+import { formatCount, getMenuCounts } from '../../core/ui/layouts/menu-counts.ts'
+
+const languageMaxAgeSeconds = (365 * dayMs) / 1_000
+const languageSchema = z.object({
+  language: z.enum(Object.keys(adminLanguages)),
+  // Only a page of the admin, to prevent an open redirect.
+  next: z
+    .string()
+    .regex(/^\/admin(\/\w[\w%.~-]*)*(\?[!-~]*)?$/)
+    .catch('/admin'),
+})
+
+async function setLanguage({ shop, context }: AdminVisit): Promise<Response> {
+  const { language, next } = check(languageSchema, await readForm(context), 'form')
+  const cookie = shop.auth.createAdminCookie(context, languageCookie, language, languageMaxAgeSeconds)
+  return seeOther(shop, next, cookie)
+}
+
+async function readCounts({ shop, staff }: AdminVisit): Promise<Response> {
+  const counts = listMenuItems(shop, staff)
+    .filter(({ count }) => count !== undefined)
+    .map(async (item) => [item.href, formatCount(await getMenuCounts(shop).read(item))] as const)
+  return shop.responses.json(Object.fromEntries(await Promise.all(counts)), 200, {
+    'Cache-Control': 'no-store',
+  })
+}
+
+/** The routes of the menu's counts and of its language switch. */
+export const menuPages = [
+  adminPage('catalog:read').get('/admin/counts', { isUnlisted: true }, readCounts),
+  adminPage('catalog:read').post('/admin/language', setLanguage),
+]

@@ -1,0 +1,74 @@
+/** The stock in the product form. It has the rows of the stock form, so a sale made meanwhile is never overwritten. */
+
+import { html } from 'hono/html'
+import type { Product } from '../../../../node/shop/catalog/product.ts'
+import { singleVariantTitle } from '../../../../node/shop/catalog/variant.ts'
+import { isSoukError } from '../../../../node/util/errors.ts'
+import { hasPermission } from '../../../core/auth/roles.ts'
+import type { AdminVisit } from '../../../core/routes/admin-page.ts'
+import { computeCommandId } from '../../../core/routes/input.ts'
+import { bestEffort } from '../../../core/routes/page.ts'
+import { describeError } from '../../../core/ui/admin-components.ts'
+import { emptyState } from '../../../core/ui/admin-lists.ts'
+import type { FormValues } from '../../../core/ui/forms/fields.ts'
+import { t } from '../../../core/ui/i18n/admin.ts'
+import type { Html } from '../../../core/ui/layouts/layout.ts'
+import { listVariants, readConflicts, readLevels } from '../actions.ts'
+import { checkRows, readRows, stockTable, toRow, withConflicts, type StockRow } from './rows.ts'
+import { stockHref, timeoutMs } from './summaries.ts'
+
+const variantsShown = 25
+/** The product form has inputs named `quantity` of its own. */
+const prefix = 'stock_'
+
+function mayEdit({ staff }: AdminVisit): boolean {
+  return hasPermission(staff, 'catalog:write') && hasPermission(staff, 'stock:write')
+}
+
+/** Returns the stock rows of a submitted product form with their errors, and the changes that they ask for. @throws `invalid-request` */
+export function readProductStock(visit: AdminVisit, form: FormValues) {
+  const own = Object.entries(mayEdit(visit) ? form : {}).filter(([name]) => name.startsWith(prefix))
+  const inputs = Object.fromEntries(own.map(([name, value]) => [name.slice(prefix.length), value]))
+  return checkRows(readRows(visit.shop, inputs).rows, visit.shop.i18n.locale)
+}
+
+/** Saves the stock of a product form, once per form. Returns null, or else why it was not saved, and the rows to show again. */
+export async function saveProductStock(visit: AdminVisit, form: FormValues) {
+  const { rows, changes } = readProductStock(visit, form)
+  if (changes.length === 0) return null
+  try {
+    await visit.shop.node.stock.update(changes, computeCommandId('stock-form', [form['key'], changes]))
+    return null
+  } catch (error) {
+    if (!isSoukError(error)) throw error
+    return error.code === 'precondition-failed'
+      ? { error, reason: t('Orders also change stock.'), rows: withConflicts(rows, readConflicts(error)) }
+      : { error, reason: describeError(error), rows }
+  }
+}
+
+/** Renders the stock of a product's first variants. `typed` are the rows of a form that is shown again. */
+export async function productStock(
+  visit: AdminVisit,
+  product: Product,
+  typed: readonly StockRow[] = [],
+): Promise<Html> {
+  const { handle, variants } = product
+  const load = () =>
+    bestEffort(readLevels(visit.shop, listVariants(product).slice(0, variantsShown)), timeoutMs)
+  const rows = typed.length > 0 ? typed : (await load())?.map(toRow)
+  const name = ({ item }: StockRow): string => {
+    const title = variants.find(({ id }) => id === item.variant)?.title ?? ''
+    return title === '' || title === singleVariantTitle ? product.title : title
+  }
+  const rest = variants.length - (rows?.length ?? variants.length)
+  return html`<section class="box" id="stock">
+    <h2>${t('Stock')}</h2>
+    ${rows === undefined ? emptyState(t('Stock is temporarily unavailable.')) : stockTable(rows, { canWrite: mayEdit(visit), prefix, name })}
+    <p>
+      <small class="muted">${t('Quantities exclude units that are already ordered.')}</small>
+      <a href="${stockHref(handle)}">${t('Manage stock')}</a>
+      ${rest <= 0 ? '' : html`<small>${t('of these and {count, plural, one {# more variant} other {# more variants}}', { count: rest })}</small>`}
+    </p>
+  </section>`
+}

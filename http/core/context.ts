@@ -6,6 +6,8 @@ import type { ProcessLog } from '../../node/util/log-level.ts'
 import { ApiKeys } from './auth/api-keys.ts'
 import { Authenticator } from './auth/auth.ts'
 import type { PasswordLinks } from './auth/password-links.ts'
+import { People } from './auth/people.ts'
+import { StaffTokens } from './auth/staff-tokens.ts'
 import { SessionTokens, type TokenSigner } from './auth/tokens.ts'
 import { combineEventFormats } from './events.ts'
 import { defaultTimeouts, type Timeouts } from './limits.ts'
@@ -117,22 +119,31 @@ export function defineService<Service>(create: (shop: Services) => Service): (sh
   return (shop) => shop.instances.getOrInsertComputed(create, () => create(shop)) as Service
 }
 
-/** Creates the services. `corsPaths` are the endpoints that `corsOrigins` may call. */
-export function createServices(
-  options: HttpOptions,
-  corsPaths: readonly string[],
-  assets: readonly AssetSource[],
+function createAuthServices(
+  { node, signer, adminToken, logger, publicUrl }: HttpOptions,
+  clientIps: ClientIpResolver,
 ) {
-  const { node, signer, adminToken, logger, version, publicUrl, trustedProxies } = options
-  const { timeouts = defaultTimeouts, paymentUrl = null } = options
-  const now = (): number => node.clusterTime.calendarMs()
   const tokens = new SessionTokens(
     signer,
     () => node.clusterTime.nowMs(),
     () => node.users.cluster(),
     (user) => node.getHomeAddress(user)?.node ?? null,
   )
-  const apiKeys = new ApiKeys(node.settings, { signer, now, logger })
+  const apiKeys = new ApiKeys(node.settings, { signer, now: () => node.clusterTime.calendarMs(), logger })
+  const people = new People(node)
+  const credentials = { tokens, apiKeys, people, staffTokens: new StaffTokens(node, signer, people) }
+  const auth = new Authenticator({ node, signer, clientIps, publicUrl, logger, ...credentials }, adminToken)
+  return { ...credentials, auth }
+}
+
+/** Creates the services. `corsPaths` are the endpoints that `corsOrigins` may call. */
+export function createServices(
+  options: HttpOptions,
+  corsPaths: readonly string[],
+  assets: readonly AssetSource[],
+) {
+  const { node, signer, logger, version, publicUrl, trustedProxies } = options
+  const { timeouts = defaultTimeouts, paymentUrl = null } = options
   const metrics = new RequestMetrics(node)
   node.cluster.logLevelRequested.on((level) => (logger.level = level))
   const isPublicUrlSecure = publicUrl?.startsWith('https:') === true
@@ -148,8 +159,7 @@ export function createServices(
     now: options.now,
     publicUrl,
     signer,
-    tokens,
-    apiKeys,
+    ...createAuthServices(options, clientIps),
     /** The base of links that leave the shop. */
     shopUrl: options.shopUrl ?? publicUrl ?? node.self.url,
     paymentUrl,
@@ -158,7 +168,6 @@ export function createServices(
     responses: new ResponseFactory(node),
     branding,
     assets: new Assets(branding, assets),
-    auth: new Authenticator({ node, tokens, apiKeys, clientIps, publicUrl, logger }, adminToken),
     passwordLinks: options.passwordLinks,
     streams: new StreamRegistry(limits),
     channels: new ChannelRegistry(() => performance.now()),

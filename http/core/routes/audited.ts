@@ -32,7 +32,7 @@ async function recordDownload(
 /** Runs the handler of a staff route, so that the audit log has who made its changes, or took its download. */
 export function runAudited<Result>(visit: AppRequest & { readonly staff: Staff }, run: () => Result) {
   const { staff } = visit
-  return actingAs({ kind: 'token', name: staff.name }, async () => {
+  return actingAs({ kind: staff.kind, id: staff.id, name: staff.name }, async () => {
     const result = await run()
     if (result instanceof Response && result.ok) await recordDownload(visit, staff, result)
     return result

@@ -37,6 +37,6 @@ async function readCounts({ shop, staff }: AdminVisit): Promise<Response> {
 
 /** The routes of the menu's counts and of its language switch. */
 export const menuPages = [
-  adminPage('catalog:read').get('/admin/counts', { isUnlisted: true }, readCounts),
-  adminPage('catalog:read').post('/admin/language', setLanguage),
+  adminPage('profile').get('/admin/counts', { isUnlisted: true }, readCounts),
+  adminPage('profile').post('/admin/language', setLanguage),
 ]

@@ -62,7 +62,7 @@ export const importResponse = responseObject('ImportAnswer', {
         handle: z.string(),
         line: z.int(),
         change: z.enum(['created', 'updated']),
-        title: z.string().optional().describe('Of a new product'),
+        title: z.string(),
         fields: z.array(fieldChangeSchema),
       }),
     )

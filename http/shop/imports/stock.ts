@@ -25,7 +25,7 @@ export const stockField = z
 
 /** The result of a batch. A dry run also has the differences of each product. */
 export type BatchResult = CatalogChangeResult & {
-  readonly history?: readonly Pick<CatalogHistoryEntry, 'handle' | 'change' | 'fields'>[]
+  readonly history?: readonly (Pick<CatalogHistoryEntry, 'handle' | 'change' | 'fields'> & { title: string })[]
 }
 
 function formatLevel(level: StockLevel | null): string {
@@ -69,11 +69,14 @@ export async function previewBatch(
   return {
     version,
     outcomes: outcomes.map((outcome, at) => ({ ...outcome, stockUpdated: differences[at]?.length ?? 0 })),
-    history: products.flatMap(({ change: { handle } }, at) => {
+    history: products.flatMap(({ change }, at) => {
+      const { handle } = change
       const [entry, stock = []] = [entries.get(handle), differences[at]]
       if (entry === undefined && stock.length === 0) return []
       const fields = limitChanges([...(entry?.fields ?? []), ...stock])
-      return [{ handle, change: entry?.change ?? 'updated', fields }]
+      const given = change.op === 'delete' ? undefined : change.fields.title
+      const title = given ?? shop.node.catalog.product(handle)?.title ?? handle
+      return [{ handle, title, change: entry?.change ?? 'updated', fields }]
     }),
   }
 }

@@ -1,9 +1,10 @@
 /** What each command of staff adds to the audit log. A command that changes nothing adds nothing. */
 
-import type { z } from 'zod'
+import { z } from 'zod'
 import { removeMember, retireMember, updateMember } from '../../core/cluster/commands.ts'
 import type { ClusterRows } from '../../core/cluster/members-table.ts'
 import type { AnyCommand } from '../../core/log/commands.ts'
+import { text } from '../../util/id-schemas.ts'
 import type { MemberId, OrderId, VariantId } from '../../util/ids.ts'
 import { tryParseJson } from '../../util/json.ts'
 import { writeCatalog } from '../catalog/commands.ts'
@@ -59,14 +60,60 @@ function on<Body>(
   return [kind, describe]
 }
 
-/** Returns the description of a value that `read` returns as null while it does not exist. */
+/** Describes the change of a value, which is null while it does not exist. */
+function describeChange(
+  noun: string,
+  subject: string,
+  before: unknown,
+  after: unknown,
+  shown?: RegExp | null,
+): Audited[] {
+  const verb = before === null ? 'created' : after === null ? 'deleted' : 'updated'
+  const changes = diffValues(before, after, shown)
+  return changes.length === 0 ? [] : [{ action: `${noun}.${verb}`, subject, changes }]
+}
+
 function watch(noun: string, subject: string, read: () => unknown, shown?: RegExp | null): () => Audited[] {
   const before = read()
+  return () => describeChange(noun, subject, before, read(), shown)
+}
+
+const directorySchema = z.object({
+  requiresPasskeys: z.boolean(),
+  people: z.array(
+    z.object({
+      id: text(),
+      name: text(),
+      role: text(),
+      passwordHash: text().nullable(),
+      passkeys: z.array(z.unknown()),
+    }),
+  ),
+})
+
+/** Describes the setting with the people of the staff, one entry for each. What a login changes is left out. */
+function watchStaff(read: () => unknown): () => Audited[] {
+  const parse = () => directorySchema.safeParse(read()).data ?? { requiresPasskeys: false, people: [] }
+  const before = parse()
   return () => {
-    const after = read()
-    const verb = before === null ? 'created' : after === null ? 'deleted' : 'updated'
-    const changes = diffValues(before, after, shown)
-    return changes.length === 0 ? [] : [{ action: `${noun}.${verb}`, subject, changes }]
+    const after = parse()
+    const names = new Map([...before.people, ...after.people].map(({ id, name }) => [id, name]))
+    const people = [...names].flatMap(([id, name]) => {
+      const [was, is] = [before, after].map((directory) => {
+        const person = directory.people.find((one) => one.id === id)
+        return (
+          person && {
+            name: person.name,
+            role: person.role,
+            password: person.passwordHash,
+            passkeys: person.passkeys.length || null,
+          }
+        )
+      })
+      return describeChange('staff', name, was ?? null, is ?? null, /^(?!password)/)
+    })
+    const [was, is] = [before, after].map(({ requiresPasskeys }) => ({ requiresPasskeys }))
+    return [...people, ...describeChange('setting', 'staff', was, is)]
   }
 }
 
@@ -117,7 +164,12 @@ function watchOrder(rows: Rows, id: OrderId, verb?: string): () => Audited[] {
     const money = { total, paid: paid || null, refunded: refunded || null, credited: credited || null }
     const items = lines.map(({ title, quantity, unitPrice }) => ({ name: title, quantity, unitPrice }))
     const facts = { status, ...money, holds, invoice: listDocuments(rows, order)[0], items }
-    return { number, history, facts, personal: pickPersonalData(order) }
+    return {
+      number,
+      history,
+      facts,
+      personal: { ...pickPersonalData(order), staffMetadata: order.staffMetadata },
+    }
   }
   const before = read()
   return () => {
@@ -150,6 +202,7 @@ function describeNote(rows: Rows, id: string, isAboutCustomer: boolean, verb: st
 export const descriptions = new Map<string, Describe>([
   on(setSetting, ({ settings }, { name }) => {
     const read = (): unknown => tryParseJson(settings.get(name)?.json ?? '{}') ?? {}
+    if (name === 'staff') return watchStaff(read)
     return unauditedSettings.has(name)
       ? () => []
       : watch('setting', name, read, shownFields.get(name) ?? null)
@@ -178,6 +231,7 @@ export const descriptions = new Map<string, Describe>([
   on(requestPayment, (rows, { order }) => watchOrder(rows, order, 'payment-requested')),
   on(orders.transitionOrder, (rows, { order }) => watchOrder(rows, order)),
   on(orders.correctOrder, (rows, { order }) => watchOrder(rows, order)),
+  on(orders.updateOrderMetadata, (rows, { order }) => watchOrder(rows, order)),
   on(orders.deleteOrder, (rows, { order }) => watchOrder(rows, order, 'deleted')),
   on(orders.invoiceOrder, (rows, { order }) => watchOrder(rows, order, 'invoiced')),
   on(orders.reissueOrderInvoice, (rows, { order }) => watchOrder(rows, order, 'invoiced')),

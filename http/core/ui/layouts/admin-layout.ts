@@ -1,5 +1,5 @@
 import { html } from 'hono/html'
-import { hasPermission, rolesByPermission, type Staff, type Permission } from '../../auth/roles.ts'
+import { isReadOnly, type Staff, type Permission } from '../../auth/roles.ts'
 import type { AppContext } from '../../context.ts'
 import { coreAssets } from '../assets/sources.ts'
 import { adminLanguages, getAdminLanguage, t, tHtml } from '../i18n/admin.ts'
@@ -22,9 +22,14 @@ function languageForm(next: string): Html {
   </form>`
 }
 
+function nameHtml({ kind, name }: Staff): Html {
+  const content = html`<span class="avatar" aria-hidden="true">${/\p{L}/u.exec(name)?.[0]}</span><strong class="truncated">${name}</strong>`
+  return kind === 'person' ? html`<a href="/admin/profile">${content}</a>` : html`<div class="inline staff-name">${content}</div>`
+}
+
 function menuFoot(staff: Staff | null, next: string): Html {
   return html`<div class="menu-foot">
-    ${staff && html`<strong class="person-name truncated">${staff.name}</strong>`}
+    ${staff && nameHtml(staff)}
     <div class="row">
       <a href="/">${t('View shop')}</a>
       <form method="post" action="/admin/logout"><button class="link">${t('Log out')}</button></form>
@@ -53,8 +58,7 @@ export function adminLayout(
 ): Layout {
   const { node, assets } = shop
   // If the role cannot write on this page, the header gets the class `read-only`, and CSS hides the write buttons.
-  const write = permission.replace(':read', ':write')
-  const isReader = staff !== null && write in rolesByPermission && !hasPermission(staff, write as Permission)
+  const isReader = staff !== null && isReadOnly(staff, permission)
   const next = href ?? shop.menu.find((item) => belongsTo(path, item))?.href ?? '/admin'
   const header = html`<header
     class="admin-bar row ${isReader ? 'read-only' : ''}"

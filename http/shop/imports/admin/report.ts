@@ -1,5 +1,4 @@
 import { html } from 'hono/html'
-import type { Handle } from '../../../../node/util/ids.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { table, type Cells } from '../../../core/ui/components.ts'
 import { getAdminLanguage, linkTo, t, tHtml } from '../../../core/ui/i18n/admin.ts'
@@ -18,11 +17,11 @@ export function titledTable(title: string, name: string, heads: Cells, rows: rea
 
 /** Renders the per-product diff of a dry run of an import or a bulk change. */
 export function differenceTable(
-  { i18n, node }: AppContext,
+  { i18n }: AppContext,
   { diff = [] }: Pick<ImportResponse, 'diff'>,
 ): Html {
   const rows = diff.slice(0, previewRowsMax).map((one) => {
-    const { handle, change, title = node.catalog.title(handle as Handle) ?? handle } = one
+    const { handle, change, title } = one
     return [
       html`${change === 'created' ? title : productLink(handle, title)}<small>${handle}</small>`,
       changeHtml(i18n, one),

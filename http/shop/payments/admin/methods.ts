@@ -25,7 +25,7 @@ async function providerSection({ shop, staff }: AdminVisit): Promise<Html> {
         </p>`
   const isOther = provider !== null && !shop.node.stripe.hasKey
   // Stripe's status names orders.
-  const showsStripe = !isOther && hasPermission(staff, 'orders:read')
+  const showsStripe = !isOther && hasPermission(staff, 'finances:read')
   return section(t('Online payments'), html`${status} ${showsStripe ? await stripeSection(shop) : ''}`)
 }
 

@@ -33,7 +33,7 @@ describe('in a browser', needs(chromium), () => {
 
   test('a merchant views the dashboard, ships orders, prints, edits a product and undoes the edit', async () => {
     const { page, errors: wrong } = await enter()
-    await page.getByRole('link', { name: 'View orders' }).click()
+    await page.getByRole('link', { name: /orders? to ship/ }).click()
     await page.getByLabel('Select all').check()
     await page.getByLabel('Select S-000003').uncheck()
     expect(await page.locator('.count').textContent()).toBe('2 selected')

@@ -57,6 +57,11 @@ const adminPaths = [
   '/admin/feed',
   '/admin/images',
   '/admin/shop',
+  '/admin/texts',
+  '/admin/texts?group=cart',
+  '/admin/customers',
+  '/admin/audit-log',
+  '/admin/staff',
   '/admin/checkout?country=US',
   '/admin/payments',
   '/admin/shipping',
@@ -162,13 +167,23 @@ describe('axe and the browser console', needs(chromium), () => {
     await logInToAdmin(page)
     await look([
       ...adminPaths,
-      ...['', '/refund?all=true', '/address'].map((rest) => `/admin${order}${rest}`),
+      ...['', '/refund?all=true', '/address', '/edit'].map((rest) => `/admin${order}${rest}`),
+      `/admin${order.replace('orders', 'customers')}`,
     ])
+    await page.goto('/admin/orders/new')
+    await page.fill('main [name=q]', 'lamp')
+    await page.keyboard.press('Enter')
+    await page.click('main [name=add]')
+    await page.waitForSelector('[name=confirm]')
+    wrong.push(...(await findings(page)))
     await page.goto(`/admin${order}`)
     await page.click('form[action$="/invoice"] button')
     await page.waitForSelector('.invoice')
     const invoice = new URL(page.url()).pathname
     await look([invoice, '/admin/invoices', order, invoice.replace('/admin', order)])
+    const json = { status: 'shipped' }
+    await fetchFrom(shop.app, `/api/admin${order}`, { method: 'PATCH', headers: asAdmin, json })
+    await look([`/admin${order}/exchange`])
     expect(wrong).toEqual([])
   })
 })

@@ -122,6 +122,7 @@ async function refundBook(page: Page): Promise<void> {
   await enter(page, { Reference: 'Erstattung 1' })
   await follow(page, 'Record refund of 11,61 €')
   await inspect(page, 'de-admin-refunded', 'Partially refunded', 'Refunded 11,61 € Balance 0,00 €')
+  await follow(page, 'Products')
   await follow(page, 'Stock')
   expect(await page.getByLabel('Quantity: Kochbuch').inputValue()).toBe('7')
   await page.goto('/admin/invoices')

@@ -2,6 +2,7 @@
 
 import { join } from 'node:path'
 import type { Locator, Page } from 'playwright-core'
+import sharp from 'sharp'
 import { describe, expect, test } from 'vitest'
 import { asAdmin, fetchFrom, stock } from '../fixtures/shop.ts'
 import { needs } from '../harness/requirements.ts'
@@ -58,12 +59,16 @@ describe('the product form in a browser', needs(chromium), () => {
     await row.getByLabel('Compare-at price').fill('30')
     await row.getByText('More').click()
     await row.getByLabel('Charge tax').uncheck()
+    await page.getByLabel('Quantity: Scarf – Blue / Long').fill(String(width + name.length))
     await page.getByLabel('SEO title').fill('Soft scarves')
     if (javaScriptEnabled) await pickImageAndCheckPage(page, row, width)
     else await row.getByLabel('Image', { exact: true }).selectOption('1')
     if (shots !== undefined) await page.screenshot({ path: join(shots, `form-${name}.png`), fullPage: true })
     await page.getByRole('button', { name: 'Save' }).click()
     await page.getByText('Saved.', { exact: true }).waitFor()
+    expect(await page.getByLabel('Quantity: Scarf – Blue / Long').inputValue()).toBe(
+      String(width + name.length),
+    )
     const { json: after } = await fetchFrom(shop.app, url, { headers: asAdmin })
     expect(after).toMatchObject({ seoTitle: 'Soft scarves', description: scarf.description })
     expect(after['variants']?.[0]).toMatchObject({
@@ -73,6 +78,37 @@ describe('the product form in a browser', needs(chromium), () => {
       image: images[1]?.src,
       taxable: false,
     })
+    expect(errors).toEqual([])
+  })
+
+  test('an imported description opens in the editor, gains a link and an image, and keeps its attributes', async () => {
+    const imported = '<p class="p1" style="text-align: center;" data-mce-fragment="1">Soft</p>'
+    const json = { ...scarf, description: `<meta charset="utf-8">${imported}<p>Care</p>` }
+    await fetchFrom(shop.app, url, { method: 'PUT', headers: asAdmin, json })
+    const { page, errors } = await shop.visit()
+    await logInToAdmin(page)
+    await page.goto('/admin/products/scarf')
+    const answers = ['example.org/care', 'A label']
+    page.on('dialog', (dialog) => void dialog.accept(answers.shift()))
+    await page
+      .locator('.editor')
+      .getByText('Care')
+      .dblclick({ position: { x: 5, y: 5 } })
+    await page.getByRole('button', { name: 'Insert link' }).click()
+    await page.keyboard.press('End')
+    const chooser = page.waitForEvent('filechooser')
+    await page.getByRole('button', { name: 'Insert image' }).click()
+    const buffer = await sharp({ create: { width: 8, height: 8, channels: 3, background: 'red' } })
+      .png()
+      .toBuffer()
+    await (await chooser).setFiles({ name: 'label.png', mimeType: 'image/png', buffer })
+    await page.locator('.editor img').waitFor()
+    await page.getByRole('button', { name: 'Save' }).click()
+    await page.getByText('Saved.', { exact: true }).waitFor()
+    const description = String((await fetchFrom(shop.app, url, { headers: asAdmin })).json['description'])
+    expect(description).toContain(imported)
+    expect(description).toContain('<a href="https://example.org/care">Care')
+    expect(description).toMatch(/<img src="\/pictures\/[^"]+" alt="A label">/)
     expect(errors).toEqual([])
   })
 })

@@ -89,7 +89,9 @@ function subjectHtml({ action, subject, subjectId }: AuditEntry): Html | string 
 function toRow(shop: AppContext, entry: AuditEntry) {
   const { at, actor, action, changes } = entry
   const [noun = '', verb = ''] = action.split('.')
-  const kind = Object.hasOwn(actorKinds, actor.kind) ? ` (${label(actorKinds, actor.kind)})` : ''
+  const kind = Object.hasOwn(actorKinds, actor.kind)
+    ? html`<small>${label(actorKinds, actor.kind)}</small>`
+    : ''
   return [
     html`${actor.name}${kind}<small><time datetime="${at}">${shop.branding.admin.time(at)}</time></small>`,
     html`${label(nouns, noun)} ${subjectHtml(entry)}<small>${label(verbs, verb)}</small>`,

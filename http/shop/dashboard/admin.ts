@@ -239,8 +239,8 @@ async function dashboardView(visit: AdminVisit): Promise<View> {
     </section>
     ${checklist} ${sales === null ? noSales : html`${figuresHtml(shop, sales)} ${chartsHtml(shop, sales)}`}
     <div class="columns even">
-      ${toShipHtml(shop, toShip)}
-      <div>${soldOut} ${sales === null ? '' : bestSellersHtml(shop, sales.summary)}</div>
+      <div>${toShipHtml(shop, toShip)} ${soldOut}</div>
+      <div>${sales === null ? '' : bestSellersHtml(shop, sales.summary)}</div>
     </div>`
   return { title: t('menu|Home'), body }
 }

@@ -25,7 +25,9 @@ export const stockField = z
 
 /** The result of a batch. A dry run also has the differences of each product. */
 export type BatchResult = CatalogChangeResult & {
-  readonly history?: readonly (Pick<CatalogHistoryEntry, 'handle' | 'change' | 'fields'> & { title: string })[]
+  readonly history?: readonly (Pick<CatalogHistoryEntry, 'handle' | 'change' | 'fields'> & {
+    title: string
+  })[]
 }
 
 function formatLevel(level: StockLevel | null): string {

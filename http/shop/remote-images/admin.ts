@@ -101,7 +101,7 @@ function imagesView(status: CopyStatus, cursor?: string, message: Content = ''):
       ${t('Images at another host, such as your former shop, disappear when that host closes. Souk copies them from products, variants and descriptions into this shop. An import does that automatically.')}
     </p>
     ${message}
-    <section id="copies" data-state="${status.state}" ${isRunning(status) ? polling : ''}>
+    <section class="box" id="copies" data-state="${status.state}" ${isRunning(status) ? polling : ''}>
       <p class="counts">${describeProgress(status) || t('No images are waiting to be copied.')}</p>
       ${progressBar(status)} ${isRunning(status) ? refreshLink(href) : ''} ${failuresHtml(status)}
     </section>`

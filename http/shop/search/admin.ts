@@ -61,10 +61,9 @@ export const synonymPages = editPages({
     await shop.node.settings.write(synonyms, groups, revision)
   },
   layout: ({ text }) => ({
-    isWide: true,
     intro: html`<p>
       ${tHtml('A search for one synonym also finds products that match the others. Enter one group per line, such as <code>sofa = couch, settee</code>. Plurals and typos are handled automatically.')}
     </p>`,
-    fields: text,
+    fields: html`<div class="box">${text}</div>`,
   }),
 })

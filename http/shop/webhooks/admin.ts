@@ -87,8 +87,8 @@ function listHtml(shop: AppContext, webhooks: readonly WebhookView[], form: Html
       <a href="/docs">${t('API reference')}</a>
     </p>
     ${rows.length === 0 ? '' : table('list', [t('Name'), 'URL', t('Status')], rows)}
-    <details ${rows.length === 0 || message !== '' ? 'open' : ''}>
-      <summary role="button" class="outline">${t('New webhook')}</summary>
+    <details class="box" ${rows.length === 0 || message !== '' ? 'open' : ''}>
+      <summary>${t('New webhook')}</summary>
       ${message} ${form}
     </details>`
 }
@@ -150,9 +150,11 @@ function actionsHtml({ name, disabled }: WebhookDetails, form: Html, isEditing: 
       ${disabled === null ? button('off', t('Disable')) : button('on', t('Enable'))}
       ${button('secret', t('Rotate secret'))}
     </div>
-    ${disclosure(t('Edit'), form, isEditing)}
-    ${disclosure(t('Replay events'), buttonForm(`${href}/replay`, t('Replay'), '', after))}
-    ${disclosure(t('Delete'), buttonForm(`${href}/delete`, t('Delete {name}', { name }), '', html`<p>${t('No more events will be sent, and the signing secret will be permanently deleted.')}</p>`))}`
+    <div class="box">
+      ${disclosure(t('Edit'), form, isEditing)}
+      ${disclosure(t('Replay events'), buttonForm(`${href}/replay`, t('Replay'), '', after))}
+      ${disclosure(t('Delete'), buttonForm(`${href}/delete`, t('Delete {name}', { name }), '', html`<p>${t('No more events will be sent, and the signing secret will be permanently deleted.')}</p>`))}
+    </div>`
 }
 
 function detailHtml(shop: AppContext, found: WebhookDetails, actions: Html, message: Content): Html {

@@ -84,12 +84,10 @@ function insertImage(editor, labels, status) {
   const chooser = createElement('input', { type: 'file', accept: 'image/*' })
   chooser.addEventListener('change', async () => {
     const uploading = new AbortController()
-    editor
-      .closest('form')
-      .addEventListener('submit', (event) => event.preventDefault(), {
-        capture: true,
-        signal: uploading.signal,
-      })
+    editor.closest('form').addEventListener('submit', (event) => event.preventDefault(), {
+      capture: true,
+      signal: uploading.signal,
+    })
     status.textContent = labels.uploading
     try {
       const image = createElement('img', {

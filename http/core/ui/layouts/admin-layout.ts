@@ -23,8 +23,11 @@ function languageForm(next: string): Html {
 }
 
 function nameHtml({ kind, name }: Staff): Html {
-  const content = html`<span class="avatar" aria-hidden="true">${/\p{L}/u.exec(name)?.[0]}</span><strong class="truncated">${name}</strong>`
-  return kind === 'person' ? html`<a href="/admin/profile">${content}</a>` : html`<div class="inline staff-name">${content}</div>`
+  const content = html`<span class="avatar" aria-hidden="true">${/\p{L}/u.exec(name)?.[0]}</span
+    ><strong class="truncated">${name}</strong>`
+  return kind === 'person'
+    ? html`<a href="/admin/profile">${content}</a>`
+    : html`<div class="inline staff-name">${content}</div>`
 }
 
 function menuFoot(staff: Staff | null, next: string): Html {

@@ -27,12 +27,14 @@ function authorHtml(shop: AppContext, { by, at }: CatalogHistoryEntry): Html {
   return html`${by}<small>${relativeTime(shop, at)}</small>`
 }
 
-function historyTable(shop: AppContext, items: readonly CatalogHistoryEntry[]): Html {
-  const rows = items.map((entry) => [
-    authorHtml(shop, entry),
-    productLink(entry.handle),
-    changeHtml(shop.i18n, entry),
-  ])
+async function historyTable(shop: AppContext, items: readonly CatalogHistoryEntry[]): Promise<Html> {
+  const rows = []
+  for (const entry of items) {
+    // Each title reads a product of up to 2 MB.
+    await setImmediate()
+    const link = productLink(entry.handle, shop.node.catalog.product(entry.handle)?.title)
+    rows.push([authorHtml(shop, entry), link, changeHtml(shop.i18n, entry)])
+  }
   return listTable(
     'list history',
     [t('Changed by'), t('Product'), t('noun|Change')],
@@ -89,7 +91,8 @@ export const historyPages = [
       <a href="/admin/history">${t('Product: {handle}', { handle: handle ?? '' })} ×</a>
     </p>`
     const body = html`${pageHead(t('Product history'))} ${handle === undefined ? '' : all}
-    ${historyTable(shop, items)} ${nextPageLink('/admin/history', { handle, limit: String(limit) }, next)}`
+    ${await historyTable(shop, items)}
+    ${nextPageLink('/admin/history', { handle, limit: String(limit) }, next)}`
     return { title: t('History'), body }
   }),
 ]

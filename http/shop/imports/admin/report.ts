@@ -16,10 +16,7 @@ export function titledTable(title: string, name: string, heads: Cells, rows: rea
 }
 
 /** Renders the per-product diff of a dry run of an import or a bulk change. */
-export function differenceTable(
-  { i18n }: AppContext,
-  { diff = [] }: Pick<ImportResponse, 'diff'>,
-): Html {
+export function differenceTable({ i18n }: AppContext, { diff = [] }: Pick<ImportResponse, 'diff'>): Html {
   const rows = diff.slice(0, previewRowsMax).map((one) => {
     const { handle, change, title } = one
     return [

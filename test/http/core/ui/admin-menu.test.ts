@@ -1,0 +1,49 @@
+import { expect, onTestFinished, test, vi } from 'vitest'
+import { SoukError } from '../../../../node/util/errors.ts'
+import { startShop, stockedShop } from '../../../fixtures/shop.ts'
+import { AdminClient, placeGuestOrder } from '../../admin-client.ts'
+import { hire } from '../../staff.ts'
+
+async function listLinks(client: AdminClient, path: string): Promise<string[]> {
+  const [menu = ''] = /<nav id="admin-menu"[^]*?class="menu-foot"/.exec((await client.get(path)).text) ?? []
+  return Array.from(menu.matchAll(/<a href="([^"]*)"/g), ([, href = '']) => href.replace('/admin/', ''))
+}
+
+test('the menu has seven entries, the items of the current one, and only what the role may open', async () => {
+  const { app } = await startShop()
+  const owner = await AdminClient.at(app)
+  expect(await listLinks(owner, '/admin/withdrawals')).toEqual(
+    '/admin orders withdrawals products customers invoices shop checkout'.split(' '),
+  )
+  const { client } = await hire(app, 'Cat', 'catalog')
+  const links = await listLinks(client, '/admin/checkout')
+  expect(links).toContain('tax')
+  for (const link of links.filter((one) => !one.startsWith('/')))
+    expect([link, (await client.get(`/admin/${link}`)).status]).toEqual([link, 200])
+  expect((await client.get('/admin/counts')).json).toEqual({})
+})
+
+test('no page waits for a count, and requests share one read of it', async () => {
+  const { app } = await stockedShop()
+  await placeGuestOrder(app, 'Ada')
+  const clerk = await AdminClient.at(app)
+  const { promise, reject } = Promise.withResolvers<number>()
+  const countOpen = vi.spyOn(app.node.withdrawals, 'countOpen').mockReturnValue(promise)
+  onTestFinished(() => countOpen.mockRestore())
+  const requests = [clerk.get('/admin/counts'), clerk.get('/admin/counts')]
+  await expect
+    .poll(async () => (await clerk.get('/admin/orders')).text)
+    .toMatch(/data-href="\/admin\/orders"\s*>1</)
+  reject(new SoukError('no-primary', 'there is no primary'))
+  for (const { json } of await Promise.all(requests))
+    expect(json).toEqual({ '/admin/orders': '1', '/admin/withdrawals': '' })
+  expect(countOpen).toHaveBeenCalledTimes(1)
+})
+
+test('the search finds customers for the roles that may read them', async () => {
+  const { app } = await stockedShop()
+  await placeGuestOrder(app, 'Ada')
+  const finds = async (role: string) =>
+    (await (await hire(app, role, role)).client.get('/admin/search?q=ada')).text.includes('/admin/customers/')
+  expect([await finds('manager'), await finds('packer')]).toEqual([true, false])
+})

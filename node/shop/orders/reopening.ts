@@ -6,7 +6,7 @@ import { canSell } from '../stock/stock.ts'
 import { isErased, startDeadline, toCustomer } from './apply.ts'
 import { withBackorders } from './fulfillment.ts'
 import { isInReview } from './holds.ts'
-import { countRestocked, isByStaff } from './ledger.ts'
+import { canExpire, countRestocked, isByStaff } from './ledger.ts'
 import type { OrderRecord } from './order.ts'
 import type { OrderRows } from './orders-table.ts'
 import type { Rejection } from './state-machine.ts'
@@ -47,8 +47,8 @@ export function restartDeadline(
   { payBy: _payBy, ...order }: OrderRecord,
   atMs: number,
 ): OrderRecord {
-  const { id, status, history, paymentMethod, total, isPaymentProcessing } = order
-  if (status !== 'placed' || history.some((entry) => entry.status === 'paid')) return order
+  const { id, paymentMethod, total, isPaymentProcessing } = order
+  if (!canExpire(order)) return order
   // A link to pay that arrives by e-mail needs as much time as a transfer.
   const method = paymentMethod === 'online' && isByStaff(order) ? 'bank-transfer' : paymentMethod
   const deadline = startDeadline(tables, { id, terms: omitUndefined({ paymentMethod: method }) }, total, atMs)

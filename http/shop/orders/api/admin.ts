@@ -15,6 +15,7 @@ import { readIfMatch } from '../../../core/routes/versions.ts'
 import { cartResponse } from '../../carts/schemas.ts'
 import { serializeCart } from '../../carts/serializers.ts'
 import { exportOrders } from '../export.ts'
+import { requireChange, requirePermission } from '../permissions.ts'
 import {
   toOrderQuery,
   pathOrder,
@@ -124,7 +125,7 @@ export const adminOrderRoutes = [
     },
   }),
   // This route must precede `/api/admin/orders/{id}`, which would otherwise treat `export` as an order id.
-  administrator('orders:read').get('/api/admin/orders/export', {
+  administrator('finances:read').get('/api/admin/orders/export', {
     summary: 'Export orders as CSV (one row per order line) or JSON Lines, newest first',
     query: orderExportQuery,
     responses: { 200: { 'text/csv': z.string(), 'application/jsonl': z.string() } },
@@ -140,20 +141,22 @@ export const adminOrderRoutes = [
     handler: async ({ shop, context }) =>
       toOrderResponse(shop, await shop.node.orders.get(pathOrder(context)), serializeOrder),
   }),
-  administrator('orders:write').patch('/api/admin/orders/{id}', {
+  administrator('orders:read').patch('/api/admin/orders/{id}', {
     ...orderChangeSpec,
     summary:
-      'Mark an order as paid, shipped, canceled or refunded, correct its tracking number, or update its metadata',
+      'Mark an order as paid, shipped, canceled or refunded, correct its last tracking number, or update its metadata. Your role must also be allowed to do that',
     body: orderStatusBody,
     handler: async ({ shop, context, staff, body }) => {
       const { orders } = shop.node
       const id = pathOrder(context)
       if (body.metadata !== undefined) {
+        requirePermission(staff, 'orders:write')
         const revision = parseRevision(shop, readIfMatch(context))
         await orders.updateMetadata({ order: id, metadata: body.metadata, revision })
         return respondWithOrder(shop, (await orders.get(id)).order)
       }
       const step = orderStepSchema.safeParse(body.status)
+      requireChange(staff, step.data ?? 'cancelled')
       if (!step.success) {
         const { status } = (await orders.get(id)).order
         throw new SoukError('conflict', `an order that is ${status} can't become ${body.status}`, { status })

@@ -61,6 +61,12 @@ const verbs: Labels = {
   'refund-withdrawn': msg('refund withdrawn'),
   'payment-requested': msg('payment requested'),
 }
+const exportNames: Labels = {
+  orders: msg('Orders'),
+  invoices: msg('Invoices'),
+  withdrawals: msg('Withdrawals'),
+  'month-end': msg('Month-end'),
+}
 const actorKinds: Labels = { key: msg('API key'), 'admin-token': msg('Admin token') }
 
 /** Matches the fields that hold an amount. */
@@ -78,11 +84,12 @@ function changeHtml({ i18n, node }: AppContext, { field, before, after }: FieldC
   }
   const values = html`${before === null ? '' : html`<del>${format(before)}</del>`}
   ${after === null ? '' : html`<ins>${format(after)}</ins>`}`
-  return html`<small>${field.replaceAll('.', ' › ')}</small> ${values}`
+  return html`<small translate="no">${field.replaceAll('.', ' › ')}</small> ${values}`
 }
 
 function subjectHtml({ action, subject, subjectId }: AuditEntry): Html | string {
   if (action.startsWith('order.')) return html`<a href="${orderHref(subjectId as OrderId)}">${subject}</a>`
+  if (action.startsWith('export.')) return label(exportNames, subject)
   return action.startsWith('product.') && subject !== '' ? productLink(subject as Handle) : subject
 }
 

@@ -96,8 +96,8 @@ function tasksHtml({ toShip, awaitingPayment, onHold }: OrderSummary): Html {
       : html`<a class="task" href="${listHref(open)}"
           ><strong>${count.toLocaleString(getAdminLanguage())}</strong> ${text}</a
         >`
-  if (toShip + awaitingPayment + onHold === 0) return emptyState(t('Nothing to ship'))
   return html`<div class="tasks">
+    ${toShip === 0 ? emptyState(t('Nothing to ship')) : ''}
     ${task('to-ship', toShip, t('{count, plural, one {order} other {orders}} to ship', { count: toShip }))}
     ${task('on-hold', onHold, t('on hold'))}
     ${task('awaiting-payment', awaitingPayment, t('awaiting payment'))}

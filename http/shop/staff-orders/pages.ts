@@ -15,7 +15,7 @@ import { keyField } from '../../core/routes/request-schemas.ts'
 import { describeError } from '../../core/ui/admin-components.ts'
 import { hasErrors, type Errors, type FormValues } from '../../core/ui/forms/fields.ts'
 import { correctFields } from '../../core/ui/forms/submission.ts'
-import { t } from '../../core/ui/i18n/admin.ts'
+import { msg, t } from '../../core/ui/i18n/admin.ts'
 import type { View } from '../../core/ui/layouts/layout.ts'
 import { orderHref, staleMessage } from '../orders/admin/components.ts'
 import { pathOrder } from '../orders/schemas.ts'
@@ -53,8 +53,15 @@ async function findVariants(
     .slice(0, resultsMax)
 }
 
+/** The rejections with which every new form starts. */
+const prompts: readonly string[] = [
+  msg('An order needs at least one item.'),
+  msg('Select the items that come back.'),
+]
+
 function explain({ rejection }: Preview): string | null {
-  return rejection && describeError(new SoukError('conflict', rejection.problem))
+  const text = rejection && describeError(new SoukError('conflict', rejection.problem))
+  return text !== null && prompts.includes(text) ? t(text) : text
 }
 
 async function show(shop: AppContext, task: Task, typed: FormValues, failure?: Failure): Promise<View> {

@@ -55,7 +55,7 @@ function eventsHtml(form: FormState, name: string): Html {
   })
   return html`<p>${t('Events to send')} <small>${t('Select none to receive all events.')}</small></p>
     ${fieldError(`${name}-error`, form.errors?.[name])}
-    <div class="event-types">${groups}</div>`
+    <div class="event-types" translate="no">${groups}</div>`
 }
 
 /** How long a webhook must keep failing to count as a problem. Short outages of its receiver are normal. */

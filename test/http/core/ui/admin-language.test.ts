@@ -4,16 +4,22 @@ import { Parser } from 'htmlparser2'
 import { expect, test } from 'vitest'
 import de from '../../../../http/i18n/admin/de.json' with { type: 'json' }
 import { features } from '../../../../http/shop/features.ts'
+import { countryCodes } from '../../../../node/util/countries.ts'
 import { asAdmin, fetchFrom, startShop } from '../../../fixtures/shop.ts'
 import { AdminClient } from '../../admin-client.ts'
 import { startPricedShop } from '../../priced-shop.ts'
 import { hire } from '../../staff.ts'
 
-/** What the test's shop holds, and names that no language changes. */
-const data = /XXXX/g
+/** What the test's shop holds. */
+const data =
+  /\S*(picks|example)\S*|^(lamps?|textiles|linen|summer|shirt|admin|ada|Size|Ground|Loom Street)\b|Brass Lamp|Linen Shirt|Cool in summer|Ada|New York|Order S-\d+ confirmed/gi
+/** Names and words that are the same in German. */
+const names =
+  /Souk|JSON Lines|(Google )?Merchant Center|https:|\/products\/|\b(Admin|Option|Import|Webhooks|April|August|September|November)\b/g
 /** Elements that hold values, and not texts of the admin. */
 const verbatim = new Set(['code', 'textarea', 'datalist', 'address', 'ins', 'del'])
-const german = new Set<string>(Object.values(de))
+const regionNames = new Intl.DisplayNames('de', { type: 'region' })
+const german = new Set([...Object.values(de), ...countryCodes.map((code) => regionNames.of(code))])
 
 function listTexts(page: string): Set<string> {
   const texts = new Set<string>()
@@ -60,6 +66,8 @@ test('no admin page has English left in German', async () => {
   const pages = features
     .flatMap(({ routes }) => routes)
     .filter((route) => route.method === 'get' && route.path.startsWith('/admin'))
+    // A packing slip is in the shop's language.
+    .filter(({ path }) => !path.endsWith('/slip'))
   const left = new Map<string, string>()
   let count = 0
   for (const { path: pattern } of pages) {
@@ -72,7 +80,7 @@ test('no admin page has English left in German', async () => {
     if (english.status !== 200 || !english.text.startsWith('<!doctype')) continue
     count += 1
     for (const text of listTexts(english.text).intersection(listTexts(translated.text)))
-      if (!german.has(text) && /\p{Ll}{3}/u.test(text.replace(data, '')))
+      if (!german.has(text) && /\p{Ll}{3}/u.test(text.replace(data, '').replace(names, '')))
         left.set(text, left.get(text) ?? pattern)
   }
   expect([...left].map(([text, pattern]) => `${pattern}: ${text}`)).toEqual([])

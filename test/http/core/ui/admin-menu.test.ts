@@ -32,7 +32,7 @@ test('no page waits for a count, and requests share one read of it', async () =>
   onTestFinished(() => countOpen.mockRestore())
   const requests = [clerk.get('/admin/counts'), clerk.get('/admin/counts')]
   await expect
-    .poll(async () => (await clerk.get('/admin/orders')).text)
+    .poll(async () => (await clerk.get('/admin/products')).text)
     .toMatch(/data-href="\/admin\/orders"\s*>1</)
   reject(new SoukError('no-primary', 'there is no primary'))
   for (const { json } of await Promise.all(requests))

@@ -99,13 +99,10 @@ test('the form keeps its input on error, and saves only values that differ from 
   const oversized = await send({}, new File([new Uint8Array(101 * 1024)], 'a.png', { type: 'image/png' }))
   expect([oversized.status, (await oversized.text()).includes('id="logo-error"')]).toEqual([413, true])
   const drawing = '<svg xmlns="http://www.w3.org/2000/svg"><script>alert(1)</script></svg>'
-  const saved = await send(
-    { 'texts.frame.cart': 'Bag' },
-    new File([drawing], 'a.svg', { type: 'image/svg+xml' }),
-  )
+  const saved = await send({ footer: 'Kiln Street' }, new File([drawing], 'a.svg', { type: 'image/svg+xml' }))
   expect([saved.status, saved.headers.get('location')]).toEqual([303, '/admin/shop?saved=true'])
   const { json } = await fetchFrom(app, path, { headers: asAdmin })
-  expect(Object.keys(json).toSorted()).toEqual(['logo', 'texts'])
+  expect(Object.keys(json).toSorted()).toEqual(['footer', 'logo'])
   const [, logo = ''] = /<a class="brand"[^>]*><img src="([^"]+)" alt="Souk"/.exec(await page(app)) ?? []
   const served = await fetchFrom(app, logo)
   expect([served.headers.get('content-type'), served.text]).toEqual(['image/svg+xml', drawing])

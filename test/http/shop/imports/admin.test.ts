@@ -76,5 +76,5 @@ test('confirming an evicted preview asks for the file again and changes nothing'
   expect(app.node.catalog.version()).toBe(3)
   const broken = await preview(clerk, app, 'Handle\n"never closed')
   expect((await clerk.get(broken)).text).toContain('Preview failed')
-  expect((await clerk.get('/admin')).text).toContain('No rejected orders or failed imports')
+  expect((await clerk.get('/admin')).text).not.toContain('Needs attention')
 })

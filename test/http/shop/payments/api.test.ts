@@ -210,7 +210,7 @@ test('a free order needs no payment and is ready to ship', async () => {
   expect(list.text).toMatch(/aria-current="page">To ship[^]*S-000001[^]*To ship<\/span>/)
   expect((await clerk.get('/admin/orders?open=unpaid')).text).not.toContain('S-000001')
   const today = (await clerk.get('/admin')).text
-  expect(today).toMatch(/<dd>1 <small>[^]*View orders[^]*oldest first[^]*S-000001/)
+  expect(today).toMatch(/>1<\/strong> order to ship[^]*oldest first[^]*S-000001/)
   expect(today).not.toContain('awaiting payment')
   for (const [open, count] of Object.entries({ any: 1, paid: 1, unpaid: 0 })) {
     const found = await fetchFrom(app, `/api/admin/orders?open=${open}`, { headers: asAdmin })
@@ -223,7 +223,7 @@ test('the admin UI ships paid orders and lists unpaid orders separately', async 
   const clerk = await AdminClient.at(app)
   const first = await clerk.get('/admin/orders')
   expect(first.headers.get('location')).toBe('/admin/orders?status=&open=to-ship&sort=oldest')
-  expect((await clerk.get('/admin')).text).toMatch(/Nothing to ship[^]*1 awaiting payment/)
+  expect((await clerk.get('/admin')).text).toMatch(/Nothing to ship[^]*>1<\/strong> awaiting payment/)
   expect((await clerk.get('/admin/orders?open=unpaid')).text).toMatch(/S-000001[^]*Awaiting payment/)
   expect((await clerk.get('/admin/orders?open=paid')).text).not.toContain('S-000001')
   const early = await clerk.post('/admin/orders/ship', { [`pick.${id}`]: 'on', key: 'k' })

@@ -219,7 +219,9 @@ describe('the admin', () => {
     expect(await listNumbers(app, 'awaiting-payment')).toEqual(['S-000002'])
     const clerk = await AdminClient.at(app)
     const { text } = await clerk.get('/admin')
-    expect(text).toMatch(/<dd>2 <small>[^]*open=awaiting-payment[^>]*>1 awaiting payment/)
+    expect(text).toMatch(
+      />2<\/strong> orders to ship[^]*open=awaiting-payment[^>]*><strong>1<\/strong> awaiting payment/,
+    )
     expect(text).not.toContain('S-000002')
     const path = `/admin/orders/${String(cash['id'])}`
     expect((await clerk.get(path)).text).toMatch(

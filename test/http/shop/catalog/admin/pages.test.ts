@@ -31,7 +31,7 @@ test('facets filter the list, and "change all" applies only to the filtered prod
   expect(narrowed).toContain('from $100.00 ×')
   expect(narrowed).toContain('<input type="hidden" name="minPrice" value="10000" />')
   const preview = await post('/admin/bulk', { action: 'archived', minPrice: '10000', status: 'active' })
-  expect(preview.text).toContain('Update 1 product<')
+  expect(preview.text).toMatch(/Update 1 product\s*<[^]*>Brass Lamp<\/a>/)
   expect(preview.text).toContain('name="minPrice" value="10000"')
 })
 

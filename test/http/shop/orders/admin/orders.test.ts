@@ -179,8 +179,8 @@ describe('the order page', () => {
 test('the dashboard shows open orders, best sellers and problems, and renders without the sales summary', async () => {
   const { app, clerk, orders } = await setUp('Ada', 'Grace')
   const { text } = await clerk.get('/admin')
-  for (const seen of ['Dashboard', 'Ada', '$519.96', '2 orders', 'Brass Lamp', 'The cluster is healthy'])
-    expect(text).toContain(seen)
+  for (const seen of ['To do', 'Ada', '$519.96', '2 orders', 'Brass Lamp']) expect(text).toContain(seen)
+  expect(text).not.toMatch(/cluster|Needs attention|Served by/)
   await clerk.post(`/admin/orders/${orders[0]?.id}`, { status: 'cancelled', key: 'k' })
   await vi.waitFor(async () => expect((await clerk.get('/admin')).text).toContain('$259.98'), 10_000)
   app.node.orders.summary = () => Promise.reject(new SoukError('no-primary', 'no voter'))
@@ -201,7 +201,7 @@ test('the admin search finds products, and orders by number, name and email', as
   const lamp = (await find('lamp')).text
   expect(lamp).toContain('href="/admin/products/lamp"')
   expect(lamp).toContain(`/admin/orders/${orders[0]?.id}`)
-  expect((await find('nothing like it')).text.match(/No results/g)).toHaveLength(2)
+  expect((await find('nothing like it')).text.match(/No results/g)).toHaveLength(3)
   expect((await find('')).headers.get('location')).toBe('/admin')
   expect((await find('x'.repeat(300))).status).toBe(400)
 })

@@ -63,6 +63,7 @@ const verbs: Labels = {
 }
 const exportNames: Labels = {
   orders: msg('Orders'),
+  addresses: msg('Addresses'),
   invoices: msg('Invoices'),
   withdrawals: msg('Withdrawals'),
   'month-end': msg('Month-end'),

@@ -94,10 +94,9 @@ function insertImage(editor, labels, status) {
         src: await uploadImage(chooser.files[0]),
         alt: prompt(labels.altPrompt) ?? '',
       })
-      editor.focus()
-      getSelection().removeAllRanges()
-      getSelection().addRange(range)
-      document.execCommand('insertHTML', false, image.outerHTML)
+      // `insertHTML` would add inline styles, which the Content Security Policy forbids.
+      range.insertNode(image)
+      editor.dispatchEvent(new Event('input', { bubbles: true }))
       status.textContent = ''
     } catch (error) {
       status.textContent = `${labels.failed} ${error.cause ?? ''}`

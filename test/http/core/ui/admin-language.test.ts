@@ -12,7 +12,7 @@ import { hire } from '../../staff.ts'
 
 /** What the test's shop holds. */
 const data =
-  /\S*(picks|example)\S*|^(lamps?|textiles|linen|summer|shirt|admin|ada|Size|Ground|Loom Street)\b|Brass Lamp|Linen Shirt|Cool in summer|Ada|New York|Order S-\d+ confirmed/gi
+  /Brass Lamp|Linen Shirt|\S*(picks|example)\S*|^(lamps?|secret|textiles|linen|summer|shirt|admin|ada|Size|Ground|Loom Street)\b|Cool in summer|Ada|New York|Order S-\d+ confirmed/gi
 /** Names and words that are the same in German. */
 const names =
   /Souk|JSON Lines|(Google )?Merchant Center|https:|\/products\/|\b(Admin|Option|Import|Webhooks|April|August|September|November)\b/g

@@ -54,7 +54,7 @@ test('the page names the orders without an invoice, and links to those that are 
   const clerk = await AdminClient.at(app)
   const { text } = await clerk.get('/admin/month-end')
   expect(text).toMatch(/2 paid or shipped orders[^]*\$529\.76[^]*S-000001[^]*add the seller/)
-  expect(text).toMatch(/\$264\.88 <small><a href="[^"]*open=shipped-unpaid">1 order/)
+  expect(text).toMatch(/\$264\.88 <small><a href="[^"]*open=shipped-unpaid"\s*>1 order/)
   const list = await clerk.get('/admin/orders?status=&open=shipped-unpaid')
   expect([list.text.includes('S-000001'), list.text.includes('S-000002')]).toEqual([false, true])
 })

@@ -12,6 +12,7 @@ import { notice } from '../../core/ui/components.ts'
 import type { Content } from '../../core/ui/forms/fields.ts'
 import { formatMoney } from '../../core/ui/forms/numbers.ts'
 import { getAdminLanguage, t, tHtml } from '../../core/ui/i18n/admin.ts'
+import { translateMessage } from '../../core/ui/i18n/errors.ts'
 import type { Html, View } from '../../core/ui/layouts/layout.ts'
 import { productHref } from '../catalog/paths.ts'
 import { getImportJobs } from '../imports/jobs.ts'
@@ -187,7 +188,14 @@ function problemsHtml(shop: AppContext, dashboard: Dashboard): Html | '' {
   const problems = [
     ...(condition.state === 'well'
       ? []
-      : [problemItem('/cluster', condition.sentence, ' ', condition.remedy ?? '')]),
+      : [
+          problemItem(
+            '/cluster',
+            translateMessage(condition.sentence),
+            ' ',
+            translateMessage(condition.remedy ?? ''),
+          ),
+        ]),
     ...lesser
       .toReversed()
       .map(({ sentence, remedy }) => problemItem('/cluster', sentence, ' ', remedy ?? '')),

@@ -166,7 +166,7 @@ export const brandPages = editPages({
   },
   layout: ({ name, description, locale, logo, darkLogo, accent, paper, footer }, visit) => ({
     formClass: 'brand-form',
-    intro: html`${isLimited(visit.staff) && html`<p>${t('Only an operator can change the name, language, logo, footer and other texts, because orders, emails and invoices show them.')}</p>`}`,
+    intro: html`${isLimited(visit.staff) && html`<p>${t('Only an owner or a manager can change the name, language, logo, footer and other texts, because orders, emails and invoices show them.')}</p>`}`,
     fields: html`${section(t('General'), [name, description, locale])}
       ${section(
         t('Logo and colors'),

@@ -32,7 +32,7 @@ describe('staff', () => {
     await page.getByLabel('Email address').fill('ada@example.org')
     await page.getByLabel('New password').fill(password)
     await press(page, 'Create account')
-    await page.getByRole('link', { name: 'Profile' }).click()
+    await page.getByRole('navigation').getByRole('link', { name: 'Ada' }).click()
     await page.getByLabel('Name of the new passkey').fill('Laptop')
     await press(page, 'Add a passkey')
     await page.getByText('Profile saved.').waitFor()

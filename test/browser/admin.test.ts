@@ -107,6 +107,7 @@ describe('in a browser', needs(chromium), () => {
     'an import with errors, then one without the file; JavaScript: %s',
     async (javaScriptEnabled) => {
       const { page, errors: wrong } = await enter({ javaScriptEnabled })
+      await page.getByRole('link', { name: 'Products', exact: true }).click()
       await page.getByRole('link', { name: 'Import', exact: true }).first().click()
       const buffer = Buffer.from(file.replace('116.99', javaScriptEnabled ? '116.99' : '115'))
       await page.setInputFiles('input[type=file]', { name: 'prices.csv', mimeType: 'text/csv', buffer })

@@ -116,7 +116,9 @@ export function createAddition(guest: Guest, number: number): Request {
 
 /** Returns a request for `/api/orders` that orders the whole cart. */
 export function createOrder(guest: Guest): Request {
-  return createPost(guest, { hash: '*', contact: { name: 'Ada' }, note: 'ring twice' })
+  // A random address costs the voters a page of its index, as a real one does.
+  const contact = { name: 'Ada', email: `${randomUUID()}@example.org` }
+  return createPost(guest, { hash: '*', contact, note: 'ring twice' })
 }
 
 /** Adds one lamp to the cart of the guest whose turn it is, through a random node. */

@@ -152,6 +152,19 @@ async function searchOrders({ staff, built: { size, nowMs } }: Run): Promise<boo
   return true
 }
 
+async function openCustomers({ staff, built: { size, nowMs } }: Run): Promise<boolean> {
+  const { id, contact } = createOrder(oldOrder, size, nowMs)
+  const search = (q = ''): string => `/admin/customers?q=${encodeURIComponent(q)}`
+  await staff.openAll([
+    '/admin/customers',
+    search('nowhere'),
+    `/admin/customers/${id}`,
+    '/admin/audit-log?q=nowhere',
+  ])
+  await staff.openAll([search(contact?.name), search(contact?.email)], `/admin/customers/${id}`)
+  return true
+}
+
 async function exportAll({ staff, limitMs }: Run): Promise<boolean> {
   const downloads = ['export', 'accounts/export', 'orders/export']
   const areDone = await Promise.all(downloads.map((name) => staff.download(`/api/admin/${name}`, limitMs)))
@@ -237,6 +250,7 @@ export const phases: { readonly [name: string]: Phase } = {
   pages: { run: openPages },
   filters: { run: filterOrders },
   search: { run: searchOrders },
+  customers: { run: openCustomers },
   exports: { run: exportAll },
   backup: { run: ({ staff, limitMs }) => staff.download('/api/admin/backup', backupLimitFactor * limitMs) },
   erasure: { run: erase },

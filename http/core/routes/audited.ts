@@ -7,11 +7,7 @@ import type { AppRequest } from '../context.ts'
 const download = /\/admin\/(?:(?<name>.+)\/export|.+\/(?<name>addresses)|backup)$/
 
 /** Records a download before its first byte. Its filters stay out of the log, because they may name a customer. */
-async function recordDownload(
-  { shop, context }: AppRequest,
-  staff: Staff,
-  response: Response,
-): Promise<void> {
+async function recordDownload({ shop, context }: AppRequest, staff: Staff): Promise<void> {
   const match = download.exec(context.req.routePath)
   if (match === null) return
   const name = match.groups?.['name']
@@ -30,7 +26,7 @@ export function runAudited<Result>(visit: AppRequest & { readonly staff: Staff }
   const { staff } = visit
   return actingAs({ kind: staff.kind, id: staff.id, name: staff.name }, async () => {
     const result = await run()
-    if (result instanceof Response && result.ok) await recordDownload(visit, staff, result)
+    if (result instanceof Response && result.ok) await recordDownload(visit, staff)
     return result
   })
 }

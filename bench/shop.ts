@@ -1,5 +1,6 @@
 /** What merchants and shoppers do in the scenarios. Every response is checked. */
 
+import { randomUUID } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { until } from '../test/fixtures/real-cluster.ts'
 import { seededRandom } from '../test/sim/machines/random.ts'

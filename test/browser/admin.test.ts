@@ -33,7 +33,7 @@ describe('in a browser', needs(chromium), () => {
 
   test('a merchant views the dashboard, ships orders, prints, edits a product and undoes the edit', async () => {
     const { page, errors: wrong } = await enter()
-    await page.getByRole('link', { name: 'View orders' }).click()
+    await page.getByRole('link', { name: /orders? to ship/ }).click()
     await page.getByLabel('Select all').check()
     await page.getByLabel('Select S-000003').uncheck()
     expect(await page.locator('.count').textContent()).toBe('2 selected')
@@ -107,6 +107,7 @@ describe('in a browser', needs(chromium), () => {
     'an import with errors, then one without the file; JavaScript: %s',
     async (javaScriptEnabled) => {
       const { page, errors: wrong } = await enter({ javaScriptEnabled })
+      await page.getByRole('link', { name: 'Products', exact: true }).click()
       await page.getByRole('link', { name: 'Import', exact: true }).first().click()
       const buffer = Buffer.from(file.replace('116.99', javaScriptEnabled ? '116.99' : '115'))
       await page.setInputFiles('input[type=file]', { name: 'prices.csv', mimeType: 'text/csv', buffer })

@@ -61,6 +61,13 @@ const verbs: Labels = {
   'refund-withdrawn': msg('refund withdrawn'),
   'payment-requested': msg('payment requested'),
 }
+const exportNames: Labels = {
+  orders: msg('Orders'),
+  addresses: msg('Addresses'),
+  invoices: msg('Invoices'),
+  withdrawals: msg('Withdrawals'),
+  'month-end': msg('Month-end'),
+}
 const actorKinds: Labels = { key: msg('API key'), 'admin-token': msg('Admin token') }
 
 /** Matches the fields that hold an amount. */
@@ -78,18 +85,21 @@ function changeHtml({ i18n, node }: AppContext, { field, before, after }: FieldC
   }
   const values = html`${before === null ? '' : html`<del>${format(before)}</del>`}
   ${after === null ? '' : html`<ins>${format(after)}</ins>`}`
-  return html`<small>${field.replaceAll('.', ' › ')}</small> ${values}`
+  return html`<small translate="no">${field.replaceAll('.', ' › ')}</small> ${values}`
 }
 
 function subjectHtml({ action, subject, subjectId }: AuditEntry): Html | string {
   if (action.startsWith('order.')) return html`<a href="${orderHref(subjectId as OrderId)}">${subject}</a>`
+  if (action.startsWith('export.')) return label(exportNames, subject)
   return action.startsWith('product.') && subject !== '' ? productLink(subject as Handle) : subject
 }
 
 function toRow(shop: AppContext, entry: AuditEntry) {
   const { at, actor, action, changes } = entry
   const [noun = '', verb = ''] = action.split('.')
-  const kind = Object.hasOwn(actorKinds, actor.kind) ? ` (${label(actorKinds, actor.kind)})` : ''
+  const kind = Object.hasOwn(actorKinds, actor.kind)
+    ? html`<small>${label(actorKinds, actor.kind)}</small>`
+    : ''
   return [
     html`${actor.name}${kind}<small><time datetime="${at}">${shop.branding.admin.time(at)}</time></small>`,
     html`${label(nouns, noun)} ${subjectHtml(entry)}<small>${label(verbs, verb)}</small>`,

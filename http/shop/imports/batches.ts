@@ -110,9 +110,9 @@ export class ImportTally {
       return false
     })
     const lines = new Map(items.map(({ change, line }) => [change.handle, line]))
-    for (const { handle, change, fields } of history)
+    for (const { handle, title, change, fields } of history)
       if (change !== 'deleted')
-        this.#differences.push({ handle, line: lines.get(handle) ?? 0, change, fields })
+        this.#differences.push({ handle, title, line: lines.get(handle) ?? 0, change, fields })
     return retries
   }
 

@@ -62,6 +62,7 @@ export const importResponse = responseObject('ImportAnswer', {
         handle: z.string(),
         line: z.int(),
         change: z.enum(['created', 'updated']),
+        title: z.string(),
         fields: z.array(fieldChangeSchema),
       }),
     )

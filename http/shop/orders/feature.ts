@@ -5,6 +5,7 @@ import { msg } from '../../core/ui/i18n/admin.ts'
 import { orderAddressPages } from './admin/address.ts'
 import { carrierPages } from './admin/carrier-files.ts'
 import { confirmedActionPages } from './admin/confirmed-actions.ts'
+import { countOpenOrders } from './admin/count.ts'
 import { orderListPages } from './admin/list.ts'
 import { adminOrderPages } from './admin/page.ts'
 import { printPages } from './admin/print.ts'
@@ -39,7 +40,9 @@ export const ordersFeature = defineFeature({
     refundPages,
     orderAddressPages,
   ],
-  menu: [{ section: 'shop', position: 20, href: '/admin/orders', label: msg('Orders') }],
+  menu: [
+    { section: 'orders', position: 10, href: '/admin/orders', label: msg('Orders'), count: countOpenOrders },
+  ],
   assets: [
     checkoutStyles,
     checkoutScript,

@@ -14,9 +14,9 @@ import { profilePages } from './profile.ts'
 export const staffFeature = defineFeature({
   routes: [peopleRoutes, keyRoutes, peoplePages, profilePages, keyPages, loginPages, passwordPages],
   menu: [
-    { section: 'system', position: 25, href: '/admin/staff', label: msg('Staff') },
+    { section: 'team', position: 25, href: '/admin/staff', label: msg('Staff') },
     { section: 'system', position: 30, href: '/admin/keys', label: msg('API keys') },
-    { section: 'system', position: 70, href: '/admin/profile', label: msg('Profile') },
+    { section: 'team', position: 70, href: '/admin/profile', label: msg('Profile') },
   ],
   assets: [appendTo('admin.css', new URL('./admin.css', import.meta.url)), passkeyScript],
 })

@@ -56,7 +56,7 @@ function eventsHtml(form: FormState, name: string): Html {
   })
   return html`<p>${t('Events to send')} <small>${t('Select none to receive all events.')}</small></p>
     ${fieldError(`${name}-error`, form.errors?.[name])}
-    <div class="event-types">${groups}</div>`
+    <div class="event-types" translate="no">${groups}</div>`
 }
 
 /** How long a webhook must keep failing to count as a problem. Short outages of its receiver are normal. */
@@ -88,8 +88,8 @@ function listHtml(shop: AppContext, webhooks: readonly WebhookView[], form: Html
       <a href="/docs">${t('API reference')}</a>
     </p>
     ${rows.length === 0 ? '' : table('list', [t('Name'), 'URL', t('Status')], rows)}
-    <details ${rows.length === 0 || message !== '' ? 'open' : ''}>
-      <summary role="button" class="outline">${t('New webhook')}</summary>
+    <details class="box" ${rows.length === 0 || message !== '' ? 'open' : ''}>
+      <summary>${t('New webhook')}</summary>
       ${message} ${form}
     </details>`
 }
@@ -151,9 +151,11 @@ function actionsHtml({ name, disabled }: WebhookDetails, form: Html, isEditing: 
       ${disabled === null ? button('off', t('Disable')) : button('on', t('Enable'))}
       ${button('secret', t('Rotate secret'))}
     </div>
-    ${disclosure(t('Edit'), form, isEditing)}
-    ${disclosure(t('Replay events'), buttonForm(`${href}/replay`, t('Replay'), '', after))}
-    ${disclosure(t('Delete'), buttonForm(`${href}/delete`, t('Delete {name}', { name }), '', html`<p>${t('No more events will be sent, and the signing secret will be permanently deleted.')}</p>`))}`
+    <div class="box">
+      ${disclosure(t('Edit'), form, isEditing)}
+      ${disclosure(t('Replay events'), buttonForm(`${href}/replay`, t('Replay'), '', after))}
+      ${disclosure(t('Delete'), buttonForm(`${href}/delete`, t('Delete {name}', { name }), '', html`<p>${t('No more events will be sent, and the signing secret will be permanently deleted.')}</p>`))}
+    </div>`
 }
 
 function detailHtml(shop: AppContext, found: WebhookDetails, actions: Html, message: Content): Html {

@@ -12,49 +12,49 @@ import { command, defineModule, query, succeeded, type Database } from '../../..
 import { application } from '../../../node/shop/modules.ts'
 import { isSoukError } from '../../../node/util/errors.ts'
 
-type Rows = { readonly notes: Database['connection'] }
+type Rows = { readonly memos: Database['connection'] }
 
 const featureLevel = Number(process.env['TEST_LEVEL'])
 const empty = z.object({})
 
-const add = command('note.add', {
+const add = command('memo.add', {
   level: 1,
   body: empty,
-  apply({ notes }: Rows, _body, { index }) {
-    notes.run('INSERT INTO notes (id) VALUES (?)', index)
+  apply({ memos }: Rows, _body, { index }) {
+    memos.run('INSERT INTO memos (id) VALUES (?)', index)
     return succeeded(null)
   },
 })
-const count = query('note-count', { level: 1, request: empty, response: z.int() })
+const count = query('memo-count', { level: 1, request: empty, response: z.int() })
 
-const pinAll = command('notes.pin', {
+const pinAll = command('memos.pin', {
   level: 2,
   body: empty,
-  apply({ notes }: Rows) {
-    notes.run('UPDATE notes SET is_pinned = 1')
+  apply({ memos }: Rows) {
+    memos.run('UPDATE memos SET is_pinned = 1')
     return succeeded(null)
   },
 })
-const countPinned = query('pinned-note-count', { level: 2, request: empty, response: z.int() })
+const countPinned = query('pinned-memo-count', { level: 2, request: empty, response: z.int() })
 
-const notesModule = defineModule({
-  name: 'notes',
-  tables: { notes: 'voters' },
+const memosModule = defineModule({
+  name: 'memos',
+  tables: { memos: 'voters' },
   meta: {},
   migrations: {
     shop: [
-      'CREATE TABLE notes (id INTEGER PRIMARY KEY)',
-      { additive: 'ALTER TABLE notes ADD COLUMN is_pinned INTEGER' },
+      'CREATE TABLE memos (id INTEGER PRIMARY KEY)',
+      { additive: 'ALTER TABLE memos ADD COLUMN is_pinned INTEGER' },
     ].slice(0, featureLevel),
   },
-  rows: ({ connection }): Rows => ({ notes: connection }),
+  rows: ({ connection }): Rows => ({ memos: connection }),
   commands: [add, pinAll].filter(({ level }) => level <= featureLevel),
-  digest: ({ notes }) => notes.numbers('SELECT id FROM notes'),
+  digest: ({ memos }) => memos.numbers('SELECT id FROM memos'),
   create({ log, stores, nodeConfig }) {
-    const countNotes = (where: string) =>
-      stores.shop.notes.numbers(`SELECT id FROM notes WHERE ${where}`).length
-    log.handleQuery(count, () => countNotes('true'))
-    if (featureLevel >= countPinned.level) log.handleQuery(countPinned, () => countNotes('is_pinned'))
+    const countMemos = (where: string) =>
+      stores.shop.memos.numbers(`SELECT id FROM memos WHERE ${where}`).length
+    log.handleQuery(count, () => countMemos('true'))
+    if (featureLevel >= countPinned.level) log.handleQuery(countPinned, () => countMemos('is_pinned'))
     const calls: Record<string, () => Promise<unknown>> = {
       '/level': async () => featureLevel,
       '/add': () => log.propose(add, log.freshCommandId(), {}),
@@ -75,6 +75,6 @@ const notesModule = defineModule({
 
 Object.assign(
   application,
-  defineApplication({ featureLevel, modules: [...application.modules, notesModule] }),
+  defineApplication({ featureLevel, modules: [...application.modules, memosModule] }),
 )
 await import('../../../cli/main.ts')

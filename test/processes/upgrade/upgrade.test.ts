@@ -31,7 +31,7 @@ test('two releases work together: two nodes are upgraded, go back, and then all 
     )
     for (const shopper of shoppers) await shopper.arrive()
     let moves = 0
-    /** Restarts a node on another release, and routes shoppers around it as a load balancer would. Then it orders and adds a note. */
+    /** Restarts a node on another release, and routes shoppers around it as a load balancer would. Then it orders and adds a memo. */
     const move = async (node: string, level: number): Promise<void> => {
       for (const shopper of shoppers) shopper.goThrough(apps.filter(({ name }) => name !== node))
       await cluster.command('stop', node)
@@ -50,8 +50,8 @@ test('two releases work together: two nodes are upgraded, go back, and then all 
       for (const node of ['n1', 'n2']) await move(node, 2)
       for (const node of ['n1', 'n2'])
         expect([await call(node, '/pin-all'), await call(node, '/count-pinned')]).toEqual([
-          "conflict: not every member's release supports notes.pin yet",
-          "conflict: not every member's release supports pinned-note-count yet",
+          "conflict: not every member's release supports memos.pin yet",
+          "conflict: not every member's release supports pinned-memo-count yet",
         ])
       for (const node of ['n2', 'n1']) await move(node, 1)
       for (const node of nodes) await move(node, 2)

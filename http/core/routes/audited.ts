@@ -3,8 +3,8 @@ import { actingAs } from '../auth/actor.ts'
 import type { Staff } from '../auth/roles.ts'
 import type { AppRequest } from '../context.ts'
 
-/** Matches the downloads with personal data: exports, the addresses for a carrier, and a backup. The catalog's is `/admin/export`. */
-const download = /\/admin\/(?:(?<name>.+)\/export|.+\/(?<name>addresses)|backup)$/
+/** Matches the downloads with personal data: exports, a month's documents, a carrier's addresses, and a backup. */
+const download = /\/admin\/(?:(?<name>.+)\/(?:export|documents)|.+\/(?<name>addresses)|backup)$/
 
 /** Records a download before its first byte. Its filters stay out of the log, because they may name a customer. */
 async function recordDownload({ shop, context }: AppRequest, staff: Staff): Promise<void> {

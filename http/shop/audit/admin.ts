@@ -46,6 +46,8 @@ const verbs: Labels = {
   erased: msg('erased'),
   paid: msg('payment recorded'),
   shipped: msg('shipped'),
+  'partially-shipped': msg('partially shipped'),
+  'shipment-cancelled': msg('shipment canceled'),
   cancelled: msg('canceled'),
   refunded: msg('refunded'),
   credited: msg('credited'),
@@ -63,6 +65,7 @@ const verbs: Labels = {
 }
 const exportNames: Labels = {
   orders: msg('Orders'),
+  accounts: msg('Customers'),
   addresses: msg('Addresses'),
   invoices: msg('Invoices'),
   withdrawals: msg('Withdrawals'),

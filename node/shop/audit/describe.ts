@@ -9,7 +9,7 @@ import type { MemberId, OrderId, VariantId } from '../../util/ids.ts'
 import { tryParseJson } from '../../util/json.ts'
 import { writeCatalog } from '../catalog/commands.ts'
 import { fieldChange, limitChanges } from '../catalog/diff.ts'
-import { fullTitle } from '../catalog/product.ts'
+import { fullTitle, type CatalogChangeResult } from '../catalog/product.ts'
 import { addNote, deleteNote, type NoteRows } from '../customers/notes.ts'
 import { deleteDiscount, putDiscount } from '../discounts/commands.ts'
 import { eraseAccount, eraseOrders, erasePreviousEmails, eraseWithdrawals } from '../erasure/commands.ts'
@@ -20,6 +20,7 @@ import { pickPersonalData } from '../orders/order.ts'
 import { requestRefund, settleUnmatched, withdrawRefunds } from '../payments/commands.ts'
 import type { PaymentRows } from '../payments/stripe-table.ts'
 import { configureCheckout } from '../quotes/commands.ts'
+import { sum } from '../quotes/rounding.ts'
 import { setSetting } from '../settings/commands.ts'
 import { apiKeyUsesName } from '../settings/setting.ts'
 import { createOrder, editOrder, requestPayment } from '../staff-orders/commands.ts'
@@ -30,7 +31,7 @@ import type { Audited } from './entry.ts'
 
 type Rows = PaymentRows & NoteRows & ClusterRows
 /** Reads what a command may change, and returns the function that describes the difference after it. */
-type Describe<Body = never> = (rows: Rows, body: Body) => () => Audited[]
+type Describe<Body = never> = (rows: Rows, body: Body) => (result: unknown) => Audited[]
 
 /** The settings that a node changes by itself, even in the course of a request. */
 const unauditedSettings = new Set([apiKeyUsesName, 'acme', 'mail-run'])
@@ -140,6 +141,19 @@ function watchProducts({ history }: Rows): () => Audited[] {
   }
 }
 
+/** The stock that a batch changes is one entry, because a file may have all of it. */
+function watchImport(rows: Rows): (result: unknown) => Audited[] {
+  const describeProducts = watchProducts(rows)
+  return (result) => {
+    const count = sum((result as CatalogChangeResult).outcomes.map(({ stockUpdated = 0 }) => stockUpdated))
+    const changes = [fieldChange('variants', null, String(count))]
+    return [
+      ...describeProducts(),
+      ...(count === 0 ? [] : [{ action: 'stock.imported', subject: '', changes }]),
+    ]
+  }
+}
+
 function watchStock({ stock, variants }: Rows, ids: readonly VariantId[]): () => Audited[] {
   const before = ids.map((id) => stock.get(id))
   return () => {
@@ -164,12 +178,11 @@ function watchOrder(rows: Rows, id: OrderId, verb?: string): () => Audited[] {
     const money = { total, paid: paid || null, refunded: refunded || null, credited: credited || null }
     const items = lines.map(({ title, quantity, unitPrice }) => ({ name: title, quantity, unitPrice }))
     const facts = { status, ...money, holds, invoice: listDocuments(rows, order)[0], items }
-    return {
-      number,
-      history,
-      facts,
-      personal: { ...pickPersonalData(order), staffMetadata: order.staffMetadata },
-    }
+    const { contact, tracking, ...rest } = pickPersonalData(order)
+    // These are compared as a whole, because the path of a field would have what the shopper wrote.
+    const written = Object.entries(rest).map(([field, value]) => [field, JSON.stringify(value)] as const)
+    const personal = { contact, tracking, ...Object.fromEntries(written), staffMetadata: order.staffMetadata }
+    return { number, history, facts, personal }
   }
   const before = read()
   return () => {
@@ -211,7 +224,7 @@ export const descriptions = new Map<string, Describe>([
   on(putDiscount, (rows, { fields }) => watchDiscount(rows, fields.code)),
   on(deleteDiscount, (rows, { code }) => watchDiscount(rows, code)),
   on(writeCatalog, watchProducts),
-  on(importProducts, watchProducts),
+  on(importProducts, watchImport),
   on(updateStock, (rows, { changes }) =>
     watchStock(
       rows,

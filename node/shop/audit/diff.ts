@@ -6,6 +6,9 @@ import { fieldChangesMax, type FieldChange } from '../catalog/product.ts'
 /** The fields by which the objects of a list are told apart. */
 const namingFields = ['name', 'handle', 'country', 'region', 'postalPrefix', 'taxClass']
 
+/** How much of their common start two texts keep. */
+const contextLength = 100
+
 function isNested(value: unknown): value is object {
   if (Array.isArray(value)) return value.length === 0 || value.some(isNested)
   return typeof value === 'object' && value !== null
@@ -29,11 +32,21 @@ function format(value: unknown): string | null {
   return typeof value === 'string' ? value : JSON.stringify(value)
 }
 
+/** Only the start of a value is kept, so long texts begin shortly before their first difference. */
+function toChange(field: string, before: string | null, after: string | null): FieldChange {
+  if (before === null || after === null) return fieldChange(field, before, after)
+  let common = 0
+  while (common < before.length && before[common] === after[common]) common += 1
+  const cut = (text: string): string =>
+    common > contextLength ? `…${text.slice(common - contextLength).toWellFormed()}` : text
+  return fieldChange(field, cut(before), cut(after))
+}
+
 function* compare(path: readonly string[], before: unknown, after: unknown): Generator<FieldChange> {
   const [was, is] = [format(before), format(after)]
   if (was === is) return
   if ((was !== null && !isNested(before)) || (is !== null && !isNested(after)))
-    return yield fieldChange(path.join('.'), was, is)
+    return yield toChange(path.join('.'), was, is)
   const [old, now] = [listFields(before), listFields(after)]
   for (const name of new Set([...old.keys(), ...now.keys()]))
     yield* compare([...path, name], old.get(name), now.get(name))

@@ -78,8 +78,8 @@ export const auditModule = defineModule({
       body.kind === recordAction.kind
         ? () => [{ ...recordBody.parse(body), changes: [] }]
         : descriptions.get(body.kind)?.(rows, body as never)
-    return () => {
-      for (const audited of describe?.() ?? [])
+    return (result) => {
+      for (const audited of describe?.(result) ?? [])
         rows.audit.append({ at: formatInstant(atMs), actor, ...audited })
     }
   },

@@ -1,7 +1,7 @@
 import { hash } from 'node:crypto'
 import { expect, test } from 'vitest'
 import { featureParts } from '../../../../http/shop/features.ts'
-import { asAdmin, fetchFrom, type TestNode, type TestRequest } from '../../../fixtures/shop.ts'
+import { asAdmin, fetchFrom, guest, type TestNode, type TestRequest } from '../../../fixtures/shop.ts'
 import { AdminClient } from '../../admin-client.ts'
 import { hire } from '../../staff.ts'
 import { contact, mailingShop, order } from '../mail/mailbox.ts'
@@ -81,7 +81,7 @@ test('each export but the catalog’s is recorded', async () => {
   const clerk = await AdminClient.at(app)
   const paths = featureParts.routes
     .flatMap(({ method, path }) => (method === 'get' ? path : []))
-    .filter((path) => /\/admin\/.+\/(export|addresses)$/.test(path))
+    .filter((path) => /\/admin\/.+\/(export|addresses|documents)$/.test(path))
   for (const path of paths) {
     const url = path.includes('month-end') ? `${path}?month=2026-01` : path
     const { status } = await (path.startsWith('/api/')
@@ -90,4 +90,53 @@ test('each export but the catalog’s is recorded', async () => {
     expect([path, status]).toEqual([path, 200])
   }
   expect((await app.node.audit.list({ type: 'export', limit: 50 })).items).toHaveLength(paths.length)
+})
+
+test('it has neither the keys nor the values of a shopper’s metadata', async () => {
+  const app = await mailingShop()
+  const { token } = await guest(app)
+  const item = { sku: 'LAMP', quantity: 1, metadata: { name: 'For Grace' } }
+  await fetchFrom(app, '/api/cart/items', { token, json: item })
+  const json = { hash: '*', contact, paymentMethod: 'on-delivery', metadata: { 'from Grace': 'yes' } }
+  const placed = await fetchFrom(app, '/api/orders', { token, headers: { 'idempotency-key': 'k' }, json })
+  const path = `orders/${String(placed.json['id'])}`
+  await call(app, path, { method: 'PATCH', json: { metadata: { 'from Grace': 'no' } } })
+  await call(app, path, { method: 'DELETE' })
+  const { text } = await call(app, 'audit-log?type=order')
+  expect(text).toMatch(/lineMetadata.*editedMetadata/)
+  expect(text).not.toContain('Grace')
+})
+
+test('it has the end of a long text, if that is what changed', async () => {
+  const app = await mailingShop()
+  for (const iban of ['DE02', 'LT12']) {
+    const { onDelivery } = app.node.payments.settings().value
+    const bankTransfer = { enabled: true, instructions: `${'Thank you! '.repeat(30)}IBAN ${iban}` }
+    await call(app, 'payment-methods', { method: 'PUT', json: { onDelivery, bankTransfer } })
+  }
+  expect((await call(app, 'audit-log?limit=1')).json['items']![0]!['changes']).toMatchObject([
+    { before: expect.stringMatching(/^….*IBAN DE02$/), after: expect.stringMatching(/^….*IBAN LT12$/) },
+  ])
+})
+
+test('it has an import that changes only stock', async () => {
+  const app = await mailingShop()
+  const imported = await call(app, 'import', {
+    type: 'text/csv',
+    body: 'Handle,Variant SKU,Variant Inventory Qty\nlamp,LAMP,7\n',
+  })
+  expect(imported.status).toBe(200)
+  expect((await call(app, 'stock?sku=LAMP')).json['items']).toMatchObject([{ quantity: 7 }])
+  expect((await call(app, 'audit-log?type=stock')).json['items']).toMatchObject([
+    { action: 'stock.imported', actor: { name: 'admin' }, changes: [{ field: 'variants', after: '1' }] },
+  ])
+})
+
+test('the page has a label for what staff do to a shipment', async () => {
+  const app = await mailingShop()
+  const { id } = await order(app, { paymentMethod: 'on-delivery' })
+  await call(app, `orders/${id}/shipments`, { json: { reference: 'a', lines: [{ line: 0, quantity: 1 }] } })
+  await call(app, `orders/${id}/shipments/1/cancel`, { method: 'POST' })
+  const { text } = await (await AdminClient.at(app)).get('/admin/audit-log')
+  expect(text).toMatch(/shipment canceled[^]*partially shipped/)
 })

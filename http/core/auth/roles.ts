@@ -57,9 +57,9 @@ export const rolesByPermission = {
   'shipments:write': [...managers, 'packer', 'orders'],
   // Record payments, refunds and credits, and issue invoices.
   'payments:write': [...managers, 'accountant', 'orders'],
-  // Invoices, sales figures, the month-end and the export of orders.
+  // Invoices, sales figures, previews of refunds, the month-end and the export of orders.
   'finances:read': [...managers, 'accountant', 'orders', 'reader'],
-  // Customers, their withdrawals and emails, and the event feed.
+  // Customers, their carts, withdrawals and emails, and the event feed.
   'customers:read': [...managers, 'accountant', 'orders', 'reader'],
   'customers:write': [...managers, 'orders'],
   'customers:erase': owners,

@@ -177,7 +177,7 @@ export const adminOrderRoutes = [
     responses: { 204: 'Deleted' },
     handler: ({ shop, context, staff }) => shop.node.orders.delete(pathOrder(context), staff.name),
   }),
-  administrator('orders:read').get('/api/admin/carts/{user}', {
+  administrator('customers:read').get('/api/admin/carts/{user}', {
     summary: 'Get a cart from its home server. With `local=true`, read this node’s replica',
     query: adminOrdersQuery.pick({ local: true }),
     responses: { 200: cartResponse },

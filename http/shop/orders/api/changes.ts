@@ -159,7 +159,7 @@ export const orderChangeRoutes = [
       return respondWithOrder(shop, order, !isManual && getLedger(order).refunding > 0 ? 202 : 200)
     },
   }),
-  administrator('orders:read').post('/api/admin/orders/{id}/refunds/preview', {
+  administrator('finances:read').post('/api/admin/orders/{id}/refunds/preview', {
     summary: 'Compute a refund without recording it. Send the ETag as If-Match of the refund',
     body: previewBody,
     responses: { 200: previewResponse },

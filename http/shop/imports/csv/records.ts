@@ -33,7 +33,7 @@ const parseErrors: { readonly [code: string]: string } = {
   CSV_MAX_RECORD_SIZE: `the row has more than ${recordLengthMax} characters; close its quotes, or shorten it`,
 }
 
-type Dialect = { readonly delimiter: string; readonly headerLine: number }
+type Dialect = { readonly delimiter: string; readonly headerLine: number; readonly allowsQuotes?: boolean }
 
 /** Finds the header and its delimiter. Excel's `sep=;`, empty lines, and the table name from Numbers may precede it. */
 function detectDialect(head: string): Dialect {
@@ -106,6 +106,7 @@ class RowParser {
       bom: true,
       delimiter: this.#dialect.delimiter,
       relax_column_count: true,
+      relax_quotes: this.#dialect.allowsQuotes === true,
       max_record_size: recordLengthMax,
       record_delimiter: ['\r\n', '\n', '\r'],
       on_record: (cells: string[]) => this.#add(cells),
@@ -162,15 +163,15 @@ function unwrap(file: DecodedFile): DecodedFile {
 }
 
 /**
- * Reads the header, and returns it with an iterator over the other rows.
+ * Reads the header, and returns it with an iterator over the other rows. With `allowsQuotes`, a cell may have quotes in it, as in `="007"`.
  * @throws `invalid-request` for a malformed file, here or during iteration
  */
-export async function readCsv(source: ByteSource): Promise<CsvFile> {
+export async function readCsv(source: ByteSource, { allowsQuotes = false } = {}): Promise<CsvFile> {
   const file = await decodeFile(source)
   const head = new TextDecoder().decode(await readHead(file.read))
   const wasWrapped = isWrapped(head)
   const dialect = wasWrapped ? { delimiter: ',', headerLine: 1 } : detectDialect(head)
-  const parser = new RowParser(wasWrapped ? unwrap(file) : file, dialect)
+  const parser = new RowParser(wasWrapped ? unwrap(file) : file, { ...dialect, allowsQuotes })
   const rows = parser.rows()
   const first = await rows.next()
   if (first.done === true) throw unreadable('it is empty')

@@ -3,8 +3,8 @@
 import { stringify } from 'csv-stringify/sync'
 import { escapeCell } from './cells.ts'
 
-/** Text, or a number or date, which is written unescaped. A number has a decimal point. */
-export type Cell = string | { readonly value: string } | null | undefined
+/** Text, or a `value` or `code`, which are written unescaped. A value is a number with a decimal point, or a date. */
+export type Cell = string | { readonly value: string } | { readonly code: string } | null | undefined
 
 /** The cell of each column, by the column's title. */
 export type Columns<Row> = { readonly [title: string]: (row: Row) => Cell }
@@ -16,6 +16,7 @@ function formatLines(lines: readonly (readonly Cell[])[], decimalMark: DecimalMa
   const hasCommas = decimalMark === 'comma'
   const format = (cell: Cell): string => {
     if (typeof cell === 'string') return escapeCell(cell)
+    if (cell && 'code' in cell) return cell.code
     return cell?.value.replace('.', hasCommas ? ',' : '.') ?? ''
   }
   // LibreOffice starts a cell at every unquoted comma, semicolon and tab, unless the user says otherwise.

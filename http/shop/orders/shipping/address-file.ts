@@ -20,9 +20,9 @@ export function needsLabel(shop: AppContext, order: OrderRecord): boolean {
   return isReadyToShip(shop, order) && isDelivered(order)
 }
 
-/** Leaves out the mark that keeps digits as text in a spreadsheet, because a carrier would print it. They can't be a formula. */
-function toDigits(text: string | undefined): Cell {
-  return text !== undefined && /^[\d(][\d ()/-]*$/.test(text) ? { value: text } : text
+/** Leaves out the mark that keeps `1012 EE` as text in a spreadsheet, because a carrier would print it. Only a formula keeps it. */
+function toPrinted(text: string | undefined): Cell {
+  return text !== undefined && /^[\p{L}\d(]/u.test(text) ? { code: text } : text
 }
 
 /** Splits `Hauptstraße 12a` or `12 Main St`. Any other line is all street. */
@@ -49,16 +49,16 @@ const columns: Columns<ReturnType<typeof toRow>> = {
   Reference: ({ order }) => order.number,
   Name: ({ contact }) => contact.name,
   Company: ({ contact }) => (contact.billingAddress === undefined ? contact.company : null),
-  'Address 1': ({ line }) => line,
-  'Address 2': ({ more }) => more.join(', '),
-  Street: ({ street }) => street,
-  'House number': ({ number }) => toDigits(number),
-  'Postal code': ({ contact }) => toDigits(contact.postalCode),
+  'Address 1': ({ line }) => toPrinted(line),
+  'Address 2': ({ more }) => toPrinted(more.join(', ')),
+  Street: ({ street }) => toPrinted(street),
+  'House number': ({ number }) => toPrinted(number),
+  'Postal code': ({ contact }) => toPrinted(contact.postalCode),
   City: ({ contact }) => contact.city,
-  Region: ({ contact }) => toDigits(contact.region),
+  Region: ({ contact }) => toPrinted(contact.region),
   Country: ({ contact }) => contact.country,
   Email: ({ contact }) => contact.email,
-  Phone: ({ contact }) => toDigits(contact.phone?.replace(/^\+/, '00')),
+  Phone: ({ contact }) => toPrinted(contact.phone?.replace(/^\+/, '00')),
   'Shipping method': ({ order }) => order.quote?.shippingMethod?.name,
   Units: ({ lines }) => ({ value: String(sum(lines.map(({ quantity }) => quantity))) }),
   // A sum without some of the items would buy too little postage.

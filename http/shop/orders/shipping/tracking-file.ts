@@ -67,7 +67,7 @@ type Options = {
 
 /** Reads the rows of a file. `carrier` applies to those that name none. @throws `invalid-request` */
 export async function readTrackingFile(bytes: Buffer, carrier: string): Promise<TrackingRow[]> {
-  const { header, rows } = await readCsv(() => Readable.from([bytes]))
+  const { header, rows } = await readCsv(() => Readable.from([bytes]), { allowsQuotes: true })
   const [order, tracking, named] = Object.values(titles).map((names) => header.find(...names.split(',')))
   if (order === undefined) throw unreadable('it needs a column “Order number” or “Reference”')
   if (tracking === undefined) throw unreadable('it needs a column “Tracking number”')
@@ -96,7 +96,8 @@ function readNumbers({ tracking, carrier }: TrackingRow): string[] | Outcome {
   const cell = parseCode(tracking)
   if (cell === null) return 'rounded'
   const numbers = splitTracking(cell)
-  if (numbers.length === 0) return 'no-tracking'
+  // A text without a digit, such as `#N/A` or `-`, stands for a parcel that has no number yet.
+  if (numbers.length === 0 || !numbers.every((number) => /\d/.test(number))) return 'no-tracking'
   return [...numbers, carrier].every((text) => text.length <= textLengthMax && isCleanText(text))
     ? numbers
     : 'invalid'

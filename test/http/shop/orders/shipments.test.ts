@@ -155,6 +155,10 @@ test('a file of tracking numbers reports each row, and ships nothing twice', asy
   expect(await upload('', 'Order,Tracking\n1,0036')).toEqual(['added'])
   await app.node.orders.change(id, { to: 'shipment-cancelled', shipmentNumber: 1 })
   expect(await upload('')).toEqual(['unchanged', 'unchanged', ...others])
+  expect(await upload('&dryRun', 'Order,Name,Tracking\n1,A "B" C,="0034"\n2,D,#N/A')).toEqual([
+    'unchanged',
+    'no-tracking',
+  ])
   expect(await upload('', 'Name,Tracking\nAda,1')).toBe(400)
 })
 
@@ -162,7 +166,8 @@ test('the admin imports only the orders that its preview showed', async () => {
   const app = await mailingShop()
   const [, changed] = [await order(app, onDelivery), await order(app, onDelivery)]
   const clerk = await AdminClient.at(app)
-  const file = 'Content-Disposition: form-data; name="file"; filename="a.csv"\r\n\r\nOrder,Tracking\n1,A\n2,B'
+  const file =
+    'Content-Disposition: form-data; name="file"; filename="a.csv"\r\n\r\nOrder,Tracking\n1,A1\n2,B2'
   const upload = {
     headers: clerk.headers(),
     type: 'multipart/form-data; boundary=x',
@@ -230,4 +235,18 @@ test('a role that only reads gets no form, and changes nothing where one route d
   expect((await reader.post('/admin/orders/print', { [`pick.${id}`]: 'on', sheet: 'invoice' })).status).toBe(
     403,
   )
+})
+
+test('the address file marks only formulas, because a carrier prints each mark', async () => {
+  const app = await mailingShop()
+  await order(app, {
+    ...onDelivery,
+    contact: { ...contact, address: 'Damrak 12e\n4E', phone: '518.555.0100' },
+  })
+  for (const [mark, delimiter] of Object.entries({ point: ',', comma: ';' })) {
+    const { text } = await call(app, `shipments/addresses?decimalMark=${mark}`)
+    expect(parse(text, { bom: true, columns: true, delimiter })).toMatchObject([
+      { 'House number': '12e', 'Address 2': '4E', Phone: '518.555.0100' },
+    ])
+  }
 })

@@ -1,5 +1,6 @@
 /** Which orders can be edited, exchanged, or asked to be paid. */
 
+import { isDelivered } from '../orders/fulfillment.ts'
 import { hasHold, isInReview } from '../orders/holds.ts'
 import { countReturnable, getLedger, getRemainder, isOpenStatus, isSale, isUnpaid } from '../orders/ledger.ts'
 import type { OrderRecord } from '../orders/order.ts'
@@ -32,6 +33,8 @@ export function countExchangeable(order: OrderRecord): readonly number[] {
 export function findExchangeProblem(order: OrderRecord): string | null {
   if (!isSale(order.status) || sum(countExchangeable(order)) === 0)
     return 'only an item that has shipped can be exchanged'
+  // Nothing else is left of the erasure of a guest.
+  if (order.contact === undefined && isDelivered(order)) return 'the order has no contact, or it was erased'
   if (isInReview(order) || hasHold(order, 'disputed'))
     return `the order is on hold: ${order.holds!.join(', ')}`
   return null

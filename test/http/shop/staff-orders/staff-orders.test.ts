@@ -104,3 +104,17 @@ test('the form needs an address only for a parcel, confirms the total that it sh
   const late = await clerk.post(editPath, { ...edit, 'quantity-0': '3' })
   expect([late.status, readFormFields(late.text, 'draft')['quantity-0']]).toEqual([409, '2'])
 })
+
+test('an erased guest’s parcel can’t be exchanged, because the new order would have no address', async () => {
+  const app = await mailingShop()
+  const lines = [{ sku: 'LAMP', quantity: 1 }]
+  const id = String(
+    (await call(app, '', { lines, contact }, { 'Idempotency-Key': 'a' })).json['id'],
+  ) as OrderId
+  await app.node.orders.change(id, { to: 'shipped' })
+  await app.node.erasures.erase(contact.email)
+  const exchange = { returns: [{ line: 0, quantity: 1 }], lines }
+  const { status } = await call(app, `/${id}/exchanges`, exchange, { 'Idempotency-Key': 'b' })
+  const page = await (await AdminClient.at(app)).get(`/admin/orders/${id}/exchange`)
+  expect([status, page.status]).toEqual([409, 409])
+})

@@ -12,7 +12,10 @@ const notesMax = 100
 /** The tables that notes need. */
 export type NoteRows = OrderRows & { readonly notes: NoteTable }
 
-/** The table `staff_notes`. Triggers delete a note with the contact of its order, or with its account. */
+/**
+ * The table `staff_notes`. Triggers delete a note with the contact of its order, or with its account. If an order gets another
+ * e-mail address, the notes on the customer move to another order with the old one.
+ */
 export class NoteTable {
   readonly #connection: Connection
 

@@ -73,6 +73,20 @@ test('a note is added once, is not shown to the customer, and goes with the eras
   expect(app.host.stores.shop.notes.list(id)).toEqual([])
 })
 
+test('the notes on a customer stay with the address, unless its only order is corrected', async () => {
+  const app = await mailingShop()
+  const ids = [await orderAs(app, contact.email), await orderAs(app, contact.email)] as const
+  await call(app, `customers/${ids[1]}/notes`, { json: { text: 'Prefers the phone' } })
+  for (const [index, id] of ids.entries()) {
+    await call(app, `orders/${id}/contact`, {
+      method: 'PUT',
+      json: { ...contact, email: `${index}@example.org` },
+    })
+    const found = await Promise.all(ids.map((one) => app.node.customers.get(one)))
+    expect(found.map(({ notes }) => notes.length)).toEqual([0, 1])
+  }
+})
+
 describe('an account', () => {
   const listOrders = async (app: TestNode, token: string) =>
     (await fetchFrom(app, '/api/orders', { token })).json['items']!.map((item) => item['id'])

@@ -40,9 +40,20 @@ test('an erased e-mail remains in no file', async () => {
     const token = String(
       (await send('POST', '/api/accounts', '', { email, password: 'correct horse' }))['token'],
     )
-    await send('POST', '/api/cart/items', token, { sku: 'LAMP', quantity: 1 })
+    await send('POST', '/api/cart/items', token, { sku: 'LAMP', quantity: 1, metadata: { name: email } })
     const contact = { name: 'Ada', email: email.toUpperCase() }
     const { id } = await send('POST', '/api/orders', token, { hash: '*', contact, note: email.repeat(80) })
+    const own = `/api/admin/orders/${String(id)}`
+    await send('POST', `${own}/notes`, api.admin, { text: email })
+    await send('POST', `/api/admin/customers/${String(id)}/notes`, api.admin, { text: email })
+    const lines = [{ sku: 'LAMP', quantity: 1, metadata: { name: email } }]
+    const byStaff = `/api/admin/orders/${String((await send('POST', '/api/admin/orders', api.admin, { lines, contact }))['id'])}`
+    await send('POST', `${byStaff}/shipments`, api.admin, { reference: 'a', tracking: email })
+    const exchange = await send('POST', `${byStaff}/exchanges`, api.admin, {
+      returns: [{ line: 0, quantity: 1 }],
+      lines,
+    })
+    await send('POST', `/api/admin/orders/${String(exchange['id'])}/shipments`, api.admin, { reference: 'a' })
     const has = (name: string): boolean => findAddress(cluster.directory).some((one) => one.startsWith(name))
     await until('every node has the address', () =>
       nodes.every((node) => has(`${node}/log.db`) && has(`${node}/shop.db`)),
@@ -52,7 +63,7 @@ test('an erased e-mail remains in no file', async () => {
     for (const leftover of ['damaged-1-wal', 'rescued-new'])
       copyFileSync(`${file}-wal`, `${file}.${leftover}`)
     await send('POST', '/api/admin/erasures', api.admin, { email })
-    await send('PATCH', `/api/admin/orders/${String(id)}`, api.admin, { status: 'cancelled' })
+    await send('PATCH', own, api.admin, { status: 'cancelled' })
     await cluster.launch(away)
     await until('all have purged', () =>
       nodes.every((node) => cluster.log(node).includes('purged erased data')),

@@ -1,6 +1,6 @@
 /** Invitations, passwords and sessions of staff. */
 
-import { expect, test, vi } from 'vitest'
+import { expect, onTestFinished, test, vi } from 'vitest'
 import { adminCookie } from '../../../../http/core/auth/auth.ts'
 import { staffSessionLifetimeMs } from '../../../../http/core/auth/staff-sessions.ts'
 import { loginFailuresMax } from '../../../../http/core/server/rate-limits/attempt-limiter.ts'
@@ -8,7 +8,15 @@ import { resetMailsPerHourMax } from '../../../../http/shop/staff/links.ts'
 import { recentLoginMs } from '../../../../http/shop/staff/profile.ts'
 import { mailSetting } from '../../../../node/shop/mail/mail.ts'
 import { dayMs } from '../../../../node/util/durations.ts'
-import { adminToken, asAdmin, fetchFrom, startShop, type TestNode } from '../../../fixtures/shop.ts'
+import { restoredCluster, takeBackup } from '../../../fixtures/backups.ts'
+import {
+  adminToken,
+  asAdmin,
+  createTestNode,
+  fetchFrom,
+  startShop,
+  type TestNode,
+} from '../../../fixtures/shop.ts'
 import { AdminClient } from '../../admin-client.ts'
 import { hire, invite, isLoggedIn, logIn, password, readToken, staffPath, toEmail } from '../../staff.ts'
 
@@ -161,16 +169,23 @@ test('owners are told about the keys of a removed person', async () => {
   expect((await ada.client.get('/admin/keys')).text).toContain('Bo is no longer an owner')
 })
 
-test('in a new cluster, sessions and links have ended, and only owners log in until one confirms the list', async () => {
-  const { app } = await startShop()
-  const [ada, pat] = [await hire(app, 'Ada', 'owner'), await hire(app, 'Pat', 'packer')]
-  const { token } = await invite(app, 'Bo', 'owner')
-  vi.spyOn(app.node.users, 'cluster').mockReturnValue('restored')
-  expect([await isLoggedIn(ada.client), await isLoggedIn(pat.client), await openLink(app, token)]).toEqual([
-    false,
-    false,
-    410,
-  ])
+test('after a restore, sessions and links have ended, and only owners log in until one confirms the list', async () => {
+  const { app: lost } = await startShop()
+  const [ada, pat] = [await hire(lost, 'Ada', 'owner'), await hire(lost, 'Pat', 'packer')]
+  const { token } = await invite(lost, 'Bo', 'owner')
+  const cluster = await restoredCluster(await takeBackup(lost.host), { nodes: 1 })
+  const app = createTestNode(cluster.primary!)
+  const stop = cluster.scheduler.runInRealTime(20)
+  onTestFinished(async () => {
+    await app.app.close()
+    await stop()
+  })
+  expect((await app.node.audit.list({ q: 'pat', limit: 9 })).items).toHaveLength(2)
+  expect([
+    await isLoggedIn(ada.client, app),
+    await isLoggedIn(pat.client, app),
+    await openLink(app, token),
+  ]).toEqual([false, false, 410])
   const { client } = await logIn(app, 'Ada')
   expect((await client.get('/admin')).text).toContain('confirm the staff list')
   await invite(app, 'Cy', 'packer')

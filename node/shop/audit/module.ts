@@ -78,7 +78,7 @@ export const auditModule = defineModule({
       body.kind === recordAction.kind
         ? () => [{ ...recordBody.parse(body), changes: [] }]
         : descriptions.get(body.kind)?.(rows, body as never)
-    return (result) => {
+    return (result: unknown) => {
       for (const audited of describe?.(result) ?? [])
         rows.audit.append({ at: formatInstant(atMs), actor, ...audited })
     }

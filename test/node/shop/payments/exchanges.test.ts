@@ -13,6 +13,7 @@ const notify = (shop: StripeShop) => shop.deliver(shop.account.events.at(-1)!)
 /** Pays for two lamps, and exchanges one of them, and then its replacement. The third order has yet to ship. */
 async function exchangeTwice() {
   const shop = await new StripeShop().start()
+  shop.id = await shop.place({ contact: { name: 'Ada' } })
   const { cluster, node } = shop
   const payment = shop.account.pay(await shop.checkOut())!
   await notify(shop)

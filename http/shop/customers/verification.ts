@@ -16,6 +16,7 @@ import { requestObject } from '../../core/routes/request-schemas.ts'
 import { computeClientId } from '../../core/server/client-ip.ts'
 import { costs } from '../../core/server/rate-limits/costs.ts'
 import { hidden, narrowView } from '../../core/ui/components.ts'
+import { toQueryString } from '../../core/ui/format.ts'
 import { buttonForm } from '../../core/ui/forms/form-page.ts'
 import type { Html, View } from '../../core/ui/layouts/layout.ts'
 import { opening, paragraph, type MailRule } from '../../core/ui/mail/content.ts'
@@ -71,7 +72,8 @@ export const verificationRoutes = [
   visitors.get(path, { cost: costs.remote }, ({ shop, context, shopper: session }) => {
     const { i18n } = shop
     const token = context.req.query('token') ?? ''
-    const link = html`<a href="/login?next=/orders">${i18n.t('entry.logOn')}</a>`
+    const next = `${path}${toQueryString({ token })}`
+    const link = html`<a href="/login${toQueryString({ next })}">${i18n.t('entry.logOn')}</a>`
     if (!hasAccount(session))
       return verificationView(shop, html`<p>${i18n.write('account.verify.logIn', { link })}</p>`)
     if (readToken(shop, session.claims.user, token) === null)

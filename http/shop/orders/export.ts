@@ -1,5 +1,5 @@
 import type { z } from '@hono/zod-openapi'
-import { countReturned, getLedger, getQuote, listCredits } from '../../../node/shop/orders/ledger.ts'
+import { countReturned, getQuote, listCredits } from '../../../node/shop/orders/ledger.ts'
 import { getStaffMetadata } from '../../../node/shop/orders/metadata.ts'
 import type { OrderPage, OrderRecord, OrderStep } from '../../../node/shop/orders/order.ts'
 import {
@@ -19,6 +19,7 @@ import { formatPages } from '../../core/routes/responses.ts'
 import { toLocalTimestamp } from '../../core/ui/i18n/days.ts'
 import { formatPrice } from '../../core/ui/i18n/price.ts'
 import { formatHeader, formatRows, type Cell, type Columns } from '../imports/csv/report.ts'
+import { getCashLedger } from './cash.ts'
 import { toOrderQuery, type orderExportQuery } from './schemas.ts'
 import { serializeOrder } from './serializers.ts'
 
@@ -38,17 +39,8 @@ function computeAccounts(order: OrderRecord) {
   const quote = getQuote(order)
   const creditedTax = sumTax(listCredits(order).flatMap(({ taxes }) => taxes))
   const taxes = allocateTaxes(quote)
-  const { paid, refunded, credited, balance } = getLedger(order)
-  const [received, given] = (['paid', 'refunded'] as const).map((step) =>
-    sum(order.history.map(({ status, exchange, amount = 0 }) => (exchange && status === step ? amount : 0))),
-  ) as [number, number]
   return {
-    // What moves between the orders of an exchange is in no bank statement.
-    paid: paid - received,
-    refunded: refunded - given,
-    offset: received - given,
-    credited,
-    balance,
+    ...getCashLedger(order),
     quote,
     taxes,
     creditedTax,

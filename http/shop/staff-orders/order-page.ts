@@ -9,6 +9,7 @@ import {
   findExchangeProblem,
 } from '../../../node/shop/staff-orders/problems.ts'
 import { hasPermission, type Staff } from '../../core/auth/roles.ts'
+import type { AppContext } from '../../core/context.ts'
 import type { AdminVisit } from '../../core/routes/admin-page.ts'
 import { hidden, notice } from '../../core/ui/components.ts'
 import { formatEmail } from '../../core/ui/email.ts'
@@ -17,7 +18,7 @@ import { buttonForm } from '../../core/ui/forms/form-page.ts'
 import { linkTo, t, tHtml } from '../../core/ui/i18n/admin.ts'
 import type { Html } from '../../core/ui/layouts/layout.ts'
 import { actionMenu, orderHref } from '../orders/admin/components.ts'
-import { isLinkable } from '../orders/order-links.ts'
+import { getOrderLinks, isLinkable } from '../orders/order-links.ts'
 import { listWaysToPay } from '../payments/provider.ts'
 
 function link(staff: Staff, href: string, label: string): Html | '' {
@@ -25,10 +26,18 @@ function link(staff: Staff, href: string, label: string): Html | '' {
   return html`<a role="button" class="secondary outline" href="${href}">${label}</a>`
 }
 
+/** Returns the link that pays online, or else the page with the details of the transfer. Neither shows the recipient. */
+function findLinkToPay(shop: AppContext, order: OrderRecord): string | null {
+  const ways = isLinkable(order) ? listWaysToPay(shop, order) : []
+  const online = ways.find(({ url }) => url !== null)?.url ?? null
+  if (online !== null || !ways.some(({ method }) => method === 'bank-transfer')) return online
+  return `${shop.shopUrl}/orders/${order.id}?token=${getOrderLinks(shop).sign('payment', order)}`
+}
+
 /** Renders the link to pay, and the button that e-mails the customer how to pay. */
 function requestMenu({ shop, staff }: AdminVisit, order: OrderRecord): Html | '' {
   if (!hasPermission(staff, 'orders:write')) return ''
-  const url = isLinkable(order) ? listWaysToPay(shop, order).find((way) => way.url !== null)?.url : null
+  const url = findLinkToPay(shop, order)
   const copy = { name: 'link', label: t('Link to pay'), attributes: html`readonly` }
   const email = formatEmail(order.contact?.email ?? '')
   const content = [
@@ -70,7 +79,7 @@ export function staffOrderNotices(
     exchangeFor
       ? say(
           tHtml(
-            'This order replaces items of <a>{number}</a>. Money that it no longer needs goes back there.',
+            'This order replaces items of <a>{number}</a>. If money is left over, you refund it there.',
             toValues(exchangeFor),
           ),
         )

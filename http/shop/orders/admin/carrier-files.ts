@@ -94,7 +94,7 @@ function resultsTable(shop: AppContext, results: readonly TrackingResult[], isDo
         ${order !== null && outcome === 'not-ready' ? statusBadge(shop, order) : ''}`,
     ]
   })
-  return table('list', [t('file|Line'), t('Order'), t('Tracking number'), t('Result')], rows)
+  return table('list tracking-results', [t('file|Line'), t('Order'), t('Tracking number'), t('Result')], rows)
 }
 
 function summarize(results: readonly TrackingResult[]) {

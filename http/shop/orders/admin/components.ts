@@ -41,6 +41,7 @@ import { msg, t } from '../../../core/ui/i18n/admin.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
 import { recipientLines } from '../../addresses/billing.ts'
 import { listTrackingLinks } from '../carriers.ts'
+import { isOnlyOffset } from '../cash.ts'
 import { parseRevision, formatRevision } from '../serializers.ts'
 import { isReadyToShip } from '../shipping/ready.ts'
 
@@ -118,11 +119,16 @@ export function statusBadge(shop: AppContext, order: OrderRecord): Html {
   const { status, payment } = order
   const isPlain = payment === undefined || payment === 'paid' || payment === status
   const isRefunding = payment === 'refund-due' && getExpectedLedger(order).balance >= 0
+  const paymentLabel = isRefunding
+    ? t('Refund pending')
+    : isOnlyOffset(order)
+      ? t('Exchanged')
+      : payment && t(paymentLabels[payment])
   const isDueOnDelivery = order.paymentMethod === 'on-delivery' && getAmountDue(order) > 0
   return html`<span class="badge ${status}">${nameStatus(shop, order)}</span>
     ${isPartiallyShipped(order) ? html`<span class="badge">${isPickup(order) ? t('Partially ready for pickup') : t('Partially shipped')}</span>` : ''}
     ${order.holds?.map((hold) => html`<span class="badge hold">${t(holdLabels[hold])}</span> `)}
-    ${isPlain ? '' : html`<span class="badge ${payment}">${isRefunding ? t('Refund pending') : t(paymentLabels[payment])}</span>`}
+    ${isPlain ? '' : html`<span class="badge ${payment}">${paymentLabel}</span>`}
     ${isBackordered(order) ? html`<span class="badge">${t('Backorder')}</span>` : ''}
     ${isDueOnDelivery ? html`<span class="badge">${t('Due on delivery')}</span>` : ''}
     ${order.erasure === undefined ? '' : html`<span class="badge">${t('Erasure pending')}</span>`}`

@@ -1,12 +1,7 @@
 /** The card with an order's money, where staff record payments and refunds, and send a refund through Stripe. */
 
 import { html } from 'hono/html'
-import {
-  getAmountDue,
-  getDeadline,
-  getExpectedLedger,
-  getLedger,
-} from '../../../../node/shop/orders/ledger.ts'
+import { getAmountDue, getDeadline, getExpectedLedger } from '../../../../node/shop/orders/ledger.ts'
 import { referenceLengthMax, type OrderRecord } from '../../../../node/shop/orders/order.ts'
 import type { PaymentMethod } from '../../../../node/shop/orders/payment-methods.ts'
 import { isPaidAtStripe } from '../../../../node/shop/payments/payment.ts'
@@ -17,6 +12,7 @@ import { field, type FormState, type Field, disclosure, pair } from '../../../co
 import { formatAmount, readAmount } from '../../../core/ui/forms/numbers.ts'
 import { msg, t, tHtml } from '../../../core/ui/i18n/admin.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
+import { getCashLedger, isOnlyOffset } from '../cash.ts'
 import { canChange } from '../permissions.ts'
 import { stepForm } from './components.ts'
 
@@ -118,13 +114,17 @@ function stripeRefundForms(shop: AppContext, order: OrderRecord, amount: number,
 }
 
 function ledgerHtml({ i18n }: AppContext, order: OrderRecord): Html {
-  const { paid, refunded, refunding, credited } = getLedger(order)
+  const { paid, refunded, refunding, credited, offset } = getCashLedger(order)
   const { balance } = getExpectedLedger(order)
   const money = (amount: number): string => i18n.money(amount, order.currency)
   const rows = factList('totals', [
     [t('Total'), money(order.total)],
     credited !== 0 && [t('Credited'), `−${money(credited)}`],
     [t('Paid'), money(paid)],
+    offset !== 0 && [
+      offset > 0 ? t('From returned items') : t('Used for an exchange'),
+      money(Math.abs(offset)),
+    ],
     refunded !== 0 && [t('Refunded'), money(refunded)],
     refunding !== 0 && [t('Refund pending'), money(refunding)],
   ])
@@ -155,6 +155,17 @@ function formsHtml(
   return disclosure(t('Record a surplus payment'), moneyForm(shop, order, 'paid', failed), isOpen)
 }
 
+function describePayment(order: OrderRecord): string {
+  const { payment } = order
+  if (payment === undefined) return t('No payment recorded.')
+  if (getCashLedger(order).refunding > 0 && getExpectedLedger(order).balance >= 0)
+    return t('A refund is on its way.')
+  const other = order.history.findLast(({ status }) => status === 'refunded')?.exchange
+  return other && isOnlyOffset(order)
+    ? t('Money has moved to order {number}. Nothing was refunded here.', other)
+    : t(paymentMessages[payment])
+}
+
 /** Renders an order's money and its form. `failed` restores the input and errors of a failed submission. `refundable` is what Stripe can return. */
 export function paymentCard(
   { shop, staff }: AdminVisit,
@@ -166,12 +177,11 @@ export function paymentCard(
   const { payment, paymentMethod: method, number, total } = order
   if (number === null || (total === 0 && payment === undefined)) return ''
   const deadline = getDeadline(order)
-  const isRefunding = getLedger(order).refunding > 0 && getExpectedLedger(order).balance >= 0
   return html`<section class="box payment">
     <h2>${t('Payment')}</h2>
     ${method === undefined ? '' : html`<p>${tHtml('Payment method: <strong>{method}</strong>', { method: t(methodLabels[method]) })}</p>`}
     <p>
-      ${payment === undefined ? t('No payment recorded.') : isRefunding ? t('A refund is on its way.') : t(paymentMessages[payment])}
+      ${describePayment(order)}
       ${deadline === null ? '' : t('Without one, the order expires on {time}.', { time: shop.branding.admin.time(deadline) })}
     </p>
     ${ledgerHtml(shop, order)}

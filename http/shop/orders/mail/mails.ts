@@ -36,6 +36,7 @@ import {
 import { recipientLines } from '../../addresses/billing.ts'
 import { listLegalTexts } from '../../content/mail.ts'
 import { trackingUrl } from '../carriers.ts'
+import { getCashLedger } from '../cash.ts'
 import { isLinkable } from '../order-links.ts'
 import { getAmountToCollect } from '../shipping/ready.ts'
 import { listRefusalDetails } from '../storefront/components.ts'
@@ -193,7 +194,7 @@ const refunded: Compose = (shop, order, number) => {
   const request = history.findLast((entry) => entry.status === 'refund-requested' && entry.amount === amount)
   const credit = (wasPending === true ? request : history.at(-1))?.credit
   if (amount === 0 || isChargeback || exchange) return null
-  const before = getLedger({ ...order, history: history.slice(0, -1) })
+  const before = getCashLedger({ ...order, history: history.slice(0, -1) })
   const returned = (credit?.lines ?? []).flatMap(({ line, quantity }) =>
     quantity === 0
       ? []

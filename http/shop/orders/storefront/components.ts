@@ -17,7 +17,6 @@ import {
   isExpired,
   isOpenStatus,
   sumCredits,
-  getLedger,
 } from '../../../../node/shop/orders/ledger.ts'
 import { withLineMetadata } from '../../../../node/shop/orders/metadata.ts'
 import type { HistoryEntry, OrderRecord } from '../../../../node/shop/orders/order.ts'
@@ -37,6 +36,7 @@ import { metadataHtml } from '../../carts/metadata.ts'
 import { itemTitle } from '../../carts/storefront/components.ts'
 import { totalsHtml } from '../../quotes/totals.ts'
 import { listTrackingLinks } from '../carriers.ts'
+import { getCashLedger } from '../cash.ts'
 import { deliveryText, discountRefusalText, shortageText, unpaidLimitText } from './explanations.ts'
 
 function nameShipped(order: OrderRecord) {
@@ -114,8 +114,8 @@ export function staleNotice(i18n: I18n, { stale }: { readonly stale: boolean }):
 
 /** Renders what was credited, paid and refunded, and what is still due. Renders nothing before the first of those. */
 function balanceHtml(i18n: I18n, order: OrderRecord): Html | '' {
-  const { paid, refunded, credited, balance } = getLedger(order)
-  if (paid === 0 && sumCredits(order) === 0) return ''
+  const { paid, refunded, credited, balance, offset } = getCashLedger(order)
+  if (paid === 0 && offset === 0 && sumCredits(order) === 0) return ''
   const money = (amount: number): string => i18n.money(amount, order.currency)
   const due = html`<p class="total">
     ${i18n.t(balance > 0 ? 'pay.due' : 'pay.refundDue')} <strong>${money(Math.abs(balance))}</strong>
@@ -123,6 +123,7 @@ function balanceHtml(i18n: I18n, order: OrderRecord): Html | '' {
   const rows = factList('totals', [
     credited !== 0 && [i18n.t('pay.credited'), `−${money(credited)}`],
     paid !== 0 && [i18n.t('pay.paid'), money(paid)],
+    offset !== 0 && [i18n.t(offset > 0 ? 'pay.fromReturn' : 'pay.forExchange'), money(Math.abs(offset))],
     refunded !== 0 && [i18n.t('pay.refunded'), money(refunded)],
   ])
   return html`${rows} ${balance === 0 ? '' : due}`
@@ -234,7 +235,10 @@ function shipmentsHtml(i18n: I18n, order: OrderRecord): Html | '' {
   const part = (title: string, lines: OrderRecord['lines'], tracking: Html | '' = ''): Html =>
     html`<h2>${title}</h2>
       ${tracking}
-      ${itemList(lines.map((line) => html`${line.quantity} × ${line.title}${metadataHtml(line)}`))}`
+      ${itemList(
+        lines.map((line) => html`${line.quantity} × ${line.title}${metadataHtml(line)}`),
+        'plain-list',
+      )}`
   const sent = shipments.map((shipment) =>
     part(
       i18n.t(isPickup(order) ? 'shipment.readyOn' : 'shipment.sentOn', { day: i18n.day(shipment.at) }),
@@ -255,13 +259,24 @@ export function headline(shop: AppContext, order: OrderRecord): Html {
     ${statusNotice(shop, order)}`
 }
 
+/** Names the other orders of exchanges, without links: the holder of this order's link can't open them. */
+function exchangesHtml(i18n: I18n, { exchangeFor, history }: OrderRecord): Html[] {
+  const texts = [
+    ...(exchangeFor ? [i18n.t('order.replaces', { number: exchangeFor.number })] : []),
+    ...history.flatMap(({ exchange, credit }) =>
+      exchange && credit ? i18n.t('order.replacedBy', { number: exchange.number }) : [],
+    ),
+  ]
+  return texts.map((text) => html`<p>${text}</p>`)
+}
+
 /** Renders what an order contains, and how it is shipped and paid. It leaves out the recipient. */
 export function orderContents(i18n: I18n, order: OrderRecord): Html {
   const method = (title: MessageKey, text = '') =>
     text &&
     html`<h2>${i18n.t(title)}</h2>
       <p>${text}</p>`
-  return html`${shipmentsHtml(i18n, order)} ${orderLines(i18n, order)}
+  return html`${exchangesHtml(i18n, order)} ${shipmentsHtml(i18n, order)} ${orderLines(i18n, order)}
   ${method('shipping.method', shippingMethodText(i18n, order))}
   ${method('pay.method', order.paymentMethod && i18n.t(`pay.method.${order.paymentMethod}`))}`
 }

@@ -84,6 +84,11 @@ describe('an account', () => {
   const finish = async (app: TestNode, token: string, link: string) =>
     (await fetchFrom(app, '/api/account/verifications/finish', { token, json: { token: link } })).status
 
+  test('returns to its link after the login', async () => {
+    const { text } = await fetchFrom(await mailingShop(), '/verify-email?token=abc')
+    expect(text).toContain(`/login?next=${encodeURIComponent('/verify-email?token=abc')}`)
+  })
+
   test('has the guests’ orders of its address only while that is verified', async () => {
     const app = await mailingShop()
     const [id, foreign] = [await orderAs(app, 'ADA@example.org'), await orderAs(app, 'bob@example.org')]

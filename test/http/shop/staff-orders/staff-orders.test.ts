@@ -71,6 +71,19 @@ test('the API creates, edits and exchanges an order, and the customer hears of e
   const amounts = mails.map(({ text }) => /Please pay (\S+) by bank/.exec(text)?.[1])
   expect(amounts).toEqual(['$49.00', '$93.00', '$93.00', undefined, undefined, '$98.99'])
   expect([mails[0]?.text.includes('Ada Lovelace'), await readMails(app, 'merchant')]).toEqual([true, []])
+
+  // What paid for the exchange is no refund to the customer.
+  await call(
+    app,
+    `/${id}/refunds`,
+    { lines: [{ line: 0, quantity: 1 }], reference: 'r' },
+    { 'Idempotency-Key': 'd' },
+  )
+  const refund = (await readMails(app)).at(-1)!.text
+  expect([refund.includes('$44.00'), refund.includes('$88.00')]).toEqual([true, false])
+  const { pathname, search } = new URL(/http\S+\?token=\S+/.exec(refund)![0])
+  const page = (await fetchFrom(app, pathname + search)).text.replace(/(<[^>]+>|\s)+/g, ' ')
+  expect(page).toMatch(/order S-000002\..* Paid \$93.00 Used for an exchange \$44.00 Refunded \$44.00/)
 })
 
 test('the form needs an address only for a parcel, confirms the total that it showed, and makes one order', async () => {

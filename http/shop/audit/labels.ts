@@ -1,0 +1,122 @@
+/** The merchant's words for the names in the audit log. A name without one is shown as it is recorded. */
+
+import { msg, t } from '../../core/ui/i18n/admin.ts'
+import { statusLabels } from '../orders/admin/components.ts'
+
+type Labels = { readonly [name: string]: string }
+
+/** What an action is about. */
+export const nouns: Labels = {
+  order: msg('Order'),
+  product: msg('Product'),
+  stock: msg('Stock'),
+  discount: msg('Discount code'),
+  customer: msg('Customer'),
+  withdrawal: msg('Withdrawal'),
+  payment: msg('Payment'),
+  setting: msg('Setting'),
+  staff: msg('Staff'),
+  export: msg('noun|Export'),
+  backup: msg('Backup'),
+  cluster: msg('Cluster'),
+  review: msg('Review after a restore'),
+}
+/** What an action did. */
+export const verbs: Labels = {
+  created: msg('created'),
+  updated: msg('changed'),
+  edited: msg('items changed'),
+  deleted: msg('deleted'),
+  imported: msg('imported'),
+  downloaded: msg('downloaded'),
+  erased: msg('erased'),
+  paid: msg('payment recorded'),
+  shipped: msg('shipped'),
+  cancelled: msg('canceled'),
+  refunded: msg('refunded'),
+  credited: msg('credited'),
+  reopened: msg('reopened'),
+  exchanged: msg('exchanged'),
+  invoiced: msg('invoice issued'),
+  released: msg('released'),
+  settled: msg('settled'),
+  ended: msg('ended'),
+  'partially-shipped': msg('partially shipped'),
+  'shipment-cancelled': msg('shipment canceled'),
+  'note-added': msg('note added'),
+  'note-deleted': msg('note deleted'),
+  'refund-requested': msg('refund requested'),
+  'refund-withdrawn': msg('refund withdrawn'),
+  'payment-requested': msg('payment requested'),
+}
+/** The names of exports, of settings, and of what an erasure removed. */
+export const subjects: Labels = {
+  orders: msg('Orders'),
+  addresses: msg('Addresses'),
+  invoices: msg('Invoices'),
+  withdrawals: msg('Withdrawals'),
+  'month-end': msg('Month-end'),
+  account: msg('Account'),
+  checkout: msg('Checkout'),
+  'payment-methods': msg('Payments'),
+  mail: msg('Email'),
+  'api-keys': msg('API keys'),
+  webhooks: msg('Webhooks'),
+  staff: msg('Staff'),
+  showcase: msg('Home page and collections'),
+  pages: msg('Pages'),
+  legal: msg('Legal pages'),
+  synonyms: msg('Synonyms'),
+  backorders: msg('Backorders'),
+}
+/** The actors that are no person. */
+export const actorKinds: Labels = { key: msg('API key'), 'admin-token': msg('Admin token') }
+
+const fields: Labels = {
+  status: msg('Status'),
+  total: msg('Total'),
+  paid: msg('Paid'),
+  refunded: msg('Refunded'),
+  credited: msg('Credited'),
+  invoice: msg('Invoice'),
+  items: msg('Items'),
+  quantity: msg('Quantity'),
+  unitPrice: msg('Price'),
+  price: msg('Price'),
+  title: msg('Title'),
+  description: msg('Description'),
+  tracking: msg('Tracking number'),
+  shipment: msg('Shipment'),
+  carrier: msg('Carrier'),
+  contact: msg('Customer'),
+  name: msg('Name'),
+  role: msg('Role'),
+  password: msg('Password'),
+  bankTransfer: msg('Bank transfer'),
+  onDelivery: msg('Payment on delivery'),
+  iban: msg('IBAN'),
+  accountHolder: msg('Account holder'),
+  senderAddress: msg('Sender address'),
+}
+const statuses: Labels = { ...statusLabels, placed: msg('Placed') }
+
+/** Returns the translated label of a name, or the name. */
+export function label(labels: Labels, name: string): string {
+  return Object.hasOwn(labels, name) ? t(labels[name]!) : name
+}
+
+/** Returns the path of a field in words, such as "Items › Mug › Price" for `items.Mug.unitPrice`. */
+export function nameField(field: string): string {
+  const toWords = (name: string): string =>
+    /^[a-z]+([A-Z][a-z]+)+$/.test(name) ? name.replaceAll(/(?=[A-Z])/g, ' ').toLowerCase() : name
+  return field
+    .replace(/^tracking\.(?=\d)/, 'shipment.')
+    .split('.')
+    .map((name) => toWords(label(fields, name)))
+    .join(' › ')
+}
+
+/** Returns a recorded value as the admin names it elsewhere. */
+export function nameValue(field: string, value: string): string {
+  return field === 'status' ? label(statuses, value) : value
+}

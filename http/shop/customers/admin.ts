@@ -82,15 +82,13 @@ function contactHtml({ branding }: AppContext, { email, account, addresses }: Cu
 }
 
 function figuresHtml(shop: AppContext, customer: Customer): Html {
-  const { spent, balance, isComplete } = customer
+  const { spent, amountDue, refundDue, isComplete } = customer
   const partial = t('The sums cover the latest {count, number} orders.', { count: examinedOrdersMax })
   return html`${factList('facts', [
     [t('Orders'), formatCount(customer)],
     [t('Amount spent'), formatMoney(shop, spent)],
-    balance !== 0 && [
-      balance > 0 ? t('The customer owes') : t('Refund due'),
-      formatMoney(shop, Math.abs(balance)),
-    ],
+    amountDue > 0 && [t('The customer owes'), formatMoney(shop, amountDue)],
+    refundDue > 0 && [t('Refund due'), formatMoney(shop, refundDue)],
   ])}
   ${isComplete ? '' : html`<p class="muted">${partial}</p>`}`
 }

@@ -25,13 +25,14 @@ export const customersQuery = pageQuery.extend({
 const customerResponse = responseObject('Customer', {
   id: z
     .string()
-    .describe('The id of the oldest order, or else of the account. Any other of these ids works too'),
+    .describe('The id of one of the orders, or of the account. Any other of these ids works too'),
   email: z.string(),
   name: z.string().nullable(),
   account: z.object({ id: z.string(), createdAt: timeField, isEmailVerified: z.boolean() }).nullable(),
   orderCount: z.int(),
   spent: moneyResponse.describe('The totals of the orders, less what was canceled or credited'),
-  balance: moneyResponse.describe('What the customer owes. Below 0, a refund is due'),
+  amountDue: moneyResponse.describe('What the customer owes'),
+  refundDue: moneyResponse.describe('What the shop owes the customer'),
   isComplete: z.boolean().describe(`False if the figures cover only the latest ${examinedOrdersMax} orders`),
   lastOrder: z.object({ id: z.string(), at: timeField }).nullable(),
   addresses: z.array(addressSchema).describe('Newest first. A list has only the first'),

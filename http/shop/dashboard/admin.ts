@@ -185,8 +185,10 @@ function problemsHtml(shop: AppContext, dashboard: Dashboard): Html | '' {
   const lesser = condition.troubles
     .slice(1)
     .filter(({ kind }) => kind === 'certificate' || kind === 'backup-behind')
+  // A node that catches up needs nobody.
+  const needsNobody = condition.troubles.every(({ kind }) => kind === 'replicating')
   const problems = [
-    ...(condition.state === 'well'
+    ...(needsNobody
       ? []
       : [
           problemItem(

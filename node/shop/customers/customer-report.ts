@@ -6,7 +6,7 @@ import type { Reader, Report, Steps } from '../../core/state/reports/report.ts'
 import { toComparableEmail } from '../../util/email.ts'
 import type { Address } from '../../util/postal-address.ts'
 import type { AccountRecord } from '../accounts/account.ts'
-import { getLedger } from '../orders/ledger.ts'
+import { getAmountDue, getLedger, isPaidOrShipped } from '../orders/ledger.ts'
 import { contactEmail } from '../orders/order-pages.ts'
 import { createSearch } from '../orders/order-search.ts'
 import type { OrderRecord } from '../orders/order.ts'
@@ -71,7 +71,8 @@ function readCustomer(reader: Reader, email: string, isDetailed: boolean): Custo
     .filter(({ number }) => number !== null)
   const accountSql = 'SELECT json FROM accounts WHERE email_key = ?'
   const [account] = parseRows<AccountRecord>(reader.all(accountSql, toComparableEmail(email)))
-  const [id, last] = [orders.at(-1)?.id ?? account?.id, orders[0]]
+  // Notes go to this id, and an order without payment or shipment may be deleted as spam.
+  const [id, last] = [(orders.findLast(isPaidOrShipped) ?? orders.at(-1) ?? account)?.id, orders[0]]
   if (id === undefined) return null
   const ledgers = orders.map((order) => ({ total: order.total, ...getLedger(order) }))
   const addresses = listAddresses(
@@ -88,7 +89,8 @@ function readCustomer(reader: Reader, email: string, isDetailed: boolean): Custo
       : null,
     orderCount: orders.length,
     spent: sum(ledgers.map(({ total, credited }) => total - credited)),
-    balance: sum(ledgers.map(({ balance }) => balance)),
+    amountDue: sum(orders.map(getAmountDue)),
+    refundDue: sum(ledgers.map(({ balance }) => Math.max(0, -balance))),
     isComplete: rows.length <= examinedOrdersMax,
     lastOrder: last === undefined ? null : { id: last.id, at: last.createdAt },
     addresses: isDetailed ? addresses : addresses.slice(0, 1),

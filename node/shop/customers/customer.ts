@@ -28,7 +28,7 @@ export type Note = z.infer<typeof noteSchema>
 
 /** Schema of a customer. Amounts are in minor units. */
 const customerSchema = z.object({
-  /** The id of the oldest order, or else of the account. */
+  /** The id of the oldest order, preferably one that is paid or shipped, or else of the account. */
   id: subjectSchema,
   email: text(),
   name: text().nullable(),
@@ -36,8 +36,9 @@ const customerSchema = z.object({
   orderCount: z.int(),
   /** The totals of the orders, less what was canceled or credited. */
   spent: z.int(),
-  /** What the customer owes. Below 0, the shop owes it. */
-  balance: z.int(),
+  /** What the customer owes, and what the shop owes. One order's money never settles another. */
+  amountDue: z.int(),
+  refundDue: z.int(),
   /** False if the customer has more than `examinedOrdersMax` orders. */
   isComplete: z.boolean(),
   lastOrder: z.object({ id: text(), at: text() }).nullable(),

@@ -10,6 +10,8 @@ import { sum } from '../quotes/rounding.ts'
 
 /** The most edits of an order. Each keeps the earlier lines in its history. */
 const editsMax = 10
+/** The longest history that can grow by an edit, in characters of JSON. */
+const historyLengthMax = 1_000_000
 
 /** Returns why an order can't be edited, or null. */
 export function findEditProblem(order: OrderRecord): string | null {
@@ -20,6 +22,7 @@ export function findEditProblem(order: OrderRecord): string | null {
   if (order.isPaymentProcessing === true || getLedger(order).refunding > 0)
     return 'a payment or a refund of the order is still in progress'
   if (history.length >= changesMax) return `an order has at most ${changesMax} changes`
+  if (JSON.stringify(history).length > historyLengthMax) return 'the order is too large for another edit'
   const isFull = history.filter((entry) => entry.status === 'edited').length >= editsMax
   return isFull ? `an order has at most ${editsMax} edits` : null
 }

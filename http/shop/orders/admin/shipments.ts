@@ -10,6 +10,7 @@ import {
 import { isInReview } from '../../../../node/shop/orders/holds.ts'
 import { getDeadline, isOpenStatus, isSale } from '../../../../node/shop/orders/ledger.ts'
 import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
+import { planShipment } from '../../../../node/shop/orders/shipment-rules.ts'
 import {
   listShipments,
   listTrackingNumbers,
@@ -204,8 +205,9 @@ function shipmentForms(
       </p>
       <button class="secondary">${t('Yes, cancel shipment')}</button>`,
   )
+  const plan = planShipment({ to: 'shipment-cancelled', shipmentNumber: shipment.number }, order)
   return html`${isPickup(order) ? '' : disclosure(t('Edit tracking'), correction, isTyped)}
-  ${disclosure(t('Cancel shipment'), cancellation)}`
+  ${'problem' in plan ? '' : disclosure(t('Cancel shipment'), cancellation)}`
 }
 
 /** Renders a card for each shipment that is not canceled. */

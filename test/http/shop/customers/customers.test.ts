@@ -22,7 +22,7 @@ test('a customer is an address in any case, with the sums of its orders; account
   await orderAs(app, 'bob@example.org', { name: 'Bob' })
   await app.node.orders.change(await orderAs(app, contact.email), { to: 'cancelled' })
   const last = await orderAs(app, 'ADA@example.org', { address: '2 Side Street' })
-  await app.node.orders.change(first, { to: 'paid', reference: 'a' })
+  await app.node.orders.change(first, { to: 'paid', reference: 'a', amount: 11_380 })
 
   const emails = []
   for (let cursor: string | null = ''; cursor !== null;) {
@@ -35,7 +35,8 @@ test('a customer is an address in any case, with the sums of its orders; account
     id: first,
     orderCount: 3,
     spent: { amount: 22_560 },
-    balance: { amount: 11_280 },
+    amountDue: { amount: 11_280 },
+    refundDue: { amount: 100 },
     account: { isEmailVerified: false },
     addresses: [{ address: '2 Side Street' }, { address: '1 Main Street' }],
   })
@@ -45,6 +46,14 @@ test('a customer is an address in any case, with the sums of its orders; account
   ])
     expect((await call(app, `customers?q=${q}`)).json['items']).toMatchObject([{ email }])
   expect((await call(app, `orders?email=${contact.email}`)).json['items']).toHaveLength(3)
+})
+
+test('a note on a customer outlasts an earlier order that is deleted as spam', async () => {
+  const app = await mailingShop()
+  const [spam, id] = [await orderAs(app, contact.email), await orderAs(app, contact.email)]
+  await app.node.orders.change(id, { to: 'paid', reference: 'a' })
+  await (await AdminClient.at(app)).post(`/admin/customers/${spam}/notes`, { text: 'Regular', key: 'k' })
+  expect(app.host.stores.shop.notes.list(id)).toMatchObject([{ text: 'Regular' }])
 })
 
 test('a note is added once, is not shown to the customer, and goes with the erasure', async () => {
@@ -97,6 +106,11 @@ describe('an account', () => {
   }
   const finish = async (app: TestNode, token: string, link: string) =>
     (await fetchFrom(app, '/api/account/verifications/finish', { token, json: { token: link } })).status
+
+  test('returns to its link after the login', async () => {
+    const { text } = await fetchFrom(await mailingShop(), '/verify-email?token=abc')
+    expect(text).toContain(`/login?next=${encodeURIComponent('/verify-email?token=abc')}`)
+  })
 
   test('has the guests’ orders of its address only while that is verified', async () => {
     const app = await mailingShop()

@@ -23,9 +23,7 @@ export const customersQuery = pageQuery.extend({
 })
 
 const customerResponse = responseObject('Customer', {
-  id: z
-    .string()
-    .describe('The id of one of the orders, or of the account. Any other of these ids works too'),
+  id: z.string().describe('The id of one of the orders, or of the account. Any other of these ids works too'),
   email: z.string(),
   name: z.string().nullable(),
   account: z.object({ id: z.string(), createdAt: timeField, isEmailVerified: z.boolean() }).nullable(),

@@ -16,7 +16,7 @@ type Entry = {
   readonly credit?: { readonly lines: Lines } | undefined
 }
 
-/** Moves the units of each line between the shelf, the customer and the credits. */
+/** Moves the units of each line between the stock, the customer and the credits. */
 export class Units {
   /** The units that have left the stock and not come back. */
   taken: number[] = []

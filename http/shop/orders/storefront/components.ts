@@ -54,8 +54,7 @@ function nameEntry(order: OrderRecord, { status, by, isChargeback, exchange }: H
 /** Renders an order's status as a badge. */
 export function statusBadge(i18n: I18n, order: OrderRecord): Html {
   const isOffset = order.status === 'refunded' && isOnlyOffset(order)
-  const name =
-    order.status === 'shipped' ? nameShipped(order) : isOffset ? 'exchanged' : order.status
+  const name = order.status === 'shipped' ? nameShipped(order) : isOffset ? 'exchanged' : order.status
   const part = isPickup(order) ? 'partially-ready' : 'partially-shipped'
   const label = i18n.t(`order.${isExpired(order) ? 'expired' : isPartiallyShipped(order) ? part : name}`)
   return html`<span class="badge ${order.status}">${label}</span>`

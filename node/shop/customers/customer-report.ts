@@ -3,7 +3,7 @@
 import { pickAddress, type Contact } from '../../../crdt/order-details.ts'
 import { decodeCursor, encodeCursor } from '../../core/sqlite/cursor.ts'
 import type { Reader, Report, Steps } from '../../core/state/reports/report.ts'
-import { toComparableEmail } from '../../util/email.ts'
+import { toComparableEmail, toStoredEmail } from '../../util/email.ts'
 import type { Address } from '../../util/postal-address.ts'
 import type { AccountRecord } from '../accounts/account.ts'
 import { getAmountDue, getLedger, isPaidOrShipped } from '../orders/ledger.ts'
@@ -147,6 +147,8 @@ function scanAccounts(reader: Reader, { id: after }: Position, matches: Matches)
 
 function* readPage(reader: Reader, { id, q, limit, cursor }: CustomerQuery): Steps<CustomerPage> {
   if (id !== undefined) return { items: [findCustomer(reader, id) ?? []].flat(), next: null }
+  const named = q?.includes('@') ? readCustomer(reader, toStoredEmail(q), false) : null
+  if (named !== null) return { items: [named], next: null }
   const search = q === undefined ? null : createSearch(reader, q)
   const matches: Matches = (contact) => search?.byCustomer(contact, '', '') ?? true
   const start = { key: Number.MAX_SAFE_INTEGER, id: '' }

@@ -48,6 +48,14 @@ test('a customer is an address in any case, with the sums of its orders; account
   expect((await call(app, `orders?email=${contact.email}`)).json['items']).toHaveLength(3)
 })
 
+test('a whole address finds its customer alone', async () => {
+  const app = await mailingShop()
+  for (const email of ['bob@example.org', 'jimbob@example.org']) await orderAs(app, email)
+  const find = async (q: string) => (await call(app, `customers?q=${q}`)).json['items']
+  expect(await find('Bob@example.org')).toMatchObject([{ email: 'bob@example.org' }])
+  expect(await find('bob@example')).toHaveLength(2)
+})
+
 test('a note on a customer outlasts an earlier order that is deleted as spam', async () => {
   const app = await mailingShop()
   const [spam, id] = [await orderAs(app, contact.email), await orderAs(app, contact.email)]

@@ -112,32 +112,28 @@ type Matches = (contact: string) => boolean
 
 /** Finds the contacts that are the latest of their address. */
 function scanContacts(reader: Reader, { key }: Position, matches: Matches, limit: number): Slice {
-  const sliceSql = 'SELECT log_index FROM order_contacts WHERE log_index < ? ORDER BY log_index DESC LIMIT ?'
-  const slice = reader.numbers(sliceSql, key, sliceLength)
+  const lastSql =
+    'SELECT log_index FROM order_contacts WHERE log_index < ? ORDER BY log_index DESC LIMIT 1 OFFSET ?'
+  const [last = 0] = reader.numbers(lastSql, key, sliceLength - 1)
   const sql = `SELECT log_index FROM order_contacts own WHERE log_index < ? AND log_index >= ? AND accepts(contact)
     AND log_index = (SELECT max(log_index) FROM ${byEmail} WHERE ${contactEmail} = lower(own.contact ->> '$.email'))
     ORDER BY log_index DESC LIMIT ?`
   const isMatch = (contact: string | null): boolean => contact !== null && matches(contact)
   const emailSql = `SELECT contact ->> '$.email' AS email FROM order_contacts WHERE log_index = ?`
   const found = reader
-    .filter(isMatch, sql, key, slice.at(-1) ?? key, limit)
+    .filter(isMatch, sql, key, last, limit)
     .map((index) => ({ key: index, id: '', ...reader.one<{ email: string }>(emailSql, index)! }))
-  const last = slice.length === sliceLength ? slice.at(-1)! : 0
   return { found, end: { key: found.length === limit ? found.at(-1)!.key : last, id: '' } }
 }
 
 /** Finds the accounts whose address has no order. */
 function scanAccounts(reader: Reader, { id: after }: Position, matches: Matches): Slice {
-  const sql = `SELECT id, json ->> 'email' AS email, json ->> 'name' AS name,
-    EXISTS (SELECT 1 FROM ${byEmail} WHERE ${contactEmail} = lower(json ->> 'email')) AS hasOrder
-    FROM accounts WHERE id > ? ORDER BY id LIMIT ?`
-  const rows = reader.all<{ id: string; email: string; name: string | null; hasOrder: 0 | 1 }>(
-    sql,
-    after,
-    sliceLength,
-  )
+  const sql = `SELECT id, json ->> 'email' AS email, json ->> 'name' AS name FROM accounts WHERE id > ? ORDER BY id LIMIT ?`
+  const rows = reader.all<{ id: string; email: string; name: string | null }>(sql, after, sliceLength)
+  const orderSql = `SELECT log_index FROM ${byEmail} WHERE ${contactEmail} = lower(?) LIMIT 1`
   const found = rows.filter(
-    ({ email, name, hasOrder }) => !hasOrder && matches(JSON.stringify({ email, name })),
+    ({ email, name }) =>
+      matches(JSON.stringify({ email, name })) && reader.numbers(orderSql, email).length === 0,
   )
   return {
     found: found.map(({ id, email }) => ({ key: 0, id, email })),

@@ -16,7 +16,7 @@ import type { Html } from '../../core/ui/layouts/layout.ts'
 import { productLink } from '../catalog/paths.ts'
 import { orderHref } from '../orders/admin/components.ts'
 import { auditQuery, listEntries } from './api.ts'
-import { actorKinds, label, nameField, nameValue, nouns, subjects, verbs } from './labels.ts'
+import { actorKinds, fieldHtml, label, nameValue, nouns, subjects, verbs } from './labels.ts'
 
 const path = '/admin/audit-log'
 
@@ -33,7 +33,7 @@ function changeHtml({ i18n, node }: AppContext, { field, before, after }: FieldC
   }
   const values = html`${before === null ? '' : html`<del>${format(before)}</del>`}
   ${after === null ? '' : html`<ins>${format(after)}</ins>`}`
-  return html`<small>${nameField(field)}</small>
+  return html`<small>${fieldHtml(field)}</small>
     ${before === null && after === null ? t('(value not recorded)') : values}`
 }
 

@@ -1,6 +1,8 @@
 /** The merchant's words for the names in the audit log. A name without one is shown as it is recorded. */
 
+import { html } from 'hono/html'
 import { msg, t } from '../../core/ui/i18n/admin.ts'
+import type { Html } from '../../core/ui/layouts/layout.ts'
 import { statusLabels } from '../orders/admin/components.ts'
 
 type Labels = { readonly [name: string]: string }
@@ -91,6 +93,12 @@ const fields: Labels = {
   carrier: msg('Carrier'),
   contact: msg('Customer'),
   name: msg('Name'),
+  text: msg('Text'),
+  heading: msg('Heading'),
+  home: msg('Home page'),
+  collections: msg('Collections'),
+  products: msg('Products'),
+  published: msg('Published'),
   role: msg('Role'),
   password: msg('Password'),
   bankTransfer: msg('Bank transfer'),
@@ -106,15 +114,13 @@ export function label(labels: Labels, name: string): string {
   return Object.hasOwn(labels, name) ? t(labels[name]!) : name
 }
 
-/** Returns the path of a field in words, such as "Items › Mug › Price" for `items.Mug.unitPrice`. */
-export function nameField(field: string): string {
-  const toWords = (name: string): string =>
-    /^[a-z]+([A-Z][a-z]+)+$/.test(name) ? name.replaceAll(/(?=[A-Z])/g, ' ').toLowerCase() : name
-  return field
-    .replace(/^tracking\.(?=\d)/, 'shipment.')
-    .split('.')
-    .map((name) => toWords(label(fields, name)))
-    .join(' › ')
+/** Renders the path of a field, such as "Items › Mug › Price" for `items.Mug.unitPrice`. Other names are data or the API's. */
+export function fieldHtml(field: string): Html {
+  const names = field.replace(/^tracking\.(?=\d)/, 'shipment.').split('.')
+  return html`${names.map(
+    (name, index) =>
+      html`${index === 0 ? '' : ' › '}${Object.hasOwn(fields, name) ? html`<span>${label(fields, name)}</span>` : html`<code>${name}</code>`}`,
+  )}`
 }
 
 /** Returns a recorded value as the admin names it elsewhere. */

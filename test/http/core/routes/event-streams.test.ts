@@ -165,7 +165,7 @@ describe('events', () => {
     const stream = await open(app, '/api/events', headers)
     expect(await stream.next()).toMatch(/^id: \w+-0\nevent: cart\ndata: \{"user":.*"items":\[\]/)
     await fetchFrom(app, '/api/cart/items', { token, json: { sku: 'LAMP', quantity: 1 } })
-    const change = await stream.until(/"items":\[{"variant":"[^"]+","sku":"LAMP"/)
+    const change = await stream.until(/"items":\[{"id":"[^"]+","variant":"[^"]+","sku":"LAMP"/)
     await stream.cancel()
     await fetchFrom(app, '/api/orders', { token, json: { hash: '*' }, headers: { 'idempotency-key': 'k' } })
     const again = await open(app, '/api/events', { ...headers, 'last-event-id': parseId(change) })

@@ -2,8 +2,7 @@
 
 import { readFileSync } from 'node:fs'
 import { isSessionToken } from '../http/core/auth/tokens.ts'
-import type { Brand } from '../http/core/ui/theme/brand.ts'
-import { readTheme } from '../http/core/ui/theme/theme.ts'
+import { readTheme, type ThemeDirectory } from '../http/core/ui/theme/directory.ts'
 import { UsageError } from './process/command-line.ts'
 import type { NodeFlags } from './process/flags.ts'
 import { readOwnCertificate } from './process/https.ts'
@@ -45,7 +44,7 @@ function readLogLevel(path: string): LogLevel {
   return level
 }
 
-function loadTheme(directory: string): Brand {
+function loadTheme(directory: string): ThemeDirectory {
   try {
     return readTheme(directory)
   } catch (error) {

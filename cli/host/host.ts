@@ -159,9 +159,13 @@ export class Host {
   /** Copies a theme to /etc/souk, because the service can't read home directories. Returns the copy's path. */
   async #copyTheme(source: string): Promise<string> {
     const target = join(this.machine.configDirectory, 'theme')
-    const list = (cwd: string): string[] => globSync('{theme.json,texts.json,logo.*,logo-dark.*}', { cwd })
+    const list = (cwd: string): string[] =>
+      globSync('{theme.json,theme.css,texts.json,logo.*,logo-dark.*,favicon.*,*.woff2,fonts/*.woff2}', {
+        cwd,
+      })
     const names = list(source)
-    for (const path of [this.machine.configDirectory, target]) makeReadableDirectory(path)
+    for (const path of [this.machine.configDirectory, target, join(target, 'fonts')])
+      makeReadableDirectory(path)
     for (const name of list(target)) if (!names.includes(name)) rmSync(join(target, name))
     for (const name of names) await this.writeFile(join('theme', name), readFileSync(join(source, name)))
     return target

@@ -31,7 +31,7 @@ import { Assets } from './ui/assets/assets.ts'
 import type { AssetSource } from './ui/assets/sources.ts'
 import type { I18n } from './ui/i18n/messages.ts'
 import type { Menu, StorefrontParts } from './ui/layouts/parts.ts'
-import { Branding } from './ui/theme/branding.ts'
+import { Branding, type Look } from './ui/theme/branding.ts'
 
 /** The dependencies and configuration of `createHttp`. */
 export type HttpOptions = {
@@ -74,7 +74,7 @@ export type AppContext = Services & {
   readonly routes: ServedRoute[]
   readonly menu: Menu
   readonly events: ReturnType<typeof combineEventFormats>
-  readonly listStorefrontParts: (menuPath?: string) => StorefrontParts[]
+  readonly listStorefrontParts: (shop: SharedContext) => StorefrontParts[]
   /** Formats messages in the shop's current locale, with the merchant's overrides. */
   readonly i18n: I18n
   /** Returns the app's OpenAPI document. It is built on first use, because most nodes never serve it. */
@@ -85,10 +85,8 @@ export type AppContext = Services & {
  * The part of `AppContext` from which a response can be cached. Everything in it is constant, or reads its data through
  * `trackReads` (`node/util/read-set.ts`). Track a read before you add it here.
  */
-export type SharedContext = Pick<
-  AppContext,
-  'assets' | 'branding' | 'i18n' | 'publicUrl' | 'listStorefrontParts'
-> & {
+export type SharedContext = Pick<AppContext, 'assets' | 'i18n' | 'publicUrl' | 'listStorefrontParts'> & {
+  readonly branding: Look
   readonly node: {
     readonly catalog: Pick<NodeApi['catalog'], 'product' | 'currency' | 'version' | 'generation'>
     readonly search: Pick<NodeApi['search'], 'products' | 'facets' | 'categories' | 'preparingLists'>

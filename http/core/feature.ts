@@ -13,6 +13,7 @@ import { assetRoute } from './ui/assets/routes.ts'
 import { type AssetSource, coreAssets, definedAssets } from './ui/assets/sources.ts'
 import { type MenuItem, type StorefrontParts, type Menu, belongsTo } from './ui/layouts/parts.ts'
 import type { MailRule } from './ui/mail/content.ts'
+import { fontAssets } from './ui/theme/fonts.ts'
 
 /** The parts of a feature. */
 export type Feature = {
@@ -28,8 +29,8 @@ export type Feature = {
   readonly mails?: readonly MailRule[]
   /** The fields that its errors add to a problem, for the OpenAPI document. */
   readonly problemFields?: { readonly [name: string]: z.ZodOptional }
-  /** Returns what it shows on every page of the storefront. `menuPath` is that of the page's view. */
-  readonly storefront?: (shop: SharedContext, menuPath?: string) => StorefrontParts
+  /** Returns what it shows on every page of the storefront. */
+  readonly storefront?: (shop: SharedContext) => StorefrontParts
   /** Ends its background work when the node stops. */
   readonly stop?: (shop: AppContext) => Promise<void>
 }
@@ -70,7 +71,11 @@ function buildMenu(items: readonly MenuItem[], routes: Feature['routes']): Menu 
 export function combineFeatures(features: readonly Feature[]) {
   const routes = [assetRoute, ...features.flatMap((feature) => feature.routes)]
   const items = features.flatMap((feature) => feature.menu ?? [])
-  const assets = [...Object.values(coreAssets), ...features.flatMap((feature) => feature.assets ?? [])]
+  const assets = [
+    ...Object.values(coreAssets),
+    ...fontAssets,
+    ...features.flatMap((feature) => feature.assets ?? []),
+  ]
   const formats = features.flatMap((feature) => feature.events ?? [])
   const mails = features.flatMap((feature) => feature.mails ?? [])
   const problemFields = features.flatMap((feature) => Object.entries(feature.problemFields ?? {}))

@@ -26,6 +26,7 @@ import { setupFeature } from './setup/feature.ts'
 import { staffOrdersFeature } from './staff-orders/feature.ts'
 import { staffFeature } from './staff/feature.ts'
 import { stockFeature } from './stock/feature.ts'
+import { themeFeature } from './theme/feature.ts'
 import { webhooksFeature } from './webhooks/feature.ts'
 import { withdrawalsFeature } from './withdrawals/feature.ts'
 
@@ -55,6 +56,7 @@ export const features = [
   mailFeature,
   staffFeature,
   contentFeature,
+  themeFeature,
   quotesFeature,
   discountsFeature,
   auditFeature,

@@ -7,6 +7,7 @@ import { describe, expect, test } from 'vitest'
 import { asAdmin, fetchFrom, stock, type TestNode } from '../fixtures/shop.ts'
 import { ada } from '../fixtures/shopper.ts'
 import { needs } from '../harness/requirements.ts'
+import { publishTheme } from '../http/shop/theme/client.ts'
 import { findings } from './axe.ts'
 import { chromium, fillIn } from './browser.ts'
 import { logInToAdmin, visitedShop } from './visited-shop.ts'
@@ -52,6 +53,12 @@ const adminPaths = [
   '/admin/collections/picks',
   '/admin/collections/picks/products',
   '/admin/home',
+  '/admin/home/sections/banner-1',
+  '/admin/home/add?type=products',
+  '/admin/theme',
+  '/admin/theme/css',
+  '/admin/theme/file',
+  '/admin/menus',
   '/admin/search?q=lamp',
   '/admin/synonyms',
   '/admin/feed',
@@ -91,6 +98,7 @@ describe('axe and the browser console', needs(chromium), () => {
     await stock(app)
     const picks = { title: 'Picks', description: '<p>Ours.</p>', products: ['shirt', 'lamp'] }
     await fetchFrom(app, '/api/admin/collections/picks', { method: 'PUT', headers: asAdmin, json: picks })
+    await publishTheme(app, { darkMode: true })
     const { webhooks } = app.node
     await webhooks.save('books', { url: 'https://books.example/', events: ['order'], isOn: true })
     await webhooks.test('books')

@@ -49,12 +49,14 @@ type PageFacts = PublicFacts & {
   readonly prepare?: (visit: SharedVisit) => Promise<void> | null
 }
 
-/** Defines a storefront page. Its handler returns a view for the layout, a fragment, or the target of a redirect. */
-export function sharedPage(
-  path: string,
-  { prepare, ...facts }: PageFacts,
-  handler: (visit: SharedVisit) => View | Representation | { readonly location: string },
-): Page {
+/** Returns a view for the layout, a fragment, or the target of a redirect. */
+type SharedHandler = (visit: SharedVisit) => View | Representation | { readonly location: string }
+/** A shared page with its parts, from which a preview renders it in another look. */
+export type SharedPage = Page & Pick<PageFacts, 'prepare'> & { readonly handler: SharedHandler }
+
+/** Defines a storefront page. */
+export function sharedPage(path: string, facts: PageFacts, handler: SharedHandler): SharedPage {
+  const { prepare } = facts
   const respond = withErrorPage(async (shop, context) => {
     const preparing = prepare?.(toVisit(shop, context)) ?? null
     if (preparing !== null) await preparing
@@ -66,7 +68,7 @@ export function sharedPage(
       return toHtmlRepresentation(pageHtml(shop, result, layout), { ...pageHeaders, ...result.headers })
     })
   })
-  return { method: 'get', path, ...facts, respond }
+  return { method: 'get', path, ...facts, respond, handler }
 }
 
 function withHeaders(defaults: Readonly<HeaderList>, representation: Representation): Representation {

@@ -12,6 +12,7 @@ const shownWidths = {
   thumbnail: '6rem',
   card: '(max-width: 768px) 50vw, 18rem',
   page: '(max-width: 768px) 100vw, 50vw',
+  banner: '100vw',
   slide: '(max-width: 768px) 100vw, 50vw',
 } as const
 type ImageUse = keyof typeof shownWidths
@@ -54,14 +55,19 @@ export function formatSourceSet(image: ImageUrlParts): string {
 }
 
 /** Renders a responsive product image. If it fails to load, shop.js swaps in the placeholder from `data-placeholder`. */
-export function productImage(src: string | null | undefined, alt: string, use: ImageUse = 'card'): Html {
+export function productImage(
+  src: string | null | undefined,
+  alt: string,
+  use: ImageUse = 'card',
+  isMain = use === 'page',
+): Html {
   const url = imageUrl(src)
   const own = parseImageUrl(src ?? '')
   const { width, height } = own ?? defaultSize
   const set = own && html`srcset="${formatSourceSet(own)}" sizes="${shownWidths[use]}"`
   const fallback = url === placeholderUrl ? '' : html`data-placeholder="${placeholderUrl}"`
-  // Load a product page's main image first, because it determines the Largest Contentful Paint. Others load lazily.
-  const loading = use === 'page' ? html`fetchpriority="high"` : html`loading="lazy"`
+  // Load a page's main image first, because it determines the Largest Contentful Paint. Others load lazily.
+  const loading = isMain ? html`fetchpriority="high"` : html`loading="lazy"`
   return html`<img
     src="${url}"
     ${set ?? ''}

@@ -1,11 +1,6 @@
 import { z } from '@hono/zod-openapi'
-import {
-  type Collection,
-  toCollectionQuery,
-  type HomePage,
-} from '../../../node/shop/collections/collection.ts'
+import { type Collection, toCollectionQuery } from '../../../node/shop/collections/collection.ts'
 import type { ProductQuery } from '../../../node/shop/search/product-query.ts'
-import { getRevision } from '../../../node/util/revisions.ts'
 import { toProductQuery } from '../catalog/actions.ts'
 import { productsQuery } from '../catalog/schemas.ts'
 
@@ -21,6 +16,3 @@ export function toScopedQuery(collection: Collection, query: z.output<typeof pro
 export function collectionPath({ handle }: Pick<Collection, 'handle'>): string {
   return `/collections/${encodeURIComponent(handle)}`
 }
-
-/** Returns the home page with the revision that a change of it must name. */
-export const withRevision = (value: HomePage) => ({ value, revision: getRevision(value) })

@@ -12,10 +12,7 @@ import { getRevision, requireRevision } from '../../../node/util/revisions.ts'
 import type { AppContext } from '../../core/context.ts'
 import { administrator, JsonResult, type AdminRequest } from '../../core/routes/endpoint.ts'
 import { check, requireSameAsPath } from '../../core/routes/input.ts'
-import { singletonEndpoints } from '../../core/routes/setting-endpoints.ts'
 import { ifMatchHeader, readIfMatch, replaceSpec, toEtagHeader } from '../../core/routes/versions.ts'
-import { withRevision } from './actions.ts'
-import { homeResponse } from './store-api.ts'
 
 const listPath = '/api/admin/collections'
 const bodySizeBytesMax = 512 * 1024
@@ -56,7 +53,7 @@ async function put({ shop, context, body }: AdminRequest<typeof collectionBody>)
   return toResult(shop, await shop.node.collections.put(handle, change, body.position))
 }
 
-/** The endpoints that read and change collections and the home page. */
+/** The endpoints that read and change collections. */
 export const adminCollectionRoutes = [
   administrator('catalog:read').get(listPath, {
     summary: 'List all collections, in menu order',
@@ -86,17 +83,5 @@ export const adminCollectionRoutes = [
     problems: ['not-found', ...replaceSpec.problems],
     handler: ({ shop, context }) =>
       shop.node.collections.delete(context.req.param('handle') ?? '', readIfMatch(context)),
-  }),
-  ...singletonEndpoints('/api/admin/home', {
-    get: { permission: 'catalog:read', summary: 'Get the home page: its welcome and its collections' },
-    put: {
-      permission: 'catalog:write',
-      summary: 'Replace the home page. An empty object restores the default',
-    },
-    body: bodySchemas.home,
-    response: homeResponse,
-    read: ({ node }) => withRevision(node.collections.home),
-    write: async ({ shop, body }, ifMatch) =>
-      withRevision(await shop.node.collections.putHome(body, ifMatch)),
   }),
 ]

@@ -1,5 +1,5 @@
 import { z } from '@hono/zod-openapi'
-import { bodySchemas, collectionSchema, type Collection } from '../../../node/shop/collections/collection.ts'
+import { collectionSchema, type Collection } from '../../../node/shop/collections/collection.ts'
 import { pickFields } from '../../core/routes/response-schemas.ts'
 import { JsonText, sharedEndpoint } from '../../core/routes/shared.ts'
 import { costs } from '../../core/server/rate-limits/costs.ts'
@@ -13,12 +13,9 @@ const collectionResponse = collectionSchema
   .required()
   .openapi('Collection')
 
-/** Response schema of the home page. */
-export const homeResponse = bodySchemas.home.required().openapi('HomePage')
-
 const serializeCollection = (collection: Collection) => pickFields(collectionResponse, collection)
 
-/** The public endpoints for collections and the home page. */
+/** The public endpoints for collections. */
 export const collectionRoutes = [
   sharedEndpoint('/api/collections', {
     summary: 'List the published collections, in menu order',
@@ -43,15 +40,6 @@ export const collectionRoutes = [
     handler: ({ shop, params, query }) => {
       const wanted = toScopedQuery(shop.node.collections.requirePublished(params['handle']), query)
       return new JsonText(serializeProductList(shop.node, query, wanted))
-    },
-  }),
-  sharedEndpoint('/api/home', {
-    summary: 'Get the home page: its welcome, and the handles of its published collections',
-    cost: costs.local,
-    responses: { 200: homeResponse },
-    handler: ({ shop }) => {
-      const { home, featured } = shop.node.collections
-      return { ...home, collections: featured.map(({ handle }) => handle) }
     },
   }),
 ]

@@ -5,7 +5,7 @@ import type { NodeApi } from '../../../node/api.ts'
 import { SoukError } from '../../../node/util/errors.ts'
 import { invalidRequest } from '../../../node/util/field-errors.ts'
 import { hasPermission, type Staff } from '../../core/auth/roles.ts'
-import { brandSetting, themeSetting, type Brand } from '../../core/ui/theme/brand.ts'
+import { brandSetting, brandDefaultsSetting, type Brand } from '../../core/ui/theme/brand.ts'
 
 const catalogFields: ReadonlySet<string> = new Set(['description', 'accent', 'paper'])
 /** These texts of the catalog are also in the menu of every page, or in the list of orders. */
@@ -72,7 +72,10 @@ export async function writeBrand(
       })
     requireSameRestricted(current.value, brand)
   }
-  if (brand.darkLogo !== undefined && (brand.logo ?? settings.read(themeSetting).value.logo) === undefined) {
+  if (
+    brand.darkLogo !== undefined &&
+    (brand.logo ?? settings.read(brandDefaultsSetting).value.logo) === undefined
+  ) {
     const message = 'a logo for dark mode needs a logo for light mode too'
     throw invalidRequest(message, [{ path: 'darkLogo', message }])
   }

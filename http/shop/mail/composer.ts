@@ -63,7 +63,7 @@ async function attachLogo({ logger }: AppContext, brand: ResolvedBrand): Promise
   const { logo, accent, paper } = brand
   if (logo === undefined || logo.type === 'image/svg+xml') return null
   try {
-    const background = computePalette(accent, paper)['paper'] ?? paper
+    const background = computePalette({ accent, paper }).paper
     const { width, height, bytes } = await flattenLogo(Buffer.from(logo.base64, 'base64'), background)
     const cid = 'logo@shop'
     const attachment = { cid, filename: 'logo.png', contentType: 'image/png', content: bytes }

@@ -128,11 +128,13 @@
     }
   }
 
-  const form = document.querySelector('.top form.search')
+  const form = document.querySelector('.site-header form.search')
   if (form !== null) new Suggestions(form)
 
-  /** Close facet menus on a click outside them, or on Escape. */
-  const openMenus = () => [...document.querySelectorAll('details.facet[open]')]
+  /** Close facets and submenus on a click outside them, or on Escape. */
+  const openMenus = () => [
+    ...document.querySelectorAll(':is(details.facet, .site-menu:not(:popover-open) details)[open]'),
+  ]
   document.addEventListener('click', ({ target }) => {
     for (const menu of openMenus()) if (!menu.contains(target)) menu.open = false
   })

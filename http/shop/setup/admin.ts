@@ -80,8 +80,8 @@ function checklistHtml({ context, staff }: AdminVisit, checklist: Checklist): Ht
       ${hasPermission(staff, 'system') ? actionsHtml(step, checklist, from) : ''}
     </li>`
   const more = tHtml(
-    'You can also <catalog>import a catalog</catalog>, choose your <brand>logo and colors</brand>, and write your <home>home page</home>.',
-    { catalog: linkTo('/admin/import'), brand: linkTo('/admin/shop'), home: linkTo('/admin/home') },
+    'You can also <catalog>import a catalog</catalog>, choose your <brand>theme</brand>, and write your <home>home page</home>.',
+    { catalog: linkTo('/admin/import'), brand: linkTo('/admin/theme'), home: linkTo('/admin/home') },
   )
   return html`<section class="box checklist" aria-labelledby="checklist">
     <header class="row spread">

@@ -3,7 +3,7 @@
 import { hash } from 'node:crypto'
 import { z } from 'zod'
 import { catalogChangeItemsMax, type ProductChange } from '../../../node/shop/catalog/product.ts'
-import { showcaseSetting, type Showcase } from '../../../node/shop/collections/collection.ts'
+import { collectionsSetting } from '../../../node/shop/collections/collection.ts'
 import { paymentSetting } from '../../../node/shop/orders/payment-methods.ts'
 import type { CheckoutSettings } from '../../../node/shop/quotes/checkout-settings.ts'
 import type { Seller } from '../../../node/shop/quotes/seller.ts'
@@ -12,6 +12,7 @@ import { ignoreExpected, isSoukError } from '../../../node/util/errors.ts'
 import type { Handle } from '../../../node/util/ids.ts'
 import type { AppContext } from '../../core/context.ts'
 import { collectionPath } from '../collections/actions.ts'
+import { readWelcome, updateWelcome } from '../theme/welcome.ts'
 
 /** The parts of the sample whose items are recognized by their content. */
 export const settingParts = ['home', 'seller', 'payments', 'shippingRates', 'taxRates'] as const
@@ -52,11 +53,12 @@ const methods = ['bankTransfer', 'onDelivery'] as const
 const fingerprint = (item: unknown): string => hash('sha256', JSON.stringify(item)).slice(0, 16)
 
 /** Returns the items that a part has now. Texts are single items, so that editing one does not hide the others. */
-function listItems({ node }: AppContext, part: ContentPart): readonly unknown[] {
+function listItems(shop: AppContext, part: ContentPart): readonly unknown[] {
+  const { node } = shop
   const checkout = node.quotes.settings().value
   const items = {
     collections: node.collections.all,
-    home: homeFields.map((name) => node.collections.home[name]),
+    home: homeFields.map((name) => readWelcome(shop)[name]),
     seller: sellerFields.map((name) => checkout.seller?.[name]),
     payments: methods.map((name) => node.payments.settings().value[name].instructions),
     shippingRates: checkout.shippingRates,
@@ -180,25 +182,22 @@ function clearSeller(seller: Seller | null, isSample: Test): Seller | null {
   return { ...seller, address: clear(seller.address), taxId: clear(seller.taxId), note: clear(seller.note) }
 }
 
-function clearCollections({ collections, home }: Showcase, isSample: Test): Showcase {
-  const removed = collections.filter(isSample)
-  const isButtonDead = removed.some((collection) => collectionPath(collection) === home.button?.href)
-  return {
-    collections: collections.filter((collection) => !removed.includes(collection)),
-    home: {
-      ...home,
-      button: isButtonDead ? null : home.button,
-      collections: home.collections.filter((featured) => !removed.some(({ handle }) => handle === featured)),
-    },
-  }
+async function removeCollections(shop: AppContext, isSample: Test): Promise<void> {
+  const removed = shop.node.collections.all.filter(isSample)
+  await updateWelcome(shop, (home) => ({
+    ...home,
+    button: removed.some((one) => collectionPath(one) === home.button?.href) ? null : home.button,
+    collections: home.collections.filter((featured) => !removed.some(({ handle }) => handle === featured)),
+  }))
+  await shop.node.settings.update(collectionsSetting, (all) => all.filter((one) => !isSample(one)))
 }
 
-function clearHome(showcase: Showcase, isSample: Test): Showcase {
-  const { home } = showcaseSetting.initial
-  const cleared = homeFields
-    .filter((name) => isSample(showcase.home[name]))
-    .map((name) => [name, home[name]] as const)
-  return { ...showcase, home: { ...showcase.home, ...Object.fromEntries(cleared) } }
+async function removeWelcome(shop: AppContext, isSample: Test): Promise<void> {
+  const empty = { heading: '', text: '', image: null, button: null }
+  await updateWelcome(shop, (home) => {
+    const cleared = homeFields.filter((name) => isSample(home[name]))
+    return { ...home, ...Object.fromEntries(cleared.map((name) => [name, empty[name]])) }
+  })
 }
 
 async function removeProducts(shop: AppContext, by: string): Promise<void> {
@@ -222,10 +221,9 @@ async function removeDiscounts(shop: AppContext): Promise<void> {
 async function removeContent(shop: AppContext, part: ContentPart): Promise<void> {
   const { settings, quotes } = shop.node
   const isSample = createTest(shop, part)
-  if (part === 'collections' || part === 'home') {
-    const clear = part === 'home' ? clearHome : clearCollections
-    await settings.update(showcaseSetting, (showcase) => clear(showcase, isSample))
-  } else if (part === 'payments') {
+  if (part === 'collections') await removeCollections(shop, isSample)
+  else if (part === 'home') await removeWelcome(shop, isSample)
+  else if (part === 'payments') {
     await settings.update(paymentSetting, (current) => {
       // An account that the merchant has entered is no sample, so its method stays on.
       const clear = (method: (typeof current)['bankTransfer']) =>

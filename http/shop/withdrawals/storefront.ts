@@ -194,6 +194,6 @@ export const withdrawalPages = [
 /** Renders the button that leads to the withdrawal function from every page, if the shop offers it. */
 export function withdrawalButton({ node, i18n }: SharedContext): StorefrontParts {
   if (!node.content.offersWithdrawal()) return {}
-  const link = html`<a href="${withdrawPath}" role="button" class="outline">${i18n.t('withdraw.link')}</a>`
-  return { footer: html`<div>${link}</div>` }
+  const link = html`<a href="${withdrawPath}" role="button" class="secondary">${i18n.t('withdraw.link')}</a>`
+  return { footer: link }
 }

@@ -1,4 +1,4 @@
-/** Schemas, limits and revisions of collections and the home page. */
+/** Schemas, limits and revisions of collections. */
 
 import { z } from 'zod'
 import { SoukError } from '../../util/errors.ts'
@@ -14,8 +14,6 @@ export const collectionsMax = 250
 export const chosenProductsMax = 1_000
 /** The maximum number of categories, of tags and of vendors in a filter. */
 export const filterValuesMax = 20
-/** The maximum number of collections on the home page. */
-export const featuredCollectionsMax = 8
 /** The maximum length of each text. */
 export const lengthsMax = { handle: 100, title: 100, html: 10_000, name: 255, alt: 500, label: 60, href: 500 }
 
@@ -30,14 +28,19 @@ export const collectionHandleSchema = trimmed(lengthsMax.handle).regex(
 /** The sort orders of a collection. `manual` is the order of its chosen products. */
 export const collectionSorts = ['manual', 'title', 'price', '-price', 'newest'] as const
 
-function defineSchemas(object: typeof z.object) {
-  const image = object({
+/** Returns the schema of an image that the merchant chooses. `object` decides what happens to unknown fields. */
+export function defineImageSchema(object: typeof z.object) {
+  return object({
     src: trimmed(2_000).regex(
       /^([Hh][Tt][Tt][Pp][Ss]?:\/\/\S+|\/drawings\/[^/]+|\/pictures\/[0-9a-f]{32}\/\d{1,5}x\d{1,5}\.webp)$/,
       'expected the `src` of an uploaded image, or an absolute URL',
     ),
     alt: trimmed(lengthsMax.alt).default(''),
   })
+}
+
+function defineSchemas(object: typeof z.object) {
+  const image = defineImageSchema(object)
   const names = z.array(trimmed(lengthsMax.name).min(1)).max(filterValuesMax).default([])
   const price = z.int().min(0).max(priceAmountMax).nullable().default(null).describe('Minor units')
   const filter = object({ categories: names, tags: names, vendors: names, minPrice: price, maxPrice: price })
@@ -58,25 +61,7 @@ function defineSchemas(object: typeof z.object) {
     published: z.boolean().default(true).describe('If false, shoppers do not see the collection'),
     inMenu: z.boolean().default(true).describe('Whether the header links to the collection'),
   })
-  const button = object({
-    label: trimmed(lengthsMax.label).min(1),
-    href: trimmed(lengthsMax.href).regex(
-      /^(\/|([Hh][Tt][Tt][Pp][Ss]?:\/\/[^\s\\]|\/[^\s\\/])[^\s\\]*)$/,
-      'expected a URL such as /collections/sale or https://example.com',
-    ),
-  })
-  const home = object({
-    heading: trimmed(lengthsMax.title).default('').describe('If empty, the shop’s name'),
-    text: trimmed(lengthsMax.html).default('').describe('HTML. If empty, the shop’s description'),
-    image: image.nullable().default(null),
-    button: button.nullable().default(null).describe('If null, the button leads to all products'),
-    collections: z
-      .array(trimmed(lengthsMax.handle))
-      .max(featuredCollectionsMax)
-      .default([])
-      .describe('The handles of the collections to show, in order. If empty, the newest products are shown'),
-  })
-  return { image, collection, home }
+  return { image, collection }
 }
 
 /** The schemas of request bodies, which reject unknown fields. */
@@ -87,18 +72,14 @@ const stored = defineSchemas(z.object)
 export const collectionSchema = stored.collection.extend({ handle: text() })
 /** A named list of products: those that match a filter, or chosen ones. */
 export type Collection = z.output<typeof collectionSchema>
-/** The welcome and the collections of the home page. */
-export type HomePage = z.output<typeof stored.home>
-/** The image of a collection or of the welcome. */
+/** The image of a collection or of a section. */
 export type Cover = z.output<typeof stored.image>
-/** The collections in menu order, and the home page. */
-export type Showcase = { collections: Collection[]; home: HomePage }
 
-/** One setting holds both, so that deleting a collection also takes it off the home page, atomically. */
-export const showcaseSetting: Setting<Showcase> = {
-  name: 'showcase',
-  schema: z.object({ collections: z.array(collectionSchema), home: stored.home }),
-  initial: { collections: [], home: stored.home.parse({}) },
+/** All collections, in menu order. */
+export const collectionsSetting: Setting<Collection[]> = {
+  name: 'collections',
+  schema: z.array(collectionSchema),
+  initial: [],
 }
 
 /** Returns the product query for a collection's active products, in its own sort order. */

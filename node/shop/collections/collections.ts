@@ -8,13 +8,12 @@ import {
   chosenProductsMax,
   collectionSchema,
   collectionsMax,
-  showcaseSetting,
+  collectionsSetting,
   type Collection,
-  type HomePage,
   requireFound,
 } from './collection.ts'
 
-/** Reads the collections and the home page from the local replica of the settings, and changes them. */
+/** Reads the collections from the local replica of the settings, and changes them. */
 export class CollectionService {
   readonly #settings: SettingsService
   readonly #catalog: CatalogService
@@ -26,21 +25,12 @@ export class CollectionService {
 
   /** All collections, in menu order. */
   get all(): readonly Collection[] {
-    return this.#settings.read(showcaseSetting).value.collections
+    return this.#settings.read(collectionsSetting).value
   }
 
   /** The collections that shoppers see, in menu order. */
   get published(): readonly Collection[] {
     return this.all.filter(({ published }) => published)
-  }
-
-  get home(): HomePage {
-    return this.#settings.read(showcaseSetting).value.home
-  }
-
-  /** The published collections of the home page, in its order. */
-  get featured(): readonly Collection[] {
-    return this.home.collections.flatMap((handle) => this.find(handle) ?? []).filter((one) => one.published)
   }
 
   find(handle: string | undefined): Collection | null {
@@ -67,7 +57,7 @@ export class CollectionService {
     change: (current: Collection | null) => Collection,
     position?: number,
   ): Promise<Collection> {
-    const { collections: saved } = await this.#settings.update(showcaseSetting, ({ collections, home }) => {
+    const saved = await this.#settings.update(collectionsSetting, (collections) => {
       const index = collections.findIndex((collection) => collection.handle === handle)
       const current = collections[index] ?? null
       const next = collectionSchema.parse(this.#validate(change(current), current))
@@ -75,32 +65,18 @@ export class CollectionService {
       if (others.length >= collectionsMax)
         throw new SoukError('conflict', `a shop can have at most ${collectionsMax} collections`)
       const at = position === undefined ? (index < 0 ? others.length : index) : position - 1
-      return { collections: others.toSpliced(at, 0, next), home }
+      return others.toSpliced(at, 0, next)
     })
     return requireFound(saved.find((collection) => collection.handle === handle) ?? null)
   }
 
-  /** Deletes a collection, and takes it off the home page. Its products stay. @throws `not-found`, `precondition-failed` */
+  /** Deletes a collection. Its products stay. @throws `not-found`, `precondition-failed` */
   async delete(handle: string, revision: number | null = null): Promise<void> {
-    await this.#settings.update(showcaseSetting, ({ collections, home }) => {
+    await this.#settings.update(collectionsSetting, (collections) => {
       const current = requireFound(collections.find((collection) => collection.handle === handle) ?? null)
       requireRevision(current, null, revision)
-      return {
-        collections: collections.filter((collection) => collection !== current),
-        home: { ...home, collections: home.collections.filter((featured) => featured !== handle) },
-      }
+      return collections.filter((collection) => collection !== current)
     })
-  }
-
-  /** Replaces the home page. A null `revision` overwrites any. @throws `invalid-request`, `precondition-failed` */
-  async putHome(next: HomePage, revision: number | null = null): Promise<HomePage> {
-    const saved = await this.#settings.update(showcaseSetting, ({ collections, home }) => {
-      const exists = (handle: string): boolean => collections.some((one) => one.handle === handle)
-      requireValid(checkHandles('collections', next.collections, exists, 'collection'))
-      requireRevision(home, next, revision)
-      return { collections, home: next }
-    })
-    return saved.home
   }
 
   #validate(next: Collection, current: Collection | null): Collection {
@@ -122,7 +98,8 @@ export class CollectionService {
   }
 }
 
-function checkHandles(
+/** Lists the handles that are repeated or do not exist. `what` names their kind. */
+export function checkHandles(
   field: string,
   handles: readonly string[],
   exists: (handle: string) => boolean,

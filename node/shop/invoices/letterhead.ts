@@ -27,15 +27,15 @@ function readBrand(settings: SettingsTable, name: string): z.infer<typeof brandS
   return brandSchema.safeParse(tryParseJson(settings.get(name)?.json ?? '{}')).data ?? {}
 }
 
-/** Reads the letterhead from the settings `theme` and `brand`, which `http/` writes. The brand takes precedence. */
+/** Reads the letterhead from the settings `brand-defaults` and `brand`, which `http/` writes. The brand takes precedence. */
 export function readLetterhead(settings: SettingsTable): Letterhead {
-  const [theme, brand] = [readBrand(settings, 'theme'), readBrand(settings, 'brand')]
-  const texts = Object.entries({ ...theme.texts, ...brand.texts })
-  const logo = brand.logo ?? theme.logo
+  const [defaults, brand] = [readBrand(settings, 'brand-defaults'), readBrand(settings, 'brand')]
+  const texts = Object.entries({ ...defaults.texts, ...brand.texts })
+  const logo = brand.logo ?? defaults.logo
   return {
     logo: logo === undefined ? null : { ...logo, hash: hash('sha256', `${logo.type} ${logo.base64}`) },
-    locale: brand.locale ?? theme.locale ?? 'en',
+    locale: brand.locale ?? defaults.locale ?? 'en',
     texts: Object.fromEntries(texts.filter(([name]) => name.startsWith('sheet.'))),
-    footer: (brand.footer ?? theme.footer)?.text ?? '',
+    footer: (brand.footer ?? defaults.footer)?.text ?? '',
   }
 }

@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { command, staleRevision, succeeded } from '../../core/module.ts'
 import { text } from '../../util/id-schemas.ts'
-import { apiKeyUsesName, settingLengthMax } from './setting.ts'
+import { apiKeyUsesName, largeSettingSizeBytesMax } from './setting.ts'
 import type { SettingRows } from './settings-table.ts'
 
 /** Compare-and-set of one setting. Writing the current value succeeds, so retries are idempotent. */
@@ -14,7 +14,7 @@ export const setSetting = command('setting.set', {
   body: z.object({
     name: text().regex(/^[a-z][a-z-]{0,39}$/),
     revision: z.int().min(0),
-    json: text().max(settingLengthMax),
+    json: text().max(largeSettingSizeBytesMax),
   }),
   isHousekeeping: ({ name }) => name === apiKeyUsesName,
   apply({ settings }: SettingRows, { name, revision, json }, { index }) {

@@ -1,4 +1,5 @@
 import type { z } from 'zod'
+import { SoukError } from '../../util/errors.ts'
 
 /** The definition of a shop-wide setting: a named JSON document. The module that uses it supplies the schema. */
 export type Setting<Value> = {
@@ -7,6 +8,8 @@ export type Setting<Value> = {
   readonly schema: z.ZodType<Value>
   /** The default, used while the setting is unset or its stored value fails validation. */
   readonly initial: Value
+  /** Raises its limit to `largeSettingSizeBytesMax`. Only a few may be large, because four settings must fit in a frame. */
+  readonly isLarge?: boolean
 }
 
 /** A setting's value and revision. The revision increases with each change, and is 0 if it was never set. */
@@ -14,6 +17,16 @@ export type SettingValue<Value> = { readonly value: Value; readonly revision: nu
 
 /** Maximum length of a setting's JSON, in characters: enough for a logo and a few hundred texts. */
 export const settingLengthMax = 400_000
+/** Maximum size of a large setting's JSON: enough for a theme with its fonts. */
+export const largeSettingSizeBytesMax = 1_000_000
+
+/** @throws `too-large` if `json` exceeds the limit of the setting */
+export function requireFits({ isLarge = false }: Setting<unknown>, json: string): void {
+  const [size, max] = isLarge
+    ? [Buffer.byteLength(json), largeSettingSizeBytesMax]
+    : [json.length, settingLengthMax]
+  if (size > max) throw new SoukError('too-large', `the setting is larger than ${max / 1_000} kB`)
+}
 
 /** The setting with the day of each API key's last use. It changes daily, even if the keys only read. */
 export const apiKeyUsesName = 'api-key-uses'

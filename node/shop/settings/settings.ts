@@ -1,14 +1,14 @@
 import type { ChangePuller } from '../../core/log/change-puller.ts'
 import type { Core } from '../../core/wiring.ts'
 import { Emitter } from '../../util/emitter.ts'
-import { SoukError, isSoukError } from '../../util/errors.ts'
+import { isSoukError } from '../../util/errors.ts'
 import { requireValid, toFieldErrors } from '../../util/field-errors.ts'
 import type { LogIndex } from '../../util/ids.ts'
 import { trackReads } from '../../util/read-set.ts'
 import { Watermark } from '../../util/timing.ts'
 import { setSetting } from './commands.ts'
 import { settingChanges } from './messages.ts'
-import { settingLengthMax, type Setting, type SettingValue } from './setting.ts'
+import { requireFits, type Setting, type SettingValue } from './setting.ts'
 import type { SettingRows } from './settings-table.ts'
 
 /** How long to wait for a committed change to reach the local replica. */
@@ -77,16 +77,12 @@ export class SettingsService {
    * Writes a setting if `revision` is current, waits briefly for the local replica, and returns the new revision.
    * @throws SoukError `invalid-request`, `precondition-failed`, `too-large`, `no-primary` or `outcome-unknown`.
    */
-  async write<Value>(
-    { name, schema }: Setting<Value>,
-    value: NoInfer<Value>,
-    revision: number,
-  ): Promise<number> {
+  async write<Value>(setting: Setting<Value>, value: NoInfer<Value>, revision: number): Promise<number> {
+    const { name, schema } = setting
     const { data, error } = schema.safeParse(value)
     requireValid(toFieldErrors(error))
     const json = JSON.stringify(data)
-    if (json.length > settingLengthMax)
-      throw new SoukError('too-large', `the setting is larger than ${settingLengthMax / 1_000} kB`)
+    requireFits(setting, json)
     const { revision: next } = await this.#context.log.submit(setSetting, { name, revision, json })
     await this.waitForRevision(next)
     return next

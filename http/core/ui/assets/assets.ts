@@ -2,9 +2,10 @@ import { createHash } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import { isWorthCompressing, compressBest, type Encoding } from '../../server/compression.ts'
-import { logoExtensions, type ResolvedBrand } from '../theme/brand.ts'
-import type { Branding } from '../theme/branding.ts'
-import { computePalette, darkPaper, paletteStyles } from '../theme/colors.ts'
+import { logoExtensions, logoFiles, type LogoField } from '../theme/brand.ts'
+import type { Look } from '../theme/branding.ts'
+import { drawFavicon, linkFonts, logoPreviewStyles, themeStyles, toFontAssetName } from '../theme/styles.ts'
+import type { Theme } from '../theme/theme.ts'
 import type { AssetSource } from './sources.ts'
 import { waitingPage } from './waiting-page.ts'
 
@@ -17,8 +18,6 @@ const types: { readonly [extension: string]: string } = {
   jpg: 'image/jpeg',
   woff2: 'font/woff2',
 }
-/** The admin pages ignore the merchant's branding. */
-const adminColors = { accent: '#1c5d57', paper: '#f6f6f4' }
 
 class Asset {
   readonly bytes: Uint8Array<ArrayBuffer>
@@ -70,84 +69,84 @@ function readAssets(sources: readonly AssetSource[]): Files {
   return new Map(byName.map(([name, parts]) => [name, new Asset(name, Buffer.concat(parts.flatMap(read)))]))
 }
 
-/** Returns the asset's URL with a content hash, so that browsers can cache it forever. */
-function toAssetUrl(files: Files, name: string): string {
+/** Returns an asset's file name with a content hash, so that browsers can cache it forever. */
+function toHashedName(files: Files, name: string): string {
   const hash = files.get(name)?.hash
-  return hash === undefined ? `/assets/${name}` : `/assets/${name.replace(/\.\w+$/, `-${hash}$&`)}`
+  return hash === undefined ? name : name.replace(/\.\w+$/, `-${hash}$&`)
 }
 
-/** Returns the file name of a logo, or null if the brand lacks it. */
-function nameLogo(brand: ResolvedBrand, which: 'logo' | 'darkLogo'): string | null {
-  const logo = brand[which]
-  return logo === undefined ? null : `${which === 'logo' ? 'logo' : 'logo-dark'}.${logoExtensions[logo.type]}`
-}
-
-/** In dark mode, a logo without a dark version keeps the background for which it was made, so it shows in any colors. */
-function logoStyles({ logo, darkLogo, accent, paper }: ResolvedBrand): { shop: string; admin: string } {
-  if (logo === undefined) return { shop: '', admin: '' }
-  const light = `background:${computePalette(accent, paper)['paper']}`
-  const previews = `.logo-preview{${light}}.logo-preview.dark{background:${darkPaper}}`
-  if (darkLogo !== undefined) return { shop: '', admin: previews }
-  const plate = `{${light};padding:.25rem .5rem;border-radius:.5rem}`
-  return {
-    shop: `@media (prefers-color-scheme:dark){.top .brand img${plate}}`,
-    admin: `${previews}.logo-preview.dark img${plate}`,
-  }
+/** Returns the file name of a logo, or null if the theme lacks it. */
+function nameLogo(theme: Theme, field: LogoField): string | null {
+  const logo = theme[field]
+  return logo === undefined ? null : `${logoFiles[field].stem}.${logoExtensions[logo.type]}`
 }
 
 /** Builds all assets with the merchant's branding applied. */
-function buildFiles({ brand, i18n }: Branding, sources: readonly AssetSource[]): Files {
+function buildFiles(look: Look, sources: readonly AssetSource[]): Files {
+  const { brand, theme } = look
   const files = new Map(builtIn.getOrInsertComputed(sources, readAssets))
   const readText = (name: string): string => Buffer.from(files.get(name)?.bytes ?? '').toString()
   const put = (name: string, text: string | Uint8Array): void => void files.set(name, new Asset(name, text))
+  // The URLs become relative, so that they also work in the preview.
   const rewriteUrls = (css: string): string =>
-    css.replace(/\/assets\/([\w.-]+)/g, (_, name: string) => toAssetUrl(files, name))
-  const logoCss = logoStyles(brand)
-  put('shop.css', rewriteUrls(readText('shop.css')) + paletteStyles(brand) + logoCss.shop)
-  put('admin.css', readText('admin.css') + paletteStyles(adminColors) + logoCss.admin)
-  put(
-    'worker.js',
-    `const waitingPage = ${JSON.stringify(waitingPage(brand, i18n))}\n${readText('worker.js')}`,
-  )
-  for (const which of ['logo', 'darkLogo'] as const) {
-    const name = nameLogo(brand, which)
-    if (name !== null) put(name, Buffer.from(brand[which]?.base64 ?? '', 'base64'))
+    css.replace(/url\(\/assets\/([\w.-]+)\)/g, (_, name: string) => `url(${toHashedName(files, name)})`)
+  for (const { name, base64 } of theme.fonts) put(toFontAssetName(name), Buffer.from(base64, 'base64'))
+  put('shop.css', readText('shop.css') + rewriteUrls(themeStyles(theme)))
+  if (theme.css.trim() !== '') put('theme.css', rewriteUrls(linkFonts(theme)))
+  put('admin.css', readText('admin.css') + logoPreviewStyles(theme))
+  put('worker.js', `const waitingPage = ${JSON.stringify(waitingPage(look))}\n${readText('worker.js')}`)
+  put('favicon.svg', drawFavicon(brand, theme))
+  for (const field of Object.keys(logoFiles) as LogoField[]) {
+    const name = nameLogo(theme, field)
+    if (name !== null) put(name, Buffer.from(theme[field]?.base64 ?? '', 'base64'))
   }
   return files
 }
 
-/** The stylesheets, scripts, fonts and logo. They are rebuilt when the branding changes. */
+/** The stylesheets, scripts, fonts and logos. They are rebuilt when the branding changes. */
 export class Assets {
-  readonly #branding: Branding
+  readonly #look: Look
   readonly #sources: readonly AssetSource[]
+  readonly #basePath: string
   #cache: { readonly revision: number; readonly files: Files } | null = null
 
-  constructor(branding: Branding, sources: readonly AssetSource[]) {
+  constructor(look: Look, sources: readonly AssetSource[], basePath = '/assets') {
     this.#sources = sources
-    this.#branding = branding
+    this.#look = look
+    this.#basePath = basePath
   }
 
   get #files(): Files {
-    const revision = this.#branding.revision()
+    const revision = this.#look.revision()
     if (this.#cache?.revision !== revision)
-      this.#cache = { revision, files: buildFiles(this.#branding, this.#sources) }
+      this.#cache = { revision, files: buildFiles(this.#look, this.#sources) }
     return this.#cache.files
   }
 
+  /** Returns the assets of another look, whose URLs begin with `basePath`. */
+  withLook(look: Look, basePath: string): Assets {
+    return new Assets(look, this.#sources, basePath)
+  }
+
   /** Returns the content-hashed URL of an asset. */
-  url({ name }: AssetSource): string {
-    return toAssetUrl(this.#files, name)
+  url({ name }: Pick<AssetSource, 'name'>): string {
+    return `${this.#basePath}/${toHashedName(this.#files, name)}`
   }
 
   /** Returns the URL of the merchant's logo, or of Souk's if there is none. */
   logoUrl(): string {
-    return toAssetUrl(this.#files, nameLogo(this.#branding.brand, 'logo') ?? 'souk.svg')
+    return this.url({ name: nameLogo(this.#look.theme, 'logo') ?? 'souk.svg' })
   }
 
   /** Returns the URL of the merchant's logo for dark mode, or null if there is none. */
   darkLogoUrl(): string | null {
-    const name = nameLogo(this.#branding.brand, 'darkLogo')
-    return name === null ? null : toAssetUrl(this.#files, name)
+    const name = nameLogo(this.#look.theme, 'darkLogo')
+    return name === null ? null : this.url({ name })
+  }
+
+  /** Returns the URL of the merchant's favicon, or of the shop's initial if there is none. */
+  faviconUrl(): string {
+    return this.url({ name: nameLogo(this.#look.theme, 'favicon') ?? 'favicon.svg' })
   }
 
   find(fileName: string): { readonly asset: Asset; readonly cacheControl: string } | null {

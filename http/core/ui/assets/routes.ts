@@ -1,28 +1,31 @@
 import { SoukError } from '../../../../node/util/errors.ts'
 import { sharedFile } from '../../routes/shared.ts'
+import type { Encoding } from '../../server/compression.ts'
 import { costs } from '../../server/rate-limits/costs.ts'
+import type { Assets } from './assets.ts'
 
 /** The CSP for SVG files, which the merchant may have uploaded. It blocks scripts even if the file is opened directly. */
 const svgPolicy = "default-src 'none'; style-src 'unsafe-inline'; sandbox"
 
+/** Returns an asset in the best encoding that the client accepts. @throws `not-found` */
+export async function readAsset(assets: Assets, name: string, accepted: Encoding | null) {
+  const found = assets.find(name)
+  if (found === null) throw new SoukError('not-found', 'there is no such file')
+  const { asset, cacheControl } = found
+  const encoding = asset.isCompressible ? accepted : null
+  const headers = {
+    ETag: `"${asset.hash}${encoding === null ? '' : `-${encoding}`}"`,
+    'Cache-Control': cacheControl,
+    Vary: 'Accept-Encoding',
+    ...(asset.type === 'image/svg+xml' ? { 'Content-Security-Policy': svgPolicy } : {}),
+    // Lets the service worker control all pages, not only those under /assets.
+    'Service-Worker-Allowed': '/',
+  }
+  const body = encoding === null ? asset.bytes : await asset.compress(encoding)
+  return { type: asset.type, body, encoding, headers }
+}
+
 /** Serves the assets, with ETags and compression. Their caching depends on the hash in the URL. */
-export const assetRoute = sharedFile(
-  '/assets/:name',
-  { cost: costs.file },
-  async (shop, params, accepted) => {
-    const found = shop.assets.find(params['name'] ?? '')
-    if (found === null) throw new SoukError('not-found', 'there is no such file')
-    const { asset, cacheControl } = found
-    const encoding = asset.isCompressible ? accepted : null
-    const headers = {
-      ETag: `"${asset.hash}${encoding === null ? '' : `-${encoding}`}"`,
-      'Cache-Control': cacheControl,
-      Vary: 'Accept-Encoding',
-      ...(asset.type === 'image/svg+xml' ? { 'Content-Security-Policy': svgPolicy } : {}),
-      // Lets the service worker control all pages, not only those under /assets.
-      'Service-Worker-Allowed': '/',
-    }
-    const body = encoding === null ? asset.bytes : await asset.compress(encoding)
-    return { type: asset.type, body, encoding, headers }
-  },
+export const assetRoute = sharedFile('/assets/:name', { cost: costs.file }, (shop, { name = '' }, accepted) =>
+  readAsset(shop.assets, name, accepted),
 )

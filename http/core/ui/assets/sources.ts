@@ -18,20 +18,16 @@ export function appendTo(name: 'shop.css' | 'shop.js' | 'admin.css', ...files: r
   return { name, files }
 }
 
-const font = (subset: string): string =>
-  import.meta.resolve(`@fontsource-variable/figtree/files/figtree-${subset}-wght-normal.woff2`)
 const css = (name: string): URL => new URL(`../layouts/${name}.css`, import.meta.url)
 const js = (name: string): URL => new URL(`../layouts/${name}.js`, import.meta.url)
 
 /** The assets of the layouts, and the script of printable pages. */
 export const coreAssets = {
-  font: defineAsset('figtree.woff2', font('latin')),
-  extendedFont: defineAsset('figtree-more.woff2', font('latin-ext')),
   icon: defineAsset('souk.svg', new URL('../layouts/souk.svg', import.meta.url)),
   shopStyles: defineAsset(
     'shop.css',
     import.meta.resolve('@picocss/pico/css/pico.min.css'),
-    ...['base', 'patterns', 'layout'].map(css),
+    ...['base', 'patterns', 'layout', 'header', 'footer'].map(css),
     new URL('../components.css', import.meta.url),
     new URL('../description/description.css', import.meta.url),
   ),

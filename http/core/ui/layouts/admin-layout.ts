@@ -3,6 +3,7 @@ import { isReadOnly, type Staff, type Permission } from '../../auth/roles.ts'
 import type { AppContext } from '../../context.ts'
 import { coreAssets } from '../assets/sources.ts'
 import { adminLanguages, getAdminLanguage, t, tHtml } from '../i18n/admin.ts'
+import { figtreeFiles } from '../theme/fonts.ts'
 import { listMenuItems, menuHtml } from './admin-menu.ts'
 import type { Layout, Html } from './layout.ts'
 import { belongsTo } from './parts.ts'
@@ -101,6 +102,9 @@ export function adminLayout(
     name: t('Admin'),
     icon: assets.url(coreAssets.icon),
     language: getAdminLanguage(),
+    kind: 'admin',
+    colorScheme: null,
+    fonts: [figtreeFiles[0].name],
     i18n: shop.branding.admin,
     skip: t('Skip to content'),
     head: () => noIndex,

@@ -31,6 +31,8 @@ export type View = {
   readonly isProduct?: boolean
   /** The path of the link in the header's menu that the page belongs to. */
   readonly menuPath?: string
+  /** Leaves the menus and the search out, so that nothing leads away from the purchase. */
+  readonly isCheckout?: boolean
   /** The text in the search box. */
   readonly q?: string
   /** The shopper's profile, if the page has read it. The header then needs no read of its own. */
@@ -53,14 +55,15 @@ function head(shop: SharedContext, view: View, layout: Layout): Html {
   // Load scripts as modules, so that their top-level names cannot collide.
   const own = (script: AssetSource): Html => html`<script src="${assets.url(script)}" type="module"></script>`
   const { title, seoTitle, scripts = [], styles = [] } = view
+  const { lastStyles = [], colorScheme } = layout
   return html`<head>
     <meta charset="utf-8" />
     <meta name="viewport" content="width=device-width, initial-scale=1" />
-    <meta name="color-scheme" content="light dark" />
+    <meta name="color-scheme" content="${colorScheme ?? 'light dark'}" />
     <meta name="htmx-config" content="${htmxConfig}" />
     <title>${seoTitle || (title === layout.name ? title : `${title} · ${layout.name}`)}</title>
-    <link rel="preload" href="${assets.url(coreAssets.font)}" as="font" type="font/woff2" crossorigin />
-    ${[...new Set([coreAssets.shopStyles, ...(layout.styles ?? []), ...styles])].map((style) => html`<link rel="stylesheet" href="${assets.url(style)}" />`)}
+    ${layout.fonts.map((name) => html`<link rel="preload" href="${assets.url({ name })}" as="font" type="font/woff2" crossorigin />`)}
+    ${[...new Set([coreAssets.shopStyles, ...(layout.styles ?? []), ...styles, ...lastStyles])].map((style) => html`<link rel="stylesheet" href="${assets.url(style)}" />`)}
     <link rel="icon" href="${layout.icon}" />
     ${layout.head(view)}
     <script src="${assets.url(coreAssets.htmx)}" defer></script>
@@ -74,6 +77,12 @@ export type Layout = {
   readonly name: string
   readonly icon: string
   readonly language: string
+  /** The class of the root element. */
+  readonly kind: 'storefront' | 'admin'
+  /** Null follows the visitor's device. */
+  readonly colorScheme: 'light' | 'dark' | null
+  /** The names of the font assets to preload. */
+  readonly fonts: readonly string[]
   /** The messages in `language`. The default is the storefront's. */
   readonly i18n?: I18n
   /** The text of the skip link for keyboard users. */
@@ -83,6 +92,8 @@ export type Layout = {
   readonly header: Html
   readonly footer: Html | ''
   readonly styles?: readonly AssetSource[]
+  /** Styles that follow those of the view, and so override them. */
+  readonly lastStyles?: readonly Pick<AssetSource, 'name'>[]
   readonly scripts?: readonly AssetSource[]
 }
 
@@ -92,7 +103,11 @@ export function pageHtml(shop: SharedContext, view: View, layout: Layout): Html 
   // shop.js shows these texts when a request fails.
   const [lost, again] = [i18n.t('frame.lost'), i18n.t('frame.again')]
   return html`<!doctype html>
-    <html lang="${layout.language}">
+    <html
+      lang="${layout.language}"
+      class="${layout.kind}"
+      ${layout.colorScheme && html`data-theme="${layout.colorScheme}"`}
+    >
       ${head(shop, view, layout)}
       <body data-lost="${lost}" data-again="${again}">
         <a class="skip" href="#content">${layout.skip}</a>

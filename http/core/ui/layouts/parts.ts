@@ -4,6 +4,7 @@ import type { html } from 'hono/html'
 import type { NodeApi } from '../../../../node/api.ts'
 import type { Permission } from '../../auth/roles.ts'
 import type { AssetSource } from '../assets/sources.ts'
+import type { Link } from '../theme/sections.ts'
 
 /** A link in the admin's menu. */
 export type MenuItem = {
@@ -37,10 +38,21 @@ export function belongsTo(path: string, { href, otherPaths = [] }: MenuItem): bo
   return href === '/admin' ? path === href : [href, ...otherPaths].some((start) => path.startsWith(start))
 }
 
+/** An entry of the storefront's menu, or a column of its footer. */
+export type NavigationItem = {
+  readonly label: string
+  readonly href?: string | null
+  readonly links?: readonly Link[]
+}
+
 /** What a feature shows on every page of the storefront. */
 export type StorefrontParts = {
-  readonly header?: ReturnType<typeof html>
+  /** The header's menu. */
+  readonly menu?: readonly NavigationItem[]
+  readonly footerColumns?: readonly NavigationItem[]
+  /** Links that every page must have. The last row of the footer lists those that no column does. */
+  readonly footerLinks?: readonly Link[]
+  /** Follows these links. */
   readonly footer?: ReturnType<typeof html>
-  readonly footerLinks?: readonly { readonly label: string; readonly href: string }[]
   readonly styles?: readonly AssetSource[]
 }

@@ -1,11 +1,14 @@
 import { html } from 'hono/html'
 import type { SharedContext } from '../../context.ts'
 import { queryTextLengthMax } from '../../limits.ts'
+import { itemList } from '../components.ts'
+import type { Link } from '../theme/sections.ts'
+import { findFontAsset, getColorScheme } from '../theme/styles.ts'
 import type { Layout, Html, View } from './layout.ts'
-import type { StorefrontParts } from './parts.ts'
+import type { NavigationItem, StorefrontParts } from './parts.ts'
 import { seoHead } from './seo.ts'
 
-/** Renders a menu link. Phones show only the icon of the CSS class `name`, and screen readers still read the text. */
+/** Renders a link with the icon of the CSS class `name`. Screen readers read the text. */
 function menuLink(href: string, name: string, text: string, more: Html | '' = ''): Html {
   return html`<a class="icon ${name}" href="${href}"><span>${text}</span>${more}</a>`
 }
@@ -20,7 +23,7 @@ function account(shop: SharedContext, name: AccountName): Html {
   if (name === undefined)
     return html`<noscript>${menuLink('/account', 'person', i18n.t('account.title'))}</noscript>
       ${account(shop, null)} <template id="account">${account(shop, '')}</template>`
-  return html`${menuLink('/account', 'account-link truncated person', name)}
+  return html`${menuLink('/account', 'account-link person', name)}
     <form method="post" action="/logout"><button class="link">${i18n.t('frame.logOff')}</button></form>`
 }
 
@@ -29,80 +32,123 @@ function brand({ branding, assets }: SharedContext): Html {
   const { name, logo } = branding.brand
   if (logo === undefined) return html`<a class="brand" href="/">${name}</a>`
   const image = html`<img src="${assets.logoUrl()}" alt="${name}" height="40" />`
-  const darkUrl = assets.darkLogoUrl()
+  const darkUrl = getColorScheme(branding.theme) === null ? assets.darkLogoUrl() : null
   const dark = html`<source srcset="${darkUrl}" media="(prefers-color-scheme: dark)" />`
   return html`<a class="brand" href="/"
     >${darkUrl === null ? image : html`<picture>${dark}${image}</picture>`}</a
   >`
 }
 
-function header(shop: SharedContext, q: string, accountName: AccountName, parts: StorefrontParts[]): Html {
+function link({ label, href }: Link, current?: string): Html {
+  return html`<a href="${href}" ${href === current ? html`aria-current="page"` : ''}>${label}</a>`
+}
+
+function menu({ i18n }: SharedContext, items: readonly NavigationItem[], current?: string): Html {
+  const entry = ({ label, href = null, links = [] }: NavigationItem): Html => {
+    if (links.length === 0) return link({ label, href: href ?? '/' }, current)
+    const all = href === null ? links : [...links, { label: i18n.t('catalog.viewAll'), href }]
+    const list = all.map((one) => link(one, current))
+    return html`<details name="site-menu">
+      <summary>${label}</summary>
+      <div class="submenu">${list}</div>
+    </details>`
+  }
+  const name = i18n.t('frame.navigation')
+  return html`<button class="icon bars" popovertarget="site-menu"><span>${name}</span></button>
+    <nav id="site-menu" class="site-menu" aria-label="${name}" popover>
+      <button class="icon cross" popovertarget="site-menu"><span>${i18n.t('frame.close')}</span></button>
+      ${items.map(entry)}
+      <a class="menu-orders" href="/orders">${i18n.t('frame.orders')}</a>
+    </nav>`
+}
+
+type Shown = Pick<View, 'q' | 'menuPath' | 'isCheckout'>
+
+function header(shop: SharedContext, view: Shown, accountName: AccountName, parts: StorefrontParts[]): Html {
   const { i18n } = shop
+  const { announcement, logoPosition } = shop.branding.theme
+  const cart = menuLink('/cart', 'bag', i18n.t('frame.cart'), html` <span id="cart-number" hidden></span>`)
+  const tools = (links: Html): Html =>
+    html`<nav class="site-tools" aria-label="${i18n.t('frame.menu')}">${links}</nav>`
+  if (view.isCheckout === true)
+    return html`<header class="site-header">
+      <div class="container">${brand(shop)} ${tools(cart)}</div>
+    </header>`
   const search = i18n.t('frame.search')
-  return html`<header class="top">
-    <div class="container row">
-      ${brand(shop)}
+  const bar =
+    announcement &&
+    html`<p class="announcement-bar">
+      ${announcement.href === null ? announcement.text : link({ label: announcement.text, href: announcement.href })}
+    </p>`
+  const items = parts.flatMap((part) => part.menu ?? [])
+  return html`<header class="site-header logo-${logoPosition}">
+    ${bar}
+    <div class="container">
+      ${brand(shop)} ${menu(shop, items, view.menuPath)}
       <form class="search" role="search" action="/products" method="get">
         <input
           type="search"
           name="q"
-          value="${q}"
+          value="${view.q}"
           maxlength="${queryTextLengthMax}"
           placeholder="${search}"
           aria-label="${search}"
         />
       </form>
-      <nav aria-label="${i18n.t('frame.menu')}">
-        ${menuLink('/orders', 'parcel', i18n.t('frame.orders'))}
-        ${menuLink('/cart', 'bag', i18n.t('frame.cart'), html` <span id="cart-number" hidden></span>`)}
-        ${account(shop, accountName)}
-      </nav>
-      ${parts.map((part) => part.header)}
+      ${tools(html`${menuLink('/orders', 'parcel', i18n.t('frame.orders'))} ${account(shop, accountName)} ${cart}`)}
     </div>
   </header>`
 }
 
-function footer({ branding, i18n }: SharedContext, parts: StorefrontParts[]): Html {
+function footer({ branding }: SharedContext, view: Shown, parts: StorefrontParts[]): Html {
   const { name, footer: own } = branding.brand
-  const { text = '', links: ownLinks = [] } = own ?? {}
-  const links = [...parts.flatMap(({ footerLinks = [] }) => footerLinks), ...ownLinks]
-  const paragraphs = text.split(/\n\s*\n/).filter((paragraph) => paragraph.trim() !== '')
-  return html`<footer class="bottom">
-    <div class="container spread">
-      <div>
-        <strong>${name}</strong>
-        ${paragraphs.map((paragraph) => html`<p>${paragraph}</p>`)}
+  const columns = view.isCheckout === true ? [] : parts.flatMap(({ footerColumns = [] }) => footerColumns)
+  const listed = new Set(columns.flatMap(({ links = [] }) => links.map(({ href }) => href)))
+  const others = [...parts.flatMap(({ footerLinks = [] }) => footerLinks), ...(own?.links ?? [])]
+  const paragraphs = (own?.text ?? '').split(/\n\s*\n/).filter((paragraph) => paragraph.trim() !== '')
+  const column = ({ label, links = [] }: NavigationItem): Html =>
+    html`<div class="footer-column">
+      <h2>${label}</h2>
+      ${itemList(
+        links.map((one) => link(one)),
+        'plain-list',
+      )}
+    </div>`
+  return html`<footer class="site-footer">
+    <div class="container">
+      <div class="footer-columns">
+        <div class="footer-brand">
+          <strong>${name}</strong>
+          ${paragraphs.map((paragraph) => html`<p>${paragraph}</p>`)}
+        </div>
+        ${columns.map(column)}
       </div>
-      ${
-        links.length === 0
-          ? ''
-          : html`<nav aria-label="${i18n.t('frame.more')}">
-              <ul>
-                ${links.map(({ label, href }) => html`<li><a href="${href}">${label}</a></li>`)}
-              </ul>
-            </nav>`
-      }
-      ${parts.map((part) => part.footer)}
+      <div class="footer-links row">
+        ${[others.filter(({ href }) => !listed.has(href)).map((one) => link(one)), parts.map((part) => part.footer)]}
+      </div>
     </div>
   </footer>`
 }
 
 /** Returns the layout of the storefront. */
-export function storefrontLayout(
-  shop: SharedContext,
-  accountName?: AccountName,
-  { q = '', menuPath }: Pick<View, 'q' | 'menuPath'> = {},
-): Layout {
-  const parts = shop.listStorefrontParts(menuPath)
+export function storefrontLayout(shop: SharedContext, accountName?: AccountName, shown: Shown = {}): Layout {
+  const parts = shop.listStorefrontParts(shop)
   const { i18n, branding, assets } = shop
+  const { theme } = branding
   return {
     name: branding.brand.name,
-    icon: assets.logoUrl(),
+    icon: assets.faviconUrl(),
     language: i18n.locale,
+    kind: 'storefront',
+    colorScheme: getColorScheme(theme),
+    fonts: [...new Set([theme.bodyFont, theme.headingFont])].flatMap(
+      (font) => findFontAsset(theme, font) ?? [],
+    ),
     skip: i18n.t('frame.skip'),
     head: (view) => seoHead(shop, view),
-    header: header(shop, q, accountName, parts),
+    header: header(shop, shown, accountName, parts),
     styles: parts.flatMap(({ styles = [] }) => styles),
-    footer: footer(shop, parts),
+    lastStyles: theme.css.trim() === '' ? [] : [{ name: 'theme.css' }],
+    footer: footer(shop, shown, parts),
   }
 }

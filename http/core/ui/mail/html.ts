@@ -2,7 +2,7 @@
 
 import { escapeHtml } from '../format.ts'
 import type { ResolvedBrand } from '../theme/brand.ts'
-import { computePalette, darkPaper } from '../theme/colors.ts'
+import { type Colors, computePalette, computePalettes } from '../theme/colors.ts'
 import type { Block, Content, Frame, Link, Row } from './content.ts'
 
 /** An attached logo, with its size in CSS pixels. */
@@ -23,8 +23,8 @@ function textStyle(palette: Palette, color: 'ink' | 'muted' | 'accent', more: st
   return `class="${color}" style="color:${palette[color]};${more}"`
 }
 
-function darkStyles(accent: string): string {
-  const dark = computePalette(accent, darkPaper)
+function darkStyles(colors: Colors): string {
+  const dark: Record<string, string> = computePalettes(colors).dark
   const rules = [
     ...['ink', 'muted', 'accent', 'on-fill'].map((name) => `.${name}{color:${dark[name]}!important}`),
     ...['paper', 'card', 'tint', 'fill'].map((name) => `.${name}{background-color:${dark[name]}!important}`),
@@ -128,7 +128,7 @@ function renderFooter(palette: Palette, { footer, links }: Frame, appendix: read
 /** Renders the HTML document of an e-mail in the brand's colors, for light and dark mode. It loads nothing remote. */
 export function renderHtml(content: Content, frame: Frame, brand: ResolvedBrand, logo: Logo | null): string {
   const { subject, title, intro, blocks, appendix = [] } = content
-  const palette = computePalette(brand.accent, brand.paper)
+  const palette = computePalette(brand)
   const card = box(
     `class="card line" style="background-color:${palette['card']};border:1px solid ${palette['line']};border-radius:12px;padding:28px"`,
     `<h1 style="margin:0;font-size:24px;line-height:32px">${escapeHtml(title)}</h1>
@@ -151,7 +151,7 @@ ${column.join('\n')}
 <title>${escapeHtml(subject)}</title>
 <style>
 @media (max-width:480px){.card{padding:20px 16px!important}}
-${darkStyles(brand.accent)}
+${darkStyles(brand)}
 </style>
 </head>
 <body ${paper};margin:0">

@@ -2,15 +2,17 @@
 
 import { z } from '@hono/zod-openapi'
 import type { Setting } from '../../../../node/shop/settings/setting.ts'
-import { invalidRequest } from '../../../../node/util/field-errors.ts'
+import { type FieldError, invalidRequest } from '../../../../node/util/field-errors.ts'
 import { omitUndefined } from '../../../../node/util/id-schemas.ts'
 import { isCleanText } from '../../../../node/util/ids.ts'
 import { check } from '../../routes/input.ts'
 import { validateMessage } from '../i18n/check.ts'
+import { presets } from './presets.ts'
 
 const text = (lengthMax: number): z.ZodString =>
   z.string().trim().max(lengthMax).refine(isCleanText, 'contains invalid characters') as z.ZodString
-const hexColor = text(7).regex(/^#[0-9a-fA-F]{6}$/, 'expected a color such as #1f6f6b')
+/** Validates a color such as `#1f6f6b`. */
+export const hexColor = text(7).regex(/^#[0-9a-fA-F]{6}$/, 'expected a color such as #1f6f6b')
 
 function isLocale(name: string): boolean {
   try {
@@ -31,18 +33,25 @@ export const logoExtensions = {
   'image/webp': 'webp',
   'image/jpeg': 'jpg',
 } as const satisfies { readonly [type in LogoType]: string }
-/** The size limit of a logo file. */
-export const logoSizeBytesMax = 100 * 1024
+/** The file name and the size limit of each logo. */
+export const logoFiles = {
+  logo: { stem: 'logo', sizeBytesMax: 100 * 1024 },
+  darkLogo: { stem: 'logo-dark', sizeBytesMax: 100 * 1024 },
+  favicon: { stem: 'favicon', sizeBytesMax: 30 * 1024 },
+} as const
+/** A field that holds a logo. */
+export type LogoField = keyof typeof logoFiles
 /** The size limit of the brand as JSON. */
 export const brandSizeBytesMax = 512 * 1024
 /** The size limit of the branding form. It far exceeds the logo limit, so a big logo gets a readable form error. */
 export const brandFormSizeBytesMax = 16 * 1024 * 1024
 
 function defineBrand(object: typeof z.object) {
-  const logo = object({
-    type: z.enum(logoTypes),
-    base64: z.base64().max(Math.ceil(logoSizeBytesMax / 3) * 4),
-  })
+  const logo = (field: LogoField) =>
+    object({
+      type: z.enum(logoTypes),
+      base64: z.base64().max(Math.ceil(logoFiles[field].sizeBytesMax / 3) * 4),
+    })
   return object({
     name: text(60).min(1),
     description: text(300).describe('One or two sentences for search engines'),
@@ -51,8 +60,11 @@ function defineBrand(object: typeof z.object) {
       .describe('The locale of texts, money and dates, such as `de-AT`'),
     accent: hexColor.describe('The color of buttons and links. Readable shades are derived from it'),
     paper: hexColor.describe('The page background in light mode'),
-    logo,
-    darkLogo: logo.describe('Replaces `logo` in dark mode. Without it, `logo` is shown on the color `paper`'),
+    logo: logo('logo'),
+    favicon: logo('favicon').describe('The square icon of browser tabs. Without it, the shop’s initial'),
+    darkLogo: logo('darkLogo').describe(
+      'Replaces `logo` in dark mode. Without it, `logo` is shown on the color `paper`',
+    ),
     footer: object({
       text: text(1_000).optional(),
       links: z
@@ -84,9 +96,14 @@ export type Brand = z.output<typeof brandSchema>
 /** The setting that holds the brand edited in the admin UI. */
 export const brandSetting: Setting<Brand> = { name: 'brand', schema: brandSchema, initial: {} }
 /** The setting that holds the brand last read from the `--theme` directory. */
-export const themeSetting: Setting<Brand> = { name: 'theme', schema: brandSchema, initial: {} }
+export const brandDefaultsSetting: Setting<Brand> = {
+  name: 'brand-defaults',
+  schema: brandSchema,
+  initial: {},
+}
 
-const defaultBrand = { name: 'Souk', locale: 'en', accent: '#1c5d57', paper: '#fbfaf7', texts: {} } as const
+const { accent, paper } = presets.modern
+const defaultBrand = { name: 'Souk', locale: 'en', accent, paper, texts: {} } as const
 /** A brand with the defaults applied. */
 export type ResolvedBrand = Brand & { readonly [Name in keyof typeof defaultBrand]: NonNullable<Brand[Name]> }
 
@@ -101,13 +118,18 @@ export function resolveBrand(theme: Brand, brand: Brand): ResolvedBrand {
   return { ...defaultBrand, ...omitUndefined(theme), ...omitUndefined(brand), texts, darkLogo }
 }
 
-/** Validates a brand, including its text overrides. @throws `invalid-request`, naming the invalid field */
-export function checkBrand(value: unknown): Brand {
-  const brand = check(brandBody, value, 'shop')
-  const errors = Object.entries(brand.texts ?? {}).flatMap(([name, text]) => {
+/** Lists the text overrides that are invalid. */
+export function listTextErrors(texts: Brand['texts'] = {}): FieldError[] {
+  return Object.entries(texts).flatMap(([name, text]) => {
     const message = validateMessage(name, text)
     return message === null ? [] : [{ path: `texts.${name}`, message }]
   })
+}
+
+/** Validates a brand, including its text overrides. @throws `invalid-request`, naming the invalid field */
+export function checkBrand(value: unknown): Brand {
+  const brand = check(brandBody, value, 'shop')
+  const errors = listTextErrors(brand.texts)
   const first = errors[0]
   if (first !== undefined) throw invalidRequest(`shop: ${first.path}: ${first.message}`, errors)
   return brand

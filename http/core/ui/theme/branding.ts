@@ -1,11 +1,21 @@
 import type { NodeApi } from '../../../../node/api.ts'
+import type { Setting } from '../../../../node/shop/settings/setting.ts'
 import { isCountry } from '../../../../node/util/countries.ts'
 import { LruMap } from '../../../../node/util/lru.ts'
 import { trackValue } from '../../../../node/util/read-set.ts'
 import { getAdminLanguage } from '../i18n/admin.ts'
 import { validateMessage } from '../i18n/check.ts'
 import { I18n } from '../i18n/messages.ts'
-import { brandSetting, resolveBrand, themeSetting, type Brand, type ResolvedBrand } from './brand.ts'
+import { brandSetting, brandDefaultsSetting, resolveBrand, type Brand, type ResolvedBrand } from './brand.ts'
+import {
+  applyFields,
+  defaultTheme,
+  splitFields,
+  themeDefaultsSetting,
+  themeSetting,
+  type Theme,
+  type ThemeFields,
+} from './theme.ts'
 
 /** What an `I18n` depends on. */
 type Language = Pick<ResolvedBrand, 'locale' | 'texts'> & { readonly timeZone: string }
@@ -13,9 +23,19 @@ type Language = Pick<ResolvedBrand, 'locale' | 'texts'> & { readonly timeZone: s
 /** Old invoices keep their language, so a few are in use at a time. */
 const languagesMax = 20
 
-/** The current brand and messages, updated whenever the settings change. Also sets the search's locale. */
+/** What the storefront is rendered with: the published branding, or a draft of it. */
+export type Look = Pick<Branding, 'revision' | 'brand' | 'theme' | 'i18n'>
+
+type Sources = readonly [Brand, Brand, ThemeFields, ThemeFields]
+
+function resolve([brandDefaults, ownBrand, defaults, own]: Sources): { brand: ResolvedBrand; theme: Theme } {
+  const brand = resolveBrand(brandDefaults, ownBrand)
+  return { brand, theme: [defaults, own, splitFields(brand)[0]].reduce(applyFields, defaultTheme) }
+}
+
+/** The current brand, theme and messages, updated whenever the settings change. Also sets the search's locale. */
 export class Branding {
-  /** Returns a number that changes with the brand or the messages. A cached response that reads either depends on it. */
+  /** Returns a number that changes with any of them. A cached response that reads one depends on it. */
   readonly revision = trackValue(() => this.#revision)
   #revision = 0
   readonly #search: NodeApi['search']
@@ -24,8 +44,9 @@ export class Branding {
   readonly #settings: NodeApi['settings']
   readonly #quotes: NodeApi['quotes']
   readonly #languages = new LruMap<string, I18n>(languagesMax)
-  #sources: readonly [theme: Brand, brand: Brand]
+  #sources: Sources
   #brand: ResolvedBrand
+  #theme: Theme
   #i18n: I18n
 
   constructor({
@@ -40,7 +61,7 @@ export class Branding {
     this.#search = search
     this.#settings = settings
     this.#sources = this.#read()
-    this.#brand = resolveBrand(...this.#sources)
+    ;({ brand: this.#brand, theme: this.#theme } = resolve(this.#sources))
     const { timeZone } = quotes.settings().value
     this.#i18n = this.getI18n({ ...this.#brand, timeZone })
     settings.onChange(() => this.#refresh())
@@ -50,6 +71,21 @@ export class Branding {
   get brand(): ResolvedBrand {
     this.revision()
     return this.#brand
+  }
+
+  /** The published theme. */
+  get theme(): Theme {
+    this.revision()
+    return this.#theme
+  }
+
+  /** Returns the look that the shop would have with `changes`. It does not follow later changes. */
+  withChanges(changes: ThemeFields): Look {
+    const [defaults, own, ...themes] = this.#sources
+    const [ofBrand, others] = splitFields(changes)
+    const resolved = resolve([defaults, { ...own, ...ofBrand }, themes[0], { ...themes[1], ...others }])
+    const i18n = this.getI18n({ ...resolved.brand, timeZone: this.#i18n.timeZone })
+    return { ...resolved, i18n, revision: () => 0 }
   }
 
   get i18n(): I18n {
@@ -74,8 +110,9 @@ export class Branding {
     return i18n
   }
 
-  #read(): [theme: Brand, brand: Brand] {
-    return [this.#settings.read(themeSetting).value, this.#settings.read(brandSetting).value]
+  #read(): Sources {
+    const read = <Value>(setting: Setting<Value>): Value => this.#settings.read(setting).value
+    return [read(brandDefaultsSetting), read(brandSetting), read(themeDefaultsSetting), read(themeSetting)]
   }
 
   #refresh(): void {
@@ -85,7 +122,7 @@ export class Branding {
     const isBrandSame = sources.every((source, index) => source === this.#sources[index])
     if (isBrandSame && timeZone === this.#i18n.timeZone) return
     this.#sources = sources
-    this.#brand = resolveBrand(...sources)
+    ;({ brand: this.#brand, theme: this.#theme } = resolve(sources))
     this.#i18n = this.getI18n({ ...this.#brand, timeZone })
     this.#revision += 1
     this.#search.setLocale(this.#brand.locale)

@@ -8,6 +8,8 @@ const textContrastMin = 4.6
 const shapeContrastMin = 3.1
 /** The minimum contrast ratio of page background to body text. It is high so that muted shades stay readable. */
 const paperContrastMin = 13
+/** The minimum contrast ratio of a text color that the merchant chooses: that of WCAG 2.2 level AAA. */
+const inkContrastMin = 7
 /** The page background in dark mode. */
 export const darkPaper = '#171614'
 const black: Rgb = [22, 21, 19]
@@ -59,41 +61,84 @@ function ensureContrast(
   return end
 }
 
+/** The merchant's colors, as `#rrggbb`. Without `ink`, text is black or white. */
+export type Colors = { readonly accent: string; readonly paper: string; readonly ink?: string | null }
+
+/** Returns whether a background needs white text. */
+export function isDark(paper: string): boolean {
+  return pickTextColor(parseHex(paper)) === white
+}
+
 /** Returns the palette as hex colors, keyed by CSS custom property name without the `--souk-` prefix. */
-export function computePalette(accentHex: string, paperHex: string): { readonly [name: string]: string } {
-  const accent = parseHex(accentHex)
-  const ink = pickTextColor(parseHex(paperHex))
-  const opposite = ink === black ? white : black
-  const paper = ensureContrast(parseHex(paperHex), [ink], opposite, paperContrastMin)
-  const card = mix(paper, white, ink === black ? 0.7 : 0.05)
+export function computePalette(given: Colors, linkContrastMin = textContrastMin) {
+  const accent = parseHex(given.accent)
+  const [plain, opposite] = isDark(given.paper) ? [white, black] : [black, white]
+  const paper = ensureContrast(parseHex(given.paper), [plain], opposite, paperContrastMin)
+  const card = mix(paper, white, plain === black ? 0.7 : 0.05)
   const tint = mix(paper, accent, 0.08)
   const backgrounds = [paper, card, tint]
+  const ink = given.ink ? ensureContrast(parseHex(given.ink), backgrounds, plain, inkContrastMin) : plain
   // A button needs contrast against the page, not only against its label.
-  const shape = ensureContrast(accent, [paper], ink, shapeContrastMin)
+  const shape = ensureContrast(accent, [paper], plain, shapeContrastMin)
   const onFill = pickTextColor(shape)
   const away = onFill === white ? black : white
   const fill = ensureContrast(shape, [onFill], away)
-  const colors = {
-    paper,
-    card,
-    tint,
-    ink,
-    muted: ensureContrast(mix(paper, ink, 0.55), backgrounds, ink),
-    line: mix(paper, ink, 0.13),
-    field: ensureContrast(mix(paper, ink, 0.4), backgrounds, ink, shapeContrastMin),
-    accent: ensureContrast(accent, backgrounds, ink),
-    fill,
-    'fill-hover': mix(fill, away, 0.18),
-    'on-fill': onFill,
+  return {
+    paper: toHex(paper),
+    card: toHex(card),
+    tint: toHex(tint),
+    ink: toHex(ink),
+    muted: toHex(ensureContrast(mix(paper, ink, 0.55), backgrounds, ink)),
+    line: toHex(mix(paper, ink, 0.13)),
+    field: toHex(ensureContrast(mix(paper, ink, 0.4), backgrounds, ink, shapeContrastMin)),
+    accent: toHex(ensureContrast(accent, backgrounds, plain, linkContrastMin)),
+    fill: toHex(fill),
+    'fill-hover': toHex(mix(fill, away, 0.18)),
+    'on-fill': toHex(onFill),
   }
-  return Object.fromEntries(Object.entries(colors).map(([name, value]) => [name, toHex(value)]))
 }
 
-/** Returns the CSS that defines the light and the dark palette. */
-export function paletteStyles({ accent, paper }: { accent: string; paper: string }): string {
-  const rule = (background: string): string => {
-    const colors = Object.entries(computePalette(accent, background))
-    return `:root{${colors.map(([name, value]) => `--souk-${name}:${value}`).join(';')}}`
+/** Returns the merchant's palette, and the one for dark mode. There, a dark accent gets lighter than the muted text. */
+export function computePalettes(colors: Colors) {
+  return {
+    light: computePalette(colors),
+    dark: computePalette({ accent: colors.accent, paper: darkPaper }, 8),
   }
-  return `${rule(paper)}@media (prefers-color-scheme:dark){${rule(darkPaper)}}`
+}
+
+/** Returns values as the declarations of `--souk-` custom properties. */
+export function formatPalette(values: object): string {
+  return Object.entries(values)
+    .map(([name, value]) => `--souk-${name}:${value}`)
+    .join(';')
+}
+
+/** A color that has too little contrast for a use, and the color that the shop shows instead. */
+export type Adjustment = {
+  readonly use: 'paper' | 'ink' | 'accent' | 'fill'
+  readonly given: string
+  readonly shown: string
+  /** The given color's contrast ratio to the background or, for the background, to black or white text. */
+  readonly contrast: number
+}
+
+/** Lists the merchant's colors that the palette has had to change. */
+export function listAdjustments(colors: Colors): Adjustment[] {
+  const palette = computePalette(colors)
+  const uses = [
+    ['paper', colors.paper],
+    ['ink', colors.ink],
+    ['accent', colors.accent],
+    ['fill', colors.accent],
+  ] as const
+  return uses.flatMap(([use, given]) => {
+    if (!given || given.toLowerCase() === palette[use]) return []
+    const other = use === 'paper' ? pickTextColor(parseHex(given)) : parseHex(palette.paper)
+    return {
+      use,
+      given,
+      shown: palette[use],
+      contrast: Math.floor(10 * contrast(parseHex(given), other)) / 10,
+    }
+  })
 }

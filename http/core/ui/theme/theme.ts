@@ -1,89 +1,219 @@
-/** Loads the `--theme` directory (theme.json, texts.json and logos) and publishes it to the cluster. */
+/** The theme: how the storefront looks, apart from the shop's name and language. */
 
-import { readFileSync, readdirSync } from 'node:fs'
-import { join } from 'node:path'
-import { setTimeout as sleep } from 'node:timers/promises'
-import { isDeepStrictEqual } from 'node:util'
-import type { NodeApi } from '../../../../node/api.ts'
-import type { Logger } from '../../../../node/util/clock.ts'
-import { SoukError, isSoukError } from '../../../../node/util/errors.ts'
-import { omitUndefined } from '../../../../node/util/id-schemas.ts'
-import { parseJson } from '../../routes/input.ts'
-import { logoExtensions, logoSizeBytesMax, themeSetting, checkBrand, type Brand } from './brand.ts'
+import { z } from '@hono/zod-openapi'
+import { lengthsMax } from '../../../../node/shop/collections/collection.ts'
+import type { Setting } from '../../../../node/shop/settings/setting.ts'
+import { type FieldError, requireValid } from '../../../../node/util/field-errors.ts'
+import { omitUndefined, text } from '../../../../node/util/id-schemas.ts'
+import { brandBody, brandSchema, hexColor, listTextErrors, type ResolvedBrand } from './brand.ts'
+import { builtInFonts } from './fonts.ts'
+import { presets } from './presets.ts'
+import {
+  createSection,
+  defineSections,
+  hrefSchema,
+  listSectionCollections,
+  pageCollectionsMax,
+  type Section,
+  trimmed,
+  withIds,
+} from './sections.ts'
+
+/** The limits of a theme. Lengths are in characters. */
+export const themeLimits = {
+  announcementLength: 140,
+  menuItems: 10,
+  footerColumns: 4,
+  sublinks: 20,
+  cssLength: 100_000,
+  fonts: 8,
+  fontsSizeBytes: 400 * 1024,
+} as const
+
+/** Matches the name of an uploaded font file. */
+export const fontNamePattern = /^[\w-]{1,60}\.woff2$/
+
+/** The fields of a theme that the brand stores, because e-mails and invoices show them too. */
+export const brandFields = {
+  accent: true,
+  paper: true,
+  logo: true,
+  darkLogo: true,
+  favicon: true,
+  texts: true,
+} as const
+
+function defineFields(object: typeof z.object) {
+  const { link, sections } = defineSections(object)
+  const links = z.array(link).max(themeLimits.sublinks).default([])
+  const font = trimmed(70).describe(`${[...builtInFonts.keys()].join(', ')}, or the name of one of \`fonts\``)
+  return {
+    headingFont: font,
+    bodyFont: font,
+    headingCase: z.enum(['normal', 'uppercase']),
+    ink: hexColor.nullable().describe('The color of text. If null, black or white'),
+    darkMode: z.boolean().describe('Whether the shop turns dark on devices that prefer it'),
+    corners: z.enum(['square', 'rounded', 'pill']),
+    photoRatio: z.enum(['portrait', 'square', 'landscape']),
+    photoFit: z.enum(['cover', 'contain']).describe('`cover` crops photos to the ratio'),
+    logoPosition: z.enum(['start', 'center']),
+    announcement: object({
+      text: trimmed(themeLimits.announcementLength).min(1),
+      href: hrefSchema.nullable().default(null),
+    }).nullable(),
+    menu: z
+      .array(link.extend({ href: hrefSchema.nullable().default(null), links }))
+      .max(themeLimits.menuItems)
+      .nullable()
+      .describe('The header’s menu. If null, it lists the collections'),
+    footerColumns: z
+      .array(object({ label: trimmed(lengthsMax.label).min(1), links }))
+      .max(themeLimits.footerColumns)
+      .nullable()
+      .describe('If null, the columns list collections, pages and the account'),
+    home: sections.describe('The sections of the home page'),
+    pages: z
+      .array(object({ name: text().min(1).max(200), sections }))
+      .max(100)
+      .describe('The sections of content pages, by the page’s name'),
+    css: text('contains invalid characters').max(themeLimits.cssLength).describe('`theme.css`'),
+    fonts: z
+      .array(
+        object({
+          name: text().regex(fontNamePattern, 'expected a name such as brand-bold.woff2'),
+          base64: z.base64(),
+        }),
+      )
+      .max(themeLimits.fonts),
+  }
+}
+
+/** Changes to a theme in a request body or a file. Unknown fields are rejected. */
+export const themeBody = z
+  .strictObject(defineFields(z.strictObject as typeof z.object))
+  .partial()
+  .extend(brandBody.pick(brandFields).shape)
+/** Some fields of a theme. */
+export type ThemeFields = z.output<typeof themeBody>
+/** The name of a field of a theme. */
+export type ThemeField = keyof ThemeFields
+/** A complete theme. */
+export type Theme = {
+  readonly [Name in Exclude<ThemeField, keyof typeof brandFields>]-?: Exclude<ThemeFields[Name], undefined>
+} & Pick<ResolvedBrand, keyof typeof brandFields>
+
+/** A field that this release can't read falls back alone, so that a newer release's value doesn't reset the whole look. */
+const storedSchema = z.object(
+  Object.fromEntries(
+    Object.entries({ ...defineFields(z.object), ...brandSchema.pick(brandFields).shape }).map(
+      ([name, field]: [string, z.ZodType]) => [name, field.optional().catch(undefined)],
+    ),
+  ),
+) as z.ZodType<ThemeFields>
+
+const defineSetting = (name: string): Setting<ThemeFields> => ({
+  name,
+  schema: storedSchema,
+  initial: {},
+  isLarge: true,
+})
+
+/** The fields that the `--theme` directory has set. */
+export const themeDefaultsSetting = defineSetting('theme-defaults')
+/** The fields that staff have published, except `brandFields`. */
+export const themeSetting = defineSetting('theme')
+/** The fields that staff have changed and not yet published. */
+export const draftSetting = defineSetting('theme-draft')
+
+/** The theme of a new shop. */
+export const defaultTheme: Theme = {
+  ...presets.modern,
+  darkMode: false,
+  announcement: null,
+  menu: null,
+  footerColumns: null,
+  home: withIds([createSection({ type: 'banner' }), createSection({ type: 'collection', limit: 12 })]),
+  pages: [],
+  css: '',
+  fonts: [],
+  texts: {},
+}
+
+/** Returns `theme` with the fields that `changes` sets. */
+export function applyFields(theme: Theme, changes: ThemeFields): Theme {
+  return { ...theme, ...omitUndefined(changes) }
+}
+
+/** Splits fields into those that the brand stores, and the others. */
+export function splitFields<Value extends object>(
+  fields: Value,
+): [ofBrand: Partial<Value>, others: Partial<Value>] {
+  const { true: ofBrand = [], false: others = [] } = Object.groupBy(Object.entries(fields), ([name]) =>
+    String(name in brandFields),
+  )
+  return [Object.fromEntries(ofBrand), Object.fromEntries(others)] as [Partial<Value>, Partial<Value>]
+}
+
+function* findRepeats(path: string, names: readonly string[]): Generator<FieldError> {
+  for (const [index, name] of names.entries())
+    if (names.indexOf(name) !== index)
+      yield { path: `${path}.${index}`, message: `“${name}” is listed twice` }
+}
+
+function* checkSections(path: string, sections: readonly Section[]): Generator<FieldError> {
+  yield* findRepeats(
+    path,
+    sections.map(({ id }) => id),
+  )
+  if (new Set(sections.flatMap(listSectionCollections)).size > pageCollectionsMax)
+    yield { path, message: `a page can show at most ${pageCollectionsMax} collections` }
+}
+
+function* checkFonts({ fonts, headingFont, bodyFont }: Theme): Generator<FieldError> {
+  const names = fonts.map(({ name }) => name)
+  yield* findRepeats('fonts', names)
+  for (const [index, { name, base64 }] of fonts.entries())
+    if (!atob(base64.slice(0, 8)).startsWith('wOF2'))
+      yield { path: `fonts.${index}`, message: `${name} is not a WOFF2 font` }
+  const sizeBytes = fonts.reduce((sum, { base64 }) => sum + Buffer.byteLength(base64, 'base64'), 0)
+  if (sizeBytes > themeLimits.fontsSizeBytes)
+    yield {
+      path: 'fonts',
+      message: `all fonts together can be at most ${themeLimits.fontsSizeBytes / 1024} kB`,
+    }
+  for (const [path, name] of Object.entries({ headingFont, bodyFont }))
+    if (!builtInFonts.has(name) && !names.includes(name))
+      yield { path, message: `the theme needs the font “${name}”, and would not have it` }
+}
+
+function* checkRules(theme: Theme, changes: ThemeFields): Generator<FieldError> {
+  const { home = [], pages = [], menu, fonts, headingFont, bodyFont } = changes
+  yield* listTextErrors(changes.texts)
+  yield* checkSections('home', home)
+  yield* findRepeats(
+    'pages',
+    pages.map(({ name }) => name),
+  )
+  for (const [index, { sections }] of pages.entries())
+    yield* checkSections(`pages.${index}.sections`, sections)
+  for (const [index, { label, href, links }] of (menu ?? []).entries())
+    if (href === null && links.length === 0)
+      yield { path: `menu.${index}.href`, message: `“${label}” needs a link or a submenu` }
+  if ((fonts ?? headingFont ?? bodyFont) !== undefined) yield* checkFonts(theme)
+  if (changes.darkLogo !== undefined && theme.logo === undefined)
+    yield { path: 'darkLogo', message: 'a logo for dark mode needs a logo for light mode too' }
+}
 
 /**
- * The backoff range for retrying to store the theme in the replicated settings. An election can block that write for
- * seconds, and a lost quorum for much longer.
+ * Checks changes that `themeBody` has parsed against the rules between fields, and returns them with an id for each section.
+ * @throws `invalid-request`
  */
-const retryMinMs = 1_000
-const retryMaxMs = 60_000
-
-/** Reads and validates a theme directory. @throws `invalid-request`, naming the file or field at fault */
-export function readTheme(directory: string): Brand {
-  const files = new Set(readOrThrow('the directory', () => readdirSync(directory)))
-  const read = (name: string): Buffer => readOrThrow(name, () => readFileSync(join(directory, name)))
-  const json = (name: string): object =>
-    files.has(name) ? (parseJson(read(name).toString(), name) as object) : {}
-  const readLogo = (stem: string): object | undefined => {
-    const [found, another] = Object.entries(logoExtensions)
-      .map(([type, extension]) => ({ type, name: `${stem}.${extension}` }))
-      .filter(({ name }) => files.has(name))
-    if (found === undefined) return undefined
-    if (another !== undefined)
-      throw new SoukError('invalid-request', `there are two logos: ${found.name} and ${another.name}`)
-    const bytes = read(found.name)
-    if (bytes.length > logoSizeBytesMax)
-      throw new SoukError('invalid-request', `${found.name} is larger than ${logoSizeBytesMax / 1024} kB`)
-    return { type: found.type, base64: bytes.toString('base64') }
-  }
-  const logos = omitUndefined({ logo: readLogo('logo'), darkLogo: readLogo('logo-dark') })
-  const theme = checkBrand({ texts: json('texts.json'), ...json('theme.json'), ...logos })
-  if (theme.darkLogo !== undefined && theme.logo === undefined)
-    throw new SoukError('invalid-request', 'there is a logo for dark mode, but no logo')
-  return theme
-}
-
-function readOrThrow<T>(what: string, read: () => T): T {
-  try {
-    return read()
-  } catch (cause) {
-    throw new SoukError('invalid-request', `${what} can’t be read`, {}, { cause })
-  }
-}
-
-/** Writes this node's theme to the replicated settings, retrying until it succeeds or a newer theme replaces it. */
-export class ThemePublisher {
-  readonly #settings: NodeApi['settings']
-  readonly #logger: Logger
-  #theme: Brand | null = null
-
-  constructor(settings: NodeApi['settings'], logger: Logger) {
-    this.#settings = settings
-    this.#logger = logger
-  }
-
-  publish(theme: Brand): void {
-    this.#theme = theme
-    void this.#publishWithRetry(theme)
-  }
-
-  /** Cancels pending retries. */
-  stop(): void {
-    this.#theme = null
-  }
-
-  async #publishWithRetry(theme: Brand): Promise<void> {
-    for (let delayMs = retryMinMs; this.#theme === theme; delayMs = Math.min(2 * delayMs, retryMaxMs)) {
-      const { value, revision } = this.#settings.read(themeSetting)
-      if (isDeepStrictEqual(value, theme)) return
-      try {
-        await this.#settings.write(themeSetting, theme, revision)
-        this.#logger.info({}, 'published the theme to all nodes')
-      } catch (error) {
-        if (!isSoukError(error)) throw error
-        this.#logger.debug({ reason: error.message }, 'could not publish the theme; retrying')
-        await sleep(delayMs, null, { ref: false })
-      }
-    }
-  }
+export function checkChanges(theme: Theme, given: ThemeFields): ThemeFields {
+  const changes = omitUndefined({
+    ...given,
+    home: given.home && withIds(given.home),
+    pages: given.pages?.map(({ name, sections }) => ({ name, sections: withIds(sections) })),
+  })
+  requireValid([...checkRules(applyFields(theme, changes), changes)])
+  return changes
 }

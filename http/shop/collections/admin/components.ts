@@ -1,4 +1,4 @@
-/** What the pages for collections and the home page share. */
+/** What the pages for collections share. */
 
 import { html } from 'hono/html'
 import type { Collection } from '../../../../node/shop/collections/collection.ts'

@@ -16,6 +16,8 @@ import { attempt } from '../../../core/ui/forms/submission.ts'
 import { linkTo, msg, t, tHtml } from '../../../core/ui/i18n/admin.ts'
 import { productImage } from '../../../core/ui/image.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
+import { listSectionCollections } from '../../../core/ui/theme/sections.ts'
+import { collectionPath } from '../actions.ts'
 import { addPath, editHref, listPath, toView } from './components.ts'
 
 function listAlternatives(values: readonly string[]): string {
@@ -39,8 +41,12 @@ export function describeMembers(shop: AppContext, { filter, products }: Collecti
 
 function row(shop: AppContext, collection: Collection, index: number): (Html | string)[] {
   const { handle, title, image, published, inMenu } = collection
-  const { all, home } = shop.node.collections
-  const places = [inMenu ? t('Menu') : [], home.collections.includes(handle) ? t('Home page') : []].flat()
+  const { all } = shop.node.collections
+  const { home, menu } = shop.branding.theme
+  const links = menu?.flatMap((item) => [item, ...item.links])
+  const isInMenu = links?.some(({ href }) => href === collectionPath(collection)) ?? inMenu
+  const isOnHome = home.flatMap(listSectionCollections).includes(handle)
+  const places = [isInMenu ? t('Menu') : [], isOnHome ? t('Home page') : []].flat()
   // A button names the new position, not a step, so that a resubmission changes nothing.
   const move = (position: number, arrow: string, label: string): Html =>
     html`<button

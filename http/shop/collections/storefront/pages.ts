@@ -25,7 +25,6 @@ import { productPath } from '../../catalog/paths.ts'
 import { browse, productList } from '../../catalog/storefront/pages.ts'
 import { toCollectionData } from '../../catalog/storefront/structured-data.ts'
 import { collectionPath } from '../actions.ts'
-import { collectionStyles } from './menu.ts'
 
 type Tile = { readonly collection: Collection; readonly src: string | undefined }
 
@@ -90,8 +89,10 @@ function prepareTiles(visit: SharedVisit): Promise<void> | null {
 /** Renders collections as links with their images. */
 export function collectionTiles(tiles: readonly Tile[]): Html {
   const tile = ({ collection, src }: Tile): Html =>
-    html`<a href="${collectionPath(collection)}">${productImage(src, '')}<span>${collection.title}</span></a>`
-  return itemList(tiles.map(tile), 'tiles plain-list breakable')
+    html`<a class="collection-card" href="${collectionPath(collection)}"
+      >${productImage(src, '')}<span>${collection.title}</span></a
+    >`
+  return itemList(tiles.map(tile), 'collection-grid plain-list breakable')
 }
 
 /** The most tags in a path. Each costs a scan of the catalog. */
@@ -148,7 +149,6 @@ function collectionPage(visit: SharedVisit): View | { location: string } {
     description: plainText(description),
     ...(image === null ? {} : { image: fullImageUrl(image.src) }),
     structuredData: toCollectionData(shop, collection, products),
-    styles: [collectionStyles],
   }
 }
 
@@ -166,7 +166,7 @@ function collectionsPage(visit: SharedVisit): View {
       ${hasMore ? next : ''}
     </div>`
   const canonical = page === 1 && shown.length > 0 ? { canonical: '/collections' } : {}
-  return { title, body, ...canonical, menuPath: '/collections', styles: [collectionStyles] }
+  return { title, body, ...canonical, menuPath: '/collections' }
 }
 
 /** The storefront's pages for collections. */

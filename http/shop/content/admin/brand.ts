@@ -14,9 +14,10 @@ import {
   brandFormSizeBytesMax,
   resolveBrand,
   logoExtensions,
-  logoSizeBytesMax,
+  logoFiles,
+  type LogoField,
   logoTypes,
-  themeSetting,
+  brandDefaultsSetting,
   checkBrand,
   type Brand,
   type ResolvedBrand,
@@ -27,7 +28,7 @@ const languages = ['en', 'en-GB', 'de', 'de-AT', 'de-CH', 'fr', 'it', 'es', 'nl'
 
 /** Returns the brand without the merchant's overrides: the theme on top of the defaults. */
 function inheritedBrand({ node }: AppContext): ResolvedBrand {
-  return resolveBrand(node.settings.read(themeSetting).value, {})
+  return resolveBrand(node.settings.read(brandDefaultsSetting).value, {})
 }
 
 const logoTexts = {
@@ -36,30 +37,42 @@ const logoTexts = {
     hint: msg('SVG, PNG, WebP or JPEG up to {size} kB. Shown instead of the shop name.'),
     preview: msg('Your logo in light mode'),
     remove: msg('Remove logo'),
+    removal: 'noLogo',
   },
   darkLogo: {
     label: msg('Logo for dark mode'),
-    hint: msg('Optional. Without it, your logo keeps its light background.'),
+    hint: msg('Only used if your theme has dark mode on. Without it, your logo keeps its light background.'),
     preview: msg('Your logo in dark mode'),
     remove: msg('Remove logo for dark mode'),
+    removal: 'noDarkLogo',
+  },
+  favicon: {
+    label: msg('Favicon'),
+    hint: msg('A square image for browser tabs, up to {size} kB. Without it, tabs show your shop’s initial.'),
+    preview: msg('Your favicon'),
+    remove: msg('Remove favicon'),
+    removal: 'noFavicon',
   },
 }
 
 /** Returns a logo's input, with how the header looks in that mode. Only a logo that was uploaded here can be removed. */
-function logoInput({ node, branding, assets }: AppContext, name: 'logo' | 'darkLogo') {
+function logoInput({ node, branding, assets }: AppContext, name: LogoField) {
   const texts = logoTexts[name]
-  const [label, hint] = [t(texts.label), t(texts.hint, { size: logoSizeBytesMax / 1024 })]
+  const { removal } = texts
+  const { sizeBytesMax } = logoFiles[name]
+  const [label, hint] = [t(texts.label), t(texts.hint, { size: sizeBytesMax / 1024 })]
   const stored = node.settings.read(brandSetting).value[name]
-  const [mode, removal] = name === 'logo' ? ['light', 'noLogo'] : ['dark', 'noDarkLogo']
-  const url = (mode === 'dark' ? assets.darkLogoUrl() : null) ?? assets.logoUrl()
+  const mode = name === 'darkLogo' ? 'dark' : 'light'
+  const url =
+    { logo: null, darkLogo: assets.darkLogoUrl(), favicon: assets.faviconUrl() }[name] ?? assets.logoUrl()
   const attributes = html`accept="${logoTypes.join()}"`
   return new Input<Brand['logo']>({
     format: () => ({}),
     upload: async (file) => {
-      if (file.size > logoSizeBytesMax)
+      if (file.size > sizeBytesMax)
         throw new SoukError(
           'too-large',
-          t('the file is larger than {size} kB', { size: logoSizeBytesMax / 1024 }),
+          t('the file is larger than {size} kB', { size: sizeBytesMax / 1024 }),
         )
       if (!Object.hasOwn(logoExtensions, file.type))
         throw invalidRequest(t('choose an SVG, PNG, WebP or JPEG file'))
@@ -76,7 +89,7 @@ function logoInput({ node, branding, assets }: AppContext, name: 'logo' | 'darkL
     render: (form) =>
       html`<div>
         ${field(form, { name, label, hint, type: 'file', isOptional: true, marker: '', attributes })}
-        ${branding.brand.logo && html`<p class="logo-preview ${mode}"><img src="${url}" alt="${t(texts.preview)}" /></p>`}
+        ${branding.brand[name === 'favicon' ? name : 'logo'] && html`<p class="logo-preview ${mode}"><img src="${url}" alt="${t(texts.preview)}" /></p>`}
         ${stored && checkbox(form, removal, t(texts.remove))}
       </div>`,
   })
@@ -125,8 +138,7 @@ function brandInputs(input: InputTypes, visit: AdminVisit) {
     ),
     logo: restrict(logoInput(visit.shop, 'logo')),
     darkLogo: restrict(logoInput(visit.shop, 'darkLogo')),
-    accent: text(t('Buttons and links'), { type: 'color' }),
-    paper: text(t('Background'), { type: 'color' }),
+    favicon: restrict(logoInput(visit.shop, 'favicon')),
     footer: isLimited(visit.staff) ? restrict(footer.default(undefined)) : footer,
   }
 }
@@ -160,23 +172,20 @@ export const brandPages = editPages({
   save: (values, submit) => {
     const { shop, staff, revision } = submit
     const stored = shop.node.settings.read(brandSetting).value
-    const edited = toOverrides(shop, { ...values, texts: stored.texts ?? {} })
+    const { accent = '', paper = '', texts = {} } = stored
+    const edited = toOverrides(shop, { ...values, accent, paper, texts })
     const brand = isLimited(staff) ? { ...pickRestricted(stored), ...edited } : edited
     return writeBrand(shop.node.settings, staff, brand, revision)
   },
-  layout: ({ name, description, locale, logo, darkLogo, accent, paper, footer }, visit) => ({
+  layout: ({ name, description, locale, logo, darkLogo, favicon, footer }, visit) => ({
     formClass: 'brand-form',
     intro: html`${isLimited(visit.staff) && html`<p>${t('Only an owner or a manager can change the name, language, logo, footer and other texts, because orders, emails and invoices show them.')}</p>`}`,
     fields: html`${section(t('General'), [name, description, locale])}
-      ${section(
-        t('Logo and colors'),
-        html`<div class="grid">${logo} ${darkLogo}</div>
-          <div class="grid">${accent} ${paper}</div>
-          <small>${t('Colors are adjusted where needed to keep text readable.')}</small>`,
-      )}
+      ${logo && section(t('Logo'), [html`<div class="grid">${logo} ${darkLogo}</div>`, favicon])}
       ${footer && section(t('Footer'), footer)}
       <p>
         ${tHtml('To change the wording of buttons, messages and emails, go to <a>Storefront text</a>.', { a: linkTo('/admin/texts') })}
+        ${tHtml('Colors, fonts and menus are part of the <a>theme</a>.', { a: linkTo('/admin/theme') })}
       </p>`,
     buttons: html`<button>${t('Save')}</button> <a href="/">${t('View shop')}</a>`,
   }),

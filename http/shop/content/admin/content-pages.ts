@@ -30,8 +30,11 @@ const donePath = `${listPath}?saved=true`
 const parseLegalKind = (raw: string | undefined) => legalPageKinds.find((kind) => kind === raw)
 
 function editLayout(page: ContentPage): Omit<FormPage, 'fields'> {
-  const head = html`${breadcrumb(listPath, t('Pages'))}
-  ${pageHead(page.title, html`<a href="${contentPageHref(page)}">${t('View in shop')}</a>`)}`
+  const links = html`<div class="toolbar">
+    <a href="/admin/theme/pages/${encodeURIComponent(page.name)}">${t('Edit sections')}</a>
+    <a href="${contentPageHref(page)}">${t('View in shop')}</a>
+  </div>`
+  const head = html`${breadcrumb(listPath, t('Pages'))} ${pageHead(page.title, links)}`
   const buttons = html`<button>${t('Save')}</button>
     <details class="confirm">
       <summary role="button" class="secondary outline">${t('Delete')}</summary>

@@ -229,5 +229,5 @@ export function checkoutView(checkout: PricedCheckout, feedback: Feedback = {}):
   // Send guests `no-cache`, so that the browser may store the page and restore form input on Back. Account holders keep the
   // default `no-store`, because their address book must not reappear after logout.
   const headers = isGuest(cart.user) ? { 'Cache-Control': 'private, no-cache' } : {}
-  return { title, body, headers, styles: [checkoutStyles], scripts: [checkoutScript] }
+  return { title, body, headers, isCheckout: true, styles: [checkoutStyles], scripts: [checkoutScript] }
 }

@@ -5,6 +5,7 @@ import { request, type IncomingHttpHeaders } from 'node:http'
 import { join } from 'node:path'
 import { brotliDecompressSync } from 'node:zlib'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { presets } from '../../../../http/core/ui/theme/presets.ts'
 import { legalPageLabels } from '../../../../http/shop/content/legal.ts'
 import { contentPagesSetting } from '../../../../node/shop/content/content-page.ts'
 import { legalPageKinds, legalSetting } from '../../../../node/shop/content/legal.ts'
@@ -13,6 +14,7 @@ import { configure } from '../../../fixtures/invoices.ts'
 import { asAdmin, fetchFrom, openShop, type TestShop } from '../../../fixtures/shop.ts'
 import { root } from '../../../repository/sources.ts'
 import { put } from '../../shop/collections/client.ts'
+import { publishTheme } from '../../shop/theme/client.ts'
 
 const catalog = new Uint8Array(readFileSync(join(root, 'scripts/sample-catalog.csv')))
 
@@ -110,12 +112,15 @@ describe('with a menu, a welcome, price notes and legal pages', () => {
     await app.node.settings.write(legalSetting, { ...legalSetting.initial, pages }, 0)
   })
 
-  test.each([...pagePaths, '/collections/living'])(
-    'the first visit of %s transfers less than 70 kB without images',
-    async (pagePath) => {
-      const text = await expectFirstVisit(pagePath, 70_000)
-      for (const path of ['/collections/gifts', '/pages/imprint', '/withdraw'])
-        expect(text).toContain(`href="${path}"`)
+  test.each(Object.entries(presets))(
+    'each first visit transfers less than 70 kB without images in the preset %s',
+    async (_, style) => {
+      await publishTheme(shop.app, { ...style, darkMode: true, announcement: { text: 'Free shipping' } })
+      for (const pagePath of [...pagePaths, '/collections/living']) {
+        const text = await expectFirstVisit(pagePath, 70_000)
+        for (const path of ['/collections/gifts', '/pages/imprint', '/withdraw'])
+          expect(text).toContain(`href="${path}"`)
+      }
     },
   )
 })

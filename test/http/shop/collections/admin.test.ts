@@ -4,6 +4,7 @@ import { expect, test } from 'vitest'
 import { findImageNames } from '../../../../node/shop/images/image.ts'
 import { fetchFrom, stockedShop, type TestNode, type TestResponse } from '../../../fixtures/shop.ts'
 import { AdminClient, readFormFields } from '../../admin-client.ts'
+import { publishTheme } from '../theme/client.ts'
 import { createPhoto, listHandles, put } from './client.ts'
 
 const addPath = '/admin/add-collection'
@@ -74,12 +75,15 @@ test('the filter of the product list is saved, and errors are shown at their fie
 
 test.each([
   ['/admin/collections/a', 'title', 'collections/a'],
-  ['/admin/home', 'heading', 'home'],
+  ['/admin/home/sections/banner-1', 'heading', 'home'],
 ])('%s overwrites another edit only when it is saved again', async (path, name, apiPath) => {
   const { app } = await stockedShop()
   await put(app, 'collections/a', { title: 'A' })
   const clerk = await AdminClient.at(app)
-  const read = async () => (await fetchFrom(app, `/api/${apiPath}`)).json[name]
+  const read = async () => {
+    await publishTheme(app)
+    return (await fetchFrom(app, `/api/${apiPath}`)).json[name]
+  }
   const fields = readSettingsForm(await clerk.get(path))
   await put(app, apiPath, { [name]: 'Theirs' })
   const stale = await clerk.post(path, { ...fields, [name]: 'Mine' })
@@ -95,8 +99,11 @@ test('an uploaded image survives an error in the form, and garbage collection ke
   expect([broken.status, readSettingsForm(broken)['title']]).toEqual([400, 'A'])
   const untitled = await upload(app, clerk, addPath, visible, await createPhoto('red'))
   await clerk.post(addPath, { ...readSettingsForm(untitled), title: 'A', type: 'manual' })
-  const home = { ...readSettingsForm(await clerk.get('/admin/home')), collection1: 'a' }
-  expect((await upload(app, clerk, '/admin/home', home, await createPhoto('blue'))).status).toBe(303)
+  const path = '/admin/home/sections/banner-1'
+  const banner = readSettingsForm(await clerk.get(path))
+  expect((await upload(app, clerk, path, banner, await createPhoto('blue'))).status).toBe(303)
+  expect((await app.node.imageMaintenance.listReferenced()).size).toBe(2)
+  await publishTheme(app)
   const pages = await Promise.all(['/', '/collections/a'].map((path) => fetchFrom(app, path)))
   const shown = new Set(pages.flatMap(({ text }) => findImageNames(text)))
   expect(shown.size).toBe(2)

@@ -16,7 +16,7 @@ function listCards(text: string): unknown[] {
 }
 
 function listMenu(text: string): unknown[] {
-  const menu = /<nav class="menu".*?<\/nav>/.exec(text)?.[0] ?? ''
+  const menu = /<nav id="site-menu".*?<a class="menu-orders"/.exec(text)?.[0] ?? ''
   return Array.from(menu.matchAll(/href="([^"]+)"/g), ([, href]) => href)
 }
 
@@ -25,7 +25,7 @@ test('a shop that sets nothing shows its name and newest products, and `/` with 
   const { app } = await stockedShop({ http: { publicUrl: 'https://shop.example' } })
   const home = await page(app, '/?utm_source=mail')
   expect(home).toContain('<h1>Souk</h1>')
-  expect([listCards(home), listMenu(home)]).toEqual([['lamp', 'shirt'], []])
+  expect([listCards(home), listMenu(home)]).toEqual([['lamp', 'shirt'], ['/products']])
   const filtered = await page(app, '/?category=textiles')
   expect(listCards(filtered)).toEqual(['shirt'])
   expect(filtered).toContain('rel="canonical" href="https://shop.example/products?category=textiles"')
@@ -92,11 +92,11 @@ test('shoppers find no trace of an unpublished collection', async () => {
     expect((await fetchFrom(app, path)).status).toBe(404)
 })
 
-test('the menu has ten collections, and links to the pages that list all', async () => {
+test('the menu has eight collections, and links to the pages that list all', async () => {
   const { app } = await stockedShop()
   for (let index = 0; index < 25; index += 1) await put(app, `collections/c${index}`, { title: `C${index}` })
   const first = await page(app, '/collections')
-  expect(listMenu(first).slice(9)).toEqual(['/collections/c9', '/collections', '/products'])
+  expect(listMenu(first).slice(7)).toEqual(['/collections/c7', '/collections', '/products'])
   expect([first.includes('C24'), first.includes('href="/collections?page=2"')]).toEqual([false, true])
   expect(await page(app, '/collections?page=2')).toContain('C24')
   expect((await fetchFrom(app, '/collections?page=3')).status).toBe(404)

@@ -10,14 +10,3 @@ test('concurrent edits of different collections on several nodes all take effect
   await cluster.run(Promise.all(services.map((service, at) => service.put(`c${at}`, named(`c${at}`)))))
   expect(await cluster.until(() => services.every(({ all }) => all.length === 3), 1_000)).toBe(true)
 })
-
-test('the home page names only collections that exist', async () => {
-  const cluster = await startCluster({ nodes: 1 })
-  const { collections } = cluster.hosts[0]!.api
-  const feature = () => cluster.run(collections.putHome({ ...collections.home, collections: ['sale'] }))
-  await expect(feature()).rejects.toMatchObject({ code: 'invalid-request' })
-  await cluster.run(collections.put('sale', named('sale')))
-  expect((await feature()).collections).toEqual(['sale'])
-  await cluster.run(collections.delete('sale'))
-  expect(collections.home.collections).toEqual([])
-})

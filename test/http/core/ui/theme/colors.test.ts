@@ -1,6 +1,7 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { darkPaper, computePalette } from '../../../../../http/core/ui/theme/colors.ts'
+import { darkPaper, computePalette, listAdjustments } from '../../../../../http/core/ui/theme/colors.ts'
+import { presets } from '../../../../../http/core/ui/theme/presets.ts'
 import { cases } from '../../../../harness/settings.ts'
 
 const color = fc.integer({ min: 0, max: 0xffffff }).map((value) => `#${value.toString(16).padStart(6, '0')}`)
@@ -21,8 +22,8 @@ function contrastRatio(one: string, other: string): number {
 
 test('text has enough contrast on every background, for any colors, in light and dark mode', () => {
   fc.assert(
-    fc.property(color, fc.oneof(color, fc.constant(darkPaper)), (accent, paper) => {
-      const of = computePalette(accent, paper) as Record<string, string>
+    fc.property(color, fc.oneof(color, fc.constant(darkPaper)), fc.option(color), (accent, paper, ink) => {
+      const of = computePalette({ accent, paper, ink }) as Record<string, string>
       const pairs = [
         ['ink', 'paper'],
         ['ink', 'card'],
@@ -47,9 +48,20 @@ test('text has enough contrast on every background, for any colors, in light and
 })
 
 test('a color with enough contrast is left unchanged', () => {
-  expect(computePalette('#1c5d57', '#ffffff')).toMatchObject({
+  expect(computePalette({ accent: '#1c5d57', paper: '#ffffff' })).toMatchObject({
     fill: '#1c5d57',
     accent: '#1c5d57',
     paper: '#ffffff',
   })
+})
+
+test('each color that the palette changes is pointed out, and no preset has one', () => {
+  const found = listAdjustments({ accent: '#FFCC00', paper: '#ffffff', ink: '#999999' })
+  expect(found.map(({ use, contrast }) => `${use} ${contrast}`)).toEqual([
+    'ink 2.8',
+    'accent 1.5',
+    'fill 1.5',
+  ])
+  expect(listAdjustments({ accent: '#000000', paper: '#999999' })).toMatchObject([{ use: 'paper' }])
+  expect(Object.values(presets).flatMap(listAdjustments)).toEqual([])
 })

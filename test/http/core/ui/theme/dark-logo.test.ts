@@ -3,9 +3,10 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { resolveBrand } from '../../../../../http/core/ui/theme/brand.ts'
-import { readTheme } from '../../../../../http/core/ui/theme/theme.ts'
+import { readTheme } from '../../../../../http/core/ui/theme/directory.ts'
 import { asAdmin, fetchFrom, startShop, type TestNode } from '../../../../fixtures/shop.ts'
 import { AdminClient } from '../../../admin-client.ts'
+import { publishTheme } from '../../../shop/theme/client.ts'
 
 const toLogo = (text: string) => ({ type: 'image/svg+xml', base64: btoa(text) }) as const
 const [logo, darkLogo] = [toLogo('black'), toLogo('white')]
@@ -18,7 +19,7 @@ async function readDarkMode(app: TestNode): Promise<(string | undefined)[]> {
     (await fetchFrom(app, '/')).text,
   )
   const { text: css } = await fetchFrom(app, '/assets/shop.css')
-  const background = /dark\)\{\.top \.brand img\{background:(#\w+)/.exec(css)?.[1]
+  const background = /dark\)\{.*\.site-header \.brand img\{background:(#\w+)/.exec(css)?.[1]
   return [url === null ? undefined : (await fetchFrom(app, url[1]!)).text, background]
 }
 
@@ -37,21 +38,23 @@ test('dark mode shows the dark logo, or else the logo on its own background', as
   }
   expect((await put(app, { darkLogo })).json).toMatchObject({ errors: [{ path: 'darkLogo' }] })
   await put(app, { logo, paper: '#fff8ee' })
+  expect(await readDarkMode(app)).toEqual([undefined, undefined])
+  await publishTheme(app, { darkMode: true })
   expect(await readDarkMode(app)).toEqual([undefined, '#fff8ee'])
   expect(await submit('darkLogo', new File(['white'], 'a.gif', { type: 'image/gif' }))).toBe(400)
   expect(await submit('darkLogo', new File(['white'], 'a.svg', { type: 'image/svg+xml' }))).toBe(303)
   await submit('name', 'Kiln')
   expect(await readDarkMode(app)).toEqual(['white', undefined])
   await submit('noDarkLogo', 'true')
-  expect(await readDarkMode(app)).toEqual([undefined, '#fbfaf7'])
+  expect(await readDarkMode(app)).toEqual([undefined, '#fff8ee'])
 })
 
 test('a theme’s dark logo goes only with the theme’s logo', () => {
   using directory = mkdtempDisposableSync(join(tmpdir(), 'souk-theme-'))
   writeFileSync(join(directory.path, 'logo-dark.svg'), 'white')
-  expect(() => readTheme(directory.path)).toThrow('but no logo')
+  expect(() => readTheme(directory.path)).toThrow('needs a logo for light mode')
   writeFileSync(join(directory.path, 'logo.svg'), 'black')
-  const theme = readTheme(directory.path)
+  const { brand: theme } = readTheme(directory.path)
   expect(resolveBrand(theme, {})).toMatchObject({ logo, darkLogo })
   expect(resolveBrand(theme, { logo: toLogo('own') }).darkLogo).toBeUndefined()
 })

@@ -1,0 +1,81 @@
+/** The fonts that Souk brings. All are under the SIL Open Font License, and served by the shop itself. */
+
+import { type AssetSource, defineAsset } from '../assets/sources.ts'
+
+const sans = "system-ui,'Segoe UI',Roboto,'Helvetica Neue',Arial,sans-serif"
+const serif = "Charter,'Iowan Old Style',Georgia,'Noto Serif',serif"
+
+/** A font that a theme can name. */
+export type Font = {
+  /** The CSS families that stand in for it. */
+  readonly fallback: string
+  /** The weight of headings. */
+  readonly headingWeight: number
+  /** Whether it has one weight only, and so no bold for body text. */
+  readonly isForHeadings?: boolean
+  /** Its files for Western European and for other Latin letters. A system font has none. */
+  readonly files?: readonly [latin: AssetSource, extended: AssetSource]
+}
+
+function defineFiles(stem: string, resolve: (subset: string) => string): NonNullable<Font['files']> {
+  return [
+    defineAsset(`${stem}.woff2`, resolve('latin')),
+    defineAsset(`${stem}-more.woff2`, resolve('latin-ext')),
+  ]
+}
+
+/** The font of the admin, and the default of the storefront. */
+export const figtreeFiles = defineFiles('figtree', (subset) =>
+  import.meta.resolve(`@fontsource-variable/figtree/files/figtree-${subset}-wght-normal.woff2`),
+)
+
+/** The built-in fonts by name. The names are stored, so they never change. */
+export const builtInFonts = new Map<string, Font>(
+  Object.entries({
+    Figtree: { fallback: `'Figtree Fallback',${sans}`, headingWeight: 650, files: figtreeFiles },
+    Jost: {
+      fallback: sans,
+      headingWeight: 500,
+      files: defineFiles('jost', (subset) =>
+        import.meta.resolve(`@fontsource-variable/jost/files/jost-${subset}-wght-normal.woff2`),
+      ),
+    },
+    Lora: {
+      fallback: serif,
+      headingWeight: 500,
+      files: defineFiles('lora', (subset) =>
+        import.meta.resolve(`@fontsource-variable/lora/files/lora-${subset}-wght-normal.woff2`),
+      ),
+    },
+    'Instrument Serif': {
+      fallback: serif,
+      headingWeight: 400,
+      isForHeadings: true,
+      files: defineFiles('instrument-serif', (subset) =>
+        import.meta.resolve(`@fontsource/instrument-serif/files/instrument-serif-${subset}-400-normal.woff2`),
+      ),
+    },
+    'Archivo Black': {
+      fallback: sans,
+      headingWeight: 900,
+      isForHeadings: true,
+      files: defineFiles('archivo-black', (subset) =>
+        import.meta.resolve(`@fontsource/archivo-black/files/archivo-black-${subset}-400-normal.woff2`),
+      ),
+    },
+    'sans-serif': { fallback: sans, headingWeight: 650 },
+    serif: { fallback: serif, headingWeight: 500 },
+  }),
+)
+
+/** The files of all built-in fonts. */
+export const fontAssets = [...builtInFonts.values()].flatMap(({ files = [] }) => files)
+
+/** Stands in for an uploaded font while it loads. */
+export const uploadedFont: Font = { fallback: sans, headingWeight: 600 }
+
+/** The characters of each file of a built-in font. */
+export const unicodeRanges = [
+  'U+0-FF,U+131,U+152-153,U+2BB-2BC,U+2C6,U+2DA,U+2DC,U+304,U+308,U+329,U+2000-206F,U+20AC,U+2122,U+2191,U+2193,U+2212,U+2215,U+FEFF,U+FFFD',
+  'U+100-2BA,U+2BD-2C5,U+2C7-2CC,U+2CE-2D7,U+2DD-2FF,U+1D00-1DBF,U+1E00-1E9F,U+1EF2-1EFF,U+2020,U+20A0-20AB,U+20AD-20C0,U+2113,U+2C60-2C7F,U+A720-A7FF',
+] as const

@@ -1,0 +1,64 @@
+/** The page that exports and imports a theme. */
+
+import { html } from 'hono/html'
+import { invalidRequest } from '../../../../node/util/field-errors.ts'
+import { adminPage, type AdminVisit } from '../../../core/routes/admin-page.ts'
+import { notice } from '../../../core/ui/components.ts'
+import { type Content, field, section } from '../../../core/ui/forms/fields.ts'
+import { doneNotice } from '../../../core/ui/forms/form-page.ts'
+import { attempt, readFormWithFiles } from '../../../core/ui/forms/submission.ts'
+import { t } from '../../../core/ui/i18n/admin.ts'
+import type { View } from '../../../core/ui/layouts/layout.ts'
+import { archiveSizeBytesMax, exportTheme, importTheme } from '../archive.ts'
+import { editorView, nameParts, notices, warningList } from './frame.ts'
+
+const path = '/admin/theme/file'
+
+function archiveView(visit: AdminVisit, message: Content = doneNotice(visit, '', notices)): View {
+  const file = field(
+    { typed: {}, optional: '' },
+    { name: 'file', label: t('Theme file'), type: 'file', attributes: html`accept=".zip"` },
+  )
+  return editorView(visit, path, [
+    message,
+    section(
+      t('Export theme'),
+      html`<a role="button" class="secondary" href="/admin/theme/theme.zip" download
+        >${t('Download theme.zip')}</a
+      >`,
+      t('One file with the published style, menus, sections, images, logos, texts, CSS and fonts.'),
+    ),
+    section(
+      t('Import theme'),
+      html`<form method="post" action="${path}" enctype="multipart/form-data">
+        ${file}
+        <div class="toolbar"><button>${t('Import into draft')}</button></div>
+      </form>`,
+      t('It replaces these parts of your draft. Shoppers see nothing of it until you publish.'),
+    ),
+  ])
+}
+
+async function importFile(visit: AdminVisit): Promise<View> {
+  const { files } = await readFormWithFiles(visit.context)
+  const [upload] = files
+  if (upload === undefined) throw invalidRequest(t('Choose a file.'))
+  const { changes, warnings } = await importTheme(visit, Buffer.from(await upload.file.arrayBuffer()))
+  const text =
+    changes.length === 0
+      ? t('The file has nothing that differs from your draft.')
+      : t('Imported into the draft: {parts}.', { parts: nameParts(changes) })
+  return archiveView(visit, [notice(text), warningList(warnings)])
+}
+
+/** The admin pages that export and import the theme. */
+export const archivePages = [
+  adminPage('settings:read').get(path, (visit) => archiveView(visit)),
+  adminPage('settings:write').post(path, { uploadSizeBytesMax: archiveSizeBytesMax }, (visit) =>
+    attempt(
+      () => importFile(visit),
+      (message) => archiveView(visit, message),
+    ),
+  ),
+  adminPage('catalog:read').get('/admin/theme/theme.zip', ({ shop, context }) => exportTheme(shop, context)),
+]

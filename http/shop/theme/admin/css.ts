@@ -1,0 +1,99 @@
+/** The form for `theme.css` and the font files. */
+
+import { html } from 'hono/html'
+import { SoukError } from '../../../../node/util/errors.ts'
+import { invalidRequest } from '../../../../node/util/field-errors.ts'
+import { check } from '../../../core/routes/input.ts'
+import { hidden } from '../../../core/ui/components.ts'
+import { editPages } from '../../../core/ui/forms/editor.ts'
+import { checkbox, field, section } from '../../../core/ui/forms/fields.ts'
+import { Input } from '../../../core/ui/forms/input.ts'
+import { msg, t } from '../../../core/ui/i18n/admin.ts'
+import { brandFormSizeBytesMax } from '../../../core/ui/theme/brand.ts'
+import { type Theme, themeBody, themeLimits } from '../../../core/ui/theme/theme.ts'
+import { pickFields, readDraft, replaceInDraft, withRevision } from '../draft.ts'
+import { listCssProblems } from '../problems.ts'
+import { editorForm, notices, warningList } from './frame.ts'
+
+const path = '/admin/theme/css'
+const cssFields = ['css', 'fonts'] as const
+const sizeKbMax = themeLimits.fontsSizeBytes / 1024
+
+/** Returns the input that adds one font file, and removes others. A file replaces the one of its name. */
+function fontsInput(stored: Theme['fonts']) {
+  return new Input<Theme['fonts']>({
+    errorPath: /Font$/,
+    format: () => ({}),
+    upload: async (file) => {
+      if (file.size > themeLimits.fontsSizeBytes)
+        throw new SoukError('too-large', t('the file is larger than {size} kB', { size: sizeKbMax }))
+      const bytes = Buffer.from(await file.bytes())
+      if (bytes.toString('latin1', 0, 4) !== 'wOF2')
+        throw invalidRequest(t('Choose a font in the format WOFF2.'))
+      const stem = file.name.replace(/\.woff2$/i, '').replaceAll(/[^\w-]+/g, '-')
+      return { fontName: `${stem.slice(0, 60) || 'font'}.woff2`, fontData: bytes.toString('base64') }
+    },
+    parse: ({ fontName: name, fontData: base64, ...typed }) => {
+      const kept = stored.filter((font) => font.name !== name && !typed[`remove.${font.name}`])
+      return name && base64 ? [...kept, { name, base64 }] : kept
+    },
+    render: (form, name) => {
+      const hint = t(
+        'WOFF2 files, up to {size} kB together. Choose them under Style, or use url(fonts/NAME.woff2).',
+        {
+          size: sizeKbMax,
+        },
+      )
+      const attributes = html`accept=".woff2"`
+      // The file survives an error in the stylesheet.
+      const { fontName, fontData } = form.errors?.[name] === undefined ? form.typed : {}
+      return [
+        stored.map((font) => checkbox(form, `remove.${font.name}`, t('Remove {name}', { name: font.name }))),
+        hidden({ fontName, fontData }),
+        field(form, {
+          name,
+          label: t('Add font'),
+          hint,
+          type: 'file',
+          isOptional: true,
+          marker: '',
+          attributes,
+        }),
+      ]
+    },
+  })
+}
+
+/** The admin page that edits `theme.css` and the fonts. */
+export const cssPages = editPages({
+  route: {
+    path,
+    read: 'settings:read',
+    write: 'settings:write',
+    limits: { uploadSizeBytesMax: brandFormSizeBytesMax },
+  },
+  noun: msg('custom styles'),
+  notices,
+  load: ({ shop }) => withRevision(pickFields(readDraft(shop).theme, cssFields)),
+  inputs: (input, { stored }) => ({
+    css: input
+      .text('theme.css', {
+        rows: 22,
+        marker: '',
+        isVerbatim: true,
+        lengthMax: themeLimits.cssLength,
+        placeholder: ':root {\n  --souk-radius: 4px;\n}',
+        hint: t(
+          'It applies to the storefront and the checkout. docs/themes.md lists the properties and classes that never change.',
+        ),
+        attributes: html`spellcheck="false"`,
+      })
+      .default(''),
+    fonts: fontsInput(stored.value.fonts),
+  }),
+  save: (values, submit) => replaceInDraft(submit, cssFields, check(themeBody, values, 'form')),
+  layout: ({ css, fonts }, visit) => ({
+    ...editorForm(visit, path, warningList(listCssProblems(readDraft(visit.shop).theme))),
+    fields: [section(t('Custom CSS'), css), section(t('Fonts'), fonts)],
+  }),
+})

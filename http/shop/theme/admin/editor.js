@@ -1,0 +1,57 @@
+/** Adds, moves and removes the rows of a list, and suggests products. Without it, each list has a few empty rows. */
+
+/** The server reads the rows in the order of the index that ends the name of each control. */
+function renumber(list) {
+  for (const [index, row] of [...list.children].entries())
+    for (const control of row.querySelectorAll('[name]')) control.name = control.name.replace(/\d+$/, index)
+}
+
+function clear(row) {
+  row.querySelector('.error')?.remove()
+  for (const control of row.querySelectorAll('[name]')) {
+    control.removeAttribute('aria-describedby')
+    if (control.type === 'checkbox') control.checked = false
+    else control.value = ''
+  }
+  return row
+}
+
+const actions = {
+  up: (_, row) => row.previousElementSibling?.before(row),
+  down: (_, row) => row.nextElementSibling?.after(row),
+  remove: (list, row) => (list.children.length > 1 ? row.remove() : clear(row)),
+  add: (list) => {
+    if (list.children.length < Number(list.dataset.max))
+      list.append(clear(list.lastElementChild.cloneNode(true)))
+    list.lastElementChild.querySelector('[name]').focus()
+  },
+}
+
+document.addEventListener('click', ({ target }) => {
+  const action = target.dataset.row
+  if (action === undefined) return
+  const list = target.closest('.rows') ?? target.previousElementSibling
+  actions[action](list, target.closest('li'))
+  renumber(list)
+  if (action !== 'add') (target.isConnected ? target : list.nextElementSibling).focus()
+})
+
+async function suggestProducts({ value, list }) {
+  const response = await fetch(`/api/products?limit=10&nearest=true&q=${encodeURIComponent(value)}`)
+  if (!response.ok) return
+  const { items } = await response.json()
+  list.replaceChildren(...items.map(({ handle, title }) => new Option(title, handle)))
+}
+
+let timer = 0
+document.addEventListener('input', ({ target }) => {
+  if (target.list?.id === 'found-products') {
+    clearTimeout(timer)
+    // Suggestions are optional: the server also finds a product by its title.
+    timer = setTimeout(() => suggestProducts(target).catch(() => {}), 200)
+  }
+  // A chosen page gives an empty label its title.
+  const label = target.closest('.rows li')?.querySelector('[name*=".label."]')
+  const chosen = [...(target.list?.options ?? [])].find(({ value }) => value === target.value)
+  if (label?.value === '' && chosen !== undefined) label.value = chosen.label
+})

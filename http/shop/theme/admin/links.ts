@@ -1,0 +1,148 @@
+/** The inputs for links: a single one, and a list with two levels. */
+
+import { html } from 'hono/html'
+import { lengthsMax } from '../../../../node/shop/collections/collection.ts'
+import type { SharedContext } from '../../../core/context.ts'
+import { fieldError, type FormState, type FormValues } from '../../../core/ui/forms/fields.ts'
+import { Input, Invalid } from '../../../core/ui/forms/input.ts'
+import type { InputTypes } from '../../../core/ui/forms/inputs.ts'
+import { t } from '../../../core/ui/i18n/admin.ts'
+import type { Html } from '../../../core/ui/layouts/layout.ts'
+import { hrefSchema, type Link } from '../../../core/ui/theme/sections.ts'
+import { themeLimits } from '../../../core/ui/theme/theme.ts'
+import { collectionPath } from '../../collections/actions.ts'
+import { contentPageHref } from '../../content/storefront.ts'
+
+const targetsId = 'link-targets'
+/** The empty rows of a list. A script adds more. */
+const blankRows = 2
+
+/** Renders the pages that the inputs for links suggest. A form needs it once. */
+export function linkTargets({ node, i18n }: SharedContext): Html {
+  const targets = [
+    { href: '/products', label: i18n.t('catalog.title') },
+    { href: '/collections', label: i18n.t('catalog.collections') },
+    ...node.collections.all.map((collection) => ({
+      href: collectionPath(collection),
+      label: collection.title,
+    })),
+    ...node.content.pages.map((page) => ({ href: contentPageHref(page), label: page.title })),
+  ]
+  return html`<datalist id="${targetsId}">
+    ${targets.map(({ href, label }) => html`<option value="${href}" label="${label}"></option>`)}
+  </datalist>`
+}
+
+const describeBadHref = (): string =>
+  t('Enter a path such as /collections/sale, or a URL that starts with https://.')
+
+/** Returns the input of a link's target. */
+export function hrefInput(input: InputTypes, label: string, name: string): Input<string> {
+  return input
+    .text(label, { name, lengthMax: lengthsMax.href, attributes: html`list="${targetsId}"` })
+    .refine((href) => hrefSchema.safeParse(href).data ?? new Invalid(describeBadHref()))
+}
+
+/** Renders the buttons with which a script moves and removes a row. */
+export function rowButtons(): Html {
+  const button = (action: string, label: string, sign: string): Html =>
+    html`<button type="button" class="link" data-row="${action}" aria-label="${label}" title="${label}">
+      ${sign}
+    </button>`
+  return html`<span class="row-buttons">
+    ${button('up', t('Move up'), '↑')}${button('down', t('Move down'), '↓')}${button('remove', t('Remove'), '✕')}
+  </span>`
+}
+
+/** Renders rows that a script can add to, up to `lengthMax`. The names of their controls end in their index. */
+export function rowList(rows: readonly Html[], lengthMax: number, addLabel: string): Html {
+  return html`<ol class="rows plain-list" data-max="${lengthMax}">
+      ${rows}
+    </ol>
+    <button type="button" class="secondary" data-row="add">${addLabel}</button>`
+}
+
+type Item = { label: string; href: string | null; links: Link[] }
+type Tree = { readonly itemsMax: number; readonly sublabel: string; readonly hasTopLinks: boolean }
+
+const countRows = (typed: FormValues, name: string): number =>
+  Object.keys(typed).filter((key) => key.startsWith(`${name}.label.`)).length
+
+function parseTree(typed: FormValues, name: string, { itemsMax, hasTopLinks }: Tree): Item[] | Invalid {
+  const items: (Item & { index: number })[] = []
+  const errors: { [name: string]: string } = {}
+  const fail = (index: number, message: string): void => void (errors[`${name}.${index}`] ??= message)
+  const count = countRows(typed, name)
+  for (let index = 0; index < count; index += 1) {
+    const [label = '', href = '', isSub] = ['label', 'href', 'sub'].map((key) =>
+      typed[`${name}.${key}.${index}`]?.trim(),
+    )
+    if (label === '' && href === '') continue
+    if (label === '') fail(index, t('Enter a label for the link.'))
+    if (label.length > lengthsMax.label)
+      fail(index, t('Enter at most {max} characters.', { max: lengthsMax.label }))
+    if ((href !== '' || isSub) && !hrefSchema.safeParse(href).success) fail(index, describeBadHref())
+    const parent = isSub ? items.at(-1) : undefined
+    if (isSub && parent === undefined) fail(index, t('The first row can’t belong to a row above it.'))
+    if (!isSub && href !== '' && !hasTopLinks)
+      fail(index, t('The title of a column has no link. Put the link in a row below it.'))
+    const [length, max] = parent
+      ? [parent.links.push({ label, href }), themeLimits.sublinks]
+      : [items.push({ label, href: href || null, links: [], index }), itemsMax]
+    if (length > max) fail(index, t('This level can have at most {max} rows.', { max }))
+  }
+  for (const { href, links, index } of items)
+    if (href === null && links.length === 0) fail(index, t('Add a link, or rows that belong to this one.'))
+  return Object.keys(errors).length > 0 ? new Invalid(errors) : items.map(({ index: _, ...item }) => item)
+}
+
+function renderTree({ typed, errors = {} }: FormState, name: string, { itemsMax, sublabel }: Tree): Html {
+  const rowsMax = itemsMax * (themeLimits.sublinks + 1)
+  const row = (_: unknown, index: number): Html => {
+    const error = errors[`${name}.${index}`]
+    const errorId = `${name}-${index}-error`
+    const control = (key: string, label: string, more: Html): Html =>
+      html`<input
+        name="${name}.${key}.${index}"
+        value="${typed[`${name}.${key}.${index}`]}"
+        aria-label="${label}"
+        placeholder="${label}"
+        autocomplete="off"
+        ${more}
+        ${error && html`aria-describedby="${errorId}"`}
+      />`
+    return html`<li>
+      ${control('label', t('Label'), html`maxlength="${lengthsMax.label}"`)}
+      ${control('href', t('Link'), html`list="${targetsId}"`)}
+      <label
+        ><input
+          type="checkbox"
+          name="${name}.sub.${index}"
+          ${typed[`${name}.sub.${index}`] ? 'checked' : ''}
+        />${sublabel}</label
+      >
+      ${rowButtons()} ${fieldError(errorId, error)}
+    </li>`
+  }
+  const length = Math.min(countRows(typed, name) + blankRows, rowsMax)
+  return rowList(Array.from({ length }, row), rowsMax, t('Add row'))
+}
+
+/** Returns the input of a menu with two levels. A row with a checked box belongs to the last row without one. */
+export function treeInput(tree: Tree): Input<Item[]> {
+  return new Input<Item[]>({
+    parts: {},
+    format: (items, name) => {
+      const rows = items.flatMap(({ label, href, links }) => [
+        { label, href: href ?? '', sub: '' },
+        ...links.map((link) => ({ ...link, sub: 'on' })),
+      ])
+      const entries = rows.flatMap((row, index) =>
+        Object.entries(row).map(([key, text]) => [`${name}.${key}.${index}`, text]),
+      )
+      return Object.fromEntries(entries) as FormValues
+    },
+    parse: (typed, name) => parseTree(typed, name, tree),
+    render: (form, name) => renderTree(form, name, tree),
+  })
+}

@@ -1,0 +1,95 @@
+/** The form for the announcement bar, the header's menu and the footer's columns. */
+
+import { html } from 'hono/html'
+import { largeForm } from '../../../core/limits.ts'
+import { check } from '../../../core/routes/input.ts'
+import { editPages } from '../../../core/ui/forms/editor.ts'
+import { section } from '../../../core/ui/forms/fields.ts'
+import type { Input } from '../../../core/ui/forms/input.ts'
+import type { InputTypes } from '../../../core/ui/forms/inputs.ts'
+import { msg, t } from '../../../core/ui/i18n/admin.ts'
+import { themeBody, themeLimits } from '../../../core/ui/theme/theme.ts'
+import { pickFields, readDraft, replaceInDraft, withRevision } from '../draft.ts'
+import { listMenuProblems } from '../problems.ts'
+import { createFooterColumns, createMenu } from '../storefront/navigation.ts'
+import { editorForm, notices, warningList } from './frame.ts'
+import { hrefInput, linkTargets, treeInput } from './links.ts'
+
+const path = '/admin/menus'
+const menuFields = ['announcement', 'menu', 'footerColumns'] as const
+
+/** Returns an input that is null while its box is checked. The rows then start from what the shop shows. */
+function orAutomatic<Item>(
+  input: InputTypes,
+  name: string,
+  label: string,
+  rows: Input<Item[]>,
+  automatic: Item[],
+) {
+  const box = `${name}IsAutomatic`
+  const parts = { [box]: input.checkbox(label), [name]: rows.onlyIf((typed) => !typed[box]) }
+  return input
+    .group(
+      parts,
+      (fields) =>
+        html`<div class="automatic">
+          ${fields[box]}
+          <div>${fields[name]}</div>
+        </div>`,
+    )
+    .convert<Item[] | null>(
+      (values) => values[name] as Item[] | null,
+      (items) => ({ [box]: items === null, [name]: items ?? automatic }),
+    )
+}
+
+/** The admin page that edits the menus. */
+export const menuPages = editPages({
+  route: { path, read: 'settings:read', write: 'settings:write', limits: largeForm },
+  noun: msg('menus'),
+  notices,
+  load: ({ shop }) => withRevision(pickFields(readDraft(shop).theme, menuFields)),
+  inputs: (input, { shop }) => ({
+    announcement: input
+      .group({
+        text: input.text(t('Text'), { lengthMax: themeLimits.announcementLength, marker: '' }),
+        href: hrefInput(input, t('Link'), 'href').optional(),
+      })
+      .optional(),
+    menu: orAutomatic(
+      input,
+      'menu',
+      t('List my collections automatically'),
+      treeInput({ itemsMax: themeLimits.menuItems, sublabel: t('In submenu'), hasTopLinks: true }),
+      createMenu(shop).map((link) => ({ ...link, links: [] })),
+    ),
+    footerColumns: orAutomatic(
+      input,
+      'footer',
+      t('List my collections and pages automatically'),
+      treeInput({
+        itemsMax: themeLimits.footerColumns,
+        sublabel: t('In column'),
+        hasTopLinks: false,
+      }).convert(
+        (items) => items.map(({ label, links }) => ({ label, links })),
+        (columns) => columns.map((column) => ({ ...column, href: null })),
+      ),
+      createFooterColumns(shop),
+    ),
+  }),
+  save: (values, submit) => replaceInDraft(submit, menuFields, check(themeBody, values, 'form')),
+  layout: ({ announcement, menu, footerColumns }, visit) => ({
+    ...editorForm(visit, path, warningList(listMenuProblems(visit.shop, readDraft(visit.shop).theme))),
+    fields: [
+      section(
+        t('Announcement bar'),
+        announcement,
+        t('One line above the header. Leave it empty to have no bar.'),
+      ),
+      section(t('Menu'), menu),
+      section(t('Footer'), footerColumns, t('Pages that no column lists are linked below the columns.')),
+      linkTargets(visit.shop),
+    ],
+  }),
+})

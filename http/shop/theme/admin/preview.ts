@@ -1,0 +1,110 @@
+/** Shows staff the storefront's shared pages with the unpublished theme. Its links stay within the preview. */
+
+import { html } from 'hono/html'
+import { isSoukError } from '../../../../node/util/errors.ts'
+import { type AppContext, defineService, type SharedContext } from '../../../core/context.ts'
+import { adminPage, type AdminVisit } from '../../../core/routes/admin-page.ts'
+import { securityHeaders, seeOther } from '../../../core/routes/page.ts'
+import type { SharedPage } from '../../../core/routes/shared.ts'
+import { readAsset } from '../../../core/ui/assets/routes.ts'
+import { narrowView } from '../../../core/ui/components.ts'
+import { getAdminLanguage, t } from '../../../core/ui/i18n/admin.ts'
+import { pageHtml, type View } from '../../../core/ui/layouts/layout.ts'
+import { storefrontLayout } from '../../../core/ui/layouts/storefront-layout.ts'
+import { readDraft } from '../draft.ts'
+
+const previewPath = '/admin/theme/preview'
+const assetsPath = '/admin/theme/assets'
+
+/** The editor frames the preview. Any script of this origin could too, so the preview can neither run nor send anything. */
+const previewHeaders = {
+  'Content-Security-Policy':
+    "default-src 'none'; style-src 'self'; font-src 'self'; img-src 'self' data: https: http:; form-action 'none'; base-uri 'none'; frame-ancestors 'self'",
+  'X-Frame-Options': 'SAMEORIGIN',
+}
+
+/** Returns the URL of the preview of a storefront path, which may have a query and a fragment. */
+export function toPreviewHref(path: string): string {
+  const [page = '', fragment] = path.split('#')
+  return `${previewPath}?path=${encodeURIComponent(page)}${fragment === undefined ? '' : `#${fragment}`}`
+}
+
+type Draft = Pick<SharedContext, 'branding' | 'i18n' | 'assets'>
+/** The look of the last draft, so that its assets are built once. */
+const getDrafts = defineService(() => new Map<string, Draft>())
+
+function withDraft(shop: AppContext): SharedContext {
+  const { changes, revision } = readDraft(shop)
+  const drafts = getDrafts(shop)
+  const draft = drafts.getOrInsertComputed(`${revision} ${shop.branding.revision()}`, () => {
+    drafts.clear()
+    const branding = shop.branding.withChanges(changes)
+    return { branding, i18n: branding.i18n, assets: shop.assets.withLook(branding, assetsPath) }
+  })
+  return { ...shop, ...draft }
+}
+
+/** Runs the shared page that serves a URL. Returns null if there is none, or if it refuses the URL. */
+async function runPage({ routes }: AppContext, shop: SharedContext, url: URL) {
+  for (const { spec } of routes) {
+    const match = 'handler' in spec ? new URLPattern({ pathname: spec.path }).exec(url.href) : null
+    if (match === null) continue
+    const { prepare, handler } = spec as SharedPage
+    try {
+      const groups = Object.entries(match.pathname.groups)
+      const params = Object.fromEntries(groups.map(([name, value = '']) => [name, decodeURIComponent(value)]))
+      const visit = { shop, params, query: Object.fromEntries(url.searchParams) }
+      await prepare?.(visit)
+      return handler(visit)
+    } catch (error) {
+      if (isSoukError(error) || error instanceof URIError) return null
+      throw error
+    }
+  }
+  return null
+}
+
+function unavailableView(): View {
+  const text = t(
+    'The preview shows the home page, products, collections and pages. This address is none of them.',
+  )
+  const { title, body } = narrowView(t('Not in the preview'), html`<p>${text}</p>`)
+  return { title, body: html`<div lang="${getAdminLanguage()}">${body}</div>` }
+}
+
+/** Removes the scripts of a rendered page, and points its links into the preview. */
+function confine(page: string): string {
+  return page
+    .replaceAll(/<script\b[^>]*\bsrc=[^>]*><\/script>/g, '')
+    .replaceAll(
+      /(<a\s[^>]*?href=")(\/(?!\/)[^"]*)/g,
+      (_, start: string, href: string) => start + toPreviewHref(href.replaceAll('&amp;', '&')),
+    )
+}
+
+async function showPreview({ shop: live, context }: AdminVisit): Promise<Response> {
+  const shop = withDraft(live)
+  const url = URL.parse(context.req.query('path') ?? '/', 'http://shop')
+  const result = url && (await runPage(live, shop, url))
+  if (result !== null && 'location' in result && result.location.startsWith('/'))
+    return seeOther(live, toPreviewHref(result.location))
+  const view = result !== null && 'title' in result ? result : unavailableView()
+  const page = await pageHtml(shop, view, storefrontLayout(shop, null, view))
+  return live.responses.html(confine(page.toString()), 200, { ...securityHeaders, ...previewHeaders })
+}
+
+async function showAsset({ shop, context }: AdminVisit): Promise<Response> {
+  const { type, body, headers } = await readAsset(
+    withDraft(shop).assets,
+    context.req.param('name') ?? '',
+    null,
+  )
+  const cacheControl = headers['Cache-Control'].replace('public', 'private')
+  return shop.responses.raw(body, 200, { ...headers, 'Content-Type': type, 'Cache-Control': cacheControl })
+}
+
+/** The routes of the preview and of its assets. */
+export const previewPages = [
+  adminPage('catalog:read').get(previewPath, showPreview),
+  adminPage('catalog:read').get(`${assetsPath}/:name`, showAsset),
+]

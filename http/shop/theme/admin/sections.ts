@@ -1,0 +1,223 @@
+/** The pages that list, add, move, edit and delete the sections of the home page and of content pages. */
+
+import { html } from 'hono/html'
+import { SoukError } from '../../../../node/util/errors.ts'
+import { invalidRequest } from '../../../../node/util/field-errors.ts'
+import { requireRevision } from '../../../../node/util/revisions.ts'
+import type { Permission } from '../../../core/auth/roles.ts'
+import { adminPage, type AdminVisit } from '../../../core/routes/admin-page.ts'
+import { check } from '../../../core/routes/input.ts'
+import { type Page, readForm, seeOther } from '../../../core/routes/page.ts'
+import { breadcrumb } from '../../../core/ui/admin-components.ts'
+import { hidden, itemList } from '../../../core/ui/components.ts'
+import { plainText } from '../../../core/ui/description/plain-text.ts'
+import { editPages } from '../../../core/ui/forms/editor.ts'
+import { type Content, section as box } from '../../../core/ui/forms/fields.ts'
+import { doneNotice } from '../../../core/ui/forms/form-page.ts'
+import { attempt } from '../../../core/ui/forms/submission.ts'
+import { msg, t } from '../../../core/ui/i18n/admin.ts'
+import type { Html, View } from '../../../core/ui/layouts/layout.ts'
+import {
+  createSection,
+  isHero,
+  type Section,
+  sectionSchemas,
+  sectionsMax,
+  withIds,
+} from '../../../core/ui/theme/sections.ts'
+import { adminCollectionStyles } from '../../collections/admin/components.ts'
+import { contentPageHref } from '../../content/storefront.ts'
+import { imageFormLimits } from '../../images/uploads.ts'
+import { editDraft, readDraft, withRevision } from '../draft.ts'
+import { listSectionProblems } from '../problems.ts'
+import { getSections } from '../storefront/pages.ts'
+import { editorForm, editorStyles, editorView, notices, warningList } from './frame.ts'
+import { linkTargets } from './links.ts'
+import { sectionInputs, sectionNames } from './section-inputs.ts'
+
+const homePath = '/admin/home'
+
+const toSectionsPath = (name: string): string => `/admin/theme/pages/${encodeURIComponent(name)}`
+
+/** Returns the page that a request edits, with its sections in the draft. @throws `not-found` */
+function loadPage({ shop, context }: AdminVisit) {
+  const name = context.req.param('page') ?? null
+  const sections = getSections(readDraft(shop).theme, name)
+  if (name === null) return { name, sections, title: t('Home page'), listPath: homePath, href: '/' }
+  const page = shop.node.content.findPage(name)
+  if (page === null) throw new SoukError('not-found', 'there is no such page')
+  return { name, sections, title: page.title, listPath: toSectionsPath(name), href: contentPageHref(page) }
+}
+
+async function editSections(visit: AdminVisit, change: (sections: Section[]) => Section[]): Promise<void> {
+  const { name } = loadPage(visit)
+  await editDraft(visit.shop, visit.staff, (theme) => {
+    const sections = change(getSections(theme, name))
+    if (sections.length > sectionsMax) throw invalidRequest(`a page can have at most ${sectionsMax} sections`)
+    if (name === null) return { home: sections }
+    const others = theme.pages.filter((page) => page.name !== name)
+    return { pages: sections.length === 0 ? others : [...others, { name, sections }] }
+  })
+}
+
+function summarize({ node }: AdminVisit['shop'], section: Section): string {
+  if (section.heading !== '') return section.heading
+  if (section.type !== 'collection') return 'text' in section ? plainText(section.text).slice(0, 80) : ''
+  const { collection } = section
+  return collection === null ? t('Newest products') : (node.collections.find(collection)?.title ?? collection)
+}
+
+function pageLinks({ shop }: AdminVisit, current: string): Html {
+  const pages = shop.node.content.pages.map(({ name, title }) => ({ title, href: toSectionsPath(name) }))
+  const links = [{ title: t('Home page'), href: homePath }, ...pages].map(
+    ({ title, href }) =>
+      html`<a href="${href}" ${href === current ? html`aria-current="page"` : ''}>${title}</a>`,
+  )
+  return html`<nav class="chips page-links" aria-label="${t('Pages')}">${links}</nav>`
+}
+
+function listView(visit: AdminVisit, message: Content = doneNotice(visit, '', notices)): View {
+  const { name, sections, title, listPath, href } = loadPage(visit)
+  const row = (section: Section, index: number): Html => {
+    const type = t(sectionNames[section.type])
+    const move = (to: number, label: string, sign: string): Html =>
+      html`<button
+        class="link"
+        name="to"
+        value="${to}"
+        aria-label="${label}: ${type}"
+        title="${label}"
+        ${to < 0 || to === sections.length ? 'disabled' : ''}
+      >
+        ${sign}
+      </button>`
+    return html`<a href="${listPath}/sections/${section.id}"
+        >${type} <small class="subline truncated">${summarize(visit.shop, section)}</small></a
+      >
+      <form class="row-buttons" method="post" action="${listPath}">
+        ${hidden({ id: section.id })}${move(index - 1, t('Move up'), '↑')}${move(index + 1, t('Move down'), '↓')}
+      </form>`
+  }
+  const adds = Object.entries(sectionNames).map(
+    ([type, label]) =>
+      html`<a role="button" class="secondary" href="${listPath}/add?type=${type}">${t(label)}</a>`,
+  )
+  const intro =
+    name === null
+      ? ''
+      : t(
+          'The sections follow the page’s text. A banner or an image with text in the first place opens the page.',
+        )
+  const content = [
+    message,
+    warningList(listSectionProblems(visit.shop, sections)),
+    pageLinks(visit, listPath),
+    box(title, itemList(sections.map(row), 'section-list plain-list'), intro),
+    sections.length < sectionsMax
+      ? box(t('Add section'), html`<div class="toolbar chips">${adds}</div>`)
+      : '',
+  ]
+  return editorView(visit, homePath, content, href)
+}
+
+/** Moves a section to a position, so that sending the form twice moves it once. */
+function moveSection(visit: AdminVisit): Promise<View | Response> {
+  const move = async (): Promise<Response> => {
+    const { id, to = '' } = await readForm(visit.context)
+    await editSections(visit, (sections) => {
+      const moved = sections.find((section) => section.id === id)
+      if (moved === undefined || !/^\d\d?$/.test(to))
+        throw new SoukError('not-found', 'there is no such section')
+      return sections.filter((section) => section !== moved).toSpliced(Number(to), 0, moved)
+    })
+    return seeOther(visit.shop, `${loadPage(visit).listPath}?done=saved`)
+  }
+  return attempt(move, (message) => listView(visit, message))
+}
+
+/** Returns the empty section of a form. Its type is in the query, or begins the id of a section that was deleted meanwhile. */
+function createEmpty({ context }: AdminVisit): Section {
+  const named = context.req.query('type') ?? context.req.param('id')?.replace(/-\d+$/, '') ?? ''
+  return createSection({ type: Object.hasOwn(sectionNames, named) ? (named as 'text') : 'text' })
+}
+
+function sectionForm(listPath: string, read: Permission, write: Permission): Page[] {
+  return editPages({
+    route: {
+      listPath,
+      addPath: `${listPath}/add`,
+      path: `${listPath}/sections/:id`,
+      read,
+      write,
+      limits: imageFormLimits,
+    },
+    noun: msg('section'),
+    notices,
+    load: (visit) => {
+      const found = loadPage(visit).sections.find(({ id }) => id === visit.context.req.param('id'))
+      return found === undefined ? null : withRevision<object>(found)
+    },
+    initial: (visit) => ({ value: createEmpty(visit) }),
+    inputs: (input, edit) =>
+      sectionInputs(input, edit.shop, (edit.stored?.value as Section) ?? createEmpty(edit)),
+    save: async (values, submit) => {
+      const before = (submit.stored?.value as Section | undefined) ?? createEmpty(submit)
+      const next = check(sectionSchemas.section, { ...before, ...values }, 'form')
+      let { id } = next
+      await editSections(submit, (sections) => {
+        if (submit.stored !== null) {
+          requireRevision(sections.find((one) => one.id === id) ?? null, next, submit.revision)
+          return sections.map((one) => (one.id === id ? next : one))
+        }
+        // An identical last section is that of an earlier submission, whose response was lost.
+        const isRepeat = JSON.stringify({ ...sections.at(-1), id: '' }) === JSON.stringify(next)
+        const all = withIds(isRepeat ? sections : [...sections, next])
+        id = all.at(-1)!.id
+        return all
+      })
+      return id
+    },
+    next: (id, submit) => `${loadPage(submit).listPath}/sections/${id}?done=saved`,
+    remove: (visit) =>
+      editSections(visit, (all) => all.filter(({ id }) => id !== visit.context.req.param('id'))),
+    layout: (fields, edit) => {
+      const page = loadPage(edit)
+      const section = (edit.stored?.value as Section | undefined) ?? createEmpty(edit)
+      const isWelcome = page.name === null && isHero(section) && page.sections[0]?.id === section.id
+      const hint = isWelcome
+        ? t('Empty fields show your shop’s name and description, and a button to all products.')
+        : ''
+      const remove = html`<button class="secondary" name="remove" value="true" formnovalidate>
+        ${t('Delete')}
+      </button>`
+      return {
+        ...editorForm(
+          edit,
+          homePath,
+          breadcrumb(page.listPath, page.title),
+          `${page.href}#section-${section.id}`,
+        ),
+        styles: [editorStyles, adminCollectionStyles],
+        ...(edit.stored === null ? { action: `${page.listPath}/add?type=${section.type}` } : {}),
+        buttons: html`<button>${t('Save draft')}</button> ${edit.stored && remove}`,
+        fields: [
+          box(t(sectionNames[section.type]), Object.values(fields), hint),
+          linkTargets(edit.shop),
+          html`<datalist id="found-products"></datalist>`,
+        ],
+      }
+    },
+  })
+}
+
+/** The admin pages for sections. Those of a content page need the permission of its text. */
+export const sectionPages = (
+  [
+    [homePath, 'catalog:read', 'catalog:write'],
+    ['/admin/theme/pages/:page', 'settings:read', 'settings:write'],
+  ] as const
+).flatMap(([path, read, write]) => [
+  adminPage(read).get(path, (visit) => listView(visit)),
+  adminPage(write).post(path, moveSection),
+  ...sectionForm(path, read, write),
+])

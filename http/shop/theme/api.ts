@@ -1,0 +1,136 @@
+import { z } from '@hono/zod-openapi'
+import { checkHandles } from '../../../node/shop/collections/collections.ts'
+import { SoukError, staleRevisionMessage } from '../../../node/util/errors.ts'
+import { requireValid } from '../../../node/util/field-errors.ts'
+import { requireRevision } from '../../../node/util/revisions.ts'
+import type { AppContext } from '../../core/context.ts'
+import { largeJsonSizeBytesMax } from '../../core/limits.ts'
+import { administrator, JsonResult } from '../../core/routes/endpoint.ts'
+import { readUpload, requireBody, requireType } from '../../core/routes/input.ts'
+import { flagSchema } from '../../core/routes/request-schemas.ts'
+import { responseObject } from '../../core/routes/response-schemas.ts'
+import { singletonEndpoints } from '../../core/routes/setting-endpoints.ts'
+import { sharedEndpoint } from '../../core/routes/shared.ts'
+import { readIfMatch, replaceSpec, toEtagHeader } from '../../core/routes/versions.ts'
+import { costs } from '../../core/server/rate-limits/costs.ts'
+import { themeBody } from '../../core/ui/theme/theme.ts'
+import { archiveSizeBytesMax, exportTheme, importTheme } from './archive.ts'
+import { discardDraft, editDraft, publishDraft, readDraft, withRevision } from './draft.ts'
+import { listThemeProblems } from './problems.ts'
+import { readWelcome, updateWelcome, welcomeSchema } from './welcome.ts'
+
+const path = '/api/admin/theme'
+const zipType = 'application/zip'
+const binary = z.string().openapi({ format: 'binary' })
+
+const homeResponse = welcomeSchema.required().openapi('HomePage')
+const themeResponse = themeBody.openapi('Theme')
+const report = {
+  changes: z.array(z.string()).describe('The names of the fields that differ'),
+  warnings: z
+    .array(z.string())
+    .describe('What shoppers won’t see as it is set, such as a color that fails contrast'),
+}
+const draftResponse = responseObject('ThemeDraft', { ...report, theme: themeResponse })
+
+function toDraftResult(shop: AppContext): JsonResult {
+  const { changes, theme, revision } = readDraft(shop)
+  const body = { changes: Object.keys(changes), warnings: listThemeProblems(shop, theme), theme }
+  return new JsonResult(body, toEtagHeader(revision))
+}
+
+/** The public endpoint for the home page. */
+export const homeRoutes = [
+  sharedEndpoint('/api/home', {
+    summary: 'Get the home page: its welcome, and the handles of its published collections',
+    cost: costs.local,
+    responses: { 200: homeResponse },
+    handler: ({ shop }) => {
+      const welcome = readWelcome(shop)
+      const isShown = (handle: string): boolean => shop.node.collections.find(handle)?.published === true
+      return { ...welcome, collections: welcome.collections.filter(isShown) }
+    },
+  }),
+]
+
+/** The endpoints that read, change, publish, export and import the theme. */
+export const themeRoutes = [
+  administrator('catalog:read').get(path, {
+    summary: 'Get the published theme: style, menus, sections, `theme.css` and fonts',
+    responses: { 200: themeResponse },
+    handler: ({ shop }) => shop.branding.theme,
+  }),
+  administrator('catalog:read').get(`${path}/draft`, {
+    summary: 'Get the theme with its unpublished changes',
+    responses: { 200: draftResponse },
+    handler: ({ shop }) => toDraftResult(shop),
+  }),
+  administrator('catalog:write').patch(`${path}/draft`, {
+    ...replaceSpec,
+    summary: 'Replace the given fields in the draft. The role `catalog` may change only the style and `home`',
+    body: themeBody,
+    bodySizeBytesMax: largeJsonSizeBytesMax,
+    responses: { 200: draftResponse },
+    handler: async ({ shop, staff, context, body }) => {
+      const ifMatch = readIfMatch(context)
+      await editDraft(shop, staff, () => {
+        if (ifMatch !== null && ifMatch !== readDraft(shop).revision)
+          throw new SoukError('precondition-failed', staleRevisionMessage)
+        return body
+      })
+      return toDraftResult(shop)
+    },
+  }),
+  administrator('catalog:write').delete(`${path}/draft`, {
+    ...replaceSpec,
+    summary: 'Discard the unpublished changes that your role may make',
+    responses: { 204: 'Discarded' },
+    handler: ({ shop, staff, context }) => discardDraft(shop, staff, readIfMatch(context)),
+  }),
+  administrator('catalog:write').post(`${path}/publish`, {
+    ...replaceSpec,
+    summary: 'Publish the changes that your role may make. If-Match takes the ETag of the draft',
+    responses: { 200: draftResponse },
+    handler: async ({ shop, staff, context }) => {
+      await publishDraft(shop, staff, readIfMatch(context))
+      return toDraftResult(shop)
+    },
+  }),
+  administrator('catalog:read').get(`${path}/export`, {
+    summary: 'Download the published theme as a ZIP archive, with its fonts and images',
+    responses: { 200: { [zipType]: binary } },
+    handler: ({ shop, context }) => exportTheme(shop, context),
+  }),
+  administrator('settings:write').post(`${path}/import`, {
+    summary: 'Import an archive into the draft. Shoppers see nothing of it until you publish',
+    query: z.object({ dryRun: flagSchema.optional() }),
+    uploadSizeBytesMax: archiveSizeBytesMax,
+    body: binary,
+    bodyTypes: [zipType],
+    responses: { 200: responseObject('ThemeImport', report) },
+    handler: async (request) => {
+      await requireBody(request.context)
+      requireType(request.context, [zipType])
+      return await importTheme(request, await readUpload(request.context), request.query.dryRun)
+    },
+  }),
+  ...singletonEndpoints('/api/admin/home', {
+    get: { permission: 'catalog:read', summary: 'Get the home page: its welcome and its collections' },
+    put: {
+      permission: 'catalog:write',
+      summary: 'Replace the welcome and the collections of the published home page. Its other sections stay',
+    },
+    body: welcomeSchema,
+    response: homeResponse,
+    read: (shop) => withRevision(readWelcome(shop)),
+    write: async ({ shop, body }, ifMatch) => {
+      const exists = (handle: string): boolean => shop.node.collections.find(handle) !== null
+      const saved = await updateWelcome(shop, (current) => {
+        requireValid(checkHandles('collections', body.collections, exists, 'collection'))
+        requireRevision(current, body, ifMatch)
+        return body
+      })
+      return withRevision(saved)
+    },
+  }),
+]

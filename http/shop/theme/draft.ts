@@ -1,0 +1,129 @@
+/** Changes the draft of the theme, and publishes it. The draft holds only the fields that differ from the published theme. */
+
+import { isDeepStrictEqual } from 'node:util'
+import { SoukError } from '../../../node/util/errors.ts'
+import { omitUndefined } from '../../../node/util/id-schemas.ts'
+import { getRevision, requireRevision } from '../../../node/util/revisions.ts'
+import { hasPermission, type Staff } from '../../core/auth/roles.ts'
+import type { AppContext } from '../../core/context.ts'
+import { brandSetting } from '../../core/ui/theme/brand.ts'
+import { presets } from '../../core/ui/theme/presets.ts'
+import {
+  applyFields,
+  checkChanges,
+  draftSetting,
+  splitFields,
+  themeSetting,
+  type Theme,
+  type ThemeField,
+  type ThemeFields,
+} from '../../core/ui/theme/theme.ts'
+
+/** The fields that the role `catalog` may change: those that put no words on the checkout or an order. */
+const catalogFields: ReadonlySet<string> = new Set([...Object.keys(presets.modern), 'darkMode', 'home'])
+
+/** Returns whether a staff member may change a field. */
+export function mayChange(staff: Staff, field: string): boolean {
+  return hasPermission(staff, catalogFields.has(field) ? 'catalog:write' : 'settings:write')
+}
+
+function filterFields(
+  fields: ThemeFields,
+  keeps: (name: ThemeField, value: unknown) => boolean,
+): ThemeFields {
+  const entries = Object.entries(omitUndefined(fields))
+  return Object.fromEntries(entries.filter(([name, value]) => keeps(name as ThemeField, value)))
+}
+
+const dropPublished = ({ branding }: AppContext, fields: ThemeFields): ThemeFields =>
+  filterFields(fields, (name, value) => !isDeepStrictEqual(value, branding.theme[name]))
+
+/** Returns the unpublished changes, the theme with them, and the revision that publishing and discarding must name. */
+export function readDraft(shop: AppContext) {
+  const { value, revision } = shop.node.settings.read(draftSetting)
+  const changes = dropPublished(shop, value)
+  return { changes, theme: applyFields(shop.branding.theme, changes), revision }
+}
+
+/** Returns some fields of a theme. */
+export function pickFields<Name extends ThemeField>(theme: Theme, names: readonly Name[]): Pick<Theme, Name> {
+  return Object.fromEntries(names.map((name) => [name, theme[name]])) as Pick<Theme, Name>
+}
+
+/** Returns a value with the revision that a form names, so that edits of different parts don't conflict. */
+export const withRevision = <Value extends object>(value: Value) => ({ value, revision: getRevision(value) })
+
+/** Returns the draft with `changes`. @throws `forbidden`, `invalid-request` */
+function addChanges(shop: AppContext, staff: Staff, draft: ThemeFields, changes: ThemeFields): ThemeFields {
+  const theme = applyFields(shop.branding.theme, draft)
+  const forbidden = Object.keys(
+    filterFields(changes, (name, value) => !mayChange(staff, name) && !isDeepStrictEqual(value, theme[name])),
+  )
+  if (forbidden.length > 0)
+    throw new SoukError('forbidden', `only an owner or a manager may change ${forbidden.join(', ')}`)
+  return dropPublished(shop, { ...draft, ...checkChanges(theme, changes) })
+}
+
+/**
+ * Adds to the draft what `change` returns for the current draft theme. It may be called again after a conflict.
+ * @throws `forbidden`, `invalid-request`, the errors of `change`, and those of a setting's write
+ */
+export async function editDraft(
+  shop: AppContext,
+  staff: Staff,
+  change: (theme: Theme) => ThemeFields,
+): Promise<void> {
+  await shop.node.settings.update(draftSetting, (draft) =>
+    addChanges(shop, staff, draft, change(applyFields(shop.branding.theme, draft))),
+  )
+}
+
+/** Like `editDraft`, for the fields of a form. @throws also `precondition-failed` if they had another `revision` */
+export async function replaceInDraft<Name extends ThemeField>(
+  { shop, staff, revision }: { shop: AppContext; staff: Staff; revision: number },
+  names: readonly Name[],
+  fields: ThemeFields,
+): Promise<void> {
+  await editDraft(shop, staff, (theme) => {
+    requireRevision(pickFields(theme, names), pickFields(applyFields(theme, fields), names), revision)
+    return fields
+  })
+}
+
+/** Returns the changes that a staff member may publish or discard. @throws `precondition-failed` */
+function takeChanges(shop: AppContext, staff: Staff, revision: number | null): ThemeFields {
+  const draft = shop.node.settings.read(draftSetting)
+  const own = filterFields(draft.value, (name) => mayChange(staff, name))
+  // Without changes it is a retry, or somebody else was faster.
+  if (revision !== null && revision !== draft.revision && Object.keys(own).length > 0)
+    throw new SoukError('precondition-failed', 'the draft has changed since you saw it')
+  return own
+}
+
+/** Removes changes from the draft, except those that somebody has edited again meanwhile. */
+async function removeChanges({ node }: AppContext, changes: ThemeFields): Promise<void> {
+  await node.settings.update(draftSetting, (draft) =>
+    filterFields(draft, (name, value) => !isDeepStrictEqual(value, changes[name])),
+  )
+}
+
+/**
+ * Shows shoppers the changes that `staff` may make. If it fails halfway, the draft is still complete, and publishing again
+ * finishes it. A null `revision` accepts any draft. @throws `precondition-failed`, `invalid-request`, and like a setting's write
+ */
+export async function publishDraft(shop: AppContext, staff: Staff, revision: number | null): Promise<void> {
+  const { settings } = shop.node
+  await settings.waitForRevision(revision ?? 0)
+  const changes = takeChanges(shop, staff, revision)
+  const [ofBrand, others] = splitFields(checkChanges(shop.branding.theme, changes))
+  if (Object.keys(ofBrand).length > 0)
+    await settings.update(brandSetting, (brand) => ({ ...brand, ...ofBrand }))
+  await settings.update(themeSetting, (theme) => ({ ...theme, ...others }))
+  await removeChanges(shop, changes)
+}
+
+/** Drops the changes that `staff` may make. Throws like `publishDraft`. */
+export async function discardDraft(shop: AppContext, staff: Staff, revision: number | null): Promise<void> {
+  await shop.node.settings.waitForRevision(revision ?? 0)
+  await removeChanges(shop, takeChanges(shop, staff, revision))
+}

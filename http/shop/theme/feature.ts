@@ -1,0 +1,37 @@
+import { defineFeature } from '../../core/feature.ts'
+import { tagged } from '../../core/routes/endpoint.ts'
+import { msg } from '../../core/ui/i18n/admin.ts'
+import { archivePages } from './admin/archive.ts'
+import { cssPages } from './admin/css.ts'
+import { editorScript, editorStyles, publishPages } from './admin/frame.ts'
+import { menuPages } from './admin/menus.ts'
+import { previewPages } from './admin/preview.ts'
+import { sectionPages } from './admin/sections.ts'
+import { stylePages } from './admin/style.ts'
+import { homeRoutes, themeRoutes } from './api.ts'
+import { navigation } from './storefront/navigation.ts'
+import { storefrontPages } from './storefront/pages.ts'
+import { sectionStyles } from './storefront/sections.ts'
+
+/** The look of the storefront: its style, menus, sections and custom CSS, with a draft and its preview. */
+export const themeFeature = defineFeature({
+  routes: [
+    tagged('catalog', homeRoutes),
+    themeRoutes,
+    storefrontPages,
+    stylePages,
+    sectionPages,
+    menuPages,
+    cssPages,
+    archivePages,
+    previewPages,
+    publishPages,
+  ],
+  menu: [
+    { section: 'store', position: 14, href: '/admin/theme', label: msg('Theme') },
+    { section: 'store', position: 20, href: '/admin/home', label: msg('Home page') },
+    { section: 'store', position: 25, href: '/admin/menus', label: msg('Menus') },
+  ],
+  assets: [sectionStyles, editorStyles, editorScript],
+  storefront: navigation,
+})

@@ -1,0 +1,101 @@
+/** Points out what shoppers won't see of a theme as the merchant has set it. */
+
+import type { Handle } from '../../../node/util/ids.ts'
+import type { SharedContext } from '../../core/context.ts'
+import { formatDecimal } from '../../core/ui/forms/numbers.ts'
+import { getAdminLanguage, msg, t } from '../../core/ui/i18n/admin.ts'
+import { listAdjustments } from '../../core/ui/theme/colors.ts'
+import { type Link, listSectionCollections, type Section } from '../../core/ui/theme/sections.ts'
+import { listBrokenUrls } from '../../core/ui/theme/styles.ts'
+import type { Theme } from '../../core/ui/theme/theme.ts'
+import { findTarget } from './storefront/navigation.ts'
+
+const adjustmentTexts = {
+  paper: msg(
+    'Neither black nor white text is easy to read on the background {given} (contrast {contrast}:1). The shop uses {shown} instead.',
+  ),
+  ink: msg(
+    'Text in {given} is hard to read on your background (contrast {contrast}:1). The shop uses {shown} instead.',
+  ),
+  accent: msg(
+    'Links in {given} are hard to read on your background (contrast {contrast}:1). The shop uses {shown} instead.',
+  ),
+  fill: msg(
+    'Buttons in {given} don’t stand out, or their labels are hard to read (contrast {contrast}:1). The shop uses {shown} instead.',
+  ),
+}
+
+/** Lists the colors that fail contrast, with those that stand in for them. */
+export function listColorProblems(theme: Theme): string[] {
+  return listAdjustments(theme).map(({ use, contrast, given, shown }) =>
+    t(adjustmentTexts[use], { given, shown, contrast: formatDecimal(String(contrast), getAdminLanguage()) }),
+  )
+}
+
+/** Lists what `theme.css` refers to and browsers won't load. */
+export function listCssProblems(theme: Theme): string[] {
+  return listBrokenUrls(theme)
+    .slice(0, 20)
+    .map((url) => t('theme.css can’t load {url}. Upload fonts here, and use full URLs for images.', { url }))
+}
+
+function listLinkProblems(
+  shop: SharedContext,
+  links: readonly (Pick<Link, 'label'> & { href?: string | null })[],
+) {
+  return links
+    .filter(({ href }) => href && findTarget(shop, href) !== 'shown')
+    .map(({ label, href }) =>
+      t('“{label}” links to {href}, which shoppers can’t open.', { label, href: href! }),
+    )
+}
+
+/** Lists the links of the announcement, the menu and the footer that lead nowhere. */
+export function listMenuProblems(
+  shop: SharedContext,
+  { announcement, menu, footerColumns }: Theme,
+): string[] {
+  const items = [...(menu ?? []), ...(footerColumns ?? [])].flatMap((item) => [item, ...item.links])
+  return listLinkProblems(
+    shop,
+    announcement ? [{ ...announcement, label: announcement.text }, ...items] : items,
+  )
+}
+
+/** Lists the products, collections and links of sections that shoppers won't see. */
+export function listSectionProblems(shop: SharedContext, sections: readonly Section[]): string[] {
+  const { catalog, collections } = shop.node
+  const products = sections.flatMap((section) => (section.type === 'products' ? section.products : []))
+  return [
+    ...[...new Set(sections.flatMap(listSectionCollections))]
+      .filter((handle) => collections.find(handle)?.published !== true)
+      .map((handle) =>
+        t('The collection “{handle}” is skipped, because it is unpublished or does not exist.', { handle }),
+      ),
+    ...[...new Set(products)]
+      .filter((handle) => catalog.product(handle as Handle)?.status !== 'active')
+      .map((handle) =>
+        t('The product “{handle}” is skipped, because it is not active or does not exist.', { handle }),
+      ),
+    ...listLinkProblems(
+      shop,
+      sections.flatMap((section) => ('button' in section && section.button) || []),
+    ),
+  ]
+}
+
+/** Lists all problems of a theme in this shop. */
+export function listThemeProblems(shop: SharedContext, theme: Theme): string[] {
+  const pages = theme.pages.flatMap(({ name, sections }) =>
+    shop.node.content.findPage(name) === null
+      ? t('The sections for /pages/{name} appear once you add that page.', { name })
+      : listSectionProblems(shop, sections),
+  )
+  return [
+    ...listColorProblems(theme),
+    ...listMenuProblems(shop, theme),
+    ...listSectionProblems(shop, theme.home),
+    ...pages,
+    ...listCssProblems(theme),
+  ]
+}

@@ -1,0 +1,81 @@
+/** The header's menu and the footer's columns: the merchant's own, or else made of the collections and pages. */
+
+import { legalPageKinds } from '../../../../node/shop/content/legal.ts'
+import type { SharedContext } from '../../../core/context.ts'
+import type { NavigationItem, StorefrontParts } from '../../../core/ui/layouts/parts.ts'
+import type { Link } from '../../../core/ui/theme/sections.ts'
+import { themeLimits } from '../../../core/ui/theme/theme.ts'
+import { collectionPath } from '../../collections/actions.ts'
+import { contentPageHref } from '../../content/storefront.ts'
+
+/** The most collections in a column of the footer. */
+const columnLengthMax = 5
+
+function tryDecode(segment: string): string {
+  return new URLSearchParams(`name=${segment.replaceAll('+', '%2B')}`).get('name') ?? ''
+}
+
+/** Says whether a link leads to a collection that is unpublished, or to a collection or page that does not exist. */
+export function findTarget({ node }: SharedContext, href: string): 'shown' | 'unpublished' | 'missing' {
+  const [, kind, segment = ''] = /^\/(collections|pages)\/([^/?#&]+)/.exec(href) ?? []
+  const name = tryDecode(segment)
+  if (kind === 'pages') return node.content.findPage(name) === null ? 'missing' : 'shown'
+  if (kind === undefined || name === 'all') return 'shown'
+  const collection = node.collections.find(name)
+  if (collection === null) return 'missing'
+  return collection.published ? 'shown' : 'unpublished'
+}
+
+/** Returns the links to the collections that are in the menu, and to all products. */
+function listCollectionLinks({ node, i18n }: SharedContext, lengthMax: number): Link[] {
+  const listed = node.collections.published.filter(({ inMenu }) => inMenu)
+  return [
+    ...listed.slice(0, lengthMax).map((one) => ({ label: one.title, href: collectionPath(one) })),
+    ...(listed.length > lengthMax ? [{ label: i18n.t('catalog.allCollections'), href: '/collections' }] : []),
+    { label: i18n.t('catalog.title'), href: '/products' },
+  ]
+}
+
+/** Returns the menu of a theme that has none of its own. */
+export function createMenu(shop: SharedContext): Link[] {
+  return listCollectionLinks(shop, themeLimits.menuItems - 2)
+}
+
+/** Returns the footer's columns of a theme that has none of its own. The legal pages stay in the last row. */
+export function createFooterColumns(shop: SharedContext): { label: string; links: Link[] }[] {
+  const { node, i18n, branding } = shop
+  const legal = new Set(legalPageKinds.map((kind) => node.content.findLegalPage(kind)))
+  const pages = node.content.pages
+    .filter((page) => !legal.has(page))
+    .map((page) => ({ label: page.title, href: contentPageHref(page) }))
+  const account = [
+    { label: i18n.t('account.title'), href: '/account' },
+    { label: i18n.t('frame.orders'), href: '/orders' },
+  ]
+  return [
+    { label: i18n.t('frame.shopColumn'), links: listCollectionLinks(shop, columnLengthMax) },
+    { label: i18n.t('frame.more'), links: [...pages, ...(branding.brand.footer?.links ?? [])] },
+    { label: i18n.t('frame.accountColumn'), links: account },
+  ].filter(({ links }) => links.length > 0)
+}
+
+/** Leaves out the links to unpublished collections, of which shoppers find no trace, and items that are then empty. */
+function hideUnpublished(shop: SharedContext, items: readonly NavigationItem[]): NavigationItem[] {
+  const isShown = (href: string): boolean => findTarget(shop, href) !== 'unpublished'
+  return items
+    .map(({ label, href, links = [] }) => ({
+      label,
+      href: href && isShown(href) ? href : null,
+      links: links.filter((link) => isShown(link.href)),
+    }))
+    .filter(({ href, links }) => href !== null || links.length > 0)
+}
+
+/** Returns the menu and the footer's columns. */
+export function navigation(shop: SharedContext): StorefrontParts {
+  const { menu, footerColumns } = shop.branding.theme
+  return {
+    menu: menu === null ? createMenu(shop) : hideUnpublished(shop, menu),
+    footerColumns: footerColumns === null ? createFooterColumns(shop) : hideUnpublished(shop, footerColumns),
+  }
+}

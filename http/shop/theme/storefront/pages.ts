@@ -1,0 +1,102 @@
+/** The home page and the content pages, which are made of sections. */
+
+import { html } from 'hono/html'
+import { SoukError } from '../../../../node/util/errors.ts'
+import type { SharedContext } from '../../../core/context.ts'
+import { sharedPage, type SharedVisit } from '../../../core/routes/shared.ts'
+import { costs } from '../../../core/server/rate-limits/costs.ts'
+import { emptyState } from '../../../core/ui/admin-lists.ts'
+import { plainText } from '../../../core/ui/description/plain-text.ts'
+import { safeDescription } from '../../../core/ui/description/sanitize.ts'
+import { escapeHtml } from '../../../core/ui/format.ts'
+import { fullImageUrl } from '../../../core/ui/image.ts'
+import type { Html, View } from '../../../core/ui/layouts/layout.ts'
+import { type Hero, isHero, type Section } from '../../../core/ui/theme/sections.ts'
+import { defaultTheme, type Theme } from '../../../core/ui/theme/theme.ts'
+import { productsQuery } from '../../catalog/schemas.ts'
+import { browse } from '../../catalog/storefront/pages.ts'
+import { toShopData } from '../../catalog/storefront/structured-data.ts'
+import { contentPageHref } from '../../content/storefront.ts'
+import { heroSection, isList, renderSections, sectionStyles } from './sections.ts'
+
+/** The query parameters that make `/` the product list. */
+const listParameters = [...Object.keys(productsQuery.shape), 'from', 'to']
+
+/** Returns the sections of the content page `name`, or of the home page for null. */
+export function getSections({ home, pages }: Theme, name: string | null): Section[] {
+  return name === null ? home : (pages.find((page) => page.name === name)?.sections ?? [])
+}
+
+function splitHero(sections: readonly Section[]): [hero: Hero | null, rest: Section[]] {
+  const [first, ...rest] = sections
+  return isHero(first) ? [first, rest] : [null, [...sections]]
+}
+
+const toImage = (hero: Hero | null) => (hero?.image ? { image: fullImageUrl(hero.image.src) } : {})
+
+/** Renders the home page's sections. If all of its lists have become empty, the newest products stand in for them. */
+function homeSections(shop: SharedContext, sections: readonly Section[]): Html[] {
+  const shown = renderSections(shop, sections)
+  if (!sections.some(isList) || shown.keys().some(isList)) return [...shown.values()]
+  const [newest = emptyState(shop.i18n.t('catalog.empty'))] = renderSections(
+    shop,
+    defaultTheme.home.filter(isList),
+  ).values()
+  return [...shown.values(), newest]
+}
+
+function homePage(visit: SharedVisit): View {
+  const { shop, query } = visit
+  if (listParameters.some((name) => name in query)) return browse(visit)
+  const { name, description = '' } = shop.branding.brand
+  const [hero, rest] = splitHero(shop.branding.theme.home)
+  const welcome = hero && {
+    ...hero,
+    heading: hero.heading || name,
+    text: hero.text || escapeHtml(description),
+    button: hero.button ?? { label: shop.i18n.t('catalog.shopAll'), href: '/products' },
+  }
+  const top = welcome ? heroSection(shop, welcome, true) : html`<h1 class="visually-hidden">${name}</h1>`
+  return {
+    title: name,
+    body: html`${top}${homeSections(shop, rest)}`,
+    canonical: '/',
+    description: description || plainText(hero?.text ?? ''),
+    ...toImage(hero),
+    structuredData: toShopData(shop),
+    styles: [sectionStyles],
+  }
+}
+
+function contentPage({ shop, params }: SharedVisit): View {
+  const page = shop.node.content.findPage(params['name'])
+  if (page === null) throw new SoukError('not-found', 'there is no such page')
+  const { name, title, text } = page
+  const sections = getSections(shop.branding.theme, name)
+  const [hero, rest] = splitHero(sections)
+  const own = html`<section class="content-page">
+    ${hero === null ? html`<h1>${title}</h1>` : ''} ${safeDescription(text)}
+  </section>`
+  const top = hero && heroSection(shop, { ...hero, heading: hero.heading || title }, true)
+  const path = contentPageHref(page)
+  return {
+    title,
+    body: html`${top}${hero === null || text !== '' ? own : ''}${[...renderSections(shop, rest).values()]}`,
+    canonical: path,
+    menuPath: path,
+    description: plainText(text || (hero?.text ?? '')),
+    ...toImage(hero),
+    styles: sections.length === 0 ? [] : [sectionStyles],
+  }
+}
+
+/** Only a page that lists products waits for the lists, so a legal text is served at once after a start. */
+function prepareLists({ shop, params: { name = '' } }: SharedVisit): Promise<void> | null {
+  return getSections(shop.branding.theme, name).some(isList) ? shop.node.search.preparingLists('') : null
+}
+
+/** The routes of the home page and the content pages. */
+export const storefrontPages = [
+  sharedPage('/', { cost: costs.search, search: 'nearest' }, homePage),
+  sharedPage('/pages/:name', { cost: costs.local, prepare: prepareLists }, contentPage),
+]

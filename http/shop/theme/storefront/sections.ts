@@ -1,0 +1,142 @@
+/** Renders the sections of a page. A section with nothing to show is left out. */
+
+import { html } from 'hono/html'
+import { type Collection, toCollectionQuery } from '../../../../node/shop/collections/collection.ts'
+import type { ProductPage } from '../../../../node/shop/search/product-query.ts'
+import type { Handle } from '../../../../node/util/ids.ts'
+import type { SharedContext } from '../../../core/context.ts'
+import { defineAsset } from '../../../core/ui/assets/sources.ts'
+import { itemList } from '../../../core/ui/components.ts'
+import { safeDescription } from '../../../core/ui/description/sanitize.ts'
+import { productImage } from '../../../core/ui/image.ts'
+import type { Html } from '../../../core/ui/layouts/layout.ts'
+import type { Hero, Section, SectionOf } from '../../../core/ui/theme/sections.ts'
+import { card } from '../../catalog/storefront/pages.ts'
+import { collectionPath } from '../../collections/actions.ts'
+import { collectionTiles, toTile } from '../../collections/storefront/pages.ts'
+import { type ListedProduct, listShownProducts } from '../../search/actions.ts'
+import { findTarget } from './navigation.ts'
+
+/** The styles of sections. */
+export const sectionStyles = defineAsset('sections.css', new URL('./sections.css', import.meta.url))
+
+function frame({ type, id }: Section, classes: string, content: Html): Html {
+  return html`<section class="section section-${type} ${classes}" id="section-${id}">${content}</section>`
+}
+
+function words(
+  shop: SharedContext,
+  { heading, text, button }: Hero | SectionOf<'text'>,
+  isMain: boolean,
+): Html {
+  const title = isMain ? html`<h1>${heading}</h1>` : heading && html`<h2>${heading}</h2>`
+  const isLinked = button !== null && findTarget(shop, button.href) !== 'unpublished'
+  return html`<div class="section-content breakable">
+    ${title} ${text && html`<div class="description">${safeDescription(text)}</div>`}
+    ${isLinked ? html`<a role="button" href="${button.href}">${button.label}</a>` : ''}
+  </div>`
+}
+
+/** Renders a banner or an image with text. The main one has the page's `h1`, and its image loads first. */
+export function heroSection(shop: SharedContext, section: Hero, isMain = false): Html {
+  const { image } = section
+  const isBanner = section.type === 'banner'
+  const picture = image && productImage(image.src, image.alt, isBanner ? 'banner' : 'slide', isMain)
+  const classes = isBanner ? `align-${section.align}` : `image-${section.imagePosition}`
+  return frame(section, classes, html`${picture}${words(shop, section, isMain)}`)
+}
+
+function listSection(
+  { i18n }: SharedContext,
+  section: Section,
+  title: string,
+  list: Html,
+  href?: string,
+): Html {
+  const all = html`<a href="${href}"
+    >${i18n.t('catalog.viewAll')}<span class="visually-hidden">: ${title}</span></a
+  >`
+  const header = html`<header class="spread">
+    <h2 class="breakable">${title}</h2>
+    ${href && all}
+  </header>`
+  return frame(section, '', html`${title && header}${list}`)
+}
+
+function productGrid(shop: SharedContext, products: readonly ListedProduct[]): Html {
+  return itemList(
+    products.map((product) => card(shop, product)),
+    'grid-cards plain-list',
+  )
+}
+
+/** Returns a function that finds the first products of a collection. It scans the catalog once for each. */
+function createFinder({ node }: SharedContext, sections: readonly Section[]) {
+  const limits = sections.flatMap((section) => (section.type === 'collection' ? section : []))
+  const found = new Map<string | null, ProductPage>()
+  return (collection: Collection | null): ProductPage =>
+    found.getOrInsertComputed(collection?.handle ?? null, (handle) => {
+      const limit = Math.max(1, ...limits.filter((one) => one.collection === handle).map((one) => one.limit))
+      const newest = { status: 'active', sort: 'newest', limit } as const
+      return node.search.products(collection === null ? newest : toCollectionQuery(collection, limit))
+    })
+}
+type Finder = ReturnType<typeof createFinder>
+
+function findPublished({ node }: SharedContext, handle: string): Collection[] {
+  const collection = node.collections.find(handle)
+  return collection?.published === true ? [collection] : []
+}
+
+function collectionSection(shop: SharedContext, section: SectionOf<'collection'>, find: Finder): Html | null {
+  const [collection] = section.collection === null ? [null] : findPublished(shop, section.collection)
+  const products = collection === undefined ? [] : listShownProducts(find(collection)).slice(0, section.limit)
+  if (products.length === 0) return null
+  const title = section.heading || (collection?.title ?? shop.i18n.t('catalog.arrivals'))
+  const href = collection ? collectionPath(collection) : '/products?sort=newest'
+  return listSection(shop, section, title, productGrid(shop, products), href)
+}
+
+function productsSection(shop: SharedContext, section: SectionOf<'products'>): Html | null {
+  const products = section.products
+    .flatMap((handle) => shop.node.catalog.product(handle as Handle) ?? [])
+    .filter(({ status }) => status === 'active')
+    .map((product) => ({ product, variant: undefined, image: product.images[0]?.src ?? null }))
+  return products.length === 0
+    ? null
+    : listSection(shop, section, section.heading, productGrid(shop, products))
+}
+
+function collectionListSection(shop: SharedContext, section: SectionOf<'collection-list'>, find: Finder) {
+  const tiles = section.collections
+    .flatMap((handle) => findPublished(shop, handle))
+    .filter((collection) => find(collection).total > 0)
+    .map((collection) => toTile(collection, find(collection)))
+  const title = section.heading || shop.i18n.t('catalog.collections')
+  return tiles.length === 0 ? null : listSection(shop, section, title, collectionTiles(tiles))
+}
+
+/** Returns whether a section shows products or collections. */
+export function isList({ type }: Section): boolean {
+  return type === 'collection' || type === 'products' || type === 'collection-list'
+}
+
+/** Renders the sections that have something to show. */
+export function renderSections(shop: SharedContext, sections: readonly Section[]): Map<Section, Html> {
+  const find = createFinder(shop, sections)
+  const render = (section: Section): Html | null => {
+    if (section.type === 'collection') return collectionSection(shop, section, find)
+    if (section.type === 'products') return productsSection(shop, section)
+    if (section.type === 'collection-list') return collectionListSection(shop, section, find)
+    const { heading, text, button } = section
+    if (!heading && !text && !button && !('image' in section && section.image)) return null
+    if (section.type === 'text') return frame(section, `align-${section.align}`, words(shop, section, false))
+    return heroSection(shop, section)
+  }
+  return new Map(
+    sections.flatMap((section) => {
+      const content = render(section)
+      return content === null ? [] : [[section, content] as const]
+    }),
+  )
+}

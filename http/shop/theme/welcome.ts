@@ -1,0 +1,82 @@
+/** The home page as a welcome and a list of collections, which is how `/api/home` shows its sections. */
+
+import { isDeepStrictEqual } from 'node:util'
+import { z } from '@hono/zod-openapi'
+import { lengthsMax } from '../../../node/shop/collections/collection.ts'
+import type { AppContext, SharedContext } from '../../core/context.ts'
+import {
+  createSection,
+  isHero,
+  listSectionCollections,
+  type Section,
+  sectionSchemas,
+  trimmed,
+} from '../../core/ui/theme/sections.ts'
+import { checkChanges, themeSetting } from '../../core/ui/theme/theme.ts'
+
+/** Validates a welcome. */
+export const welcomeSchema = z.strictObject({
+  heading: trimmed(lengthsMax.title).default('').describe('If empty, the shop’s name'),
+  text: trimmed(lengthsMax.html).default('').describe('HTML. If empty, the shop’s description'),
+  image: sectionSchemas.image,
+  button: sectionSchemas.link.nullable().default(null).describe('If null, the button leads to all products'),
+  collections: z
+    .array(trimmed(lengthsMax.handle))
+    .max(12)
+    .default([])
+    .describe('The handles of the collections to show, in order. If empty, the newest products are shown'),
+})
+/** The first section of the home page, and the collections on it. */
+export type Welcome = z.output<typeof welcomeSchema>
+
+function toWelcome({ node }: SharedContext, sections: readonly Section[]): Welcome {
+  const [first] = sections
+  const { heading = '', text = '', image = null, button = null } = isHero(first) ? first : {}
+  const handles = [...new Set(sections.flatMap(listSectionCollections))]
+  const collections = handles.filter((handle) => node.collections.find(handle) !== null)
+  return { heading, text, image, button, collections }
+}
+
+/** Returns the welcome of the published home page. */
+export function readWelcome(shop: SharedContext): Welcome {
+  return toWelcome(shop, shop.branding.theme.home)
+}
+
+function showCollections(collections: string[]): Section[] {
+  if (collections.length <= 1)
+    return [createSection({ type: 'collection', collection: collections[0] ?? null, limit: 12 })]
+  const rows = collections.map((collection) => createSection({ type: 'collection', collection }))
+  return [createSection({ type: 'collection-list', collections }), ...rows]
+}
+
+/** Returns the sections with another welcome. Those that a welcome can't express stay. */
+function withWelcome(
+  sections: readonly Section[],
+  before: Welcome,
+  { collections, ...fields }: Welcome,
+): Section[] {
+  const [first, ...rest] = sections
+  const isSameLayout = isHero(first) && (first.image === null) === (fields.image === null)
+  const hero = isSameLayout
+    ? { ...first, ...fields }
+    : createSection({ type: fields.image === null ? 'banner' : 'image-with-text', ...fields })
+  const others = isHero(first) ? rest : sections
+  if (isDeepStrictEqual(collections, before.collections)) return [hero, ...others]
+  const kept = others.filter(({ type }) => type !== 'collection' && type !== 'collection-list')
+  return [hero, ...showCollections(collections), ...kept]
+}
+
+/** Publishes what `change` makes of the welcome, and returns it. @throws `invalid-request`, and like a setting's write */
+export async function updateWelcome(
+  shop: AppContext,
+  change: (current: Welcome) => Welcome,
+): Promise<Welcome> {
+  const { home = shop.branding.theme.home } = await shop.node.settings.update(themeSetting, (own) => {
+    const { theme } = shop.branding
+    const current = toWelcome(shop, theme.home)
+    const next = change(current)
+    if (isDeepStrictEqual(next, current)) return own
+    return { ...own, ...checkChanges(theme, { home: withWelcome(theme.home, current, next) }) }
+  })
+  return toWelcome(shop, home)
+}

@@ -1,0 +1,40 @@
+import { expect } from 'vitest'
+import { asAdmin, fetchFrom, type TestNode, type TestResponse } from '../../../fixtures/shop.ts'
+
+/** Changes fields of the theme's draft. */
+export async function patchDraft(
+  app: TestNode,
+  json: object,
+  headers: object = asAdmin,
+): Promise<TestResponse> {
+  return await fetchFrom(app, '/api/admin/theme/draft', { method: 'PATCH', headers: { ...headers }, json })
+}
+
+/** Publishes the draft with further fields. */
+export async function publishTheme(app: TestNode, fields: object = {}): Promise<void> {
+  expect(await patchDraft(app, fields)).toMatchObject({ status: 200 })
+  const published = await fetchFrom(app, '/api/admin/theme/publish', { method: 'POST', headers: asAdmin })
+  expect(published.json['changes']).toEqual([])
+}
+
+/** Returns the fields of a theme that uses every part, for a shop with `stock` and the collection `picks`. */
+export function createFullTheme(src: string) {
+  const [image, button] = [
+    { src, alt: 'A kiln' },
+    { label: 'Look', href: '/products' },
+  ]
+  const picks = { label: 'Picks', href: '/collections/picks' }
+  return {
+    announcement: { text: 'Free shipping', href: '/products' },
+    menu: [{ label: 'Shop', href: '/products', links: [picks] }, picks],
+    footerColumns: [{ label: 'Ours', links: [picks] }],
+    home: [
+      { type: 'banner', heading: 'Welcome', text: '<p>Come in.</p>', image, button },
+      { type: 'collection-list', collections: ['picks'] },
+      { type: 'image-with-text', heading: 'Story', text: '<p>Since 1990.</p>', image, button },
+      { type: 'text', heading: 'Promise', text: '<p>It <a href="/">lasts</a>.</p>' },
+      { type: 'collection', collection: 'picks' },
+      { type: 'products', heading: 'Chosen', products: ['lamp'] },
+    ],
+  }
+}

@@ -13,6 +13,7 @@ import type { AppContext } from '../../core/context.ts'
 import { administrator, JsonResult, type AdminRequest } from '../../core/routes/endpoint.ts'
 import { check, requireSameAsPath } from '../../core/routes/input.ts'
 import { ifMatchHeader, readIfMatch, replaceSpec, toEtagHeader } from '../../core/routes/versions.ts'
+import { deleteCollection } from '../theme/draft.ts'
 
 const listPath = '/api/admin/collections'
 const bodySizeBytesMax = 512 * 1024
@@ -82,6 +83,6 @@ export const adminCollectionRoutes = [
     responses: { 204: 'Deleted' },
     problems: ['not-found', ...replaceSpec.problems],
     handler: ({ shop, context }) =>
-      shop.node.collections.delete(context.req.param('handle') ?? '', readIfMatch(context)),
+      deleteCollection(shop, context.req.param('handle') ?? '', readIfMatch(context)),
   }),
 ]

@@ -101,9 +101,10 @@ export function formatInvoiceTotal(i18n: I18n, { kind, total }: InvoiceHead, cur
 
 /** Renders a document for `printView`. */
 export function invoiceHtml(shop: AppContext, invoice: Invoice): Html {
-  const sheet = toSheet(shop.branding.getI18n(invoice), invoice)
+  const i18n = shop.branding.getI18n(invoice)
+  const sheet = toSheet(i18n, invoice)
   const { seller, intro, finePrint } = sheet
-  return html`<article class="invoice" lang="${invoice.locale}">
+  return html`<article class="invoice" lang="${i18n.languages.document}">
     <div class="seller">
       <strong>${seller.label}</strong>
       <p>${seller.lines.join('\n')}</p>

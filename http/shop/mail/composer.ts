@@ -51,7 +51,7 @@ export function createMailComposer(shop: AppContext, rules: readonly MailRule[])
       senderName: toHeaderText(brand.name),
       subject: toHeaderText(content.subject),
       text: renderText(content, frame),
-      html: renderHtml(content, frame, brand, logo),
+      html: renderHtml(content, frame, { ...brand, locale: shop.i18n.languages.mail }, logo),
       attachments: [...(logo === null ? [] : [logo.attachment]), ...content.blocks.flatMap(attachImages)],
       ...(draft.documents && { documents: draft.documents }),
     }

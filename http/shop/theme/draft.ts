@@ -8,6 +8,7 @@ import { hasPermission, type Staff } from '../../core/auth/roles.ts'
 import type { AppContext } from '../../core/context.ts'
 import { brandSetting } from '../../core/ui/theme/brand.ts'
 import { presets } from '../../core/ui/theme/presets.ts'
+import { listSectionCollections, type Section } from '../../core/ui/theme/sections.ts'
 import {
   applyFields,
   checkChanges,
@@ -126,4 +127,32 @@ export async function publishDraft(shop: AppContext, staff: Staff, revision: num
 export async function discardDraft(shop: AppContext, staff: Staff, revision: number | null): Promise<void> {
   await shop.node.settings.waitForRevision(revision ?? 0)
   await removeChanges(shop, takeChanges(shop, staff, revision))
+}
+
+/**
+ * Deletes a collection, and takes it out of the sections, so that a later one with its handle does not appear there.
+ * @throws like `CollectionService.delete`
+ */
+export async function deleteCollection(
+  { node }: AppContext,
+  handle: string,
+  revision: number | null,
+): Promise<void> {
+  await node.collections.delete(handle, revision)
+  const strip = (sections: Section[]): Section[] =>
+    sections.flatMap((section) => {
+      if (!listSectionCollections(section).includes(handle)) return section
+      if (section.type !== 'collection-list') return []
+      return { ...section, collections: section.collections.filter((one) => one !== handle) }
+    })
+  const stripAll = ({ home, pages, ...others }: ThemeFields): ThemeFields =>
+    omitUndefined({
+      ...others,
+      home: home && strip(home),
+      pages: pages?.map(({ name, sections }) => ({ name, sections: strip(sections) })),
+    })
+  for (const setting of [themeSetting, draftSetting]) {
+    const { value } = node.settings.read(setting)
+    if (!isDeepStrictEqual(stripAll(value), value)) await node.settings.update(setting, stripAll)
+  }
 }

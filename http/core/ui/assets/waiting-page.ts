@@ -12,7 +12,7 @@ export function waitingPage({ brand: { name }, theme, i18n }: Look): string {
   const color = (use: keyof typeof light): string =>
     scheme === null ? `light-dark(${light[use]},${dark[use]})` : light[use]
   return `<!doctype html>
-<html lang="${i18n.locale}">
+<html lang="${i18n.languages.page}">
 <meta charset="utf-8"><meta name="viewport" content="width=device-width, initial-scale=1">
 <meta http-equiv="refresh" content="1"><title>${t('frame.waitingTitle')} · ${escapeHtml(name)}</title>
 <style>

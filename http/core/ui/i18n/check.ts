@@ -1,4 +1,4 @@
-/** Validates a merchant's overrides of the built-in messages. */
+/** Validates translations, and a merchant's overrides of the built-in messages. */
 
 import { IntlMessageFormat } from 'intl-messageformat'
 import en from '../../../i18n/en.json' with { type: 'json' }
@@ -62,4 +62,18 @@ export function validateMessage(name: string, text: string): string | null {
       ? 'this message takes none'
       : `this message takes ${values.map((one) => `{${one}}`).join(', ')}`
   return `unknown placeholder {${value}}: ${choice}`
+}
+
+/** Lists the messages that a language lacks, and those that are unknown, invalid, or leave out a placeholder. */
+export function listLanguageProblems(messages: { readonly [name: string]: string }): string[] {
+  const listNames = (text: string) =>
+    new Set(listPlaceholders(parseMessage(text)).map((use) => use.split(':')[0]))
+  return [...new Set([...Object.keys(en), ...Object.keys(messages)])].flatMap((name) => {
+    const text = messages[name]
+    if (!text) return `${name}: missing`
+    const reason = validateMessage(name, text)
+    if (reason !== null) return `${name}: ${reason}`
+    const unused = listNames(en[name as MessageKey]).difference(listNames(text))
+    return [...unused].map((placeholder) => `${name}: lacks {${placeholder}}`)
+  })
 }

@@ -1,7 +1,7 @@
 import { html } from 'hono/html'
 import { IntlMessageFormat } from 'intl-messageformat'
-import de from '../../../i18n/de.json' with { type: 'json' }
 import en from '../../../i18n/en.json' with { type: 'json' }
+import { findLanguage, readLanguage } from './languages.ts'
 import { formatPrice } from './price.ts'
 
 type Html = ReturnType<typeof html>
@@ -11,15 +11,20 @@ export type MessageKey = keyof typeof en
 export type Messages = { readonly [name in MessageKey]: string }
 type Values = { readonly [name: string]: string | number | Html }
 
-/** The built-in messages by language. Other languages get English messages, but their own money and date formats. */
-const languages: { readonly [language: string]: Messages } = { en, de }
-
 const dayStyle = { dateStyle: 'long' } as const
 const timeStyle = { dateStyle: 'medium', timeStyle: 'short' } as const
 
-/** Returns the built-in messages for a locale. */
+/** Returns the built-in messages for a locale. They are English if Souk does not speak its language. */
 export function getBuiltInMessages(locale: string): Messages {
-  return { ...en, ...languages[new Intl.Locale(locale).language] }
+  const tag = findLanguage(locale) ?? 'en'
+  return tag === 'en' ? en : { ...en, ...readLanguage(tag).messages }
+}
+
+/** A merchant can translate the shop by overriding its texts. */
+function overridesMost(own: Partial<Messages>, prefix: string): boolean {
+  const count = (messages: object): number =>
+    Object.keys(messages).filter((key) => key.startsWith(prefix)).length
+  return 2 * count(own) > count(en)
 }
 
 /** Formats the storefront's messages, money and dates for one locale. */
@@ -32,6 +37,8 @@ export class I18n {
   readonly shopCountry: () => string | null
   /** The IANA time zone of all dates. */
   readonly timeZone: string
+  /** The language of the texts of pages, e-mails and documents: `locale`, or `en` if English stands in for it. */
+  readonly languages: { readonly [kind in 'page' | 'mail' | 'document']: string }
   readonly #currencyDigits: () => number
   readonly #texts: Messages
   readonly #formats = new Map<MessageKey, IntlMessageFormat>()
@@ -50,6 +57,9 @@ export class I18n {
     this.shopCountry = shopCountry
     this.locale = locale
     this.locales = [locale, 'en']
+    const isBuiltIn = findLanguage(locale) !== null
+    const find = (prefix: string): string => (isBuiltIn || overridesMost(own, prefix) ? locale : 'en')
+    this.languages = { page: find('frame.'), mail: find('mail.'), document: find('sheet.') }
     this.timeZone = timeZone
     this.#currencyDigits = currencyDigits
     this.#texts = { ...getBuiltInMessages(locale), ...own }

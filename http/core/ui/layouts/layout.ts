@@ -102,12 +102,9 @@ export function pageHtml(shop: SharedContext, view: View, layout: Layout): Html 
   const i18n = layout.i18n ?? shop.i18n
   // shop.js shows these texts when a request fails.
   const [lost, again] = [i18n.t('frame.lost'), i18n.t('frame.again')]
+  const scheme = layout.colorScheme && html`data-theme="${layout.colorScheme}"`
   return html`<!doctype html>
-    <html
-      lang="${layout.language}"
-      class="${layout.kind}"
-      ${layout.colorScheme && html`data-theme="${layout.colorScheme}"`}
-    >
+    <html lang="${layout.language}" class="${layout.kind}" ${scheme}>
       ${head(shop, view, layout)}
       <body data-lost="${lost}" data-again="${again}">
         <a class="skip" href="#content">${layout.skip}</a>

@@ -40,7 +40,8 @@ function brand({ branding, assets }: SharedContext): Html {
 }
 
 function link({ label, href }: Link, current?: string): Html {
-  return html`<a href="${href}" ${href === current ? html`aria-current="page"` : ''}>${label}</a>`
+  if (href === current) return html`<a href="${href}" aria-current="page">${label}</a>`
+  return html`<a href="${href}">${label}</a>`
 }
 
 function menu({ i18n }: SharedContext, items: readonly NavigationItem[], current?: string): Html {
@@ -138,7 +139,7 @@ export function storefrontLayout(shop: SharedContext, accountName?: AccountName,
   return {
     name: branding.brand.name,
     icon: assets.faviconUrl(),
-    language: i18n.locale,
+    language: i18n.languages.page,
     kind: 'storefront',
     colorScheme: getColorScheme(theme),
     fonts: [...new Set([theme.bodyFont, theme.headingFont])].flatMap(

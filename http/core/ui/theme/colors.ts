@@ -75,7 +75,7 @@ export function computePalette(given: Colors, linkContrastMin = textContrastMin)
   const [plain, opposite] = isDark(given.paper) ? [white, black] : [black, white]
   const paper = ensureContrast(parseHex(given.paper), [plain], opposite, paperContrastMin)
   const card = mix(paper, white, plain === black ? 0.7 : 0.05)
-  const tint = mix(paper, accent, 0.08)
+  const tint = plain === black ? mix(paper, accent, 0.08) : mix(mix(paper, white, 0.06), accent, 0.02)
   const backgrounds = [paper, card, tint]
   const ink = given.ink ? ensureContrast(parseHex(given.ink), backgrounds, plain, inkContrastMin) : plain
   // A button needs contrast against the page, not only against its label.

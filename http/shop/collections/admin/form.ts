@@ -29,6 +29,7 @@ import { msg, t } from '../../../core/ui/i18n/admin.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
 import { productsQuery } from '../../catalog/schemas.ts'
 import { imageFormLimits } from '../../images/uploads.ts'
+import { deleteCollection } from '../../theme/draft.ts'
 import { addPath, collectionHead, editHref, listPath, adminCollectionStyles } from './components.ts'
 import { coverInput } from './cover.ts'
 
@@ -166,7 +167,7 @@ export const collectionFormPages = editPages({
     })
   },
   next: (saved, { stored }) => `${editHref(saved)}${stored ? '' : '/products'}?done=saved`,
-  remove: ({ shop, context }) => shop.node.collections.delete(context.req.param('handle') ?? ''),
+  remove: ({ shop, context }) => deleteCollection(shop, context.req.param('handle') ?? '', null),
   layout: (fields, { stored }) => ({
     ...(stored
       ? { title: stored.value.title, head: collectionHead(stored.value, 'Details') }

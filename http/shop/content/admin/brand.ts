@@ -8,7 +8,9 @@ import { editPages } from '../../../core/ui/forms/editor.ts'
 import { field, checkbox, section } from '../../../core/ui/forms/fields.ts'
 import { Input } from '../../../core/ui/forms/input.ts'
 import { InputTypes, type InputOptions } from '../../../core/ui/forms/inputs.ts'
-import { linkTo, msg, t, tHtml } from '../../../core/ui/i18n/admin.ts'
+import { getAdminLanguage, linkTo, msg, t, tHtml } from '../../../core/ui/i18n/admin.ts'
+import { findLanguage, languageTags, readLanguage } from '../../../core/ui/i18n/languages.ts'
+import type { Html } from '../../../core/ui/layouts/layout.ts'
 import {
   brandSetting,
   brandFormSizeBytesMax,
@@ -24,7 +26,25 @@ import {
 } from '../../../core/ui/theme/brand.ts'
 import { isLimited, pickRestricted, writeBrand } from '../permissions.ts'
 
-const languages = ['en', 'en-GB', 'de', 'de-AT', 'de-CH', 'fr', 'it', 'es', 'nl', 'pl', 'sv', 'da'] as const
+/** Says what shoppers get in a locale, unless it is a language that a native speaker has reviewed. */
+function languageNotice({ branding }: AppContext): Html | '' {
+  const { locale } = branding.brand
+  const tag = findLanguage(locale)
+  const language = new Intl.DisplayNames(getAdminLanguage(), { type: 'language' }).of(tag ?? locale) ?? locale
+  if (tag !== null && readLanguage(tag).isReviewed) return ''
+  const values = { language, a: linkTo('/admin/texts') }
+  const text =
+    tag === null
+      ? tHtml(
+          'Souk does not speak {language}. Shoppers see English unless you <a>translate the texts</a>.',
+          values,
+        )
+      : tHtml(
+          'No native speaker has reviewed the {language} texts yet. <a>Read them</a>, above all the legal ones.',
+          values,
+        )
+  return html`<p class="notice warning">${text}</p>`
+}
 
 /** Returns the brand without the merchant's overrides: the theme on top of the defaults. */
 function inheritedBrand({ node }: AppContext): ResolvedBrand {
@@ -132,7 +152,7 @@ function brandInputs(input: InputTypes, visit: AdminVisit) {
       text(t('Language'), {
         lengthMax: 35,
         attributes: html`required`,
-        suggestions: languages,
+        suggestions: languageTags,
         hint: t(hints.locale),
       }),
     ),
@@ -180,7 +200,7 @@ export const brandPages = editPages({
   layout: ({ name, description, locale, logo, darkLogo, favicon, footer }, visit) => ({
     formClass: 'brand-form',
     intro: html`${isLimited(visit.staff) && html`<p>${t('Only an owner or a manager can change the name, language, logo, footer and other texts, because orders, emails and invoices show them.')}</p>`}`,
-    fields: html`${section(t('General'), [name, description, locale])}
+    fields: html`${section(t('General'), [name, description, locale, languageNotice(visit.shop)])}
       ${logo && section(t('Logo'), [html`<div class="grid">${logo} ${darkLogo}</div>`, favicon])}
       ${footer && section(t('Footer'), footer)}
       <p>

@@ -68,7 +68,7 @@ export async function renderInvoicePdf(
     logo,
     eInvoice: toEInvoice(i18n, invoice, sheet, shop.node.catalog.currency().digits),
     issuedAt: invoice.issuedAt,
-    locale: i18n.locale,
+    locale: i18n.languages.document,
     paper: ['US', 'CA', 'MX'].includes(invoice.sellerCountry ?? '') ? 'LETTER' : 'A4',
     unprintableNotice: i18n.t('sheet.unprintable'),
   }

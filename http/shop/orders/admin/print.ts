@@ -48,7 +48,7 @@ function slipHtml(shop: AppContext, slip: Slip): Html {
   const from = branding.brand.footer?.text
   const collect = getAmountToCollect(order, slip.shipment?.number)
   const due = i18n.t('sheet.collect', { amount: i18n.money(collect, order.currency) })
-  return html`<article class="sheet" lang="${i18n.locale}">
+  return html`<article class="sheet" lang="${i18n.languages.document}">
     <p class="from">${branding.brand.name}</p>
     <header class="spread">
       <h1>${i18n.t('sheet.slip')} <small>${formatOrderNumber(order)}</small></h1>

@@ -82,7 +82,6 @@ export const cssPages = editPages({
         marker: '',
         isVerbatim: true,
         lengthMax: themeLimits.cssLength,
-        placeholder: ':root {\n  --souk-radius: 4px;\n}',
         hint: t(
           'It applies to the storefront and the checkout. docs/themes.md lists the properties and classes that never change.',
         ),

@@ -55,3 +55,12 @@ document.addEventListener('input', ({ target }) => {
   const chosen = [...(target.list?.options ?? [])].find(({ value }) => value === target.value)
   if (label?.value === '' && chosen !== undefined) label.value = chosen.label
 })
+
+// The preview opens at the section that is being edited.
+const frame = document.querySelector('.screen iframe')
+function showAnchor() {
+  const section = frame.contentDocument?.getElementById(frame.dataset.anchor)
+  if (section?.previousElementSibling) frame.contentWindow.scrollTo(0, section.offsetTop - 40)
+}
+frame.addEventListener('load', showAnchor, { once: true })
+showAnchor()

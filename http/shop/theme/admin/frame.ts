@@ -81,7 +81,8 @@ function draftActions({ shop, staff }: AdminVisit, tab: Tab): Html {
 }
 
 function preview(path: string): Html {
-  const href = toPreviewHref(path)
+  // A fragment in the frame's URL would scroll this page too.
+  const [href, anchor] = toPreviewHref(path).split('#')
   const device = (value: string, label: string): Html =>
     html`<label
       ><input
@@ -96,7 +97,9 @@ function preview(path: string): Html {
       ${device('desktop', t('Desktop'))} ${device('phone', t('device|Phone'))}
       <a href="${href}" target="_blank">${t('Open preview')}</a>
     </div>
-    <div class="screen"><iframe src="${href}" title="${t('Preview')}" loading="lazy"></iframe></div>
+    <div class="screen">
+      <iframe src="${href}" data-anchor="${anchor}" title="${t('Preview')}" loading="lazy"></iframe>
+    </div>
   </aside>`
 }
 

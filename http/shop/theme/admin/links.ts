@@ -117,6 +117,7 @@ function renderTree({ typed, errors = {} }: FormState, name: string, { itemsMax,
       <label
         ><input
           type="checkbox"
+          value="on"
           name="${name}.sub.${index}"
           ${typed[`${name}.sub.${index}`] ? 'checked' : ''}
         />${sublabel}</label

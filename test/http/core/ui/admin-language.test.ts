@@ -15,7 +15,7 @@ const data =
   /Brass Lamp|Linen Shirt|\S*(picks|example)\S*|^(lamps?|secret|textiles|linen|summer|shirt|admin|ada|Size|Ground|Loom Street)\b|Cool in summer|Ada|New York|Order S-\d+ confirmed/gi
 /** Names and words that are the same in German. */
 const names =
-  /Souk|JSON Lines|(Google )?Merchant Center|https:|\/products\/|\b(Admin|Option|Import|Webhooks|April|August|September|November)\b/g
+  /Souk|Figtree|Jost|Lora|Instrument Serif|Archivo Black|theme\.css|JSON Lines|(Google )?Merchant Center|https:|\/products\/|\b(Admin|Option|Import|Webhooks|April|August|September|November)\b/g
 /** Elements that hold values, and not texts of the admin. */
 const verbatim = new Set(['code', 'textarea', 'datalist', 'address', 'ins', 'del'])
 const regionNames = new Intl.DisplayNames('de', { type: 'region' })
@@ -66,8 +66,8 @@ test('no admin page has English left in German', async () => {
   const pages = features
     .flatMap(({ routes }) => routes)
     .filter((route) => route.method === 'get' && route.path.startsWith('/admin'))
-    // A packing slip is in the shop's language.
-    .filter(({ path }) => !path.endsWith('/slip'))
+    // A packing slip and the preview of the theme are in the shop's language.
+    .filter(({ path }) => !/\/(slip|preview)$/.test(path))
   const left = new Map<string, string>()
   let count = 0
   for (const { path: pattern } of pages) {
@@ -100,6 +100,6 @@ test('the language switch outranks the browser, and returns only to a page of th
   const { text } = await fetchFrom(app, '/admin', {
     headers: { ...clerk.headers(), 'accept-language': 'en' },
   })
-  expect(text).toContain('<html lang="de">')
+  expect(text).toContain('<html lang="de"')
   expect((await clerk.post('/admin/language', { language: 'xx' })).status).toBe(400)
 })

@@ -40,7 +40,7 @@ test('branding set on one node appears on the pages of all nodes', async () => {
     await vi.waitFor(async () => {
       const text = await page(app)
       expect(text).toContain('Kiln &amp; Co</a>')
-      expect(text).toContain('<html lang="de-AT">')
+      expect(text).toContain('<html lang="de-AT"')
       expect(text).toMatch(/>Tasche\b[\s\S]+Since 1998\.[\s\S]+href="\/impressum"/)
       expect(text).toContain('Bestellungen')
       const [styles = ''] = /\/assets\/shop-\w+\.css/.exec(text) ?? []

@@ -93,7 +93,7 @@ test('the role catalog changes and publishes the style and the home page, and no
     headers: asAdmin,
     json: { role: 'catalog' },
   })
-  const editor = { authorization: `Bearer ${String(json['token'])}` }
+  const editor = { authorization: `Bearer ${String(json['key'])}` }
   const restricted = [
     { css: 'a{}' },
     { announcement: { text: 'Pay me' } },

@@ -1,23 +1,32 @@
 import { html } from 'hono/html'
-import { IntlMessageFormat } from 'intl-messageformat'
 import { expect, test } from 'vitest'
+import { listLanguageProblems } from '../../../../../http/core/ui/i18n/check.ts'
+import { languageTags, readLanguage } from '../../../../../http/core/ui/i18n/languages.ts'
 import { I18n } from '../../../../../http/core/ui/i18n/messages.ts'
-import de from '../../../../../http/i18n/de.json' with { type: 'json' }
 import en from '../../../../../http/i18n/en.json' with { type: 'json' }
 
-/** Returns the names of a message's placeholders. */
-function listPlaceholders(text: string): string[] {
-  const found = JSON.stringify(new IntlMessageFormat(text, 'en', undefined, { ignoreTag: true }).getAst())
-  // In the ICU AST, type 0 is a literal and type 7 is the `#` of a plural. All other types have a name.
-  return [
-    ...new Set([...found.matchAll(/"type":[1-6],"value":"(\w+)"/g)].map(([, name]) => name as string)),
-  ].sort()
-}
-
 test('every language has every message, with the same placeholders', () => {
-  const shapes = (texts: { readonly [name: string]: string }): object =>
-    Object.fromEntries(Object.entries(texts).map(([name, text]) => [name, listPlaceholders(text)]))
-  expect(shapes(de)).toEqual(shapes(en))
+  expect(languageTags).toEqual(expect.arrayContaining(['de', 'es', 'fr', 'it', 'nl']))
+  for (const tag of languageTags)
+    expect([tag, listLanguageProblems(readLanguage(tag).messages)]).toEqual([tag, []])
+})
+
+test('the check names missing, unknown and broken messages', () => {
+  const { 'frame.cart': _, ...others } = en
+  const messages = { ...others, 'frame.search': '{', 'problem.number': 'No number', 'frame.none': 'None' }
+  expect(listLanguageProblems(messages).map((problem) => problem.split(':')[0])).toEqual([
+    'frame.search',
+    'frame.cart',
+    'problem.number',
+    'frame.none',
+  ])
+})
+
+test('texts claim a locale only if Souk speaks its language, or the merchant has translated them', () => {
+  const frame = Object.fromEntries(Object.entries(en).filter(([key]) => key.startsWith('frame.')))
+  expect(new I18n('fr-CA', () => 2).languages).toEqual({ page: 'fr-CA', mail: 'fr-CA', document: 'fr-CA' })
+  expect(new I18n('pl', () => 2, { 'frame.cart': 'Koszyk' }).languages.page).toBe('en')
+  expect(new I18n('pl', () => 2, frame).languages).toEqual({ page: 'pl', mail: 'en', document: 'en' })
 })
 
 test('money and dates follow the locale, and overrides replace built-in messages', () => {
@@ -25,7 +34,7 @@ test('money and dates follow the locale, and overrides replace built-in messages
   expect([i18n.t('frame.cart'), i18n.t('frame.search')]).toEqual(['Wagerl', 'Suchen'])
   expect(i18n.money(123_456, 'EUR').replace(/\s/, ' ')).toBe('€ 1.234,56')
   expect(i18n.day('2026-12-24T12:00:00Z')).toBe('24. Dezember 2026')
-  expect(new I18n('fr', () => 2).t('frame.cart')).toBe('Cart')
+  expect(new I18n('pl', () => 2).t('frame.cart')).toBe('Cart')
 })
 
 test('amounts have the digits of the shop, whatever the runtime assumes for the currency', () => {

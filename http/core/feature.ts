@@ -11,6 +11,7 @@ import { toRouterPath } from './routes/facts.ts'
 import type { Page } from './routes/page.ts'
 import { assetRoute } from './ui/assets/routes.ts'
 import { type AssetSource, coreAssets, definedAssets } from './ui/assets/sources.ts'
+import type { View } from './ui/layouts/layout.ts'
 import { type MenuItem, type StorefrontParts, type Menu, belongsTo } from './ui/layouts/parts.ts'
 import type { MailRule } from './ui/mail/content.ts'
 
@@ -30,6 +31,10 @@ export type Feature = {
   readonly problemFields?: { readonly [name: string]: z.ZodOptional }
   /** Returns what it shows on every page of the storefront. `menuPath` is that of the page's view. */
   readonly storefront?: (shop: SharedContext, menuPath?: string) => StorefrontParts
+  /** Adds to the view of every `sharedPage`. */
+  readonly extendSharedView?: (shop: SharedContext, view: View) => View
+  /** Returns the handler that replaces that of a page, of any feature. */
+  readonly wrapPage?: (page: Page) => Page['respond']
   /** Ends its background work when the node stops. */
   readonly stop?: (shop: AppContext) => Promise<void>
 }
@@ -68,7 +73,12 @@ function buildMenu(items: readonly MenuItem[], routes: Feature['routes']): Menu 
  * @throws InvariantError if a part is declared twice, or refers to one that is missing.
  */
 export function combineFeatures(features: readonly Feature[]) {
-  const routes = [assetRoute, ...features.flatMap((feature) => feature.routes)]
+  const wrappers = features.flatMap((feature) => feature.wrapPage ?? [])
+  const wrap = (route: Page | TaggedEndpoint) =>
+    'tag' in route
+      ? route
+      : wrappers.reduce((page, wrapPage) => ({ ...page, respond: wrapPage(page) }), route)
+  const routes = [assetRoute, ...features.flatMap((feature) => feature.routes).map(wrap)]
   const items = features.flatMap((feature) => feature.menu ?? [])
   const assets = [...Object.values(coreAssets), ...features.flatMap((feature) => feature.assets ?? [])]
   const formats = features.flatMap((feature) => feature.events ?? [])

@@ -23,6 +23,7 @@ import { quotesFeature } from './quotes/feature.ts'
 import { remoteImagesFeature } from './remote-images/feature.ts'
 import { searchFeature } from './search/feature.ts'
 import { setupFeature } from './setup/feature.ts'
+import { snippetsFeature } from './snippets/feature.ts'
 import { staffOrdersFeature } from './staff-orders/feature.ts'
 import { staffFeature } from './staff/feature.ts'
 import { stockFeature } from './stock/feature.ts'
@@ -55,6 +56,7 @@ export const features = [
   mailFeature,
   staffFeature,
   contentFeature,
+  snippetsFeature,
   quotesFeature,
   discountsFeature,
   auditFeature,

@@ -73,6 +73,8 @@ const adminPaths = [
   '/admin/discounts/new',
   '/admin/pages',
   '/admin/legal',
+  '/admin/snippets',
+  '/admin/snippets/new',
   '/admin/withdrawals',
   '/admin/pages/imprint',
   '/admin/mail',

@@ -70,8 +70,8 @@ export const rolesByPermission = {
 } as const satisfies { readonly [permission: string]: readonly Role[] }
 
 /**
- * The permission that a staff route requires. `system` covers staff, API keys, payment methods, the cluster, backups and
- * webhooks.
+ * The permission that a staff route requires. `system` covers staff, API keys, payment methods, the cluster, backups,
+ * webhooks and snippets.
  */
 export type Permission = keyof typeof rolesByPermission
 

@@ -3,7 +3,7 @@
 import { z } from '@hono/zod-openapi'
 import type { SettingValue, Setting } from '../../../node/shop/settings/setting.ts'
 import { invalidField } from '../../../node/util/field-errors.ts'
-import type { Permission } from '../auth/roles.ts'
+import type { Permission, Staff } from '../auth/roles.ts'
 import type { AppContext } from '../context.ts'
 import { type EndpointSpec, type AdminRequest, JsonResult, administrator } from './endpoint.ts'
 import type { RouteFacts } from './facts.ts'
@@ -61,7 +61,7 @@ type SettingOptions<Value, Shape extends z.ZodRawShape> = Operations & {
   /** The fields of its JSON, besides `revision`. Unless they are those of the value, it needs `fromJson` and `toJson`. */
   readonly fields: Shape
   /** Replaces `settings.write`, for a setting with rules beyond its schema. */
-  readonly write?: (shop: AppContext, value: Value, revision: number) => Promise<number>
+  readonly write?: (shop: AppContext, value: Value, revision: number, staff: Staff) => Promise<number>
 } & Partial<Conversion<Value, Fields<Shape>>>
 
 const revisionField = z
@@ -92,12 +92,12 @@ export function settingEndpoints<Value, Shape extends z.ZodRawShape>(
     response: requestObject(name, { ...fields, revision: revisionField }),
     read: ({ node }) => node.settings.read(setting),
     serialize: ({ value, revision }, shop) => ({ ...toJson(value, shop), revision }),
-    write: async ({ shop, context, body: { revision: inBody, ...json } }, ifMatch) => {
+    write: async ({ shop, context, staff, body: { revision: inBody, ...json } }, ifMatch) => {
       const { settings } = shop.node
       const value = fromJson === undefined ? (json as Value) : fromJson(json as Fields<Shape>)
       const replace = async ({ revision }: { revision: number }) => ({
         value,
-        revision: await (write?.(shop, value, revision) ?? settings.write(setting, value, revision)),
+        revision: await (write?.(shop, value, revision, staff) ?? settings.write(setting, value, revision)),
       })
       const required = inBody ?? ifMatch
       if (required !== null)

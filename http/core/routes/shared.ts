@@ -49,7 +49,10 @@ type PageFacts = PublicFacts & {
   readonly prepare?: (visit: SharedVisit) => Promise<void> | null
 }
 
-/** Defines a storefront page. Its handler returns a view for the layout, a fragment, or the target of a redirect. */
+/**
+ * Defines a storefront page. Its handler returns a view for the layout, a fragment, or the target of a redirect. The merchant's
+ * snippets run on such a view, so it must not ask for a password or an address.
+ */
 export function sharedPage(
   path: string,
   { prepare, ...facts }: PageFacts,
@@ -62,8 +65,9 @@ export function sharedPage(
       const result = handler(toVisit(shop, context))
       if ('location' in result) return withSecurityHeaders(shop, context, seeOther(shop, result.location))
       if ('type' in result) return withHeaders(securityHeaders, result)
-      const layout = storefrontLayout(shop, undefined, result)
-      return toHtmlRepresentation(pageHtml(shop, result, layout), { ...pageHeaders, ...result.headers })
+      const view = shop.extendSharedView(result)
+      const layout = storefrontLayout(shop, undefined, view)
+      return toHtmlRepresentation(pageHtml(shop, view, layout), { ...pageHeaders, ...view.headers })
     })
   })
   return { method: 'get', path, ...facts, respond }

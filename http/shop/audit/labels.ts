@@ -69,6 +69,7 @@ export const subjects: Labels = {
   showcase: msg('Home page and collections'),
   pages: msg('Pages'),
   legal: msg('Legal pages'),
+  snippets: msg('Snippets'),
   synonyms: msg('Synonyms'),
   backorders: msg('Backorders'),
 }

@@ -43,6 +43,7 @@ const shownFields = new Map([
     'synonyms',
     'pages',
     'legal',
+    'snippets',
     'showcase',
     'backorders',
     'brand',

@@ -39,6 +39,12 @@ export type View = {
   readonly scripts?: readonly AssetSource[]
   /** Styles besides those of all pages. */
   readonly styles?: readonly AssetSource[]
+  /** Further elements of the head. */
+  readonly head?: Html
+  /** What follows the footer. */
+  readonly end?: Html
+  /** What the snippets of a product's page get to know. */
+  readonly snippetData?: { readonly [name: string]: object }
 }
 
 const htmxConfig = JSON.stringify({
@@ -62,7 +68,7 @@ function head(shop: SharedContext, view: View, layout: Layout): Html {
     <link rel="preload" href="${assets.url(coreAssets.font)}" as="font" type="font/woff2" crossorigin />
     ${[...new Set([coreAssets.shopStyles, ...(layout.styles ?? []), ...styles])].map((style) => html`<link rel="stylesheet" href="${assets.url(style)}" />`)}
     <link rel="icon" href="${layout.icon}" />
-    ${layout.head(view)}
+    ${layout.head(view)}${view.head}
     <script src="${assets.url(coreAssets.htmx)}" defer></script>
     ${[coreAssets.shopScript, ...(layout.scripts ?? []), ...scripts].map(own)}
   </head>`
@@ -98,7 +104,7 @@ export function pageHtml(shop: SharedContext, view: View, layout: Layout): Html 
         <a class="skip" href="#content">${layout.skip}</a>
         ${layout.header}
         <main class="container" id="content" tabindex="-1">${view.body}</main>
-        ${layout.footer}
+        ${layout.footer}${view.end}
       </body>
     </html>`
 }

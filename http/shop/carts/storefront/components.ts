@@ -15,6 +15,7 @@ import { toShownItems } from '../../catalog/shown-prices.ts'
 import { unitPriceNote } from '../../catalog/storefront/price-notes.ts'
 import type { CartQuote } from '../../quotes/serializers.ts'
 import { totalsHtml } from '../../quotes/totals.ts'
+import { additionMark } from '../../snippets/events.ts'
 import { findBackorder } from '../../stock/backorders.ts'
 import type { VariantSelector } from '../actions.ts'
 import { metadataHtml } from '../metadata.ts'
@@ -120,5 +121,5 @@ export function addedNotice(shop: AppContext, cart: CartView, selector: LineSele
       <a role="button" class="secondary outline" href="/cart">${i18n.t('cart.show')}</a>
       <a role="button" href="/checkout">${i18n.t('cart.checkout')}</a>
     </div>`
-  return noticeFragment(shop, content)
+  return noticeFragment(shop, html`${content}${additionMark(shop, cart, item, quantity)}`)
 }

@@ -14,6 +14,7 @@ import type { FormValues } from '../../../core/ui/forms/fields.ts'
 import type { I18n } from '../../../core/ui/i18n/messages.ts'
 import { fullImageUrl } from '../../../core/ui/image.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
+import { describeProduct } from '../../snippets/events.ts'
 import { findBackorderDate } from '../../stock/backorders.ts'
 import { requireActiveProduct } from '../actions.ts'
 import { productPath, variantPath } from '../paths.ts'
@@ -201,6 +202,7 @@ export function productPage({ shop, query }: Omit<SharedVisit, 'params'>, stored
     seoTitle: product.seoTitle.trim(),
     description: product.seoDescription.trim() || plainText(product.description),
     isProduct: true,
+    snippetData: describeProduct(shop, product, variant),
     image: fullImageUrl(photos[0]?.src),
     structuredData: isChoice ? [] : toStructuredData(shop, product, variant),
     scripts: [galleryScript],

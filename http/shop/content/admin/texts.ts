@@ -40,6 +40,7 @@ const groupTitles: { readonly [group in TextGroup]: string } = {
   catalog: msg('Products and search'),
   suggestions: msg('Search suggestions'),
   product: msg('Product page'),
+  consent: msg('Consent banner'),
   backorder: msg('Backorders'),
   mail: msg('Emails'),
   sheet: msg('Packing slips and invoices'),

@@ -32,6 +32,7 @@ import { verificationOffer } from '../../customers/verification.ts'
 import { invoiceListHtml, loadInvoiceHeads } from '../../invoices/storefront.ts'
 import { findWayToPay, getPaymentProvider } from '../../payments/provider.ts'
 import { payLink, paymentNotice, paymentStyles } from '../../payments/storefront.ts'
+import { withPurchase } from '../../snippets/storefront.ts'
 import { orderWithdrawalHtml } from '../../withdrawals/storefront.ts'
 import { requireOrder } from '../actions.ts'
 import { checkoutPages } from '../checkout/pages.ts'
@@ -163,7 +164,8 @@ async function orderPage({ shop, context, shopper }: Visit, access: OrderAccess,
     ${link === null ? actionsHtml(i18n, order, isNew) : html`<p class="no-print"><a href="/">${i18n.t('cart.look')}</a></p>`}
   </section>`
   const title = number ?? i18n.t('order.title')
-  return withoutReferrer(access, { title, body, headers: staleHeaders(found), styles: [paymentStyles] })
+  const view = withoutReferrer(access, { title, body, headers: staleHeaders(found), styles: [paymentStyles] })
+  return withPurchase(shop, view, order, { isNew: isNew && link === null, isBackFromPaying: paying > 0 })
 }
 
 /** Renders the offer to save an order's address, unless the address book has it. */

@@ -1,0 +1,43 @@
+import { requireValid } from '../../../node/util/field-errors.ts'
+import { requireRole } from '../../core/auth/auth.ts'
+import { rolesByPermission, type Staff } from '../../core/auth/roles.ts'
+import type { AppContext, SharedContext } from '../../core/context.ts'
+import { check } from '../../core/routes/input.ts'
+import { t } from '../../core/ui/i18n/admin.ts'
+import { createPolicy, policyLengthMax } from './policy.ts'
+import { type Snippet, snippetsSchema, snippetsSetting, type Snippets } from './schemas.ts'
+
+/** The length limit of the HTML of all snippets, in characters. Every visitor downloads it with every page. */
+const totalLengthMax = 50_000
+
+/** Returns the snippets that are enabled. */
+export function listEnabled({ node }: SharedContext): Snippet[] {
+  return node.settings.read(snippetsSetting).value.snippets.filter(({ isEnabled }) => isEnabled)
+}
+
+/**
+ * Replaces all snippets, and returns their revision.
+ *
+ * @throws `forbidden` unless `staff` is an owner, `invalid-request`, and like `SettingsService.write`
+ */
+export async function writeSnippets(
+  { shop, staff }: { readonly shop: AppContext; readonly staff: Staff },
+  value: Snippets,
+  revision: number,
+): Promise<number> {
+  requireRole(staff, rolesByPermission.system)
+  const { snippets } = check(snippetsSchema, value, 'body')
+  const errors = snippets.flatMap(({ name }, index) =>
+    snippets.findIndex((other) => other.name === name) === index
+      ? []
+      : { path: `snippets.${index}.name`, message: t('Another snippet has this name.') },
+  )
+  const refuse = (message: string) => errors.push({ path: 'snippets', message })
+  const enabled = snippets.filter(({ isEnabled }) => isEnabled)
+  if (snippets.reduce((sum, { html }) => sum + html.length, 0) > totalLengthMax)
+    refuse(t('All snippets together can have at most {max, number} characters.', { max: totalLengthMax }))
+  else if (createPolicy(enabled, "'none'").length > policyLengthMax)
+    refuse(t('The enabled snippets have too many origins and inline scripts. Remove some.'))
+  requireValid(errors)
+  return await shop.node.settings.write(snippetsSetting, { snippets }, revision)
+}

@@ -1,0 +1,27 @@
+import { z } from 'zod'
+import { largeJsonSizeBytesMax } from '../../core/limits.ts'
+import { settingEndpoints } from '../../core/routes/setting-endpoints.ts'
+import { writeSnippets } from './actions.ts'
+import { listWarnings } from './inspect.ts'
+import { snippetsSchema, snippetsSetting } from './schemas.ts'
+
+const warningsField = z
+  .array(z.strictObject({ name: z.string(), message: z.string() }))
+  .optional()
+  .describe('What won’t work, by the name of the snippet. It is ignored in a request')
+
+/** The endpoints that read and replace the snippets. */
+export const snippetRoutes = settingEndpoints('/api/admin/snippets', snippetsSetting, {
+  get: { permission: 'system', summary: 'Get the snippets' },
+  put: { permission: 'system', summary: 'Replace the snippets', bodySizeBytesMax: largeJsonSizeBytesMax },
+  name: 'Snippets',
+  fields: { ...snippetsSchema.shape, warnings: warningsField },
+  fromJson: ({ snippets }) => ({ snippets }),
+  toJson: ({ snippets }) => ({
+    snippets,
+    warnings: snippets.flatMap((snippet) =>
+      listWarnings(snippet).map((message) => ({ name: snippet.name, message })),
+    ),
+  }),
+  write: (shop, value, revision, staff) => writeSnippets({ shop, staff }, value, revision),
+})

@@ -1,0 +1,100 @@
+/** The consent banner. The choice stays in the browser, so pages are the same for all visitors. */
+const consentKey = 'souk.consent'
+const consentLifetimeMs = 180 * 24 * 60 * 60 * 1000
+const hasGpc = navigator.globalPrivacyControl === true
+
+/** Returns a stored value, or null. A browser may refuse all storage. */
+function readStored(key) {
+  try {
+    return JSON.parse(localStorage.getItem(key))
+  } catch {
+    return null
+  }
+}
+
+function store(key, value) {
+  try {
+    localStorage.setItem(key, JSON.stringify(value))
+  } catch {
+    // The value then holds only for this page.
+  }
+}
+
+/** Deletes the cookies of trackers, such as `_ga`, `_fbp` and `_pk_id`, at this host and the domains above it. */
+function deleteTrackingCookies() {
+  const labels = location.hostname.split('.')
+  const domains = ['', ...labels.map((_, index) => labels.slice(index).join('.'))]
+  for (const [, name] of document.cookie.matchAll(/(?:^|; )(_[a-z][^=]*)=/gi))
+    for (const domain of domains) document.cookie = `${name}=; max-age=0; path=/; domain=${domain}`
+}
+
+/** Returns true or false, or undefined if the visitor has not been asked for all of the purpose's origins. */
+function findAnswer(choice, { name, origins }) {
+  // Global Privacy Control declines, unless the visitor has accepted while it was on.
+  const isCurrent = choice?.expiresAtMs > Date.now() && (choice.hasGpc || !hasGpc)
+  const answer = isCurrent ? choice.answers?.[name] : undefined
+  if (origins.every((origin) => answer?.origins?.includes(origin)) && answer) return answer.isGranted
+  return hasGpc ? false : undefined
+}
+
+/** Asks for `purposes` unless the visitor has chosen. Calls `onConsent` with the granted ones, now and whenever they grow. */
+export function askForConsent(purposes, onConsent) {
+  if (purposes.length === 0) return onConsent([])
+  const banner = document.querySelector('.consent-banner')
+  const boxes = [...banner.querySelectorAll('input')]
+  let granted = []
+  let opener = null
+
+  const apply = (choice) => {
+    const before = granted
+    granted = purposes.filter((purpose) => findAnswer(choice, purpose) === true).map(({ name }) => name)
+    banner.hidden = purposes.every((purpose) => findAnswer(choice, purpose) !== undefined)
+    for (const box of boxes) box.checked = granted.includes(box.name)
+    if (before.every((name) => granted.includes(name))) return onConsent(granted)
+    // Only a new page ends a script.
+    addEventListener('pagehide', deleteTrackingCookies)
+    location.reload()
+  }
+
+  const open = () => {
+    opener = document.activeElement
+    banner.hidden = false
+    banner.querySelector('details')?.setAttribute('open', '')
+    banner.focus()
+  }
+
+  banner.addEventListener('click', ({ target }) => {
+    const { value } = target.closest('button') ?? {}
+    if (value === undefined) return
+    const isGranted = (name) =>
+      value === 'save' ? boxes.some((box) => box.name === name && box.checked) : value === 'accept'
+    const answers = purposes.map(({ name, origins }) => [name, { origins, isGranted: isGranted(name) }])
+    const choice = {
+      expiresAtMs: Date.now() + consentLifetimeMs,
+      hasGpc,
+      answers: Object.fromEntries(answers),
+    }
+    store(consentKey, choice)
+    if (value === 'decline') deleteTrackingCookies()
+    apply(choice)
+    opener?.focus()
+  })
+
+  document.addEventListener('click', (event) => {
+    if (!event.target.closest?.('a[href="/#consent"]')) return
+    event.preventDefault()
+    open()
+  })
+  // The visitor may choose in another tab, or before going back to this page.
+  addEventListener(
+    'storage',
+    ({ key }) => (key ?? consentKey) === consentKey && apply(readStored(consentKey)),
+  )
+  addEventListener('pageshow', ({ persisted }) => persisted && apply(readStored(consentKey)))
+
+  apply(readStored(consentKey))
+  if (location.hash === '#consent') {
+    history.replaceState(history.state, '', location.pathname + location.search)
+    open()
+  }
+}

@@ -1,0 +1,53 @@
+/** Runs the snippets of the confirmation in their sandbox. It has no cookies or storage, so trackers get stand-ins. */
+/* global souk -- from runtime.js */
+{
+  const { snippets } = JSON.parse(document.getElementById('snippet-data').textContent)
+  let runtime = null
+  let isPurchaseSent = false
+
+  /** Trackers recognize the visitor by the cookies that they have set on earlier pages. What they write here is not kept. */
+  const provideStorage = (cookies) => {
+    const jar = new Map()
+    const set = (cookie) => {
+      const [, name, value] = /^\s*([^=;]+)=([^;]*)/.exec(cookie) ?? []
+      const [, expires] = /;\s*expires=([^;]+)/i.exec(cookie) ?? []
+      if (Date.parse(expires) < Date.now() || /;\s*max-age=(0|-)/i.test(cookie)) jar.delete(name)
+      else if (name !== undefined) jar.set(name, value)
+    }
+    for (const cookie of cookies) set(cookie)
+    Object.defineProperty(document, 'cookie', {
+      get: () => [...jar].map((pair) => pair.join('=')).join('; '),
+      set,
+    })
+    for (const name of ['localStorage', 'sessionStorage']) {
+      const items = new Map()
+      const value = {
+        getItem: (key) => items.get(key) ?? null,
+        setItem: (key, item) => void items.set(key, String(item)),
+        removeItem: (key) => void items.delete(key),
+      }
+      Object.defineProperty(globalThis, name, { value })
+    }
+  }
+
+  addEventListener('message', ({ source, data }) => {
+    if (source !== parent) return
+    if (runtime === null) {
+      provideStorage(data.cookies)
+      Object.assign(document.documentElement.style, data.style)
+      runtime = souk.startRuntime({ ...data, snippets }, (name) =>
+        name === 'head' ? document.head : document.body,
+      )
+    }
+    if (data.event !== null && !isPurchaseSent) runtime.emit(data.event)
+    isPurchaseSent ||= data.event !== null
+    void runtime.run(data.granted)
+  })
+
+  Object.assign(document.body.style, { margin: 0, display: 'flow-root' })
+  const report = () => parent.postMessage({ height: document.body.offsetHeight }, '*')
+  // A frame that is out of sight is not rendered, so only a change of its content says that it has grown.
+  new MutationObserver(report).observe(document.body, { childList: true, subtree: true })
+  new ResizeObserver(report).observe(document.body)
+  report()
+}

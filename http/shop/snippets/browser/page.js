@@ -1,0 +1,84 @@
+/** Starts the snippets of a page, or the frame of a confirmation, as far as the visitor consents. */
+/* global souk, askForConsent, readStored, store -- from runtime.js, and from consent.js, which precedes this file in the bundle */
+const readData = (page) => JSON.parse(page.querySelector('script#snippet-data')?.textContent ?? '{}')
+
+/** Returns the element for the visible snippets of a placement. It lies outside the parts that htmx replaces. */
+function findParent(placement) {
+  if (placement === 'head') return document.head
+  const className = `${placement}-snippets`
+  const parent = document.querySelector(placement === 'footer' ? 'body > footer' : 'main') ?? document.body
+  return (
+    parent.querySelector(`:scope > .${className}`) ??
+    parent.appendChild(Object.assign(document.createElement('div'), { className }))
+  )
+}
+
+function startPage(data) {
+  const runtime = souk.startRuntime(data, findParent)
+  if (data.event !== undefined) runtime.emit(data.event)
+  // The server marks the notice of an addition that has succeeded.
+  new MutationObserver(() => {
+    for (const mark of document.querySelectorAll('[data-add-to-cart]')) {
+      mark.remove()
+      runtime.emit({ name: 'add_to_cart', params: JSON.parse(mark.dataset.addToCart) })
+    }
+  }).observe(document.body, { childList: true, subtree: true })
+  askForConsent(data.purposes, runtime.run)
+}
+
+const purchasesKey = 'souk.purchases'
+const purchasesMax = 30
+
+function startConfirmation(first) {
+  let data = first
+  let granted = []
+  let isReady = false
+  const frame = Object.assign(document.createElement('iframe'), data.frame, { referrerPolicy: 'no-referrer' })
+  frame.height = 0
+  frame.inert = true
+
+  const send = () => {
+    if (!isReady || data.order === undefined) return
+    const { purposes, order, event } = data
+    // Each purpose gets a purchase once. Without consent, nothing is stored.
+    const marks = (purposes.length === 0 ? ['necessary'] : granted).map((name) => `${order.number} ${name}`)
+    const known = readStored(purchasesKey) ?? []
+    const isNew = marks.length === 0 ? isFirstView : marks.some((mark) => !known.includes(mark))
+    const cookies = document.cookie.split('; ').filter((cookie) => !cookie.startsWith('souk_'))
+    const { color, font, colorScheme } = getComputedStyle(frame)
+    const style = { color, font, colorScheme }
+    // The frame has no origin that could be named.
+    frame.contentWindow.postMessage(
+      { purposes, granted, order, event: isNew ? event : null, cookies, style },
+      '*',
+    )
+    if (marks.length > 0) store(purchasesKey, [...new Set([...known, ...marks])].slice(-purchasesMax))
+  }
+  const isFirstView = performance.getEntriesByType('navigation')[0]?.type === 'navigate'
+
+  addEventListener('message', ({ source, data: { height } }) => {
+    if (source !== frame.contentWindow || !Number.isFinite(height)) return
+    frame.height = Math.min(height, 2000)
+    frame.inert = height === 0
+    if (isReady) return
+    isReady = true
+    send()
+  })
+  document.addEventListener('htmx:after:request', ({ detail: { ctx } }) => {
+    if (data.order !== undefined) return
+    data = { ...data, ...readData(new DOMParser().parseFromString(ctx.text ?? '', 'text/html')) }
+    send()
+  })
+  findParent('confirmation').append(frame)
+  askForConsent(data.purposes, (names) => {
+    granted = names
+    send()
+  })
+}
+
+// What keeps snippets out of the admin needs Fetch Metadata and opener policies, which work only over HTTPS and on localhost.
+if (isSecureContext) {
+  const data = readData(document)
+  if (data.frame === undefined) startPage(data)
+  else startConfirmation(data)
+}

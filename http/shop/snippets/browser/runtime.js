@@ -1,0 +1,155 @@
+/** Runs snippets and delivers events to them, on a page or in the confirmation's frame. */
+// The block keeps its names from the snippets' scripts.
+{
+  /** The page's data: its snippets, the purposes that need consent, and its product or order. */
+  let data
+  /** Returns the element into which the snippets of a placement go. */
+  let findParent
+  const inserted = new Set()
+  /** How long a snippet waits for a script before the next one runs. */
+  const scriptTimeoutMs = 10_000
+
+  /** The events so far. A snippet starts late, so its listeners also get those that it has missed. */
+  const past = []
+  const replayMissedEvents = (target, names) => {
+    const add = target.addEventListener.bind(target)
+    const remember = (name) => past.push(new Event(name))
+    for (const name of names) {
+      if (name === 'load' && document.readyState !== 'complete') add(name, () => remember(name))
+      else remember(name)
+    }
+    target.addEventListener = (name, listener, options) => {
+      add(name, listener, options)
+      const missed = past.filter(({ type }) => type === name).slice(0, options?.once ? 1 : undefined)
+      for (const event of missed)
+        queue
+          .then(() => (listener.handleEvent ? listener.handleEvent(event) : listener.call(target, event)))
+          .catch(reportError)
+    }
+  }
+
+  const gtag = function () {
+    // Google's tags tell a command from other data by its type, so an array would not do.
+    ;(globalThis.dataLayer ??= []).push(arguments)
+  }
+  const toConsentMode = () => {
+    const [analytics, ads] = ['analytics', 'marketing'].map((name) =>
+      granted.includes(name) ? 'granted' : 'denied',
+    )
+    return { analytics_storage: analytics, ad_storage: ads, ad_user_data: ads, ad_personalization: ads }
+  }
+
+  let granted = []
+  let isStarted = false
+  const [forTagManager, forGtag] = [[], []]
+  const pushEvents = () => {
+    if (!isStarted) return
+    const layer = (globalThis.dataLayer ??= [])
+    const hasTagManager = layer.some((entry) => entry?.event === 'gtm.js')
+    if (hasTagManager || granted.length > 0 || data.purposes.length === 0)
+      for (const { name, params } of forTagManager.splice(0))
+        layer.push({ ecommerce: null }, { event: name, ecommerce: params })
+    // gtag.js drops the events that precede its configuration.
+    if (layer.some((entry) => entry?.[0] === 'config'))
+      for (const { name, params } of forGtag.splice(0)) gtag('event', name, params)
+  }
+
+  const fillIn = (text, encode = String) =>
+    text.replaceAll(/\{\{\s*(product|order)\.(\w+)\s*\}\}/g, (written, object, key) =>
+      Object.hasOwn(data[object] ?? {}, key) ? encode(data[object][key] ?? '') : written,
+    )
+
+  /** Parses a snippet without loading anything. Values go into the parsed nodes, where they can't become markup or code. */
+  const parse = (html) => {
+    const template = document.createElement('template')
+    template.innerHTML = html
+    const { content } = template
+    for (const element of content.querySelectorAll('noscript, meta:not([itemprop]), base, title:not(svg *)'))
+      element.remove()
+    for (const parent of [content, ...content.querySelectorAll('*')]) {
+      for (const attribute of parent.attributes ?? []) {
+        const isCode = /^(src|srcset|srcdoc|href|action|style)$/.test(attribute.name)
+        attribute.value = fillIn(attribute.value, isCode ? encodeURIComponent : String)
+      }
+      if (parent.matches?.('script, style')) continue
+      for (const node of parent.childNodes) if (node instanceof Text) node.data = fillIn(node.data)
+    }
+    return content
+  }
+
+  /** Replaces a parsed script, which never runs, with a copy. Resolves when the next one may run. */
+  const runScript = (parsed) =>
+    new Promise((resolve) => {
+      const script = document.createElement('script')
+      for (const attribute of parsed.attributes) script.setAttributeNode(attribute.cloneNode())
+      script.textContent = parsed.textContent
+      for (const name of ['load', 'error']) script.addEventListener(name, resolve)
+      const isBlocking =
+        parsed.matches('[src]:not([async], [nomodule])') && /^$|script|module/.test(script.type)
+      parsed.replaceWith(script)
+      if (isBlocking) setTimeout(resolve, scriptTimeoutMs)
+      else resolve()
+    })
+
+  const insert = async ({ html, placement }) => {
+    const content = parse(html)
+    const scripts = [...content.querySelectorAll('script')]
+    const isDeferred = (script) => Number(script.matches('[src][defer], [type=module]'))
+    const isVisible = [...content.childNodes].some((node) =>
+      node instanceof Text ? node.data.trim() !== '' : node.matches?.(':not(script, style, link)'),
+    )
+    // The head shows nothing.
+    findParent(placement === 'head' && isVisible ? 'footer' : placement).append(content)
+    for (const script of scripts.sort((one, other) => isDeferred(one) - isDeferred(other)))
+      await runScript(script)
+  }
+
+  const insertGranted = async (names) => {
+    const due = (data.snippets ?? []).filter(
+      (one) => !inserted.has(one) && ['necessary', ...names].includes(one.purpose),
+    )
+    if (due.length === 0) return
+    if (inserted.size === 0) {
+      replayMissedEvents(document, ['DOMContentLoaded'])
+      replayMissedEvents(globalThis, ['load'])
+      // After a page has loaded, these would erase it.
+      document.write = document.writeln = () => {}
+    }
+    granted = names
+    if (data.purposes.length > 0) gtag('consent', isStarted ? 'update' : 'default', toConsentMode())
+    isStarted = false
+    for (const snippet of due) {
+      inserted.add(snippet)
+      await insert(snippet).catch(reportError)
+    }
+    isStarted = true
+    pushEvents()
+  }
+
+  // Snippets start once the page has been parsed, so that they always miss the same events.
+  let queue = new Promise((resolve) => {
+    if (document.readyState === 'complete') resolve()
+    for (const name of ['DOMContentLoaded', 'load']) addEventListener(name, () => setTimeout(resolve))
+  })
+  const runtime = {
+    /** Runs the snippets that are necessary or have one of these purposes, each once and in their order. */
+    run: (names) => (queue = queue.then(() => insertGranted(names))),
+    /** Delivers an event, now or when its snippets run. */
+    emit({ name, params }) {
+      const event = new CustomEvent(`souk:${name}`, { detail: params, bubbles: true })
+      document.dispatchEvent(event)
+      past.push(event)
+      for (const events of [forTagManager, forGtag]) events.push({ name, params: structuredClone(params) })
+      pushEvents()
+    },
+  }
+
+  globalThis.souk = {
+    startRuntime(given, findGivenParent) {
+      data = given
+      findParent = findGivenParent
+      Object.assign(globalThis.souk, { product: data.product, order: data.order })
+      return runtime
+    },
+  }
+}

@@ -1,0 +1,135 @@
+/** Reads the HTML of a snippet: what the policy must allow for it, and what won't work. */
+
+import { hash } from 'node:crypto'
+import { Parser } from 'htmlparser2'
+import { t } from '../../core/ui/i18n/admin.ts'
+import type { Placement, Snippet } from './schemas.ts'
+
+type Attributes = { readonly [name: string]: string }
+
+/** The parts of a snippet. */
+type Inspection = {
+  /** The code of its inline scripts. */
+  readonly scripts: string[]
+  /** Its `<meta>` elements that only state something, such as a site verification. */
+  readonly metas: Attributes[]
+  /** Its other elements, without the content of `<noscript>`. */
+  readonly elements: { readonly name: string; readonly attributes: Attributes }[]
+  /** Whether it has text outside of all elements. */
+  hasBareText: boolean
+}
+
+const scriptType = /^(|module|importmap|(text|application)\/(x-)?(java|ecma)script)$/i
+/** These names would change how the page works. */
+const reservedMetaName = /^(referrer|viewport|htmx-config)$/i
+
+function isStatement({ name = '', property, content, ...others }: Attributes): boolean {
+  const isNamed = name !== '' || property !== undefined
+  return isNamed && content !== undefined && !reservedMetaName.test(name.trim()) && !('http-equiv' in others)
+}
+
+function parse({ html, placement }: Snippet): Inspection {
+  const found: Inspection = { scripts: [], metas: [], elements: [], hasBareText: false }
+  const open: string[] = []
+  let code: string | null = null
+  const parser = new Parser({
+    onopentag(name, attributes) {
+      const isInert = open.includes('noscript')
+      open.push(name)
+      if (isInert) return
+      if (name === 'meta' && placement === 'head' && isStatement(attributes)) found.metas.push(attributes)
+      else found.elements.push({ name, attributes })
+      const { src, type = '' } = attributes
+      if (name === 'script' && src === undefined && scriptType.test(type.trim())) code = ''
+    },
+    ontext(text) {
+      if (code !== null) code += text
+      if (open.length === 0 && text.trim() !== '') found.hasBareText = true
+    },
+    onclosetag() {
+      open.pop()
+      if (code !== null) found.scripts.push(code)
+      code = null
+    },
+  })
+  // Browsers normalize line breaks before they hash a script.
+  parser.end(html.replaceAll(/\r\n?/g, '\n'))
+  return found
+}
+
+const inspections = new WeakMap<Snippet, Inspection>()
+
+/** Returns the parts of a snippet. It is parsed once. */
+export function inspect(snippet: Snippet): Inspection {
+  return inspections.getOrInsertComputed(snippet, parse)
+}
+
+/** Returns whether a snippet has more than the `<meta>` elements that the server renders. */
+export function needsBrowser(snippet: Snippet): boolean {
+  const { elements, hasBareText } = inspect(snippet)
+  return elements.length > 0 || hasBareText
+}
+
+/** Returns the sources that allow a snippet's inline scripts in a content security policy. */
+export function listHashes(snippet: Snippet): string[] {
+  return inspect(snippet).scripts.map((code) => `'sha256-${hash('sha256', code, 'base64')}'`)
+}
+
+const urlPattern = /(?:\b(https?|wss?):|(?<=^|["'`(]))\/\/((?:[\w-]+\.)+[\w-]+|localhost)(:\d+)?/gi
+
+/** Returns the origins that a snippet names, other than in links. Its scripts may load from more. */
+export function listNamedOrigins(snippet: Snippet): string[] {
+  const { scripts, elements } = inspect(snippet)
+  const urls = elements.flatMap(({ name, attributes: { src, href, action, srcset } }) =>
+    [src, srcset, action, name === 'link' ? href : undefined].flatMap((url) => url?.trim() ?? []),
+  )
+  const origins = [...urls, ...scripts]
+    .flatMap((text) => [...text.matchAll(urlPattern)])
+    .map(([, scheme = 'https', host, port = '']) => `${scheme}://${host}${port}`.toLowerCase())
+  return [...new Set(origins)]
+}
+
+/** The placeholders that `browser/runtime.js` fills in. */
+const placeholders: { readonly [placement in Placement]?: RegExp } = {
+  product: /^product\.(handle|title|vendor|variant|sku|price|currency)$/,
+  confirmation: /^order\.(number|total|tax|shipping|currency)$/,
+}
+const placeholderPattern = /\{\{\s*([\w.]+)\s*\}\}/g
+/** The elements that `browser/runtime.js` removes, besides `<noscript>`, and those that the policy blocks. */
+const blockedElements = new Set(['meta', 'base', 'title', 'object', 'embed'])
+
+/** Returns what won't work in a snippet, as sentences for staff. */
+export function listWarnings(snippet: Snippet): string[] {
+  const { scripts, elements, hasBareText } = inspect(snippet)
+  const code = scripts.join('\n')
+  const origins = listNamedOrigins(snippet).filter((origin) => !snippet.origins.includes(origin))
+  const handlers = elements.flatMap(({ attributes }) =>
+    Object.entries(attributes).flatMap(([name, value]) =>
+      name.startsWith('on') ? name : /^\s*javascript:/i.test(value) ? 'javascript:' : [],
+    ),
+  )
+  const tags = elements.flatMap(({ name }) => (blockedElements.has(name) ? `<${name}>` : []))
+  const calls = code.match(/\b(document\.write(ln)?|eval|new Function)(?=\s*\()/g) ?? []
+  const unknown = [...snippet.html.matchAll(placeholderPattern)]
+    .filter(([, name]) => placeholders[snippet.placement]?.test(name!) !== true)
+    .map(([written]) => written)
+  const list = (items: readonly string[], describe: (names: string) => string): string[] =>
+    items.length === 0 ? [] : [describe([...new Set(items)].slice(0, 20).join(', '))]
+  return [
+    list(origins, (names) => t('It names origins that are not allowed yet: {names}', { names })),
+    list(handlers, (names) =>
+      t('Code in attributes doesn’t run: {names}. Use addEventListener in a script instead.', { names }),
+    ),
+    list([...tags, ...calls], (names) => t('This has no effect: {names}', { names })),
+    list(unknown, (names) => t('These placeholders have no value in this position: {names}', { names })),
+    list(code.match(placeholderPattern) ?? [], (names) =>
+      t('Placeholders aren’t filled in inside scripts: {names}. Read souk.product or souk.order instead.', {
+        names,
+      }),
+    ),
+    elements.some(({ name }) => name === 'noscript')
+      ? t('The noscript part is left out, because visitors without JavaScript can’t consent. The rest works.')
+      : [],
+    hasBareText ? t('Shoppers see its text as it is. If that is code, put it in a script element.') : [],
+  ].flat()
+}

@@ -1,0 +1,218 @@
+/** Snippets, consent and events in a real browser, against a fake third party. */
+
+import type { Page } from 'playwright-core'
+import { describe, expect, test } from 'vitest'
+import { asAdmin, fetchFrom, lamp, stock } from '../fixtures/shop.ts'
+import { ada } from '../fixtures/shopper.ts'
+import { putSnippets } from '../fixtures/snippets.ts'
+import { needs } from '../harness/requirements.ts'
+import { findings } from './axe.ts'
+import { chromium, fillIn } from './browser.ts'
+import { publishedSnippets, thirdParty } from './third-party.ts'
+import { logInToAdmin, visitedShop } from './visited-shop.ts'
+
+const patience = { timeout: 15_000 }
+/** The last snippet that needs no consent. Once it has run, all others have run that may. */
+const marker = { placement: 'footer', purpose: 'necessary', html: '<script>window.hasRun = true</script>' }
+
+describe('snippets', needs(chromium), () => {
+  const shop = visitedShop(stock)
+  const party = thirdParty()
+  const listHits = () => party.hits.map(({ tracker, name }) => `${tracker} ${name}`).sort()
+  const open = async (page: Page, path: string) => {
+    await page.goto(path)
+    await expect.poll(() => page.evaluate('window.hasRun'), patience).toBe(true)
+  }
+  const isAsked = (page: Page) => page.isVisible('.consent-banner')
+
+  test('trackers wait for consent, then get the view and each addition that succeeded', async () => {
+    await putSnippets(shop.app, [...Object.values(publishedSnippets(party.origin)), marker])
+    await (await shop.visit({ javaScriptEnabled: false })).page.goto('/products/lamp')
+    const { page, errors } = await shop.visit({ viewport: { width: 390, height: 844 } })
+    await open(page, '/products/lamp')
+    expect(await findings(page)).toEqual([])
+    await page.fill('[name=quantity]', '2')
+    await page.click('#add')
+    await page.click('.added .close')
+    await page.evaluate(`document.querySelector('[name=quantity]').form.noValidate = true`)
+    await page.fill('[name=quantity]', '0')
+    await page.click('#add')
+    await page.click('.added:has(.error) .close')
+    expect(party.requests).toEqual([])
+
+    await page.click('button[value=accept]')
+    await expect
+      .poll(listHits, patience)
+      .toEqual([
+        ...['gtag', 'gtm'].flatMap((tracker) => [`${tracker} add_to_cart`, `${tracker} view_item`]),
+        ...['AddToCart', 'PageView', 'ViewContent'].map((name) => `meta ${name}`),
+      ])
+    expect(
+      party.hits.find(({ tracker, name }) => tracker === 'gtm' && name === 'add_to_cart')?.params,
+    ).toEqual({
+      currency: 'USD',
+      value: 259.98,
+      items: [{ item_id: 'LAMP', item_name: 'Brass Lamp', price: 129.99, quantity: 2 }],
+    })
+    expect([party.requests.join().includes('noscript'), await isAsked(page), errors]).toEqual([
+      false,
+      false,
+      [],
+    ])
+  })
+
+  test('a choice holds for each purpose until it is withdrawn, expires, or the origins grow', async () => {
+    const { analytics, pixel } = publishedSnippets(party.origin)
+    await putSnippets(shop.app, [analytics, pixel, marker])
+    const { page } = await shop.visit()
+    const readLoaded = () => page.evaluate(`['gtag', 'fbq'].filter((name) => name in window)`)
+    await open(page, '/products/lamp')
+    await page.click('.consent-banner summary')
+    await page.check('[name=analytics]')
+    await page.click('button[value=save]')
+    await expect.poll(listHits, patience).toEqual(['gtag view_item'])
+    await open(page, '/products/lamp')
+    expect([await isAsked(page), await readLoaded()]).toEqual([false, ['gtag']])
+
+    const other = await page.context().newPage()
+    await other.goto('/login')
+    await other.click('text=Cookie preferences')
+    await Promise.all([page.waitForEvent('load'), other.click('button[value=decline]')])
+    await open(page, '/products/lamp')
+    expect([await isAsked(page), await readLoaded()]).toEqual([false, []])
+    expect(await page.evaluate('document.cookie')).not.toContain('_ga')
+
+    await page.click('text=Cookie preferences')
+    await page.click('button[value=accept]')
+    await putSnippets(shop.app, [
+      analytics,
+      { ...pixel, origins: [party.origin, 'https://new.example'] },
+      marker,
+    ])
+    await open(page, '/products/lamp')
+    expect([await isAsked(page), await readLoaded()]).toEqual([true, ['gtag']])
+    await page.click('button[value=accept]')
+    await page.clock.setFixedTime(Date.now() + 181 * 24 * 60 * 60 * 1000)
+    await open(page, '/products/lamp')
+    expect([await isAsked(page), await readLoaded()]).toEqual([true, []])
+  })
+
+  test('Global Privacy Control declines, even after an earlier consent', async () => {
+    await putSnippets(shop.app, [publishedSnippets(party.origin).pixel, marker])
+    const { page } = await shop.visit()
+    await open(page, '/products/lamp')
+    await page.click('button[value=accept]')
+    await page.addInitScript('navigator.globalPrivacyControl = true')
+    await open(page, '/products/lamp')
+    expect([await isAsked(page), await page.evaluate('typeof fbq')]).toEqual([false, 'undefined'])
+  })
+
+  test('a widget runs in order with its styles and the product’s data, and broken HTML stays in its place', async () => {
+    const title = `</script><img src=x>"&'`
+    const json = { ...lamp, title, variants: [{ ...lamp.variants[0], sku: 'ODD' }] }
+    await fetchFrom(shop.app, '/api/admin/products/odd', { method: 'PUT', headers: asAdmin, json })
+    const widget = `<style>#reviews { margin-top: 7px }</style>
+      <div id="reviews" style="padding-top: 9px" title="{{ product.title }}">{{product.title}}</div>
+      <script src="${party.origin}/library.js"></script>
+      <script>addEventListener('load', () => library.mount(reviews, ' at ' + souk.product.price))</script>`
+    const necessary = { placement: 'product', purpose: 'necessary', origins: [party.origin] }
+    const broken = { ...necessary, html: '</main></div><table><textarea></script><!--' }
+    await putSnippets(shop.app, [broken, { ...necessary, html: widget }, marker])
+    const { page, errors } = await shop.visit()
+    await open(page, '/products/odd')
+    await expect.poll(() => page.textContent('main #reviews'), patience).toBe(`${title} at 129.99`)
+    const read = '[reviews.title, getComputedStyle(reviews).marginTop, getComputedStyle(reviews).paddingTop]'
+    expect(await page.evaluate(read)).toEqual([title, '7px', '9px'])
+    expect([await page.isVisible('body > footer'), await isAsked(page), errors]).toEqual([true, false, []])
+  })
+
+  test('a purchase is reported once, from a frame that sees neither the page nor its URL', async () => {
+    const probe = `<p>Thanks for {{ order.number }}</p><script>
+      try { window.seen = parent.location.href + parent.document.body.innerText } catch { window.seen = 'nothing' }
+      document.addEventListener('souk:purchase', () => (window.hasPurchase = true))
+    </script>`
+    const { analytics, pixel } = publishedSnippets(party.origin)
+    await putSnippets(shop.app, [analytics, pixel, { placement: 'confirmation', html: probe }, marker])
+    const { page, errors } = await shop.visit()
+    await open(page, '/products/lamp')
+    await page.click('button[value=accept]')
+    await page.click('#add')
+    await page.click('.added a[href="/checkout"]')
+    await fillIn(page, '.checkout', ada)
+    await page.click('#order')
+    const listPurchases = () => party.hits.filter(({ name }) => /purchase/i.test(name))
+    await expect.poll(listPurchases, patience).toHaveLength(2)
+    const [cookie] = /_ga=\w+/.exec(await page.evaluate<string>('document.cookie'))!
+    const params = listPurchases().find(({ tracker }) => tracker === 'gtag')?.params
+    expect(params).toMatchObject({ transaction_id: 'S-000001', value: 129.99, currency: 'USD', cookie })
+    await expect.poll(() => page.getAttribute('iframe', 'height'), patience).not.toBe('0')
+    expect(await findings(page)).toEqual([])
+
+    // A payment provider returns the shopper with a token in the URL.
+    const { pathname } = new URL(page.url())
+    await page.goto(`${pathname}?new=true&paying=1&token=secret`)
+    await page.frameLocator('iframe').getByText('Thanks for S-000001').waitFor()
+    expect(await page.frames()[1]!.evaluate('[seen, window.hasPurchase]')).toEqual(['nothing', undefined])
+    await page.evaluate(`location.assign('/products/lamp')`)
+    await page.waitForURL('/products/lamp')
+    const history = 'document.referrer + navigation.entries().map(({ url }) => url)'
+    expect((await page.evaluate<string>(history)) + party.requests.join()).not.toMatch(
+      /secret|orders|Lovelace/,
+    )
+
+    await page.goto(pathname)
+    expect([await page.locator('iframe').count(), listPurchases().length, errors]).toEqual([0, 2, []])
+  })
+
+  test('a snippet can’t read the admin, act as staff, or script a window that it opens', async () => {
+    await putSnippets(shop.app, [marker])
+    const { page } = await shop.visit()
+    await logInToAdmin(page)
+    await open(page, '/products/lamp')
+    const probes = await page.evaluate(`(async () => {
+      const until = async (read) => { while (!read()) await new Promise((resolve) => setTimeout(resolve, 20)) }
+      const load = async (src) => {
+        const frame = document.body.appendChild(Object.assign(document.createElement('iframe'), { src }))
+        await new Promise((resolve) => frame.addEventListener('load', resolve))
+        return frame
+      }
+      history.replaceState(null, '', '/admin/products')
+      // This document has no content security policy.
+      const { contentWindow: helper } = await load('/healthz')
+      const statuses = []
+      for (const from of [window, helper])
+        for (const options of [{}, { mode: 'no-cors' }, { cache: 'force-cache' }, { method: 'POST' }])
+          statuses.push((await from.fetch('/admin/snippets/new', options)).status)
+      for (const path of ['/admin', '/checkout', '/login']) {
+        const opened = open(path)
+        await until(() => opened.closed)
+      }
+      return { statuses: [...new Set(statuses)], framed: (await load('/admin')).contentDocument }
+    })()`)
+    expect(probes).toEqual({ statuses: [403], framed: null })
+    const submitted = page.waitForResponse('**/admin/logout')
+    await page.evaluate(`document.body.appendChild(Object.assign(document.createElement('form'),
+      { method: 'post', action: '/admin/logout' })).submit()`)
+    expect((await submitted).status()).toBe(403)
+  })
+
+  test('the admin’s own forms and scripts work in a shop with snippets', async () => {
+    await putSnippets(shop.app, [marker])
+    const { page, errors } = await shop.visit()
+    await logInToAdmin(page)
+    await page.evaluate('navigator.serviceWorker.ready.then(() => true)')
+    await page.goto('/admin/snippets/new')
+    await fillIn(page, '.settings-form', { name: 'Chat', html: '<button onclick="chat()">Chat</button>' })
+    await page.click('.settings-form button')
+    await page.waitForSelector('text=Code in attributes')
+    const statuses = await page.evaluate(`Promise.all([
+      fetch('/admin/counts').then(({ status }) => status),
+      new Promise((resolve) => {
+        const request = Object.assign(new XMLHttpRequest(), { onload: () => resolve(request.status) })
+        request.open('GET', '/admin/counts')
+        request.send()
+      }),
+    ])`)
+    expect([statuses, errors]).toEqual([[200, 200], []])
+  })
+})

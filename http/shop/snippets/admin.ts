@@ -6,7 +6,7 @@ import { SoukError } from '../../../node/util/errors.ts'
 import { largeJsonSizeBytesMax } from '../../core/limits.ts'
 import { type AdminVisit, adminPage } from '../../core/routes/admin-page.ts'
 import { addLink, listTable, pageHead } from '../../core/ui/admin-lists.ts'
-import { itemList } from '../../core/ui/components.ts'
+import { itemList, notice } from '../../core/ui/components.ts'
 import { editPages, toRecordPaths } from '../../core/ui/forms/editor.ts'
 import { pair, section } from '../../core/ui/forms/fields.ts'
 import { doneNotice } from '../../core/ui/forms/form-page.ts'
@@ -74,9 +74,13 @@ function listView(visit: AdminVisit): View {
   const policyNotice = html`<p class="notice">
     ${tHtml('The consent banner should link to your privacy policy. Choose its page under <a>Legal</a>.', { a: linkTo('/admin/legal') })}
   </p>`
+  const { protocol, hostname } = new URL(shop.shopUrl)
+  const isSecure = protocol === 'https:' || ['localhost', '127.0.0.1', '[::1]'].includes(hostname)
+  const httpsNotice = isSecure ? '' : notice(t('Snippets run only when shoppers open your shop over HTTPS.'))
   const empty = t('No snippets yet. A snippet adds HTML to your shop, such as an analytics tag or a chat.')
   const body = html`${pageHead(t('Snippets'), addLink(`${path}/new`, t('Add snippet')))}
-  ${doneNotice(visit, msg('Snippet'))} ${lacksPolicy ? policyNotice : ''} ${snippets.map(warningsHtml)}
+  ${doneNotice(visit, msg('Snippet'))} ${httpsNotice} ${lacksPolicy ? policyNotice : ''}
+  ${snippets.map(warningsHtml)}
   ${listTable('list', [t('Name'), t('Position'), t('Purpose'), t('Status')], rows, empty)}`
   return { title: t('Snippets'), body }
 }

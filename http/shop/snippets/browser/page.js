@@ -9,7 +9,11 @@ function findParent(placement) {
   const parent = document.querySelector(placement === 'footer' ? 'body > footer' : 'main') ?? document.body
   return (
     parent.querySelector(`:scope > .${className}`) ??
-    parent.appendChild(Object.assign(document.createElement('div'), { className }))
+    parent.appendChild(
+      Object.assign(document.createElement('div'), {
+        className: placement === 'footer' ? `${className} container` : className,
+      }),
+    )
   )
 }
 
@@ -64,7 +68,7 @@ function startConfirmation(first) {
     isReady = true
     send()
   })
-  document.addEventListener('htmx:after:request', ({ detail: { ctx } }) => {
+  document.addEventListener('htmx:finally:request', ({ detail: { ctx } }) => {
     if (data.order !== undefined) return
     data = { ...data, ...readData(new DOMParser().parseFromString(ctx.text ?? '', 'text/html')) }
     send()

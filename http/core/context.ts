@@ -30,8 +30,7 @@ import { TimeSlicer } from './server/time-slicer.ts'
 import { Assets } from './ui/assets/assets.ts'
 import type { AssetSource } from './ui/assets/sources.ts'
 import type { I18n } from './ui/i18n/messages.ts'
-import type { View } from './ui/layouts/layout.ts'
-import type { Menu, StorefrontParts } from './ui/layouts/parts.ts'
+import type { Menu, StorefrontParts, ViewParts } from './ui/layouts/parts.ts'
 import { Branding } from './ui/theme/branding.ts'
 
 /** The dependencies and configuration of `createHttp`. */
@@ -76,7 +75,7 @@ export type AppContext = Services & {
   readonly menu: Menu
   readonly events: ReturnType<typeof combineEventFormats>
   readonly listStorefrontParts: (menuPath?: string) => StorefrontParts[]
-  readonly extendSharedView: (view: View) => View
+  readonly extendSharedView: (view: ViewParts) => ViewParts
   /** Formats messages in the shop's current locale, with the merchant's overrides. */
   readonly i18n: I18n
   /** Returns the app's OpenAPI document. It is built on first use, because most nodes never serve it. */

@@ -11,8 +11,13 @@ import { toRouterPath } from './routes/facts.ts'
 import type { Page } from './routes/page.ts'
 import { assetRoute } from './ui/assets/routes.ts'
 import { type AssetSource, coreAssets, definedAssets } from './ui/assets/sources.ts'
-import type { View } from './ui/layouts/layout.ts'
-import { type MenuItem, type StorefrontParts, type Menu, belongsTo } from './ui/layouts/parts.ts'
+import {
+  type MenuItem,
+  type StorefrontParts,
+  type Menu,
+  type ViewParts,
+  belongsTo,
+} from './ui/layouts/parts.ts'
 import type { MailRule } from './ui/mail/content.ts'
 
 /** The parts of a feature. */
@@ -32,7 +37,7 @@ export type Feature = {
   /** Returns what it shows on every page of the storefront. `menuPath` is that of the page's view. */
   readonly storefront?: (shop: SharedContext, menuPath?: string) => StorefrontParts
   /** Adds to the view of every `sharedPage`. */
-  readonly extendSharedView?: (shop: SharedContext, view: View) => View
+  readonly extendSharedView?: (shop: SharedContext, view: ViewParts) => ViewParts
   /** Returns the handler that replaces that of a page, of any feature. */
   readonly wrapPage?: (page: Page) => Page['respond']
   /** Ends its background work when the node stops. */

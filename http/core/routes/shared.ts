@@ -65,7 +65,7 @@ export function sharedPage(
       const result = handler(toVisit(shop, context))
       if ('location' in result) return withSecurityHeaders(shop, context, seeOther(shop, result.location))
       if ('type' in result) return withHeaders(securityHeaders, result)
-      const view = shop.extendSharedView(result)
+      const view = { ...result, ...shop.extendSharedView(result) }
       const layout = storefrontLayout(shop, undefined, view)
       return toHtmlRepresentation(pageHtml(shop, view, layout), { ...pageHeaders, ...view.headers })
     })

@@ -8,8 +8,6 @@ export const placements = ['head', 'product', 'footer', 'confirmation'] as const
 export type Placement = (typeof placements)[number]
 /** What a snippet is for. All but `necessary` wait for the visitor's consent. */
 export const purposes = ['analytics', 'marketing', 'necessary'] as const
-/** What a snippet is for. */
-export type Purpose = (typeof purposes)[number]
 
 /** The length limit of a snippet's name, in characters. */
 export const nameLengthMax = 60

@@ -9,7 +9,7 @@ import { sharedPage, toHtmlRepresentation } from '../../core/routes/shared.ts'
 import { costs } from '../../core/server/rate-limits/costs.ts'
 import { defineAsset } from '../../core/ui/assets/sources.ts'
 import type { Html, View } from '../../core/ui/layouts/layout.ts'
-import type { StorefrontParts } from '../../core/ui/layouts/parts.ts'
+import type { StorefrontParts, ViewParts } from '../../core/ui/layouts/parts.ts'
 import { contentPageHref } from '../content/storefront.ts'
 import { findPaymentUrl } from '../payments/provider.ts'
 import { listEnabled } from './actions.ts'
@@ -81,7 +81,7 @@ function banner({ i18n, node }: SharedContext, asked: ReturnType<typeof listCons
 }
 
 /** Adds the banner, and the script that acts on `data` as far as the visitor consents. */
-function withConsent(shop: SharedContext, view: View, data: object): View {
+function withConsent(shop: SharedContext, view: ViewParts, data: object): ViewParts {
   const asked = listConsentPurposes(shop)
   return {
     ...view,
@@ -98,7 +98,7 @@ function metaHtml({ name, property, content }: { readonly [name: string]: string
 }
 
 /** Adds the snippets to a page that is the same for everybody, and so shows nothing private. */
-export function withSnippets(shop: SharedContext, given: View): View {
+export function withSnippets(shop: SharedContext, given: ViewParts): ViewParts {
   const metas = listEnabled(shop).flatMap((snippet) => inspect(snippet).metas)
   const view = metas.length === 0 ? given : { ...given, head: html`${given.head}${metas.map(metaHtml)}` }
   const { snippetData } = view
@@ -119,7 +119,8 @@ export function withPurchase(shop: AppContext, view: View, order: OrderRecord, a
   if (isAbandoned || Date.parse(order.createdAt) < shop.now() - dayMs) return view
   const frame = { src: framePath, title: shop.i18n.t('consent.frame') }
   // A pending order has no number yet. The page polls until it has one.
-  return withConsent(shop, view, { frame, ...(order.number !== null && describePurchase(shop, order)) })
+  const purchase = order.number === null ? {} : describePurchase(shop, order)
+  return { ...view, ...withConsent(shop, view, { frame, ...purchase }) }
 }
 
 /** The document in the confirmation's frame. The page around it sends it the order and the consent. */
@@ -132,6 +133,7 @@ export const framePage = sharedPage(framePath, { cost: costs.local }, ({ shop })
     <html lang="${i18n.locale}">
       <head>
         <meta charset="utf-8" />
+        <base target="_blank" />
         <title>${i18n.t('consent.frame')}</title>
       </head>
       <body>

@@ -1,8 +1,8 @@
 import { html } from 'hono/html'
 import type { AppContext, SharedContext } from '../../context.ts'
-import type { HeaderList } from '../../routes/responses.ts'
 import { type AssetSource, coreAssets } from '../assets/sources.ts'
 import type { I18n } from '../i18n/messages.ts'
+import type { ViewParts } from './parts.ts'
 
 /** An escaped HTML fragment. */
 export type Html = ReturnType<typeof html>
@@ -11,11 +11,10 @@ export type Html = ReturnType<typeof html>
 export type Profile = { readonly name?: string; readonly email?: string }
 
 /** The content and metadata of a page, before the layout is applied. */
-export type View = {
+export type View = ViewParts & {
   readonly title: string
   readonly body: Html
   readonly status?: number
-  readonly headers?: HeaderList
   /** Set-Cookie values. */
   readonly cookies?: readonly string[]
   /** The canonical path. A page without one is marked `noindex`. */
@@ -35,16 +34,6 @@ export type View = {
   readonly q?: string
   /** The shopper's profile, if the page has read it. The header then needs no read of its own. */
   readonly profile?: Profile
-  /** Scripts besides htmx and shop.js. */
-  readonly scripts?: readonly AssetSource[]
-  /** Styles besides those of all pages. */
-  readonly styles?: readonly AssetSource[]
-  /** Further elements of the head. */
-  readonly head?: Html
-  /** What follows the footer. */
-  readonly end?: Html
-  /** What the snippets of a product's page get to know. */
-  readonly snippetData?: { readonly [name: string]: object }
 }
 
 const htmxConfig = JSON.stringify({

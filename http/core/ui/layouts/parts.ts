@@ -3,6 +3,7 @@
 import type { html } from 'hono/html'
 import type { NodeApi } from '../../../../node/api.ts'
 import type { Permission } from '../../auth/roles.ts'
+import type { HeaderList } from '../../routes/responses.ts'
 import type { AssetSource } from '../assets/sources.ts'
 
 /** A link in the admin's menu. */
@@ -35,6 +36,21 @@ export type Menu = readonly (MenuItem & { readonly permission?: Permission | und
 /** Returns whether a page belongs to a menu item. */
 export function belongsTo(path: string, { href, otherPaths = [] }: MenuItem): boolean {
   return href === '/admin' ? path === href : [href, ...otherPaths].some((start) => path.startsWith(start))
+}
+
+/** The parts of a view that another feature may read and extend. */
+export type ViewParts = {
+  readonly headers?: HeaderList
+  /** Scripts besides htmx and shop.js. */
+  readonly scripts?: readonly AssetSource[]
+  /** Styles besides those of all pages. */
+  readonly styles?: readonly AssetSource[]
+  /** Further elements of the head. */
+  readonly head?: ReturnType<typeof html>
+  /** What follows the footer. */
+  readonly end?: ReturnType<typeof html>
+  /** What the snippets of a product's page get to know. */
+  readonly snippetData?: { readonly [name: string]: object }
 }
 
 /** What a feature shows on every page of the storefront. */

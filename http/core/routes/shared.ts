@@ -54,7 +54,7 @@ type SharedHandler = (visit: SharedVisit) => View | Representation | { readonly 
 /** A shared page with its parts, from which a preview renders it in another look. */
 export type SharedPage = Page & Pick<PageFacts, 'prepare'> & { readonly handler: SharedHandler }
 
-/** Defines a storefront page. */
+/** Defines a storefront page. The merchant's snippets run on its view, so it must not ask for a password or an address. */
 export function sharedPage(path: string, facts: PageFacts, handler: SharedHandler): SharedPage {
   const { prepare } = facts
   const respond = withErrorPage(async (shop, context) => {
@@ -64,8 +64,9 @@ export function sharedPage(path: string, facts: PageFacts, handler: SharedHandle
       const result = handler(toVisit(shop, context))
       if ('location' in result) return withSecurityHeaders(shop, context, seeOther(shop, result.location))
       if ('type' in result) return withHeaders(securityHeaders, result)
-      const layout = storefrontLayout(shop, undefined, result)
-      return toHtmlRepresentation(pageHtml(shop, result, layout), { ...pageHeaders, ...result.headers })
+      const view = { ...result, ...shop.extendSharedView(result) }
+      const layout = storefrontLayout(shop, undefined, view)
+      return toHtmlRepresentation(pageHtml(shop, view, layout), { ...pageHeaders, ...view.headers })
     })
   })
   return { method: 'get', path, ...facts, respond, handler }

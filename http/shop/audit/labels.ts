@@ -71,6 +71,7 @@ export const subjects: Labels = {
   'theme-draft': msg('Unpublished theme'),
   pages: msg('Pages'),
   legal: msg('Legal pages'),
+  snippets: msg('Snippets'),
   synonyms: msg('Synonyms'),
   backorders: msg('Backorders'),
 }

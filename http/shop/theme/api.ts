@@ -99,11 +99,14 @@ export const themeRoutes = [
   administrator('catalog:read').get(`${path}/export`, {
     summary: 'Download the published theme as a ZIP archive, with its fonts and images',
     responses: { 200: { [zipType]: binary } },
-    handler: ({ shop, context }) => exportTheme(shop, context),
+    handler: exportTheme,
   }),
   administrator('settings:write').post(`${path}/import`, {
     summary: 'Import an archive into the draft. Shoppers see nothing of it until you publish',
-    query: z.object({ dryRun: flagSchema.optional() }),
+    query: z.object({
+      dryRun: flagSchema.optional(),
+      snippets: flagSchema.optional().describe('Also replace the snippets, at once. Only for owners'),
+    }),
     uploadSizeBytesMax: archiveSizeBytesMax,
     body: binary,
     bodyTypes: [zipType],
@@ -111,7 +114,7 @@ export const themeRoutes = [
     handler: async (request) => {
       await requireBody(request.context)
       requireType(request.context, [zipType])
-      return await importTheme(request, await readUpload(request.context), request.query.dryRun)
+      return await importTheme(request, await readUpload(request.context), request.query)
     },
   }),
   ...singletonEndpoints('/api/admin/home', {

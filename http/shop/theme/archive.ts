@@ -1,7 +1,7 @@
 /** Exports and imports a theme as a ZIP archive. It has the files of a `--theme` directory, and the images that they name. */
 
 import { buffer } from 'node:stream/consumers'
-import type { Context } from 'hono'
+import { isDeepStrictEqual } from 'node:util'
 import {
   findImageNames,
   imageSizeBytesMax,
@@ -10,30 +10,39 @@ import {
 } from '../../../node/shop/images/image.ts'
 import { SoukError, isSoukError } from '../../../node/util/errors.ts'
 import { invalidRequest } from '../../../node/util/field-errors.ts'
-import type { Staff } from '../../core/auth/roles.ts'
+import { hasPermission } from '../../core/auth/roles.ts'
 import type { AppContext } from '../../core/context.ts'
+import type { AdminVisit } from '../../core/routes/admin-page.ts'
+import { check, decodeText, parseJson } from '../../core/routes/input.ts'
 import { t } from '../../core/ui/i18n/admin.ts'
 import { logoExtensions, logoFiles, type LogoField } from '../../core/ui/theme/brand.ts'
 import { parseThemeFiles, themeFilePattern, type ThemeFiles } from '../../core/ui/theme/files.ts'
-import { applyFields, checkChanges, type Theme, type ThemeFields } from '../../core/ui/theme/theme.ts'
+import { applyFields, checkChanges, type ThemeFields } from '../../core/ui/theme/theme.ts'
 import { getUploader } from '../images/uploads.ts'
 import { streamZip, type ZipEntry } from '../month-end/zip.ts'
+import { writeSnippets } from '../snippets/actions.ts'
+import { snippetsSchema, snippetsSetting } from '../snippets/schemas.ts'
 import { editDraft, readDraft } from './draft.ts'
 import { listThemeProblems } from './problems.ts'
 
 /** The size limit of an archive, and of its files together. They are held in memory. */
 export const archiveSizeBytesMax = 64 * 1024 * 1024
 const entriesMax = 2_000
+const snippetsPath = 'snippets.json'
 
 const toImagePath = (name: string): string => `images/${name}.webp`
 const listImages = (fields: object) => new Set(findImageNames(JSON.stringify(fields)))
 const toJson = (value: unknown): string => `${JSON.stringify(value, null, 2)}\n`
 
-async function* listEntries({ node }: AppContext, theme: Theme): AsyncGenerator<ZipEntry> {
+async function* listEntries({ shop: { node, branding }, staff }: AdminVisit): AsyncGenerator<ZipEntry> {
+  const { theme } = branding
   const { css, fonts, texts, logo: _logo, darkLogo: _darkLogo, favicon: _favicon, ...fields } = theme
   yield { name: 'theme.json', input: toJson(fields) }
   yield { name: 'theme.css', input: css }
   if (Object.keys(texts).length > 0) yield { name: 'texts.json', input: toJson(texts) }
+  const { value } = node.settings.read(snippetsSetting)
+  if (value.snippets.length > 0 && hasPermission(staff, 'system'))
+    yield { name: snippetsPath, input: toJson(value) }
   for (const { name, base64 } of fonts) yield { name: `fonts/${name}`, input: Buffer.from(base64, 'base64') }
   for (const [field, { stem }] of Object.entries(logoFiles)) {
     const logo = theme[field as LogoField]
@@ -47,10 +56,10 @@ async function* listEntries({ node }: AppContext, theme: Theme): AsyncGenerator<
   }
 }
 
-/** Streams the published theme. */
-export function exportTheme(shop: AppContext, context: Context): Response {
-  const chunks = streamZip(listEntries(shop, shop.branding.theme))
-  return shop.responses.download(context, 'theme.zip', chunks, { 'Content-Type': 'application/zip' })
+/** Streams the published theme. An owner also gets the snippets. */
+export function exportTheme(visit: AdminVisit): Response {
+  const headers = { 'Content-Type': 'application/zip' }
+  return visit.shop.responses.download(visit.context, 'theme.zip', streamZip(listEntries(visit)), headers)
 }
 
 /** Returns the files of an archive, without those that file managers add. @throws `invalid-request`, `too-large` */
@@ -85,33 +94,22 @@ async function unzip(bytes: Buffer): Promise<ThemeFiles> {
   )
 }
 
-/** What an import has changed in the draft, or would change, and what it leaves out or won't show. */
-export type ImportReport = { readonly changes: string[]; readonly warnings: string[] }
+/** Returns the archive's snippets, or null if it has none that differ from the shop's. */
+function readSnippets({ node }: AppContext, files: ThemeFiles) {
+  const bytes = files.get(snippetsPath)
+  if (bytes === undefined) return null
+  const snippets = check(
+    snippetsSchema,
+    parseJson(decodeText(bytes, snippetsPath), snippetsPath),
+    snippetsPath,
+  )
+  return isDeepStrictEqual(snippets, node.settings.read(snippetsSetting).value) ? null : snippets
+}
 
-/**
- * Puts the theme of an archive into the draft. A field that the archive lacks stays as it is.
- * @throws `invalid-request`, `too-large`, and like `editDraft`
- */
-export async function importTheme(
-  { shop, staff }: { shop: AppContext; staff: Staff },
-  bytes: Buffer,
-  isDryRun = false,
-): Promise<ImportReport> {
-  const files = await unzip(bytes)
-  const { brand, fields } = parseThemeFiles(files)
-  const before = readDraft(shop).theme
-  let json = JSON.stringify(checkChanges(before, fields))
-  const images = listImages(fields)
-  const known = new Set([...images].map(toImagePath))
-  const warnings = [
-    ...[...files.keys()]
-      .filter((path) => !themeFilePattern.test(path) && !known.has(path))
-      .map((path) => t('{path} is not imported, because it is not part of a theme.', { path })),
-    ...Object.keys(brand).map((field) =>
-      t('“{field}” is not imported, because it belongs to the shop and not to its theme.', { field }),
-    ),
-  ]
-  for (const name of images) {
+/** Stores the images that the shop lacks, and returns the fields with their new names. */
+async function storeImages(shop: AppContext, files: ThemeFiles, fields: ThemeFields, isDryRun: boolean) {
+  let json = JSON.stringify(fields)
+  for (const name of listImages(fields)) {
     if ((await shop.node.images.readLocal(name)) !== null) continue
     const path = toImagePath(name)
     const file = files.get(path)
@@ -120,11 +118,49 @@ export async function importTheme(
     const { src } = await getUploader(shop).addFile(new File([new Uint8Array(file)], path))
     json = json.replaceAll(`/pictures/${name}/`, `/pictures/${parseImageUrl(src)!.name}/`)
   }
-  const changes = JSON.parse(json) as ThemeFields
-  if (!isDryRun) await editDraft(shop, staff, () => changes)
+  return JSON.parse(json) as ThemeFields
+}
+
+/** Snippets run scripts and have no draft, so an owner must ask for them. */
+type ImportOptions = { readonly dryRun?: boolean | undefined; readonly snippets?: boolean | undefined }
+
+/**
+ * Puts the theme of an archive into the draft. A field that the archive lacks stays as it is. Returns the fields that change, and
+ * what is left out or won't be shown. @throws `invalid-request`, `too-large`, and like `editDraft`
+ */
+export async function importTheme(
+  visit: AdminVisit,
+  bytes: Buffer,
+  { dryRun = false, snippets: withSnippets = false }: ImportOptions,
+): Promise<{ changes: string[]; warnings: string[] }> {
+  const { shop, staff } = visit
+  if (withSnippets && !hasPermission(staff, 'system'))
+    throw new SoukError('forbidden', 'only an owner may import snippets')
+  const files = await unzip(bytes)
+  const { brand, fields } = parseThemeFiles(files)
+  const snippets = readSnippets(shop, files)
+  const before = readDraft(shop).theme
+  const changes = await storeImages(shop, files, checkChanges(before, fields), dryRun)
   const after = applyFields(before, changes)
-  const changed = (Object.keys(changes) as (keyof ThemeFields)[]).filter(
-    (name) => JSON.stringify(before[name]) !== JSON.stringify(after[name]),
+  const changed: string[] = (Object.keys(changes) as (keyof ThemeFields)[]).filter(
+    (name) => !isDeepStrictEqual(before[name], after[name]),
   )
+  if (!dryRun) await editDraft(shop, staff, () => changes)
+  if (snippets !== null && withSnippets) {
+    if (!dryRun) await writeSnippets(visit, snippets, shop.node.settings.read(snippetsSetting).revision)
+    changed.push('snippets')
+  }
+  const known = new Set([snippetsPath, ...[...listImages(fields)].map(toImagePath)])
+  const warnings = [
+    ...[...files.keys()]
+      .filter((path) => !themeFilePattern.test(path) && !known.has(path))
+      .map((path) => t('{path} is not imported, because it is not part of a theme.', { path })),
+    ...Object.keys(brand).map((field) =>
+      t('“{field}” is not imported, because it belongs to the shop and not to its theme.', { field }),
+    ),
+    ...(snippets === null || withSnippets
+      ? []
+      : [t('The file’s snippets are not imported. An owner can ask for them.')]),
+  ]
   return { changes: changed, warnings: [...warnings, ...listThemeProblems(shop, after)] }
 }

@@ -1,8 +1,8 @@
 import { html } from 'hono/html'
 import type { AppContext, SharedContext } from '../../context.ts'
-import type { HeaderList } from '../../routes/responses.ts'
 import { type AssetSource, coreAssets } from '../assets/sources.ts'
 import type { I18n } from '../i18n/messages.ts'
+import type { ViewParts } from './parts.ts'
 
 /** An escaped HTML fragment. */
 export type Html = ReturnType<typeof html>
@@ -11,11 +11,10 @@ export type Html = ReturnType<typeof html>
 export type Profile = { readonly name?: string; readonly email?: string }
 
 /** The content and metadata of a page, before the layout is applied. */
-export type View = {
+export type View = ViewParts & {
   readonly title: string
   readonly body: Html
   readonly status?: number
-  readonly headers?: HeaderList
   /** Set-Cookie values. */
   readonly cookies?: readonly string[]
   /** The canonical path. A page without one is marked `noindex`. */
@@ -37,10 +36,6 @@ export type View = {
   readonly q?: string
   /** The shopper's profile, if the page has read it. The header then needs no read of its own. */
   readonly profile?: Profile
-  /** Scripts besides htmx and shop.js. */
-  readonly scripts?: readonly AssetSource[]
-  /** Styles besides those of all pages. */
-  readonly styles?: readonly AssetSource[]
 }
 
 const htmxConfig = JSON.stringify({
@@ -65,7 +60,7 @@ function head(shop: SharedContext, view: View, layout: Layout): Html {
     ${layout.fonts.map((name) => html`<link rel="preload" href="${assets.url({ name })}" as="font" type="font/woff2" crossorigin />`)}
     ${[...new Set([coreAssets.shopStyles, ...(layout.styles ?? []), ...styles, ...lastStyles])].map((style) => html`<link rel="stylesheet" href="${assets.url(style)}" />`)}
     <link rel="icon" href="${layout.icon}" />
-    ${layout.head(view)}
+    ${layout.head(view)}${view.head}
     <script src="${assets.url(coreAssets.htmx)}" defer></script>
     ${[coreAssets.shopScript, ...(layout.scripts ?? []), ...scripts].map(own)}
   </head>`
@@ -110,7 +105,7 @@ export function pageHtml(shop: SharedContext, view: View, layout: Layout): Html 
         <a class="skip" href="#content">${layout.skip}</a>
         ${layout.header}
         <main class="container" id="content" tabindex="-1">${view.body}</main>
-        ${layout.footer}
+        ${layout.footer}${view.end}
       </body>
     </html>`
 }

@@ -3,6 +3,7 @@
 import type { html } from 'hono/html'
 import type { NodeApi } from '../../../../node/api.ts'
 import type { Permission } from '../../auth/roles.ts'
+import type { HeaderList } from '../../routes/responses.ts'
 import type { AssetSource } from '../assets/sources.ts'
 import type { Link } from '../theme/sections.ts'
 
@@ -43,6 +44,21 @@ export type NavigationItem = {
   readonly label: string
   readonly href?: string | null
   readonly links?: readonly Link[]
+}
+
+/** The parts of a view that another feature may read and extend. */
+export type ViewParts = {
+  readonly headers?: HeaderList
+  /** Scripts besides htmx and shop.js. */
+  readonly scripts?: readonly AssetSource[]
+  /** Styles besides those of all pages. */
+  readonly styles?: readonly AssetSource[]
+  /** Further elements of the head. */
+  readonly head?: ReturnType<typeof html>
+  /** What follows the footer. */
+  readonly end?: ReturnType<typeof html>
+  /** What the snippets of a product's page get to know. */
+  readonly snippetData?: { readonly [name: string]: object }
 }
 
 /** What a feature shows on every page of the storefront. */

@@ -2,9 +2,10 @@
 
 import { html } from 'hono/html'
 import { invalidRequest } from '../../../../node/util/field-errors.ts'
+import { hasPermission } from '../../../core/auth/roles.ts'
 import { adminPage, type AdminVisit } from '../../../core/routes/admin-page.ts'
 import { notice } from '../../../core/ui/components.ts'
-import { type Content, field, section } from '../../../core/ui/forms/fields.ts'
+import { checkbox, type Content, field, section } from '../../../core/ui/forms/fields.ts'
 import { doneNotice } from '../../../core/ui/forms/form-page.ts'
 import { attempt, readFormWithFiles } from '../../../core/ui/forms/submission.ts'
 import { t } from '../../../core/ui/i18n/admin.ts'
@@ -15,10 +16,19 @@ import { editorView, nameParts, notices, warningList } from './frame.ts'
 const path = '/admin/theme/file'
 
 function archiveView(visit: AdminVisit, message: Content = doneNotice(visit, '', notices)): View {
-  const file = field(
-    { typed: {}, optional: '' },
-    { name: 'file', label: t('Theme file'), type: 'file', attributes: html`accept=".zip"` },
+  const form = { typed: {}, optional: '' }
+  const snippets = checkbox(
+    form,
+    'snippets',
+    t('Also replace my snippets'),
+    t('They run at once. Check this only if you trust the file’s author.'),
   )
+  const file = field(form, {
+    name: 'file',
+    label: t('Theme file'),
+    type: 'file',
+    attributes: html`accept=".zip"`,
+  })
   return editorView(visit, path, [
     message,
     section(
@@ -31,7 +41,7 @@ function archiveView(visit: AdminVisit, message: Content = doneNotice(visit, '',
     section(
       t('Import theme'),
       html`<form method="post" action="${path}" enctype="multipart/form-data">
-        ${file}
+        ${file} ${hasPermission(visit.staff, 'system') ? snippets : ''}
         <div class="toolbar"><button>${t('Import into draft')}</button></div>
       </form>`,
       t('It replaces these parts of your draft. Shoppers see nothing of it until you publish.'),
@@ -40,10 +50,12 @@ function archiveView(visit: AdminVisit, message: Content = doneNotice(visit, '',
 }
 
 async function importFile(visit: AdminVisit): Promise<View> {
-  const { files } = await readFormWithFiles(visit.context)
+  const { files, typed } = await readFormWithFiles(visit.context)
   const [upload] = files
   if (upload === undefined) throw invalidRequest(t('Choose a file.'))
-  const { changes, warnings } = await importTheme(visit, Buffer.from(await upload.file.arrayBuffer()))
+  const { changes, warnings } = await importTheme(visit, Buffer.from(await upload.file.arrayBuffer()), {
+    snippets: Boolean(typed['snippets']),
+  })
   const text =
     changes.length === 0
       ? t('The file has nothing that differs from your draft.')
@@ -60,5 +72,5 @@ export const archivePages = [
       (message) => archiveView(visit, message),
     ),
   ),
-  adminPage('catalog:read').get('/admin/theme/theme.zip', ({ shop, context }) => exportTheme(shop, context)),
+  adminPage('catalog:read').get('/admin/theme/theme.zip', exportTheme),
 ]

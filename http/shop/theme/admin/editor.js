@@ -48,7 +48,7 @@ document.addEventListener('input', ({ target }) => {
   if (target.list?.id === 'found-products') {
     clearTimeout(timer)
     // Suggestions are optional: the server also finds a product by its title.
-    timer = setTimeout(() => suggestProducts(target).catch(() => {}), 200)
+    timer = setTimeout(() => void suggestProducts(target).catch(() => {}), 200)
   }
   // A chosen page gives an empty label its title.
   const label = target.closest('.rows li')?.querySelector('[name*=".label."]')

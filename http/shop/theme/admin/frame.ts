@@ -48,6 +48,7 @@ const partNames: { readonly [field: string]: string } = {
   logo: msg('Logo'),
   darkLogo: msg('Logo'),
   favicon: msg('Favicon'),
+  snippets: msg('Snippets'),
   texts: msg('Storefront text'),
 }
 

@@ -93,7 +93,9 @@ function parseTree(typed: FormValues, name: string, { itemsMax, hasTopLinks }: T
   }
   for (const { href, links, index } of items)
     if (href === null && links.length === 0) fail(index, t('Add a link, or rows that belong to this one.'))
-  return Object.keys(errors).length > 0 ? new Invalid(errors) : items.map(({ index: _, ...item }) => item)
+  return Object.keys(errors).length > 0
+    ? new Invalid(errors)
+    : items.map(({ label, href, links }) => ({ label, href, links }))
 }
 
 function renderTree({ typed, errors = {} }: FormState, name: string, { itemsMax, sublabel }: Tree): Html {

@@ -11,7 +11,7 @@ import { type Page, readForm, seeOther } from '../../../core/routes/page.ts'
 import { breadcrumb } from '../../../core/ui/admin-components.ts'
 import { hidden, itemList } from '../../../core/ui/components.ts'
 import { plainText } from '../../../core/ui/description/plain-text.ts'
-import { editPages } from '../../../core/ui/forms/editor.ts'
+import { type Edit, editPages } from '../../../core/ui/forms/editor.ts'
 import { type Content, section as box } from '../../../core/ui/forms/fields.ts'
 import { doneNotice } from '../../../core/ui/forms/form-page.ts'
 import { attempt } from '../../../core/ui/forms/submission.ts'
@@ -141,6 +141,32 @@ function createEmpty({ context }: AdminVisit): Section {
   return createSection({ type: Object.hasOwn(sectionNames, named) ? (named as 'text') : 'text' })
 }
 
+type SectionEdit = Edit<{ readonly value: object } | null>
+const getSection = (edit: SectionEdit): Section =>
+  (edit.stored?.value as Section | undefined) ?? createEmpty(edit)
+
+/** Returns the section's id. */
+async function saveSection(
+  values: object,
+  submit: SectionEdit & { readonly revision: number },
+): Promise<string> {
+  const before = getSection(submit)
+  const next = check(sectionSchemas.section, { ...before, ...values }, 'form')
+  let { id } = next
+  await editSections(submit, (sections) => {
+    if (submit.stored !== null) {
+      requireRevision(sections.find((one) => one.id === id) ?? null, next, submit.revision)
+      return sections.map((one) => (one.id === id ? next : one))
+    }
+    // An identical last section is that of an earlier submission, whose response was lost.
+    const isRepeat = JSON.stringify({ ...sections.at(-1), id: '' }) === JSON.stringify(next)
+    const all = withIds(isRepeat ? sections : [...sections, next])
+    id = all.at(-1)!.id
+    return all
+  })
+  return id
+}
+
 function sectionForm(listPath: string, read: Permission, write: Permission): Page[] {
   return editPages({
     route: {
@@ -158,31 +184,14 @@ function sectionForm(listPath: string, read: Permission, write: Permission): Pag
       return found === undefined ? null : withRevision<object>(found)
     },
     initial: (visit) => ({ value: createEmpty(visit) }),
-    inputs: (input, edit) =>
-      sectionInputs(input, edit.shop, (edit.stored?.value as Section) ?? createEmpty(edit)),
-    save: async (values, submit) => {
-      const before = (submit.stored?.value as Section | undefined) ?? createEmpty(submit)
-      const next = check(sectionSchemas.section, { ...before, ...values }, 'form')
-      let { id } = next
-      await editSections(submit, (sections) => {
-        if (submit.stored !== null) {
-          requireRevision(sections.find((one) => one.id === id) ?? null, next, submit.revision)
-          return sections.map((one) => (one.id === id ? next : one))
-        }
-        // An identical last section is that of an earlier submission, whose response was lost.
-        const isRepeat = JSON.stringify({ ...sections.at(-1), id: '' }) === JSON.stringify(next)
-        const all = withIds(isRepeat ? sections : [...sections, next])
-        id = all.at(-1)!.id
-        return all
-      })
-      return id
-    },
+    inputs: (input, edit) => sectionInputs(input, edit.shop, getSection(edit)),
+    save: saveSection,
     next: (id, submit) => `${loadPage(submit).listPath}/sections/${id}?done=saved`,
     remove: (visit) =>
       editSections(visit, (all) => all.filter(({ id }) => id !== visit.context.req.param('id'))),
     layout: (fields, edit) => {
       const page = loadPage(edit)
-      const section = (edit.stored?.value as Section | undefined) ?? createEmpty(edit)
+      const section = getSection(edit)
       const isWelcome = page.name === null && isHero(section) && page.sections[0]?.id === section.id
       const hint = isWelcome
         ? t('Empty fields show your shop’s name and description, and a button to all products.')

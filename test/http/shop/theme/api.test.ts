@@ -19,13 +19,17 @@ function publish(app: TestNode, headers: object) {
   return fetchFrom(app, '/api/admin/theme/publish', { method: 'POST', headers: { ...headers } })
 }
 
-function importArchive(app: TestNode, bytes: Uint8Array, query = '') {
+function importArchive(app: TestNode, bytes: Uint8Array, query = '', headers = asAdmin) {
   const body = new Uint8Array(bytes)
   return fetchFrom(app, `/api/admin/theme/import${query}`, {
-    headers: asAdmin,
+    headers,
     type: 'application/zip',
     body,
   })
+}
+
+async function exportArchive({ app, url }: TestNode, headers = asAdmin): Promise<Uint8Array> {
+  return await (await app.fetch(new Request(`${url}/api/admin/theme/export`, { headers }))).bytes()
 }
 
 function zip(files: { [path: string]: string }): Uint8Array {
@@ -221,10 +225,7 @@ test('another shop imports an export, with its images and fonts, into its draft'
     logo,
     texts: { 'frame.cart': 'Bag' },
   })
-  const response = await source.app.fetch(
-    new Request(`${source.url}/api/admin/theme/export`, { headers: asAdmin }),
-  )
-  const bytes = await response.bytes()
+  const bytes = await exportArchive(source)
   expect(Object.keys(unzipSync(bytes))).toEqual(
     expect.arrayContaining(['theme.json', 'theme.css', 'fonts/own.woff2', 'logo.svg']),
   )
@@ -268,4 +269,22 @@ test('an import reads a compressed folder, names what it leaves out, and refuses
       status,
       detail: expect.stringContaining(detail),
     })
+})
+
+test('an archive’s snippets run only if an owner asks for them, and only owners export them', async () => {
+  const { app } = await startShop()
+  const bytes = zip({
+    'theme.css': '',
+    'snippets.json': '{"snippets":[{"name":"A","placement":"head","html":"<b>"}]}',
+  })
+  const key = { method: 'PUT', headers: asAdmin, json: { role: 'manager' } }
+  const manager = {
+    authorization: `Bearer ${String((await fetchFrom(app, '/api/admin/keys/m', key)).json['key'])}`,
+  }
+  expect((await importArchive(app, bytes)).json['warnings']).toEqual([expect.stringContaining('snippets')])
+  expect((await importArchive(app, bytes, '?snippets=true', manager)).status).toBe(403)
+  expect((await read(app, 'snippets'))['snippets']).toEqual([])
+  expect((await importArchive(app, bytes, '?snippets=true')).json['changes']).toEqual(['snippets'])
+  const exported = await Promise.all([asAdmin, manager].map((headers) => exportArchive(app, headers)))
+  expect(exported.map((one) => 'snippets.json' in unzipSync(one))).toEqual([true, false])
 })

@@ -1,5 +1,5 @@
 import { z } from '@hono/zod-openapi'
-import { checkHandles } from '../../../node/shop/collections/collections.ts'
+import { checkHandles } from '../../../node/shop/collections/collection.ts'
 import { SoukError, staleRevisionMessage } from '../../../node/util/errors.ts'
 import { requireValid } from '../../../node/util/field-errors.ts'
 import { requireRevision } from '../../../node/util/revisions.ts'

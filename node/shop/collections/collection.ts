@@ -2,6 +2,7 @@
 
 import { z } from 'zod'
 import { SoukError } from '../../util/errors.ts'
+import type { FieldError } from '../../util/field-errors.ts'
 import { text } from '../../util/id-schemas.ts'
 import { priceAmountMax } from '../../util/money.ts'
 import { getRevision } from '../../util/revisions.ts'
@@ -98,4 +99,20 @@ export function toCollectionQuery(collection: Collection, limit: number): Produc
 export function requireFound(collection: Collection | null): Collection {
   if (collection === null) throw new SoukError('not-found', 'there is no such collection')
   return collection
+}
+
+/** Lists the handles that are repeated or do not exist. `what` names their kind. */
+export function checkHandles(
+  field: string,
+  handles: readonly string[],
+  exists: (handle: string) => boolean,
+  what: string,
+): FieldError[] {
+  const seen = new Set<string>()
+  return handles.flatMap((handle, index) => {
+    const path = `${field}.${index}`
+    if (seen.has(handle)) return [{ path, message: `this ${what} is listed twice` }]
+    seen.add(handle)
+    return exists(handle) ? [] : [{ path, message: `there is no ${what} “${handle}”` }]
+  })
 }

@@ -1,10 +1,11 @@
 import { SoukError } from '../../util/errors.ts'
-import { invalidField, requireValid, type FieldError } from '../../util/field-errors.ts'
+import { invalidField, requireValid } from '../../util/field-errors.ts'
 import type { Handle } from '../../util/ids.ts'
 import { requireRevision } from '../../util/revisions.ts'
 import type { CatalogService } from '../catalog/catalog.ts'
 import type { SettingsService } from '../settings/settings.ts'
 import {
+  checkHandles,
   chosenProductsMax,
   collectionSchema,
   collectionsMax,
@@ -96,20 +97,4 @@ export class CollectionService {
     requireValid(checkHandles('products', products, exists, 'product'))
     return next
   }
-}
-
-/** Lists the handles that are repeated or do not exist. `what` names their kind. */
-export function checkHandles(
-  field: string,
-  handles: readonly string[],
-  exists: (handle: string) => boolean,
-  what: string,
-): FieldError[] {
-  const seen = new Set<string>()
-  return handles.flatMap((handle, index) => {
-    const path = `${field}.${index}`
-    if (seen.has(handle)) return [{ path, message: `this ${what} is listed twice` }]
-    seen.add(handle)
-    return exists(handle) ? [] : [{ path, message: `there is no ${what} “${handle}”` }]
-  })
 }

@@ -1,0 +1,119 @@
+/** The theme in a browser: its presets, the names that `theme.css` relies on, the menu, and the editor. */
+
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { describe, expect, test } from 'vitest'
+import { presets } from '../../http/core/ui/theme/presets.ts'
+import { asAdmin, fetchFrom, type TestNode } from '../fixtures/shop.ts'
+import { needs } from '../harness/requirements.ts'
+import { createPhoto, put } from '../http/shop/collections/client.ts'
+import { createFullTheme, publishTheme } from '../http/shop/theme/client.ts'
+import { root } from '../repository/sources.ts'
+import { findings } from './axe.ts'
+import { chromium } from './browser.ts'
+import { logInToAdmin, visitedShop } from './visited-shop.ts'
+
+const desk = { viewport: { width: 1280, height: 900 } }
+const phone = { viewport: { width: 320, height: 700 }, isMobile: true, hasTouch: true }
+const paths = ['/', '/collections/picks', '/products/shirt', '/pages/about', '/cart', '/checkout']
+
+/** Agencies rely on these names. Append to the file when the guide gets another, and never remove one. */
+const stableNames = readFileSync(join(import.meta.dirname, 'theme-names.txt'), 'utf8').trim().split('\n')
+
+async function fill(app: TestNode): Promise<void> {
+  const body = new Uint8Array(await createPhoto('white'))
+  const src = String((await fetchFrom(app, '/api/admin/images', { headers: asAdmin, type: 'image/png', body })).json['src'])
+  const [price, compareAtPrice] = [4_900, 5_900].map((amount) => ({ amount, currency: 'USD' }))
+  const variants = ['Red', 'Blue'].flatMap((Color) => ['S', 'M'].map((Size) => ({ options: { Color, Size }, price, compareAtPrice })))
+  const options = [{ name: 'Color', values: ['Red', 'Blue'] }, { name: 'Size', values: ['S', 'M'] }]
+  const common = { description: '<p>Ours.</p>', category: 'things', images: [{ src, alt: 'A photo' }] }
+  await put(app, 'products/shirt', { ...common, title: 'Linen Shirt', options, variants })
+  await put(app, 'products/lamp', { ...common, title: 'Brass Lamp', variants: [{ price }] })
+  await put(app, 'collections/picks', { title: 'Picks', products: ['shirt', 'lamp'] })
+  await put(app, 'pages', { pages: [{ name: 'about', title: 'About', text: '<p>We.</p>' }], revision: 0 })
+  await publishTheme(app, createFullTheme(src))
+}
+
+describe('the theme', needs(chromium), () => {
+  const shop = visitedShop(fill)
+
+  async function visitWithCart(options: object) {
+    const visit = await shop.visit(options)
+    await visit.page.goto('/products/lamp')
+    await visit.page.click('#add')
+    await visit.page.waitForSelector('.added')
+    return visit
+  }
+
+  test.each(Object.entries(presets))('axe finds nothing in the preset %s, and nothing overflows', async (_, style) => {
+    await publishTheme(shop.app, style)
+    for (const device of [desk, phone]) {
+      const { page, errors } = await visitWithCart({ ...device, colorScheme: 'dark' })
+      for (const path of paths) {
+        await page.goto(path)
+        errors.push(...(await findings(page)).map((finding) => `${path}: ${finding}`))
+        if ((await page.evaluate<number>('document.documentElement.scrollWidth')) > device.viewport.width)
+          errors.push(`${path} overflows`)
+      }
+      expect(errors).toEqual([])
+    }
+  })
+
+  test('the guide lists the stable names, each class exists, and each property has an effect', async () => {
+    const guide = readFileSync(join(root, 'docs/themes.md'), 'utf8')
+    const documented = Array.from(/### Custom properties[^]+## Files/.exec(guide)![0].matchAll(/`((?:\.|--)[\w-]+)`/g), ([, name]) => name!)
+    expect(documented.toSorted()).toEqual(stableNames.toSorted())
+    const { page } = await visitWithCart(desk)
+    const missing = new Set(stableNames)
+    for (const path of paths) {
+      await page.goto(path)
+      const css = await page.evaluate<string>('[...document.styleSheets].flatMap((sheet) => [...sheet.cssRules]).map((rule) => rule.cssText).join()')
+      for (const name of missing) {
+        const isThere = name.startsWith('.') ? (await page.locator(name).count()) > 0 : new RegExp(`var\\(${name}[,)]`).test(css)
+        if (isThere) missing.delete(name)
+      }
+    }
+    expect([...missing]).toEqual([])
+  })
+
+  test.each([true, false])('a phone has one row of header, with a menu and a search (JavaScript: %s)', async (javaScriptEnabled) => {
+    const { page } = await shop.visit({ ...phone, javaScriptEnabled })
+    await page.goto('/')
+    expect((await page.locator('.site-header > .container').boundingBox())?.height).toBeLessThan(64)
+    await page.getByRole('button', { name: 'Menu', exact: true }).click()
+    await page.click('.site-menu summary')
+    await page.click('.submenu a:has-text("Picks")')
+    await page.waitForURL(/picks$/)
+    await page.click('.search input')
+    await page.keyboard.type('lamp\n')
+    await page.waitForURL(/q=lamp$/)
+  })
+
+  test('a merchant edits the menu and the CSS, sees them in the preview, and publishes', async () => {
+    const { page, errors } = await shop.visit(desk)
+    await logInToAdmin(page)
+    await page.goto('/admin/menus')
+    const rows = page.locator('.rows').first().locator('li')
+    await page.getByRole('button', { name: 'Add row' }).first().click()
+    await rows.last().getByLabel('Link').fill('/pages/about')
+    for (let index = (await rows.count()) - 1; index > 1; index -= 1) await rows.nth(index).getByLabel('Move up').click()
+    await rows.nth(1).getByLabel('In submenu').check()
+    await page.getByRole('button', { name: 'Save draft' }).click()
+    await page.waitForURL(/done=saved/)
+    await page.goto('/admin/theme/css')
+    await page.fill('[name=css]', ':root { --souk-fill: rgb(1, 2, 3) } .submenu a { order: 7 }')
+    await page.getByRole('button', { name: 'Save draft' }).click()
+    await page.waitForURL(/done=saved/)
+    const preview = page.frameLocator('.screen iframe')
+    await preview.locator('.site-menu summary').click()
+    expect(await preview.locator('.submenu a').allTextContents()).toEqual(['About', 'Picks', 'View all'])
+    await preview.locator('.submenu a').first().click()
+    await preview.getByRole('heading', { name: 'About' }).waitFor()
+    await page.getByRole('button', { name: 'Publish' }).click()
+    await page.waitForURL(/done=published/)
+    await page.goto('/')
+    const readStyle = (selector: string, name: string) => page.evaluate(`getComputedStyle(document.querySelector('${selector}')).${name}`)
+    expect([await readStyle('.announcement-bar', 'backgroundColor'), await readStyle('.submenu a', 'order')]).toEqual(['rgb(1, 2, 3)', '7'])
+    expect(errors).toEqual([])
+  })
+})

@@ -73,7 +73,7 @@ export const verificationRoutes = [
     const { i18n } = shop
     const token = context.req.query('token') ?? ''
     const next = `${path}${toQueryString({ token })}`
-    const link = html`<a href="/login${toQueryString({ next })}">${i18n.t('entry.logOn')}</a>`
+    const link = html`<a href="/login${toQueryString({ next })}">${i18n.t('orders.logOnLink')}</a>`
     if (!hasAccount(session))
       return verificationView(shop, html`<p>${i18n.write('account.verify.logIn', { link })}</p>`)
     if (readToken(shop, session.claims.user, token) === null)

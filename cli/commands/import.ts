@@ -29,9 +29,10 @@ function abbreviate(lines: readonly string[]): string[] {
 
 function formatWarning({ message, count, products }: ImportWarning): string {
   if (count === 0) return `warning: ${message}`
-  const handles = products.slice(0, productsShownMax).map(({ handle }) => handle)
+  const isOfLines = products[0]?.handle === ''
+  const handles = products.slice(0, productsShownMax).map(({ handle, line }) => (isOfLines ? line : handle))
   const rest = count > handles.length ? ', …' : ''
-  return `warning: ${message}\n  ${formatCount(count, 'product')}: ${handles.join(', ')}${rest}`
+  return `warning: ${message}\n  ${formatCount(count, isOfLines ? 'line' : 'product')}: ${handles.join(', ')}${rest}`
 }
 
 /** Lists what the catalog does not get from the file, and the variants that the file does not name. */
@@ -45,6 +46,10 @@ function formatNotes(report: ImportResponse, isDryRun: boolean): string[] {
   if (columns.length > 0) notes.push(`ignored columns: ${columns.join(', ')}`)
   if (report.stockUpdated !== undefined)
     notes.push(`stock of ${formatCount(report.stockUpdated, 'variant')}: ${isDryRun ? 'to be ' : ''}set`)
+  if (report.redirectsCreated !== undefined)
+    notes.push(
+      `${formatCount(report.redirectsCreated, 'redirect')} from old URLs: ${isDryRun ? 'to be ' : ''}created`,
+    )
   if (report.variantsUntaxed !== undefined)
     notes.push(
       `${formatCount(report.variantsUntaxed, 'variant')}: ${isDryRun ? 'to be ' : ''}made untaxed; see /admin/products?untaxed=true`,
@@ -67,7 +72,7 @@ function formatReport(report: ImportResponse, isDryRun: boolean): string {
     return `line ${line}: ${handle} ${change}${change === 'updated' ? `: ${changes.join(', ')}` : ''}`
   })
   const rejections = rejected.map(({ line, reason }) => `line ${line} rejected: ${reason}`)
-  const summary = `${created} created, ${updated} updated, ${unchanged} unchanged, ${formatCount(rejected.length, 'line')} rejected`
+  const summary = `${report.kind ? `${report.kind}: ` : ''}${created} created, ${updated} updated, ${unchanged} unchanged, ${formatCount(rejected.length, 'line')} rejected`
   return [
     ...abbreviate(differences),
     ...abbreviate(rejections),
@@ -86,13 +91,13 @@ async function describeCopying(client: ClusterClient): Promise<string[]> {
   return [`images at other hosts are being copied in the background; see ${page}`]
 }
 
-/** `souk import`: imports products from a CSV or JSON Lines file. */
+/** `souk import`: imports a CSV or JSON Lines file. */
 export const command = defineCommand({
-  summary: 'import products from a file',
+  summary: 'import products, stock, customers or redirects from a file',
   details:
-    'FILE is a product CSV of Shopify or WooCommerce, or JSON Lines with one product per line.\n' +
+    'FILE is a CSV export of Shopify or WooCommerce, or JSON Lines with one product per line.\n' +
     'Products and variants that are not in it are unchanged. The report names everything that was not kept.\n' +
-    'The exit code is 1 if a line was rejected; the other products are still imported.',
+    'The exit code is 1 if a line was rejected; the other lines are still imported.',
   examples: ['souk import catalog.csv --dry-run', 'souk import catalog.csv'],
   operands: ['FILE'],
   flags: {

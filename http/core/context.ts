@@ -65,6 +65,14 @@ export type HttpOptions = {
 /** The services that all ports of a node share. */
 export type Services = Readonly<ReturnType<typeof createServices>>
 
+/** What happens to a request that has no page. */
+export type OldUrls = {
+  /** Returns whether a shared page's URL means something else by its query, such as WordPress's `/?p=12`. */
+  readonly isOld: (shop: SharedContext, context: Context) => boolean
+  /** Returns the redirect, or null for a 404. */
+  readonly redirect: (shop: AppContext, context: Context) => Promise<Response | null>
+}
+
 /** What every handler receives. */
 export type AppContext = Services & {
   readonly audience: Audience
@@ -73,6 +81,7 @@ export type AppContext = Services & {
   readonly app: OpenAPIHono
   readonly routes: ServedRoute[]
   readonly menu: Menu
+  readonly oldUrls: OldUrls | undefined
   readonly events: ReturnType<typeof combineEventFormats>
   readonly listStorefrontParts: (menuPath?: string) => StorefrontParts[]
   /** Formats messages in the shop's current locale, with the merchant's overrides. */

@@ -3,7 +3,7 @@
 import { existsSync } from 'node:fs'
 import type { z } from 'zod'
 import { assert } from '../../node/util/errors.ts'
-import type { AppContext, SharedContext } from './context.ts'
+import type { AppContext, OldUrls, SharedContext } from './context.ts'
 import { type EventFormat, combineEventFormats } from './events.ts'
 import { isForOperators } from './routes/audience.ts'
 import type { TaggedEndpoint } from './routes/endpoint.ts'
@@ -30,6 +30,8 @@ export type Feature = {
   readonly problemFields?: { readonly [name: string]: z.ZodOptional }
   /** Returns what it shows on every page of the storefront. `menuPath` is that of the page's view. */
   readonly storefront?: (shop: SharedContext, menuPath?: string) => StorefrontParts
+  /** Redirects the URLs that have no page. Only one feature has it. */
+  readonly oldUrls?: OldUrls
   /** Ends its background work when the node stops. */
   readonly stop?: (shop: AppContext) => Promise<void>
 }

@@ -20,6 +20,7 @@ import { monthEndFeature } from './month-end/feature.ts'
 import { ordersFeature } from './orders/feature.ts'
 import { paymentsFeature } from './payments/feature.ts'
 import { quotesFeature } from './quotes/feature.ts'
+import { redirectsFeature } from './redirects/feature.ts'
 import { remoteImagesFeature } from './remote-images/feature.ts'
 import { searchFeature } from './search/feature.ts'
 import { setupFeature } from './setup/feature.ts'
@@ -55,6 +56,7 @@ export const features = [
   mailFeature,
   staffFeature,
   contentFeature,
+  redirectsFeature,
   quotesFeature,
   discountsFeature,
   auditFeature,

@@ -21,6 +21,7 @@ import { monitoringModule } from './monitoring/module.ts'
 import { ordersModule } from './orders/module.ts'
 import { paymentsModule } from './payments/module.ts'
 import { quotesModule } from './quotes/module.ts'
+import { redirectsModule } from './redirects/module.ts'
 import { remoteImagesModule } from './remote-images/module.ts'
 import { restartsModule } from './restarts/module.ts'
 import { searchModule } from './search/module.ts'
@@ -50,6 +51,7 @@ export const application = defineApplication({
     discountsModule,
     quotesModule,
     contentModule,
+    redirectsModule,
     invoicesModule,
     ordersModule,
     staffOrdersModule,

@@ -16,7 +16,7 @@ import { findRegion } from '../../http/shop/addresses/regions.ts'
 import { productPatchBody, productsQuery } from '../../http/shop/catalog/schemas.ts'
 import { ImportTally } from '../../http/shop/imports/batches.ts'
 import { formatCsvHeader, formatCsvProduct } from '../../http/shop/imports/csv/export.ts'
-import { readCsvProducts, type RowSpool } from '../../http/shop/imports/csv/products.ts'
+import { openCsv, readCsvProducts, type RowSpool } from '../../http/shop/imports/csv/products.ts'
 import { productLine } from '../../http/shop/imports/read.ts'
 import { readLines } from '../../http/shop/imports/spool.ts'
 import { adminOrdersQuery, orderBody } from '../../http/shop/orders/schemas.ts'
@@ -59,7 +59,12 @@ async function readProducts(csv: string): Promise<void> {
     nowMs: 0,
     deletesVariants: false,
   }
-  for await (const _ of readCsvProducts(() => toChunks(csv), rowsInMemory(), options, new ImportTally(0)));
+  for await (const _ of readCsvProducts(
+    await openCsv(() => toChunks(csv)),
+    rowsInMemory(),
+    options,
+    new ImportTally(0),
+  ));
 }
 
 describe('linear time', () => {

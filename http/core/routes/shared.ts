@@ -5,7 +5,7 @@
 
 import type { z } from '@hono/zod-openapi'
 import type { Context } from 'hono'
-import { assert } from '../../../node/util/errors.ts'
+import { SoukError, assert, isSoukError } from '../../../node/util/errors.ts'
 import type { AppContext, SharedContext } from '../context.ts'
 import type { Encoding } from '../server/compression.ts'
 import type { Representation } from '../server/response-cache.ts'
@@ -13,7 +13,7 @@ import { pageHtml, type Html, type View } from '../ui/layouts/layout.ts'
 import { storefrontLayout } from '../ui/layouts/storefront-layout.ts'
 import { anybody, type Endpoint, type EndpointSpec } from './endpoint.ts'
 import type { PublicFacts } from './facts.ts'
-import { type Page, securityHeaders, seeOther, withErrorPage, withSecurityHeaders } from './page.ts'
+import { type Page, securityHeaders, withErrorPage } from './page.ts'
 import type { HeaderList } from './responses.ts'
 
 type Parameters = { readonly [name: string]: string }
@@ -49,24 +49,39 @@ type PageFacts = PublicFacts & {
   readonly prepare?: (visit: SharedVisit) => Promise<void> | null
 }
 
-/** Defines a storefront page. Its handler returns a view for the layout, a fragment, or the target of a redirect. */
+/** Defines a storefront page. Its handler returns a view for the layout, or a fragment. */
 export function sharedPage(
   path: string,
   { prepare, ...facts }: PageFacts,
-  handler: (visit: SharedVisit) => View | Representation | { readonly location: string },
+  handler: (visit: SharedVisit) => View | Representation,
 ): Page {
-  const respond = withErrorPage(async (shop, context) => {
+  const serve: Page['respond'] = async (shop, context) => {
     const preparing = prepare?.(toVisit(shop, context)) ?? null
     if (preparing !== null) await preparing
     return await shop.cache.respond(context, () => {
+      if (shop.oldUrls?.isOld(shop, context) === true)
+        throw new SoukError('not-found', 'there is no such page')
       const result = handler(toVisit(shop, context))
-      if ('location' in result) return withSecurityHeaders(shop, context, seeOther(shop, result.location))
       if ('type' in result) return withHeaders(securityHeaders, result)
       const layout = storefrontLayout(shop, undefined, result)
       return toHtmlRepresentation(pageHtml(shop, result, layout), { ...pageHeaders, ...result.headers })
     })
-  })
-  return { method: 'get', path, ...facts, respond }
+  }
+  return { method: 'get', path, ...facts, respond: withErrorPage(orRedirect(serve)) }
+}
+
+/** Looks for a redirect only once a page is not found, so a live page always wins. */
+function orRedirect(respond: Page['respond']): Page['respond'] {
+  return async (shop, context) => {
+    try {
+      return await respond(shop, context)
+    } catch (error) {
+      const isMissing = isSoukError(error) && error.code === 'not-found'
+      const redirect = isMissing && (await shop.oldUrls?.redirect(shop, context))
+      if (!redirect) throw error
+      return redirect
+    }
+  }
 }
 
 function withHeaders(defaults: Readonly<HeaderList>, representation: Representation): Representation {

@@ -25,6 +25,11 @@ export async function commitProductChange(
   throw new SoukError(outcome.code ?? 'invalid-request', outcome.reason ?? 'the change was rejected')
 }
 
+/** Returns the handles of a change to the product `current` that is to have the handle `wanted`. */
+export function toHandles(current: Handle, wanted = current): { handle: Handle; previousHandle?: Handle } {
+  return wanted === current ? { handle: current } : { handle: wanted, previousHandle: current }
+}
+
 /** Converts the parameters of a product list request to a catalog query. */
 export function toProductQuery(
   { facets: _facets, q, sort = 'relevance', ...filters }: z.output<typeof productsQuery>,

@@ -9,7 +9,7 @@ import { administrator, type AdminRequest } from '../../core/routes/endpoint.ts'
 import { computeCommandId, idempotencyKey, requireSameAsPath } from '../../core/routes/input.ts'
 import { changeHeaders, dryRunQuery, pageQuery } from '../../core/routes/request-schemas.ts'
 import { createListSchema } from '../../core/routes/response-schemas.ts'
-import { commitProductChange, toProductQuery, requireProduct } from './actions.ts'
+import { commitProductChange, toProductQuery, requireProduct, toHandles } from './actions.ts'
 import { bulkResponse, bulkBody, applyBulkChange } from './bulk.ts'
 import { toProductFields, toProductPatch } from './product-input.ts'
 import { productResponse, productListResponse, catalogHistoryResponse } from './response-schemas.ts'
@@ -114,15 +114,21 @@ export const productRoutes = [
   }),
   administrator('catalog:write').patch('/api/admin/products/{handle}', {
     ...changeEndpoint,
-    summary: 'Update a product (JSON Merge Patch, RFC 7396)',
+    summary:
+      'Update a product (JSON Merge Patch, RFC 7396). Another `handle` leaves a redirect at the old URL',
     body: productPatchBody,
     bodyTypes: ['application/merge-patch+json', 'application/json'],
     handler: async (request) => {
       const handle = pathHandle(request.context)
-      requireSameAsPath('handle', handle, request.body.handle)
       const given = parsePrecondition(request, handle)
       const fields = toProductPatch(request.body, request.shop.node.catalog.currency())
-      const change = { op: 'merge', handle, fields, ifMatch: '*', ...given } as const
+      const change = {
+        op: 'merge',
+        ...toHandles(handle, request.body.handle),
+        fields,
+        ifMatch: '*',
+        ...given,
+      } as const
       return await write(request, change).catch((error: unknown) => {
         // If the client sent no precondition, the default `ifMatch: '*'` failed, so the product does not exist.
         const isMissing =

@@ -22,7 +22,9 @@ const bodySizeBytesMax = 512 * 1024
 const positionField = z.int().min(1).max(collectionsMax)
 
 const collectionBody = bodySchemas.collection.extend({
-  handle: z.string().optional(),
+  handle: collectionHandleSchema
+    .optional()
+    .describe('Another handle than that in the path leaves a redirect at the old URL'),
   sort: z.enum(collectionSorts).optional().describe('Default: `title` with a filter, otherwise `manual`'),
   position: positionField.optional().describe('The place in the menu, from 1. Default: as before, or last'),
 })
@@ -44,10 +46,10 @@ function toResult(shop: AppContext, collection: Collection): JsonResult {
 async function put({ shop, context, body }: AdminRequest<typeof collectionBody>) {
   const path = z.object({ handle: collectionHandleSchema })
   const { handle } = check(path, { handle: context.req.param('handle') }, 'path')
-  requireSameAsPath('handle', handle, body.handle)
   const { sort = body.filter === null ? 'manual' : 'title' } = body
-  const next = collectionSchema.parse({ ...body, handle, sort })
+  const next = collectionSchema.parse({ ...body, handle: body.handle ?? handle, sort })
   const change = (current: Collection | null): Collection => {
+    if (current === null) requireSameAsPath('handle', handle, body.handle)
     if (current === null && context.req.header('if-match') !== undefined)
       throw new SoukError('precondition-failed', 'there is no such collection')
     requireRevision(current, next, readIfMatch(context))

@@ -72,11 +72,14 @@ function contactHtml({ branding }: AppContext, { email, account, addresses }: Cu
   const status = account?.isEmailVerified
     ? t('Has an account since {date}, and has verified the email address.', { date })
     : t('Has an account since {date}. The email address is not verified.', { date })
+  const imported = t('Imported on {date}. Has not set a password yet.', { date })
   const places = addresses.map((address) => addressHtml(branding.admin, address))
   return html`${section(
     t('Contact'),
     html`<p class="breakable"><a href="mailto:${email}">${formatEmail(email)}</a></p>
-      <p class="muted">${account === null ? t('Has no account.') : status}</p>`,
+      <p class="muted">
+        ${account === null ? t('Has no account.') : account.hasPassword ? status : imported}
+      </p>`,
   )}
   ${places.length === 0 ? '' : section(t('Addresses'), places)}`
 }

@@ -26,7 +26,14 @@ const customerResponse = responseObject('Customer', {
   id: z.string().describe('The id of one of the orders, or of the account. Any other of these ids works too'),
   email: z.string(),
   name: z.string().nullable(),
-  account: z.object({ id: z.string(), createdAt: timeField, isEmailVerified: z.boolean() }).nullable(),
+  account: z
+    .object({
+      id: z.string(),
+      createdAt: timeField,
+      isEmailVerified: z.boolean(),
+      hasPassword: z.boolean().describe('False for an imported customer who has not set one yet'),
+    })
+    .nullable(),
   orderCount: z.int(),
   spent: moneyResponse.describe('The totals of the orders, less what was canceled or credited'),
   amountDue: moneyResponse.describe('What the customer owes'),

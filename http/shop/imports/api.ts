@@ -23,7 +23,7 @@ function wantsAsync(context: Context): boolean {
 export const importRoutes = [
   administrator('catalog:write').post('/api/admin/import', {
     summary:
-      'Import products from Shopify CSV, WooCommerce CSV or JSON Lines. A retry with the same Idempotency-Key resumes the import',
+      'Import products, stock, customers or redirects from the CSV of Shopify or WooCommerce, or products from JSON Lines. A retry with the same Idempotency-Key resumes the import',
     uploadSizeBytesMax: importSizeBytesMax,
     query: importQuery,
     headers: changeHeaders.extend({
@@ -39,7 +39,7 @@ export const importRoutes = [
     handler: async ({ shop, context, staff, query }) => {
       await requireBody(context)
       const type = requireType(context, importTypes)
-      const options = { ...query, type, key: idempotencyKey(context), by: staff.name }
+      const options = { ...query, type, key: idempotencyKey(context), by: staff.name, role: staff.role }
       const jobs = getImportJobs(shop)
       const { id, ended } = await jobs.start(() => receiveImport(shop, streamUpload(context), options))
       if (!wantsAsync(context)) return await ended

@@ -8,6 +8,7 @@ import type { ImportedProduct } from '../../../node/shop/stock/stock.ts'
 import { SoukError, isSoukError } from '../../../node/util/errors.ts'
 import { parseCommandId } from '../../../node/util/ids.ts'
 import type { AppContext } from '../../core/context.ts'
+import type { Header } from './csv/table.ts'
 import type { ImportResponse } from './schemas.ts'
 import { previewBatch, type BatchResult as Result } from './stock.ts'
 import { Warnings } from './warnings.ts'
@@ -26,6 +27,8 @@ const importBatchSizeBytesMax = 128 * 1024
 export const importBatchesInFlightMax = 2
 /** The most products for which a dry run reports a field-by-field diff. */
 const importDiffMax = 1_000
+/** The most ignored columns that an import reports by name. */
+const ignoredColumnsMax = 500
 /** The most rejected lines that an import reports individually. */
 const rejectedLinesMax = 10_000
 /** The size limit of the rejected lines and the diff in an import's report. The report must fit one RPC frame. */
@@ -41,8 +44,11 @@ const priorPriceWarning =
 
 /** An input line that was skipped, and why. */
 type RejectedLine = { readonly line: number; readonly reason: string }
-/** A product change with its stock, and the input line on which it starts. */
-export type LineChange = Readonly<ImportedProduct> & { readonly line: number }
+/** A product change with its stock, the input line on which it starts, and the URLs that are to lead to the product. */
+export type LineChange = Readonly<ImportedProduct> & {
+  readonly line: number
+  readonly oldPaths?: readonly string[] | undefined
+}
 
 /** The size limit of one product's change. It is the limit of a log command, minus room for its other fields. */
 export const changeSizeBytesMax = catalogChangeSizeBytesMax - 4_096
@@ -92,6 +98,24 @@ export class ImportTally {
   reject(rejected: RejectedLine): void {
     this.counts.rejectedLines += 1
     this.#rejected.push(rejected)
+  }
+
+  addDifference(difference: Difference): void {
+    this.#differences.push(difference)
+  }
+
+  /** Records how many values were not kept, by column. */
+  addIgnored(header: Header, counts: ReadonlyMap<number, number>): void {
+    const columns = [...counts].sort(([one], [other]) => one - other)
+    for (const [column, count] of columns.slice(0, ignoredColumnsMax)) {
+      const title = header.describe(column)
+      this.ignoredValues.set(title, (this.ignoredValues.get(title) ?? 0) + count)
+    }
+    if (columns.length > ignoredColumnsMax)
+      this.warnings.add(
+        'unsupported',
+        `${columns.length - ignoredColumnsMax} more filled columns were not kept.`,
+      )
   }
 
   /**
@@ -186,9 +210,26 @@ export type SendOptions = Readonly<{ by: string; dryRun: boolean; keyHash: strin
 const retryableCodes = new Set(['no-primary', 'overloaded', 'outcome-unknown', 'behind'])
 
 /**
- * Returns a function that commits one batch. It rethrows an error of the first batch. It retries a later batch for
- * `importRetryMs` and then throws `outcome-unknown`, because earlier batches have already changed the catalog.
+ * Commits one batch. It rethrows an error of the first batch. It retries a later batch for `importRetryMs` and then throws
+ * `outcome-unknown`, because earlier batches have already changed the shop.
  */
+export async function retryBatch<Value>(isFirst: boolean, commit: () => Promise<Value>): Promise<Value> {
+  const deadlineMs = performance.now() + importRetryMs
+  for (;;) {
+    try {
+      return await commit()
+    } catch (error) {
+      if (isFirst || !isSoukError(error)) throw error
+      if (!retryableCodes.has(error.code) || performance.now() > deadlineMs) {
+        const message = `some changes were applied before an error occurred: ${error.message}; retry with the same Idempotency-Key`
+        throw new SoukError('outcome-unknown', message, {}, { cause: error })
+      }
+      await setTimeout(importRetryPauseMs)
+    }
+  }
+}
+
+/** Returns a function that commits one batch of products. */
 function createLogSender(shop: AppContext, { keyHash, by, copiesImages = false }: SendOptions): Send {
   // The catalog version of the last committed batch. A new batch waits only for this node to apply that version.
   let ownVersion = 0
@@ -199,23 +240,13 @@ function createLogSender(shop: AppContext, { keyHash, by, copiesImages = false }
     // Derive the command id from the batch's product handles, not its index: a retried import may batch differently.
     const handles = changes.map(({ handle }) => handle).join(' ')
     const id = parseCommandId(`batch:${createHash('sha256').update(keyHash).update(handles).digest('hex')}`)
-    const deadlineMs = performance.now() + importRetryMs
-    for (;;) {
-      try {
-        const result = batch.some(({ stock }) => stock !== undefined)
-          ? await shop.node.stock.import(products, id, { by, importId, ownVersion, copiesImages })
-          : await shop.node.catalog.change(changes, by, id, { ownVersion, copiesImages })
-        ownVersion = Math.max(ownVersion, result.version)
-        return result
-      } catch (error) {
-        if (isFirst || !isSoukError(error)) throw error
-        if (!retryableCodes.has(error.code) || performance.now() > deadlineMs) {
-          const message = `some changes were applied before an error occurred: ${error.message}; retry with the same Idempotency-Key`
-          throw new SoukError('outcome-unknown', message, {}, { cause: error })
-        }
-        await setTimeout(importRetryPauseMs)
-      }
-    }
+    const result = await retryBatch(isFirst, () =>
+      batch.some(({ stock }) => stock !== undefined)
+        ? shop.node.stock.import(products, id, { by, importId, ownVersion, copiesImages })
+        : shop.node.catalog.change(changes, by, id, { ownVersion, copiesImages }),
+    )
+    ownVersion = Math.max(ownVersion, result.version)
+    return result
   }
 }
 

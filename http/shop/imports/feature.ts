@@ -5,7 +5,7 @@ import { importPages, importScript } from './admin/pages.ts'
 import { importRoutes } from './api.ts'
 import { getImportJobs } from './jobs.ts'
 
-/** The import and export of products. */
+/** The import of products, stock, customers and redirects, and the export of products. */
 export const importsFeature = defineFeature({
   routes: [importRoutes, importPages],
   menu: [

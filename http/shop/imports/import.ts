@@ -5,18 +5,22 @@ import { z } from 'zod'
 import type { AppContext } from '../../core/context.ts'
 import { needsPriorPrice } from '../catalog/shown-prices.ts'
 import { ImportTally, sendAll, type SendOptions } from './batches.ts'
-import type { ImportTask } from './jobs.ts'
+import { openCsv, warnOfDialect } from './csv/products.ts'
+import type { Importer, ImportTask } from './jobs.ts'
+import { openCustomers } from './lists/customers.ts'
+import { importList, writeItems, type ListReader } from './lists/list.ts'
+import { createRedirectWriter, openRedirects } from './lists/redirects.ts'
 import { spoolChanges, type ImportSource } from './read.ts'
 import { type ImportResponse, type ImportJob, importQuery } from './schemas.ts'
 import { Spool } from './spool.ts'
 
-type ImportOptions = z.output<typeof importQuery> & {
-  readonly type: ImportJob['type']
-  readonly by: string
-  readonly key: string | undefined
-  /** Retains the file after a dry run, so that it can be imported without another upload. */
-  readonly retainsFile?: boolean
-}
+type ImportOptions = z.output<typeof importQuery> &
+  Importer & {
+    readonly type: ImportJob['type']
+    readonly key: string | undefined
+    /** Retains the file after a dry run, so that it can be imported without another upload. */
+    readonly retainsFile?: boolean
+  }
 
 /** Spools an upload to disk and returns the task that imports it. @throws `disk-full`, or what `chunks` throws */
 export async function receiveImport(
@@ -40,32 +44,57 @@ export async function receiveImport(
   const name = [key ?? randomUUID(), hash.digest('hex'), deletesVariants].join('\0')
   const keyHash = createHash('sha256').update(name).digest('hex')
   const source = { type, file, deletesVariants }
-  const createTask = (by: string, dryRun = false): ImportTask => ({
+  const createTask = ({ by, role }: Importer, dryRun = false): ImportTask => ({
     type,
     by,
     dryRun,
-    run: (onProgress) => importFile(shop, source, { by, dryRun, keyHash, copiesImages }, onProgress),
+    run: (onProgress) => importFile(shop, source, { by, role, dryRun, keyHash, copiesImages }, onProgress),
     drop: () => file.close(),
   })
-  const task = createTask(options.by, options.dryRun)
+  const task = createTask(options, options.dryRun)
   return task.dryRun && options.retainsFile === true ? { ...task, importFor: createTask } : task
 }
 
+type Upload = Omit<ImportSource, 'csv'> & Pick<ImportJob, 'type'>
+type OnProgress = Parameters<ImportTask['run']>[0]
+
 async function importFile(
   shop: AppContext,
-  source: ImportSource,
-  options: SendOptions,
-  onProgress: Parameters<ImportTask['run']>[0],
+  { type, ...upload }: Upload,
+  options: SendOptions & Importer,
+  onProgress: OnProgress,
 ): Promise<ImportResponse> {
   const tally = new ImportTally(shop.node.catalog.version(), needsPriorPrice(shop.node))
+  const csv = type === 'text/csv' ? await openCsv(() => upload.file.chunks()) : null
+  const list =
+    csv &&
+    (openCustomers(shop, csv.header, options, tally) ?? openRedirects(shop, csv.header, options, tally))
+  if (csv !== null) warnOfDialect(csv, tally, list?.kind !== 'customers')
+  const report = (read: number, isRead: boolean): void =>
+    onProgress({
+      ...tally.counts,
+      ...(list && { kind: list.kind }),
+      state: isRead ? 'changing' : 'reading',
+      read,
+      products: isRead ? read : 0,
+    })
+  if (csv !== null && list !== null) {
+    await importList(csv, list as ListReader<unknown>, options.keyHash, tally, report)
+    return { kind: list.kind, ...tally.toReport(options.dryRun) }
+  }
   await using changes = await Spool.open()
+  await using redirects = await Spool.open()
   let read = 0
-  await spoolChanges(shop, source, changes, tally, (count) => {
-    read = count
-    onProgress({ ...tally.counts, state: 'reading', read, products: 0 })
-  })
-  await sendAll(shop, changes.lines(), options, tally, () =>
-    onProgress({ ...tally.counts, state: 'changing', read, products: read }),
+  await spoolChanges(shop, { ...upload, csv }, { changes, redirects }, tally, (count) =>
+    report((read = count), false),
   )
-  return tally.toReport(options.dryRun)
+  await sendAll(shop, changes.lines(), options, tally, () => report(read, true))
+  let redirectsCreated = 0
+  const writer = createRedirectWriter(shop, options, null, true)
+  await writeItems(redirects, writer, { ...options, isFirst: options.dryRun }, (outcome) => {
+    if (outcome === 'created') redirectsCreated += 1
+    else if (typeof outcome === 'object')
+      tally.warnings.add('unsupported', `Old URLs got no redirect: ${outcome.reason}`)
+  })
+  return { ...tally.toReport(options.dryRun), ...(redirectsCreated > 0 && { redirectsCreated }) }
 }

@@ -3,6 +3,7 @@ import { EventEmitter } from 'node:events'
 import type { NodeApi } from '../../../node/api.ts'
 import type { Logger } from '../../../node/util/clock.ts'
 import { ignoreExpected, SoukError } from '../../../node/util/errors.ts'
+import { roles, type Role } from '../../core/auth/roles.ts'
 import { defineService, type Services } from '../../core/context.ts'
 import { toProblemOrInternal } from '../../core/routes/problems.ts'
 import { initialCounts } from './batches.ts'
@@ -15,14 +16,16 @@ const concurrentImportsMax = 2
 const retainedImportJobsMax = 20
 
 /** The progress counters of an import. `products` is 0 until the whole file has been read. */
-type Progress = Pick<ImportJob, 'state' | 'read' | 'products'> & typeof initialCounts
+type Progress = Pick<ImportJob, 'state' | 'kind' | 'read' | 'products'> & typeof initialCounts
+/** Who imports a file. What the role may import is checked once the file's kind is known. */
+export type Importer = { readonly by: string; readonly role: Role }
 /** An uploaded file that is ready to be imported. */
 export type ImportTask = Pick<ImportJob, 'type' | 'dryRun' | 'by'> & {
   readonly run: (onProgress: (progress: Progress) => void) => Promise<ImportResponse>
   /** Deletes the spooled file. */
   readonly drop: () => Promise<void>
   /** Set for a dry run whose file is retained. Returns the task that imports the file. */
-  readonly importFor?: (by: string) => ImportTask
+  readonly importFor?: (importer: Importer) => ImportTask
 }
 /** The retained file of a dry run. */
 type PreviewFile = Required<Pick<ImportTask, 'importFor' | 'drop'>>
@@ -72,8 +75,8 @@ class ImportJobs {
    * Imports a previewed file on the node that holds it, and returns the new job's id.
    * @throws `not-found` if no node has the file anymore
    */
-  async importPreviewed(preview: string, by: string): Promise<string> {
-    const id = await this.#clusterImports.importPreviewed(preview, by)
+  async importPreviewed(preview: string, importer: Importer): Promise<string> {
+    const id = await this.#clusterImports.importPreviewed(preview, importer)
     if (id === null) throw new SoukError('not-found', 'the previewed file has expired')
     return id
   }
@@ -82,13 +85,17 @@ class ImportJobs {
    * Imports the file that this node kept from a dry run, and returns the job id, which is the same on a retry. Returns null
    * if this node does not hold the file.
    */
-  async #importLocalPreview(preview: string, by: string): Promise<string | null> {
+  async #importLocalPreview(
+    preview: string,
+    { by, role: name }: { by: string; role: string },
+  ): Promise<string | null> {
+    const role = roles.find((known) => known === name) ?? 'reader'
     const before = this.#jobs.get(preview)?.importedAs
     if (before !== undefined) return before
     const file = this.#files.take(preview)
     if (file === null) return null
     try {
-      const { id } = await this.start(() => Promise.resolve(file.importFor(by)))
+      const { id } = await this.start(() => Promise.resolve(file.importFor({ by, role })))
       if (this.#jobs.has(preview)) this.#change(preview, { importedAs: id })
       return id
     } catch (error) {

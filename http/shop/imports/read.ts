@@ -8,28 +8,30 @@ import {
   type ProductChange,
 } from '../../../node/shop/catalog/product.ts'
 import { variantsMax } from '../../../node/shop/catalog/variant.ts'
+import { urlLengthMax } from '../../../node/shop/redirects/redirect.ts'
 import type { Currency } from '../../../node/util/currencies.ts'
 import { SoukError, isSoukError } from '../../../node/util/errors.ts'
-import { compiled } from '../../../node/util/id-schemas.ts'
+import { compiled, omitUndefined } from '../../../node/util/id-schemas.ts'
 import type { Sku } from '../../../node/util/ids.ts'
 import type { AppContext } from '../../core/context.ts'
 import { largeJsonSizeBytesMax } from '../../core/limits.ts'
 import { listFieldErrors, parseJson } from '../../core/routes/input.ts'
 import { findUnsupportedMarkup } from '../../core/ui/description/unsupported.ts'
+import { productPath } from '../catalog/paths.ts'
 import { toProductPatch } from '../catalog/product-input.ts'
 import { handleField, productPatchBody, variantPatchBody } from '../catalog/schemas.ts'
 import { needsPriorPrice } from '../catalog/shown-prices.ts'
 import { changeSizeBytesMax, type ImportTally, type LineChange } from './batches.ts'
 import { readCsvProducts } from './csv/products.ts'
+import type { CsvFile } from './csv/records.ts'
 import type { ProductLookup } from './formats/format.ts'
 import { importProductsMax } from './limits.ts'
-import type { ImportJob } from './schemas.ts'
 import { Spool, readLines } from './spool.ts'
 import { stockField } from './stock.ts'
 import { quote, type Warn } from './warnings.ts'
 
-/** An uploaded file. `deletesVariants` deletes the variants that it omits, of products for which it names some. */
-export type ImportSource = Readonly<{ type: ImportJob['type']; file: Spool; deletesVariants: boolean }>
+/** An uploaded file. `csv` is null for JSON Lines. `deletesVariants` deletes the variants that it omits, of products for which it names some. */
+export type ImportSource = Readonly<{ file: Spool; csv: CsvFile | null; deletesVariants: boolean }>
 
 /** Yield to the event loop after this many products. */
 const productsPerTick = 100
@@ -39,6 +41,7 @@ const lineLengthMax = 4 * largeJsonSizeBytesMax
 /** One line of a JSON Lines import. */
 export const productLine = productPatchBody.extend({
   handle: handleField,
+  previousHandle: handleField.optional(),
   variants: z
     .array(variantPatchBody.extend({ stock: stockField }))
     .min(1)
@@ -49,17 +52,17 @@ export const productLine = productPatchBody.extend({
 /** Yields the changes in file order. @throws `invalid-request` for a malformed file */
 async function* readChanges(
   shop: AppContext,
-  { type, file, deletesVariants }: ImportSource,
+  { csv, file, deletesVariants }: ImportSource,
   tally: ImportTally,
 ): AsyncGenerator<LineChange> {
   const currency = shop.node.catalog.currency()
-  if (type === 'application/jsonl')
+  if (csv === null)
     return yield* readJsonLines(readLines(file.chunks(), 'the file', lineLengthMax), currency, tally)
   const current: ProductLookup = (handle) => shop.node.catalog.product(handle)
   const findBySku = (sku: Sku) => shop.node.catalog.variantsBySku(sku, 2).map(({ handle }) => handle)
   await using rows = await Spool.open()
   const options = { currency, current, findBySku, deletesVariants, nowMs: shop.now() }
-  yield* readCsvProducts(() => file.chunks(), rows, options, tally)
+  yield* readCsvProducts(csv, rows, options, tally)
 }
 
 async function* readJsonLines(
@@ -91,11 +94,11 @@ function parseJsonChange(text: string, currency: Currency): Omit<LineChange, 'li
   try {
     const parsed = compiled(productLine).safeParse(parseJson(text, 'the line'))
     if (!parsed.success) return issueText(parsed.error)
-    const { handle, variants, ...patch } = parsed.data
+    const { handle, previousHandle, variants, ...patch } = parsed.data
     const withoutStock = variants?.map(({ stock: _stock, ...variant }) => variant)
     const fields = toProductPatch({ ...patch, variants: withoutStock }, currency)
     const stocks = variants?.map(({ stock }) => (stock === null ? 'untracked' : (stock ?? null)))
-    return { change: { op: 'merge', handle, fields }, stock: stocks }
+    return { change: { op: 'merge', handle, ...omitUndefined({ previousHandle }), fields }, stock: stocks }
   } catch (error) {
     if (isSoukError(error)) return error.message
     throw error
@@ -126,17 +129,20 @@ function hasReduction(change: ProductChange): boolean {
   return variants.some(({ price, compareAtPrice }) => (compareAtPrice?.amount ?? 0) > (price?.amount ?? 0))
 }
 
-/** Writes the valid changes to `changes` as `[line, change, stock?]`, and reports their running count to `onProgress`. */
+/**
+ * Writes the valid changes to `changes` as `[line, change, stock?]`, and their redirects to `redirects` as `[line, redirect]`.
+ * Reports their running count to `onProgress`.
+ */
 export async function spoolChanges(
   shop: AppContext,
   source: ImportSource,
-  changes: Spool,
+  { changes, redirects }: { readonly changes: Spool; readonly redirects: Spool },
   tally: ImportTally,
   onProgress: (count: number) => void,
 ): Promise<void> {
   const taxClasses = new Set(shop.node.quotes.taxClasses())
   let count = 0
-  for await (const { line, change, stock = [] } of readChanges(shop, source, tally)) {
+  for await (const { line, change, stock = [], oldPaths = [] } of readChanges(shop, source, tally)) {
     const isNewAndReduced = hasReduction(change) && !shop.node.catalog.hasProduct(change.handle)
     const wanted = {
       ...change,
@@ -155,6 +161,9 @@ export async function spoolChanges(
       if (isNewAndReduced && needsPriorPrice(shop.node))
         tally.warnings.add('assumption', priorPriceAssumption, subject)
       await changes.appendLine(text)
+      const target = productPath(change.handle)
+      for (const path of target.length > urlLengthMax ? [] : oldPaths)
+        await redirects.appendLine(JSON.stringify([line, { path, target }]))
       count += 1
       if (count % productsPerTick !== 0) continue
       onProgress(count)

@@ -13,6 +13,11 @@ export const importQuery = dryRunQuery.extend({
     .describe('Delete the variants that the file does not name, of products for which it names some'),
 })
 
+const kindField = z
+  .enum(['customers', 'redirects'])
+  .optional()
+  .describe('What the file has. Absent for products and stock')
+
 const importWarningSchema = responseObject('ImportWarning', {
   code: z.enum([
     'assumption',
@@ -25,13 +30,16 @@ const importWarningSchema = responseObject('ImportWarning', {
   ]),
   message: z.string(),
   count: z.int().describe('The products concerned; 0 if the warning is about the whole file'),
-  products: z.array(z.object({ handle: z.string(), line: z.int() })).describe('The first of them'),
+  products: z
+    .array(z.object({ handle: z.string(), line: z.int() }))
+    .describe('The first of them. Customers and redirects have an empty `handle`'),
 })
 /** Something in an import that arrived with less than the file has, or was read on an assumption. */
 export type ImportWarning = z.output<typeof importWarningSchema>
 
 /** The response schema of a finished import. */
 export const importResponse = responseObject('ImportAnswer', {
+  kind: kindField,
   created: z.int(),
   updated: z.int(),
   unchanged: z.int(),
@@ -46,6 +54,10 @@ export const importResponse = responseObject('ImportAnswer', {
     .optional()
     .describe('Variants that become untaxed, or are new and untaxed. Absent if 0'),
   stockUpdated: z.int().optional().describe('Variants whose stock the file changes. Absent if 0'),
+  redirectsCreated: z
+    .int()
+    .optional()
+    .describe('Redirects from the old URLs of WooCommerce’s products. Absent if 0'),
   ignoredColumns: z
     .array(z.string())
     .optional()
@@ -76,6 +88,7 @@ export type ImportResponse = z.output<typeof importResponse>
 /** The response schema of an import job. */
 export const importJobResponse = responseObject('Import', {
   id: z.string(),
+  kind: kindField,
   state: z.enum(['reading', 'changing', 'done', 'failed']),
   read: z.int().describe('Products read so far'),
   products: z.int().describe('Products in the file; 0 until it is fully read'),

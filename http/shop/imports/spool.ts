@@ -1,5 +1,6 @@
 /** Temporary files and streaming text decoding for imports that do not fit in memory. */
 
+import { createCipheriv, createDecipheriv, randomBytes } from 'node:crypto'
 import { mkdtempDisposable, open, type FileHandle } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -12,9 +13,14 @@ function rethrowDiskFull(error: NodeJS.ErrnoException): never {
   throw new SoukError('disk-full', 'not enough disk space for the file', {}, { cause: error })
 }
 
-/** An append-only temporary file that can be read repeatedly. It is unlinked on creation, so a crash cannot leak it. */
+/**
+ * An append-only temporary file that can be read repeatedly. It is unlinked on creation, so a crash cannot leak it. It may have
+ * personal data, so it is encrypted with a key that only this object has: no erasure reaches the blocks that it frees.
+ */
 export class Spool {
   readonly #handle: FileHandle
+  readonly #secret = [randomBytes(32), randomBytes(16)] as const
+  readonly #cipher = createCipheriv('aes-256-ctr', ...this.#secret)
   #buffered: Uint8Array[] = []
   #bufferedSizeBytes = 0
 
@@ -42,16 +48,17 @@ export class Spool {
     const bytes = Buffer.concat(this.#buffered, this.#bufferedSizeBytes)
     this.#buffered = []
     this.#bufferedSizeBytes = 0
-    await this.#handle.appendFile(bytes).catch(rethrowDiskFull)
+    await this.#handle.appendFile(this.#cipher.update(bytes)).catch(rethrowDiskFull)
   }
 
   async *chunks(): AsyncGenerator<Buffer> {
     await this.#flush()
+    const decipher = createDecipheriv('aes-256-ctr', ...this.#secret)
     for (let position = 0; ;) {
       const { bytesRead, buffer } = await this.#handle.read(Buffer.alloc(chunkSizeBytes), { position })
       if (bytesRead === 0) return
       position += bytesRead
-      yield buffer.subarray(0, bytesRead)
+      yield decipher.update(buffer.subarray(0, bytesRead))
     }
   }
 

@@ -105,7 +105,10 @@ export function command<const Kind extends string, Rows, Body extends object, Va
  * Runs before a new command is applied. It may return a function, which gets the result in the same transaction if the
  * command has succeeded. Both must be deterministic.
  */
-export type Observer<Rows = never> = (rows: Rows, command: Command) => ((result: unknown) => void) | null
+export type Observer<Rows = never> = (
+  rows: Rows,
+  command: Command,
+) => ((result: unknown, index: LogIndex) => void) | null
 
 /** The checks that the primary runs before it appends a command. */
 export type CommandChecks = {

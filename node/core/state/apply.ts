@@ -43,7 +43,7 @@ export function applyEntry(
   const observations = commands.observers.map((observe) => observe(tables, command))
   const outcome = definition.apply(tables, body as never, { atMs, index })
   const { result } = outcome
-  if (result.ok) for (const complete of observations) complete?.(result.value)
+  if (result.ok) for (const complete of observations) complete?.(result.value, index)
   if (result.ok && definition.derive !== undefined) return outcome
   const stored = result.ok ? (definition.shrink?.(result.value) ?? result) : result
   if (isForDay) tables.results.putForDay(id, tables.clusterTimeMs(), stored)

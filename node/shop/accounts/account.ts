@@ -4,7 +4,7 @@ import { omitUndefined, text, userIdSchema } from '../../util/id-schemas.ts'
 import type { LogIndex, UserId } from '../../util/ids.ts'
 import { addressSchema } from '../../util/postal-address.ts'
 
-/** Schema of an account as voters store it. `passwordHash` is a scrypt hash that includes its parameters. */
+/** Schema of an account as voters store it. `passwordHash` is a scrypt hash that includes its parameters, or empty for an imported customer who has set no password yet. */
 export const accountRecordSchema = z.object({
   id: userIdSchema,
   email: text().min(3).max(254),

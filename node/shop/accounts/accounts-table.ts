@@ -99,7 +99,9 @@ export class AccountTable {
       JSON.stringify(account),
     )
     this.#newestLoggedOut.invalidate()
-    if (before === null) this.#appendEvent('account.created', account.id)
+    // An imported account is announced with its first password, so that no integration welcomes a whole file.
+    if (account.passwordHash === '') return
+    if (!before?.passwordHash) this.#appendEvent('account.created', account.id)
     else if (before.passwordHash !== account.passwordHash)
       this.#appendEvent('account.password-changed', account.id)
   }

@@ -85,7 +85,7 @@ type ResetRequest = { readonly email: string; readonly id?: CommandId; readonly 
 type Registration = Credentials & { readonly name?: string; readonly id?: CommandId }
 
 /** Returns an e-mail address as accounts store it. Lookups normalize it further with `normalizeEmail`. */
-function cleanEmail(email: string): string {
+export function cleanEmail(email: string): string {
   return email.trim().normalize('NFC').toLowerCase()
 }
 
@@ -198,7 +198,7 @@ export class UserService {
     const { hasher } = this.#context
     const account = await this.#accountByEmail(cleanEmail(input.email))
     // Hash even for an unknown e-mail, so that timing does not reveal accounts (OWASP).
-    const isRight = await hasher.verify(input.password, account?.passwordHash ?? null)
+    const isRight = await hasher.verify(input.password, account?.passwordHash || null)
     if (account === null || !isRight) throw new SoukError('unauthorized', 'wrong e-mail address or password')
     return await this.#completeLogin(account, input.guest)
   }
@@ -288,7 +288,7 @@ export class UserService {
     const account = await this.#accountById(user)
     if ((account.sessionsSince ?? 0) !== since) {
       // The reset link is used up. If the new password is already set, this is a retry after a lost response: log in.
-      if (await hasher.verify(password, account.passwordHash))
+      if (await hasher.verify(password, account.passwordHash || null))
         return await this.#completeLogin(account, guest)
       throw new SoukError('forbidden', 'this link has already been used')
     }

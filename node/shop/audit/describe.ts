@@ -10,6 +10,7 @@ import { tryParseJson } from '../../util/json.ts'
 import { writeCatalog } from '../catalog/commands.ts'
 import { fieldChange, limitChanges } from '../catalog/diff.ts'
 import { fullTitle, type CatalogChangeResult } from '../catalog/product.ts'
+import { importCustomers } from '../customers/import.ts'
 import { addNote, deleteNote, type NoteRows } from '../customers/notes.ts'
 import { deleteDiscount, putDiscount } from '../discounts/commands.ts'
 import { eraseAccount, eraseOrders, erasePreviousEmails, eraseWithdrawals } from '../erasure/commands.ts'
@@ -21,6 +22,8 @@ import { requestRefund, settleUnmatched, withdrawRefunds } from '../payments/com
 import type { PaymentRows } from '../payments/stripe-table.ts'
 import { configureCheckout } from '../quotes/commands.ts'
 import { sum } from '../quotes/rounding.ts'
+import { deleteRedirect, importRedirects, putRedirect } from '../redirects/commands.ts'
+import type { RedirectRows } from '../redirects/redirects-table.ts'
 import { setSetting } from '../settings/commands.ts'
 import { apiKeyUsesName } from '../settings/setting.ts'
 import { createOrder, editOrder, requestPayment } from '../staff-orders/commands.ts'
@@ -29,7 +32,7 @@ import { updateWithdrawal } from '../withdrawals/commands.ts'
 import { diffValues } from './diff.ts'
 import type { Audited } from './entry.ts'
 
-type Rows = PaymentRows & NoteRows & ClusterRows
+type Rows = PaymentRows & NoteRows & ClusterRows & RedirectRows
 /** Reads what a command may change, and returns the function that describes the difference after it. */
 type Describe<Body = never> = (rows: Rows, body: Body) => (result: unknown) => Audited[]
 
@@ -125,6 +128,23 @@ function watchDiscount({ discounts }: Rows, code: string): () => Audited[] {
   })
 }
 
+function watchRedirects({ redirects }: Rows, ...paths: (string | null)[]): () => Audited[] {
+  const watched = [...new Set(paths)]
+    .filter((path) => path !== null)
+    .map((path) =>
+      watch('redirect', path, () => {
+        const target = redirects.findTarget(path)
+        return target && { target }
+      }),
+    )
+  return () => watched.flatMap((describe) => describe())
+}
+
+/** A batch is one entry with a count. So no customer is named. */
+function describeBatch(action: string, field: string, count: number): Audited[] {
+  return count === 0 ? [] : [{ action, subject: '', changes: [fieldChange(field, null, String(count))] }]
+}
+
 function watchProducts({ history }: Rows): () => Audited[] {
   const listAppended = history.watch()
   return () => {
@@ -146,11 +166,7 @@ function watchImport(rows: Rows): (result: unknown) => Audited[] {
   const describeProducts = watchProducts(rows)
   return (result) => {
     const count = sum((result as CatalogChangeResult).outcomes.map(({ stockUpdated = 0 }) => stockUpdated))
-    const changes = [fieldChange('variants', null, String(count))]
-    return [
-      ...describeProducts(),
-      ...(count === 0 ? [] : [{ action: 'stock.imported', subject: '', changes }]),
-    ]
+    return [...describeProducts(), ...describeBatch('stock.imported', 'variants', count)]
   }
 }
 
@@ -223,6 +239,20 @@ export const descriptions = new Map<string, Describe>([
   on(configureCheckout, ({ pricing }) => watch('setting', 'checkout', () => pricing.settings().value)),
   on(putDiscount, (rows, { fields }) => watchDiscount(rows, fields.code)),
   on(deleteDiscount, (rows, { code }) => watchDiscount(rows, code)),
+  on(putRedirect, (rows, { fields, replaces }) =>
+    watchRedirects(rows, rows.redirects.findPath(replaces?.id ?? ''), fields.path),
+  ),
+  on(deleteRedirect, (rows, { id }) => watchRedirects(rows, rows.redirects.findPath(id))),
+  on(importRedirects, () => (result) => {
+    const { outcomes } = result as { outcomes: unknown[] }
+    const changed = outcomes.filter((outcome) => outcome === 'created' || outcome === 'updated')
+    return describeBatch('redirect.imported', 'redirects', changed.length)
+  }),
+  on(
+    importCustomers,
+    () => (result) =>
+      describeBatch('customer.imported', 'customers', (result as boolean[]).filter(Boolean).length),
+  ),
   on(writeCatalog, watchProducts),
   on(importProducts, watchImport),
   on(updateStock, (rows, { changes }) =>

@@ -8,6 +8,7 @@ import { text } from '../../util/id-schemas.ts'
 import { customersModule } from '../customers/module.ts'
 import { erasureModule } from '../erasure/module.ts'
 import { paymentsModule } from '../payments/module.ts'
+import { redirectsModule } from '../redirects/module.ts'
 import { staffOrdersModule } from '../staff-orders/module.ts'
 import { AuditTable } from './audit-table.ts'
 import { descriptions } from './describe.ts'
@@ -55,9 +56,11 @@ class AuditService {
   }
 }
 
-/** Returns who is behind a command. An import outlasts its request, so a change of the catalog names its author itself. */
+const importKinds = new Set(['catalog.write', 'stock.import', 'redirects.import', 'customers.import'])
+
+/** Returns who is behind a command. An import outlasts its request, so its commands name their author themselves. */
 function findActor({ actor, body }: Command): Actor | undefined {
-  if (body.kind !== 'catalog.write' && body.kind !== 'stock.import') return actor
+  if (!importKinds.has(body.kind)) return actor
   const { by: name } = body as typeof body & { by: string }
   return actor?.name === name ? actor : { kind: 'job', name }
 }
@@ -65,7 +68,7 @@ function findActor({ actor, body }: Command): Actor | undefined {
 /** The audit log. The log entry that makes a change also records it. */
 export const auditModule = defineModule({
   name: 'audit',
-  needs: [paymentsModule, erasureModule, staffOrdersModule, customersModule],
+  needs: [paymentsModule, erasureModule, staffOrdersModule, customersModule, redirectsModule],
   tables: { audit_log: 'voters' },
   migrations: { shop: ['CREATE TABLE audit_log (id INTEGER PRIMARY KEY, json TEXT NOT NULL);'] },
   rows: ({ connection }) => ({ audit: new AuditTable(connection) }),

@@ -25,6 +25,9 @@ import { exceedsPriorPrice, formatVariantId, type Variant } from './variant.ts'
 /** Maximum JSON size of one version. Versions carry whole products, so a small command can produce a large version. */
 export const catalogVersionSizeBytesMax = 2 * 1024 * 1024
 
+/** The most handles that one command changes. Their redirects must fit one page of a change stream. */
+const renamesMax = 100
+
 type CatalogChange = {
   readonly changes: readonly ProductChange[]
   readonly by: string
@@ -69,6 +72,7 @@ type Batch = {
   sizeBytes: number
   /** The number of variant ids generated so far. */
   idsCount: number
+  renamesCount: number
 }
 
 function rejected(handle: Handle, rejection: Rejection): ProductOutcome {
@@ -111,6 +115,16 @@ function remove(batch: Batch, handle: Handle, before: Row | null): ProductOutcom
   return { handle, outcome: 'deleted' }
 }
 
+/** Deletes a product under its previous handle. Returns false, and does nothing, if the version has no room for the new one. */
+function removeRenamed(batch: Batch, before: Row, after: Row): boolean {
+  const { handle } = before.product
+  const sizeBytes = batch.sizeBytes + handle.length + Buffer.byteLength(after.text)
+  if (sizeBytes > catalogVersionSizeBytesMax || batch.renamesCount === renamesMax) return false
+  batch.renamesCount += 1
+  remove(batch, handle, before)
+  return true
+}
+
 /** Returns an unused variant id, and adds it to `created`. Only an id that a client chose can be in the way. */
 function createVariantId(batch: Batch, created: Set<VariantId>): VariantId {
   for (;;) {
@@ -150,9 +164,11 @@ function put(
   const { othersCount } = merged
   const added = batch.body.imageCopies?.get(handle)
   const { fields, copies } = applyImageCopies(merged.fields, before?.stored.imageCopies, added)
-  const rejection = validateFields(handle, fields, batch.currency, (id) =>
-    created.has(id) ? null : variants.findOwner(id),
-  )
+  const previousHandle = before?.product.handle ?? handle
+  const rejection = validateFields(handle, fields, batch.currency, (id) => {
+    const owner = created.has(id) ? null : variants.findOwner(id)
+    return owner === previousHandle ? null : owner
+  })
   if (rejection !== null) return rejected(handle, rejection)
   const earlier = before && { product: before.product, histories: readPriceHistories(before.stored) }
   const trustsCompareAtPrices = change.op === 'merge' && change.trustsCompareAtPrices === true
@@ -176,12 +192,16 @@ function put(
       ? {}
       : { [keepsOtherVariants(change) ? 'variantsKept' : 'variantsDeleted']: othersCount }
   const isUnchanged = before !== null && haveSameContent(before.text, after.text)
-  if (!isUnchanged && !recordChange(batch, handle, before, after)) return rejected(handle, tooLarge)
+  const isRenamed = previousHandle !== handle
+  if (isRenamed && !removeRenamed(batch, before!, after)) return rejected(handle, tooLarge)
+  const replaced = isRenamed ? null : before
+  if (!isUnchanged && !recordChange(batch, handle, replaced, after)) return rejected(handle, tooLarge)
   batch.accepted.set(change, merged.named)
   if (isUnchanged) return { handle, outcome: 'unchanged', ...counts }
-  products.put(after.product, after.text, before?.product ?? null)
+  products.put(after.product, after.text, replaced?.product ?? null)
   const surprises = describeSurprises(before?.product ?? null, after.product)
-  return { handle, outcome: before === null ? 'created' : 'updated', ...counts, ...surprises }
+  const outcome = before === null ? 'created' : 'updated'
+  return { handle, outcome, ...(isRenamed && { previousHandle }), ...counts, ...surprises }
 }
 
 function parseRow(text: string): Row {
@@ -190,11 +210,19 @@ function parseRow(text: string): Row {
 }
 
 function applyChange(batch: Batch, change: ProductChange): ProductOutcome {
-  const text = batch.tables.products.text(change.handle)
-  const before = text === null ? null : parseRow(text)
+  const read = (handle: Handle): Row | null => {
+    const text = batch.tables.products.text(handle)
+    return text === null ? null : parseRow(text)
+  }
+  const { handle } = change
+  const previousHandle = (change.op === 'merge' && change.previousHandle) || handle
+  const current = read(handle)
+  const before = previousHandle === handle ? current : read(previousHandle)
   const unmet = checkIfMatch(change, before?.product ?? null)
-  if (unmet !== null) return rejected(change.handle, unmet)
-  return change.op === 'delete' ? remove(batch, change.handle, before) : put(batch, change, before)
+  if (unmet !== null) return rejected(handle, unmet)
+  if (current !== null && before !== null && current !== before)
+    return rejected(handle, { code: 'conflict', reason: `another product has the handle ${handle}` })
+  return change.op === 'delete' ? remove(batch, handle, before) : put(batch, change, before ?? current)
 }
 
 /** Tells other modules what the batch has done. It runs after all changes, because a variant may move between products. */
@@ -249,6 +277,7 @@ export function applyCatalogChange(
     accepted: new Map(),
     sizeBytes: 0,
     idsCount: 0,
+    renamesCount: 0,
   }
   const outcomes = notify(
     batch,

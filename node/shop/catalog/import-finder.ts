@@ -8,7 +8,8 @@ import { importJobsRpc, importPreviewedRpc } from './messages.ts'
 const requestTimeoutMs = 2_000
 
 type FindImports = (id: string | null) => readonly object[]
-type ImportPreviewed = (id: string, by: string) => Promise<string | null>
+type Importer = { readonly by: string; readonly role: string }
+type ImportPreviewed = (id: string, importer: Importer) => Promise<string | null>
 
 /** Finds import jobs across the cluster. Jobs are local to the node that runs them, so lookups fan out to all members. */
 export class ImportFinder {
@@ -19,8 +20,8 @@ export class ImportFinder {
   constructor(context: Core) {
     this.#context = context
     context.rpc.handle(importJobsRpc, async (_from, { id }) => ({ imports: [...this.#findOwn(id)] }))
-    context.rpc.handle(importPreviewedRpc, async (_from, { id, by }) => ({
-      id: await this.#importOwn(id, by),
+    context.rpc.handle(importPreviewedRpc, async (_from, { id, ...importer }) => ({
+      id: await this.#importOwn(id, importer),
     }))
   }
 
@@ -34,10 +35,10 @@ export class ImportFinder {
    * Starts importing a previewed file on the node that stores it. Returns the job id, or null if no node has the file.
    * @throws SoukError `outcome-unknown` if a node does not respond.
    */
-  async importPreviewed(id: string, by: string): Promise<string | null> {
-    const own = await this.#importOwn(id, by)
+  async importPreviewed(id: string, importer: Importer): Promise<string | null> {
+    const own = await this.#importOwn(id, importer)
     if (own !== null) return own
-    const responses = await this.#requestAll(importPreviewedRpc, { id, by })
+    const responses = await this.#requestAll(importPreviewedRpc, { id, ...importer })
     const jobId = responses.find((response) => (response?.id ?? null) !== null)?.id ?? null
     // A node that did not respond may have started the import.
     if (jobId === null && responses.includes(null))

@@ -95,6 +95,8 @@ export const productChangeSchema = z.discriminatedUnion('op', [
     op: z.literal('merge'),
     handle: handleSchema,
     fields: productPatchSchema,
+    /** If a product has this handle, it gets `handle` instead. `ifMatch` is then about that product. */
+    previousHandle: handleSchema.optional(),
     /** If set, the variants that `fields.variants` does not name stay as they are. Otherwise they are deleted. */
     keepsOtherVariants: z.literal(true).optional(),
     /** If set, a new product was sold at its compare-at prices in another shop. */
@@ -125,6 +127,8 @@ export type ProductOutcome = {
   outcome: 'created' | 'updated' | 'unchanged' | 'deleted' | 'absent' | 'rejected'
   code?: ErrorCode
   reason?: string
+  /** Set if the change gave the product another handle. */
+  previousHandle?: string
   /** How many variants the change did not name, and therefore deleted or kept. Absent if 0. */
   variantsDeleted?: number
   variantsKept?: number

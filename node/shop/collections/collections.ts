@@ -59,7 +59,7 @@ export class CollectionService {
   }
 
   /**
-   * Stores what `change` makes of the current collection, which is null if there is none. `position` counts from 1.
+   * Stores what `change` makes of the current collection, which is null if there is none. It may change the handle. `position` counts from 1.
    * @throws `invalid-request`, `conflict`, and the errors of `change` and of a setting's write
    */
   async put(
@@ -67,17 +67,21 @@ export class CollectionService {
     change: (current: Collection | null) => Collection,
     position?: number,
   ): Promise<Collection> {
+    let savedHandle = handle
     const { collections: saved } = await this.#settings.update(showcaseSetting, ({ collections, home }) => {
       const index = collections.findIndex((collection) => collection.handle === handle)
       const current = collections[index] ?? null
       const next = collectionSchema.parse(this.#validate(change(current), current))
       const others = collections.filter((collection) => collection !== current)
+      savedHandle = next.handle
+      if (others.some((other) => other.handle === next.handle))
+        throw invalidField('handle', `another collection has the handle “${next.handle}”`)
       if (others.length >= collectionsMax)
         throw new SoukError('conflict', `a shop can have at most ${collectionsMax} collections`)
       const at = position === undefined ? (index < 0 ? others.length : index) : position - 1
       return { collections: others.toSpliced(at, 0, next), home }
     })
-    return requireFound(saved.find((collection) => collection.handle === handle) ?? null)
+    return requireFound(saved.find((collection) => collection.handle === savedHandle) ?? null)
   }
 
   /** Deletes a collection, and takes it off the home page. Its products stay. @throws `not-found`, `precondition-failed` */

@@ -56,7 +56,7 @@ function listNotes(reader: Reader, email: string, account: AccountRecord | undef
   const notes = parseRows<Note>(reader.all(sql, account?.id ?? '', email, notedOrdersMax))
   return notes
     .filter(({ isAboutCustomer }) => isAboutCustomer)
-    .sort((one, other) => other.id - one.id)
+    .sort((one, other) => Date.parse(other.at) - Date.parse(one.at) || other.id - one.id)
     .slice(0, shownNotesMax)
 }
 
@@ -85,7 +85,12 @@ function readCustomer(reader: Reader, email: string, isDetailed: boolean): Custo
     email: last?.contact.email ?? email,
     name: last?.contact.billingAddress?.name ?? last?.contact.name ?? account?.name ?? null,
     account: account
-      ? { id: account.id, createdAt: account.createdAt, isEmailVerified: account.isEmailVerified ?? false }
+      ? {
+          id: account.id,
+          createdAt: account.createdAt,
+          isEmailVerified: account.isEmailVerified ?? false,
+          hasPassword: account.passwordHash !== '',
+        }
       : null,
     orderCount: orders.length,
     spent: sum(ledgers.map(({ total, credited }) => total - credited)),

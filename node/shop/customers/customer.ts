@@ -14,7 +14,7 @@ export const subjectSchema = text().regex(/^[oa][0-9a-f]{32}$/)
 
 /** Schema of a note by staff. It is deleted with the personal data of its `subject`. */
 export const noteSchema = z.object({
-  /** The log index of its creation. */
+  /** The log index of its creation, unless it was imported. */
   id: z.int(),
   subject: subjectSchema,
   /** False for a note on the order itself. */
@@ -32,7 +32,9 @@ const customerSchema = z.object({
   id: subjectSchema,
   email: text(),
   name: text().nullable(),
-  account: z.object({ id: userIdSchema, createdAt: text(), isEmailVerified: z.boolean() }).nullable(),
+  account: z
+    .object({ id: userIdSchema, createdAt: text(), isEmailVerified: z.boolean(), hasPassword: z.boolean() })
+    .nullable(),
   orderCount: z.int(),
   /** The totals of the orders, less what was canceled or credited. */
   spent: z.int(),

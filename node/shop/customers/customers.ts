@@ -2,8 +2,9 @@ import { z } from 'zod'
 import { query } from '../../core/module.ts'
 import type { Core } from '../../core/wiring.ts'
 import { SoukError } from '../../util/errors.ts'
-import { orderIdSchema } from '../../util/id-schemas.ts'
-import type { CommandId, LogIndex, OrderId, UserId } from '../../util/ids.ts'
+import { orderIdSchema, text } from '../../util/id-schemas.ts'
+import { createAccountId, type CommandId, type LogIndex, type OrderId, type UserId } from '../../util/ids.ts'
+import { cleanEmail } from '../accounts/accounts.ts'
 import { recordPasswordReset, verifyEmail } from '../accounts/commands.ts'
 import { customerReport } from './customer-report.ts'
 import {
@@ -16,6 +17,7 @@ import {
   type CustomerQuery,
   type Note,
 } from './customer.ts'
+import { customersPerCommandMax, importCustomers, type ImportedCustomer } from './import.ts'
 import { addNote, deleteNote, type NoteRows } from './notes.ts'
 
 const customersQuery = query('customers', {
@@ -28,13 +30,23 @@ const notesQuery = query('order-notes', {
   request: z.object({ order: orderIdSchema }),
   response: z.array(noteSchema),
 })
+const freeEmailsQuery = query('free-emails', {
+  level: 1,
+  request: z.object({ emails: z.array(text().max(254)).max(customersPerCommandMax) }),
+  response: z.array(z.boolean()),
+})
 
 /** Reads customers from the voters, keeps the notes of staff, and verifies the addresses of accounts. Each method may throw `no-primary`. */
 export class CustomerService {
   readonly #log: Core['log']
+  readonly #random: Core['random']
 
-  constructor({ log, reports, stores }: Core<NoteRows>) {
+  constructor({ log, random, reports, stores }: Core<NoteRows>) {
     this.#log = log
+    this.#random = random
+    log.handleQuery(freeEmailsQuery, ({ emails }) =>
+      emails.map((email) => stores.shop.accounts.byEmail(email) === null),
+    )
     log.handleQuery(customersQuery, (request) => reports.run(customerReport, request))
     log.handleQuery(notesQuery, ({ order }) =>
       stores.shop.notes.list(order).filter((note) => !note.isAboutCustomer),
@@ -51,6 +63,21 @@ export class CustomerService {
     const [customer] = subjectSchema.safeParse(id).success ? (await this.list({ id, limit: 1 })).items : []
     if (customer === undefined) throw new SoukError('not-found', 'there is no such customer')
     return customer
+  }
+
+  /** Imports a batch, once per `id`, and returns for each customer whether an account was created. */
+  async import(batch: readonly ImportedCustomer[], id: CommandId, by: string): Promise<boolean[]> {
+    const customers = batch.map((customer) => ({
+      ...customer,
+      id: createAccountId(this.#random.bytes(16)),
+      email: cleanEmail(customer.email),
+    }))
+    return await this.#log.propose(importCustomers, id, { customers, by })
+  }
+
+  /** Returns what `import` would. */
+  async previewImport(batch: readonly ImportedCustomer[]): Promise<boolean[]> {
+    return await this.#log.query(freeEmailsQuery, { emails: batch.map(({ email }) => email) })
   }
 
   /** Returns the notes on an order, newest first. */

@@ -1,6 +1,7 @@
 import { defineModule } from '../../core/module.ts'
 import { ordersModule } from '../orders/module.ts'
 import { CustomerService } from './customers.ts'
+import { importCustomers } from './import.ts'
 import { addNote, deleteNote, NoteTable } from './notes.ts'
 
 /** Customers by e-mail address, and the notes of staff on them and on orders. */
@@ -31,7 +32,7 @@ export const customersModule = defineModule({
     ],
   },
   rows: ({ connection }) => ({ notes: new NoteTable(connection) }),
-  commands: [addNote, deleteNote],
+  commands: [addNote, deleteNote, importCustomers],
   digest: null,
   create: (core) => ({ customers: new CustomerService(core) }),
 })

@@ -9,6 +9,9 @@ import { noteSchema, type Note } from './customer.ts'
 /** The most notes of one order or account. */
 const notesMax = 100
 
+/** One command imports many notes, so their ids can't be log indexes. They count from here, which no log reaches. */
+const importedIdMin = 10 ** 14
+
 /** The tables that notes need. */
 export type NoteRows = OrderRows & { readonly notes: NoteTable }
 
@@ -31,6 +34,11 @@ export class NoteTable {
   list(subject: string): Note[] {
     const sql = 'SELECT json FROM staff_notes WHERE subject = ? ORDER BY id DESC'
     return this.#connection.all<{ json: string }>(sql, subject).map(({ json }) => JSON.parse(json) as Note)
+  }
+
+  nextImportedId(): number {
+    const [newest = 0] = this.#connection.numbers('SELECT id FROM staff_notes ORDER BY id DESC LIMIT 1')
+    return Math.max(newest + 1, importedIdMin)
   }
 
   insert(note: Note): void {

@@ -77,8 +77,15 @@ function authPages(kind: 'login' | 'register'): Page[] {
       const next = safeRedirectPath(typed['next'])
       const other = isNew ? 'login' : 'register'
       const link = html`<a href="/${other}${toQueryString({ next })}">${titles[other]}</a>`
+      // An imported customer has no password. Everybody who fails gets this offer, so it reveals no account.
+      const offer = html`<form method="post" action="/forgot">
+        ${hidden({ email: typed['email'], key: randomUUID() })}
+        <p>${i18n.t('entry.noPassword')}</p>
+        <button class="secondary outline">${i18n.t('entry.noPasswordDo')}</button>
+      </form>`
       const body = html`${message}
         ${shopperFormHtml(`/${kind}`, titles[kind], hidden({ next, key: randomUUID() }), Object.values(fields))}
+        ${message && typed['email'] && typed['password'] ? offer : ''}
         ${isNew ? '' : html`<p><a href="/forgot">${i18n.t('forgot.title')}</a></p>`}
         <p>${i18n.write(isNew ? 'entry.hasAccount' : 'entry.noAccount', { link })}</p>
         <p><small>${i18n.t('entry.cartComes')}</small></p>`

@@ -207,12 +207,9 @@ export function browse(visit: SharedVisit, tagHandles: string[] = []): View {
   return { ...view, body: html`<section id="results">${heading} ${results}</section>` }
 }
 
-/** The product list and the page of a product. `/search` is where Shopify has its search. */
+/** The product list and the page of a product. */
 export const catalogPages = [
   sharedPage('/products', { cost: costs.search, search: 'nearest' }, browse),
-  sharedPage('/search', { cost: costs.local }, ({ query }) => ({
-    location: `/products${toQueryString({ q: query['q'] })}`,
-  })),
   sharedPage('/products/:handle', { cost: costs.local }, (visit) =>
     productPage(visit, requirePathProduct(visit.shop, visit.params)),
   ),

@@ -97,13 +97,14 @@ function filterInput(input: InputTypes, { node }: AppContext) {
   return input.group(parts, layout).onlyIf(({ type }) => type === 'filter')
 }
 
-function handleInput(input: InputTypes): Input<string> {
-  const hint = t(
-    'The end of its URL, /collections/handle. By default it comes from the title. It cannot be changed later.',
-  )
+function handleInput(input: InputTypes, current: string | undefined): Input<string> {
+  const hint =
+    current === undefined
+      ? t('The end of its URL, /collections/handle. By default it comes from the title.')
+      : t('If you change it, the old URL redirects to the new one.')
   const text = input.text(t('URL handle'), { lengthMax: lengthsMax.handle, hint }).default('')
   return text.refine<string>((typed, { title = '' }) => {
-    const handle = typed || slugify(title)
+    const handle = typed || (current ?? slugify(title))
     if (title.trim() === '' || collectionHandleSchema.safeParse(handle).success) return handle
     return new Invalid(t('Enter a handle of letters, digits and hyphens.'))
   })
@@ -140,7 +141,7 @@ export const collectionFormPages = editPages({
   },
   inputs: (input, { shop, stored }) => ({
     title: input.text(t('Title'), { lengthMax: lengthsMax.title, missing: t('Enter a title.') }),
-    handle: stored ? input.fixed(stored.value.handle) : handleInput(input),
+    handle: handleInput(input, stored?.value.handle),
     description: input.richText(t('Description'), stored?.value.description, { lengthMax: lengthsMax.html }),
     type: stored ? input.hidden() : input.radios(t('Type'), listTypes()),
     filter: stored?.value.filter === null ? input.fixed(null) : filterInput(input, shop),
@@ -154,7 +155,7 @@ export const collectionFormPages = editPages({
   save: ({ type: _type, ...fields }, { shop, stored, revision }) => {
     const isNewFilter = stored === null && fields.filter !== null
     const next = check(collectionSchema, isNewFilter ? { ...fields, sort: 'title' } : fields, 'form')
-    return shop.node.collections.put(next.handle, (current) => {
+    return shop.node.collections.put(stored?.value.handle ?? next.handle, (current) => {
       if (stored) requireRevision(current && toDetails(current), next, revision)
       // An identical collection is that of an earlier submission, whose response was lost.
       else if (current && getRevision(toDetails(current)) !== getRevision(next))

@@ -18,10 +18,8 @@ import { costs } from '../../../core/server/rate-limits/costs.ts'
 import { itemList } from '../../../core/ui/components.ts'
 import { plainText } from '../../../core/ui/description/plain-text.ts'
 import { safeDescription } from '../../../core/ui/description/sanitize.ts'
-import { toQueryString } from '../../../core/ui/format.ts'
 import { fullImageUrl, productImage } from '../../../core/ui/image.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
-import { productPath } from '../../catalog/paths.ts'
 import { browse, productList } from '../../catalog/storefront/pages.ts'
 import { toCollectionData } from '../../catalog/storefront/structured-data.ts'
 import { collectionPath } from '../actions.ts'
@@ -96,11 +94,6 @@ export function collectionTiles(tiles: readonly Tile[]): Html {
 
 /** The most tags in a path. Each costs a scan of the catalog. */
 const pathTagsMax = 5
-/** Shopify's built-in collections, with the filter that their parameter `q` stands for. */
-const builtInFilters = new Map([
-  ['vendors', 'vendor'],
-  ['types', 'category'],
-])
 
 /** Parses the tags of a path such as `/collections/sale/red+light-blue`. @throws `not-found` if they are too many */
 function parsePathTags(segment = ''): string[] {
@@ -110,25 +103,14 @@ function parsePathTags(segment = ''): string[] {
   return tags
 }
 
-/** Serves the collections that every Shopify shop has, so that the links of a shop that has moved keep working. */
-function findBuiltIn(visit: SharedVisit, tags: string[]): View | { location: string } | null {
-  const {
-    params: { handle = '' },
-    query,
-  } = visit
-  const filter = builtInFilters.get(handle)
-  if (filter !== undefined) return { location: `/products${toQueryString({ [filter]: query['q'] })}` }
-  if (handle !== 'all') return null
-  return tags.length === 0 ? { location: `/products${toQueryString(query)}` } : browse(visit, tags)
-}
-
-function collectionPage(visit: SharedVisit): View | { location: string } {
+function collectionPage(visit: SharedVisit): View {
   const { shop, params } = visit
   const { node } = shop
   const { handle } = params
   const tags = parsePathTags(params['tags'])
-  const builtIn = node.collections.find(handle)?.published === true ? null : findBuiltIn(visit, tags)
-  if (builtIn !== null) return builtIn
+  // Every Shopify shop has the collection `all`.
+  if (handle === 'all' && tags.length > 0 && node.collections.find(handle)?.published !== true)
+    return browse(visit, tags)
   const collection = node.collections.requirePublished(handle)
   const { description, image } = collection
   const { view, heading, results, products } = productList(visit, collection, tags)
@@ -174,7 +156,4 @@ export const collectionPages = [
   sharedPage('/collections', { cost: costs.search, prepare: prepareTiles }, collectionsPage),
   sharedPage('/collections/:handle', { cost: costs.search, search: 'nearest' }, collectionPage),
   sharedPage('/collections/:handle/:tags', { cost: costs.search, search: 'nearest' }, collectionPage),
-  sharedPage('/collections/:handle/products/:product', { cost: costs.local }, ({ params, query }) => ({
-    location: productPath(params['product'] ?? '') + toQueryString(query),
-  })),
 ]

@@ -72,14 +72,19 @@ const editor = new Editor({
   },
   inputs: (input, { stored }) => ({
     legal: input.hidden().convert(parseLegalKind, String),
-    title: input.text(t('Title'), { lengthMax: titleLengthMax, errorPath: /\.name$/ }),
+    title: input.text(t('Title'), { lengthMax: titleLengthMax, ...(!stored && { errorPath: /\.name$/ }) }),
+    name: stored
+      ? input
+          .text(t('URL handle'), { hint: t('If you change it, the old URL redirects to the new one.') })
+          .default('')
+      : input.fixed(''),
     text: input.richText(t('Text'), stored?.value.text, { rows: 12, marker: '' }),
   }),
-  save: async ({ legal, title, text }, { shop, stored, revision }) => {
+  save: async ({ legal, title, text, name: typedName }, { shop, stored, revision }) => {
     const { settings } = shop.node
-    const name = stored?.value.name ?? slugify(title)
+    const name = typedName || (stored?.value.name ?? slugify(title))
     const edited = { name, title, text }
-    const pages = shop.node.content.pages.map((page) => (stored && page.name === name ? edited : page))
+    const pages = shop.node.content.pages.map((page) => (page.name === stored?.value.name ? edited : page))
     // An identical page is that of an earlier submission, whose response was lost.
     if (!pages.some((page) => isDeepStrictEqual(page, edited))) pages.push(edited)
     await settings.write(contentPagesSetting, check(contentPagesSchema, pages, 'pages'), revision)

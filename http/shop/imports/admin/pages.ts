@@ -42,9 +42,9 @@ function fileForm(): Html {
   >
     ${hidden({ key: randomUUID(), dryRun: 'true' })}
     <label class="drop"
-      >${t('Product file')}
+      >${t('File')}
       <small
-        >${t('Choose your product export from Shopify, WooCommerce or Souk, or drop it on this page.')}</small
+        >${t('Choose an export of products, stock, customers or redirects from Shopify, WooCommerce or Souk, or drop it on this page.')}</small
       >
       <input type="file" name="file" required
     /></label>
@@ -88,14 +88,33 @@ const importCounts = {
   deleted: msg('{count, plural, one {# variant} other {# variants}} deleted'),
 }
 
-function countsHtml({ created, updated, unchanged, rejectedLines, dryRun, answer }: ImportJob): Html {
+/** The texts of a file that has no products. */
+const listTexts = {
+  customers: {
+    toCreate: msg('{count, plural, one {# customer} other {# customers}} to create'),
+    created: msg('{count, plural, one {# customer} other {# customers}} created'),
+    confirm: msg('Import {count, plural, one {# customer} other {# customers}}'),
+    list: msg('Customers'),
+  },
+  redirects: {
+    toCreate: msg('{count, plural, one {# redirect} other {# redirects}} to create'),
+    created: msg('{count, plural, one {# redirect} other {# redirects}} created'),
+    confirm: msg('Import {count, plural, one {# redirect} other {# redirects}}'),
+    list: msg('Redirects'),
+  },
+}
+
+function countsHtml({ kind, created, updated, unchanged, rejectedLines, dryRun, answer }: ImportJob): Html {
   const texts = dryRun ? previewCounts : importCounts
+  const createdKey = dryRun ? 'toCreate' : 'created'
   const parts = [
-    t(texts.created, { count: created }),
+    t(kind ? listTexts[kind][createdKey] : texts.created, { count: created }),
     t(texts.updated, { count: updated }),
     t('{count, number} unchanged', { count: unchanged }),
   ]
-  const { variantsKept, variantsDeleted, stockUpdated } = answer ?? {}
+  const { variantsKept, variantsDeleted, stockUpdated, redirectsCreated } = answer ?? {}
+  if (redirectsCreated !== undefined)
+    parts.push(t(listTexts.redirects[createdKey], { count: redirectsCreated }))
   if (stockUpdated !== undefined) parts.push(t(texts.stock, { count: stockUpdated }))
   if (variantsKept !== undefined)
     parts.push(
@@ -108,16 +127,21 @@ function countsHtml({ created, updated, unchanged, rejectedLines, dryRun, answer
 }
 
 function nextStepHtml(job: ImportJob): Html | '' {
-  const { id, dryRun, state, created, updated, rejectedLines, importedAs } = job
+  const { id, kind, dryRun, state, created, updated, rejectedLines, importedAs } = job
   if (state !== 'done') return ''
+  if (!dryRun && kind)
+    return html`<p><a href="/admin/${kind}" role="button">${t(listTexts[kind].list)}</a></p>`
   if (!dryRun) return html`<p><a href="/" role="button">${t('View shop')}</a></p>`
   if (importedAs !== undefined)
     return html`<p>${tHtml('This file has been <a>imported</a>.', { a: linkTo(importHref(importedAs)) })}</p>`
   const count = created + updated
-  if (count === 0)
+  if (count === 0 && job.answer?.redirectsCreated === undefined)
     return html`<p>${t('There is nothing to import.')} <a href="${path}">${t('Choose another file')}</a></p>`
   return html`<form method="post" action="${importHref(id)}" class="confirm-form row">
-    <button>${t('Import {count, plural, one {# product} other {# products}}', { count })}</button>
+    <button>
+      ${kind ? t(listTexts[kind].confirm, { count }) : t('Import {count, plural, one {# product} other {# products}}', { count })}
+    </button>
+    ${kind === 'customers' ? html`<small>${t('Nobody gets an email. An import can’t be undone, except by erasing each customer.')}</small>` : ''}
     ${rejectedLines === 0 ? '' : html`<small>${t('Lines with errors will be skipped.')}</small>`}
     <a href="${path}">${t('Choose another file')}</a>
   </form>`
@@ -132,14 +156,14 @@ function jobView(shop: AppContext, job: ImportJob, message: Content = ''): View 
   const amount = products === 0 ? '' : html`value="${done}" max="${products}"`
   const progress = html`<progress aria-label="${title}" ${amount}></progress>
     <p>
-      ${products === 0 ? t('{count, plural, one {# product} other {# products}} read', { count: read }) : t('{done} of {count, plural, one {# product} other {# products}}', { done, count: products })}
+      ${job.kind ? t('{count, plural, one {# line} other {# lines}} read', { count: read }) : products === 0 ? t('{count, plural, one {# product} other {# products}} read', { count: read }) : t('{done} of {count, plural, one {# product} other {# products}}', { done, count: products })}
     </p>
     ${refreshLink(href)}`
   const body = html`<section id="import" data-state="${state}" ${endedAt === null ? raw(polling) : ''}>
     <h1>${title}</h1>
     ${message} ${endedAt === null ? progress : ''}
     ${alert(problem === null ? null : translateMessage(String(problem['detail'])))} ${countsHtml(job)}
-    ${nextStepHtml(job)} ${endedAt === null || job.dryRun ? '' : imageCopyProgress()}
+    ${nextStepHtml(job)} ${endedAt === null || job.dryRun || job.kind ? '' : imageCopyProgress()}
     ${answer === null ? '' : reportHtml(shop, answer, job.dryRun)}
     <p><a href="/admin/products">${t('Products')}</a> · <a href="${path}">${t('All imports')}</a></p>
   </section>`
@@ -153,7 +177,7 @@ async function importsView(shop: AppContext, message: Content = ''): Promise<Vie
       <small>${job.by}, ${relativeTime(shop, job.startedAt)}</small>`,
     countsHtml(job),
   ])
-  const body = html`${pageHead(t('Import products'))} ${message} ${fileForm()}
+  const body = html`${pageHead(t('Import'))} ${message} ${fileForm()}
   ${titledTable(t('Recent imports'), 'list', [], rows)}`
   return { title: t('Import'), body, scripts: [importScript] }
 }
@@ -169,7 +193,7 @@ export const importPages = [
         'form',
       )
       const type = /\.(jsonl|ndjson)$/i.test(file.name) ? 'application/jsonl' : 'text/csv'
-      const options = { ...fields, type, by: staff.name, retainsFile: true } as const
+      const options = { ...fields, type, by: staff.name, role: staff.role, retainsFile: true } as const
       return await receiveImport(shop, [await file.bytes()], options)
     })
     return seeOther(shop, importHref(id))
@@ -180,7 +204,8 @@ export const importPages = [
   adminPage('catalog:write').post('/admin/imports/:id', async ({ shop, context, staff }) => {
     const preview = context.req.param('id') ?? ''
     const jobs = getImportJobs(shop)
-    const start = async () => seeOther(shop, importHref(await jobs.importPreviewed(preview, staff.name)))
+    const start = async () =>
+      seeOther(shop, importHref(await jobs.importPreviewed(preview, { by: staff.name, role: staff.role })))
     const expired = alert(t('This preview has expired. No changes were made. Upload the file again.'))
     return await attempt(start, async (message, { code }) => {
       if (code === 'not-found') return await importsView(shop, expired)

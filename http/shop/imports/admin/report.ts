@@ -29,10 +29,28 @@ export function differenceTable({ i18n }: AppContext, { diff = [] }: Pick<Import
   ${diff.length > previewRowsMax ? html`<p>${t('Showing the first {count}. Use the API to see more.', { count: previewRowsMax })}</p>` : ''}`
 }
 
+function redirectTable({ diff = [] }: ImportResponse): Html[] {
+  const rows = diff
+    .slice(0, previewRowsMax)
+    .map(({ title, fields: [target] }) => [
+      title,
+      html`${target?.before && html`<del>${target.before}</del>`} ${target?.after}`,
+    ])
+  return titledTable(t('Changes'), 'list breakable', [t('Redirect from'), t('Redirect to')], rows)
+}
+
 /** The most products that the page names for a warning. The API returns more. */
 const productsShownMax = 20
 
 function warningHtml({ message, count, products }: ImportWarning, isDryRun: boolean): Html {
+  if (products[0]?.handle === '') {
+    const lines = products.slice(0, productsShownMax).map(({ line }) => line)
+    return html`${translateMessage(message)}
+      <small
+        >${t('{count, plural, one {# line} other {# lines}}', { count })}:
+        ${lines.join(', ')}${count > lines.length ? ', …' : ''}</small
+      >`
+  }
   const names = products.slice(0, productsShownMax).map(({ handle, line }, index) => {
     const name = isDryRun ? t('{handle} (line {line})', { handle, line }) : productLink(handle)
     return html`${index === 0 ? '' : ', '}${name}`
@@ -83,5 +101,5 @@ export function reportHtml(shop: AppContext, report: ImportResponse, isDryRun: b
   return html`${untaxedHtml(report, isDryRun)} ${titledTable(t('Errors'), 'list mistakes', [], errorRows)}
   ${warningTable(report, isDryRun)}
   ${titledTable(t('Values that are not kept'), 'list ignored', [t('Column'), t('Values')], columnRows)}
-  ${differenceTable(shop, report)}`
+  ${report.kind === 'redirects' ? redirectTable(report) : differenceTable(shop, report)}`
 }

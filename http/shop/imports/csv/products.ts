@@ -3,8 +3,7 @@
 import { setImmediate } from 'node:timers/promises'
 import type { Currency } from '../../../../node/util/currencies.ts'
 import { SoukError } from '../../../../node/util/errors.ts'
-import { formatCount } from '../../../../node/util/format-count.ts'
-import { isCleanText, type Handle } from '../../../../node/util/ids.ts'
+import type { Handle } from '../../../../node/util/ids.ts'
 import type { ImportTally, LineChange } from '../batches.ts'
 import { checkFileType, openFormat } from '../formats/detect.ts'
 import type { FormatContext, FormatReader, ParentReference, RowOwner, Rows } from '../formats/format.ts'
@@ -15,11 +14,8 @@ import { readHead, type ByteSource } from './encoding.ts'
 import { NumberReader } from './numbers.ts'
 import { keepVariantOrder, toPatch } from './patch.ts'
 import { readCsv, type CsvFile } from './records.ts'
-import { LineError, Row, type Column } from './table.ts'
+import { checkRow, LineError, Row, type Column } from './table.ts'
 import { ValueReader } from './values.ts'
-
-/** The most ignored columns that an import reports by name. */
-const ignoredColumnsMax = 500
 
 /** A temporary file for CSV rows. The import writes and counts the rows, then rereads and groups them by product. */
 export type RowSpool = Pick<Spool, 'appendLine' | 'lines'>
@@ -127,20 +123,11 @@ class CsvImport {
     throw new LineError(line, `the variation's parent ${quote(reference.parent)} is not in the file`)
   }
 
-  /** Returns why a row is malformed, or null. Spreadsheet programs add and omit empty cells at the end of a row. */
-  #checkRow({ line, cells }: Row): string | null {
-    const width = this.#file.header.titles.length
-    const isCutOff = cells.length < width && this.#file.isUnterminated(line)
-    if (isCutOff || (cells.length > width && cells.slice(width).some((cell) => cell.trim() !== '')))
-      return `the line has ${formatCount(cells.length, 'field')}, the header has ${width}`
-    return cells.every(isCleanText) ? null : 'the line contains a NUL character'
-  }
-
   /** Returns the product's change, or rejects its faulty lines and returns null. */
   #readProduct(handle: Handle, rows: Rows): LineChange | null {
     let isMalformed = false
     for (const row of rows) {
-      const reason = this.#checkRow(row)
+      const reason = checkRow(this.#file, row)
       if (reason !== null) this.#tally.reject({ line: row.line, reason })
       isMalformed ||= reason !== null
     }
@@ -162,21 +149,42 @@ class CsvImport {
       const fields = toPatch(product, before, { line, warn, deletesVariants })
       for (const [code, message] of warnings) this.#tally.warnings.add(code, message, { handle, line })
       const stock = product.variants.map((variant) => variant.stock)
-      return { line, change: { op: 'merge', handle, fields }, stock }
+      return { line, change: { op: 'merge', handle, fields }, stock, oldPaths: product.oldPaths }
     })
   }
 
-  /** Reports the columns with values that were not kept, in file order. */
   reportIgnored(): void {
-    const columns = [...this.#ignored].sort(([one], [other]) => one - other)
-    const { ignoredValues, warnings } = this.#tally
-    for (const [column, count] of columns.slice(0, ignoredColumnsMax)) {
-      const title = this.#reader.header.describe(column)
-      ignoredValues.set(title, (ignoredValues.get(title) ?? 0) + count)
-    }
-    if (columns.length > ignoredColumnsMax)
-      warnings.add('unsupported', `${columns.length - ignoredColumnsMax} more filled columns were not kept.`)
+    this.#tally.addIgnored(this.#reader.header, this.#ignored)
   }
+}
+
+/** Reads a file's header. @throws `invalid-request` if the file is not CSV */
+export async function openCsv(source: ByteSource): Promise<CsvFile> {
+  checkFileType(await readHead(source))
+  return await readCsv(source)
+}
+
+/** Reports what was assumed about a file as a whole. Without `mayQuote`, it gives no example of its text. */
+export function warnOfDialect(
+  { guess, wasWrapped }: CsvFile,
+  { warnings }: ImportTally,
+  mayQuote: boolean,
+): void {
+  if (guess !== null) {
+    const { encoding, example } = guess
+    const advice = 'If that is wrong, save it as CSV UTF-8 and import it again.'
+    warnings.add(
+      'assumption',
+      mayQuote
+        ? `The file is not UTF-8, and was read as ${encoding}, as in ${quote(example)}. ${advice}`
+        : `The file is not UTF-8, and was read as ${encoding}. ${advice}`,
+    )
+  }
+  if (wasWrapped)
+    warnings.add(
+      'assumption',
+      'A spreadsheet program had put each line into its first column. The columns were restored, but texts may have lost quotes and semicolons.',
+    )
 }
 
 /**
@@ -184,26 +192,11 @@ class CsvImport {
  * @throws `invalid-request` before the first change if the file can't be read, or `too-large`
  */
 export async function* readCsvProducts(
-  source: ByteSource,
+  file: CsvFile,
   spool: RowSpool,
   options: CsvOptions,
   tally: ImportTally,
 ): AsyncGenerator<LineChange> {
-  checkFileType(await readHead(source))
-  const file = await readCsv(source)
-  if (file.guess !== null) {
-    const { encoding, example } = file.guess
-    const advice = 'If that is wrong, save it as CSV UTF-8 and import it again.'
-    tally.warnings.add(
-      'assumption',
-      `The file is not UTF-8, and was read as ${encoding}, as in ${quote(example)}. ${advice}`,
-    )
-  }
-  if (file.wasWrapped)
-    tally.warnings.add(
-      'assumption',
-      'A spreadsheet program had put each line into its first column. The columns were restored, but texts may have lost quotes and semicolons.',
-    )
   const csv = new CsvImport(file, options, tally)
   yield* csv.readProducts(spool, await csv.countRows(spool))
   csv.reportIgnored()

@@ -1,4 +1,6 @@
 import { SoukError } from '../../../../node/util/errors.ts'
+import { formatCount } from '../../../../node/util/format-count.ts'
+import { isCleanText } from '../../../../node/util/ids.ts'
 import { quote } from '../warnings.ts'
 import { unescapeText } from './cells.ts'
 
@@ -74,6 +76,11 @@ export class Header {
     return titles.map((title) => this.#columns.get(normalizeTitle(title))).find(Boolean) ?? []
   }
 
+  /** Returns the line as a row, for a file that has no header. */
+  toRow(): Row {
+    return new Row(this.line, this.titles)
+  }
+
   isKept(column: number): boolean {
     return this.#kept.has(column)
   }
@@ -114,4 +121,16 @@ export class Row {
   isFilled(column: Column): boolean {
     return Boolean(this.cell(column)?.trim())
   }
+}
+
+/** Returns why a row is malformed, or null. Spreadsheet programs add and omit empty cells at the end of a row. */
+export function checkRow(
+  file: { readonly header: Header; readonly isUnterminated: (line: number) => boolean },
+  { line, cells }: Row,
+): string | null {
+  const width = file.header.titles.length
+  const isCutOff = cells.length < width && file.isUnterminated(line)
+  if (isCutOff || (cells.length > width && cells.slice(width).some((cell) => cell.trim() !== '')))
+    return `the line has ${formatCount(cells.length, 'field')}, the header has ${width}`
+  return cells.every(isCleanText) ? null : 'the line contains a NUL character'
 }

@@ -4,12 +4,13 @@ import type { SoukError } from '../../../../node/util/errors.ts'
 import { unreadable, type Header } from '../csv/table.ts'
 import { quote } from '../warnings.ts'
 import type { CsvFormat, FormatContext, FormatReader } from './format.ts'
+import { shopifyInventory } from './shopify-inventory.ts'
 import { shopify } from './shopify.ts'
 import { woocommerce } from './woocommerce.ts'
 
-const formats: readonly CsvFormat[] = [woocommerce, shopify]
+const formats: readonly CsvFormat[] = [shopifyInventory, woocommerce, shopify]
 const supported =
-  'Souk reads the product CSV of Shopify and of WooCommerce, and its own CSV and JSON Lines exports'
+  'Souk reads the products, stock, customers and redirects of Shopify and of WooCommerce as CSV, and its own exports'
 
 const saveAsCsv = 'open it in a spreadsheet program and save it as CSV UTF-8'
 const unpack = 'unpack it and import the CSV file inside'
@@ -31,16 +32,8 @@ const fileTypes: readonly (readonly [start: RegExp, description: string])[] = [
 
 /** CSV formats that Souk does not read, each with columns that it has together, and that no product CSV has. */
 const otherFormats: { readonly [description: string]: readonly string[] } = {
-  'Shopify’s inventory export; import its available units as a file with the columns SKU and Quantity': [
-    'Handle|HS Code|COO',
-    'Handle|Location|On hand',
-    'Handle|Location|Available',
-    'Handle|Location|On hand (current)',
-  ],
   'Shopify’s order export': ['Financial Status|Lineitem name'],
-  'Shopify’s customer export': ['First Name|Email|Total Spent', 'Email|Accepts Email Marketing'],
   'Shopify’s translation export': ['Identification|Locale|Translated content'],
-  'Shopify’s redirect export': ['Redirect from|Redirect to'],
   'a Magento export': ['sku|attribute_set_code', 'sku|_attribute_set', 'sku|store_view_code'],
   'a BigCommerce export': ['Item Type|Product Name', 'Product Code/SKU', 'Item|Type|Inventory Tracking'],
   'a PrestaShop export': ['Active (0/1)', 'Price tax excluded', 'Price (tax excl.)', 'Reference #'],

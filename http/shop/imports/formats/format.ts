@@ -23,6 +23,8 @@ export type FileProduct = {
   readonly images: ProductFields['images']
   readonly optionNames: readonly string[]
   readonly variants: readonly FileVariant[]
+  /** The canonical paths at which the old shop may have had the product, and which no standard URL covers. */
+  readonly oldPaths?: readonly string[]
   /** True if the file lacks the product's first row. */
   readonly isContinuation?: boolean
 }

@@ -2,6 +2,7 @@
 
 import type { ProductFields, ProductStatus } from '../../../../node/shop/catalog/product.ts'
 import type { Handle } from '../../../../node/util/ids.ts'
+import { listSpellings, listWordPressSlugs } from '../../redirects/slugs.ts'
 import { parseBoolean, parseCode } from '../csv/cells.ts'
 import { LineError, unreadable, type Column, type Row } from '../csv/table.ts'
 import { quote } from '../warnings.ts'
@@ -201,6 +202,14 @@ function readVariants(
   return readVariations(reading, row, attributes, variations)
 }
 
+/** The export has no slugs. So these are the link by id, and the slugs that WordPress derives from the name by other rules. */
+function listOldPaths(columns: WooColumns, row: Row): string[] {
+  const [id = '', name] = [row.text(columns.id), decodeName(row.text(columns.name) ?? '')]
+  const handle = deriveHandle(name)
+  const slugs = listWordPressSlugs(name).filter((slug) => !listSpellings(slug).includes(handle))
+  return [...(/^\d{1,20}$/.test(id) ? [`/?p=${id}`] : []), ...slugs.map((slug) => `/products/${slug}`)]
+}
+
 function readProduct(reading: WooReading, rows: Rows, before: ProductFields | null): FileProduct {
   const { columns } = reading
   const row = rows.find((one) => !isVariation(columns, one))
@@ -227,7 +236,13 @@ function readProduct(reading: WooReading, rows: Rows, before: ProductFields | nu
   // Image URLs may contain commas, so only a comma before a space or another URL separates them.
   const sources = (row.text(columns.images) ?? '').split(/(?<!\\),(?=\s|https?:|$)/)
   const images = sources.map((src) => ({ src: src.trim().replaceAll('\\,', ','), alt: '' }))
-  const product = { fields, images: images.filter(({ src }) => src !== ''), optionNames, variants }
+  const product = {
+    fields,
+    images: images.filter(({ src }) => src !== ''),
+    optionNames,
+    variants,
+    oldPaths: listOldPaths(columns, row),
+  }
   return variations.length === 0 ? draftIfUnpriced(reading, product, before) : product
 }
 

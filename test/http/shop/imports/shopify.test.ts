@@ -109,9 +109,7 @@ test('warnings are bounded, and still count every product', () => {
 test('other formats are refused by name', async () => {
   const { load, app } = await startImportingShop()
   const files = {
-    'Shopify’s inventory': 'Handle,Title,Option1 Name,Option1 Value,SKU,HS Code,COO,Location,On hand\n',
     'Shopify’s order': 'Name,Email,Financial Status,Lineitem name\n',
-    'Shopify’s customer': 'First Name,Last Name,Email,Total Spent\n',
     Magento: 'sku,store_view_code,attribute_set_code,name,price\n',
     BigCommerce: 'Item Type,Product ID,Product Name,Price\n',
     PrestaShop: 'Product ID;Active (0/1);Name *\n',

@@ -33,7 +33,7 @@ function nodes(...names: string[]): Node[] {
     const finder = new ImportFinder(context as unknown as ConstructorParameters<typeof ImportFinder>[0])
     finder.register(
       (id) => (id === null || id === `of ${name}` ? [{ id: `of ${name}` }] : []),
-      (id, by) => Promise.resolve(id === `file of ${name}` ? `${id} for ${by}` : null),
+      (id, { by }) => Promise.resolve(id === `file of ${name}` ? `${id} for ${by}` : null),
     )
     return { id: name as MemberId, finder, rpc: context.rpc, isUp: true }
   })
@@ -55,12 +55,12 @@ test('finds a job by id, and lists the jobs of all responding nodes', async () =
 
 test('a previewed file is imported by the node that stores it', async () => {
   const [a, b] = nodes('a', 'b') as [Node, Node]
-  expect(await a.finder.importPreviewed('file of a', 'Ada')).toBe('file of a for Ada')
-  expect(await a.finder.importPreviewed('file of b', 'Ada')).toBe('file of b for Ada')
-  expect(await a.finder.importPreviewed('file of nobody', 'Ada')).toBeNull()
+  expect(await a.finder.importPreviewed('file of a', { by: 'Ada', role: 'owner' })).toBe('file of a for Ada')
+  expect(await a.finder.importPreviewed('file of b', { by: 'Ada', role: 'owner' })).toBe('file of b for Ada')
+  expect(await a.finder.importPreviewed('file of nobody', { by: 'Ada', role: 'owner' })).toBeNull()
   b.isUp = false
   // The node may have started the import before its response was lost.
-  await expect(a.finder.importPreviewed('file of b', 'Ada')).rejects.toMatchObject({
+  await expect(a.finder.importPreviewed('file of b', { by: 'Ada', role: 'owner' })).rejects.toMatchObject({
     code: 'outcome-unknown',
   })
 })

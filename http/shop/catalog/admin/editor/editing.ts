@@ -40,9 +40,10 @@ export function parseVersion(text = ''): number {
 
 /** Returns the source of a form that edits `product`. */
 export function toSource(shop: AppContext, product: Product, version = product.catalogVersion): Source {
+  const draft = toDraft(product, getAmountFormat(shop), shop.i18n.timeZone)
   return {
     base: product,
-    stored: toDraft(product, getAmountFormat(shop), shop.i18n.timeZone),
+    stored: { ...draft, texts: { ...draft.texts, handle: product.handle } },
     version,
     copyOf: null,
   }
@@ -134,7 +135,11 @@ export async function save(
     } catch (error) {
       const isConflict = isSoukError(error) && error.code === 'precondition-failed'
       if (!isConflict || typeof ifMatch !== 'number' || retries === retriesMax) throw error
-      const version = await skipImageCopies(shop, handle, ifMatch)
+      const version = await skipImageCopies(
+        shop,
+        (op === 'merge' && change.previousHandle) || handle,
+        ifMatch,
+      )
       if (version === ifMatch) throw error
       ifMatch = version
     }

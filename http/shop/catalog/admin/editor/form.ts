@@ -30,7 +30,7 @@ function text(form: Section, name: keyof ProductTexts, label: string, more?: Par
 /** Renders the SEO inputs below the search result that they produce. The script keeps the result current. */
 function seoSection(form: Section, handle: Handle | null): Html {
   const { title, description, seoTitle, seoDescription } = form.draft.texts
-  const slug = handle ?? (form.draft.texts.handle || slugify(title))
+  const slug = form.draft.texts.handle || (handle ?? slugify(title))
   return html`<section class="box" id="seo">
     <h2>${t('Search engine listing')}</h2>
     <div class="search-result">
@@ -42,7 +42,7 @@ function seoSection(form: Section, handle: Handle | null): Html {
     </div>
     ${text(form, 'seoTitle', t('SEO title'), { hint: t('About 60 characters are shown. If empty, the title is used.') })}
     ${text(form, 'seoDescription', t('SEO description'), { rows: 3, hint: t('About 160 characters are shown. If empty, the description is used.') })}
-    ${handle === null ? text(form, 'handle', t('URL handle'), { placeholder: t('Generated from the title') }) : ''}
+    ${text(form, 'handle', t('URL handle'), handle === null ? { placeholder: t('Generated from the title') } : { placeholder: handle, hint: t('If you change it, the old URL redirects to the new one.') })}
   </section>`
 }
 

@@ -26,7 +26,7 @@ import { imageFormLimits } from '../../../images/uploads.ts'
 import { stockStyles } from '../../../stock/admin/page.ts'
 import { productStock, readProductStock, saveProductStock } from '../../../stock/admin/product-stock.ts'
 import type { StockRow } from '../../../stock/admin/rows.ts'
-import { requireProduct } from '../../actions.ts'
+import { requireProduct, toHandles } from '../../actions.ts'
 import { productHref, productPath } from '../../paths.ts'
 import { pathHandle } from '../../schemas.ts'
 import { productPage } from '../../storefront/product-page.ts'
@@ -159,9 +159,15 @@ function toConflictState(shop: AppContext, draft: Draft, saved: Product, own: Pr
   return { source: toSource(shop, saved), draft, message, status: 412 }
 }
 
+function checkNewHandle({ node }: AppContext, current: Handle, handle: Handle | undefined): Errors {
+  if (handle === undefined) return { handle: t('Use letters, numbers and hyphens, such as linen-shirt.') }
+  if (handle === current || !node.catalog.hasProduct(handle)) return {}
+  return { handle: t('The handle {handle} is already in use. Choose a different one.', { handle }) }
+}
+
 async function saveProduct(visit: AdminVisit): Promise<Response | View> {
   const { shop, context } = visit
-  const handle = pathHandle(context)
+  let handle = pathHandle(context)
   const editing = await readEditing(visit, handle)
   const stock = readProductStock(visit, editing.form)
   const show = async (state: FormState) => {
@@ -171,17 +177,23 @@ async function saveProduct(visit: AdminVisit): Promise<Response | View> {
   const review = toReviewState(editing)
   if (review !== null) return await show(review)
   const read = validateEditing(shop, editing)
-  if ('errors' in read || stock.errorCount > 0)
-    return await show(toInvalidState(editing, 'errors' in read ? read.errors : {}, stock.errorCount))
+  const wanted = handleSchema.safeParse(editing.draft.texts.handle.trim() || handle).data
+  const handleErrors = checkNewHandle(shop, handle, wanted)
+  if ('errors' in read || stock.errorCount > 0 || hasErrors(handleErrors)) {
+    const errors = { ...handleErrors, ...('errors' in read ? read.errors : {}) }
+    return await show(toInvalidState(editing, errors, stock.errorCount))
+  }
+  const handles = toHandles(handle, wanted)
   const { base, version } = editing.source
   try {
-    await save(visit, editing.form, { op: 'merge', handle, fields: read.fields, ifMatch: version ?? 0 })
+    await save(visit, editing.form, { op: 'merge', ...handles, fields: read.fields, ifMatch: version ?? 0 })
   } catch (error) {
     if (!isSoukError(error)) throw error
     if (error.code !== 'precondition-failed') return await show(toFailedState(editing, error))
     const own = applyPatch(handle, read.fields, base)
     return await show(toConflictState(shop, editing.draft, requireProduct(shop, handle), own))
   }
+  handle = handles.handle
   const failure = await saveProductStock(visit, editing.form)
   if (failure === null) return seeOther(shop, savedHref(handle))
   return await show({

@@ -1,0 +1,199 @@
+/** Reads the customer exports of Shopify and WooCommerce. Every role can read a report, so none quotes a cell. */
+
+import { noteLengthMax } from '../../../../node/shop/customers/customer.ts'
+import { customersPerCommandMax, type ImportedCustomer } from '../../../../node/shop/customers/import.ts'
+import { countryCodes, isCountry } from '../../../../node/util/countries.ts'
+import { isEmail, toComparableEmail, toStoredEmail } from '../../../../node/util/email.ts'
+import { SoukError } from '../../../../node/util/errors.ts'
+import { omitUndefined } from '../../../../node/util/id-schemas.ts'
+import { addressSchema, type Address } from '../../../../node/util/postal-address.ts'
+import { hasPermission } from '../../../core/auth/roles.ts'
+import type { AppContext } from '../../../core/context.ts'
+import { checkAddress, normalizePhone } from '../../addresses/validation.ts'
+import type { ImportTally, SendOptions } from '../batches.ts'
+import { parseBoolean, parseCode } from '../csv/cells.ts'
+import { LineError, type Column, type Header, type Row } from '../csv/table.ts'
+import type { Importer } from '../jobs.ts'
+import type { ListReader, RowNotes } from './list.ts'
+
+/** Each list has Shopify's current title, its older one, and those of WooCommerce and its export plugins. */
+const titles = {
+  email: ['Email', 'user_email', 'billing_email'],
+  firstName: ['First Name', 'billing_first_name'],
+  lastName: ['Last Name', 'billing_last_name'],
+  name: ['Name'],
+  company: ['Default Address Company', 'Company', 'billing_company'],
+  street: ['Default Address Address1', 'Address1', 'billing_address_1'],
+  street2: ['Default Address Address2', 'Address2', 'billing_address_2'],
+  city: ['Default Address City', 'City', 'billing_city'],
+  region: ['Default Address Province Code', 'Province Code', 'billing_state', 'Region'],
+  regionName: ['Province'],
+  country: ['Default Address Country Code', 'Country Code', 'billing_country', 'Country / Region'],
+  countryName: ['Country'],
+  postalCode: ['Default Address Zip', 'Zip', 'billing_postcode', 'Postal Code'],
+  addressPhone: ['Default Address Phone', 'billing_phone'],
+  phone: ['Phone'],
+  tags: ['Tags'],
+  note: ['Note'],
+} as const
+type Field = keyof typeof titles
+type Cells = { readonly [field in Field]: string }
+
+const placeFields = [
+  'street2',
+  'city',
+  'region',
+  'regionName',
+  'country',
+  'countryName',
+  'postalCode',
+] as const
+const consentTitles = [
+  'Accepts Email Marketing',
+  'Accepts Marketing',
+  'Accepts SMS Marketing',
+  'Accepts WhatsApp Marketing',
+]
+const nameLengthMax = 200
+let countriesByName: ReadonlyMap<string | undefined, string> | undefined
+
+function findCountry({ country, countryName }: Cells): string | undefined {
+  const code = (country || countryName).toUpperCase()
+  if (isCountry(code)) return code
+  if (countriesByName === undefined) {
+    const names = new Intl.DisplayNames('en', { type: 'region' })
+    countriesByName = new Map(countryCodes.map((one) => [names.of(one)?.toUpperCase(), one]))
+  }
+  return countriesByName.get(code)
+}
+
+function readAddress(
+  cells: Cells,
+  name: string,
+  phone: string | undefined,
+  { warn }: RowNotes,
+): Address | undefined {
+  const country = findCountry(cells)
+  // A spreadsheet program drops the first zero of a ZIP code.
+  const postalCode =
+    country === 'US' && /^\d{3,4}$/.test(cells.postalCode)
+      ? cells.postalCode.padStart(5, '0')
+      : cells.postalCode
+  const street = [cells.street, cells.street2].filter(Boolean).join('\n')
+  const fields = {
+    name,
+    address: street,
+    city: cells.city,
+    region: cells.region || cells.regionName,
+    postalCode,
+    country,
+    phone,
+  }
+  const given: Address = Object.fromEntries(Object.entries(fields).filter(([, value]) => value))
+  const { address, problems } =
+    country === undefined ? { address: given, problems: { country: 'missing' } } : checkAddress(given)
+  const { data } = addressSchema.safeParse(address)
+  if (data === undefined) warn('unreadable-value', 'Addresses that are too long were not kept.')
+  else if (Object.keys(problems).length > 0)
+    warn(
+      'unreadable-value',
+      'Addresses are incomplete, or have an invalid part that was not kept. The checkout asks for it.',
+    )
+  else if (Object.keys(data).length < Object.keys(given).length)
+    warn('shortened', 'Regions and postal codes were not kept for countries whose addresses have none.')
+  return data
+}
+
+function shorten(text: string, lengthMax: number, { warn }: RowNotes): string | undefined {
+  if (text.length > lengthMax) warn('shortened', 'Very long names and notes were cut.')
+  return text.slice(0, lengthMax).toWellFormed() || undefined
+}
+
+function readCustomer(
+  columns: { readonly [field in Field]: Column },
+  row: Row,
+  notes: RowNotes,
+): ImportedCustomer {
+  // Shopify marks numbers as text with an apostrophe.
+  const isCode = (field: string): boolean => /phone|postalCode/i.test(field)
+  const cells = Object.fromEntries(
+    Object.entries(columns).map(([field, column]) => {
+      const text = row.text(column) ?? ''
+      return [field, isCode(field) ? (parseCode(text) ?? text) : text]
+    }),
+  ) as Cells
+  const email = toStoredEmail(cells.email)
+  if (email === '') throw new LineError(row.line, 'the customer has no email address, which an account needs')
+  if (!isEmail(email) || email.toLowerCase().length > 254)
+    throw new LineError(row.line, 'the email address is not valid')
+  const name = shorten(`${cells.firstName} ${cells.lastName}`.trim() || cells.name, nameLengthMax, notes)
+  const phones = [...new Set([cells.addressPhone, cells.phone])].filter(Boolean)
+  const phone = normalizePhone(phones[0] ?? '') ?? undefined
+  const address = cells.street === '' ? undefined : readAddress(cells, name ?? '', phone, notes)
+  if (cells.street === '')
+    for (const field of placeFields) if (cells[field] !== '') notes.ignore(columns[field])
+  // Souk has no fields for these, so staff find them in the note.
+  const others = {
+    Company: cells.company,
+    Phone: phones.slice(address?.phone === undefined ? 0 : 1).join(', '),
+    Tags: cells.tags,
+  }
+  const lines = Object.entries(others).flatMap(([label, value]) => (value === '' ? [] : `${label}: ${value}`))
+  const note = shorten([...lines, cells.note].join('\n').trim(), noteLengthMax, notes)
+  return { email, ...omitUndefined({ name, address, note }) }
+}
+
+/** Returns the reader for a file of customers, or null if it is none. @throws `forbidden` if the role may not add customers */
+export function openCustomers(
+  { node }: AppContext,
+  header: Header,
+  options: SendOptions & Importer,
+  tally: ImportTally,
+): ListReader<ImportedCustomer> | null {
+  const isOfOrders = header.has('Lineitem name', 'Order ID', 'Order Number', 'Line SKU', 'Handle')
+  const isOfCustomers = header.has(
+    ...titles.firstName,
+    ...consentTitles,
+    'Total Spent',
+    'Total Spend',
+    'user_login',
+  )
+  if (!header.has(...titles.email) || !isOfCustomers || isOfOrders) return null
+  if (!hasPermission(options, 'customers:write'))
+    throw new SoukError('forbidden', 'only an owner or a manager can import customers')
+  const entries = Object.entries(titles).map(([field, names]) => [field, header.keepFirst(...names)])
+  const columns = Object.fromEntries(entries) as { [field in Field]: Column }
+  const consents = consentTitles.map((title) => header.find(title))
+  const taxExempt = header.find('Tax Exempt')
+  return {
+    kind: 'customers',
+    batchLength: customersPerCommandMax,
+    read: (row, notes) => {
+      const isSet = (column: Column): boolean => parseBoolean(row.text(column) ?? '') === true
+      if (consents.some(isSet))
+        notes.warn(
+          'unsupported',
+          'Souk does not keep consent to marketing. Import this file into your newsletter service too.',
+        )
+      if (isSet(taxExempt))
+        notes.warn('unsupported', 'Souk has no tax-exempt customers. They will be charged tax.')
+      return readCustomer(columns, row, notes)
+    },
+    toKey: ({ email }) => toComparableEmail(email),
+    describeRepeated: (first) => `this email address is also in line ${first}`,
+    write: async (batch, id) => {
+      const customers = batch.map(([, customer]) => customer)
+      const created = options.dryRun
+        ? await node.customers.previewImport(customers)
+        : await node.customers.import(customers, id, options.by)
+      return batch.map(([line], at) => {
+        if (created[at] === true) return 'created'
+        tally.warnings.add('assumption', 'Customers who have an account already were left as they are.', {
+          handle: '',
+          line,
+        })
+        return 'unchanged'
+      })
+    },
+  }
+}

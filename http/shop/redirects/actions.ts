@@ -1,0 +1,53 @@
+import { setImmediate } from 'node:timers/promises'
+import type { BrokenLink } from '../../../node/shop/redirects/broken-links.ts'
+import type { Redirect } from '../../../node/shop/redirects/redirect.ts'
+import { SoukError } from '../../../node/util/errors.ts'
+import type { AppContext, AppRequest } from '../../core/context.ts'
+import { formatPages } from '../../core/routes/responses.ts'
+import { formatHeader, formatRows, type Columns } from '../imports/csv/report.ts'
+import { findLivePage, toLocalUrl } from './live-pages.ts'
+import { findLocation } from './resolve.ts'
+
+/** How many broken links are listed, and how many are examined for that. */
+const [listedMax, examinedMax] = [100, 1_000]
+const exportPageSize = 500
+
+/** Returns the redirect that the path names. @throws `not-found` */
+export function requireRedirect({ shop, context }: AppRequest): Redirect {
+  const redirect = shop.node.redirects.get(context.req.param('id') ?? '')
+  if (redirect === null) throw new SoukError('not-found', 'there is no such redirect')
+  return redirect
+}
+
+/** Returns whether a page is shown at a path, so that a redirect from it has no effect. */
+export function isShadowed(shop: AppContext, path: string): boolean {
+  return !path.startsWith('/?') && findLivePage(shop, toLocalUrl(path)) !== null
+}
+
+/** Returns the most frequent 404s of the cluster that still lead nowhere. */
+export async function listBrokenLinks(request: AppRequest): Promise<BrokenLink[]> {
+  const { shop } = request
+  const links: BrokenLink[] = []
+  for (const link of (await shop.node.brokenLinks.list()).slice(0, examinedMax)) {
+    if (!isShadowed(shop, link.path) && (await findLocation(request, link.path)) === null) links.push(link)
+    if (links.length === listedMax) break
+    await setImmediate()
+  }
+  return links
+}
+
+const columns: Columns<Redirect> = {
+  'Redirect from': ({ path }) => path,
+  'Redirect to': ({ target }) => target,
+}
+
+/** Responds with all redirects in Shopify's format. */
+export async function exportRedirects({ shop, context }: AppRequest): Promise<Response> {
+  const read = async (cursor?: string) => {
+    await setImmediate()
+    return await shop.node.redirects.list({ cursor, limit: exportPageSize })
+  }
+  const format = (redirect: Redirect): string => formatRows(columns, [redirect], 'point')
+  const texts = formatPages(await read(), read, format, formatHeader(columns, 'point'))
+  return shop.responses.file(context, 'redirects', 'csv', texts)
+}

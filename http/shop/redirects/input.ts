@@ -1,0 +1,60 @@
+/** Checks the redirects that staff enter, in a form, through the API or in a file. */
+
+import { toCanonicalPath, urlLengthMax, type RedirectFields } from '../../../node/shop/redirects/redirect.ts'
+import { SoukError } from '../../../node/util/errors.ts'
+import { invalidField } from '../../../node/util/field-errors.ts'
+import { isCleanText } from '../../../node/util/ids.ts'
+import { normalizeUnicode } from '../../../node/util/unicode.ts'
+import { hasPermission, type Staff } from '../../core/auth/roles.ts'
+import type { AppContext } from '../../core/context.ts'
+import { isReserved, localOrigin } from './live-pages.ts'
+
+/** Returns the path under which the table has a URL. Unlike a command, it can fold the case of all letters. */
+export function toSourcePath({ pathname, search }: URL): string {
+  const folded = normalizeUnicode(toCanonicalPath(pathname + search), 'NFC').toLowerCase()
+  return toCanonicalPath(folded)
+}
+
+function invalid(field: keyof RedirectFields, message: string): SoukError {
+  return invalidField(field, message, message)
+}
+
+function parseUrl(field: keyof RedirectFields, text: string): URL {
+  const isWellFormed =
+    /^(?:https?:\/\/[^/]|\/(?!\/))/i.test(text) && !/[\p{Cc}\\]/u.test(text) && isCleanText(text)
+  const url = isWellFormed ? URL.parse(text, localOrigin) : null
+  if (url === null || url.username + url.password !== '' || url.pathname.startsWith('//'))
+    throw invalid(field, 'enter a path such as /pages/about, or a URL that begins with https://')
+  return url
+}
+
+/**
+ * Returns a redirect as it is stored. Of `path`, a host is dropped. So is the shop's own host of `target`.
+ * @throws `invalid-request`, or `forbidden` if the role may not send shoppers to another host
+ */
+export function parseRedirect(
+  { publicUrl }: AppContext,
+  staff: Pick<Staff, 'role'>,
+  given: RedirectFields,
+): RedirectFields {
+  const [from, to] = [given.path.trim(), given.target.trim()]
+  // Files of Shopify may leave out the first slash.
+  const path = toSourcePath(
+    parseUrl('path', /^[\w-]+(?:[/?]|(?:\.html?|\.php)?$)/.test(from) ? `/${from}` : from),
+  )
+  if (path === '/') throw invalid('path', 'the home page can’t be redirected')
+  if (isReserved(path.split('?')[0]!)) throw invalid('path', 'this path is reserved for Souk')
+  const url = parseUrl('target', to)
+  const isOwnHost = publicUrl !== null && url.host === new URL(publicUrl).host
+  const target = to.startsWith('/') ? to : isOwnHost ? url.href.slice(url.origin.length) : url.href
+  for (const [field, text] of [
+    ['path', path],
+    ['target', target],
+  ] as const)
+    if (text.length > urlLengthMax) throw invalid(field, `a URL has at most ${urlLengthMax} characters`)
+  if (!target.startsWith('/') && !hasPermission(staff, 'settings:write')) {
+    const message = 'only an owner or a manager can redirect to another site'
+    throw new SoukError('forbidden', message, { errors: [{ path: 'target', message }] })
+  }
+  return { path, target }
+}

@@ -1,0 +1,71 @@
+/** WordPress's slugs, where they differ from handles. They follow its `remove_accents` and `sanitize_title_with_dashes`. */
+
+import { normalizeUnicode } from '../../../node/util/unicode.ts'
+
+type Letters = { readonly [letter: string]: string }
+
+/** The letters that are no accented form of a Latin one. */
+const otherLetters: Letters = {
+  ß: 's',
+  æ: 'ae',
+  œ: 'oe',
+  ø: 'o',
+  ł: 'l',
+  đ: 'd',
+  ð: 'd',
+  þ: 'th',
+  ı: 'i',
+  '×': 'x',
+}
+/** How WordPress spells letters in most languages, in German, and in Danish. */
+const languages: readonly Letters[] = [
+  { ß: 'ss' },
+  { ä: 'ae', ö: 'oe', ü: 'ue', ß: 'ss' },
+  { ø: 'oe', å: 'aa' },
+]
+const digraph = /(?<=[aou])e|(?<=a)a/g
+/** Each digraph doubles the spellings of a slug. */
+const digraphsMax = 4
+
+function toSlug(title: string, letters: Letters): string {
+  return normalizeUnicode(title.slice(0, 200), 'NFC')
+    .toLowerCase()
+    .replace(/[^\0-~]/gu, (letter) => letters[letter] ?? otherLetters[letter] ?? letter)
+    .normalize('NFD')
+    .replace(/(?<=[a-z])\p{M}+/gu, '')
+    .normalize('NFC')
+    .replace(/[\s./–—]/g, '-')
+    .replace(/[^\p{L}\p{M}\p{N}_-]/gu, '')
+    .replace(/-+/g, '-')
+    .replace(/^-|-$/g, '')
+}
+
+/** Returns the slugs that WordPress gives a title in its various languages. */
+export function listWordPressSlugs(title: string): string[] {
+  return [...new Set(languages.map((letters) => toSlug(title, letters)))].filter(Boolean)
+}
+
+/** Returns a slug, and the handles that it may stand for: `blaue-muetze` may be `blaue-mutze`. */
+export function listSpellings(slug: string): string[] {
+  const positions = [...slug.matchAll(digraph).take(digraphsMax)].map(({ index }) => index)
+  return positions.reduceRight(
+    (spellings, at) => spellings.flatMap((one) => [one, one.slice(0, at) + one.slice(at + 1)]),
+    [slug],
+  )
+}
+
+function toSkeleton(name: string): string {
+  return toSlug(name, { ß: 'ss' }).replace(/[-_]/g, '').replace(digraph, '')
+}
+
+/** Finds the item that has a slug as one of its names, or else in another spelling. */
+export function findBySlug<Item>(
+  items: readonly Item[],
+  slug: string,
+  listNames: (item: Item) => readonly string[],
+): Item | undefined {
+  const skeleton = toSkeleton(slug)
+  if (skeleton === '') return undefined
+  const alike = items.filter((item) => listNames(item).some((name) => toSkeleton(name) === skeleton))
+  return alike.find((item) => listNames(item).flatMap(listWordPressSlugs).includes(slug)) ?? alike[0]
+}

@@ -1,0 +1,30 @@
+import { defineModule } from '../../core/module.ts'
+import { settingsModule } from '../settings/module.ts'
+import { BrokenLinkService, brokenLinksRpc } from './broken-links.ts'
+import { deleteRedirect, importRedirects, putRedirect } from './commands.ts'
+import { RedirectTable } from './redirects-table.ts'
+import { RedirectService, redirectChanges } from './redirects.ts'
+import { observeRenames } from './renames.ts'
+
+/** Redirects from old URLs, and the URLs that were not found. */
+export const redirectsModule = defineModule({
+  name: 'redirects',
+  needs: [settingsModule],
+  tables: { redirects: 'every-node' },
+  meta: { redirect_count: { scope: 'voters' } },
+  migrations: {
+    shop: [
+      `-- A deleted redirect keeps its row, without a target, so that non-voters learn of the deletion.
+      CREATE TABLE redirects (id TEXT PRIMARY KEY, path TEXT NOT NULL, target TEXT, revision INTEGER NOT NULL) WITHOUT ROWID;
+      CREATE INDEX redirects_by_path ON redirects (path) WHERE target IS NOT NULL;
+      CREATE INDEX redirects_by_revision ON redirects (revision, id);`,
+    ],
+  },
+  rows: ({ connection, meta }) => ({ redirects: new RedirectTable(connection, meta) }),
+  changes: [redirectChanges],
+  rpcs: [brokenLinksRpc],
+  commands: [putRedirect, deleteRedirect, importRedirects],
+  observe: observeRenames,
+  digest: null,
+  create: (core) => ({ redirects: new RedirectService(core), brokenLinks: new BrokenLinkService(core) }),
+})

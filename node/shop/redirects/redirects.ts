@@ -1,0 +1,105 @@
+import { z } from 'zod'
+import { tableChanges } from '../../core/cluster/changes.ts'
+import type { ChangePuller } from '../../core/log/change-puller.ts'
+import { query } from '../../core/module.ts'
+import type { Core } from '../../core/wiring.ts'
+import { invalidField } from '../../util/field-errors.ts'
+import type { CommandId, LogIndex } from '../../util/ids.ts'
+import { Watermark, yieldToEventLoop } from '../../util/timing.ts'
+import { deleteRedirect, importRedirects, putRedirect } from './commands.ts'
+import { redirectRowSchema, redirectsPerCommandMax, type Redirect, type RedirectFields } from './redirect.ts'
+import type { RedirectRows } from './redirects-table.ts'
+
+/** How long to wait for a committed change to reach the local replica. */
+const localWaitMs = 2_000
+/** The rows that a search examines in one turn of the event loop. */
+const sliceLength = 1_000
+
+/** Replicates the redirects to non-voters. A changed handle changes up to two rows. */
+export const redirectChanges = tableChanges({
+  kind: 'redirects',
+  label: 'redirects',
+  field: 'redirectsIndex',
+  rpc: 'redirect-changes',
+  row: redirectRowSchema,
+  pageSize: 2 * redirectsPerCommandMax,
+})
+const countQuery = query('redirect-count', { level: 1, request: z.object({}), response: z.int() })
+
+type Stored = { readonly id: string; readonly revision?: number | undefined }
+type ListQuery = {
+  readonly q?: string | undefined
+  readonly cursor?: string | undefined
+  readonly limit: number
+}
+
+/** Reads redirects from the local replica, and changes them through the log. A change may throw `no-primary` or `outcome-unknown`. */
+export class RedirectService {
+  readonly #core: Core<RedirectRows>
+  readonly #newest: Watermark
+  readonly #puller: ChangePuller
+
+  constructor(core: Core<RedirectRows>) {
+    this.#core = core
+    const { redirects } = core.stores.shop
+    this.#newest = new Watermark(core.clock, () => redirects.newestIndex())
+    this.#puller = core.changes.replicate(redirectChanges, redirects, () => this.#newest.notify())
+    core.log.handleQuery(countQuery, () => redirects.count())
+  }
+
+  get(id: string): Redirect | null {
+    return this.#core.stores.shop.redirects.get(id)
+  }
+
+  /** Returns the target of a canonical path, or null. */
+  findTarget(path: string): string | null {
+    return this.#core.stores.shop.redirects.findTarget(path)
+  }
+
+  /** Returns the number of redirects. @throws `no-primary` */
+  async count(): Promise<number> {
+    return await this.#core.log.query(countQuery, {})
+  }
+
+  /** Returns a page of redirects by path. `q` is part of the path or the target. @throws `invalid-request` for an unknown cursor */
+  async list({ q = '', cursor, limit }: ListQuery): Promise<{ items: Redirect[]; next: string | null }> {
+    const { clock, stores } = this.#core
+    let after = cursor === undefined ? '' : stores.shop.redirects.findPath(cursor)
+    if (after === null)
+      throw invalidField('cursor', 'the cursor does not belong to this list; start again without it')
+    const wanted = q.toLowerCase()
+    const found: Redirect[] = []
+    for (;;) {
+      const slice: Redirect[] = stores.shop.redirects.page(after, q === '' ? limit + 1 : sliceLength)
+      found.push(...slice.filter(({ path, target }) => `${path}\n${target}`.toLowerCase().includes(wanted)))
+      if (found.length > limit) return { items: found.slice(0, limit), next: found[limit - 1]!.id }
+      if (slice.length < sliceLength) return { items: found, next: null }
+      after = slice.at(-1)!.path
+      await yieldToEventLoop(clock)
+    }
+  }
+
+  /** Adds a redirect, or replaces one. @throws `conflict`, `invalid-request` for a loop, `not-found`, `precondition-failed` */
+  async put(fields: RedirectFields, replaces?: Stored): Promise<Redirect> {
+    const redirect = await this.#core.log.submit(putRedirect, { fields, replaces })
+    await this.#waitFor(redirect.revision)
+    return redirect
+  }
+
+  /** @throws `not-found`, `precondition-failed` */
+  async delete(stored: Stored): Promise<void> {
+    await this.#waitFor(await this.#core.log.submit(deleteRedirect, stored))
+  }
+
+  /** Imports a batch, once per `id`, and returns the outcome of each redirect. */
+  async import(items: RedirectFields[], id: CommandId, options: { by: string; keepsExisting: boolean }) {
+    const { outcomes, revision } = await this.#core.log.propose(importRedirects, id, { items, ...options })
+    await this.#waitFor(revision)
+    return outcomes
+  }
+
+  async #waitFor(revision: LogIndex): Promise<void> {
+    this.#puller.pullThrough(revision)
+    await this.#newest.reached(revision, localWaitMs)
+  }
+}

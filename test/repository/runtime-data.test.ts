@@ -67,6 +67,7 @@ test('the replicated modules use Unicode tables only where another version of th
       'node/shop/orders/order-search.ts',
       'node/shop/audit/audit-table.ts',
       'node/shop/customers/customer-report.ts',
+      'node/shop/redirects/redirects.ts',
     ],
     'only ASCII letters are converted': [
       'node/process/s3-credentials.ts',
@@ -74,6 +75,7 @@ test('the replicated modules use Unicode tables only where another version of th
       'node/shop/discounts/discounts-table.ts',
       'node/shop/invoices/invoices-table.ts',
       'node/shop/quotes/places.ts',
+      'node/shop/redirects/redirect.ts',
     ],
     'only letters whose case is settled are converted': ['node/shop/quotes/tax-rate.ts'],
     'a code is normalized before it is proposed, and commands compare it exactly': [

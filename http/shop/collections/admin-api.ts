@@ -22,7 +22,8 @@ const bodySizeBytesMax = 512 * 1024
 const positionField = z.int().min(1).max(collectionsMax)
 
 const collectionBody = bodySchemas.collection.extend({
-  handle: collectionHandleSchema
+  handle: z
+    .string()
     .optional()
     .describe('Another handle than that in the path leaves a redirect at the old URL'),
   sort: z.enum(collectionSorts).optional().describe('Default: `title` with a filter, otherwise `manual`'),
@@ -46,8 +47,9 @@ function toResult(shop: AppContext, collection: Collection): JsonResult {
 async function put({ shop, context, body }: AdminRequest<typeof collectionBody>) {
   const path = z.object({ handle: collectionHandleSchema })
   const { handle } = check(path, { handle: context.req.param('handle') }, 'path')
+  const wanted = check(path, { handle: body.handle ?? handle }, 'body')
   const { sort = body.filter === null ? 'manual' : 'title' } = body
-  const next = collectionSchema.parse({ ...body, handle: body.handle ?? handle, sort })
+  const next = collectionSchema.parse({ ...body, ...wanted, sort })
   const change = (current: Collection | null): Collection => {
     if (current === null) requireSameAsPath('handle', handle, body.handle)
     if (current === null && context.req.header('if-match') !== undefined)

@@ -1,6 +1,5 @@
 import { setImmediate } from 'node:timers/promises'
-import type { BrokenLink } from '../../../node/shop/redirects/broken-links.ts'
-import type { Redirect } from '../../../node/shop/redirects/redirect.ts'
+import type { BrokenLink, Redirect } from '../../../node/shop/redirects/redirect.ts'
 import { SoukError } from '../../../node/util/errors.ts'
 import type { AppContext, AppRequest } from '../../core/context.ts'
 import { formatPages } from '../../core/routes/responses.ts'

@@ -78,7 +78,7 @@ export function findLivePage(shop: AppContext, url: URL): string | null {
     if (!hasPage(shop, segments, path)) continue
     const product = segments[0] === 'products' && shop.node.catalog.product((segments[1] ?? '') as Handle)
     const query = product ? translateVariant(product, url.searchParams) : url.searchParams
-    return `${path}${query.size === 0 ? '' : `?${query}`}${url.hash}`
+    return `${path}${query.size === 0 ? '' : `?${query.toString()}`}${url.hash}`
   }
   return null
 }

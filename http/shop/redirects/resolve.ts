@@ -5,6 +5,7 @@ import { isTrackingParameter, toCanonicalPath } from '../../../node/shop/redirec
 import type { Handle } from '../../../node/util/ids.ts'
 import type { AppContext, AppRequest, OldUrls, SharedContext } from '../../core/context.ts'
 import { withSecurityHeaders } from '../../core/routes/page.ts'
+import { admit } from '../../core/server/rate-limits/metering.ts'
 import { countBrokenLink } from './broken-links.ts'
 import { toSourcePath } from './input.ts'
 import {
@@ -22,11 +23,12 @@ import { listStandardTargets, translateHomeQuery } from './standard-urls.ts'
 const stepsMax = 50
 /** A longer URL has no redirect, even with each character escaped. */
 const hrefLengthMax = 4_096
+const lookupCost = { budget: 'shop', ms: 1 } as const
 
 function addParameters(url: URL, parameters: Iterable<[string, string]>): URL {
   const own = new Set(url.searchParams.keys())
   const added = new URLSearchParams([...parameters].filter(([name]) => !own.has(name)))
-  if (added.size > 0) url.search += `${url.search === '' ? '' : '&'}${added}`
+  if (added.size > 0) url.search += `${url.search === '' ? '' : '&'}${added.toString()}`
   return url
 }
 
@@ -38,7 +40,7 @@ class Resolution {
 
   constructor(request: AppRequest, start: URL) {
     this.#request = request
-    this.#start = start.pathname + (start.searchParams.size === 0 ? '' : `?${start.searchParams}`)
+    this.#start = start.pathname + (start.searchParams.size === 0 ? '' : `?${start.searchParams.toString()}`)
   }
 
   async resolve(url: URL): Promise<URL | null> {
@@ -116,6 +118,7 @@ async function redirect(shop: AppContext, context: Context): Promise<Response | 
     href.length > hrefLengthMax
   )
     return null
+  admit(shop, context, lookupCost)
   const location = await findLocation({ shop, context }, href)
   if (location === null) {
     countBrokenLink(shop, context, toLocalUrl(href))

@@ -1,5 +1,6 @@
 /** WordPress's slugs, where they differ from handles. They follow its `remove_accents` and `sanitize_title_with_dashes`. */
 
+import { LruMap } from '../../../node/util/lru.ts'
 import { normalizeUnicode } from '../../../node/util/unicode.ts'
 
 type Letters = { readonly [letter: string]: string }
@@ -58,6 +59,17 @@ function toSkeleton(name: string): string {
   return toSlug(name, { ß: 'ss' }).replace(/[-_]/g, '').replace(digraph, '')
 }
 
+/** Strangers' requests compare their slugs with the same names again and again. */
+const knownSkeletons = new LruMap<string, string>(10_000)
+
+function getSkeleton(name: string): string {
+  const known = knownSkeletons.get(name)
+  if (known !== undefined) return known
+  const skeleton = toSkeleton(name)
+  if (name.length <= 255) knownSkeletons.set(name, skeleton)
+  return skeleton
+}
+
 /** Finds the item that has a slug as one of its names, or else in another spelling. */
 export function findBySlug<Item>(
   items: readonly Item[],
@@ -66,6 +78,6 @@ export function findBySlug<Item>(
 ): Item | undefined {
   const skeleton = toSkeleton(slug)
   if (skeleton === '') return undefined
-  const alike = items.filter((item) => listNames(item).some((name) => toSkeleton(name) === skeleton))
+  const alike = items.filter((item) => listNames(item).some((name) => getSkeleton(name) === skeleton))
   return alike.find((item) => listNames(item).flatMap(listWordPressSlugs).includes(slug)) ?? alike[0]
 }

@@ -132,7 +132,7 @@ async function* listFiltered(
 async function* listCollections(request: AppRequest, slug: string, query: URLSearchParams): Candidates {
   const { collections } = request.shop.node
   const { q } = Object.fromEntries(query)
-  if (slug === 'all') return yield `/products?${query}`
+  if (slug === 'all') return yield `/products?${query.toString()}`
   if (slug === 'vendors') return yield `/products${toQueryString({ vendor: q })}`
   if (slug === 'types') return yield `/products${toQueryString({ category: q })}`
   const found = findBySlug(collections.all, slug, ({ handle, title }) => [handle, title])

@@ -1,6 +1,7 @@
 /** Derives customers from the orders and accounts, through the index of the contacts' e-mail addresses. */
 
 import { pickAddress, type Contact } from '../../../crdt/order-details.ts'
+import { parseInstant } from '../../core/log/outcome.ts'
 import { decodeCursor, encodeCursor } from '../../core/sqlite/cursor.ts'
 import type { Reader, Report, Steps } from '../../core/state/reports/report.ts'
 import { toComparableEmail, toStoredEmail } from '../../util/email.ts'
@@ -56,7 +57,7 @@ function listNotes(reader: Reader, email: string, account: AccountRecord | undef
   const notes = parseRows<Note>(reader.all(sql, account?.id ?? '', email, notedOrdersMax))
   return notes
     .filter(({ isAboutCustomer }) => isAboutCustomer)
-    .sort((one, other) => Date.parse(other.at) - Date.parse(one.at) || other.id - one.id)
+    .sort((one, other) => parseInstant(other.at) - parseInstant(one.at) || other.id - one.id)
     .slice(0, shownNotesMax)
 }
 

@@ -3,6 +3,7 @@
 import { z } from 'zod'
 import { text, userIdSchema } from '../../util/id-schemas.ts'
 import { addressSchema } from '../../util/postal-address.ts'
+import { accountRecordSchema } from '../accounts/account.ts'
 
 /** Longest note, in characters. */
 export const noteLengthMax = 2_000
@@ -66,3 +67,13 @@ export type CustomerQuery = z.infer<typeof customerQuerySchema>
 export const customerPageSchema = z.object({ items: z.array(customerSchema), next: text().nullable() })
 /** Customers by their latest order, and then the accounts that have none. */
 export type CustomerPage = z.infer<typeof customerPageSchema>
+
+/** The most customers of one command. Applying them takes a few milliseconds. */
+export const customersPerCommandMax = 50
+
+/** Schema of a customer in a file, with the id for its account. */
+export const importedCustomerSchema = accountRecordSchema
+  .pick({ id: true, email: true, name: true })
+  .extend({ address: addressSchema.optional(), note: noteSchema.shape.text.optional() })
+/** A customer in a file. */
+export type ImportedCustomer = Omit<z.infer<typeof importedCustomerSchema>, 'id'>

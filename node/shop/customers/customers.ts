@@ -10,14 +10,16 @@ import { customerReport } from './customer-report.ts'
 import {
   customerPageSchema,
   customerQuerySchema,
+  customersPerCommandMax,
   noteSchema,
   subjectSchema,
   type Customer,
   type CustomerPage,
   type CustomerQuery,
+  type ImportedCustomer,
   type Note,
 } from './customer.ts'
-import { customersPerCommandMax, importCustomers, type ImportedCustomer } from './import.ts'
+import { importCustomers } from './import.ts'
 import { addNote, deleteNote, type NoteRows } from './notes.ts'
 
 const customersQuery = query('customers', {

@@ -4,20 +4,9 @@ import { z } from 'zod'
 import { formatInstant } from '../../core/log/outcome.ts'
 import { command, succeeded } from '../../core/module.ts'
 import { omitUndefined, text } from '../../util/id-schemas.ts'
-import { addressSchema } from '../../util/postal-address.ts'
-import { accountRecordSchema } from '../accounts/account.ts'
 import { createAccount, saveAddress } from '../accounts/commands.ts'
-import { noteSchema } from './customer.ts'
+import { customersPerCommandMax, importedCustomerSchema } from './customer.ts'
 import type { NoteRows } from './notes.ts'
-
-/** The most customers of one command. Applying them takes a few milliseconds. */
-export const customersPerCommandMax = 50
-
-const importedCustomerSchema = accountRecordSchema
-  .pick({ id: true, email: true, name: true })
-  .extend({ address: addressSchema.optional(), note: noteSchema.shape.text.optional() })
-/** A customer in a file. */
-export type ImportedCustomer = Omit<z.infer<typeof importedCustomerSchema>, 'id'>
 
 /**
  * Creates an account for each address that has none, and returns for each customer whether it did. It adds nothing to an

@@ -2,11 +2,9 @@ import { z } from 'zod'
 import { rpc } from '../../core/network/messages.ts'
 import type { Core } from '../../core/wiring.ts'
 import { hourMs } from '../../util/durations.ts'
-import { text } from '../../util/id-schemas.ts'
 import { LruMap } from '../../util/lru.ts'
+import { brokenLinkSchema, brokenPathLengthMax, type BrokenLink } from './redirect.ts'
 
-/** The length limit of a path that is counted. */
-export const brokenPathLengthMax = 200
 /** The most paths that a node keeps of one visitor each, and again of those with several. */
 const pathsMax = 1_000
 /** The most paths that one visitor adds to a node in an hour. */
@@ -15,14 +13,6 @@ const visitorsMax = 10_000
 /** A visitor counts again for a path only after this many others. */
 const recentVisitorsMax = 8
 const requestTimeoutMs = 2_000
-
-const brokenLinkSchema = z.object({
-  path: text().max(brokenPathLengthMax),
-  visitors: z.int().min(1),
-  requests: z.int().min(1),
-})
-/** A path that was not found, and how often. */
-export type BrokenLink = z.infer<typeof brokenLinkSchema>
 
 /** Requests the paths that a member has not found. */
 export const brokenLinksRpc = rpc('broken-links', {

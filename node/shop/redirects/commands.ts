@@ -4,16 +4,17 @@ import { command, failed, staleRevision, succeeded } from '../../core/module.ts'
 import { text } from '../../util/id-schemas.ts'
 import {
   checkChain,
+  fullMessage,
+  outcomeSchema,
+  planImport,
   redirectFieldsSchema,
   redirectRowSchema,
   redirectsMax,
   redirectsPerCommandMax,
   toRedirectId,
-  type RedirectFields,
 } from './redirect.ts'
 import type { RedirectRows, RedirectTable } from './redirects-table.ts'
 
-const fullMessage = `a shop can have at most ${redirectsMax} redirects`
 /** Schema of a stored redirect that a command changes. Without `revision`, any will do. */
 const storedSchema = z.object({ id: text().max(100), revision: z.int().min(0).optional() })
 
@@ -59,21 +60,6 @@ export const deleteRedirect = command('redirect.delete', {
     return succeeded(index)
   },
 })
-
-const outcomeSchema = z.union([z.enum(['created', 'updated', 'unchanged']), z.object({ reason: text() })])
-
-/** Returns what importing a redirect does to a table of `count` redirects. */
-export function planImport(
-  fields: RedirectFields,
-  findTarget: (path: string) => string | null,
-  count: number,
-): z.infer<typeof outcomeSchema> {
-  const before = findTarget(fields.path)
-  if (before === fields.target) return 'unchanged'
-  const reason = before === null && count >= redirectsMax ? fullMessage : checkChain(fields, findTarget)
-  if (reason !== null) return { reason }
-  return before === null ? 'created' : 'updated'
-}
 
 /** Adds or changes redirects. A rejected one does not affect the others. With `keepsExisting`, it only adds. */
 export const importRedirects = command('redirects.import', {

@@ -1,4 +1,5 @@
 import { defineModule } from '../../core/module.ts'
+import { catalogModule } from '../catalog/module.ts'
 import { settingsModule } from '../settings/module.ts'
 import { BrokenLinkService, brokenLinksRpc } from './broken-links.ts'
 import { deleteRedirect, importRedirects, putRedirect } from './commands.ts'
@@ -9,7 +10,7 @@ import { observeRenames } from './renames.ts'
 /** Redirects from old URLs, and the URLs that were not found. */
 export const redirectsModule = defineModule({
   name: 'redirects',
-  needs: [settingsModule],
+  needs: [settingsModule, catalogModule],
   tables: { redirects: 'every-node' },
   meta: { redirect_count: { scope: 'voters' } },
   migrations: {

@@ -6,12 +6,14 @@ import { text } from '../../util/id-schemas.ts'
 
 /** The most redirects that staff can add, as at Shopify. A changed handle adds its redirect even beyond that. */
 export const redirectsMax = 100_000
+/** Why a full table takes no redirect. */
+export const fullMessage = `a shop can have at most ${redirectsMax} redirects`
 /** The length limit of a path or a target that staff enter, as at Shopify. */
 export const urlLengthMax = 1_024
 /** The most redirects of one command, and the most changed handles. */
 export const redirectsPerCommandMax = 100
 /** The most redirects in a row that staff can set up. */
-export const chainLengthMax = 10
+const chainLengthMax = 10
 
 /** Schema of what staff enter. `path` is canonical, and `target` is a path of the shop or an absolute URL. */
 export const redirectFieldsSchema = z.object({
@@ -86,3 +88,33 @@ export function checkChain(
   }
   return null
 }
+
+/** Schema of what an import does with a redirect. */
+export const outcomeSchema = z.union([
+  z.enum(['created', 'updated', 'unchanged']),
+  z.object({ reason: text() }),
+])
+
+/** Returns what importing a redirect does to a table of `count` redirects. */
+export function planImport(
+  fields: RedirectFields,
+  findTarget: (path: string) => string | null,
+  count: number,
+): z.infer<typeof outcomeSchema> {
+  const before = findTarget(fields.path)
+  if (before === fields.target) return 'unchanged'
+  const reason = before === null && count >= redirectsMax ? fullMessage : checkChain(fields, findTarget)
+  if (reason !== null) return { reason }
+  return before === null ? 'created' : 'updated'
+}
+
+/** The length limit of a path that is counted as not found. */
+export const brokenPathLengthMax = 200
+/** Schema of a broken link. */
+export const brokenLinkSchema = z.object({
+  path: text().max(brokenPathLengthMax),
+  visitors: z.int().min(1),
+  requests: z.int().min(1),
+})
+/** A path that was not found, and how often. */
+export type BrokenLink = z.infer<typeof brokenLinkSchema>

@@ -80,6 +80,7 @@ function authPages(kind: 'login' | 'register'): Page[] {
       // An imported customer has no password. Everybody who fails gets this offer, so it reveals no account.
       const offer = html`<form method="post" action="/forgot">
         ${hidden({ email: typed['email'], key: randomUUID() })}
+        <hr />
         <p>${i18n.t('entry.noPassword')}</p>
         <button class="secondary outline">${i18n.t('entry.noPasswordDo')}</button>
       </form>`

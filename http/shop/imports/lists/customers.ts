@@ -1,7 +1,10 @@
 /** Reads the customer exports of Shopify and WooCommerce. Every role can read a report, so none quotes a cell. */
 
-import { noteLengthMax } from '../../../../node/shop/customers/customer.ts'
-import { customersPerCommandMax, type ImportedCustomer } from '../../../../node/shop/customers/import.ts'
+import {
+  customersPerCommandMax,
+  noteLengthMax,
+  type ImportedCustomer,
+} from '../../../../node/shop/customers/customer.ts'
 import { countryCodes, isCountry } from '../../../../node/util/countries.ts'
 import { isEmail, toComparableEmail, toStoredEmail } from '../../../../node/util/email.ts'
 import { SoukError } from '../../../../node/util/errors.ts'

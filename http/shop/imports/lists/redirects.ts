@@ -1,7 +1,10 @@
 /** Reads Shopify's export of redirects, and that of WordPress's plugin Redirection. */
 
-import { planImport } from '../../../../node/shop/redirects/commands.ts'
-import { redirectsPerCommandMax, type RedirectFields } from '../../../../node/shop/redirects/redirect.ts'
+import {
+  planImport,
+  redirectsPerCommandMax,
+  type RedirectFields,
+} from '../../../../node/shop/redirects/redirect.ts'
 import { isSoukError } from '../../../../node/util/errors.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { isShadowed } from '../../redirects/actions.ts'

@@ -121,7 +121,7 @@ test('a catalog editor can neither import customers nor confirm a manager’s pr
     const encoded = new Response(form)
     const options = {
       type: encoded.headers.get('content-type')!,
-      body: await encoded.bytes(),
+      body: new Uint8Array(await encoded.arrayBuffer()),
       headers: client.headers(),
     }
     return (await fetchFrom(app, '/admin/import', options)).headers.get('location')

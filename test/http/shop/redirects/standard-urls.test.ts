@@ -44,6 +44,7 @@ test('Shopify’s URLs lead to their pages with one permanent redirect', async (
     '/collections/loom-street': '/products?vendor=Loom+Street',
     '/de/search?q=lamp&type=product': '/products?q=lamp',
     '/account/login?return_url=%2Faccount': '/login',
+    '/account/addresses': '/account',
     '/account/register': '/register',
     '/account/activate/1/token': '/forgot',
     '/account/orders/token': '/orders',

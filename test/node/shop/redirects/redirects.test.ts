@@ -1,12 +1,13 @@
 import { expect, test } from 'vitest'
-import { planImport } from '../../../../node/shop/redirects/commands.ts'
 import {
+  planImport,
   redirectsMax,
   redirectsPerCommandMax,
   toCanonicalPath,
 } from '../../../../node/shop/redirects/redirect.ts'
 import type { Handle } from '../../../../node/util/ids.ts'
-import { startCluster, type Host } from '../../../fixtures/simulated-cluster.ts'
+import { startCluster } from '../../../fixtures/simulated-cluster.ts'
+import type { Host } from '../../../sim/machines/host.ts'
 
 test('redirects, deletions and the most changed handles of a command reach a non-voter that was away', async () => {
   const cluster = await startCluster({ nodes: 3, eligible: 1 })

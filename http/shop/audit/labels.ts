@@ -56,6 +56,7 @@ export const verbs: Labels = {
 export const subjects: Labels = {
   orders: msg('Orders'),
   accounts: msg('Customers'),
+  redirects: msg('Redirects'),
   addresses: msg('Addresses'),
   invoices: msg('Invoices'),
   withdrawals: msg('Withdrawals'),

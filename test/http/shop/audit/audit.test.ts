@@ -59,7 +59,8 @@ test('it has what was done to an order, and nothing that an erasure would have t
     { action: 'order.note-added' },
     { action: 'order.updated', changes: [{ field: 'contact.name', before: null, after: null }] },
   ])
-  expect(text).not.toMatch(/ada/i)
+  // The hexadecimal id of an order may spell the name by chance.
+  expect(text.replace(/o[\da-f]{32}/g, '')).not.toMatch(/ada/i)
   expect((await clerk.get('/admin/audit-log?type=order')).text).toContain('note added')
 })
 

@@ -13,7 +13,7 @@ import { Spool } from '../spool.ts'
 import type { Warn } from '../warnings.ts'
 
 /** An item and its line. */
-export type Numbered<Item> = readonly [line: number, item: Item]
+type Numbered<Item> = readonly [line: number, item: Item]
 /** What an import does with an item. */
 export type ItemOutcome = 'created' | 'updated' | 'unchanged' | { readonly reason: string }
 /** How a reader reports what it does not keep. */

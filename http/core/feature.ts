@@ -3,7 +3,7 @@
 import { existsSync } from 'node:fs'
 import type { z } from 'zod'
 import { assert } from '../../node/util/errors.ts'
-import type { AppContext, SharedContext } from './context.ts'
+import type { AppContext, OldUrls, SharedContext } from './context.ts'
 import { type EventFormat, combineEventFormats } from './events.ts'
 import { isForOperators } from './routes/audience.ts'
 import type { TaggedEndpoint } from './routes/endpoint.ts'
@@ -41,6 +41,8 @@ export type Feature = {
   readonly extendSharedView?: (shop: SharedContext, view: ViewParts) => ViewParts
   /** Returns the handler that replaces that of a page, of any feature. */
   readonly wrapPage?: (page: Page) => Page['respond']
+  /** Redirects the URLs that have no page. Only one feature has it. */
+  readonly oldUrls?: OldUrls
   /** Ends its background work when the node stops. */
   readonly stop?: (shop: AppContext) => Promise<void>
 }

@@ -5,7 +5,7 @@
 
 import type { z } from '@hono/zod-openapi'
 import type { Context } from 'hono'
-import { assert } from '../../../node/util/errors.ts'
+import { SoukError, assert, isSoukError } from '../../../node/util/errors.ts'
 import type { AppContext, SharedContext } from '../context.ts'
 import type { Encoding } from '../server/compression.ts'
 import type { Representation } from '../server/response-cache.ts'
@@ -13,7 +13,7 @@ import { pageHtml, type Html, type View } from '../ui/layouts/layout.ts'
 import { storefrontLayout } from '../ui/layouts/storefront-layout.ts'
 import { anybody, type Endpoint, type EndpointSpec } from './endpoint.ts'
 import type { PublicFacts } from './facts.ts'
-import { type Page, securityHeaders, seeOther, withErrorPage, withSecurityHeaders } from './page.ts'
+import { type Page, securityHeaders, withErrorPage } from './page.ts'
 import type { HeaderList } from './responses.ts'
 
 type Parameters = { readonly [name: string]: string }
@@ -49,27 +49,42 @@ type PageFacts = PublicFacts & {
   readonly prepare?: (visit: SharedVisit) => Promise<void> | null
 }
 
-/** Returns a view for the layout, a fragment, or the target of a redirect. */
-type SharedHandler = (visit: SharedVisit) => View | Representation | { readonly location: string }
+/** Returns a view for the layout, or a fragment. */
+type SharedHandler = (visit: SharedVisit) => View | Representation
 /** A shared page with its parts, from which a preview renders it in another look. */
 export type SharedPage = Page & Pick<PageFacts, 'prepare'> & { readonly handler: SharedHandler }
 
 /** Defines a storefront page. The merchant's snippets run on its view, so it must not ask for a password or an address. */
 export function sharedPage(path: string, facts: PageFacts, handler: SharedHandler): SharedPage {
   const { prepare } = facts
-  const respond = withErrorPage(async (shop, context) => {
+  const serve: Page['respond'] = async (shop, context) => {
     const preparing = prepare?.(toVisit(shop, context)) ?? null
     if (preparing !== null) await preparing
     return await shop.cache.respond(context, () => {
+      if (shop.oldUrls?.isOld(shop, context) === true)
+        throw new SoukError('not-found', 'there is no such page')
       const result = handler(toVisit(shop, context))
-      if ('location' in result) return withSecurityHeaders(shop, context, seeOther(shop, result.location))
       if ('type' in result) return withHeaders(securityHeaders, result)
       const view = { ...result, ...shop.extendSharedView(result) }
       const layout = storefrontLayout(shop, undefined, view)
       return toHtmlRepresentation(pageHtml(shop, view, layout), { ...pageHeaders, ...view.headers })
     })
-  })
-  return { method: 'get', path, ...facts, respond, handler }
+  }
+  return { method: 'get', path, ...facts, handler, respond: withErrorPage(orRedirect(serve)) }
+}
+
+/** Looks for a redirect only once a page is not found, so a live page always wins. */
+function orRedirect(respond: Page['respond']): Page['respond'] {
+  return async (shop, context) => {
+    try {
+      return await respond(shop, context)
+    } catch (error) {
+      const isMissing = isSoukError(error) && error.code === 'not-found'
+      const redirect = isMissing && (await shop.oldUrls?.redirect(shop, context))
+      if (!redirect) throw error
+      return redirect
+    }
+  }
 }
 
 function withHeaders(defaults: Readonly<HeaderList>, representation: Representation): Representation {

@@ -7,7 +7,7 @@ import { adminContentPages } from './admin/content-pages.ts'
 import { legalPages } from './admin/legal.ts'
 import { textPages } from './admin/texts.ts'
 import { brandRoutes, contentPageRoutes, legalRoutes, legalTextRoutes } from './api.ts'
-import { storefrontContentPages, contentLinks } from './storefront.ts'
+import { contentLinks } from './storefront.ts'
 
 /** The merchant's branding, content pages and legal texts. */
 export const contentFeature = defineFeature({
@@ -16,7 +16,6 @@ export const contentFeature = defineFeature({
     contentPageRoutes,
     legalRoutes,
     tagged('orders', legalTextRoutes),
-    storefrontContentPages,
     brandPages,
     textPages,
     adminContentPages,

@@ -1,6 +1,7 @@
 /** Derives customers from the orders and accounts, through the index of the contacts' e-mail addresses. */
 
 import { pickAddress, type Contact } from '../../../crdt/order-details.ts'
+import { parseInstant } from '../../core/log/outcome.ts'
 import { decodeCursor, encodeCursor } from '../../core/sqlite/cursor.ts'
 import type { Reader, Report, Steps } from '../../core/state/reports/report.ts'
 import { toComparableEmail, toStoredEmail } from '../../util/email.ts'
@@ -56,7 +57,7 @@ function listNotes(reader: Reader, email: string, account: AccountRecord | undef
   const notes = parseRows<Note>(reader.all(sql, account?.id ?? '', email, notedOrdersMax))
   return notes
     .filter(({ isAboutCustomer }) => isAboutCustomer)
-    .sort((one, other) => other.id - one.id)
+    .sort((one, other) => parseInstant(other.at) - parseInstant(one.at) || other.id - one.id)
     .slice(0, shownNotesMax)
 }
 
@@ -85,7 +86,12 @@ function readCustomer(reader: Reader, email: string, isDetailed: boolean): Custo
     email: last?.contact.email ?? email,
     name: last?.contact.billingAddress?.name ?? last?.contact.name ?? account?.name ?? null,
     account: account
-      ? { id: account.id, createdAt: account.createdAt, isEmailVerified: account.isEmailVerified ?? false }
+      ? {
+          id: account.id,
+          createdAt: account.createdAt,
+          isEmailVerified: account.isEmailVerified ?? false,
+          hasPassword: account.passwordHash !== '',
+        }
       : null,
     orderCount: orders.length,
     spent: sum(ledgers.map(({ total, credited }) => total - credited)),

@@ -3,6 +3,7 @@
 import { z } from 'zod'
 import { text, userIdSchema } from '../../util/id-schemas.ts'
 import { addressSchema } from '../../util/postal-address.ts'
+import { accountRecordSchema } from '../accounts/account.ts'
 
 /** Longest note, in characters. */
 export const noteLengthMax = 2_000
@@ -14,7 +15,7 @@ export const subjectSchema = text().regex(/^[oa][0-9a-f]{32}$/)
 
 /** Schema of a note by staff. It is deleted with the personal data of its `subject`. */
 export const noteSchema = z.object({
-  /** The log index of its creation. */
+  /** The log index of its creation, unless it was imported. */
   id: z.int(),
   subject: subjectSchema,
   /** False for a note on the order itself. */
@@ -32,7 +33,9 @@ const customerSchema = z.object({
   id: subjectSchema,
   email: text(),
   name: text().nullable(),
-  account: z.object({ id: userIdSchema, createdAt: text(), isEmailVerified: z.boolean() }).nullable(),
+  account: z
+    .object({ id: userIdSchema, createdAt: text(), isEmailVerified: z.boolean(), hasPassword: z.boolean() })
+    .nullable(),
   orderCount: z.int(),
   /** The totals of the orders, less what was canceled or credited. */
   spent: z.int(),
@@ -64,3 +67,13 @@ export type CustomerQuery = z.infer<typeof customerQuerySchema>
 export const customerPageSchema = z.object({ items: z.array(customerSchema), next: text().nullable() })
 /** Customers by their latest order, and then the accounts that have none. */
 export type CustomerPage = z.infer<typeof customerPageSchema>
+
+/** The most customers of one command. Applying them takes a few milliseconds. */
+export const customersPerCommandMax = 50
+
+/** Schema of a customer in a file, with the id for its account. */
+export const importedCustomerSchema = accountRecordSchema
+  .pick({ id: true, email: true, name: true })
+  .extend({ address: addressSchema.optional(), note: noteSchema.shape.text.optional() })
+/** A customer in a file. */
+export type ImportedCustomer = Omit<z.infer<typeof importedCustomerSchema>, 'id'>

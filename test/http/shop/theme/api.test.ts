@@ -3,6 +3,7 @@
 import { strToU8, unzipSync, zipSync } from 'fflate'
 import { expect, test, vi } from 'vitest'
 import { themeSetting } from '../../../../http/core/ui/theme/theme.ts'
+import { contentPagesSetting } from '../../../../node/shop/content/content-page.ts'
 import { findImageNames } from '../../../../node/shop/images/image.ts'
 import { asAdmin, fetchFrom, startShop, stockedShop, type TestNode } from '../../../fixtures/shop.ts'
 import { AdminClient } from '../../admin-client.ts'
@@ -207,6 +208,16 @@ test('/api/admin/home changes the welcome and the collections, and keeps the oth
   await put(app, 'home', { collections: ['picks'] })
   await fetchFrom(app, '/api/admin/collections/picks', { method: 'DELETE', headers: asAdmin })
   expect((await read(app, 'home'))['collections']).toEqual([])
+})
+
+test('sections and links follow a changed handle', async () => {
+  const app = await themedShop()
+  await patchDraft(app, { pages: [{ name: 'about', sections: [{ type: 'collection', collection: 'picks' }] }] })
+  await put(app, 'pages', { pages: [{ name: 'about', title: 'About', text: '' }], revision: 0 })
+  await app.node.settings.update(contentPagesSetting, (pages) => pages.map((one) => ({ ...one, name: 'us' })))
+  await app.node.collections.put('picks', (current) => ({ ...current!, handle: 'best' }))
+  const draft = await read(app, 'theme/draft')
+  expect([draft['warnings'], JSON.stringify(draft).match(/picks|"about"/)]).toEqual([[], null])
 })
 
 test('a field that this release can’t read falls back alone', () => {

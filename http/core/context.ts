@@ -91,8 +91,14 @@ export type SharedContext = Pick<
 > & {
   readonly node: {
     readonly catalog: Pick<NodeApi['catalog'], 'product' | 'currency' | 'version' | 'generation'>
-    readonly search: Pick<NodeApi['search'], 'products' | 'facets' | 'categories' | 'preparingLists'>
-    readonly stock: Pick<NodeApi['stock'], 'isSoldOut' | 'isBackordered' | 'wasAnySoldOut' | 'todayMs'>
+    readonly search: Pick<
+      NodeApi['search'],
+      'products' | 'facets' | 'variantFacets' | 'related' | 'categories' | 'preparingLists'
+    >
+    readonly stock: Pick<
+      NodeApi['stock'],
+      'isSoldOut' | 'isLow' | 'isBackordered' | 'wasAnySoldOut' | 'todayMs'
+    >
     readonly settings: Pick<NodeApi['settings'], 'read'>
     readonly quotes: Pick<NodeApi['quotes'], 'settings' | 'homeTaxRate'>
     /** These two read only settings. */

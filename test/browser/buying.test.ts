@@ -36,7 +36,7 @@ describe('a purchase', needs(chromium), () => {
     await keyboard.type('lamp')
     await keyboard.press('Enter')
     await page.waitForURL(/q=lamp/)
-    await tabTo(page, '.card')
+    await tabTo(page, '.product-card')
     await keyboard.press('Enter')
     await page.waitForSelector('#add')
     await tabTo(page, '#add')
@@ -75,7 +75,7 @@ describe('a purchase', needs(chromium), () => {
     const { page } = await shop.visit()
     for (const word of ['lamp', 'rug']) {
       await page.goto(`/?q=${word}`)
-      await page.locator('.card').first().click()
+      await page.locator('.product-card').first().click()
       await page.click('#add')
       await page.waitForSelector('.added')
     }
@@ -106,7 +106,7 @@ describe('a purchase', needs(chromium), () => {
       expect([page.url(), Math.max(0, excess)]).toEqual([page.url(), 0])
     }
     await page.goto('/?q=sofa')
-    await page.locator('.card').first().tap()
+    await page.locator('.product-card').first().tap()
     await page.tap('#add')
     await page.waitForSelector('.added')
     await checkWidth()
@@ -135,7 +135,7 @@ describe('a purchase', needs(chromium), () => {
     const typed = async (): Promise<boolean> =>
       await page.evaluate<boolean>(`sessionStorage.getItem('souk.checkout') !== null`)
     await page.goto('/?q=lamp')
-    await page.click('.card')
+    await page.click('.product-card')
     await page.click('#add')
     await page.waitForSelector('#added .added')
     await page.goto('/register?next=/checkout')
@@ -153,7 +153,7 @@ describe('a purchase', needs(chromium), () => {
   test("works without JavaScript, except for the cart's item count", async () => {
     const { page } = await shop.visit({ javaScriptEnabled: false })
     await page.goto('/?q=lamp')
-    await page.locator('.card').first().click()
+    await page.locator('.product-card').first().click()
     await page.click('#add')
     await page.waitForURL(/\/cart$/)
     await page.click('.step[value="1"]')

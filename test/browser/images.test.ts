@@ -102,11 +102,11 @@ describe('images in a browser', needs(chromium), () => {
     const { page } = await open()
     await page.setViewportSize({ width: 390, height: 700 })
     await page.goto('/?q=row')
-    const last = page.locator('.card img').last()
+    const last = page.locator('.product-card img').last()
     expect(await last.getAttribute('data-placeholder')).not.toBeNull()
     await last.scrollIntoViewIfNeeded()
     await expect
-      .poll(async () => (await seen(page, '.card img')).at(-1))
+      .poll(async () => (await seen(page, '.product-card img')).at(-1))
       .toEqual([expect.stringMatching(/^\/pictures\//), true])
     await shot(page, 'browse-phone')
   })

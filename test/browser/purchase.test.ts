@@ -33,7 +33,7 @@ function purchase(page: Page, quantity: number): (() => Promise<void>)[] {
       await page.waitForURL(new RegExp(`q=${word}`))
     },
     async () => {
-      await page.locator('.card').first().click()
+      await page.locator('.product-card').first().click()
       await page.waitForSelector('#add')
     },
     async () => {

@@ -101,7 +101,7 @@ describe('in a browser', needs(chromium), () => {
     await page.waitForURL(/category=lamps/)
     await page.fill('input[type=search]', 'linen tee')
     await page.press('input[type=search]', 'Enter')
-    await page.locator('.card').first().click()
+    await page.locator('.product-card').first().click()
     await page.getByRole('radio', { name: 'Blue' }).check()
     await page.click('#add')
     await page.getByText('“Blue / S” is unavailable').waitFor()
@@ -113,7 +113,7 @@ describe('in a browser', needs(chromium), () => {
   test('more products are appended to the list, and Back restores the scroll position', async () => {
     const { page, errors: wrong } = await shop.visit(phone)
     await page.goto('/?category=lamps')
-    const cards = page.locator('.card')
+    const cards = page.locator('.product-card')
     expect(await cards.count()).toBe(24)
     await page.getByRole('button', { name: 'Show more' }).click()
     await page.waitForURL(/limit=48/)
@@ -132,7 +132,7 @@ describe('in a browser', needs(chromium), () => {
     do {
       await page.keyboard.press('Tab')
       steps += 1
-    } while (steps < 50 && !(await page.evaluate('document.activeElement.matches(".card")')))
+    } while (steps < 50 && !(await page.evaluate('document.activeElement.matches(".product-card")')))
     expect(steps).toBeLessThanOrEqual(13)
   })
 })

@@ -11,7 +11,7 @@ test('a shopper finds a product and orders it', needs(chromium), async () => {
     const browser = await launchBrowser()
     onTestFinished(() => browser.close())
     const page = await openShop(browser, `${cluster.shop}/?q=hammered+copper`)
-    await page.click('.card[href="/products/hammered-copper-table-lamp"]')
+    await page.click('.product-card[href="/products/hammered-copper-table-lamp"]')
     await page.click('#add')
     await page.click('.added a[href="/checkout"]')
     await fillIn(page, '.checkout', ada)

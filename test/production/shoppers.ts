@@ -67,7 +67,7 @@ export async function prepareOrder(browser: Browser, host: Host): Promise<Shoppe
 
 async function openSearch(page: Page): Promise<void> {
   await page.goto(`${shop}/?q=copper`, { waitUntil: 'domcontentloaded' })
-  await page.waitForSelector('.card')
+  await page.waitForSelector('.product-card')
 }
 
 /** Returns a shopper who has open connections to `host`, and opens another page next. */

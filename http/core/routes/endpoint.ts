@@ -166,6 +166,9 @@ function createEndpointBuilder<Identity extends Caller, const Shared extends Pic
       const problems = listDefaultProblems(name, path)
       const endpoint = { problems, ...spec, ...shared, method: name, path }
       const parameters = Object.keys(endpoint.query?.shape ?? {})
+      const lists = parameters.filter(
+        (parameter) => endpoint.query?.shape[parameter].def.innerType?.type === 'array',
+      )
       const headers = Object.keys(endpoint.headers?.shape ?? {})
       // Unknown query parameters are rejected, except on probes such as /healthz, where monitoring tools append their own.
       const isQueryStrict = path.startsWith('/api/') || parameters.length > 0
@@ -173,11 +176,11 @@ function createEndpointBuilder<Identity extends Caller, const Shared extends Pic
       const respond = (shop: AppContext, context: Context): HandlerResult => {
         const identity = authenticate(shop, context)
         const run = (): unknown => {
-          if (isQueryStrict) requireKnownParameters(context, parameters)
+          if (isQueryStrict) requireKnownParameters(context, parameters, lists)
           if (name !== 'get') requireKnownPreconditions(context, headers)
           else if (Number(readHeader(context, 'content-length') ?? 0) > 0)
             throw invalidRequest('a GET request takes no body; put its parameters into the query')
-          const query = (endpoint.query && readQuery(context, endpoint.query)) as z.output<Query>
+          const query = (endpoint.query && readQuery(context, endpoint.query, lists)) as z.output<Query>
           const handle = (body: unknown): unknown =>
             handler({ ...identity, shop, context, query, body: body as z.output<Body> })
           // GET has no body to await, so its handler runs synchronously. That saves a promise on every catalog read.

@@ -63,8 +63,12 @@ export function requireSameAsPath(field: string, inPath: string, inBody: string 
   if (inBody !== undefined && inBody !== inPath) throw invalidField(field, 'does not match the path')
 }
 
-/** @throws `invalid-request` if the query repeats a parameter, or has one that is not in `known`. */
-export function requireKnownParameters(context: Context, known: readonly string[]): void {
+/** @throws `invalid-request` if the query has a parameter that is not in `known`, or repeats one that is not in `lists`. */
+export function requireKnownParameters(
+  context: Context,
+  known: readonly string[],
+  lists: readonly string[] = [],
+): void {
   const { url } = context.req
   if (!url.includes('?')) return
   const seen = new Set<string>()
@@ -74,7 +78,8 @@ export function requireKnownParameters(context: Context, known: readonly string[
         shorten(name),
         `unknown query parameter; this endpoint takes ${known.join(', ') || 'none'}`,
       )
-    if (seen.has(name)) throw invalidField(name, 'this query parameter is given more than once')
+    if (seen.has(name) && !lists.includes(name))
+      throw invalidField(name, 'this query parameter is given more than once')
     seen.add(name)
   }
 }
@@ -90,19 +95,25 @@ export function requireKnownPreconditions(context: Context, known: readonly stri
       throw invalidField(name, 'this endpoint does not evaluate this header')
 }
 
-/** Parses the query, using the first value of each name. Ignores unknown names, such as tracking parameters. */
-export function readQuery<S extends z.ZodType>(context: Context, schema: S): z.output<S> {
-  return checkQuery(context.req.query(), schema)
+/** Parses the query, using the first value of each name that is not in `lists`. Ignores unknown names, such as tracking parameters. */
+export function readQuery<S extends z.ZodType>(
+  context: Context,
+  schema: S,
+  lists: readonly string[] = [],
+): z.output<S> {
+  const repeated = lists.map((name) => [name, context.req.queries(name)]).filter(([, values]) => values)
+  return checkQuery({ ...context.req.query(), ...Object.fromEntries(repeated) }, schema)
 }
 
 /** Validates decoded query parameters. @throws `invalid-request` */
 export function checkQuery<S extends z.ZodType>(
-  query: { readonly [name: string]: string },
+  query: { readonly [name: string]: string | readonly string[] },
   schema: S,
 ): z.output<S> {
   const message = 'not well-formed text'
   for (const [path, value] of Object.entries(query))
-    if (!isCleanText(value)) throw invalidRequest(`query: ${path}: ${message}`, [{ path, message }])
+    if (!(typeof value === 'string' ? isCleanText(value) : value.every(isCleanText)))
+      throw invalidRequest(`query: ${path}: ${message}`, [{ path, message }])
   return check(schema, query, 'query')
 }
 

@@ -23,10 +23,12 @@ export type SharedVisit<Query = Parameters> = {
   readonly shop: SharedContext
   readonly params: Parameters
   readonly query: Query
+  /** For a page, all values of each parameter. `query` has only the first. */
+  readonly queries?: { readonly [name: string]: readonly string[] }
 }
 
 function toVisit(shop: AppContext, { req }: Context): SharedVisit {
-  return { shop, params: req.param(), query: req.query() }
+  return { shop, params: req.param(), query: req.query(), queries: req.queries() }
 }
 
 /**

@@ -1,5 +1,5 @@
 import { html } from 'hono/html'
-import { toQueryString } from './format.ts'
+import { listParameters, toQueryString, type QueryValues } from './format.ts'
 import { type Choice, selectOptions } from './forms/fields.ts'
 import { t } from './i18n/admin.ts'
 import type { Html, View } from './layouts/layout.ts'
@@ -20,9 +20,10 @@ export function alert(message: Html | string | null): Html | '' {
 }
 
 /** Renders a hidden input for each non-empty value. */
-export function hidden(values: Values): Html[] {
-  const given = Object.entries(values).filter(([, value]) => value !== undefined && value !== '')
-  return given.map(([name, value]) => html`<input type="hidden" name="${name}" value="${value}" />`)
+export function hidden(values: QueryValues): Html[] {
+  return listParameters(values).map(
+    ([name, value]) => html`<input type="hidden" name="${name}" value="${value}" />`,
+  )
 }
 
 /** Renders a select. Each option is a pair of value and label. */

@@ -7,19 +7,61 @@ export function escapeHtml(text: string): string {
   return (html`${text}` as HtmlEscapedString).toString()
 }
 
-/** Returns a query string with its `?`, without empty values. Returns an empty string if no value is set. */
-export function toQueryString(values: { [name: string]: string | undefined }): string {
-  const entries = Object.entries(values).filter(
-    (pair): pair is [string, string] => pair[1] !== undefined && pair[1] !== '',
+/** The parameters of a query. A list repeats its parameter. */
+export type QueryValues = { readonly [name: string]: string | readonly string[] | undefined }
+
+/** Returns the name and value of each parameter that is not empty. */
+export function listParameters(values: QueryValues): [name: string, value: string][] {
+  return Object.entries(values).flatMap(([name, given = []]) =>
+    [given]
+      .flat()
+      .filter(Boolean)
+      .map((value): [string, string] => [name, value]),
   )
+}
+
+/** Returns a query string with its `?`, without empty values. Returns an empty string if no value is set. */
+export function toQueryString(values: QueryValues): string {
+  const entries = listParameters(values)
   return entries.length === 0 ? '' : `?${new URLSearchParams(entries).toString()}`
 }
 
-/** Converts a title to a URL slug. */
-export function slugify(title: string): string {
-  return normalizeUnicode(title, 'NFKD')
-    .replace(/\p{M}/gu, '')
+type Spellings = { readonly [letter: string]: string }
+/** The letters that have no accent to remove. */
+const plainSpellings: Spellings = {
+  ß: 'ss',
+  æ: 'ae',
+  œ: 'oe',
+  ø: 'o',
+  ł: 'l',
+  đ: 'd',
+  ð: 'd',
+  þ: 'th',
+  ı: 'i',
+}
+const nordicSpellings: Spellings = { ø: 'oe', å: 'aa' }
+/** The languages that spell letters out. Others, such as Swedish and Turkish, drop the dots. */
+const spellingsByLanguage: { readonly [language: string]: Spellings } = {
+  de: { ä: 'ae', ö: 'oe', ü: 'ue' },
+  da: nordicSpellings,
+  nb: nordicSpellings,
+  nn: nordicSpellings,
+  no: nordicSpellings,
+}
+
+/** Returns what a locale's URLs have instead of some lowercase letters. */
+export function getSlugSpellings(locale: string): Spellings {
+  return { ...plainSpellings, ...spellingsByLanguage[locale.split('-')[0]!] }
+}
+
+/** Converts a title to a URL slug, as the shop's language spells it: `Über uns` is `ueber-uns` in German. */
+export function slugify(title: string, locale: string): string {
+  const spellings = getSlugSpellings(locale)
+  const spelled = normalizeUnicode(title, 'NFKC')
     .toLowerCase()
+    .replace(/[^\0-\x7f]/g, (letter) => spellings[letter] ?? letter)
+  return normalizeUnicode(spelled, 'NFKD')
+    .replace(/\p{M}/gu, '')
     .replace(/[^\p{L}\p{N}]+/gu, '-')
     .replace(/^-|-$/g, '')
     .slice(0, 100)

@@ -28,7 +28,7 @@ import { checkAddress, normalizePhone, phoneLengthMax } from './validation.ts'
 const inputs = {
   country: { lengthMax: 2, autocomplete: 'country' },
   name: { lengthMax: 100, autocomplete: 'name' },
-  address: { lengthMax: 300, autocomplete: 'street-address', rows: 2 },
+  address: { lengthMax: 300, autocomplete: 'address-line1' },
   city: { lengthMax: 100, autocomplete: 'address-level2' },
   region: { lengthMax: 100, autocomplete: 'address-level1' },
   postalCode: { lengthMax: 20, autocomplete: 'postal-code' },
@@ -68,6 +68,12 @@ function orderFields(i18n: I18n, rules: AddressRules): readonly PlaceField[] {
   return isLocalLanguage(i18n, rules) ? listFields(rules.localFormat) : rules.fields
 }
 
+/** Returns the street's two inputs. A stored address has all its lines in the first. */
+function readStreet({ address = '', address2 = '' }: FormValues): [first: string, second: string] {
+  const [first = '', ...rest] = `${address}\n${address2}`.split(/\r\n?|\n/).map((line) => line.trim())
+  return [first, rest.filter(Boolean).join(', ')]
+}
+
 /** Returns the typed region, unless it was chosen from another country's list: `WA` is Washington or Western Australia. */
 function readRegion(typed: FormValues, country: string): string {
   const { region = '', [renderedFor]: shown = typed['country'] ?? country } = typed
@@ -91,7 +97,11 @@ export function validateAddress(
   { countries, isNeeded, isBilling = false }: AddressFormOptions = {},
 ): { address: Address; errors: Errors } {
   const typed: FormValues = isBilling ? { ...pickBilling(form), phone: '' } : form
-  const read = (name: FieldName): string => (typed[name] ?? '').trim()
+  // A second line alone is no street.
+  const street = typed['address']?.trim()
+    ? `${typed['address'].trim()}\n${typed['address2']?.trim() ?? ''}`
+    : ''
+  const read = (name: FieldName): string => (name === 'address' ? street : (typed[name] ?? '')).trim()
   const country = read('country')
   const rules = getAddressRules(country)
   const phone = normalizePhone(read('phone'))
@@ -171,7 +181,9 @@ export function addressFields(i18n: I18n, filled: FormState, options: AddressFor
   const country = shownCountry(i18n, typed, options)
   const rules = getAddressRules(country)
   const region = readRegion(typed, country)
-  const state = { ...filled, typed: { ...filled.typed, [`${prefix}region`]: region } }
+  const [first, second] = readStreet(typed)
+  const shown = { [`${prefix}region`]: region, [`${prefix}address`]: first, [`${prefix}address2`]: second }
+  const state = { ...filled, typed: { ...filled.typed, ...shown } }
   const input = (name: FieldName, more: Partial<Field> = {}): Html =>
     field(state, {
       name: prefix + name,
@@ -188,11 +200,20 @@ export function addressFields(i18n: I18n, filled: FormState, options: AddressFor
         ? { options: regionOptions(i18n, country, region) }
         : {}),
     })
+  const secondLine = input('address', {
+    name: `${prefix}address2`,
+    label: i18n.t('address.address2'),
+    autocomplete: `${isBilling ? 'billing ' : ''}address-line2`,
+    isOptional: true,
+  })
+  const places = orderFields(i18n, rules).map((name) => [
+    placeInput(name),
+    name === 'address' ? secondLine : '',
+  ])
   return html`<div class="fields address">
     ${hidden({ [prefix + renderedFor]: country })}
     ${input('country', { options: countryOptions(i18n, country, options.countries) })}
-    ${options.afterCountry ?? ''} ${input('name')} ${orderFields(i18n, rules).map(placeInput)}
-    ${isBilling ? '' : input('phone')}
+    ${options.afterCountry ?? ''} ${input('name')} ${places} ${isBilling ? '' : input('phone')}
   </div>`
 }
 

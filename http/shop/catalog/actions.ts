@@ -27,12 +27,12 @@ export async function commitProductChange(
 
 /** Converts the parameters of a product list request to a catalog query. */
 export function toProductQuery(
-  { facets: _facets, q, sort = 'relevance', ...filters }: z.output<typeof productsQuery>,
+  { facets: _facets, q, sort = 'relevance', option: options, ...filters }: z.output<typeof productsQuery>,
   status?: ProductQuery['status'],
 ): ProductQuery {
   const words = q?.trim() ?? ''
   return {
-    ...omitUndefined({ ...filters, status }),
+    ...omitUndefined({ ...filters, options, status }),
     ...(words === '' ? {} : { q: words }),
     // Without search terms there is no relevance to sort by, so sort by title.
     sort: sort === 'relevance' && words === '' ? 'title' : sort,

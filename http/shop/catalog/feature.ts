@@ -45,7 +45,7 @@ export const catalogFeature = defineFeature({
     galleryScript,
     galleryStyles,
     appendTo('shop.css', new URL('./storefront/catalog.css', import.meta.url)),
-    appendTo('shop.css', new URL('./storefront/product.css', import.meta.url)),
+    appendTo('shop.js', new URL('./storefront/catalog.js', import.meta.url)),
     appendTo('admin.css', new URL('./admin/list.css', import.meta.url)),
     appendTo('admin.css', new URL('./admin/editor/product-form.css', import.meta.url)),
   ],

@@ -108,6 +108,12 @@ const facetsResponse = z
         bands: z.array(z.object({ minPrice: amount, maxPrice: amount, count: z.int() })),
       })
       .nullable(),
+    options: z
+      .array(z.object({ name: z.string(), values: facetSchema }))
+      .describe(
+        'The most used first, with their values in natural order. A count ignores the option’s own filter',
+      ),
+    available: z.int().describe('The `total` with `available=true`'),
   })
   .openapi('Facets', { description: 'Only with `facets=true`' })
 
@@ -133,6 +139,6 @@ export const productListResponse = createListSchema(productResponse, {
     .record(z.string(), z.string())
     .optional()
     .describe(
-      'Only with `q`. By handle, the id of the variant that `q` names by an option value, SKU or barcode',
+      'Only with `q` or `option`. By handle, the id of the variant that they name by an option value, SKU or barcode',
     ),
 })

@@ -2,6 +2,7 @@ import { z } from '@hono/zod-openapi'
 import type { Context } from 'hono'
 import { productFieldsSchema, productStatusSchema } from '../../../node/shop/catalog/product.ts'
 import { taxClassSchema, variantSchema, variantsMax } from '../../../node/shop/catalog/variant.ts'
+import { optionValuesMax, type OptionValue } from '../../../node/shop/search/product-query.ts'
 import { idSchema } from '../../../node/util/id-schemas.ts'
 import {
   parseHandle,
@@ -49,6 +50,20 @@ function priceQuery(description: string) {
 export const filterText = z.string().max(queryTextLengthMax).optional()
 /** The category, tag or vendor to filter by. */
 export const filterName = z.string().max(nameLengthMax).optional()
+/** Returns the `option` parameter that selects a value. Filters ignore the colons of a name. */
+export function formatOptionFilter({ name, value }: OptionValue): string {
+  return `${name.replaceAll(':', ' ').trim()}:${value}`
+}
+
+const optionFilter = z
+  .string()
+  .max(2 * nameLengthMax + 1)
+  .regex(/^[^:]*:[^]/, 'expected a name, a colon and a value, such as Size:M')
+  .transform((text): OptionValue => {
+    const colon = text.indexOf(':')
+    return { name: text.slice(0, colon), value: text.slice(colon + 1) }
+  })
+
 /** The query of the product list: search, filters, facets and sorting. */
 export const productsQuery = pageQuery.extend({
   q: filterText.describe(
@@ -65,10 +80,21 @@ export const productsQuery = pageQuery.extend({
   vendor: filterName,
   minPrice: priceQuery('The minimum price, in minor units. Any one variant must be in the range'),
   maxPrice: priceQuery('The maximum price, in minor units'),
+  option: z
+    .array(optionFilter)
+    .max(optionValuesMax)
+    .optional()
+    .describe(
+      'An option’s name and value in any case, such as `Size:M`. Repeat it to allow several values of an option, or to require ' +
+        'several options. One and the same variant must match `option`, `available` and the price range',
+    ),
+  available: flagSchema
+    .optional()
+    .describe('Only products with a variant that is available, or if false, sold out'),
   facets: flagSchema
     .optional()
     .describe(
-      'Adds `facets`: categories, vendors, tags and price bands to choose from, each with the `total` that this query ' +
+      'Adds `facets`: categories, vendors, tags, price bands, options and availability to choose from, each with the `total` that this query ' +
         'would have with that choice',
     ),
   sort: z

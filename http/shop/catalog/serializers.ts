@@ -95,9 +95,14 @@ export function serializeProductList(
   audience: 'shoppers' | 'staff' = 'shoppers',
 ): string {
   const { items, next, total, nearest: found, matchedVariants } = node.search.products(wanted)
-  const facets = query.facets === true ? `,"facets":${JSON.stringify(node.search.facets(wanted))}` : ''
+  const counts = query.facets === true && {
+    ...node.search.facets(wanted),
+    ...node.search.variantFacets(wanted),
+  }
+  const facets = counts ? `,"facets":${JSON.stringify(counts)}` : ''
   const nearest = query.nearest === true ? `,"nearest":${JSON.stringify(found)}` : ''
-  const variants = wanted.q === undefined ? '' : `,"matchedVariants":${JSON.stringify(matchedVariants)}`
+  const variants =
+    (wanted.q ?? wanted.options) === undefined ? '' : `,"matchedVariants":${JSON.stringify(matchedVariants)}`
   const texts = audience === 'staff' ? items : items.map((json) => toPublicJson(node, json))
   const products = toApiJson(node, texts.join(','))
   return `{"items":[${products}],"next":${JSON.stringify(next)},"total":${total},"catalogVersion":${node.catalog.version()}${facets}${nearest}${variants}}`

@@ -94,6 +94,19 @@ export async function flattenLogo(bytes: Uint8Array, background: string): Promis
   })
 }
 
+/** Fits a photo into a white square, as a JPEG file, which every mail client shows. @throws like `resizeImage` */
+export async function toSquareJpeg(bytes: Uint8Array, side: number): Promise<Uint8Array> {
+  return await resizing.run(async () => {
+    const { edit } = await decode(bytes)
+    const background = '#ffffff'
+    return await edit()
+      .resize(side, side, { fit: 'contain', background })
+      .flatten({ background })
+      .jpeg({ quality })
+      .toBuffer()
+  })
+}
+
 /**
  * Decodes a logo for a PDF, to RGB pixels on white. Every machine gets the same pixels, because none is interpolated.
  * @throws like `resizeImage`

@@ -9,6 +9,7 @@ import type { ResolvedBrand } from '../../core/ui/theme/brand.ts'
 import { computePalette } from '../../core/ui/theme/colors.ts'
 import { createFrame } from '../content/mail.ts'
 import { flattenLogo } from '../images/resize.ts'
+import { attachPhotos } from './photos.ts'
 
 type AttachedLogo = Logo & { readonly attachment: Attachment }
 
@@ -42,7 +43,8 @@ export function createMailComposer(shop: AppContext, rules: readonly MailRule[])
     const [to, replyTo] = isForCustomer ? [customer, merchant] : [merchant, customer]
     if (to === null) return null
     const closing = isForCustomer ? [{ kind: 'small', text: shop.i18n.t('mail.questions') } as const] : []
-    const content = { ...draft, blocks: [...draft.blocks, ...closing] }
+    const photos = await attachPhotos(shop, draft.blocks)
+    const content = { ...draft, blocks: [...photos.blocks, ...closing] }
     const frame = createFrame(shop, isForCustomer)
     const logo = await logos.getOrInsertComputed(brand, () => attachLogo(shop, brand))
     return {
@@ -52,7 +54,11 @@ export function createMailComposer(shop: AppContext, rules: readonly MailRule[])
       subject: toHeaderText(content.subject),
       text: renderText(content, frame),
       html: renderHtml(content, frame, brand, logo),
-      attachments: [...(logo === null ? [] : [logo.attachment]), ...content.blocks.flatMap(attachImages)],
+      attachments: [
+        ...(logo === null ? [] : [logo.attachment]),
+        ...content.blocks.flatMap(attachImages),
+        ...photos.attachments,
+      ],
       ...(draft.documents && { documents: draft.documents }),
     }
   }

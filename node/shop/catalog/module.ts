@@ -64,7 +64,8 @@ export const catalogModule = defineModule({
         variant_title TEXT NOT NULL,
         image TEXT,
         price INTEGER NOT NULL,
-        status TEXT NOT NULL
+        status TEXT NOT NULL,
+        position INTEGER NOT NULL
       ) WITHOUT ROWID;
       CREATE INDEX variants_by_sku ON variants (sku, status) WHERE sku IS NOT NULL;
       -- Only voters have the history of product changes: the log carries it, and the broadcast carries only products.

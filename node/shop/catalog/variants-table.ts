@@ -92,10 +92,10 @@ export class VariantTable {
     this.#clearCaches()
     if (before !== null) this.#deleteOthers(before, new Set(after?.variants.map(({ id }) => id)))
     if (after === null) return
-    for (const variant of after.variants)
+    for (const [position, variant] of after.variants.entries())
       this.#connection.run(
-        `INSERT OR REPLACE INTO variants (id, sku, handle, title, variant_title, image, price, status)
-         VALUES (?, ?, ?, ?, ?, ?, ?, ?)`,
+        `INSERT OR REPLACE INTO variants (id, sku, handle, title, variant_title, image, price, status, position)
+         VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?)`,
         variant.id,
         variant.sku,
         after.handle,
@@ -104,6 +104,7 @@ export class VariantTable {
         variant.image ?? after.images[0]?.src ?? null,
         variant.price.amount,
         after.status,
+        position,
       )
   }
 

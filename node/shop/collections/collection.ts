@@ -5,7 +5,9 @@ import { SoukError } from '../../util/errors.ts'
 import { text } from '../../util/id-schemas.ts'
 import { priceAmountMax } from '../../util/money.ts'
 import { getRevision } from '../../util/revisions.ts'
+import type { Product } from '../catalog/product.ts'
 import type { ProductQuery } from '../search/product-query.ts'
+import { normalize } from '../search/text/characters.ts'
 import type { Setting } from '../settings/setting.ts'
 
 /** The maximum number of collections. */
@@ -111,6 +113,21 @@ export function toCollectionQuery(collection: Collection, limit: number): Produc
     sort,
     limit,
   }
+}
+
+/** Returns whether the query of a collection finds an active product. */
+export function includesProduct({ filter, products }: Collection, product: Product): boolean {
+  if (filter === null) return products.includes(product.handle)
+  const allows = (wanted: readonly string[], names: readonly string[]): boolean =>
+    wanted.length === 0 || !new Set(wanted.map(normalize)).isDisjointFrom(new Set(names.map(normalize)))
+  return (
+    allows(filter.categories, [product.category]) &&
+    allows(filter.vendors, [product.vendor]) &&
+    allows(filter.tags, product.tags) &&
+    product.variants.some(
+      ({ price }) => price.amount >= (filter.minPrice ?? 0) && price.amount <= (filter.maxPrice ?? Infinity),
+    )
+  )
 }
 
 /** Returns the collection. @throws `not-found` if it is null */

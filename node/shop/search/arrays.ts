@@ -15,8 +15,23 @@ export class ListColumn {
   /** The list of a row is at `starts[id]` up to `ends[id]` in `values`. */
   starts = new Int32Array(0)
   ends = new Int32Array(0)
-  values = new Float64Array(0)
+  values: Float64Array<ArrayBuffer> | Int32Array<ArrayBuffer>
   #used = 0
+  readonly #type: Float64ArrayConstructor | Int32ArrayConstructor
+
+  constructor(type: Float64ArrayConstructor | Int32ArrayConstructor = Float64Array) {
+    this.#type = type
+    this.values = new type(0)
+  }
+
+  /** Returns the length of a row's list, which is 0 if it was never set. */
+  getLength(id: number): number {
+    return id < this.ends.length ? this.ends[id]! - this.starts[id]! : 0
+  }
+
+  get(id: number): Iterable<number> {
+    return this.values.subarray(this.starts[id] ?? 0, this.ends[id] ?? 0)
+  }
 
   set(id: number, list: readonly number[]): void {
     this.starts = ensureLength(this.starts, id + 1)
@@ -58,7 +73,7 @@ export class ListColumn {
     const { starts, ends, values } = this
     let count = more
     for (let id = 0; id < starts.length; id += 1) count += ends[id]! - starts[id]!
-    const compacted = new Float64Array(Math.ceil(count * 1.5) + (starts.length >> 2))
+    const compacted = new this.#type(Math.ceil(count * 1.5) + (starts.length >> 2))
     let used = 0
     for (let id = 0; id < starts.length; id += 1) {
       const start = used

@@ -2,6 +2,7 @@ import type { Connection } from '../../core/sqlite/connection.ts'
 import { expandProductJson } from '../catalog/canonical.ts'
 import type { Product } from '../catalog/product.ts'
 import type { ProductTable } from '../catalog/products-table.ts'
+import type { AvailabilityTable } from '../stock/availability-table.ts'
 import { ListColumn, ensureLength } from './arrays.ts'
 import type { Cacheable, Part, TakePart } from './cache/parts.ts'
 import {
@@ -11,8 +12,10 @@ import {
   rowsByIdSql,
   type FingerprintedRow as Row,
 } from './fingerprints.ts'
+import { SoldOutColumn } from './sold-out-column.ts'
 import { SortedIndex, compareNumbers, compareTexts } from './sorting.ts'
 import { StringPool } from './string-pool.ts'
+import { VariantColumns } from './variant-columns.ts'
 
 /** Product rows loaded into memory per step. A step blocks the event loop for less than 10 ms. */
 export const stepRows = 500
@@ -25,20 +28,8 @@ const checkedStepRows = 8_000
 /** Capacity of the product JSON cache, in characters (one or two bytes each). */
 const textsLengthMax = 16 * 1024 * 1024
 const statusCodes: { readonly [S in Product['status']]: number } = { active: 1, draft: 2, archived: 3 }
-/** After this many new categories, vendors and tags, the columns are reloaded to drop the unused ones. */
+/** After this many new categories, vendors, tags and option values, the columns are reloaded to drop the unused ones. */
 const newNamesMax = 100_000
-
-/** Finds the prices in a product's canonical JSON, much faster than parsing it. Within a string, the quotes are escaped. */
-const pricePattern = /"price":\{"amount":(\d+)/g
-
-/** Returns the distinct prices of a product's variants. */
-function readPrices(json: string): number[] {
-  const prices = new Set<number>()
-  // Skips the description, which is most of the text.
-  pricePattern.lastIndex = json.lastIndexOf('"variants":[')
-  for (let match; (match = pricePattern.exec(json)) !== null;) prices.add(Number(match[1]))
-  return [...prices]
-}
 
 /** Calls `read` for the rows of one step, until it reports that it reached the end. Returns whether rows may be left. */
 function readStep(read: () => { readonly rows: readonly Row[]; readonly isEnd: boolean }): boolean {
@@ -78,9 +69,10 @@ export class ProductColumns implements Cacheable {
   status = new Uint8Array(0)
   category = new Int32Array(0)
   vendor = new Int32Array(0)
-  /** The price of the cheapest variant, and the prices of all variants. */
+  /** The price of the cheapest variant. */
   price = new Float64Array(0)
-  prices = new ListColumn()
+  variants = new VariantColumns()
+  readonly soldOut: SoldOutColumn
   created = new Float64Array(0)
   title: string[] = []
   titleLength = new Uint8Array(0)
@@ -106,7 +98,8 @@ export class ProductColumns implements Cacheable {
     handle: this.#orderBy(() => 0),
   }
 
-  constructor(connection: Connection, products: ProductTable) {
+  constructor(connection: Connection, products: ProductTable, availability: AvailabilityTable) {
+    this.soldOut = new SoldOutColumn(connection, availability)
     this.#connection = connection
     this.#products = products
     products.written.on((id) => this.#dirtyIds?.add(id))
@@ -134,9 +127,10 @@ export class ProductColumns implements Cacheable {
     ])
       yield column.slice()
     for (const column of [this.title, this.#handle, this.#fingerprints.values]) yield column.slice()
-    for (const column of [this.prices, this.tags]) yield* column.save()
+    yield* this.tags.save()
     for (const { ids } of Object.values(this.orders)) yield ids.slice()
     for (const { texts } of [this.categories, this.vendors, this.tagNames]) yield texts.slice()
+    yield* this.variants.save()
   }
 
   restore(take: TakePart): void {
@@ -158,9 +152,10 @@ export class ProductColumns implements Cacheable {
     this.#handle = take()
     this.#fingerprints = new Fingerprints(take())
     this.end = this.title.length
-    for (const column of [this.prices, this.tags]) column.restore(take)
+    this.tags.restore(take)
     for (const order of Object.values(this.orders)) order.ids = take()
     for (const pool of [this.categories, this.vendors, this.tagNames]) yield* pool.restore(take<string[]>())
+    yield* this.variants.restore(take)
     yield* this.#check()
   }
 
@@ -197,7 +192,8 @@ export class ProductColumns implements Cacheable {
   }
 
   #countNames(): number {
-    return this.categories.texts.length + this.vendors.texts.length + this.tagNames.texts.length
+    const pools = [this.categories, this.vendors, this.tagNames, this.variants.pool]
+    return pools.reduce((sum, { texts }) => sum + texts.length, 0)
   }
 
   #step(): boolean {
@@ -211,7 +207,7 @@ export class ProductColumns implements Cacheable {
       this.#database = database
       return true
     }
-    if (this.generation === this.#products.generation) return false
+    if (this.generation === this.#products.generation) return this.soldOut.step(this.variants)
     const [dirtyIds, changed]: [number[], Row[]] = [[], []]
     const hasMore = readStep(() => {
       const ids = this.#dirtyIds?.values().take(queryRows).toArray() ?? []
@@ -224,7 +220,7 @@ export class ProductColumns implements Cacheable {
     if (dirtyIds.length > 0) this.#reload(dirtyIds, changed)
     if (hasMore) return true
     this.generation = this.#products.generation
-    return false
+    return this.soldOut.step(this.variants)
   }
 
   /** Returns the JSON of the products, in order, up to the one with which it reaches `lengthMax` characters. */
@@ -258,6 +254,7 @@ export class ProductColumns implements Cacheable {
     this.#dirtyIds = new Set()
     this.#fullLoad = steps
     this.generation = -1
+    this.soldOut.clear()
   }
 
   #clear(): void {
@@ -268,7 +265,7 @@ export class ProductColumns implements Cacheable {
     this.#handle = []
     this.#texts = []
     this.#textsLength = 0
-    this.prices = new ListColumn()
+    this.variants = new VariantColumns()
     this.categories = new StringPool()
     this.vendors = new StringPool()
     this.tagNames = new StringPool()
@@ -332,7 +329,8 @@ export class ProductColumns implements Cacheable {
     this.category[id] = this.categories.intern(category)
     this.vendor[id] = this.vendors.intern(vendor)
     this.price[id] = price
-    this.prices.set(id, readPrices(row.json))
+    this.variants.set(id, row.json)
+    this.soldOut.clearProduct(id, row.json)
     this.created[id] = created
     this.title[id] = title
     this.titleLength[id] = title.length

@@ -1,16 +1,19 @@
+import { variantsMax } from '../catalog/variant.ts'
 import type { ListColumn } from './arrays.ts'
 import type { ProductColumns } from './columns.ts'
 import { filtersKey, filterBits, computeFilterMisses, selectFound, selectIds } from './filters.ts'
-import type { FacetCount, PriceBand, ProductFacets, ProductQuery } from './product-query.ts'
+import type { FacetCount, PriceBand, ProductFacets, ProductQuery, VariantFacets } from './product-query.ts'
 import type { ProductRanking } from './ranking.ts'
 import { TopK, compareTexts } from './sorting.ts'
 import type { StringPool } from './string-pool.ts'
+import { computeVariantFacets, countsVariants } from './variant-facets.ts'
+import { VariantFilter, filtersVariants, variantBits } from './variant-filter.ts'
 
 /** Maximum values listed per facet. A shop may have thousands of tags. */
 const namesMax = 50
 /** `countBands` is written out for this number. */
 const bandsMax = 5
-/** Maximum facet results cached until the catalog changes. Each has at most about 150 values. */
+/** Maximum facet results cached until the catalog changes. Each has at most about 600 values. */
 const cacheEntriesMax = 256
 
 /** The filters that each product fails, and the result of `selectFound` for them. */
@@ -20,7 +23,7 @@ type Found = { readonly misses: Uint8Array; readonly ids: Int32Array }
 export class ProductFacetCounts {
   readonly #columns: ProductColumns
   readonly #ranking: ProductRanking
-  readonly #cache = new Map<string, ProductFacets>()
+  readonly #cache = new Map<string, ProductFacets | VariantFacets>()
   #generation = -1
 
   constructor(columns: ProductColumns, ranking: ProductRanking) {
@@ -30,12 +33,30 @@ export class ProductFacetCounts {
 
   compute(query: ProductQuery): ProductFacets {
     this.#columns.refresh()
+    return this.#getCached(query, null, () => this.#count(query))
+  }
+
+  /** Is separate from `compute`, because it always depends on stock, and few callers need it. */
+  computeForVariants(query: ProductQuery): VariantFacets {
+    const columns = this.#columns
+    columns.refresh()
+    const version = columns.soldOut.versions[countsVariants(query) ? 'variants' : 'products']
+    return this.#getCached(query, version, () =>
+      computeVariantFacets(columns, query, this.#ranking.filter(query)),
+    )
+  }
+
+  #getCached<T extends ProductFacets | VariantFacets>(
+    query: ProductQuery,
+    stockVersion: number | null,
+    compute: () => T,
+  ): T {
     if (this.#generation !== this.#columns.generation || this.#cache.size >= cacheEntriesMax) {
       this.#cache.clear()
       this.#generation = this.#columns.generation
     }
-    const key = JSON.stringify([this.#ranking.getKey(query), filtersKey(query)])
-    return this.#cache.getOrInsertComputed(key, () => this.#count(query))
+    const key = JSON.stringify([stockVersion, this.#ranking.getKey(query), filtersKey(this.#columns, query)])
+    return this.#cache.getOrInsertComputed(key, compute) as T
   }
 
   /** Returns the categories of active products, sorted by name. */
@@ -63,7 +84,7 @@ export class ProductFacetCounts {
       category: listFacetValues(categories, byCategory, query.category),
       vendor: listFacetValues(vendors, byVendor, query.vendor),
       tag: listFacetValues(tagNames, countTags(columns, found), query.tag),
-      price: computePriceFacet(columns, found),
+      price: computePriceFacet(columns, found, query),
     }
   }
 }
@@ -123,27 +144,60 @@ function roundPrice(amount: number): number {
 }
 
 /** Splits the prices into bands with rounded bounds, so that about as many products have their lowest price in each. */
-function computePriceFacet(columns: ProductColumns, found: Found): ProductFacets['price'] {
+function computePriceFacet(
+  columns: ProductColumns,
+  found: Found,
+  query: ProductQuery,
+): ProductFacets['price'] {
   const ids = selectIds(columns.orders.price.ids, found.misses, filterBits.price)
   if (ids.length === 0) return null
-  const min = columns.price[ids[0]!]!
+  const lowest = columns.price[ids[0]!]!
   const starts = Array.from({ length: bandsMax }, (_, band) => {
     const price = columns.price[ids[Math.floor((ids.length * band) / bandsMax)]!]!
-    return band === 0 ? min : Math.max(min, roundPrice(price))
+    return band === 0 ? lowest : Math.max(lowest, roundPrice(price))
   })
-  const { counts, max } = countBands(columns.prices, found, Float64Array.from(starts))
+  const prices = filtersVariants(query) ? selectPrices(columns, ids, query) : columns.variants.prices
+  const { counts, min, max } = countBands(prices, found, Float64Array.from(starts))
   const bands = starts.map((minPrice, band): PriceBand => {
     const count = counts.reduce((sum, one, bits) => ((bits >> band) % 2 === 1 ? sum + one : sum), 0)
-    return { minPrice, maxPrice: Math.min(max, (starts[band + 1] ?? Infinity) - 1), count }
+    return {
+      minPrice: Math.max(min, minPrice),
+      maxPrice: Math.min(max, (starts[band + 1] ?? Infinity) - 1),
+      count,
+    }
   })
   return { min, max, bands: bands.filter(({ count }) => count > 0) }
 }
 
-/** Counts the products by the set of bands that they have variants in, which is a bit mask. Also finds the highest price. */
-function countBands({ starts, ends, values }: ListColumn, { misses, ids }: Found, bandStarts: Float64Array) {
+type Prices = Pick<ListColumn, 'starts' | 'ends' | 'values'>
+
+/** Returns the prices of the variants that pass the other filters. Each of `ids` has one, which stands in for those that fail. */
+function selectPrices(columns: ProductColumns, ids: Int32Array, query: ProductQuery): Prices {
+  const { prices, records } = columns.variants
+  const filter = new VariantFilter(columns, query)
+  const misses = new Int32Array(variantsMax)
+  const values = prices.values.slice()
+  for (let index = 0; index < ids.length; index += 1) {
+    const id = ids[index]!
+    if (prices.getLength(id) === 1) continue
+    const [start, firstPrice] = [records.starts[id]!, prices.starts[id]!]
+    let isFirst = true
+    for (let position = filter.test(id, misses) - 1; position >= 0; position -= 1) {
+      if (misses[position]! > variantBits.price) continue
+      const at = firstPrice + records.values[start + 1 + position * records.values[start]!]!
+      if (isFirst) values.fill(prices.values[at]!, firstPrice, prices.ends[id])
+      values[at] = prices.values[at]!
+      isFirst = false
+    }
+  }
+  return { starts: prices.starts, ends: prices.ends, values }
+}
+
+/** Counts the products by the set of bands that they have variants in, which is a bit mask. Also finds the lowest and highest price. */
+function countBands({ starts, ends, values }: Prices, { misses, ids }: Found, bandStarts: Float64Array) {
   const counts = new Int32Array(1 << bandsMax)
   const [second, third, fourth, fifth] = [bandStarts[1]!, bandStarts[2]!, bandStarts[3]!, bandStarts[4]!]
-  let max = 0
+  let [min, max] = [Infinity, 0]
   const others = ~filterBits.price
   for (let index = 0; index < ids.length; index += 1) {
     const id = ids[index]!
@@ -151,10 +205,11 @@ function countBands({ starts, ends, values }: ListColumn, { misses, ids }: Found
     let bits = 0
     for (let at = starts[id]!, end = ends[id]!; at < end; at += 1) {
       const price = values[at]!
+      if (price < min) min = price
       if (price > max) max = price
       bits |= 1 << (+(price >= second) + +(price >= third) + +(price >= fourth) + +(price >= fifth))
     }
     counts[bits]! += 1
   }
-  return { counts, max }
+  return { counts, min, max }
 }

@@ -1,15 +1,15 @@
+import { variantsMax } from '../catalog/variant.ts'
 import type { ListColumn } from './arrays.ts'
 import { statusCode, type ProductColumns } from './columns.ts'
 import type { ProductQuery, ScopeFilter } from './product-query.ts'
 import type { StringPool } from './string-pool.ts'
+import { VariantFilter, filtersVariants, variantBits, type VariantFilters } from './variant-filter.ts'
 
-type Filters = Pick<
-  ProductQuery,
-  'scope' | 'category' | 'tag' | 'tagHandles' | 'untaxed' | 'vendor' | 'status' | 'minPrice' | 'maxPrice'
->
+type Filters = VariantFilters &
+  Pick<ProductQuery, 'scope' | 'category' | 'tag' | 'tagHandles' | 'untaxed' | 'vendor' | 'status'>
 
 /** One bit per filter that a product can fail. A row id that has no product, is out of scope, or was not found by a search fails `status`. */
-export const filterBits = { status: 1, category: 2, vendor: 4, tag: 8, price: 16 } as const
+export const filterBits = { status: 1, category: 2, vendor: 4, tag: 8, price: 16, variant: 32 } as const
 
 /**
  * Returns, per product row id, the bit mask of the filters that it fails. `scores` is null without a search. Each column is
@@ -37,9 +37,22 @@ export function computeFilterMisses(
     markNotAmong(misses, filterBits.vendor, columns.vendor, selectNames(vendors, [vendor]))
   if (tag !== undefined) markNoneAmong(misses, filterBits.tag, columns.tags, selectNames(tagNames, [tag]))
   const { minPrice = 0, maxPrice = Number.POSITIVE_INFINITY } = filters
-  if (filters.minPrice !== undefined || filters.maxPrice !== undefined)
-    markOutside(misses, filterBits.price, columns.prices, minPrice, maxPrice)
+  if (filtersVariants(filters)) markVariants(misses, new VariantFilter(columns, filters))
+  else if (filters.minPrice !== undefined || filters.maxPrice !== undefined)
+    markOutside(misses, filterBits.price, columns.variants.prices, minPrice, maxPrice)
   return misses
+}
+
+/** Marks the products without a variant that passes. One fails only `price` if another price range would find it. */
+function markVariants(misses: Uint8Array, filter: VariantFilter): void {
+  const variantMisses = new Int32Array(variantsMax)
+  for (let id = 0; id < misses.length; id += 1) {
+    if ((misses[id]! & filterBits.status) !== 0) continue
+    let least: number = variantBits.availability
+    for (let at = filter.test(id, variantMisses) - 1; at >= 0; at -= 1)
+      least = Math.min(least, variantMisses[at]!)
+    if (least !== 0) misses[id]! |= least === variantBits.price ? filterBits.price : filterBits.variant
+  }
 }
 
 function markStatus(misses: Uint8Array, status: Uint8Array, wanted: number): void {
@@ -84,7 +97,7 @@ function markOutOfScope(misses: Uint8Array, columns: ProductColumns, filter: Sco
   if (vendors.length > 0) markNotAmong(misses, bit, columns.vendor, selectNames(columns.vendors, vendors))
   if (tags.length > 0) markNoneAmong(misses, bit, columns.tags, selectNames(columns.tagNames, tags))
   if (minPrice !== null || maxPrice !== null)
-    markOutside(misses, bit, columns.prices, minPrice ?? 0, maxPrice ?? Number.POSITIVE_INFINITY)
+    markOutside(misses, bit, columns.variants.prices, minPrice ?? 0, maxPrice ?? Number.POSITIVE_INFINITY)
 }
 
 function markNotAmong(misses: Uint8Array, bit: number, column: Int32Array, codes: Uint8Array): void {
@@ -111,14 +124,13 @@ function markOutside(misses: Uint8Array, bit: number, column: ListColumn, min: n
     if (misses[id] !== filterBits.status && !column.hasBetween(id, min, max)) misses[id]! |= bit
 }
 
-/** Returns the ids, in ascending order, that do not fail `status`. Only they can count toward a facet. */
-export function selectFound(misses: Uint8Array): Int32Array {
+/** Returns the ids, in ascending order, that fail none of `bits`. Only those that pass `status` can count toward a facet. */
+export function selectFound(misses: Uint8Array, bits: number = filterBits.status): Int32Array {
   const ids = new Int32Array(misses.length)
-  const { status } = filterBits
   let count = 0
   for (let id = 0; id < misses.length; id += 1) {
     ids[count] = id
-    count += +((misses[id]! & status) === 0)
+    count += +((misses[id]! & bits) === 0)
   }
   return ids.subarray(0, count)
 }
@@ -136,8 +148,16 @@ export function selectIds(ids: Int32Array, misses: Uint8Array, ignoredBit = 0): 
   return selected.subarray(0, count)
 }
 
-/** Returns the cache key of a set of filters. */
-export function filtersKey(filters: Filters): string {
+/** Returns the cache key of a set of filters, which holds for one generation of the columns. */
+export function filtersKey({ soldOut }: ProductColumns, filters: Filters): string {
   const { scope, status, category, tag, tagHandles, untaxed, vendor, minPrice, maxPrice } = filters
-  return JSON.stringify([scope?.key, status, category, tag, tagHandles, untaxed, vendor, minPrice, maxPrice])
+  const { options, available } = filters
+  const variants = [
+    minPrice,
+    maxPrice,
+    options,
+    available,
+    available !== undefined && soldOut.versions.variants,
+  ]
+  return JSON.stringify([scope?.key, status, category, tag, tagHandles, untaxed, vendor, variants])
 }

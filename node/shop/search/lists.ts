@@ -128,7 +128,7 @@ export class ProductLists {
       this.#cacheSizeBytes = 0
       this.#generation = columns.generation
     }
-    const key = JSON.stringify([sorts[sort].key, this.#ranking.getKey(query), filtersKey(query)])
+    const key = JSON.stringify([sorts[sort].key, this.#ranking.getKey(query), filtersKey(columns, query)])
     return this.#lists.getOrInsertComputed(key, () => {
       const ids = selectIds(columns.orders[sorts[sort].key].ids, this.#ranking.filter(query)).slice()
       this.#cacheSizeBytes += emptyListSizeBytes + key.length + ids.byteLength

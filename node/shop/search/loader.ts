@@ -60,7 +60,7 @@ export class ProductLoader {
 
   /** Returns a promise while the columns are being loaded, otherwise null. */
   loadingLists(): Promise<void> | null {
-    return this.#caches.columns.restore()?.then(() => this.#startLists() ?? undefined) ?? this.#lists.running
+    return this.#caches.columns.restore()?.then(() => this.startLists() ?? undefined) ?? this.#lists.running
   }
 
   /** Starts to load what has changed. Returns null if that took one step, and otherwise a promise of being up to date. */
@@ -75,17 +75,18 @@ export class ProductLoader {
   loadBriefly(): Promise<void> | null {
     if (this.load() === null) return null
     const loadingOthers = (): Promise<void> | undefined =>
-      (this.#startLists() ?? this.#loadingLanguage)?.then(loadingOthers)
+      (this.startLists() ?? this.#loadingLanguage)?.then(loadingOthers)
     return this.#loading!.doneOrOverdue.then(loadingOthers)
   }
 
-  #startLists(): Promise<void> | null {
+  /** Loads one step of what has changed in the columns, and the rest in the background. Returns a promise if there is a rest. */
+  startLists(): Promise<void> | null {
     return this.#caches.columns.restore() ?? this.#lists.start()
   }
 
   /** The text index is restored after the language has loaded, because its file must be for that language. */
   #start(): Promise<void> | null {
-    return this.#startLists() ?? this.#loadingLanguage ?? this.#caches.texts.restore() ?? this.#texts.start()
+    return this.startLists() ?? this.#loadingLanguage ?? this.#caches.texts.restore() ?? this.#texts.start()
   }
 
   #follow(first: Promise<void>) {

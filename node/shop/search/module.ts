@@ -1,6 +1,7 @@
 import { defineModule } from '../../core/module.ts'
 import { catalogModule } from '../catalog/module.ts'
 import { settingsModule } from '../settings/module.ts'
+import { stockModule } from '../stock/module.ts'
 import type { CacheStorage } from './cache/file.ts'
 import { ProductColumns } from './columns.ts'
 import { ProductFacetCounts } from './facets.ts'
@@ -12,9 +13,9 @@ import { type SearchRows, SearchService } from './search.ts'
 /** Product lists, facets and full-text search, from each node's memory. */
 export const searchModule = defineModule({
   name: 'search',
-  needs: [settingsModule, catalogModule],
-  rows: ({ connection }, { products }): SearchRows => {
-    const columns = new ProductColumns(connection, products)
+  needs: [settingsModule, catalogModule, stockModule],
+  rows: ({ connection }, { products, availability }): SearchRows => {
+    const columns = new ProductColumns(connection, products, availability)
     const textIndex = new TextIndex(connection, products)
     const ranking = new ProductRanking(connection, columns, textIndex)
     const lists = new ProductLists(columns, ranking)

@@ -16,6 +16,10 @@ export type ProductScope = { readonly key: string } & (
   | { readonly handles: readonly string[] }
   | { readonly filter: ScopeFilter }
 )
+/** A value of a product option, such as the size M. */
+export type OptionValue = { readonly name: string; readonly value: string }
+/** The most option values in a query. Each option takes a bit of a 32-bit mask. */
+export const optionValuesMax = 28
 /** The search text, filters, sort order and page of a product list. */
 export type ProductQuery = {
   /** The search text. Empty matches all products. */
@@ -34,6 +38,10 @@ export type ProductQuery = {
   /** Inclusive bounds, in minor units. A product matches if the price of any variant is within them. */
   minPrice?: number
   maxPrice?: number
+  /** A variant must have one of the values of each option. They ignore case. The same variant must pass `available` and the price bounds. */
+  options?: readonly OptionValue[]
+  /** Whether the variant must be available, or sold out. */
+  available?: boolean
   /** If omitted, every status matches (administrators only). */
   status?: ProductStatus
   sort: ProductSort
@@ -53,7 +61,7 @@ export type ProductPage = {
   next: string | null
   /** The substitute search that ran because the original matched nothing, or null if the original was used. */
   nearest: SearchFallback | null
-  /** By handle, the variant that the search names by an option value or a code, for the products that have one. */
+  /** By handle, the variant that the search or the option filter names, for the products that have one. */
   matchedVariants: { readonly [handle: string]: VariantId }
 }
 
@@ -72,3 +80,7 @@ export type ProductFacets = {
   /** Null if no product matches at any price. */
   price: { min: number; max: number; bands: PriceBand[] } | null
 }
+/** An option with its values in natural order. Each count is the `total` if that were the option's only selected value. */
+export type OptionFacet = { name: string; values: FacetCount[] }
+/** The facets of a query's variants: its options, the most used first, and its `total` with `available: true`. */
+export type VariantFacets = { options: OptionFacet[]; available: number }

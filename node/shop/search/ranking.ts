@@ -1,6 +1,7 @@
 import type { Connection } from '../../core/sqlite/connection.ts'
 import { LruMap } from '../../util/lru.ts'
 import type { Product } from '../catalog/product.ts'
+import { variantsMax, type Variant } from '../catalog/variant.ts'
 import type { ProductColumns } from './columns.ts'
 import { computeFilterMisses, filtersKey } from './filters.ts'
 import type { TextIndex } from './index/text-index.ts'
@@ -9,6 +10,7 @@ import type { ProductPage, ProductQuery } from './product-query.ts'
 import type { Synonyms } from './synonyms.ts'
 import { TextSearch, type Ranking } from './text-search.ts'
 import { Thesaurus } from './thesaurus.ts'
+import { VariantFilter } from './variant-filter.ts'
 
 /** Maximum search results cached until the catalog changes. Each takes two bytes per product. */
 const rankingsMax = 32
@@ -61,7 +63,11 @@ export class ProductRanking {
 
   /** Returns the filters, including the search, that each product fails. The caller must refresh the columns first. */
   filter(query: ProductQuery): Uint8Array {
-    const key = JSON.stringify([this.#columns.generation, this.getKey(query), filtersKey(query)])
+    const key = JSON.stringify([
+      this.#columns.generation,
+      this.getKey(query),
+      filtersKey(this.#columns, query),
+    ])
     if (key !== this.#filtered.key)
       this.#filtered = {
         key,
@@ -70,22 +76,37 @@ export class ProductRanking {
     return this.#filtered.misses
   }
 
-  /** Returns the variants that a search names among a page of products, given as row ids and JSON. */
+  /** Returns the variants that a search or an option filter names among a page of products, given as row ids and JSON. */
   matchVariants(
     query: ProductQuery,
     ids: readonly number[],
     texts: readonly string[],
   ): ProductPage['matchedVariants'] {
     const ranking = this.search(query)
-    if (ranking === null) return {}
-    const matcher = new VariantMatcher(ranking, this.#index.dictionary)
+    const matcher = ranking && new VariantMatcher(ranking, this.#index.dictionary)
+    const listPassing = query.options?.length ? this.#createVariantSelector(query) : null
     const entries = ids.flatMap((id, at) => {
-      if (ranking.scores[id]! % 2 === 0) return []
+      const isNamed = ranking !== null && ranking.scores[id]! % 2 === 1
+      if (!isNamed && listPassing === null) return []
       const product = JSON.parse(texts[at]!) as Product
-      const variant = matcher.find(product, query)
-      return variant === null ? [] : [[product.handle, variant] as const]
+      const variants = listPassing?.(id, product) ?? product.variants
+      const named = isNamed ? matcher!.find({ ...product, variants }, query) : null
+      const variant = named ?? (listPassing && variants[0]?.id)
+      return variant ? [[product.handle, variant] as const] : []
     })
     return Object.fromEntries(entries)
+  }
+
+  /** Returns a function that lists a product's variants that pass the filters, the available ones first. */
+  #createVariantSelector(query: ProductQuery): (id: number, product: Product) => Variant[] {
+    const filter = new VariantFilter(this.#columns, query)
+    const misses = new Int32Array(variantsMax)
+    return (id, { variants }) => {
+      filter.test(id, misses)
+      const soldOut = new Set(this.#columns.soldOut.positions.get(id))
+      const passing = [...variants.keys()].filter((at) => misses[at] === 0)
+      return passing.sort((a, b) => +soldOut.has(a) - +soldOut.has(b)).map((at) => variants[at]!)
+    }
   }
 
   #rank(typed: string, allowsNearMatches: boolean): Ranking {

@@ -2,8 +2,9 @@ import { hash } from 'node:crypto'
 import type { Core } from '../../core/wiring.ts'
 import { trackReads } from '../../util/read-set.ts'
 import { every } from '../../util/timing.ts'
-import type { CatalogRows } from '../catalog/rows.ts'
+import type { Product } from '../catalog/product.ts'
 import type { SettingsService } from '../settings/settings.ts'
+import type { StockRows } from '../stock/stock-table.ts'
 import { StructureCache } from './cache/cache.ts'
 import type { CacheStorage } from './cache/file.ts'
 import type { ProductColumns } from './columns.ts'
@@ -11,9 +12,11 @@ import type { ProductFacetCounts } from './facets.ts'
 import type { TextIndex } from './index/text-index.ts'
 import type { ProductLists } from './lists.ts'
 import { ProductLoader } from './loader.ts'
-import type { ProductQuery, ProductPage, ProductFacets } from './product-query.ts'
+import type { ProductQuery, ProductPage, ProductFacets, VariantFacets } from './product-query.ts'
 import type { ProductRanking } from './ranking.ts'
+import { findRelated } from './related.ts'
 import { synonyms } from './synonyms.ts'
+import { filtersVariants } from './variant-filter.ts'
 
 /** How often changed products are loaded, in the background, into the in-memory index for lists and search. */
 const prepareListsIntervalMs = 400
@@ -33,19 +36,39 @@ function hashTexts(...texts: readonly string[]): string {
 
 /** Lists and searches the products of the local replica. */
 export class SearchService {
-  readonly #rows: CatalogRows & SearchRows
+  readonly #rows: StockRows & SearchRows
   readonly #loader: ProductLoader
   /** The results of an overdue index change with every step of its loading. */
   readonly #version = () => (this.#rows.textIndex.isOverdue ? null : this.#rows.products.generation)
-  readonly #products = trackReads({
-    version: this.#version,
-    read: (query: ProductQuery) => this.#rows.lists.page(query),
-    fingerprint: ({ items, ...rest }) => hashTexts(JSON.stringify(rest), ...items),
-  })
-  readonly #facets = trackReads({
-    version: this.#version,
-    read: (query: ProductQuery) => this.#rows.facets.compute(query),
+  readonly #stockVersion = () => {
+    const version = this.#version()
+    return version === null ? null : `${version} ${this.#rows.availability.flipCount}`
+  }
+  readonly #products = this.#trackQueries(
+    (query) => this.#rows.lists.page(query),
+    ({ items, ...rest }) => hashTexts(JSON.stringify(rest), ...items),
+  )
+  readonly #facets = this.#trackQueries(
+    (query) => this.#rows.facets.compute(query),
+    (facets) => hashTexts(JSON.stringify(facets)),
+  )
+  readonly #variantFacets = trackReads({
+    version: this.#stockVersion,
+    read: (query: ProductQuery) => this.#rows.facets.computeForVariants(query),
     fingerprint: (facets) => hashTexts(JSON.stringify(facets)),
+  })
+  /** It reads the columns as they are, so its version also follows their loading. */
+  readonly #related = trackReads({
+    version: () => {
+      const { products, availability, productColumns: columns } = this.#rows
+      const loaded = `${columns.generation} ${columns.isConsistent} ${columns.soldOut.versions.products}`
+      return `${products.generation} ${availability.flipCount} ${loaded}`
+    },
+    read: (product: Parameters<typeof findRelated>[1]) => {
+      void this.#loader.startLists()
+      return findRelated(this.#rows.productColumns, product)
+    },
+    fingerprint: (handles) => JSON.stringify(handles),
   })
   readonly #categories = trackReads({
     version: this.#version,
@@ -53,7 +76,7 @@ export class SearchService {
     fingerprint: (categories) => hashTexts(JSON.stringify(categories)),
   })
 
-  constructor(core: Core<CatalogRows & SearchRows>, settings: SettingsService, storage: CacheStorage) {
+  constructor(core: Core<StockRows & SearchRows>, settings: SettingsService, storage: CacheStorage) {
     const { shop, clock, logger, diskSpace } = core
     this.#rows = shop
     const context = {
@@ -80,6 +103,13 @@ export class SearchService {
     settings.onChange(loadSynonyms)
   }
 
+  /** Tracks reads as two sources, so that a change of stock leaves the queries alone that can't depend on it. */
+  #trackQueries<Value>(read: (query: ProductQuery) => Value, fingerprint: (value: Value) => string) {
+    const plain = trackReads({ version: this.#version, read, fingerprint })
+    const withStock = trackReads({ version: this.#stockVersion, read, fingerprint })
+    return (query: ProductQuery): Value => (filtersVariants(query) ? withStock : plain)(query)
+  }
+
   /** Sets the shop's locale, whose language decides which words a search treats as forms of one another. */
   setLocale(locale: string): void {
     this.#loader.setLocale(locale)
@@ -101,6 +131,15 @@ export class SearchService {
 
   facets(query: ProductQuery): ProductFacets {
     return this.#facets(query)
+  }
+
+  variantFacets(query: ProductQuery): VariantFacets {
+    return this.#variantFacets(query)
+  }
+
+  /** Returns the handles of up to four products like this one. It never waits: while the catalog is loading, there are none. */
+  related({ handle, category, vendor }: Product): string[] {
+    return this.#related({ handle, category, vendor })
   }
 
   categories(): { name: string; count: number }[] {

@@ -2,11 +2,12 @@ import { z } from 'zod'
 import { tableChanges } from '../../core/cluster/changes.ts'
 import { CachedMax } from '../../core/sqlite/cached-max.ts'
 import type { Connection } from '../../core/sqlite/connection.ts'
+import { Emitter } from '../../util/emitter.ts'
 import { variantIdSchema } from '../../util/id-schemas.ts'
 import type { LogIndex, VariantId } from '../../util/ids.ts'
 import { LruMap } from '../../util/lru.ts'
 import { variantsMax } from '../catalog/variant.ts'
-import { canSell, getBackorderThreshold, type StockLevel } from './stock.ts'
+import { canSell, getBackorderThreshold, isLow, type StockLevel } from './stock.ts'
 
 const rowSchema = z.object({
   variant: variantIdSchema,
@@ -14,6 +15,7 @@ const rowSchema = z.object({
   /** The log index at which the variant last sold out or became available again, or 0. */
   soldOutIndex: z.int().min(0),
   backorderThreshold: z.int().min(0).nullable(),
+  isLow: z.literal([0, 1]),
   revision: z.int().min(0),
 })
 type Row = z.infer<typeof rowSchema>
@@ -32,10 +34,10 @@ export const availabilityChanges = tableChanges({
 const cachedMax = 20_000
 
 const select = `SELECT variant, is_sold_out AS isSoldOut, sold_out_index AS soldOutIndex,
-  backorder_threshold AS backorderThreshold, revision FROM availability`
+  backorder_threshold AS backorderThreshold, is_low AS isLow, revision FROM availability`
 
 /**
- * The `availability` table, which every node has. It has a row for each variant that was ever sold out or allowed
+ * The `availability` table, which every node has. It has a row for each variant that was ever sold out, low or allowed
  * overselling. `revision` is the log index of the row's last change.
  */
 export class AvailabilityTable {
@@ -45,6 +47,10 @@ export class AvailabilityTable {
   readonly #cache = new LruMap<VariantId, Row | null>(cachedMax)
   /** Increases whenever rows may have changed. */
   generation = 0
+  /** Emitted when a variant has sold out or become available again. The transaction may still roll back. */
+  readonly flipped = new Emitter<[variant: VariantId]>()
+  /** Counts those changes. */
+  flipCount = 0
 
   constructor(connection: Connection) {
     this.#connection = connection
@@ -57,6 +63,10 @@ export class AvailabilityTable {
 
   isSoldOut(variant: VariantId): boolean {
     return this.newestIndex() > 0 && this.#get(variant)?.isSoldOut === 1
+  }
+
+  isLow(variant: VariantId): boolean {
+    return this.newestIndex() > 0 && this.#get(variant)?.isLow === 1
   }
 
   /** Returns whether the variant sold out or became available again after a log index. */
@@ -79,6 +89,7 @@ export class AvailabilityTable {
       isSoldOut,
       soldOutIndex,
       backorderThreshold: getBackorderThreshold(level),
+      isLow: isLow(level) ? 1 : 0,
       revision: index,
     })
   }
@@ -91,13 +102,18 @@ export class AvailabilityTable {
     return row
   }
 
-  put({ variant, isSoldOut, soldOutIndex, backorderThreshold, revision }: Row): void {
-    const sql = `INSERT OR REPLACE INTO availability (variant, is_sold_out, sold_out_index, backorder_threshold, revision)
-      VALUES (?, ?, ?, ?, ?)`
-    this.#connection.run(sql, variant, isSoldOut, soldOutIndex, backorderThreshold, revision)
+  put(row: Row): void {
+    const { variant, isSoldOut, soldOutIndex, backorderThreshold, revision } = row
+    const hasFlipped = isSoldOut !== (this.#get(variant)?.isSoldOut ?? 0)
+    const sql = `INSERT OR REPLACE INTO availability (variant, is_sold_out, sold_out_index, backorder_threshold, is_low, revision)
+      VALUES (?, ?, ?, ?, ?, ?)`
+    this.#connection.run(sql, variant, isSoldOut, soldOutIndex, backorderThreshold, row.isLow, revision)
     this.#cache.delete(variant)
     this.#newest.invalidate()
     this.generation += 1
+    if (!hasFlipped) return
+    this.flipCount += 1
+    this.flipped.emit(variant)
   }
 
   newestIndex(): LogIndex {

@@ -32,6 +32,7 @@ export const stockModule = defineModule({
         is_sold_out INTEGER NOT NULL,
         sold_out_index INTEGER NOT NULL,
         backorder_threshold INTEGER,
+        is_low INTEGER NOT NULL,
         revision INTEGER NOT NULL
       ) WITHOUT ROWID;
       CREATE INDEX availability_by_revision ON availability (revision);`,

@@ -1,4 +1,5 @@
 import type { Connection } from '../../core/sqlite/connection.ts'
+import { lowQuantityMax } from './stock.ts'
 
 const soldOut = 'SELECT variant FROM availability WHERE is_sold_out = 1'
 const threshold = '(SELECT backorder_threshold FROM availability WHERE variant = stock.variant)'
@@ -16,5 +17,7 @@ export function recoverStock(connection: Connection): void {
   connection.run(`INSERT OR IGNORE INTO stock (variant, quantity, allows_oversell)
     SELECT variant, ifnull(backorder_threshold, 0), NOT is_sold_out FROM availability
     WHERE (is_sold_out = 1 OR backorder_threshold IS NOT NULL) AND ${inCatalog}`)
+  connection.run(`UPDATE availability SET is_low = 0 WHERE is_low = 1
+    AND variant NOT IN (SELECT variant FROM stock WHERE quantity <= ${lowQuantityMax})`)
   connection.invalidateCaches()
 }

@@ -63,6 +63,10 @@ export class StockService {
     version: () => this.#context.shop.availability.generation,
     read: (variant: VariantId) => this.#context.shop.availability.getBackorderThreshold(variant) === 0,
   })
+  readonly #isLow = trackReads({
+    version: () => this.#context.shop.availability.generation,
+    read: (variant: VariantId) => this.#context.shop.availability.isLow(variant),
+  })
   readonly #wasAnySoldOut = trackValue(() => this.#context.shop.availability.newestIndex() > 0)
 
   constructor(context: Core<StockRows>, catalog: CatalogService) {
@@ -86,6 +90,11 @@ export class StockService {
     return this.#isBackordered(variant)
   }
 
+  /** Returns whether a variant has five units or fewer left, and then sells out. It reads the local replica. */
+  isLow(variant: VariantId): boolean {
+    return this.#isLow(variant)
+  }
+
   /** Returns how many of `quantity` units would be on backorder. It reads the local replica, and is not for cached pages. */
   countBackordered(variant: VariantId, quantity: number): number {
     return countBackordered(this.#context.shop.availability.getBackorderThreshold(variant), quantity)
@@ -94,7 +103,7 @@ export class StockService {
   /** Returns today's start in UTC, in Unix milliseconds. A cached page that reads it lasts until the day ends. */
   readonly todayMs = trackValue(() => Math.floor(this.#context.clusterTime.calendarMs() / dayMs) * dayMs)
 
-  /** Returns whether any variant was ever sold out or allowed overselling. If not, none is sold out or on backorder. */
+  /** Returns whether any variant was ever sold out, low or allowed overselling. If not, none is sold out or on backorder. */
   wasAnySoldOut(): boolean {
     return this.#wasAnySoldOut()
   }

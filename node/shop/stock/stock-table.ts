@@ -11,6 +11,7 @@ import {
   applyImportedStock,
   canSell,
   getBackorderThreshold,
+  isLow,
   isSameLevel,
   toStockItem,
   type ImportedStock,
@@ -150,7 +151,13 @@ export class StockTable {
     else this.#connection.run(sql, variant, after.quantity, Number(after.allowsOversell))
     const isAvailable = canSell(after)
     const hasFlipped = canSell(before) !== isAvailable
-    if (hasFlipped || getBackorderThreshold(before) !== getBackorderThreshold(after))
+    // A variant that has returned untracked may still have the mark from before it was deleted.
+    const wasLow = before === null ? this.#availability.isLow(variant) : isLow(before)
+    if (
+      hasFlipped ||
+      wasLow !== isLow(after) ||
+      getBackorderThreshold(before) !== getBackorderThreshold(after)
+    )
       this.#availability.set(variant, after, index)
     if (hasFlipped) this.#appendEvent(isAvailable ? 'stock.available' : 'stock.sold-out', variant)
   }

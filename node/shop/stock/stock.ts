@@ -120,6 +120,11 @@ export function canSell(level: StockLevel | null, quantity = 1): boolean {
   return level === null || level.allowsOversell || level.quantity >= quantity
 }
 
+/** Returns whether a variant is about to sell out. */
+export function isLow(level: StockLevel | null): boolean {
+  return canSell(level) && !canSell(level, lowQuantityMax + 1)
+}
+
 /** Returns the units in stock of a variant that is sold beyond them, and null for any other variant. */
 export function getBackorderThreshold(level: StockLevel | null): number | null {
   return level?.allowsOversell === true ? Math.max(0, level.quantity) : null

@@ -2,6 +2,7 @@
 
 import type { EventType, ShopEvent } from '../../../../node/api.ts'
 import type { Audience, MailDocument } from '../../../../node/shop/mail/mail.ts'
+import type { VariantId } from '../../../../node/util/ids.ts'
 import type { AppContext } from '../../context.ts'
 import { type MessageKey, I18n } from '../i18n/messages.ts'
 
@@ -14,6 +15,10 @@ export type Row = {
   readonly value: string
   readonly detail?: string
   readonly isTotal?: boolean
+  /** The variant whose photo stands beside an item. */
+  readonly variant?: VariantId | undefined
+  /** The Content-ID of that photo, once it is attached. */
+  readonly photoCid?: string | undefined
 }
 
 /** A part of an e-mail. All of its texts are plain, and may have line breaks. */

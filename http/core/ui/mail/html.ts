@@ -13,6 +13,8 @@ type Palette = ReturnType<typeof computePalette>
 const font = "font-family:-apple-system,'Segoe UI',Roboto,Helvetica,Arial,sans-serif"
 const bareTable = 'role="presentation" cellpadding="0" cellspacing="0" border="0"'
 const widthMax = 600
+/** The width and height of an item's photo, in CSS pixels. */
+export const photoSize = 56
 
 function escapeLines(text: string): string {
   return escapeHtml(text.trim()).replaceAll(/\r\n?|\n/g, '<br>\n')
@@ -54,7 +56,8 @@ function renderButton(palette: Palette, { label, url }: Link): string {
 function renderRow(
   palette: Palette,
   isItem: boolean,
-  { label, value, detail, isTotal = false }: Row,
+  { label, value, detail, photoCid, isTotal = false }: Row,
+  hasPhotos: boolean,
 ): string {
   const border = isItem ? `;border-bottom:1px solid ${palette['line']}` : ''
   const weight = isTotal ? ';font-size:18px;font-weight:bold' : ''
@@ -63,7 +66,11 @@ function renderRow(
     detail === undefined
       ? ''
       : `<br><span ${textStyle(palette, 'muted', 'font-size:14px')}>${escapeHtml(detail)}</span>`
-  return `<tr><td ${cell};word-break:break-word">${escapeLines(label)}${second}</td>
+  const image = `<img src="cid:${photoCid}" alt="" width="${photoSize}" height="${photoSize}" style="display:block">`
+  const photo = hasPhotos
+    ? `<td width="${photoSize}" ${cell};padding-right:12px">${photoCid ? image : ''}</td>\n`
+    : ''
+  return `<tr>${photo}<td ${cell};word-break:break-word">${escapeLines(label)}${second}</td>
 <td align="right" ${cell};padding-left:16px;white-space:nowrap">${escapeHtml(value)}</td></tr>`
 }
 
@@ -90,7 +97,8 @@ function renderBlock(palette: Palette, block: Block): string {
       return block.rows.map((row) => renderFact(palette, row)).join('\n')
     case 'items':
     case 'amounts': {
-      const rows = block.rows.map((row) => renderRow(palette, block.kind === 'items', row))
+      const hasPhotos = block.rows.some(({ photoCid }) => photoCid !== undefined)
+      const rows = block.rows.map((row) => renderRow(palette, block.kind === 'items', row, hasPhotos))
       return box('style="padding-top:8px"', `<table ${bareTable} width="100%">${rows.join('\n')}</table>`)
     }
     case 'panel': {

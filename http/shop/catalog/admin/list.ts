@@ -96,7 +96,14 @@ async function productsView({ shop, context }: AdminVisit): Promise<View> {
   const found = search.products(wanted)
   const filter = toFilter(query)
   const path = '/admin/products'
-  const panel = { path, filter, currency, i18n: shop.branding.admin, locale: shop.i18n.locale }
+  const panel = {
+    path,
+    filter,
+    total: found.total,
+    currency,
+    i18n: shop.branding.admin,
+    locale: shop.i18n.locale,
+  }
   const statuses = productStatusSchema.options.map(
     (status) => [status, capitalize(formatProductStatus(status))] as const,
   )

@@ -6,7 +6,7 @@ import type { FacetCount, ProductFacets } from '../../../../node/shop/search/pro
 import type { Currency } from '../../../../node/util/currencies.ts'
 import { invalidField } from '../../../../node/util/field-errors.ts'
 import { hidden, itemList } from '../../../core/ui/components.ts'
-import { toQueryString } from '../../../core/ui/format.ts'
+import { toQueryString, type QueryValues } from '../../../core/ui/format.ts'
 import type { FormValues } from '../../../core/ui/forms/fields.ts'
 import { formatAmount } from '../../../core/ui/forms/numbers.ts'
 import { toPlainText } from '../../../core/ui/forms/typed-text.ts'
@@ -18,7 +18,9 @@ import type { productsQuery } from '../schemas.ts'
 /** What the facet menus need to render their links. */
 export type FacetPanel = {
   readonly path: string
-  readonly filter: FormValues
+  readonly filter: QueryValues
+  /** The number of products in the list. */
+  readonly total: number
   readonly currency: Currency
   readonly i18n: I18n
   /** The locale of the price inputs, if it is not that of `i18n`. */
@@ -26,9 +28,16 @@ export type FacetPanel = {
 }
 type Facet = 'category' | 'vendor' | 'tag'
 
-/** Returns the filters of a query, without pagination, for use in links. */
+/** Returns the filters of a query, without pagination and options, for use in links. */
 export function toFilter(query: z.output<typeof productsQuery>): FormValues {
-  const { limit: _limit, cursor: _cursor, facets: _facets, nearest: _nearest, ...filters } = query
+  const {
+    limit: _limit,
+    cursor: _cursor,
+    facets: _facets,
+    nearest: _nearest,
+    option: _option,
+    ...filters
+  } = query
   const given = Object.entries(filters).filter(([, value]) => value !== undefined)
   return Object.fromEntries(given.map(([name, value]) => [name, String(value)]))
 }
@@ -59,36 +68,48 @@ function filterLink({ path, filter }: FacetPanel, change: FormValues, label: str
   const isCurrent = Object.entries(change).every(([name, value]) => (filter[name] ?? '') === value)
   const none = Object.fromEntries(Object.keys(change).map((name) => [name, '']))
   const href = path + toQueryString({ ...filter, ...(isCurrent ? none : change) })
-  return html`<a href="${href}" ${isCurrent ? raw('aria-current="true"') : ''}>
+  // Of the filtered lists, search engines index only whole categories.
+  const isIndexed = /^\/products(\?category=[^&]*)?$/.test(href)
+  return html`<a
+    href="${href}"
+    ${isIndexed ? '' : raw('rel="nofollow"')}
+    ${isCurrent ? raw('aria-current="true"') : ''}
+  >
     <span>${label}</span>${count === undefined ? '' : html`<small>${count}</small>`}
   </a>`
 }
 
 /** Renders a collapsed filter menu, which keyboard users can skip. All menus share a `name`, so only one is open. */
-function menu(title: string, links: readonly Html[], form: Html | '' = ''): Html {
-  return html`<details class="facet" name="facet">
-    <summary>${title}</summary>
-    <div class="choices popup">${itemList(links, 'plain-list')} ${form}</div>
+export function facetMenu(id: string, title: string, content: Html, chosenCount = 0): Html {
+  return html`<details class="facet" name="facet" id="facet-${id}">
+    <summary><span>${title}</span>${chosenCount === 0 ? '' : html`<small>${chosenCount}</small>`}</summary>
+    <div class="choices popup" role="group" aria-label="${title}">${content}</div>
   </details>`
 }
 
-function facetMenu(panel: FacetPanel, name: Facet, counts: readonly FacetCount[]): Html | '' {
-  if (counts.length === 0) return ''
+/** Returns whether selecting one of a facet's values would shorten the list. */
+export function canNarrow({ total }: FacetPanel, values: readonly { readonly count: number }[]): boolean {
+  return values.some(({ count }) => count < total)
+}
+
+function namesMenu(panel: FacetPanel, name: Facet, counts: readonly FacetCount[]): Html | '' {
+  if (panel.filter[name] === undefined && !canNarrow(panel, counts)) return ''
   const any = filterLink(panel, { [name]: '' }, panel.i18n.t('catalog.any'))
   const links = counts.map(({ name: value, count }) => filterLink(panel, { [name]: value }, value, count))
-  return menu(panel.i18n.t(`catalog.${name}`), [any, ...links])
+  return facetMenu(name, panel.i18n.t(`catalog.${name}`), itemList([any, ...links], 'plain-list'))
 }
 
 function priceMenu(panel: FacetPanel, price: ProductFacets['price']): Html | '' {
   const { path, currency, i18n, locale = i18n.locale } = panel
   const { minPrice, maxPrice, ...others } = panel.filter
-  if (price === null && minPrice === undefined && maxPrice === undefined) return ''
+  if ((minPrice ?? maxPrice) === undefined && (price === null || price.min === price.max || panel.total < 2))
+    return ''
   const bands = (price?.bands ?? []).map(({ count, ...band }) => {
     const [from, to] = [i18n.money(band.minPrice, currency.code), i18n.money(band.maxPrice, currency.code)]
     const range = { minPrice: String(band.minPrice), maxPrice: String(band.maxPrice) }
     return filterLink(panel, range, from === to ? from : `${from} – ${to}`, count)
   })
-  const field = (name: string, label: string, placeholder: string, amount: string | undefined): Html =>
+  const field = (name: string, label: string, placeholder: string, amount: QueryValues[string]): Html =>
     html`<input
       name="${name}"
       inputmode="decimal"
@@ -101,17 +122,17 @@ function priceMenu(panel: FacetPanel, price: ProductFacets['price']): Html | '' 
     ${field('to', i18n.t('catalog.priceTo'), i18n.t('catalog.to'), maxPrice)}
     <button class="secondary outline">${i18n.t('catalog.go')}</button>
   </form>`
-  return menu(i18n.t('catalog.price'), bands, form)
+  return facetMenu('price', i18n.t('catalog.price'), html`${itemList(bands, 'plain-list')} ${form}`)
 }
 
-/** Renders the category, price, vendor and tag menus. */
-export function facetPanel(panel: FacetPanel, facets: ProductFacets): Html {
-  return html`${facetMenu(panel, 'category', facets.category)} ${priceMenu(panel, facets.price)}
-  ${facetMenu(panel, 'vendor', facets.vendor)} ${facetMenu(panel, 'tag', facets.tag)}`
+/** Renders the category, price, vendor and tag menus, as far as they can narrow the list. `options` follows the category. */
+export function facetPanel(panel: FacetPanel, facets: ProductFacets, options: Html | '' = ''): Html {
+  return html`${namesMenu(panel, 'category', facets.category)} ${options} ${priceMenu(panel, facets.price)}
+  ${namesMenu(panel, 'vendor', facets.vendor)} ${namesMenu(panel, 'tag', facets.tag)}`
 }
 
 function priceRange({ filter: { minPrice, maxPrice }, currency, i18n }: FacetPanel): string | undefined {
-  const money = (amount: string): string => i18n.money(Number(amount), currency.code)
+  const money = (amount: QueryValues[string]): string => i18n.money(Number(amount), currency.code)
   if (minPrice === undefined)
     return maxPrice === undefined ? undefined : i18n.t('catalog.upTo', { price: money(maxPrice) })
   if (maxPrice === undefined) return i18n.t('catalog.over', { price: money(minPrice) })
@@ -120,7 +141,9 @@ function priceRange({ filter: { minPrice, maxPrice }, currency, i18n }: FacetPan
 
 /** Renders an active filter as a link to the list without it. */
 export function removalLink(i18n: I18n, href: string, text: string): Html {
-  return html`<a href="${href}" aria-label="${i18n.t('catalog.without', { choice: text })}">${text} ×</a> `
+  return html`<a href="${href}" rel="nofollow" aria-label="${i18n.t('catalog.without', { choice: text })}"
+    >${text} ×</a
+  > `
 }
 
 /** Renders the active filters, each as a link that removes it, followed by the `others`. */
@@ -131,7 +154,7 @@ export function activeFilters(panel: FacetPanel, others: readonly Html[] = []): 
   const links = active.flatMap(([name, text]) => {
     if (text === undefined) return []
     const none = name === 'price' ? { minPrice: '', maxPrice: '' } : { [name]: '' }
-    return [removalLink(i18n, path + toQueryString({ ...filter, ...none }), text)]
+    return [removalLink(i18n, path + toQueryString({ ...filter, ...none }), String(text))]
   })
   links.push(...others)
   return links.length === 0 ? '' : html`<p class="active-filters breakable">${links}</p>`

@@ -12,21 +12,19 @@ import { omitUndefined } from '../../../../node/util/id-schemas.ts'
 import type { SharedContext } from '../../../core/context.ts'
 import { listLimitDefault, listLimitMax } from '../../../core/limits.ts'
 import { checkQuery } from '../../../core/routes/input.ts'
+import type { HeaderList } from '../../../core/routes/responses.ts'
 import { sharedPage, type SharedVisit } from '../../../core/routes/shared.ts'
 import { costs } from '../../../core/server/rate-limits/costs.ts'
 import { notice, hidden, select, itemList } from '../../../core/ui/components.ts'
-import { toQueryString } from '../../../core/ui/format.ts'
-import { productImage } from '../../../core/ui/image.ts'
+import { toQueryString, type QueryValues } from '../../../core/ui/format.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
 import { collectionPath, toScopedQuery } from '../../collections/actions.ts'
-import { type ListedProduct, listShownProducts } from '../../search/actions.ts'
+import { listShownProducts } from '../../search/actions.ts'
 import { describeCorrection } from '../../search/storefront.ts'
-import { findBackorderDate } from '../../stock/backorders.ts'
 import { toProductQuery, requirePathProduct } from '../actions.ts'
-import { productPath } from '../paths.ts'
-import { cardPrice } from '../prices.ts'
 import { productsQuery } from '../schemas.ts'
-import { toEnteredBounds, toShownFacets, toShownProduct } from '../shown-prices.ts'
+import { toEnteredBounds, toShownFacets } from '../shown-prices.ts'
+import { card } from './card.ts'
 import {
   activeFilters,
   facetPanel,
@@ -35,36 +33,26 @@ import {
   toFilter,
   type FacetPanel,
 } from './filters.ts'
-import { listNotes, listShippingLink } from './price-notes.ts'
+import { activeOptionFilters, optionFilters } from './option-filters.ts'
+import { listShippingLink } from './price-notes.ts'
 import { productPage } from './product-page.ts'
 
-const suggestedCategoriesMax = 12
+export { card }
 
-/** Renders a product of a list. */
-export function card(shop: SharedContext, { product: stored, variant, image }: ListedProduct): Html {
-  const { i18n, node } = shop
-  const product = toShownProduct(node, stored)
-  const isSoldOut = product.variants.every(({ id }) => node.stock.isSoldOut(id))
-  const shipsLater = product.variants.every(
-    (one) => node.stock.isSoldOut(one.id) || findBackorderDate(shop, one) !== null,
-  )
-  return html`<a class="card" href="${productPath(product.handle, variant)}">
-    ${productImage(image, '')}
-    <span class="card-text">
-      <span class="card-title">${product.title}</span>
-      <span class="card-price">${cardPrice(i18n, product)} ${listNotes(shop, product)}</span>
-      ${shipsLater && !isSoldOut ? html`<small class="price-note">${i18n.t('backorder.all')}</small>` : ''}
-    </span>
-    ${isSoldOut ? html`<span class="badge">${i18n.t('product.soldOut')}</span>` : ''}
-  </a>`
-}
+const suggestedCategoriesMax = 12
 
 /** htmx attributes that replace only the list of products, leaving the rest of the page in place. */
 const swaps = html`hx-target="#results" hx-select="#results" hx-swap="outerMorph"`
 
+/** Returns the htmx attributes of a form that updates the list whenever one of its controls changes. */
+function submitsOnChange(path: string): Html {
+  return html`hx-get="${path}" autocomplete="off" hx-trigger="change" hx-sync="#results:replace" ${swaps}
+  hx-push-url="true"`
+}
+
 function sortForm({ i18n, path, filter }: FacetPanel, chosen: ProductSort, isManual: boolean): Html {
   const { sort: _sort, ...rest } = filter
-  const isSearch = (rest['q']?.trim() ?? '') !== ''
+  const isSearch = String(rest['q'] ?? '').trim() !== ''
   const sorts = [
     ['', i18n.t(isSearch ? 'catalog.best' : 'catalog.featured')],
     ['title', i18n.t('catalog.byTitle')],
@@ -74,17 +62,7 @@ function sortForm({ i18n, path, filter }: FacetPanel, chosen: ProductSort, isMan
   ] as const
   const label = i18n.t('catalog.sort')
   const offered = isSearch || isManual ? sorts : sorts.slice(1)
-  return html`<form
-    class="sort"
-    action="${path}"
-    method="get"
-    hx-get="${path}"
-    autocomplete="off"
-    hx-trigger="change"
-    hx-sync="#results:replace"
-    ${swaps}
-    hx-push-url="true"
-  >
+  return html`<form class="sort inline" action="${path}" ${submitsOnChange(path)}>
     ${hidden(rest)}
     <label class="inline muted"><span>${label}</span> ${select('sort', label, offered, chosen)}</label>
     <noscript><button>${i18n.t('catalog.go')}</button></noscript>
@@ -146,14 +124,16 @@ function noResults(shop: SharedContext, query: ProductQuery, { i18n, path, filte
 
 /** Renders the parts of a product list with its filters: of the whole catalog, or of a collection. The path may name `tagHandles`. */
 export function productList(
-  { shop, query: given }: SharedVisit,
+  { shop, query: given, queries }: SharedVisit,
   collection: Collection | null,
   tagHandles: string[] = [],
 ) {
   const { i18n, node } = shop
   const { catalog, search } = node
   const currency = catalog.currency()
-  const query = checkQuery(parseFilterParams(given, currency), productsQuery)
+  const option = [...new Set(queries?.['option'])].filter(Boolean)
+  const isNarrowed = option.length > 0 && { option }
+  const query = checkQuery({ ...parseFilterParams(given, currency), ...isNarrowed }, productsQuery)
   const wanted = {
     ...(collection === null ? toProductQuery(query, 'active') : toScopedQuery(collection, query)),
     ...toEnteredBounds(node, query),
@@ -161,7 +141,7 @@ export function productList(
     nearest: true,
   }
   const found = search.products(wanted)
-  const filter = toFilter(query)
+  const filter: QueryValues = { ...toFilter(query), ...isNarrowed }
   const listPath = collection === null ? '/products' : collectionPath(collection)
   const tagsPath = `${collectionPath(collection ?? { handle: 'all' })}/${tagHandles.map(encodeURIComponent).join('+')}`
   const path = tagHandles.length === 0 ? listPath : tagsPath
@@ -169,36 +149,40 @@ export function productList(
     tagHandles.length === 0
       ? []
       : [removalLink(i18n, listPath + toQueryString(filter), tagHandles.join(' + '))]
-  const panel = { path, filter, currency, i18n }
+  const panel = { path, filter, total: found.total, currency, i18n }
   const q = query.q?.trim() ?? ''
   const named = collection?.title ?? query.category ?? query.tag ?? query.vendor
   const title = q === '' ? (named ?? i18n.t('catalog.title')) : i18n.t('catalog.quoted', { q })
   const correction = describeCorrection(i18n, q, found.nearest)
   const products = listShownProducts(found)
-  const heading = html`<div class="results-head row spread">
-    <h1>
-      ${q === '' ? html`<span class="name">${title}</span>` : title}
-      <small>${i18n.t('catalog.count', { count: found.total })}</small>
-    </h1>
-  </div>`
-  const results = html`<section class="facets chips" aria-label="${i18n.t('catalog.filters')}">
-      ${facetPanel(panel, toShownFacets(node, search.facets(wanted)))}
-      ${found.total === 0 ? '' : sortForm(panel, wanted.sort, collection?.sort === 'manual')}
+  const heading = html`<h1 class="results-head">
+    ${q === '' ? html`<span class="name">${title}</span>` : title}
+  </h1>`
+  const options = optionFilters(panel, search.variantFacets(wanted), query, submitsOnChange(path))
+  const results = html`<section class="facets" aria-label="${i18n.t('catalog.filters')}">
+      <div class="chips">${facetPanel(panel, toShownFacets(node, search.facets(wanted)), options)}</div>
     </section>
-    ${activeFilters(panel, pathFilters)} ${correction === '' ? '' : notice(correction)}
+    ${activeFilters(panel, [...activeOptionFilters(panel, query), ...pathFilters])}
+    ${correction === '' ? '' : notice(correction)}
+    <div class="results-bar spread">
+      <span class="nowrap" id="result-count" aria-live="polite"
+        >${i18n.t('catalog.count', { count: found.total })}</span
+      >
+      ${found.total === 0 ? '' : sortForm(panel, wanted.sort, collection?.sort === 'manual')}
+    </div>
     ${found.total === 0 && found.nearest?.fits !== 'partial' ? noResults(shop, wanted, panel) : ''}
-    <ul class="grid-cards plain-list">
+    <ul class="product-grid plain-list">
       ${products.map((product, index) => html`<li id="product-${index}">${card(shop, product)}</li>`)}
     </ul>
     ${found.total === 0 ? '' : [pagination(panel, found, wanted), listShippingLink(shop)]}`
   // Only whole lists and categories are indexed by search engines, not searches or other filters.
-  const isIndexable =
-    Object.keys(filter).every((name) => name === 'category' && collection === null) &&
-    query.cursor === undefined &&
-    path === listPath
+  const isWhole =
+    Object.keys(filter).every((name) => name === 'category' && collection === null) && path === listPath
+  const isIndexable = isWhole && query.cursor === undefined
+  const headers: HeaderList = isWhole ? {} : { 'X-Robots-Tag': 'noindex, nofollow' }
   const canonical = isIndexable ? { canonical: path + toQueryString(filter) } : {}
   const menuPath = collection !== null || (q === '' && named === undefined) ? { menuPath: listPath } : {}
-  return { view: { title, q, ...canonical, ...menuPath }, heading, results, products }
+  return { view: { title, q, headers, ...canonical, ...menuPath }, heading, results, products }
 }
 
 /** Renders the list of all products, or the results of a search. */

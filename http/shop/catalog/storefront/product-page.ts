@@ -2,11 +2,12 @@
 
 import { html, raw } from 'hono/html'
 import type { Product } from '../../../../node/shop/catalog/product.ts'
-import { singleVariantTitle, type Variant } from '../../../../node/shop/catalog/variant.ts'
-import { parseHandle } from '../../../../node/util/ids.ts'
+import { findFormerPrice, singleVariantTitle, type Variant } from '../../../../node/shop/catalog/variant.ts'
+import { includesProduct } from '../../../../node/shop/collections/collection.ts'
+import { parseHandle, type Handle } from '../../../../node/util/ids.ts'
 import type { SharedContext } from '../../../core/context.ts'
 import type { SharedVisit } from '../../../core/routes/shared.ts'
-import { alert, hidden } from '../../../core/ui/components.ts'
+import { alert, hidden, itemList } from '../../../core/ui/components.ts'
 import { plainText } from '../../../core/ui/description/plain-text.ts'
 import { safeDescription } from '../../../core/ui/description/sanitize.ts'
 import { toQueryString } from '../../../core/ui/format.ts'
@@ -14,11 +15,14 @@ import type { FormValues } from '../../../core/ui/forms/fields.ts'
 import type { I18n } from '../../../core/ui/i18n/messages.ts'
 import { fullImageUrl } from '../../../core/ui/image.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
-import { findBackorderDate } from '../../stock/backorders.ts'
+import { collectionPath } from '../../collections/actions.ts'
 import { requireActiveProduct } from '../actions.ts'
 import { productPath, variantPath } from '../paths.ts'
 import { variantPrice } from '../prices.ts'
 import { toShownProduct } from '../shown-prices.ts'
+import { card } from './card.ts'
+import { isColorOption, swatch } from './colors.ts'
+import { deliveryNotes, stockNote } from './delivery.ts'
 import { gallery, listPhotos, zoomDialog, galleryScript, galleryStyles } from './gallery.ts'
 import {
   selectVariant,
@@ -46,7 +50,10 @@ function buttons(i18n: I18n, { name, field, values }: OptionChoice): Html {
     const state = raw(`${isChosen ? 'checked' : ''} ${isAvailable ? '' : 'disabled'}`)
     return html`<label>
       <input type="radio" name="${field}" value="${value}" ${state} required />
-      <span>${label}${obstacle === null ? '' : html` <small>${obstacle}</small>`}</span>
+      ${isColorOption(name) ? swatch(value) : ''}
+      <span
+        >${label}${obstacle === null ? '' : html` <small class="visually-hidden">${obstacle}</small>`}</span
+      >
     </label>`
   }
   return html`<fieldset class="option chips breakable">
@@ -96,13 +103,6 @@ function variantChoice(
   return chooser({ name: i18n.t('product.choose'), field: 'variant', values })
 }
 
-function backorderNote(shop: SharedContext, variant: Variant): Html | '' {
-  const { i18n } = shop
-  const date = findBackorderDate(shop, variant)
-  if (date === null) return ''
-  return html`<p class="remark">${i18n.t('backorder.expected', { day: i18n.day(date) })}</p>`
-}
-
 /**
  * Renders the add-to-cart form. With JavaScript, changing an option updates the price and image at once. Without it, a
  * button does, and the server resolves the variant on submit. The form has no idempotency key, because all visitors get the same
@@ -115,7 +115,12 @@ function buyForm(shop: SharedContext, product: Product, chosen: VariantSelection
   const showChoice = html`<noscript>
     <button class="link" formmethod="get" formaction="${path}">${i18n.t('product.showChoice')}</button>
   </noscript>`
-  return html`<p class="price" aria-live="polite">${variantPrice(i18n, chosen.variant)}</p>
+  const badge =
+    findFormerPrice(chosen.variant) && html`<span class="badge sale">${i18n.t('product.sale')}</span>`
+  return html`<div class="inline">
+      <p class="price" aria-live="polite">${variantPrice(i18n, chosen.variant)}</p>
+      ${badge}
+    </div>
     ${saleNotes(shop, chosen.variant)} ${productNotes(shop, chosen.variant)}
     <form class="add" method="post" action="/cart/items" autocomplete="off">
       <div
@@ -130,7 +135,7 @@ function buyForm(shop: SharedContext, product: Product, chosen: VariantSelection
       >
         ${variantChoice(shop, product, chosen)}
       </div>
-      ${backorderNote(shop, chosen.variant)}
+      ${stockNote(shop, chosen.variant)}
       <div class="buy row">
         <input
           type="number"
@@ -158,40 +163,63 @@ function describeSubstitute(i18n: I18n, product: Product, variant: Variant, quer
     : i18n.t('product.adjusted', { wanted, instead })
 }
 
+function filterLink(name: 'category' | 'vendor' | 'tag', value: string): Html {
+  const rel = name === 'category' ? '' : raw(' rel="nofollow"')
+  return html`<a href="/products${toQueryString({ [name]: value })}" ${rel}>${value}</a>`
+}
+
+/** Renders the way back to the category. catalog.js shows instead the collection that the shopper came from. */
+function breadcrumbs({ i18n, node }: SharedContext, product: Product): Html {
+  const collections = node.collections.published.filter((one) => includesProduct(one, product))
+  return html`<nav class="breadcrumbs" aria-label="${i18n.t('product.crumbs')}">
+    <ul>
+      <li><a href="/">${i18n.t('catalog.home')}</a></li>
+      ${product.category === '' ? '' : html`<li>${filterLink('category', product.category)}</li>`}
+      ${collections.map((one) => html`<li hidden><a href="${collectionPath(one)}">${one.title}</a></li>`)}
+    </ul>
+  </nav>`
+}
+
+function relatedProducts(shop: SharedContext, to: Product): Html | '' {
+  const { catalog, search } = shop.node
+  const cards = search.related(to).flatMap((handle) => {
+    const product = catalog.product(handle as Handle)
+    if (product?.status !== 'active') return []
+    return [card(shop, { product, variant: undefined, image: product.images[0]?.src ?? null })]
+  })
+  if (cards.length === 0) return ''
+  return html`<section class="related-products">
+    <h2>${shop.i18n.t('product.related')}</h2>
+    ${itemList(cards, 'product-grid plain-list')}
+  </section>`
+}
+
 /** Renders a product with the variant that the query selects. */
 export function productPage({ shop, query }: Omit<SharedVisit, 'params'>, stored: Product): View {
   const { i18n } = shop
   const product = toShownProduct(shop.node, stored)
-  const { handle, title, category, tags, vendor } = product
+  const { handle, title, tags, vendor } = product
   const chosen = selectVariant(product, query, ({ id }) => shop.node.stock.isSoldOut(id))
   const { variant } = chosen
   const photos = listPhotos(product, variant)
-  const filterLink = (name: string, value: string): Html =>
-    html`<a href="/products${toQueryString({ [name]: value })}">${value}</a>`
   const tagLinks = tags.map((tag) => html`${filterLink('tag', tag)} `)
-  const body = html`<nav class="breadcrumbs" aria-label="${i18n.t('product.crumbs')}">
-      <ul>
-        <li><a href="/">${i18n.t('catalog.home')}</a></li>
-        ${category === '' ? '' : html`<li>${filterLink('category', category)}</li>`}
-      </ul>
-    </nav>
+  // Only the form sends a quantity, when the shopper has chosen an option.
+  const isChoice = 'quantity' in query
+  const body = html`${breadcrumbs(shop, stored)}
     <article class="product" id="product">
       ${gallery(i18n, product, photos)}
-      <div>
-        <hgroup>
-          <h1>${title}</h1>
-          ${vendor === '' ? '' : html`<p>${filterLink('vendor', vendor)}</p>`}
-        </hgroup>
+      <div class="product-info">
+        ${vendor === '' ? '' : html`<p class="vendor breakable">${filterLink('vendor', vendor)}</p>`}
+        <h1>${title}</h1>
         ${chosen.isExact ? '' : alert(describeSubstitute(i18n, product, variant, query))}
         ${buyForm(shop, product, chosen, query['quantity'])}
-        ${variant.sku === null ? '' : html`<p class="sku">${i18n.t('product.sku', { sku: variant.sku })}</p>`}
+        ${deliveryNotes(shop, stored.variants[product.variants.indexOf(variant)]!)}
         <div class="description">${safeDescription(product.description)}</div>
+        ${variant.sku === null ? '' : html`<p class="sku">${i18n.t('product.sku', { sku: variant.sku })}</p>`}
         ${tags.length === 0 ? '' : html`<nav class="tags breakable" aria-label="${i18n.t('product.topics')}">${tagLinks}</nav>`}
       </div>
     </article>
-    ${zoomDialog(i18n)}`
-  // Only the form sends a quantity, when the shopper has chosen an option.
-  const isChoice = 'quantity' in query
+    ${isChoice ? '' : relatedProducts(shop, stored)} ${zoomDialog(i18n)}`
   return {
     title,
     body,

@@ -97,13 +97,13 @@ function filterInput(input: InputTypes, { node }: AppContext) {
   return input.group(parts, layout).onlyIf(({ type }) => type === 'filter')
 }
 
-function handleInput(input: InputTypes): Input<string> {
+function handleInput(input: InputTypes, locale: string): Input<string> {
   const hint = t(
     'The end of its URL, /collections/handle. By default it comes from the title. It cannot be changed later.',
   )
   const text = input.text(t('URL handle'), { lengthMax: lengthsMax.handle, hint }).default('')
   return text.refine<string>((typed, { title = '' }) => {
-    const handle = typed || slugify(title)
+    const handle = typed || slugify(title, locale)
     if (title.trim() === '' || collectionHandleSchema.safeParse(handle).success) return handle
     return new Invalid(t('Enter a handle of letters, digits and hyphens.'))
   })
@@ -140,7 +140,7 @@ export const collectionFormPages = editPages({
   },
   inputs: (input, { shop, stored }) => ({
     title: input.text(t('Title'), { lengthMax: lengthsMax.title, missing: t('Enter a title.') }),
-    handle: stored ? input.fixed(stored.value.handle) : handleInput(input),
+    handle: stored ? input.fixed(stored.value.handle) : handleInput(input, shop.branding.brand.locale),
     description: input.richText(t('Description'), stored?.value.description, { lengthMax: lengthsMax.html }),
     type: stored ? input.hidden() : input.radios(t('Type'), listTypes()),
     filter: stored?.value.filter === null ? input.fixed(null) : filterInput(input, shop),

@@ -52,7 +52,7 @@ function featured(title: string, content: Html, link?: Html): Html {
 function productRow(shop: SharedContext, title: string, href: string, found: ProductPage): Html {
   const cards = listShownProducts(found).map((product) => card(shop, product))
   const label = html`${shop.i18n.t('catalog.viewAll')}<span class="visually-hidden">: ${title}</span>`
-  return featured(title, itemList(cards, 'grid-cards plain-list'), html`<a href="${href}">${label}</a>`)
+  return featured(title, itemList(cards, 'product-grid plain-list'), html`<a href="${href}">${label}</a>`)
 }
 
 /** Renders the chosen collections that have products. Returns null if there are none. */

@@ -119,7 +119,9 @@ function findBuiltIn(visit: SharedVisit, tags: string[]): View | { location: str
   const filter = builtInFilters.get(handle)
   if (filter !== undefined) return { location: `/products${toQueryString({ [filter]: query['q'] })}` }
   if (handle !== 'all') return null
-  return tags.length === 0 ? { location: `/products${toQueryString(query)}` } : browse(visit, tags)
+  return tags.length === 0
+    ? { location: `/products${toQueryString(visit.queries ?? query)}` }
+    : browse(visit, tags)
 }
 
 function collectionPage(visit: SharedVisit): View | { location: string } {

@@ -77,7 +77,7 @@ const editor = new Editor({
   }),
   save: async ({ legal, title, text }, { shop, stored, revision }) => {
     const { settings } = shop.node
-    const name = stored?.value.name ?? slugify(title)
+    const name = stored?.value.name ?? slugify(title, shop.branding.brand.locale)
     const edited = { name, title, text }
     const pages = shop.node.content.pages.map((page) => (stored && page.name === name ? edited : page))
     // An identical page is that of an earlier submission, whose response was lost.

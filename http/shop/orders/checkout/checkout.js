@@ -64,7 +64,15 @@ function patch(old, fresh) {
 /** Shows the parts of `fresh` that depend on the input. What the shopper has typed since the values were `sent` stays. */
 function show(fresh, sent, step) {
   const [now, rendered] = [readValues(), Object.fromEntries(new FormData(fresh))]
-  const parts = ['#shipping', '#payment', '#payment-remark', '#lines', '#totals', '#vat-id-warning']
+  const parts = [
+    '#shipping',
+    '#payment',
+    '#payment-remark',
+    '#lines',
+    '#totals',
+    '#total-preview',
+    '#vat-id-warning',
+  ]
   if (rendered.fieldsCountry !== now.fieldsCountry) parts.push('.address')
   if (rendered['billing.fieldsCountry'] !== now['billing.fieldsCountry']) parts.push('#other-address')
   if (step !== 'update' || rendered.code || rendered.discountCode !== now.discountCode)
@@ -77,6 +85,7 @@ function show(fresh, sent, step) {
     for (const { name } of form.querySelectorAll(`${part} :is(input:not([type=hidden]), select, textarea)`))
       setValue(form.elements[name], (now[name] === sent[name] ? rendered[name] : now[name]) ?? '')
   }
+  if (rendered.code || rendered.discountCode) form.querySelector('#discount-panel')?.setAttribute('open', '')
   if (id !== '' && document.activeElement === document.body)
     (document.getElementById(id) ?? form.elements.code)?.focus()
   const status = form.querySelector('#checkout-status')
@@ -173,7 +182,8 @@ function restoreDraft() {
   for (const [name, value] of Object.entries(draft))
     if (form.elements[name] !== undefined && typed[name] === rendered[name])
       setValue(form.elements[name], value)
-  const { country, company, vatId, hasBilling } = readValues()
+  const { country, company, vatId, hasBilling, note } = readValues()
+  if (note) form.querySelector('#note-panel').open = true
   if (company || vatId || hasBilling) form.querySelector('#billing').open = true
   if (liveNames.length === 0) return
   if (country !== rendered.country && country === draft.country)

@@ -126,27 +126,30 @@ export function discountFields({ shop: { i18n, node }, quoted, codeError }: Pric
         ${i18n.t('cart.remove')}
       </button>
     </p>`
-  return html`<div id="discount">
-    ${hidden({ discountCode: applied, refusedCode: codeError?.cause === undefined ? codeError?.code : undefined })}
-    <label for="code">${i18n.t('discount.code')}</label>
-    <div class="code-entry">
-      <input
-        id="code"
-        name="code"
-        value="${codeError?.code ?? ''}"
-        maxlength="${2 * discountCodeLengthMax}"
-        autocomplete="off"
-        autocapitalize="characters"
-        spellcheck="false"
-        ${raw(codeError === null ? '' : 'aria-invalid="true" aria-describedby="code-error"')}
-      />
-      <button id="apply-code" class="secondary" name="step" value="apply" formaction="/checkout#discount">
-        ${i18n.t('discount.apply')}
-      </button>
+  return html`<details id="discount-panel" ${applied === undefined && codeError === null ? '' : 'open'}>
+    <summary>${i18n.t('discount.add')}</summary>
+    <div id="discount">
+      ${hidden({ discountCode: applied, refusedCode: codeError?.cause === undefined ? codeError?.code : undefined })}
+      <label for="code" class="visually-hidden">${i18n.t('discount.code')}</label>
+      <div class="code-entry">
+        <input
+          id="code"
+          name="code"
+          value="${codeError?.code ?? ''}"
+          maxlength="${2 * discountCodeLengthMax}"
+          autocomplete="off"
+          autocapitalize="characters"
+          spellcheck="false"
+          ${raw(codeError === null ? '' : 'aria-invalid="true" aria-describedby="code-error"')}
+        />
+        <button id="apply-code" class="secondary" name="step" value="apply" formaction="/checkout#discount">
+          ${i18n.t('discount.apply')}
+        </button>
+      </div>
+      ${codeError === null ? '' : html`<small id="code-error" class="error">${codeError.text}${orderLink}</small>`}
+      ${applied === undefined ? '' : appliedHtml(applied)}
     </div>
-    ${codeError === null ? '' : html`<small id="code-error" class="error">${codeError.text}${orderLink}</small>`}
-    ${applied === undefined ? '' : appliedHtml(applied)}
-  </div>`
+  </details>`
 }
 
 /** Renders the cart's lines, at their prices for the destination. */
@@ -193,6 +196,14 @@ export function summaryTotals(checkout: PricedCheckout): Html {
     ${quote.isHomeTaxDeducted ? remark(i18n.t('checkout.taxDeducted', { country: countryName(i18n, shop.node.quotes.settings().value.country ?? '') })) : ''}
     ${shippingProblem === 'no-rate' ? remark(shippingRefusalText(checkout)) : ''}
   </div>`
+}
+
+/** Renders the total that a phone shows above the form, as a link to the summary below it. */
+export function totalPreview({ shop: { i18n }, cart, quoted }: PricedCheckout): Html {
+  return html`<a id="total-preview" class="total-preview spread" href="#summary">
+    <span>${i18n.t('checkout.summary')}</span>
+    <strong>${i18n.money(quoted.quote.total, cart.currency)}</strong>
+  </a>`
 }
 
 /** Renders the live region that tells screen readers the result of an update. */

@@ -27,6 +27,7 @@ import {
   shippingFields,
   summaryLines,
   summaryTotals,
+  totalPreview,
   updateStatus,
   choiceCard,
 } from './summary.ts'
@@ -191,16 +192,21 @@ function checkoutForm(checkout: PricedCheckout, feedback: Feedback): Html {
     : html`${discountFields(checkout)} ${summaryTotals(checkout)} ${updateStatus(checkout)}`
   const note = { name: 'note', lengthMax: noteLengthMax, rows: 2, isOptional: true }
   return html`<form class="checkout" method="post" action="/checkout" novalidate data-live="${live}">
-    ${hidden({ key })} ${defaultButton(checkout)} ${shortageNotice(checkout, shortages)}
+    ${hidden({ key })} ${defaultButton(checkout)} ${isRepeat ? '' : totalPreview(checkout)}
+    ${shortageNotice(checkout, shortages)}
     <div id="unpaid">
       ${unpaidOrderNotices(shop, cart, { page: 'checkout', shortages, isLimited, codeOrder: codeError?.order })}
     </div>
     <div class="checkout-fields">
       ${contactFields(checkout, filled)} ${isRepeat ? '' : shippingFields(checkout)}
       ${isPriced ? updateButton(i18n.t('checkout.update'), 'shipping') : ''}
-      ${isRepeat ? '' : paymentFields(checkout)} ${field(filled, { ...note, label: i18n.t('checkout.note') })}
+      ${isRepeat ? '' : paymentFields(checkout)}
+      <details id="note-panel" ${typed['note'] ? 'open' : ''}>
+        <summary>${i18n.t('checkout.addNote')}</summary>
+        ${field(filled, { ...note, label: i18n.t('checkout.note') })}
+      </details>
     </div>
-    <aside class="summary panel" aria-label="${i18n.t('checkout.summary')}">
+    <aside class="summary panel" id="summary" aria-label="${i18n.t('checkout.summary')}">
       <div class="summary-head row spread">
         <h2>${i18n.t('checkout.summary')}</h2>
         <a href="/cart">${i18n.t('checkout.changeCart')}</a>

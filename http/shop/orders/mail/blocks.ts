@@ -5,7 +5,7 @@ import { withLineMetadata } from '../../../../node/shop/orders/metadata.ts'
 import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
 import type { AppContext } from '../../../core/context.ts'
 import type { I18n } from '../../../core/ui/i18n/messages.ts'
-import { paragraph, section, table, type Block } from '../../../core/ui/mail/content.ts'
+import { paragraph, section, table, type Block, type Row } from '../../../core/ui/mail/content.ts'
 import { listMetadata, type TitledLine } from '../../carts/metadata.ts'
 import { findWayToPay, findPaymentUrl } from '../../payments/provider.ts'
 import { createTransferQr, listTransferFacts } from '../../payments/transfer.ts'
@@ -39,8 +39,14 @@ function labelLine(line: TitledLine): string {
 }
 
 /** Lists lines with their quantities, but without prices. */
-export function quantities(lines: readonly (TitledLine & { quantity: number })[]): Block[] {
-  const rows = lines.map((line) => ({ label: labelLine(line), value: `× ${line.quantity}` }))
+export function quantities(
+  lines: readonly (TitledLine & Pick<Row, 'variant'> & { quantity: number })[],
+): Block[] {
+  const rows = lines.map((line) => ({
+    label: labelLine(line),
+    value: `× ${line.quantity}`,
+    variant: line.variant,
+  }))
   return table('items', rows)
 }
 
@@ -48,6 +54,7 @@ export function quantities(lines: readonly (TitledLine & { quantity: number })[]
 export function orderSummary(i18n: I18n, order: OrderRecord): Block[] {
   const { lines, total, currency } = withLineMetadata(order)
   const items = lines.map((line) => ({
+    variant: line.variant,
     label: labelLine(line),
     detail: describeLine(i18n, order, line),
     value: i18n.money(line.unitPrice * line.quantity, currency),

@@ -29,6 +29,7 @@ import type { AppContext } from '../../../core/context.ts'
 import { notice, factList, itemList } from '../../../core/ui/components.ts'
 import { formatEmail } from '../../../core/ui/email.ts'
 import type { I18n, MessageKey } from '../../../core/ui/i18n/messages.ts'
+import { productImage } from '../../../core/ui/image.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
 import { buyerLines, hasBuyerDetails, recipientLines, vatIdWarning } from '../../addresses/billing.ts'
 import { metadataHtml } from '../../carts/metadata.ts'
@@ -136,26 +137,28 @@ function amountSuffix(i18n: I18n, { currency }: OrderRecord, { amount, credit }:
 
 /** Renders items or documents, each with a second line and its amount. */
 export function lineList(
-  lines: readonly { title: Html | string; metadata?: Html[]; detail: string; sum: string }[],
+  lines: readonly { photo?: Html; title: Html | string; metadata?: Html[]; detail: string; sum: string }[],
 ): Html {
   return html`<ul class="lines">
     ${lines.map(
-      ({ title, metadata, detail, sum }) =>
+      ({ photo, title, metadata, detail, sum }) =>
         html`<li>
-          <span>${title}<br />${metadata}<small>${detail}</small></span> <span class="sum">${sum}</span>
+          ${photo}<span class="item-details">${title}<br />${metadata}<small>${detail}</small></span>
+          <span class="sum">${sum}</span>
         </li>`,
     )}
   </ul>`
 }
 
 /** Renders the lines and the total. A refused order may have no lines, and then has no total either. */
-function orderLines(i18n: I18n, order: OrderRecord): Html | '' {
+function orderLines({ i18n, node }: AppContext, order: OrderRecord): Html | '' {
   const { lines, total, currency } = withLineMetadata(order)
   if (lines.length === 0) return ''
   const returned = sumCredits(order) === 0 || order.status === 'cancelled' ? [] : countReturned(order)
   const remark = (count = 0): string =>
     count === 0 ? '' : ` · ${i18n.t('order.returned', { quantity: String(count) })}`
   const rows = lines.map((line, index) => ({
+    photo: productImage(node.catalog.variant(line.variant)?.image, '', 'thumbnail'),
     title: line.title,
     metadata: metadataHtml(line),
     detail: `${describeLine(i18n, order, line)}${remark(returned[index])}`,
@@ -270,12 +273,13 @@ function exchangesHtml(i18n: I18n, { exchangeFor, history }: OrderRecord): Html[
 }
 
 /** Renders what an order contains, and how it is shipped and paid. It leaves out the recipient. */
-export function orderContents(i18n: I18n, order: OrderRecord): Html {
+export function orderContents(shop: AppContext, order: OrderRecord): Html {
+  const { i18n } = shop
   const method = (title: MessageKey, text = '') =>
     text &&
     html`<h2>${i18n.t(title)}</h2>
       <p>${text}</p>`
-  return html`${exchangesHtml(i18n, order)} ${shipmentsHtml(i18n, order)} ${orderLines(i18n, order)}
+  return html`${exchangesHtml(i18n, order)} ${shipmentsHtml(i18n, order)} ${orderLines(shop, order)}
   ${method('shipping.method', shippingMethodText(i18n, order))}
   ${method('pay.method', order.paymentMethod && i18n.t(`pay.method.${order.paymentMethod}`))}`
 }

@@ -112,7 +112,7 @@ const foundForm = shopperForm({
     const { order } = found
     const body = html`<section class="order" data-status="${order.status}">
       ${staleNotice(i18n, found)} ${headline(shop, order)} ${paymentNotice(shop, order)}
-      ${orderContents(i18n, { ...order, lineMetadata: undefined })} ${orderHistory(i18n, order)}
+      ${orderContents(shop, { ...order, lineMetadata: undefined })} ${orderHistory(i18n, order)}
       ${invoices || html`<p><small>${i18n.t('find.less')}</small></p>`}
     </section>`
     return { title: order.number ?? '', body, styles: [paymentStyles] }

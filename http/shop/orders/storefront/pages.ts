@@ -156,7 +156,7 @@ async function orderPage({ shop, context, shopper }: Visit, access: OrderAccess,
   >
     ${staleNotice(i18n, found)} ${alert(message ?? null)}
     ${isNew ? confirmation(shop, order, viewer, paying) : html`${headline(shop, order)} ${paymentNotice(shop, order, paying > 0)}`}
-    ${orderContents(i18n, order)} ${orderContact(i18n, order)}
+    ${orderContents(shop, order)} ${orderContact(i18n, order)}
     ${owner && (await saveAddressLink(shop, owner, order))}
     ${invoiceListHtml(shop, found, invoices, { open })} ${isNew ? '' : orderHistory(i18n, order)}
     ${link?.scope === 'payment' ? '' : await orderWithdrawalHtml(shop, order, wantsConfirmation)}

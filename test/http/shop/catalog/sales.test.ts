@@ -194,7 +194,7 @@ test('a German shop that enters net prices shows gross ones', async () => {
     ['to=11.89', false],
     ['from=11.91', false],
   ] as const)
-    expect((await read(`/products?q=lamp&${range}`)).includes('class="card"')).toBe(isFound)
+    expect((await read(`/products?q=lamp&${range}`)).includes('class="product-card"')).toBe(isFound)
   await clerk.post('/cart/items', { key: 'the-key-of-the-form', sku: 'LAMP', quantity: '2' })
   expect(await read('/cart')).toMatch(/\$11\.90 each with tax, \$10\.00 without.*id="total">\$23\.80/)
   await bulk({ kind: 'sale-start', percent: 10, priceEnding: 0 })

@@ -12,7 +12,7 @@ async function page(app: TestNode, path: string): Promise<string> {
 }
 
 function listCards(text: string): unknown[] {
-  return Array.from(text.matchAll(/class="card" href="\/products\/([^"]+)"/g), ([, handle]) => handle)
+  return Array.from(text.matchAll(/class="product-card" href="\/products\/([^"]+)"/g), ([, handle]) => handle)
 }
 
 function listMenu(text: string): unknown[] {

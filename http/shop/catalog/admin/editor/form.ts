@@ -6,7 +6,7 @@ import type { AppContext } from '../../../../core/context.ts'
 import { capitalize } from '../../../../core/ui/admin-components.ts'
 import { hidden } from '../../../../core/ui/components.ts'
 import { plainText } from '../../../../core/ui/description/plain-text.ts'
-import { slugify } from '../../../../core/ui/format.ts'
+import { getSlugSpellings, slugify } from '../../../../core/ui/format.ts'
 import { type Field, richTextHint } from '../../../../core/ui/forms/fields.ts'
 import { t } from '../../../../core/ui/i18n/admin.ts'
 import type { Html } from '../../../../core/ui/layouts/layout.ts'
@@ -30,8 +30,9 @@ function text(form: Section, name: keyof ProductTexts, label: string, more?: Par
 /** Renders the SEO inputs below the search result that they produce. The script keeps the result current. */
 function seoSection(form: Section, handle: Handle | null): Html {
   const { title, description, seoTitle, seoDescription } = form.draft.texts
-  const slug = handle ?? (form.draft.texts.handle || slugify(title))
-  return html`<section class="box" id="seo">
+  const { locale } = form.shop.branding.brand
+  const slug = handle ?? (form.draft.texts.handle || slugify(title, locale))
+  return html`<section class="box" id="seo" data-spellings="${JSON.stringify(getSlugSpellings(locale))}">
     <h2>${t('Search engine listing')}</h2>
     <div class="search-result">
       <small class="truncated"

@@ -198,7 +198,8 @@ async function createProduct(visit: AdminVisit): Promise<Response | View> {
   const review = toReviewState(editing)
   if (review !== null) return newView(shop, review)
   const { texts } = editing.draft
-  const handle = handleSchema.safeParse(texts.handle || slugify(texts.title)).data ?? null
+  const handle =
+    handleSchema.safeParse(texts.handle || slugify(texts.title, shop.branding.brand.locale)).data ?? null
   const read = validateEditing(shop, editing)
   if ('errors' in read || handle === null) {
     const errors =

@@ -59,9 +59,12 @@ function showSearchResult() {
   const { body } = new DOMParser().parseFromString(bare, 'text/html')
   show('title', seoTitle.value.trim() || title.value)
   show('description', seoDescription.value.trim() || body.textContent)
+  const spellings = JSON.parse(form.querySelector('#seo').dataset.spellings)
   const slug = title.value
-    .normalize('NFKD')
+    .normalize('NFKC')
     .toLowerCase()
+    .replace(/./g, (letter) => spellings[letter] ?? letter)
+    .normalize('NFKD')
     .replace(/\p{M}/gu, '')
     .match(/[\p{L}\p{N}]+/gu)
   if (handle !== undefined) show('handle', handle.value.trim() || (slug ?? []).join('-'))

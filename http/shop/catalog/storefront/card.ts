@@ -1,0 +1,68 @@
+/** A product in a grid. */
+
+import { html } from 'hono/html'
+import type { Product } from '../../../../node/shop/catalog/product.ts'
+import { findFormerPrice } from '../../../../node/shop/catalog/variant.ts'
+import type { SharedContext } from '../../../core/context.ts'
+import type { I18n } from '../../../core/ui/i18n/messages.ts'
+import { findImageUrl, productImage } from '../../../core/ui/image.ts'
+import type { Html } from '../../../core/ui/layouts/layout.ts'
+import type { ListedProduct } from '../../search/actions.ts'
+import { findBackorderDate } from '../../stock/backorders.ts'
+import { productPath } from '../paths.ts'
+import { cardPrice } from '../prices.ts'
+import { toShownProduct } from '../shown-prices.ts'
+import { isColorOption, swatch } from './colors.ts'
+import { listNotes } from './price-notes.ts'
+
+/** As many as fit beside their count on a phone. */
+const swatchesMax = 5
+
+/** Renders the colors of a product that has several. Their count includes those without a swatch. */
+function colors(i18n: I18n, { options, variants }: Product): Html | '' {
+  const option = options.find(({ name }) => isColorOption(name))
+  const names = option ? [...new Set(variants.flatMap((one) => one.options[option.name] ?? []))] : []
+  if (names.length < 2) return ''
+  const shown = names
+    .values()
+    .filter((name) => swatch(name) !== '')
+    .take(swatchesMax)
+    .toArray()
+  return html`<small class="swatches" title="${shown.join(', ')}"
+    >${shown.map(swatch)} ${i18n.t('catalog.colors', { count: names.length })}</small
+  >`
+}
+
+/** Returns the URL of the photo that catalog.js shows under the pointer: the next one, unless it is that of another variant. */
+function findSecondPhoto({ images, variants }: Product, shown: string | null): string | null {
+  const next = images[images.findIndex(({ src }) => src === shown) + 1]?.src
+  const isOther = shown !== images[0]?.src && variants.some(({ image }) => image === next)
+  return next === undefined || isOther ? null : findImageUrl(next)
+}
+
+/** Renders a product of a list. Put it into an item of a `product-grid`. */
+export function card(shop: SharedContext, { product: stored, variant, image }: ListedProduct): Html {
+  const { i18n, node } = shop
+  const product = toShownProduct(node, stored)
+  const { variants } = product
+  const isSoldOut = variants.every(({ id }) => node.stock.isSoldOut(id))
+  const shipsLater = variants.every(
+    (one) => node.stock.isSoldOut(one.id) || findBackorderDate(shop, one) !== null,
+  )
+  const isOnSale = variants.some((one) => findFormerPrice(one) !== null && !node.stock.isSoldOut(one.id))
+  const badge = isSoldOut
+    ? html`<span class="badge sold-out">${i18n.t('product.soldOut')}</span>`
+    : isOnSale && html`<span class="badge sale">${i18n.t('product.sale')}</span>`
+  const second = findSecondPhoto(product, image)
+  return html`<a
+    class="product-card"
+    href="${productPath(product.handle, variant)}"
+    ${second && html` data-photo="${second}"`}
+  >
+    ${productImage(image, '')}
+    <span class="card-title">${product.title}</span>
+    <span class="card-price">${cardPrice(i18n, product)} ${listNotes(shop, product)}</span>
+    ${shipsLater && !isSoldOut ? html`<small class="price-note">${i18n.t('backorder.all')}</small>` : ''}
+    ${colors(i18n, product)} ${badge}
+  </a>`
+}

@@ -1,0 +1,62 @@
+/** What a product's page says about stock and delivery. */
+
+import { html } from 'hono/html'
+import type { Variant } from '../../../../node/shop/catalog/variant.ts'
+import {
+  findFreeThreshold,
+  findShippingRates,
+  listShippingOptions,
+} from '../../../../node/shop/quotes/shipping.ts'
+import type { SharedContext } from '../../../core/context.ts'
+import type { Html } from '../../../core/ui/layouts/layout.ts'
+import { countryName } from '../../addresses/countries.ts'
+import { deliveryText } from '../../orders/storefront/explanations.ts'
+import { findBackorderDate } from '../../stock/backorders.ts'
+import { addTax, findAddedRate } from '../shown-prices.ts'
+
+/**
+ * Returns the time and the free shipping of the cheapest delivery of one unit within the shop's country. Rates for a part of
+ * the country don't count. `variant` has its price as entered.
+ */
+function describeDelivery({ i18n, node }: SharedContext, variant: Variant, isBackordered: boolean): string[] {
+  const { country, shippingRates } = node.quotes.settings().value
+  if (country === null || !variant.requiresShipping) return []
+  const rates = findShippingRates(shippingRates, { country }).filter(({ pickup }) => pickup === undefined)
+  const [{ amount, currency }, weightGrams] = [variant.price, variant.weightGrams ?? 0]
+  const [cheapest] = listShippingOptions(rates, weightGrams, amount).sort((a, b) => a.price - b.price)
+  if (cheapest === undefined) return []
+  const texts = [isBackordered ? '' : deliveryText(i18n, cheapest)]
+  const threshold = findFreeThreshold(rates, weightGrams, amount)
+  // If all shipping is free, the note below the price says so.
+  if (cheapest.price === 0)
+    texts.push(shippingRates.some(({ price }) => price > 0) ? i18n.t('product.shipsFree') : '')
+  else if (threshold !== Infinity) {
+    const shown = i18n.money(addTax(threshold, findAddedRate(node, variant)), currency)
+    texts.push(i18n.t('product.freeFrom', { amount: shown }))
+  }
+  return texts
+    .filter(Boolean)
+    .map((text) => i18n.t('product.inCountry', { text, country: countryName(i18n, country) }))
+}
+
+/** Renders the note on a variant that is on backorder or low in stock. It never has a quantity. */
+export function stockNote(shop: SharedContext, variant: Variant): Html | '' {
+  const { i18n, node } = shop
+  const date = findBackorderDate(shop, variant)
+  if (date !== null)
+    return html`<p class="remark">${i18n.t('backorder.expected', { day: i18n.day(date) })}</p>`
+  return node.stock.isLow(variant.id)
+    ? html`<p class="remark low-stock">${i18n.t('product.lowStock')}</p>`
+    : ''
+}
+
+/** Renders the delivery time and free shipping of a stored variant, unless it is sold out. */
+export function deliveryNotes(shop: SharedContext, variant: Variant): Html | '' {
+  if (shop.node.stock.isSoldOut(variant.id)) return ''
+  const texts = describeDelivery(shop, variant, findBackorderDate(shop, variant) !== null)
+  return texts.length === 0
+    ? ''
+    : html`<ul class="delivery plain-list">
+        ${texts.map((text) => html`<li>${text}</li>`)}
+      </ul>`
+}

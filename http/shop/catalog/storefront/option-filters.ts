@@ -1,0 +1,91 @@
+/** The storefront's filters by option and availability. They are checkboxes, so crawlers find no links to their combinations. */
+
+import { html } from 'hono/html'
+import { toOptionKey, toValueKey } from '../../../../node/shop/search/option-pool.ts'
+import type { OptionFacet, OptionValue, VariantFacets } from '../../../../node/shop/search/product-query.ts'
+import { hidden } from '../../../core/ui/components.ts'
+import { toQueryString } from '../../../core/ui/format.ts'
+import type { Html } from '../../../core/ui/layouts/layout.ts'
+import { formatOptionFilter } from '../schemas.ts'
+import { isColorOption, swatch } from './colors.ts'
+import { canNarrow, facetMenu, removalLink, type FacetPanel } from './filters.ts'
+
+/** The filters that are selected. */
+type Chosen = {
+  readonly option?: readonly OptionValue[] | undefined
+  readonly available?: boolean | undefined
+}
+
+function checkbox(
+  name: string,
+  value: string,
+  isChecked: boolean,
+  label: Html | string,
+  count: number,
+): Html {
+  return html`<label
+    ><input type="checkbox" name="${name}" value="${value}" ${isChecked ? 'checked' : ''} />${label}
+    <small>${count}</small></label
+  >`
+}
+
+function optionMenu(
+  panel: FacetPanel,
+  { name, values }: OptionFacet,
+  all: readonly OptionValue[],
+): Html | '' {
+  const key = toOptionKey(name)
+  const chosen = new Set(
+    all.filter((one) => toOptionKey(one.name) === key).map((one) => toValueKey(one.value)),
+  )
+  if (chosen.size === 0 && !canNarrow(panel, values)) return ''
+  const isColor = isColorOption(name)
+  const boxes = values.map(({ name: value, count }) => {
+    const label = html`${isColor ? swatch(value) : ''}<span>${value}</span>`
+    return checkbox(
+      'option',
+      formatOptionFilter({ name, value }),
+      chosen.has(toValueKey(value)),
+      label,
+      count,
+    )
+  })
+  const apply = html`<noscript><button>${panel.i18n.t('catalog.go')}</button></noscript>`
+  return facetMenu(Buffer.from(key).toString('hex'), name, html`${boxes}${apply}`, chosen.size)
+}
+
+/** Renders the form with a menu for each option, and the switch for availability. `attributes` let htmx submit it. */
+export function optionFilters(
+  panel: FacetPanel,
+  facets: VariantFacets,
+  chosen: Chosen,
+  attributes: Html,
+): Html | '' {
+  const { i18n, path, filter } = panel
+  const isInStock = chosen.available === true
+  const controls = facets.options.map((option) => optionMenu(panel, option, chosen.option ?? []))
+  if (isInStock || (facets.available > 0 && canNarrow(panel, [{ count: facets.available }])))
+    controls.unshift(
+      html`<div class="facet-switch" id="facet-available">
+        ${checkbox('available', 'true', isInStock, i18n.t('catalog.available'), facets.available)}
+        <noscript><button class="link">${i18n.t('catalog.go')}</button></noscript>
+      </div>`,
+    )
+  if (controls.every((control) => control === '')) return ''
+  const { option: _option, available: _available, ...others } = filter
+  return html`<form id="option-filters" action="${path}" ${attributes}>${controls}${hidden(others)}</form>`
+}
+
+/** Renders the selected options and availability, each as a link that removes it. */
+export function activeOptionFilters(
+  { i18n, path, filter }: FacetPanel,
+  { option = [], available }: Chosen,
+): Html[] {
+  const links = option.map((one) => {
+    const others = option.filter((other) => other !== one).map(formatOptionFilter)
+    return removalLink(i18n, path + toQueryString({ ...filter, option: others }), `${one.name}: ${one.value}`)
+  })
+  if (available === undefined) return links
+  const text = i18n.t(available ? 'catalog.available' : 'product.soldOut')
+  return [...links, removalLink(i18n, path + toQueryString({ ...filter, available: '' }), text)]
+}

@@ -1,0 +1,53 @@
+/** The product photos of an e-mail. They are attached, so they show without a request that would tell when it is read. */
+
+import { imageWidths, parseImageUrl, type ImageUrlParts } from '../../../node/shop/images/image.ts'
+import type { Attachment } from '../../../node/shop/mail/mail.ts'
+import { isSoukError } from '../../../node/util/errors.ts'
+import { LruMap } from '../../../node/util/lru.ts'
+import type { AppContext } from '../../core/context.ts'
+import type { Block, Row } from '../../core/ui/mail/content.ts'
+import { photoSize } from '../../core/ui/mail/html.ts'
+import { toSquareJpeg } from '../images/resize.ts'
+
+/** The most photos in an e-mail. Each has about 3 kB. */
+const photosMax = 20
+/** By image name, so that a product's photo is converted once, and not for each order. */
+const converted = new LruMap<string, Attachment>(500)
+
+/** Returns null if the photo can't be had now. The e-mail is then sent without it. */
+async function convert(
+  { node, logger }: AppContext,
+  { name, width }: ImageUrlParts,
+): Promise<Attachment | null> {
+  const known = converted.get(name)
+  if (known !== undefined) return known
+  try {
+    const smallest = await node.images.size(name, Math.min(width, imageWidths[0]))
+    if (smallest === null) return null
+    const content = await toSquareJpeg(smallest.bytes, 2 * photoSize)
+    const attachment = { cid: `${name}@shop`, filename: `${name}.jpg`, contentType: 'image/jpeg', content }
+    converted.set(name, attachment)
+    return attachment
+  } catch (error) {
+    if (!isSoukError(error)) throw error
+    logger.warn({ image: name, reason: error.message }, 'failed to read a photo; an e-mail goes without it')
+    return null
+  }
+}
+
+/** Returns the blocks with a photo for each item whose variant has an uploaded one, and those photos. */
+export async function attachPhotos(shop: AppContext, given: readonly Block[]) {
+  const photos = new Map<string, Attachment | null>()
+  const addPhoto = async (row: Row): Promise<Row> => {
+    const image = parseImageUrl((row.variant && shop.node.catalog.variant(row.variant)?.image) ?? '')
+    if (image === null) return row
+    if (!photos.has(image.name) && photos.size < photosMax) photos.set(image.name, await convert(shop, image))
+    return { ...row, photoCid: photos.get(image.name)?.cid }
+  }
+  const blocks: Block[] = []
+  for (const block of given)
+    blocks.push(
+      block.kind === 'items' ? { ...block, rows: await Array.fromAsync(block.rows, addPhoto) } : block,
+    )
+  return { blocks, attachments: [...photos.values()].filter((photo) => photo !== null) }
+}

@@ -1,0 +1,95 @@
+import type { Connection } from '../../core/sqlite/connection.ts'
+import type { AvailabilityTable } from '../stock/availability-table.ts'
+import { ListColumn } from './arrays.ts'
+import type { VariantColumns } from './variant-columns.ts'
+
+/** Variants that are looked up per step. It takes a few milliseconds. */
+const stepVariants = 1_000
+/** With more changed variants than this, all sold-out ones are loaded again. */
+const dirtyMax = 50_000
+
+/** Finds the ids of the variants. An option named `id` may match too, and is then looked up in vain. */
+const idPattern = /\{"id":("(?:[^"\\]|\\.)*"),"sku":/g
+
+/** `id` is that of the product's row, and null for a deleted variant. */
+type Row = { variant: string; id: number | null; position: number; isSoldOut: number }
+const joins = 'LEFT JOIN variants v ON v.id = variant LEFT JOIN products p ON p.handle = v.handle'
+const pageSql = `SELECT variant, p.id, position, is_sold_out AS isSoldOut FROM availability ${joins}
+  WHERE variant > ? ORDER BY variant LIMIT ?`
+const byIdSql = `SELECT variant, p.id, position, is_sold_out AS isSoldOut FROM availability ${joins}
+  WHERE variant IN (SELECT value FROM json_each(?))`
+
+/** Which variants of each product are sold out. It has no cache file, because no fingerprint of a product covers it. */
+export class SoldOutColumn {
+  readonly #connection: Connection
+  readonly #availability: AvailabilityTable
+  /** By product row id, the positions of its sold-out variants, in ascending order. */
+  positions = new ListColumn(Int32Array)
+  /** Increases when a variant changes, and when the last variant of a product sells out or the first returns. */
+  readonly versions = { variants: 0, products: 0 }
+  readonly #dirty = new Set<string>()
+  /** The last variant that a load of the whole table has read. Null when that has ended. */
+  #after: string | null = ''
+
+  constructor(connection: Connection, availability: AvailabilityTable) {
+    this.#connection = connection
+    this.#availability = availability
+    availability.flipped.on((variant) => this.#markDirty(variant))
+  }
+
+  /** Forgets everything, so that the next steps load the whole table. */
+  clear(): void {
+    this.positions = new ListColumn(Int32Array)
+    this.#dirty.clear()
+    this.#after = ''
+    this.versions.variants += 1
+    this.versions.products += 1
+  }
+
+  /** Forgets a product whose variants may have changed places, so that the next steps look them up. */
+  clearProduct(id: number, json: string): void {
+    if (this.positions.getLength(id) > 0) this.positions.set(id, [])
+    if (this.#after === '' || this.#availability.newestIndex() === 0) return
+    for (const [, variant] of json.matchAll(idPattern)) this.#markDirty(JSON.parse(variant!) as string)
+  }
+
+  #markDirty(variant: string): void {
+    if (this.#after !== '' && this.#dirty.add(variant).size > dirtyMax) this.clear()
+  }
+
+  /** Returns whether all variants of a product are sold out. */
+  isSoldOut(variants: VariantColumns, id: number): boolean {
+    const count = this.positions.getLength(id)
+    return count > 0 && count === variants.count(id)
+  }
+
+  /** Performs one step of loading. `variants` must be up to date. Returns whether more is left. */
+  step(variants: VariantColumns): boolean {
+    if (this.#after !== null) {
+      const rows = this.#connection.all<Row>(pageSql, this.#after, stepVariants)
+      this.#apply(variants, rows)
+      this.#after = rows.length < stepVariants ? null : rows.at(-1)!.variant
+    } else if (this.#dirty.size > 0) {
+      const ids = this.#dirty.values().take(stepVariants).toArray()
+      const rows = this.#connection.all<Row>(byIdSql, JSON.stringify(ids))
+      this.#apply(variants, rows)
+      for (const id of ids) this.#dirty.delete(id)
+    }
+    return this.#after !== null || this.#dirty.size > 0
+  }
+
+  #apply(variants: VariantColumns, rows: readonly Row[]): void {
+    for (const [id, changes] of Map.groupBy(rows, (row) => row.id)) {
+      if (id === null) continue
+      const wasSoldOut = this.isSoldOut(variants, id)
+      const positions = new Set(this.positions.get(id))
+      for (const { position, isSoldOut } of changes) positions[isSoldOut === 1 ? 'add' : 'delete'](position)
+      this.positions.set(
+        id,
+        [...positions].sort((a, b) => a - b),
+      )
+      this.versions.variants += 1
+      if (this.isSoldOut(variants, id) !== wasSoldOut) this.versions.products += 1
+    }
+  }
+}

@@ -1,0 +1,121 @@
+import { variantsMax } from '../catalog/variant.ts'
+import type { ProductColumns } from './columns.ts'
+import { filterBits, selectFound } from './filters.ts'
+import { sortNaturally } from './natural-order.ts'
+import { toOptionKey, toValueKey, type OptionPool } from './option-pool.ts'
+import type { FacetCount, OptionFacet, OptionValue, ProductQuery, VariantFacets } from './product-query.ts'
+import { TopK, compareTexts } from './sorting.ts'
+import { VariantFilter, filtersVariants, variantBits } from './variant-filter.ts'
+
+/** The most options that are listed, and values of each, besides the selected ones. */
+const [optionsMax, valuesMax] = [12, 50]
+
+/** The products with each option value, by code, and those with a variant that is available. */
+type Counts = { readonly byCode: Int32Array; readonly available: number }
+
+/** Returns whether the variant facets of a query depend on single variants, and not only on whole products. */
+export function countsVariants(query: ProductQuery): boolean {
+  return filtersVariants(query) || query.minPrice !== undefined || query.maxPrice !== undefined
+}
+
+/** Counts the products by option value and availability. `misses` has the filters that each product fails. */
+export function computeVariantFacets(
+  columns: ProductColumns,
+  query: ProductQuery,
+  misses: Uint8Array,
+): VariantFacets {
+  const ids = selectFound(misses, ~(filterBits.price | filterBits.variant))
+  const { byCode, available } = countsVariants(query)
+    ? countVariants(columns, ids, query)
+    : countProducts(columns, ids)
+  return { options: listOptions(columns.variants.pool, byCode, query.options ?? []), available }
+}
+
+function countProducts({ variants, soldOut }: ProductColumns, ids: Int32Array): Counts {
+  const byCode = new Int32Array(variants.pool.texts.length)
+  const { starts, ends, values } = variants.values
+  let available = 0
+  for (let index = 0; index < ids.length; index += 1) {
+    const id = ids[index]!
+    for (let at = starts[id]!, end = ends[id]!; at < end; at += 1) byCode[values[at]!]! += 1
+    if (!soldOut.isSoldOut(variants, id)) available += 1
+  }
+  return { byCode, available }
+}
+
+/** A variant counts toward a facet if it passes all filters, or fails only that facet's own. A product counts once. */
+function countVariants(columns: ProductColumns, ids: Int32Array, query: ProductQuery): Counts {
+  const { records, pool } = columns.variants
+  const { starts, values } = records
+  const { valueIds, optionIds } = pool
+  // Tests for available variants in any case, and then reads that bit as the query means it.
+  const filter = new VariantFilter(columns, { ...query, available: true })
+  const kept = query.available === undefined ? ~variantBits.availability : -1
+  const flipped = query.available === false ? variantBits.availability : 0
+  const { optionBits } = filter
+  const byCode = new Int32Array(pool.texts.length)
+  const countedIds = new Int32Array(pool.texts.length).fill(-1)
+  const misses = new Int32Array(variantsMax)
+  let available = 0
+  for (let index = 0; index < ids.length; index += 1) {
+    const id = ids[index]!
+    const count = filter.test(id, misses)
+    const length = values[starts[id]!]!
+    let isAvailable = 0
+    for (let position = 0, at = starts[id]! + 1; position < count; position += 1, at += length) {
+      isAvailable |= +(misses[position] === 0)
+      const bits = (misses[position]! ^ flipped) & kept
+      if ((bits & (bits - 1)) !== 0) continue
+      for (let next = 1; next < length; next += 1) {
+        const code = values[at + next]!
+        if (code < 0 || (bits !== 0 && bits !== optionBits[optionIds[code]!])) continue
+        byCode[code]! += +(countedIds[valueIds[code]!] !== id)
+        countedIds[valueIds[code]!] = id
+      }
+    }
+    available += isAvailable
+  }
+  return { byCode, available }
+}
+
+/** Sums the counts of each group of codes, and finds its most frequent code. Ties go by text, so that all nodes agree. */
+function sumGroups({ texts }: OptionPool, byCode: Int32Array, groupIds: readonly number[]) {
+  const totals = new Int32Array(byCode.length)
+  const best = new Int32Array(byCode.length)
+  for (let code = 0; code < byCode.length; code += 1) {
+    if (byCode[code] === 0) continue
+    const group = groupIds[code]!
+    const other = best[group]!
+    const order = byCode[other]! - byCode[code]! || compareTexts(texts[code]!, texts[other]!)
+    if (totals[group] === 0 || order < 0) best[group] = code
+    totals[group]! += byCode[code]!
+  }
+  const compare = (a: number, b: number): number =>
+    totals[b]! - totals[a]! || compareTexts(texts[best[a]!]!, texts[best[b]!]!)
+  return { totals, best, compare }
+}
+
+/** Returns the most used options with their most used values, and whatever is `chosen`. */
+function listOptions(pool: OptionPool, byCode: Int32Array, chosen: readonly OptionValue[]): OptionFacet[] {
+  const options = sumGroups(pool, byCode, pool.optionIds)
+  const values = sumGroups(pool, byCode, pool.valueIds)
+  const topOptions = new TopK(optionsMax, options.compare)
+  for (let id = 0; id < pool.optionCount; id += 1) if (options.totals[id]! > 0) topOptions.add(id)
+  const listed = [...topOptions.toArray(), ...chosen.map(({ name }) => pool.findOption(name))]
+  const topValues = new Map(listed.map((id) => [id, new TopK(valuesMax, values.compare)]))
+  for (let id = 0; id < byCode.length; id += 1)
+    if (values.totals[id]! > 0) topValues.get(pool.optionIds[values.best[id]!]!)?.add(id)
+  const facets = new Map<string, { name: string; counts: Map<string, FacetCount> }>()
+  const add = (name: string, value: string, count: number): void => {
+    const { counts } = facets.getOrInsertComputed(toOptionKey(name), () => ({ name, counts: new Map() }))
+    counts.getOrInsert(toValueKey(value), { name: value, count })
+  }
+  for (const [option, top] of topValues)
+    for (const id of top.toArray())
+      add(pool.get(options.best[option]!).name, pool.get(values.best[id]!).value, values.totals[id]!)
+  for (const one of chosen) add(one.name, one.value, values.totals[pool.findValue(one)] ?? 0)
+  return Array.from(facets.values(), ({ name, counts }) => ({
+    name,
+    values: sortNaturally([...counts.values()]),
+  }))
+}

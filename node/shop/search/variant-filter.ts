@@ -1,0 +1,71 @@
+import type { ProductColumns } from './columns.ts'
+import { toOptionKey } from './option-pool.ts'
+import type { ProductQuery } from './product-query.ts'
+
+/** The filters that one and the same variant must pass. */
+export type VariantFilters = Pick<ProductQuery, 'options' | 'available' | 'minPrice' | 'maxPrice'>
+
+/** One bit per filter that a variant can fail. Each filtered option has one of the bits from `firstOption` on. */
+export const variantBits = { price: 1, availability: 2, firstOption: 4 } as const
+
+/** Returns whether a query filters by option or by availability. */
+export function filtersVariants({ options = [], available }: VariantFilters): boolean {
+  return options.length > 0 || available !== undefined
+}
+
+/** Tests the variants of products. It is valid until the columns change. */
+export class VariantFilter {
+  readonly #columns: ProductColumns
+  readonly #min: number
+  readonly #max: number
+  readonly #available: boolean | undefined
+  /** The bits of all filtered options. */
+  readonly #optionsMask: number
+  /** By code plus one, so that padding has a place: the bit of the filter that the value passes. */
+  readonly #passedBits: Int32Array
+  /** By option id, the bit of its filter, or 0. */
+  readonly optionBits: Int32Array
+
+  constructor(columns: ProductColumns, filters: VariantFilters) {
+    const { pool } = columns.variants
+    this.#columns = columns
+    this.#min = filters.minPrice ?? 0
+    this.#max = filters.maxPrice ?? Infinity
+    this.#available = filters.available
+    this.optionBits = new Int32Array(pool.optionCount)
+    const valueBits = new Int32Array(pool.texts.length)
+    let bit: number = variantBits.firstOption
+    for (const [name, values] of Map.groupBy(filters.options ?? [], (one) => toOptionKey(one.name))) {
+      // A typed array ignores the index -1 of an unknown name.
+      this.optionBits[pool.findOption(name)] = bit
+      for (const value of values) valueBits[pool.findValue(value)] = bit
+      bit *= 2
+    }
+    this.#optionsMask = bit - variantBits.firstOption
+    this.#passedBits = new Int32Array(pool.texts.length + 1)
+    for (let code = 0; code < pool.texts.length; code += 1)
+      this.#passedBits[code + 1] = valueBits[pool.valueIds[code]!]!
+  }
+
+  /** Writes the filters that each variant of a product fails into `misses`, and returns the number of its variants. */
+  test(id: number, misses: Int32Array): number {
+    const { prices, records } = this.#columns.variants
+    const { values } = records
+    const [passedBits, min, max] = [this.#passedBits, this.#min, this.#max]
+    const firstPrice = prices.starts[id]!
+    const length = values[records.starts[id]!]!
+    const initial = this.#optionsMask | (this.#available === false ? variantBits.availability : 0)
+    let count = 0
+    for (let at = records.starts[id]! + 1, end = records.ends[id]!; at < end; at += length) {
+      const price = prices.values[firstPrice + values[at]!]!
+      let bits = initial | +(price < min) | +(price > max)
+      for (let next = 1; next < length; next += 1) bits &= ~passedBits[values[at + next]! + 1]!
+      misses[count++] = bits
+    }
+    if (this.#available === undefined) return count
+    const soldOut = this.#columns.soldOut.positions
+    for (let at = soldOut.getLength(id) - 1; at >= 0; at -= 1)
+      misses[soldOut.values[soldOut.starts[id]! + at]!]! ^= variantBits.availability
+    return count
+  }
+}

@@ -142,6 +142,7 @@ describe('a purchase', needs(chromium), () => {
     await fillIn(page, 'main', { email: 'off@example.org', password: 'correct horse' })
     await page.click('main form button')
     await page.waitForURL(/checkout/)
+    await page.click('#note-panel summary')
     await page.fill('[name=note]', 'Ring twice')
     expect(await typed()).toBe(true)
     await page.goto('/account')

@@ -45,6 +45,7 @@ describe('the checkout', needs(chromium), () => {
     await page.press('#shipping-0', 'ArrowDown')
     await expectTotal(page, '$68.90')
     expect(await focusedId(page)).toBe('shipping-1')
+    await page.click('#discount-panel summary')
     await page.fill('#code', 'wrong')
     await page.press('#code', 'Enter')
     await page.waitForSelector('#checkout-status:has-text("This code doesn’t exist")')

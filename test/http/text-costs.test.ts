@@ -160,7 +160,7 @@ const cleaners = {
   findRegion: (text: string) => findRegion('US', text),
   normalizeCode,
   parseStaffName,
-  slugify,
+  slugify: (text: string) => slugify(text, 'de'),
   toPlainText,
   toStoredEmail,
 }

@@ -3,6 +3,7 @@ import type { ProductColumns } from './columns.ts'
 import { filtersKey, selectIds } from './filters.ts'
 import type { ProductPage, ProductQuery, ProductScope, ProductSort } from './product-query.ts'
 import type { ProductRanking } from './ranking.ts'
+import { findRelated, type RelatedQuery } from './related.ts'
 import { TopK } from './sorting.ts'
 
 /** A page ends once its products reach this much JSON, because 200 of the largest products would take 400 MB. */
@@ -117,6 +118,17 @@ export class ProductLists {
   handles(first: number, count: number): string[] {
     const ids = this.#list({ status: 'active', sort: 'title', limit: 1 }, 'title')
     return Array.from(ids.subarray(first, first + count), (id) => this.#columns.getHandle(id))
+  }
+
+  /** Returns the handles of related products, from what is loaded so far. */
+  related(product: RelatedQuery): string[] {
+    return findRelated(this.#columns, product)
+  }
+
+  /** Changes whenever loading may have changed a result of `related`. */
+  get relatedVersion(): string {
+    const { generation, isConsistent, soldOut } = this.#columns
+    return `${generation} ${isConsistent} ${soldOut.versions.products}`
   }
 
   /** Returns all results of a query, in the order of the index that `sorts` names. */

@@ -1,6 +1,9 @@
 import type { Product } from '../catalog/product.ts'
 import { statusCode, type ProductColumns } from './columns.ts'
 
+/** What decides which products are related to one. */
+export type RelatedQuery = Pick<Product, 'handle' | 'category' | 'vendor'>
+
 /** How many related products a product has at most. */
 const relatedMax = 4
 
@@ -8,10 +11,7 @@ const relatedMax = 4
  * Returns the handles of the available products that follow a product by handle in its category, and then of its vendor. So
  * the result changes only with those neighbors, and each product is shown about equally often. The columns may be behind.
  */
-export function findRelated(
-  columns: ProductColumns,
-  { handle, category, vendor }: Pick<Product, 'handle' | 'category' | 'vendor'>,
-): string[] {
+export function findRelated(columns: ProductColumns, { handle, category, vendor }: RelatedQuery): string[] {
   if (!columns.isConsistent) return []
   const { status, soldOut, variants, orders } = columns
   const { ids } = orders.handle

@@ -2,7 +2,6 @@ import { hash } from 'node:crypto'
 import type { Core } from '../../core/wiring.ts'
 import { trackReads } from '../../util/read-set.ts'
 import { every } from '../../util/timing.ts'
-import type { Product } from '../catalog/product.ts'
 import type { SettingsService } from '../settings/settings.ts'
 import type { StockRows } from '../stock/stock-table.ts'
 import { StructureCache } from './cache/cache.ts'
@@ -14,7 +13,7 @@ import type { ProductLists } from './lists.ts'
 import { ProductLoader } from './loader.ts'
 import type { ProductQuery, ProductPage, ProductFacets, VariantFacets } from './product-query.ts'
 import type { ProductRanking } from './ranking.ts'
-import { findRelated } from './related.ts'
+import type { RelatedQuery } from './related.ts'
 import { synonyms } from './synonyms.ts'
 import { filtersVariants } from './variant-filter.ts'
 
@@ -60,13 +59,12 @@ export class SearchService {
   /** It reads the columns as they are, so its version also follows their loading. */
   readonly #related = trackReads({
     version: () => {
-      const { products, availability, productColumns: columns } = this.#rows
-      const loaded = `${columns.generation} ${columns.isConsistent} ${columns.soldOut.versions.products}`
-      return `${products.generation} ${availability.flipCount} ${loaded}`
+      const { products, availability, lists } = this.#rows
+      return `${products.generation} ${availability.flipCount} ${lists.relatedVersion}`
     },
-    read: (product: Parameters<typeof findRelated>[1]) => {
+    read: (product: RelatedQuery) => {
       void this.#loader.startLists()
-      return findRelated(this.#rows.productColumns, product)
+      return this.#rows.lists.related(product)
     },
     fingerprint: (handles) => JSON.stringify(handles),
   })
@@ -138,7 +136,7 @@ export class SearchService {
   }
 
   /** Returns the handles of up to four products like this one. It never waits: while the catalog is loading, there are none. */
-  related({ handle, category, vendor }: Product): string[] {
+  related({ handle, category, vendor }: RelatedQuery): string[] {
     return this.#related({ handle, category, vendor })
   }
 

@@ -54,15 +54,15 @@ export function card(shop: SharedContext, { product: stored, variant, image }: L
     ? html`<span class="badge sold-out">${i18n.t('product.soldOut')}</span>`
     : isOnSale && html`<span class="badge sale">${i18n.t('product.sale')}</span>`
   const second = findSecondPhoto(product, image)
-  return html`<a
-    class="product-card"
-    href="${productPath(product.handle, variant)}"
-    ${second && html` data-photo="${second}"`}
-  >
+  const hover = second && html`data-photo="${second}"`
+  return html`<a class="product-card" href="${productPath(product.handle, variant)}" ${hover}>
     ${productImage(image, '')}
     <span class="card-title">${product.title}</span>
-    <span class="card-price">${cardPrice(i18n, product)} ${listNotes(shop, product)}</span>
-    ${shipsLater && !isSoldOut ? html`<small class="price-note">${i18n.t('backorder.all')}</small>` : ''}
-    ${colors(i18n, product)} ${badge}
+    <span class="card-details"
+      ><span class="card-price">${cardPrice(i18n, product)} ${listNotes(shop, product)}</span>
+      ${shipsLater && !isSoldOut ? html`<small class="price-note">${i18n.t('backorder.all')}</small>` : ''}
+      ${colors(i18n, product)}</span
+    >
+    ${badge}
   </a>`
 }

@@ -83,7 +83,7 @@ function filterLink({ path, filter }: FacetPanel, change: FormValues, label: str
 export function facetMenu(id: string, title: string, content: Html, chosenCount = 0): Html {
   return html`<details class="facet" name="facet" id="facet-${id}">
     <summary><span>${title}</span>${chosenCount === 0 ? '' : html`<small>${chosenCount}</small>`}</summary>
-    <div class="choices popup" role="group" aria-label="${title}">${content}</div>
+    <div class="choices popup">${content}</div>
   </details>`
 }
 
@@ -125,9 +125,9 @@ function priceMenu(panel: FacetPanel, price: ProductFacets['price']): Html | '' 
   return facetMenu('price', i18n.t('catalog.price'), html`${itemList(bands, 'plain-list')} ${form}`)
 }
 
-/** Renders the category, price, vendor and tag menus, as far as they can narrow the list. `options` follows the category. */
-export function facetPanel(panel: FacetPanel, facets: ProductFacets, options: Html | '' = ''): Html {
-  return html`${namesMenu(panel, 'category', facets.category)} ${options} ${priceMenu(panel, facets.price)}
+/** Renders the category, price, vendor and tag menus, as far as they can narrow the list. */
+export function facetPanel(panel: FacetPanel, facets: ProductFacets): Html {
+  return html`${namesMenu(panel, 'category', facets.category)} ${priceMenu(panel, facets.price)}
   ${namesMenu(panel, 'vendor', facets.vendor)} ${namesMenu(panel, 'tag', facets.tag)}`
 }
 

@@ -141,3 +141,8 @@ document.addEventListener('htmx:finally:request', () => {
   else show(0)
 })
 markCurrent()
+
+for (const section of document.querySelectorAll('.related-products'))
+  new IntersectionObserver((entries) => {
+    if (entries.some(({ isIntersecting }) => isIntersecting)) section.classList.add('seen')
+  }).observe(section)

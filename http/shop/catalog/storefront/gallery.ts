@@ -48,9 +48,10 @@ export function listPhotos(product: Product, variant: Variant): Photo[] {
  * Returns the shape of the frame in which every photo is shown whole. It is the same for all variants, and is known before
  * a photo loads, so nothing on the page moves.
  */
-function chooseFrame({ images, variants }: Product): 'landscape' | 'square' | 'portrait' {
+function chooseFrame({ images, variants }: Product): 'wide' | 'landscape' | 'square' | 'portrait' {
   const sources = [...images.map(({ src }) => src), ...variants.flatMap(({ image }) => image ?? [])]
   const ratios = sources.map(findImageSize).map((size) => (size === null ? 1 : size.height / size.width))
+  if (ratios.length > 0 && ratios.every((ratio) => ratio < 0.7)) return 'wide'
   if (ratios.every((ratio) => ratio < 0.85)) return 'landscape'
   return ratios.every((ratio) => ratio > 1.15) ? 'portrait' : 'square'
 }

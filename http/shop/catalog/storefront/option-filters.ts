@@ -10,19 +10,16 @@ import { formatOptionFilter } from '../schemas.ts'
 import { isColorOption, swatch } from './colors.ts'
 import { canNarrow, facetMenu, removalLink, type FacetPanel } from './filters.ts'
 
+/** A list of many kinds of products offers only its most used options. A narrower list has room for the others. */
+const menusMax = 6
+
 /** The filters that are selected. */
 type Chosen = {
   readonly option?: readonly OptionValue[] | undefined
   readonly available?: boolean | undefined
 }
 
-function checkbox(
-  name: string,
-  value: string,
-  isChecked: boolean,
-  label: Html | string,
-  count: number,
-): Html {
+function checkbox(name: string, value: string, isChecked: boolean, label: Html, count: number): Html {
   return html`<label
     ><input type="checkbox" name="${name}" value="${value}" ${isChecked ? 'checked' : ''} />${label}
     <small>${count}</small></label
@@ -33,12 +30,13 @@ function optionMenu(
   panel: FacetPanel,
   { name, values }: OptionFacet,
   all: readonly OptionValue[],
-): Html | '' {
+  hasRoom: boolean,
+): Html | null {
   const key = toOptionKey(name)
   const chosen = new Set(
     all.filter((one) => toOptionKey(one.name) === key).map((one) => toValueKey(one.value)),
   )
-  if (chosen.size === 0 && !canNarrow(panel, values)) return ''
+  if (chosen.size === 0 && !(hasRoom && canNarrow(panel, values))) return null
   const isColor = isColorOption(name)
   const boxes = values.map(({ name: value, count }) => {
     const label = html`${isColor ? swatch(value) : ''}<span>${value}</span>`
@@ -63,15 +61,19 @@ export function optionFilters(
 ): Html | '' {
   const { i18n, path, filter } = panel
   const isInStock = chosen.available === true
-  const controls = facets.options.map((option) => optionMenu(panel, option, chosen.option ?? []))
+  const controls: Html[] = []
+  for (const option of facets.options) {
+    const menu = optionMenu(panel, option, chosen.option ?? [], controls.length < menusMax)
+    if (menu !== null) controls.push(menu)
+  }
   if (isInStock || (facets.available > 0 && canNarrow(panel, [{ count: facets.available }])))
     controls.unshift(
       html`<div class="facet-switch" id="facet-available">
-        ${checkbox('available', 'true', isInStock, i18n.t('catalog.available'), facets.available)}
+        ${checkbox('available', 'true', isInStock, html`<span>${i18n.t('catalog.available')}</span>`, facets.available)}
         <noscript><button class="link">${i18n.t('catalog.go')}</button></noscript>
       </div>`,
     )
-  if (controls.every((control) => control === '')) return ''
+  if (controls.length === 0) return ''
   const { option: _option, available: _available, ...others } = filter
   return html`<form id="option-filters" action="${path}" ${attributes}>${controls}${hidden(others)}</form>`
 }

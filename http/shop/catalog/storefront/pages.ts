@@ -90,7 +90,7 @@ function pagination({ i18n, path, filter }: FacetPanel, shown: ProductPage, quer
     ${isLong ? '' : html`hx-get="${path}${toQueryString(more)}" hx-sync="#results:abort" ${swaps} hx-replace-url="true"`}
     >${i18n.t(isLong ? 'catalog.next' : 'catalog.more')}</a
   >`
-  return html`<nav class="pages">
+  return html`<nav class="pages show-more">
     ${first} ${cursor === undefined ? html`<span>${count}</span>` : ''} ${next === null ? '' : link}
   </nav>`
 }
@@ -160,7 +160,7 @@ export function productList(
   </h1>`
   const options = optionFilters(panel, search.variantFacets(wanted), query, submitsOnChange(path))
   const results = html`<section class="facets" aria-label="${i18n.t('catalog.filters')}">
-      <div class="chips">${facetPanel(panel, toShownFacets(node, search.facets(wanted)), options)}</div>
+      <div class="chips">${options} ${facetPanel(panel, toShownFacets(node, search.facets(wanted)))}</div>
     </section>
     ${activeFilters(panel, [...activeOptionFilters(panel, query), ...pathFilters])}
     ${correction === '' ? '' : notice(correction)}

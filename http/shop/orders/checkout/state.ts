@@ -152,7 +152,16 @@ export function openInvalidAddress(checkout: Checkout): Checkout {
   const chosen = saved.find(({ id }) => id === typed['to'])
   if (chosen === undefined || readContact(shop, chosen).errors.length === 0) return checkout
   const { id: _id, ...address } = chosen
-  const empty = { name: '', address: '', address2: '', city: '', region: '', postalCode: '', country: '', phone: '' }
+  const empty = {
+    name: '',
+    address: '',
+    address2: '',
+    city: '',
+    region: '',
+    postalCode: '',
+    country: '',
+    phone: '',
+  }
   const fields = { ...empty, ...addressToFormValues(address), fieldsCountry: address.country ?? '' }
   return { ...checkout, typed: { ...typed, ...fields, to: newAddress } }
 }

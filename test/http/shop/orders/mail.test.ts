@@ -1,3 +1,4 @@
+import sharp from 'sharp'
 import { expect, test } from 'vitest'
 import { featureParts } from '../../../../http/shop/features.ts'
 import type { ShopEvent } from '../../../../node/api.ts'
@@ -210,4 +211,35 @@ test('the customer is told of a refund that failed, but not of one that staff wi
   expect(mailedEvents.customer).toContain('order.refund-failed')
   expectTexts((await compose('system'))?.text, 'We couldn’t return $5.00 for order S-000001')
   expect(await compose('admin')).toBeNull()
+})
+
+test('an uploaded photo stands beside its item, on the order’s page and attached to the e-mail', async () => {
+  const app = await mailingShop()
+  const png = await sharp({ create: { width: 400, height: 200, channels: 3, background: 'red' } })
+    .png()
+    .toBuffer()
+  const upload = { headers: asAdmin, body: new Uint8Array(png), type: 'image/png' }
+  const src = String((await fetchFrom(app, '/api/admin/images', upload)).json['src'])
+  const setPhoto = (photo: string) =>
+    fetchFrom(app, '/api/admin/products/shirt', {
+      method: 'PATCH',
+      headers: asAdmin,
+      json: { images: [{ src: photo }] },
+    })
+  await setPhoto(src)
+  await order(app)
+  const [mail] = await readMails(app)
+  const photo = mail?.attachments.find(({ contentType }) => contentType === 'image/jpeg')
+  expect(await sharp(photo?.content).metadata()).toMatchObject({ format: 'jpeg', width: 112, height: 112 })
+  expect(mail?.html).toContain(`src="cid:${photo?.cid}"`)
+  const page = await fetchFrom(
+    app,
+    /https:\/\/shop\.example(\/orders\/\S+)/.exec(mail?.text ?? '')?.[1] ?? '',
+  )
+  expect(page.text).toContain(src.slice(0, src.lastIndexOf('/')))
+
+  await setPhoto(`/pictures/${'0'.repeat(32)}/400x200.webp`)
+  const [withoutPhoto] = await readMails(app)
+  expect(withoutPhoto?.html).toContain('2 × $49.00')
+  expect(withoutPhoto?.html).not.toContain('width="56"')
 })

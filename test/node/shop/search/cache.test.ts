@@ -102,7 +102,7 @@ function readResults(shop: ShopDatabase, queries: readonly string[]) {
   const results = ['', ...queries].flatMap((q) =>
     (q === '' ? sorts : sorts.slice(0, 1)).map((sort) => {
       const query = { q, nearest: true, sort, limit: 50 }
-      return [shop.lists.page(query), shop.facets.compute(query)]
+      return [shop.lists.page(query), shop.facets.compute(query), shop.facets.computeForVariants(query)]
     }),
   )
   return [results, shop.textIndex.dictionary.size]
@@ -303,7 +303,7 @@ test('sourceHash names the code that the files depend on', () => {
   const files = globSync(
     [
       'node/shop/search/{text,index}/*.ts',
-      'node/shop/search/{arrays,columns,fingerprints,sorting,string-pool,cache/file}.ts',
+      'node/shop/search/{arrays,columns,fingerprints,option-pool,sorting,string-pool,variant-columns,cache/file}.ts',
       'node/shop/catalog/{canonical,normalize}.ts',
       'node/util/unicode.ts',
       'node_modules/@orama/stemmers/package.json',

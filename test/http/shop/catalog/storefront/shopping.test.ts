@@ -1,0 +1,190 @@
+/** What helps a shopper to choose: filters, cards, swatches, delivery, low stock and related products. */
+
+import { expect, test } from 'vitest'
+import { slugify } from '../../../../../http/core/ui/format.ts'
+import { findColors, isColorOption } from '../../../../../http/shop/catalog/storefront/colors.ts'
+import { allowBackorders, configure, setStock, shippingRate } from '../../../../fixtures/checkout.ts'
+import { asAdmin, fetchFrom, startShop } from '../../../../fixtures/shop.ts'
+
+const price = { amount: 2_000, currency: 'USD' }
+const sized = (handle: string, ...kinds: string[]) =>
+  kinds.map((kind) => {
+    const [Color, Size] = kind.split('-')
+    return { id: `${handle}-${kind}`, sku: `${handle}-${kind}`, options: { Color, Size }, price }
+  })
+
+async function setUp() {
+  const { app } = await startShop()
+  const put = async (path: string, json: object): Promise<void> => {
+    const { status, text } = await fetchFrom(app, `/api/admin/${path}`, {
+      method: 'PUT',
+      headers: asAdmin,
+      json,
+    })
+    expect(status, `${text}`).toBeLessThan(300)
+  }
+  await put('products/tee', {
+    title: 'Tee',
+    category: 'Tops',
+    variants: sized('tee', 'Red-S', 'Red-M', 'Blue-M'),
+  })
+  await put('products/top', { title: 'Top', category: 'Tops', variants: sized('top', 'red-XL', 'Blue-M') })
+  await put('products/mug', { title: 'Mug', category: 'Home', variants: [{ sku: 'mug', price }] })
+  const get = (path: string) => fetchFrom(app, path)
+  const read = async (path: string): Promise<string> => (await get(path)).text.replaceAll(/\s+/g, ' ')
+  const cards = async (path: string) =>
+    Array.from((await read(path)).matchAll(/"product-card" href="\/products\/([^"]+)"/g), ([, href]) => href)
+  const readMisses = async () => /^souk_http_cache_misses_total \d+$/m.exec((await get('/metrics')).text)?.[0]
+  /** Returns the paths that `change` makes the node render again. */
+  const listRendered = async (paths: string[], change: () => Promise<unknown>): Promise<string[]> => {
+    for (const path of paths) await get(path)
+    await change()
+    const rendered: string[] = []
+    for (const path of paths) {
+      const misses = await readMisses()
+      await get(path)
+      if ((await readMisses()) !== misses) rendered.push(path)
+    }
+    return rendered
+  }
+  return { node: app.node, put, get, read, cards, listRendered }
+}
+
+test('filters match one variant, which the card links to, in lists, searches, collections and the API', async () => {
+  const { node, put, get, cards } = await setUp()
+  await put('collections/tops', { title: 'Tops', filter: { categories: ['tops'] } })
+  const redM = 'option=color:RED&option=Size:M'
+  for (const path of ['/products?', '/products?q=tops&', '/collections/tops?'])
+    expect(await cards(path + redM)).toEqual(['tee?variant=tee-Red-M'])
+  expect(await cards(`/products?${redM}&option=Size:XL`)).toHaveLength(2)
+  await setStock(node, 'tee-Red-M', 0)
+  expect(await cards(`/products?${redM}&available=true`)).toEqual([])
+
+  const { json } = await get('/api/products?option=Color:Red&option=Color:Green&available=true&facets=true')
+  expect(json).toMatchObject({ total: 2, matchedVariants: { tee: 'tee-Red-S' }, facets: { available: 2 } })
+  const size = {
+    name: 'Size',
+    values: [
+      { name: 'S', count: 1 },
+      { name: 'XL', count: 1 },
+    ],
+  }
+  expect(json['facets']?.['options']).toContainEqual(size)
+  for (const query of [
+    'option=Red',
+    'tag=a&tag=b',
+    Array.from({ length: 29 }, (_, at) => `option=a${at}:b`).join('&'),
+  ])
+    expect((await get(`/api/products?${query}`)).status).toBe(400)
+})
+
+test('a list offers only filters that narrow it, keeps the chosen ones, and is closed to crawlers once filtered', async () => {
+  const { node, get, read } = await setUp()
+  const offered = async (query: string) =>
+    Array.from(
+      (await read(`/products?${query}`)).matchAll(/<summary> ?<span>(\w+)|name="(available)"/g),
+      ([, a, b]) => a ?? b,
+    )
+  expect(await offered('')).toEqual(['Color', 'Size', 'Category'])
+  expect(await offered('q=tops')).toEqual(['Size'])
+  expect(await offered('q=tops&option=Color:Blue')).toEqual(['Color'])
+  await setStock(node, 'mug', 0)
+  expect(await offered('')).toContain('available')
+  const filtered = '/products?option=Size:S&option=Size:M'
+  expect(await read(filtered)).toMatch(
+    /class="sort.*name="option" value="Size:S".*name="option" value="Size:M"/,
+  )
+  expect((await get(filtered)).headers.get('x-robots-tag')).toBe('noindex, nofollow')
+  expect((await get('/products?category=Tops')).headers.get('x-robots-tag')).toBeNull()
+})
+
+test('a change renders again only the pages that show it', async () => {
+  const { node, put, cards, listRendered } = await setUp()
+  const paths = [
+    '/products',
+    '/products?category=Home',
+    '/products?available=true',
+    '/products/tee',
+    '/products/top',
+  ]
+  expect(await cards('/products/tee')).toEqual(['top'])
+  const mug = { title: 'Cup', category: 'Home', variants: [{ sku: 'mug', price }] }
+  expect(await listRendered(paths, () => put('products/mug', mug))).toEqual(paths.slice(0, 3))
+  expect(await listRendered(paths, () => setStock(node, 'tee-Red-M', 0))).toEqual(['/products/tee'])
+  await setStock(node, 'top-red-XL', 0)
+  await setStock(node, 'top-Blue-M', 0)
+  expect(await cards('/products/tee')).toEqual([])
+})
+
+test('the product page says what holds for its variant: delivery, free shipping, low stock or a backorder', async () => {
+  const { node, put, read, listRendered } = await setUp()
+  const days = (min: number, max: number) => ({ deliveryDays: { min, max } })
+  await configure(node, {
+    shippingRates: [
+      shippingRate('Express', 1_500, days(1, 1)),
+      shippingRate('Post', 500, { ...days(2, 4), freeFrom: 5_000, weightGramsMax: 1_000 }),
+    ],
+  })
+  const notes = async (more: object = {}) => {
+    await put('products/mug', { title: 'Mug', variants: [{ sku: 'mug', price, ...more }] })
+    return (await read('/products/mug')).match(
+      /Delivery in [^<(]+days?|Free shipping[^<(]*(?= \()|Low stock|On backorder/g,
+    )
+  }
+  const free = 'Free shipping on orders from $50.00'
+  expect(await notes()).toEqual(['Delivery in 2–4 days', free])
+  expect(await notes({ price: { ...price, amount: 5_000 } })).toEqual([
+    'Delivery in 2–4 days',
+    'Free shipping',
+  ])
+  expect(await notes({ weightGrams: 1_001 })).toEqual(['Delivery in 1 day'])
+  await setStock(node, 'mug', 6)
+  expect(await notes({ requiresShipping: false })).toBeNull()
+  await setStock(node, 'mug', 5)
+  expect(await notes()).toContain('Low stock')
+  expect(await listRendered(['/products/mug'], () => setStock(node, 'mug', 1))).toEqual([])
+  await setStock(node, 'mug', 0)
+  expect(await notes()).toBeNull()
+  await allowBackorders(node, 'mug', 0)
+  expect(await notes()).toEqual(['On backorder', free])
+})
+
+test('the breadcrumb has a hidden link to each published collection with the product', async () => {
+  const { put, read } = await setUp()
+  await put('collections/tops', { title: 'T', filter: { categories: ['TOPS'], maxPrice: 2_000 } })
+  await put('collections/dear', { title: 'D', filter: { minPrice: 2_001 } })
+  await put('collections/picks', { title: 'P', products: ['tee'] })
+  await put('collections/secret', { title: 'S', products: ['tee'], published: false })
+  const links = (await read('/products/tee')).matchAll(/<li hidden><a href="\/collections\/(\w+)/g)
+  expect(Array.from(links, ([, name]) => name)).toEqual(['tops', 'picks'])
+})
+
+test('colors are recognized in six languages, and an unknown name gets no swatch', () => {
+  for (const names of [
+    ['Navy Blue', 'Marineblau', 'Bleu marine', 'Azul marino', 'Blu navy', 'Marineblauw'],
+    ['Light Blue', 'Hellblau', 'Bleu clair', 'Azul claro', 'Blu chiaro', 'Lichtblauw'],
+    ['Black/White', 'Schwarz-Weiß', 'Noir et blanc', 'Negro y blanco', 'Nero & bianco', 'Zwart/wit'],
+    ['Dark green', 'DUNKELGRÜN', 'Vert foncé', 'Verde oscuro', 'Verde scuro', 'Donkergroen'],
+  ]) {
+    const colors = findColors(names[0]!)
+    expect(colors).toHaveLength(names[0]!.split('/').length)
+    expect(names.map(findColors)).toEqual(names.map(() => colors))
+  }
+  expect(new Set(['Blue', 'Navy Blue', 'Light Blue'].flatMap(findColors)).size).toBe(3)
+  expect(['Moonbeam', 'Hundred', 'Black/Moonbeam', 'constructor', ''].flatMap(findColors)).toEqual([])
+  const colorOptions = ['Colour', 'Frame color', 'Rahmenfarbe', 'Couleur', 'Coloris', 'Colore', 'Kleur']
+  expect([...colorOptions, 'Size', 'Flavor'].filter(isColorOption)).toEqual(colorOptions)
+})
+
+test.each([
+  ['de-AT', 'Über uns: Größen', 'ueber-uns-groessen'],
+  ['de', 'U\u0308ber', 'ueber'],
+  ['en', 'Über Straße', 'uber-strasse'],
+  ['fr', 'Œuvres d’été', 'oeuvres-d-ete'],
+  ['da', 'Blåbær og øl', 'blaabaer-og-oel'],
+  ['sv', 'Blåbär', 'blabar'],
+  ['pl', 'Łóżka', 'lozka'],
+  ['tr', 'Işık İçin', 'isik-icin'],
+])('in %s, the slug of %s is %s', (locale, title, slug) => {
+  expect(slugify(title, locale)).toBe(slug)
+})

@@ -93,6 +93,7 @@ describe('the checkout', needs(chromium), () => {
     await expect.poll(() => held.length).toBe(1)
     await page.selectOption('#country', 'DE')
     await expect.poll(() => held.length).toBe(2)
+    await page.click('#discount-panel summary')
     await page.fill('#code', 'TE')
     await page.fill('#name', 'Ada')
     await page.fill('#city', 'Blin')
@@ -141,6 +142,7 @@ describe('the checkout', needs(chromium), () => {
     await page.click('.address .update button')
     await expectTotal(page, '$118.00')
     const { region: _region, ...address } = ada
+    await page.click('#discount-panel summary')
     await fillIn(page, '.checkout', { ...address, country: 'DE', code: 'ten' })
     await page.press('#code', 'Enter')
     await expectTotal(page, '$108.20')

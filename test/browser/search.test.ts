@@ -96,7 +96,7 @@ describe('in a browser', needs(chromium), () => {
   test('search, menus and options work without JavaScript', async () => {
     const { page } = await shop.visit({ ...phone, javaScriptEnabled: false })
     await page.goto('/products')
-    await page.locator('.facet summary').first().click()
+    await page.click('#facet-category summary')
     await page.getByRole('link', { name: /^lamps/ }).click()
     await page.waitForURL(/category=lamps/)
     await page.fill('input[type=search]', 'linen tee')

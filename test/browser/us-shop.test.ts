@@ -56,6 +56,7 @@ async function placeOrder(page: Page): Promise<void> {
   // 8.875% of 185.49 + 19.00
   const totals = 'Shipping (Express) $19.00 Tax (8.875%) $18.15 Total $222.64'
   await inspect(page, 'us-checkout', 'Your total is now $222.64', totals)
+  await page.click('#discount-panel summary')
   await Promise.all([page.waitForEvent('load'), page.press('#code', 'Enter')])
   expect(new URL(page.url()).pathname).toBe('/checkout')
   await follow(page, 'Place order')

@@ -37,10 +37,16 @@ export function computeFilterMisses(
     markNotAmong(misses, filterBits.vendor, columns.vendor, selectNames(vendors, [vendor]))
   if (tag !== undefined) markNoneAmong(misses, filterBits.tag, columns.tags, selectNames(tagNames, [tag]))
   const { minPrice = 0, maxPrice = Number.POSITIVE_INFINITY } = filters
-  if (filtersVariants(filters)) markVariants(misses, new VariantFilter(columns, filters))
-  else if (filters.minPrice !== undefined || filters.maxPrice !== undefined)
-    markOutside(misses, filterBits.price, columns.variants.prices, minPrice, maxPrice)
+  const isPriced = filters.minPrice !== undefined || filters.maxPrice !== undefined
+  if (filters.available === true && !isPriced && !filters.options?.length) markSoldOut(misses, columns)
+  else if (filtersVariants(filters)) markVariants(misses, new VariantFilter(columns, filters))
+  else if (isPriced) markOutside(misses, filterBits.price, columns.variants.prices, minPrice, maxPrice)
   return misses
+}
+
+function markSoldOut(misses: Uint8Array, { soldOut, variants }: ProductColumns): void {
+  for (let id = 0; id < misses.length; id += 1)
+    if (soldOut.isSoldOut(variants, id)) misses[id]! |= filterBits.variant
 }
 
 /** Marks the products without a variant that passes. One fails only `price` if another price range would find it. */

@@ -24,7 +24,9 @@ export function computeVariantFacets(
   query: ProductQuery,
   misses: Uint8Array,
 ): VariantFacets {
-  const ids = selectFound(misses, ~(filterBits.price | filterBits.variant))
+  // A product that fails can count only toward a facet whose own filter is the reason.
+  const mayFail = query.available === false || (query.options?.length ?? 0) > 0
+  const ids = selectFound(misses, mayFail ? ~(filterBits.price | filterBits.variant) : -1)
   const { byCode, available } = countsVariants(query)
     ? countVariants(columns, ids, query)
     : countProducts(columns, ids)
@@ -69,8 +71,10 @@ function countVariants(columns: ProductColumns, ids: Int32Array, query: ProductQ
       for (let next = 1; next < length; next += 1) {
         const code = values[at + next]!
         if (code < 0 || (bits !== 0 && bits !== optionBits[optionIds[code]!])) continue
-        byCode[code]! += +(countedIds[valueIds[code]!] !== id)
-        countedIds[valueIds[code]!] = id
+        const value = valueIds[code]!
+        if (countedIds[value] === id) continue
+        countedIds[value] = id
+        byCode[code]! += 1
       }
     }
     available += isAvailable

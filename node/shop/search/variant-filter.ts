@@ -51,15 +51,22 @@ export class VariantFilter {
   test(id: number, misses: Int32Array): number {
     const { prices, records } = this.#columns.variants
     const { values } = records
-    const [passedBits, min, max] = [this.#passedBits, this.#min, this.#max]
+    const passedBits = this.#passedBits
     const firstPrice = prices.starts[id]!
     const length = values[records.starts[id]!]!
+    const tested = this.#optionsMask === 0 ? 1 : length
     const initial = this.#optionsMask | (this.#available === false ? variantBits.availability : 0)
     let count = 0
+    let place = -1
+    let priced = 0
     for (let at = records.starts[id]! + 1, end = records.ends[id]!; at < end; at += length) {
-      const price = prices.values[firstPrice + values[at]!]!
-      let bits = initial | +(price < min) | +(price > max)
-      for (let next = 1; next < length; next += 1) bits &= ~passedBits[values[at + next]! + 1]!
+      if (values[at] !== place) {
+        place = values[at]!
+        const price = prices.values[firstPrice + place]!
+        priced = price < this.#min || price > this.#max ? initial | variantBits.price : initial
+      }
+      let bits = priced
+      for (let next = 1; next < tested; next += 1) bits &= ~passedBits[values[at + next]! + 1]!
       misses[count++] = bits
     }
     if (this.#available === undefined) return count

@@ -171,7 +171,20 @@ describe('the form', () => {
     ['SG', ['Address', 'Postal code']],
   ])('has the order and labels of %s', async (country, labels) => {
     const shown = listLabels(await renderForm(english, { country }))
-    expect(shown).toEqual(['Country', 'Name', ...labels, 'Phone (optional)'])
+    expect(shown).toEqual([
+      'Country',
+      'Name',
+      ...labels.toSpliced(1, 0, 'Apartment, suite, etc. (optional)'),
+      'Phone (optional)',
+    ])
+  })
+
+  test('has two inputs for the lines of the street, and needs the first', async () => {
+    const typed = { country: 'DE', name: 'Ada', postalCode: '10115', city: 'Berlin', address2: ' 2. OG ' }
+    expect(validateAddress(english, { ...typed, address: 'Weg 1' }).address.address).toBe('Weg 1\n2. OG')
+    expect(Object.keys(validateAddress(english, typed).errors)).toEqual(['address'])
+    const form = await renderForm(english, { country: 'DE', address: 'Weg 1\nHaus B\n2. OG' })
+    expect(form).toMatch(/value="Weg 1"[^]*value="Haus B, 2. OG"/)
   })
 
   test('of a Japanese shop has the local order and names', async () => {

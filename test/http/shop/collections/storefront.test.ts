@@ -164,7 +164,7 @@ test('Shopify’s links to collections keep working', async () => {
   }))
     expect([path, listCards(await page(app, `/collections/${path}`)).join('')]).toEqual([path, handles])
   expect(await page(app, '/collections/sale/red')).toMatch(
-    /href="\/collections\/sale\/red\?vendor=.*href="\/collections\/sale"[^>]*>red ×/,
+    /href="\/collections\/sale\/red\?tag=.*href="\/collections\/sale"[^>]*>red ×/,
   )
   for (const [path, location] of Object.entries({
     'sale/products/a?variant=1': '/products/a?variant=1',

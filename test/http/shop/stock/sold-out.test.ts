@@ -76,7 +76,7 @@ test('pages preselect what can be bought, and mark what can’t', async () => {
   await setStock(app, 'SHIRT-S', 0)
   const page = await get('/products/shirt')
   expect(page).toMatch(
-    /<span>S <small>Sold out<\/small>.*value="M" checked.*<button id="add" ?> ?Add to cart/,
+    /<span ?>S <small[^>]*>Sold out<\/small>.*value="M" checked.*<button id="add" ?> ?Add to cart/,
   )
   expect(page.match(/schema.org\/\w+Stock/g)).toEqual(['schema.org/OutOfStock', 'schema.org/InStock'])
   const type = 'application/x-www-form-urlencoded'

@@ -67,12 +67,14 @@ export async function openShop(browser: Browser, url: string): Promise<Page> {
 
 type Fields = { readonly [name: string]: string }
 
-/** Fills in the fields of a form by their names, after the page has loaded. */
+/** Fills in the fields of a form by their names, after the page has loaded. It unfolds those that are folded. */
 export async function fillIn(page: Page, form: string, fields: Fields): Promise<void> {
   for (const [name, value] of Object.entries(fields)) {
     const field = page.locator(`${form} [name=${name}]`)
-    await field.waitFor()
+    await field.waitFor({ state: 'attached' })
     await page.waitForLoadState()
+    const folded = page.locator(`${form} details:not([open]):has([name=${name}]) > summary`)
+    for (const summary of await folded.all()) await summary.click()
     if (await field.evaluate((control) => control.matches('select'))) await field.selectOption(value)
     else await field.fill(value)
   }

@@ -132,6 +132,8 @@ describe('in a browser', needs(chromium), () => {
     do {
       await page.keyboard.press('Tab')
       steps += 1
+      if (await page.evaluate('document.activeElement.matches(".skip-filters")'))
+        await page.keyboard.press('Enter')
     } while (steps < 50 && !(await page.evaluate('document.activeElement.matches(".product-card")')))
     expect(steps).toBeLessThanOrEqual(13)
   })

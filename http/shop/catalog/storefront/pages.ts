@@ -160,6 +160,7 @@ export function productList(
   </h1>`
   const options = optionFilters(panel, search.variantFacets(wanted), query, submitsOnChange(path))
   const results = html`<section class="facets" aria-label="${i18n.t('catalog.filters')}">
+      ${found.total === 0 ? '' : html`<a class="skip-filters" href="#product-0">${i18n.t('catalog.skip')}</a>`}
       <div class="chips">${options} ${facetPanel(panel, toShownFacets(node, search.facets(wanted)))}</div>
     </section>
     ${activeFilters(panel, [...activeOptionFilters(panel, query), ...pathFilters])}

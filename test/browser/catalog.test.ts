@@ -46,8 +46,9 @@ describe('in a browser', needs(chromium), () => {
       if (!javaScriptEnabled) await page.click('.facet[open] button')
       await expect.poll(() => page.locator('.card-title').allTextContents()).toEqual(['a', 'c'])
       expect(new URL(page.url()).searchParams.getAll('option')).toEqual(['Color:Green', 'Color:Red'])
-      if (javaScriptEnabled)
-        expect([await page.locator('.facet[open] :checked').count(), await findings(page)]).toEqual([2, []])
+      // Only a script keeps the menu open, and axe needs one too.
+      if (!javaScriptEnabled) return
+      expect([await page.locator('.facet[open] :checked').count(), await findings(page)]).toEqual([2, []])
     },
   )
 

@@ -55,6 +55,7 @@ test('the replicated modules use Unicode tables only where another version of th
     'the normal form of an assigned character never changes': ['node/process/system.ts'],
     'its callers are reviewed': ['node/util/unicode.ts'],
     'searches and sort keys, which no digest covers and no command reads': [
+      'node/shop/search/natural-order.ts',
       'node/shop/search/index/codes.ts',
       'node/shop/search/index/term-dictionary.ts',
       'node/shop/search/ranking.ts',

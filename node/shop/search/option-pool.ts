@@ -1,16 +1,6 @@
 import { restoredTextsPerStep } from './cache/parts.ts'
+import { toOptionKey, toValueKey } from './option-keys.ts'
 import type { OptionValue } from './product-query.ts'
-import { normalize } from './text/characters.ts'
-
-/** Returns what the spellings of an option's value have in common. */
-export function toValueKey(value: string): string {
-  return normalize(value).replaceAll(/\s+/g, ' ').trim()
-}
-
-/** Like `toValueKey`, for the name of an option. It ignores colons, because one ends the name in a URL. */
-export function toOptionKey(name: string): string {
-  return toValueKey(normalize(name).replaceAll(':', ' '))
-}
 
 /**
  * Interns the option values of variants, such as the color red. Each spelling has a code. Spellings that differ only in case

@@ -1,5 +1,5 @@
 import type { ProductColumns } from './columns.ts'
-import { toOptionKey } from './option-pool.ts'
+import { toOptionKey } from './option-keys.ts'
 import type { ProductQuery } from './product-query.ts'
 
 /** The filters that one and the same variant must pass. */

@@ -1,7 +1,7 @@
 /** The storefront's filters by option and availability. They are checkboxes, so crawlers find no links to their combinations. */
 
 import { html } from 'hono/html'
-import { toOptionKey, toValueKey } from '../../../../node/shop/search/option-pool.ts'
+import { toOptionKey, toValueKey } from '../../../../node/shop/search/option-keys.ts'
 import type { OptionFacet, OptionValue, VariantFacets } from '../../../../node/shop/search/product-query.ts'
 import { hidden } from '../../../core/ui/components.ts'
 import { toQueryString } from '../../../core/ui/format.ts'

@@ -122,18 +122,25 @@ function noResults(shop: SharedContext, query: ProductQuery, { i18n, path, filte
   </div>`
 }
 
+/** Returns the validated query of a list, and its filters for use in links. @throws `invalid-request` */
+function readListQuery({ shop, query: given, queries }: SharedVisit) {
+  const option = [...new Set(queries?.['option'])].filter(Boolean)
+  const options = option.length > 0 && { option }
+  const query = checkQuery(
+    { ...parseFilterParams(given, shop.node.catalog.currency()), ...options },
+    productsQuery,
+  )
+  const filter: QueryValues = { ...toFilter(query), ...options }
+  return { query, filter }
+}
+
 /** Renders the parts of a product list with its filters: of the whole catalog, or of a collection. The path may name `tagHandles`. */
-export function productList(
-  { shop, query: given, queries }: SharedVisit,
-  collection: Collection | null,
-  tagHandles: string[] = [],
-) {
+export function productList(visit: SharedVisit, collection: Collection | null, tagHandles: string[] = []) {
+  const { shop } = visit
   const { i18n, node } = shop
   const { catalog, search } = node
   const currency = catalog.currency()
-  const option = [...new Set(queries?.['option'])].filter(Boolean)
-  const isNarrowed = option.length > 0 && { option }
-  const query = checkQuery({ ...parseFilterParams(given, currency), ...isNarrowed }, productsQuery)
+  const { query, filter } = readListQuery(visit)
   const wanted = {
     ...(collection === null ? toProductQuery(query, 'active') : toScopedQuery(collection, query)),
     ...toEnteredBounds(node, query),
@@ -141,7 +148,6 @@ export function productList(
     nearest: true,
   }
   const found = search.products(wanted)
-  const filter: QueryValues = { ...toFilter(query), ...isNarrowed }
   const listPath = collection === null ? '/products' : collectionPath(collection)
   const tagsPath = `${collectionPath(collection ?? { handle: 'all' })}/${tagHandles.map(encodeURIComponent).join('+')}`
   const path = tagHandles.length === 0 ? listPath : tagsPath

@@ -64,6 +64,7 @@ const steps = fc.record({
 
 const setStock = (shop: ShopDatabase, id: VariantId, quantity: number): void =>
   shop.availability.set(id, { quantity, allowsOversell: false }, shop.availability.newestIndex() + 1)
+const rollback = new Error('rolled back')
 const isSame = (a: string, b: string): boolean => a.toLowerCase() === b.toLowerCase()
 
 function listPassing(
@@ -126,10 +127,13 @@ test('one variant passes all filters, and counts agree, after any changes of pro
               for (const [name, number, quantity] of stock)
                 setStock(target.shop, variantId(`${name}${number}`), quantity)
               if (looksInside) look()
-              if (kind === 'roll back') throw new Error(kind)
+              if (kind === 'roll back') throw rollback
             })
-          if (kind === 'roll back') expect(change).toThrow(kind)
-          else change()
+          try {
+            change()
+          } catch (error) {
+            if (error !== rollback) throw error
+          }
           if (kind === 'replace')
             stores.connections.shop.replace(
               openMemory('shop.db', application.layout.schemas.shop, target.connections.shop.serialize()),

@@ -82,7 +82,9 @@ async function expectPhoto(page: Page, selector: string, alt: string): Promise<v
 }
 
 const readFits = (page: Page): Promise<string[]> =>
-  page.evaluate('[...new Set([...document.images].map((image) => getComputedStyle(image).objectFit))]')
+  page.evaluate(
+    '[...new Set([...document.querySelectorAll(":is(.gallery, .zoom) img")].map((image) => getComputedStyle(image).objectFit))]',
+  )
 
 describe('the gallery', needs(chromium), () => {
   const shop = visitedShop(stock)

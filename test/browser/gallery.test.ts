@@ -81,9 +81,9 @@ async function expectPhoto(page: Page, selector: string, alt: string): Promise<v
   await expect.poll(() => page.evaluate(script), polling).toBe(alt)
 }
 
-const readFits = (page: Page): Promise<string[]> =>
+const readFits = (page: Page, images = ':is(.gallery, .zoom) img'): Promise<string[]> =>
   page.evaluate(
-    '[...new Set([...document.querySelectorAll(":is(.gallery, .zoom) img")].map((image) => getComputedStyle(image).objectFit))]',
+    `[...new Set([...document.querySelectorAll('${images}')].map((image) => getComputedStyle(image).objectFit))]`,
   )
 
 describe('the gallery', needs(chromium), () => {
@@ -147,7 +147,9 @@ describe('the gallery', needs(chromium), () => {
     await page.getByRole('button', { name: 'Close' }).tap()
     await page.goto('/products')
     await shot(page, 'phone-cards')
-    expect(await readFits(page)).toEqual(['contain'])
+    // Whether cards are cropped is the theme's choice.
+    await page.evaluate('document.body.style.setProperty("--souk-photo-fit", "contain")')
+    expect(await readFits(page, '.product-card img')).toEqual(['contain'])
     expect(errors).toEqual([])
   })
 

@@ -99,8 +99,14 @@ export type SharedContext = Pick<AppContext, 'assets' | 'i18n' | 'publicUrl' | '
   readonly branding: Look
   readonly node: {
     readonly catalog: Pick<NodeApi['catalog'], 'product' | 'currency' | 'version' | 'generation'>
-    readonly search: Pick<NodeApi['search'], 'products' | 'facets' | 'categories' | 'preparingLists'>
-    readonly stock: Pick<NodeApi['stock'], 'isSoldOut' | 'isBackordered' | 'wasAnySoldOut' | 'todayMs'>
+    readonly search: Pick<
+      NodeApi['search'],
+      'products' | 'facets' | 'variantFacets' | 'related' | 'categories' | 'preparingLists'
+    >
+    readonly stock: Pick<
+      NodeApi['stock'],
+      'isSoldOut' | 'isLow' | 'isBackordered' | 'wasAnySoldOut' | 'todayMs'
+    >
     readonly settings: Pick<NodeApi['settings'], 'read'>
     readonly quotes: Pick<NodeApi['quotes'], 'settings' | 'homeTaxRate'>
     /** These two read only settings. */

@@ -96,12 +96,12 @@ describe('in a browser', needs(chromium), () => {
   test('search, menus and options work without JavaScript', async () => {
     const { page } = await shop.visit({ ...phone, javaScriptEnabled: false })
     await page.goto('/products')
-    await page.locator('.facet summary').first().click()
+    await page.click('#facet-category summary')
     await page.getByRole('link', { name: /^lamps/ }).click()
     await page.waitForURL(/category=lamps/)
     await page.fill('input[type=search]', 'linen tee')
     await page.press('input[type=search]', 'Enter')
-    await page.locator('.card').first().click()
+    await page.locator('.product-card').first().click()
     await page.getByRole('radio', { name: 'Blue' }).check()
     await page.click('#add')
     await page.getByText('“Blue / S” is unavailable').waitFor()
@@ -113,7 +113,7 @@ describe('in a browser', needs(chromium), () => {
   test('more products are appended to the list, and Back restores the scroll position', async () => {
     const { page, errors: wrong } = await shop.visit(phone)
     await page.goto('/?category=lamps')
-    const cards = page.locator('.card')
+    const cards = page.locator('.product-card')
     expect(await cards.count()).toBe(24)
     await page.getByRole('button', { name: 'Show more' }).click()
     await page.waitForURL(/limit=48/)
@@ -132,7 +132,9 @@ describe('in a browser', needs(chromium), () => {
     do {
       await page.keyboard.press('Tab')
       steps += 1
-    } while (steps < 50 && !(await page.evaluate('document.activeElement.matches(".card")')))
+      if (await page.evaluate('document.activeElement.matches(".skip-filters")'))
+        await page.keyboard.press('Enter')
+    } while (steps < 50 && !(await page.evaluate('document.activeElement.matches(".product-card")')))
     expect(steps).toBeLessThanOrEqual(13)
   })
 })

@@ -2,7 +2,6 @@ import type { ContentPage } from '../../../node/shop/content/content-page.ts'
 import type { SharedContext } from '../../core/context.ts'
 import type { StorefrontParts } from '../../core/ui/layouts/parts.ts'
 
-
 /** Returns the footer's links to the content pages. */
 export function contentLinks({ node }: SharedContext): StorefrontParts {
   return {

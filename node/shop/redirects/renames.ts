@@ -73,7 +73,9 @@ function follow(
     const before = settings.get(name)?.json
     const value = tryParseJson(before ?? '')
     if (typeof value !== 'object') continue
-    const json = JSON.stringify(paths.reduce<unknown>((next, path) => replaceHandles(next, path.split('.'), renamed), value))
+    const json = JSON.stringify(
+      paths.reduce<unknown>((next, path) => replaceHandles(next, path.split('.'), renamed), value),
+    )
     if (json !== before) settings.put({ name, revision: index, json })
   }
 }

@@ -3,6 +3,7 @@ import type { ProductColumns } from './columns.ts'
 import { filtersKey, selectIds } from './filters.ts'
 import type { ProductPage, ProductQuery, ProductScope, ProductSort } from './product-query.ts'
 import type { ProductRanking } from './ranking.ts'
+import { findRelated, type RelatedQuery } from './related.ts'
 import { TopK } from './sorting.ts'
 
 /** A page ends once its products reach this much JSON, because 200 of the largest products would take 400 MB. */
@@ -119,6 +120,17 @@ export class ProductLists {
     return Array.from(ids.subarray(first, first + count), (id) => this.#columns.getHandle(id))
   }
 
+  /** Returns the handles of related products, from what is loaded so far. */
+  related(product: RelatedQuery): string[] {
+    return findRelated(this.#columns, product)
+  }
+
+  /** Changes whenever loading may have changed a result of `related`. */
+  get relatedVersion(): string {
+    const { generation, isConsistent, soldOut } = this.#columns
+    return `${generation} ${isConsistent} ${soldOut.versions.products}`
+  }
+
   /** Returns all results of a query, in the order of the index that `sorts` names. */
   #list(query: ProductQuery, sort: ProductSort): Int32Array {
     const columns = this.#columns
@@ -128,7 +140,7 @@ export class ProductLists {
       this.#cacheSizeBytes = 0
       this.#generation = columns.generation
     }
-    const key = JSON.stringify([sorts[sort].key, this.#ranking.getKey(query), filtersKey(query)])
+    const key = JSON.stringify([sorts[sort].key, this.#ranking.getKey(query), filtersKey(columns, query)])
     return this.#lists.getOrInsertComputed(key, () => {
       const ids = selectIds(columns.orders[sorts[sort].key].ids, this.#ranking.filter(query)).slice()
       this.#cacheSizeBytes += emptyListSizeBytes + key.length + ids.byteLength

@@ -8,8 +8,12 @@ import type { I18n } from '../../../core/ui/i18n/messages.ts'
 import { findImageSize, fullImageUrl, productImage } from '../../../core/ui/image.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
 
-/** The styles of the gallery. */
-export const galleryStyles = defineAsset('gallery.css', new URL('./gallery.css', import.meta.url))
+/** The styles of the gallery and of the rest of the product's page. */
+export const galleryStyles = defineAsset(
+  'gallery.css',
+  new URL('./gallery.css', import.meta.url),
+  new URL('./product.css', import.meta.url),
+)
 
 /** The script of the gallery. */
 export const galleryScript = defineAsset('gallery.js', new URL('./gallery.js', import.meta.url))
@@ -44,9 +48,10 @@ export function listPhotos(product: Product, variant: Variant): Photo[] {
  * Returns the shape of the frame in which every photo is shown whole. It is the same for all variants, and is known before
  * a photo loads, so nothing on the page moves.
  */
-function chooseFrame({ images, variants }: Product): 'landscape' | 'square' | 'portrait' {
+function chooseFrame({ images, variants }: Product): 'wide' | 'landscape' | 'square' | 'portrait' {
   const sources = [...images.map(({ src }) => src), ...variants.flatMap(({ image }) => image ?? [])]
   const ratios = sources.map(findImageSize).map((size) => (size === null ? 1 : size.height / size.width))
+  if (ratios.length > 0 && ratios.every((ratio) => ratio < 0.7)) return 'wide'
   if (ratios.every((ratio) => ratio < 0.85)) return 'landscape'
   return ratios.every((ratio) => ratio > 1.15) ? 'portrait' : 'square'
 }

@@ -98,14 +98,14 @@ function filterInput(input: InputTypes, { node }: AppContext) {
   return input.group(parts, layout).onlyIf(({ type }) => type === 'filter')
 }
 
-function handleInput(input: InputTypes, current: string | undefined): Input<string> {
+function handleInput(input: InputTypes, current: string | undefined, locale: string): Input<string> {
   const hint =
     current === undefined
       ? t('The end of its URL, /collections/handle. By default it comes from the title.')
       : t('If you change it, the old URL redirects to the new one.')
   const text = input.text(t('URL handle'), { lengthMax: lengthsMax.handle, hint }).default('')
   return text.refine<string>((typed, { title = '' }) => {
-    const handle = typed || (current ?? slugify(title))
+    const handle = typed || (current ?? slugify(title, locale))
     if (title.trim() === '' || collectionHandleSchema.safeParse(handle).success) return handle
     return new Invalid(t('Enter a handle of letters, digits and hyphens.'))
   })
@@ -142,7 +142,7 @@ export const collectionFormPages = editPages({
   },
   inputs: (input, { shop, stored }) => ({
     title: input.text(t('Title'), { lengthMax: lengthsMax.title, missing: t('Enter a title.') }),
-    handle: handleInput(input, stored?.value.handle),
+    handle: handleInput(input, stored?.value.handle, shop.branding.brand.locale),
     description: input.richText(t('Description'), stored?.value.description, { lengthMax: lengthsMax.html }),
     type: stored ? input.hidden() : input.radios(t('Type'), listTypes()),
     filter: stored?.value.filter === null ? input.fixed(null) : filterInput(input, shop),

@@ -85,7 +85,7 @@ const editor = new Editor({
   }),
   save: async ({ legal, title, text, name: typedName }, { shop, stored, revision }) => {
     const { settings } = shop.node
-    const name = typedName || (stored?.value.name ?? slugify(title))
+    const name = typedName || (stored?.value.name ?? slugify(title, shop.branding.brand.locale))
     const edited = { name, title, text }
     const pages = shop.node.content.pages.map((page) => (page.name === stored?.value.name ? edited : page))
     // An identical page is that of an earlier submission, whose response was lost.

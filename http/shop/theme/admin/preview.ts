@@ -54,7 +54,9 @@ async function runPage({ routes }: AppContext, shop: SharedContext, url: URL) {
     try {
       const groups = Object.entries(match.pathname.groups)
       const params = Object.fromEntries(groups.map(([name, value = '']) => [name, decodeURIComponent(value)]))
-      const visit = { shop, params, query: Object.fromEntries(url.searchParams) }
+      const { searchParams } = url
+      const queries = Object.fromEntries(searchParams.keys().map((name) => [name, searchParams.getAll(name)]))
+      const visit = { shop, params, query: Object.fromEntries(searchParams), queries }
       await prepare?.(visit)
       return handler(visit)
     } catch (error) {

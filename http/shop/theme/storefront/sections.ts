@@ -11,7 +11,7 @@ import { safeDescription } from '../../../core/ui/description/sanitize.ts'
 import { productImage } from '../../../core/ui/image.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
 import type { Hero, Section, SectionOf } from '../../../core/ui/theme/sections.ts'
-import { card } from '../../catalog/storefront/pages.ts'
+import { card } from '../../catalog/storefront/card.ts'
 import { collectionPath } from '../../collections/actions.ts'
 import { collectionTiles, toTile } from '../../collections/storefront/pages.ts'
 import { type ListedProduct, listShownProducts } from '../../search/actions.ts'
@@ -66,7 +66,7 @@ function listSection(
 function productGrid(shop: SharedContext, products: readonly ListedProduct[]): Html {
   return itemList(
     products.map((product) => card(shop, product)),
-    'grid-cards plain-list',
+    'product-grid plain-list',
   )
 }
 

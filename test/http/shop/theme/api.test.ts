@@ -212,7 +212,9 @@ test('/api/admin/home changes the welcome and the collections, and keeps the oth
 
 test('sections and links follow a changed handle', async () => {
   const app = await themedShop()
-  await patchDraft(app, { pages: [{ name: 'about', sections: [{ type: 'collection', collection: 'picks' }] }] })
+  await patchDraft(app, {
+    pages: [{ name: 'about', sections: [{ type: 'collection', collection: 'picks' }] }],
+  })
   await put(app, 'pages', { pages: [{ name: 'about', title: 'About', text: '' }], revision: 0 })
   await app.node.settings.update(contentPagesSetting, (pages) => pages.map((one) => ({ ...one, name: 'us' })))
   await app.node.collections.put('picks', (current) => ({ ...current!, handle: 'best' }))

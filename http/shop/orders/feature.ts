@@ -46,7 +46,7 @@ export const ordersFeature = defineFeature({
   assets: [
     checkoutStyles,
     checkoutScript,
-    appendTo('shop.css', new URL('./checkout/checkout.css', import.meta.url)),
+    appendTo('personal.css', new URL('./checkout/checkout.css', import.meta.url)),
     appendTo('admin.css', new URL('./admin/orders.css', import.meta.url)),
     appendTo('admin.css', new URL('./admin/print.css', import.meta.url)),
   ],

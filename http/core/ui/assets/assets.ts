@@ -52,9 +52,19 @@ type Files = ReadonlyMap<string, Asset>
 
 const builtIn = new WeakMap<readonly AssetSource[], Files>()
 
+/** Matches Pico's selectors for the components that no page has. Every visitor would download them. */
+const unusedSelector = /data-tooltip|^\[type=range\]|\[role=switch\](?!\))|details\.dropdown/
+
+function dropUnusedRules(css: string): string {
+  return css.replaceAll(/(?<=[{}])([^{}@]+)\{[^{}]*\}/g, (rule, selectors: string) =>
+    selectors.split(',').every((selector) => unusedSelector.test(selector)) ? '' : rule,
+  )
+}
+
 /** Reads a source file. Souk's own scripts and styles lose their whole-line comments and layout, which every visitor would download. */
 function readSource(url: string): Buffer {
   const bytes = readFileSync(fileURLToPath(url))
+  if (url.endsWith('pico.min.css')) return Buffer.from(dropUnusedRules(bytes.toString()))
   if (!/(?<!\.min)\.(js|css)$/.test(url)) return bytes
   const code = bytes.toString().replaceAll(/^ *(\/\/.*|\/\*((?!\*\/)[^])*\*\/)\n/gm, '')
   const flat = code.replaceAll(/\n\s+/g, '\n')

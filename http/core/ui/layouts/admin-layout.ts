@@ -111,7 +111,7 @@ export function adminLayout(
     header,
     // Only the pages for operators name the server.
     footer: staff === null ? footer : '',
-    styles: [coreAssets.adminStyles],
+    styles: [coreAssets.personalStyles, coreAssets.adminStyles],
     scripts: [coreAssets.adminScript],
   }
 }

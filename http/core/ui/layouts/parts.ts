@@ -70,5 +70,4 @@ export type StorefrontParts = {
   readonly footerLinks?: readonly Link[]
   /** Follows these links. */
   readonly footer?: ReturnType<typeof html>
-  readonly styles?: readonly AssetSource[]
 }

@@ -1,6 +1,7 @@
 import { html } from 'hono/html'
 import type { SharedContext } from '../../context.ts'
 import { queryTextLengthMax } from '../../limits.ts'
+import { coreAssets } from '../assets/sources.ts'
 import { itemList } from '../components.ts'
 import type { Link } from '../theme/sections.ts'
 import { findFontAsset, getColorScheme } from '../theme/styles.ts'
@@ -148,7 +149,7 @@ export function storefrontLayout(shop: SharedContext, accountName?: AccountName,
     skip: i18n.t('frame.skip'),
     head: (view) => seoHead(shop, view),
     header: header(shop, shown, accountName, parts),
-    styles: parts.flatMap(({ styles = [] }) => styles),
+    styles: accountName === undefined ? [] : [coreAssets.personalStyles],
     lastStyles: theme.css.trim() === '' ? [] : [{ name: 'theme.css' }],
     footer: footer(shop, shown, parts),
   }

@@ -26,6 +26,7 @@ import { productsQuery } from '../schemas.ts'
 import { toEnteredBounds, toShownFacets } from '../shown-prices.ts'
 import { card } from './card.ts'
 import {
+  filterStyles,
   activeFilters,
   facetPanel,
   removalLink,
@@ -36,7 +37,6 @@ import {
 import { activeOptionFilters, optionFilters } from './option-filters.ts'
 import { listShippingLink } from './price-notes.ts'
 import { productPage } from './product-page.ts'
-
 
 const suggestedCategoriesMax = 12
 
@@ -188,7 +188,12 @@ export function productList(visit: SharedVisit, collection: Collection | null, t
   const headers: HeaderList = isWhole ? {} : { 'X-Robots-Tag': 'noindex, nofollow' }
   const canonical = isIndexable ? { canonical: path + toQueryString(filter) } : {}
   const menuPath = collection !== null || (q === '' && named === undefined) ? { menuPath: listPath } : {}
-  return { view: { title, q, headers, ...canonical, ...menuPath }, heading, results, products }
+  return {
+    view: { title, q, headers, styles: [filterStyles], ...canonical, ...menuPath },
+    heading,
+    results,
+    products,
+  }
 }
 
 /** Renders the list of all products, or the results of a search. */

@@ -31,10 +31,10 @@ export const themeLimits = {
 } as const
 
 /** Matches the name of an uploaded font file. */
-export const fontNamePattern = /^[\w-]{1,60}\.woff2$/
+const fontNamePattern = /^[\w-]{1,60}\.woff2$/
 
 /** The fields of a theme that the brand stores, because e-mails and invoices show them too. */
-export const brandFields = {
+const brandFields = {
   accent: true,
   paper: true,
   logo: true,

@@ -188,12 +188,8 @@ export function productList(visit: SharedVisit, collection: Collection | null, t
   const headers: HeaderList = isWhole ? {} : { 'X-Robots-Tag': 'noindex, nofollow' }
   const canonical = isIndexable ? { canonical: path + toQueryString(filter) } : {}
   const menuPath = collection !== null || (q === '' && named === undefined) ? { menuPath: listPath } : {}
-  return {
-    view: { title, q, headers, styles: [filterStyles], ...canonical, ...menuPath },
-    heading,
-    results,
-    products,
-  }
+  const view = { title, q, headers, styles: [filterStyles], ...canonical, ...menuPath }
+  return { view, heading, results, products }
 }
 
 /** Renders the list of all products, or the results of a search. */

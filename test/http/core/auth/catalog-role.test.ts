@@ -67,10 +67,10 @@ test('its form has only what it can change, and keeps the rest', async () => {
       await fetchFrom(app, '/admin/shop', { headers: clerk.headers(), type, body: await encoded.text() })
     ).status
   }
-  expect([await post({ accent: '#8a1c4b' }), await post({ name: marker })]).toEqual([303, 403])
+  expect([await post({ description: 'Spices' }), await post({ name: marker })]).toEqual([303, 403])
   const texts = '/admin/texts?group=pay'
   expect((await clerk.get(texts)).text).not.toContain('name="texts.')
   const { revision } = app.node.settings.read(brandSetting)
   await clerk.post(texts, { revision: String(revision), 'texts.pay.now': marker })
-  expect(read()).toEqual({ ...stored, accent: '#8a1c4b' })
+  expect(read()).toEqual({ ...stored, description: 'Spices' })
 })

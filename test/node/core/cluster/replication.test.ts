@@ -66,6 +66,7 @@ test('a voter that cannot store the log reports a log backlog, and every kind of
   expect(new Set(metric?.values.map(({ labels }) => labels['kind']))).toEqual(
     new Set([
       'log',
+      'redirects',
       'catalog',
       'settings',
       'availability',

@@ -84,7 +84,8 @@ test('stock, shipping, tax and a code add five statements to an order', () => {
       applyEntry(application.commands, shop, command, stateMachine.index + number)
     }
   })
-  expect(statements()).toHaveLength(10 * (13 + 5) + 2)
+  // The one order that leaves five units or fewer also marks the stock as low, with four statements.
+  expect(statements()).toHaveLength(10 * (13 + 5) + 2 + 4)
   expect([shop.stock.get(variant)?.quantity, shop.discounts.get('FLASH')?.uses]).toEqual([1, 11])
 })
 

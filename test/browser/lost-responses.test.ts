@@ -75,12 +75,7 @@ describe('lost responses', needs(chromium), () => {
     await page.click('.checkout a[href^="/login"]')
     await page.click('a[href^="/register"]')
     await fill({ name: 'Ada Lovelace', email: 'ada@example.org', password: 'correct horse' })
-    await losing(
-      page,
-      'POST /register',
-      press('article form button'),
-      '.account-link:has-text("Ada Lovelace")',
-    )
+    await losing(page, 'POST /register', press('article form button'), '.checkout')
     // The earlier input is still there, and so is the cart.
     expect(await page.inputValue('.checkout [name=city]')).toBe(ada.city)
     expect(await page.textContent('.summary')).toContain('3 × ')
@@ -88,10 +83,10 @@ describe('lost responses', needs(chromium), () => {
     await page.click('.confirm summary')
     await losing(page, 'POST /orders', press('.confirm form button'), '#order[data-status=cancelled]')
     await losing(page, 'GET /orders', () => page.goBack(), '#order')
-    await page.click('a[href="/orders"]')
+    await page.click('.site-tools a[href="/orders"]')
     await page.waitForURL(/\/orders$/)
     expect(await page.locator('main tbody tr').count()).toBe(1)
-    await page.click('.account-link')
+    await page.click('.account-link:has-text("Ada Lovelace")')
     const password = 'form[action="/account/password"]'
     await fill({ current: 'correct horse', password: 'battery staple' }, password)
     const changed = '.notice:text("log in with the new one")'
@@ -135,7 +130,7 @@ describe('lost responses', needs(chromium), () => {
     await other.waitForSelector('#cart')
     await page.click('#order')
     await page.waitForSelector(`#order[data-status=placed]:has-text("${ada.address}")`)
-    await page.click('a[href="/orders"]')
+    await page.click('.site-tools a[href="/orders"]')
     await page.waitForURL(/\/orders$/)
     expect(await page.locator('main tbody tr').count()).toBe(1)
   })

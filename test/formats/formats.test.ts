@@ -1,9 +1,11 @@
 /**
  * Golden tests of the wire, log and disk formats. A rename must never change these files. After an intended change, run
- * `npm run vitest -- test/formats --update`, and check in the diff that the previous release can still read the result.
+ * `npm run vitest -- test/formats --update`. `frozen.test.ts` then checks the change against the releases.
  */
 
 import { hash } from 'node:crypto'
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { z } from 'zod'
 import { envelopeSchema } from '../../node/core/log/commands.ts'
@@ -15,6 +17,8 @@ import { raftMessageSchema } from '../../node/core/network/raft-messages.ts'
 import { beaconSchema } from '../../node/shop/backup/beacons.ts'
 import { summarySchema } from '../../node/shop/backup/file.ts'
 import { application } from '../../node/shop/modules.ts'
+import type { Setting } from '../../node/shop/settings/setting.ts'
+import { repositoryFiles, root } from '../repository/sources.ts'
 
 /** Returns the JSON Schema of the accepted input, without the descriptions. */
 function toJsonSchema(schema: z.ZodType): unknown {
@@ -44,6 +48,19 @@ async function expectGolden(name: string, entries: readonly (readonly [string, u
 
 function toEntries(schemas: Readonly<Record<string, z.ZodType>>): [string, unknown][] {
   return Object.entries(schemas).map(([name, schema]) => [name, toJsonSchema(schema)])
+}
+
+/** Returns the settings that the product's files export. @throws If a file keeps one to itself. */
+async function findSettings(): Promise<Setting<unknown>[]> {
+  const settings = new Set<Setting<unknown>>()
+  for (const path of repositoryFiles().filter((file) => /^(http|node)\/.*\.ts$/.test(file))) {
+    const source = readFileSync(join(root, path), 'utf8')
+    if (!/\bSetting<.*> =/.test(source)) continue
+    expect(source, `${path} must export its settings`).not.toMatch(/^const \w+: Setting</m)
+    for (const value of Object.values((await import(join(root, path))) as Record<string, Setting<unknown>>))
+      if (value.schema instanceof z.ZodType && 'initial' in value) settings.add(value)
+  }
+  return [...settings]
 }
 
 describe('formats', () => {
@@ -78,6 +95,11 @@ describe('formats', () => {
     )
     const shared = toEntries({ '(envelope)': envelopeSchema, '(result)': commandResultSchema })
     await expectGolden('commands', [...shared, ...bodies])
+  })
+
+  it('keeps the settings', async () => {
+    const entries = (await findSettings()).map(({ name, schema }) => [name, toJsonSchema(schema)] as const)
+    await expectGolden('settings', entries)
   })
 
   it('keeps the files of a backup directory', async () => {

@@ -29,13 +29,14 @@ const keySchema = z.object({
 /** An API key as it is stored. `ends` is its expiry (RFC 3339), or null if it never expires. */
 export type ApiKey = Readonly<z.infer<typeof keySchema>>
 
-const registry: Setting<readonly ApiKey[]> = {
+/** The API keys. */
+export const apiKeysSetting: Setting<readonly ApiKey[]> = {
   name: 'api-keys',
   schema: z.array(keySchema).readonly(),
   initial: [],
 }
 /** The day of each API key's last use, by id. It is stored apart from the keys, so their updates never conflict. */
-const uses: Setting<{ readonly [id: string]: string }> = {
+export const apiKeyUsesSetting: Setting<{ readonly [id: string]: string }> = {
   name: apiKeyUsesName,
   schema: z.record(z.string(), z.string()),
   initial: {},
@@ -79,7 +80,7 @@ export class ApiKeys {
   }
 
   list(): readonly ApiKey[] {
-    return this.#settings.read(registry).value
+    return this.#settings.read(apiKeysSetting).value
   }
 
   isExpired({ ends }: Pick<ApiKey, 'ends'>): boolean {
@@ -97,12 +98,12 @@ export class ApiKeys {
 
   /** Returns the UTC day of the key's last use, such as `2026-12-24`, or null if it was never used. */
   lastUsed({ id }: ApiKey): string | null {
-    return this.#settings.read(uses).value[id] ?? null
+    return this.#settings.read(apiKeyUsesSetting).value[id] ?? null
   }
 
   /** Records in the background that the key was used today. Costs one log entry per key and day. */
   recordUse({ id }: ApiKey): void {
-    if (this.#settings.read(uses).value[id] === this.today()) return
+    if (this.#settings.read(apiKeyUsesSetting).value[id] === this.today()) return
     this.#used.add(id)
     if (!this.#isWriting) void this.#writeUses()
   }
@@ -118,7 +119,7 @@ export class ApiKeys {
       while (this.#used.size > 0) {
         const today = [...this.#used].map((id) => [id, this.today()] as const)
         this.#used.clear()
-        await this.#settings.update(uses, (known) => {
+        await this.#settings.update(apiKeyUsesSetting, (known) => {
           const all = { ...known, ...Object.fromEntries(today) }
           const ids = new Set(this.list().map(({ id }) => id))
           return Object.fromEntries(Object.entries(all).filter(([id]) => ids.has(id)))
@@ -155,7 +156,7 @@ export class ApiKeys {
     const hash = hashSecret(this.#deriveSecrets(id, requestKey)[0] ?? '')
     const byPerson = creator.kind === 'person' ? creator.id : undefined
     const fresh: ApiKey = { id, name, role, hash, by: creator.name, byPerson, createdAt, ends }
-    const keys = await this.#settings.update(registry, (known) => {
+    const keys = await this.#settings.update(apiKeysSetting, (known) => {
       const former = known.find((key) => key.name === name)
       if (former !== undefined) {
         if (isNew && this.#recoverSecret(former, requestKey) === null)
@@ -178,7 +179,7 @@ export class ApiKeys {
 
   /** Revokes a key. Succeeds for an unknown name, so that a retry is idempotent. */
   async revoke(name: string): Promise<void> {
-    await this.#settings.update(registry, (keys) => keys.filter((key) => key.name !== name))
+    await this.#settings.update(apiKeysSetting, (keys) => keys.filter((key) => key.name !== name))
   }
 
   /** Derives one possible API key secret from each of the cluster's signing keys. A new API key gets the first. */

@@ -56,7 +56,8 @@ const directorySchema = z.object({
 })
 type Directory = z.infer<typeof directorySchema>
 
-const directory: Setting<Directory> = {
+/** The people on the staff, and how they log in. */
+export const staffSetting: Setting<Directory> = {
   name: 'staff',
   schema: directorySchema,
   initial: { people: [], requiresPasskeys: false, cluster: '' },
@@ -144,7 +145,7 @@ export class People {
 
   /** Returns the revision of this node's list. */
   revision(): number {
-    return this.#node.settings.read(directory).revision
+    return this.#node.settings.read(staffSetting).revision
   }
 
   /** Adds a person with an invitation. @throws `invalid-request`, `conflict` or `forbidden` */
@@ -218,7 +219,7 @@ export class People {
   }
 
   #read(): Directory {
-    return this.#node.settings.read(directory).value
+    return this.#node.settings.read(staffSetting).value
   }
 
   #create(fields: PersonFields): Person {
@@ -239,7 +240,7 @@ export class People {
   }
 
   async #change(change: (current: Directory) => Partial<Directory>): Promise<Directory> {
-    return await this.#node.settings.update(directory, (before) => {
+    return await this.#node.settings.update(staffSetting, (before) => {
       const cluster = before.people.length === 0 ? this.#node.users.cluster() : before.cluster
       const after = { ...before, cluster, ...change(before) }
       return { ...after, people: applyRules(before.people, after.people) }

@@ -49,7 +49,12 @@ export type Checklist = {
   readonly sample: SampleCounts
 }
 
-const skippedSetting: Setting<string[]> = { name: 'skipped-steps', schema: z.array(z.string()), initial: [] }
+/** The steps of the checklist that the merchant has skipped. */
+export const skippedSetting: Setting<string[]> = {
+  name: 'skipped-steps',
+  schema: z.array(z.string()),
+  initial: [],
+}
 
 const formatList = (items: readonly string[]): string => new Intl.ListFormat(getAdminLanguage()).format(items)
 

@@ -40,7 +40,8 @@ type SampleRecord = { readonly [part in ContentPart]?: string[] } & {
   readonly discounts?: [code: string, revision: number][]
 }
 
-const sampleSetting: Setting<SampleRecord> = {
+/** What the sample has added to the shop. */
+export const sampleSetting: Setting<SampleRecord> = {
   name: 'sample',
   schema: recordSchema as z.ZodType<SampleRecord>,
   initial: {},

@@ -20,7 +20,8 @@ const recordSchema = z.object({
 /** A join token as it is stored. Its secret is not: that is derived from `id` and the cluster secret. */
 export type JoinTokenRecord = Readonly<z.infer<typeof recordSchema>>
 
-const registry: Setting<readonly JoinTokenRecord[]> = {
+/** The join tokens that were created. */
+export const joinTokensSetting: Setting<readonly JoinTokenRecord[]> = {
   name: 'join-tokens',
   schema: z.array(recordSchema).readonly(),
   initial: [],
@@ -38,7 +39,7 @@ export class JoinTokenService {
 
   /** Returns the tokens that are valid according to the local replica. */
   list(): JoinTokenRecord[] {
-    return this.#filterValid(this.#settings.read(registry).value)
+    return this.#filterValid(this.#settings.read(joinTokensSetting).value)
   }
 
   /** Creates a token, and forgets the expired ones. @throws `conflict` if 100 are valid. */
@@ -80,7 +81,7 @@ export class JoinTokenService {
   }
 
   async #update(change: (valid: JoinTokenRecord[]) => JoinTokenRecord[]): Promise<void> {
-    await this.#settings.update(registry, (tokens) => change(this.#filterValid(tokens)))
+    await this.#settings.update(joinTokensSetting, (tokens) => change(this.#filterValid(tokens)))
   }
 
   #filterValid(tokens: readonly JoinTokenRecord[]): JoinTokenRecord[] {

@@ -1,6 +1,7 @@
 /**
- * The entry point of a node that runs the shop and a test module, as the release with the feature level `TEST_LEVEL`. Level 2
- * adds a column, a command and a query. The test calls the module over the Unix socket `TEST_SOCKETS/NODE`.
+ * The entry point of a node that runs the shop and version `TEST_VERSION` of a test module. Version 2 adds a column, a command and
+ * a query, at the next feature level. The test calls the module over the Unix socket `TEST_SOCKETS/NODE`. The next release's test
+ * runs this file as version 1, so these variables and paths must stay.
  */
 
 import { rmSync } from 'node:fs'
@@ -14,7 +15,9 @@ import { isSoukError } from '../../../node/util/errors.ts'
 
 type Rows = { readonly memos: Database['connection'] }
 
-const featureLevel = Number(process.env['TEST_LEVEL'])
+const version = Number(process.env['TEST_VERSION'])
+const nextLevel = application.commands.featureLevel + 1
+const featureLevel = version === 1 ? nextLevel - 1 : nextLevel
 const empty = z.object({})
 
 const add = command('memo.add', {
@@ -28,14 +31,14 @@ const add = command('memo.add', {
 const count = query('memo-count', { level: 1, request: empty, response: z.int() })
 
 const pinAll = command('memos.pin', {
-  level: 2,
+  level: nextLevel,
   body: empty,
   apply({ memos }: Rows) {
     memos.run('UPDATE memos SET is_pinned = 1')
     return succeeded(null)
   },
 })
-const countPinned = query('pinned-memo-count', { level: 2, request: empty, response: z.int() })
+const countPinned = query('pinned-memo-count', { level: nextLevel, request: empty, response: z.int() })
 
 const memosModule = defineModule({
   name: 'memos',
@@ -45,7 +48,7 @@ const memosModule = defineModule({
     shop: [
       'CREATE TABLE memos (id INTEGER PRIMARY KEY)',
       { additive: 'ALTER TABLE memos ADD COLUMN is_pinned INTEGER' },
-    ].slice(0, featureLevel),
+    ].slice(0, version),
   },
   rows: ({ connection }): Rows => ({ memos: connection }),
   commands: [add, pinAll].filter(({ level }) => level <= featureLevel),
@@ -56,7 +59,7 @@ const memosModule = defineModule({
     log.handleQuery(count, () => countMemos('true'))
     if (featureLevel >= countPinned.level) log.handleQuery(countPinned, () => countMemos('is_pinned'))
     const calls: Record<string, () => Promise<unknown>> = {
-      '/level': async () => featureLevel,
+      '/version': async () => version,
       '/add': () => log.propose(add, log.freshCommandId(), {}),
       '/count': () => log.query(count, {}),
       '/pin-all': () => log.propose(pinAll, log.freshCommandId(), {}),

@@ -1,4 +1,4 @@
-/** A rolling upgrade to the next feature level, a rollback and a second upgrade, all while shoppers keep shopping. */
+/** A rolling upgrade from the newest release to this tree, a rollback and a second upgrade, all while shoppers keep shopping. */
 
 import { once } from 'node:events'
 import { get, type IncomingMessage } from 'node:http'
@@ -8,20 +8,25 @@ import { expect, test } from 'vitest'
 import { until, withCluster } from '../../fixtures/real-cluster.ts'
 import { temporaryDirectory } from '../../fixtures/stores.ts'
 import { WebClient } from '../../fixtures/web-client.ts'
+import { history, installRelease, newestRelease } from '../../formats/releases.ts'
+import { needs } from '../../harness/requirements.ts'
+import { root } from '../../repository/sources.ts'
 import { BusyShopper, shopWhile } from '../busy-shopper.ts'
 import { allAlive, fetchOrders, addSampleProducts, waitForConvergence } from '../cluster-state.ts'
 
 const nodes = ['n1', 'n2', 'n3']
-const entry = join(import.meta.dirname, 'release.ts')
+const entry = 'test/processes/upgrade/release.ts'
 
-test('two releases work together: two nodes are upgraded, go back, and then all are upgraded', async () => {
-  const sockets = temporaryDirectory()
-  const call = async (node: string, path: string): Promise<unknown> => {
-    const request = get({ socketPath: join(sockets, node), path, agent: false })
-    const [response] = (await once(request, 'response')) as [IncomingMessage]
-    return await json(response)
-  }
-  await withCluster({ nodes: 3, entry, env: { TEST_LEVEL: '1', TEST_SOCKETS: sockets } }, async (cluster) => {
+async function callModule(socketPath: string, path: string): Promise<unknown> {
+  const [response] = (await once(get({ socketPath, path, agent: false }), 'response')) as [IncomingMessage]
+  return await json(response)
+}
+
+test('two nodes are upgraded, go back, and then all are upgraded', needs(history), async () => {
+  const [sockets, old] = [temporaryDirectory(), installRelease(newestRelease)]
+  const call = (node: string, path: string) => callModule(join(sockets, node), path)
+  const env = { TEST_VERSION: '1', TEST_SOCKETS: sockets }
+  await withCluster({ nodes: 3, release: old, entry: join(old, entry), env }, async (cluster) => {
     await addSampleProducts(cluster, nodes)
     const apps = nodes.map((node) => new WebClient(cluster.address(node)))
     const options = { isStrict: true, pauseMs: 40 }
@@ -32,10 +37,11 @@ test('two releases work together: two nodes are upgraded, go back, and then all 
     for (const shopper of shoppers) await shopper.arrive()
     let moves = 0
     /** Restarts a node on another release, and routes shoppers around it as a load balancer would. Then it orders and adds a memo. */
-    const move = async (node: string, level: number): Promise<void> => {
+    const move = async (node: string, version: 1 | 2): Promise<void> => {
       for (const shopper of shoppers) shopper.goThrough(apps.filter(({ name }) => name !== node))
       await cluster.command('stop', node)
-      cluster.env['TEST_LEVEL'] = String(level)
+      cluster.release = version === 1 ? old : root
+      Object.assign(cluster.env, { SOUK_ENTRY: join(cluster.release, entry), TEST_VERSION: String(version) })
       await cluster.command('start', node)
       await until(`all nodes see ${node} alive again`, () => allAlive(cluster, nodes))
       for (const shopper of shoppers) shopper.goThrough(apps)
@@ -43,7 +49,7 @@ test('two releases work together: two nodes are upgraded, go back, and then all 
       const buyer = new BusyShopper(`buyer ${moves}`, apps, { ...options, seed: 100 + moves })
       await buyer.arrive()
       await buyer.order()
-      expect([await call(node, '/level'), await call(node, '/add')]).toEqual([level, null])
+      expect([await call(node, '/version'), await call(node, '/add')]).toEqual([version, null])
       for (const reader of nodes) expect(await call(reader, '/count')).toBe(moves)
     }
     await shopWhile(shoppers, async () => {

@@ -1,0 +1,94 @@
+/** Compares the golden files with those of the releases, so that `--update` can't accept a change that breaks one. */
+
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { isDeepStrictEqual } from 'node:util'
+import { describe, expect, test } from 'vitest'
+import { peerProtocol } from '../../node/core/network/handshake.ts'
+import { formatVersion } from '../../node/core/sqlite/format.ts'
+import { needs } from '../harness/requirements.ts'
+import { root } from '../repository/sources.ts'
+import { history, newestRelease, readReleased, releases, type Release } from './releases.ts'
+
+type Json = { readonly [key: string]: unknown }
+
+function isObject(value: unknown): value is Json {
+  return typeof value === 'object' && value !== null
+}
+
+/**
+ * Returns the paths at which `now` differs from `released`. If `mayGrow`, a JSON Schema may have more properties, which are
+ * optional as long as `required` is the same, and more error codes.
+ */
+function listChanges(released: unknown, now: unknown, mayGrow: boolean, path: string): string[] {
+  if (isDeepStrictEqual(released, now)) return []
+  if (!isObject(released) || !isObject(now)) return [path]
+  if (mayGrow && path.endsWith('.properties.code.enum'))
+    return Object.values(released).every((code) => Object.values(now).includes(code)) ? [] : [path]
+  const keys = Object.keys(mayGrow && path.endsWith('.properties') ? released : { ...released, ...now })
+  return keys.flatMap((key) => listChanges(released[key], now[key], mayGrow, `${path}.${key}`))
+}
+
+function parseGolden(text: string): Map<string, unknown> {
+  return new Map([...text.matchAll(/^(.*?) (\{.*)$/gm)].map(([, key, json]) => [key!, JSON.parse(json!)]))
+}
+
+function readBoth(release: Release, name: string): [released: string, now: string] {
+  const path = `test/formats/golden/${name}.txt`
+  return [readReleased(release, path), readFileSync(join(root, path), 'utf8')]
+}
+
+/** Returns what has changed in the entries that a golden file had in a release. New entries are no change. */
+function compare(release: Release, name: string, mayGrow: (key: string) => boolean): string[] {
+  const [released, now] = readBoth(release, name).map(parseGolden)
+  expect(released!.size).toBeGreaterThan(0)
+  return [...released!].flatMap(([key, value]) => listChanges(value, now!.get(key), mayGrow(key), key))
+}
+
+const before = { properties: { a: { enum: [1] }, code: { enum: ['x', 'z'] } }, required: ['a'] }
+const having = (properties: Json) => ({ ...before, properties: { ...before.properties, ...properties } })
+
+test.for([
+  ['an optional field', having({ b: {} }), true],
+  ['an error code', having({ code: { enum: ['x', 'y', 'z'] } }), true],
+  ['a required field', { ...having({ b: {} }), required: ['a', 'b'] }, false],
+  ['a removed field', having({ a: undefined }), false],
+  ['a removed error code', having({ code: { enum: ['x'] } }), false],
+  ['another value of an enumeration', having({ a: { enum: [1, 2] } }), false],
+] as const)('%s changes a command, and is judged for a message', ([, after, isCompatible]) => {
+  expect(listChanges(before, after, false, '')).not.toEqual([])
+  expect(listChanges(before, after, true, '').length === 0).toBe(isCompatible)
+})
+
+describe.for(releases)('since $version', (release) => {
+  test('no migration or command has changed', needs(history), () => {
+    expect(readReleased(release, 'node/core/sqlite/format.ts')).toContain(
+      `formatVersion = ${formatVersion}\n`,
+    )
+    expect(compare(release, 'migrations', () => false)).toEqual([])
+    expect(compare(release, 'commands', (key) => key === '(result)')).toEqual([])
+  })
+
+  test.for(['settings', 'backup'])('the formats in %s.txt have only grown', needs(history), (name) => {
+    expect(compare(release, name, () => true)).toEqual([])
+  })
+})
+
+describe(`beside ${newestRelease.version}`, needs(history), () => {
+  test('messages have only grown, or have a new protocol version', () => {
+    const source = readReleased(newestRelease, 'node/core/network/handshake.ts')
+    const version = Number(/peerProtocol = .*newest: (\d+)/.exec(source)?.[1])
+    expect(peerProtocol.oldest).toBeLessThanOrEqual(version)
+    if (peerProtocol.newest > version) return
+    expect(['frames', 'rpcs', 'topics'].flatMap((name) => compare(newestRelease, name, () => true))).toEqual(
+      [],
+    )
+  })
+
+  test('the same log gives the same results and state digests', () => {
+    const [released, now] = readBoth(newestRelease, 'state').map((text) =>
+      text.match(/^\S+ [0-9a-f]{64} .*$/gm),
+    )
+    expect(now?.slice(0, released!.length)).toEqual(released)
+  })
+})

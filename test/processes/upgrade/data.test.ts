@@ -116,14 +116,14 @@ test.for(releases)(
       await cluster.crash('n1')
 
       cluster.release = root
-      await cluster.command('up')
+      await cluster.command('up', '1')
       expect(await readAll(cluster, order)).toMatchObject(seen)
 
       await cluster.crash('n1')
       const directory = join(cluster.directory, 'n1')
       rmSync(directory, { recursive: true })
       expect(await souk('restore', backup, '--data', directory)).toMatchObject({ code: 0, stderr: '' })
-      await cluster.command('up')
+      await cluster.command('up', '1')
       expect(await readAll(cluster, order)).toMatchObject(seen)
       expect(cluster.log('n1')).not.toMatch(/using its default|diverged|is damaged/)
     })

@@ -302,7 +302,7 @@ class NodeProcess {
       this.#logger.level = logLevel
       this.#logger.info(
         { keys: keyring.ids, logLevel },
-        'SIGHUP: reloaded the secret, the administrator token, the SMTP URL, the certificate, the log level and the theme',
+        'SIGHUP: reloaded the secret, the administrator token, the SMTP URL, the Stripe and S3 keys, the certificate, the log level and the theme',
       )
     } catch (error) {
       if (!(error instanceof UsageError) && !isSoukError(error)) throw error

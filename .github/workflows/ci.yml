@@ -27,6 +27,8 @@ jobs:
       - uses: actions/checkout@v7
         with:
           persist-credentials: false
+          # The tests of formats take the releases from the history.
+          fetch-depth: 0
       - uses: actions/setup-node@v7
         with:
           # The oldest version that the README allows. scripts/with-node then installs Node.js 26.
@@ -42,6 +44,8 @@ jobs:
       - uses: actions/checkout@v7
         with:
           persist-credentials: false
+          # The tests of formats take the releases from the history.
+          fetch-depth: 0
       - uses: actions/setup-node@v7
         with:
           # Covers the other installation path: Souk runs on the system's own Node.js.

@@ -103,7 +103,7 @@ export const nodeFlags = {
   },
   theme: {
     value: 'DIR',
-    help: 'directory with theme.json, logos and texts.json: the default branding, which the admin settings override',
+    help: 'directory with theme.json, theme.css, fonts, logos and texts.json: the default theme, which the admin overrides',
     optional: true,
   },
   'stop-delay': {

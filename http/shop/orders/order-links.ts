@@ -5,12 +5,12 @@ import { signToken, verifyToken, type TokenSigner } from '../../core/auth/tokens
 import { defineService } from '../../core/context.ts'
 import { sessionLifetimeMs } from '../../core/limits.ts'
 
-/**
- * How long a payment link is valid. After a rotation of the cluster secret, the old signing key must be retained this long,
- * or existing links stop working (docs/operating.md).
- */
+/** How long a payment link is valid. */
 export const paymentLinkLifetimeMs = sessionLifetimeMs
-/** How long the link in an email opens its order: 90 days, which covers delivery and returns. */
+/**
+ * How long the link in an email opens its order: 90 days, which covers delivery and returns. After a rotation of the cluster
+ * secret, the old signing key must be retained this long, or existing links stop working (docs/operating.md).
+ */
 export const orderLinkLifetimeMs = 90 * 24 * 3_600_000
 
 /**

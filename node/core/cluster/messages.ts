@@ -63,7 +63,7 @@ export const backlogsRpc = rpc('backlogs', {
 /** A join request. Modules can add fields to it, and refuse the join based on their values. */
 export const joinSchema = z.object({ member: memberJoinSchema })
 /** Requests membership. Any member forwards it to the primary. */
-export const joinRpc = rpc('join', { request: joinSchema, response: memberListSchema, openTo: 'outsiders' })
+export const joinRpc = rpc('join', { request: joinSchema, response: memberListSchema, openTo: 'new-nodes' })
 
 /** Returns the member list. Members and placements are omitted unless the list is newer than `knownVersion`. */
 export const membersRpc = rpc('members', {
@@ -79,7 +79,7 @@ export const bootstrapRpc = rpc('bootstrap', {
   request: bootstrapSchema,
   /** The reason for refusing, or null for consent. */
   response: z.object({ refusal: text().max(500).nullable() }),
-  openTo: 'outsiders',
+  openTo: 'new-nodes',
 })
 
 /** Asks the primary to transfer its role to `to`, or to the best voter if `to` is null. */

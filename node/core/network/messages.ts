@@ -12,7 +12,7 @@ export type Rpc<Request = unknown, Response = unknown> = {
    * Who may call it besides members. Each value includes the previous ones: removed members, any node with this cluster's
    * id, and nodes that are in no cluster yet. Every caller has proved that it knows the cluster secret.
    */
-  readonly openTo?: 'removed-members' | 'non-members' | 'outsiders'
+  readonly openTo?: 'removed-members' | 'non-members' | 'new-nodes'
 }
 
 /** A message that a member gossips to all others. Delivery is best effort. */

@@ -311,7 +311,7 @@ export class PeerTable {
     const { kind } = request
     const schemas = Object.hasOwn(handlers.protocol.rpcs, kind) ? handlers.protocol.rpcs[kind] : undefined
     if (schemas === undefined) throw this.#invalidRequest(from, 'unknown request kind')
-    if (!isSameCluster && schemas.openTo !== 'outsiders')
+    if (!isSameCluster && schemas.openTo !== 'new-nodes')
       throw new SoukError('forbidden', 'a node without a cluster may only send join and bootstrap requests')
     const body = compiled(schemas.request).safeParse(request)
     if (!body.success) throw this.#invalidRequest(from, `${kind}: ${formatIssues(body.error)}`)
@@ -353,7 +353,7 @@ export class PeerTable {
   call(to: MemberId, request: PeerRequest, options: RequestOptions): Promise<unknown> {
     const schemas = this.#handlers?.protocol.rpcs[request.kind]
     let link = this.openLink(to, options.lane ?? 'main')
-    if (link === null && schemas?.openTo === 'outsiders')
+    if (link === null && schemas?.openTo === 'new-nodes')
       link =
         this.connections(to)
           .findLast((connection) => connection.ready)

@@ -1,6 +1,6 @@
 import { html } from 'hono/html'
 import type { HtmlEscapedString } from 'hono/utils/html'
-import { normalizeUnicode } from '../../../node/util/unicode.ts'
+import { normalizeUnicode, plainSpellings } from '../../../node/util/unicode.ts'
 
 /** Escapes text for HTML or XML that is built as a plain string. */
 export function escapeHtml(text: string): string {
@@ -26,19 +26,7 @@ export function toQueryString(values: QueryValues): string {
   return entries.length === 0 ? '' : `?${new URLSearchParams(entries).toString()}`
 }
 
-type Spellings = { readonly [letter: string]: string }
-/** The letters that have no accent to remove. */
-const plainSpellings: Spellings = {
-  ß: 'ss',
-  æ: 'ae',
-  œ: 'oe',
-  ø: 'o',
-  ł: 'l',
-  đ: 'd',
-  ð: 'd',
-  þ: 'th',
-  ı: 'i',
-}
+type Spellings = typeof plainSpellings
 const nordicSpellings: Spellings = { ø: 'oe', å: 'aa' }
 /** The languages that spell letters out. Others, such as Swedish and Turkish, drop the dots. */
 const spellingsByLanguage: { readonly [language: string]: Spellings } = {

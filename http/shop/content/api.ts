@@ -1,8 +1,13 @@
 import { z } from '@hono/zod-openapi'
 import { html } from 'hono/html'
 import type { HtmlEscapedString } from 'hono/utils/html'
-import { contentPagesSetting, contentPagesSchema } from '../../../node/shop/content/content-page.ts'
+import {
+  contentPagesSetting,
+  contentPagesSchema,
+  type ContentPage,
+} from '../../../node/shop/content/content-page.ts'
 import { legalPageKinds, legalSchema, legalSetting } from '../../../node/shop/content/legal.ts'
+import type { Rename } from '../../../node/shop/settings/setting.ts'
 import { anybody } from '../../core/routes/endpoint.ts'
 import { responseObject } from '../../core/routes/response-schemas.ts'
 import { singletonEndpoints, settingEndpoints } from '../../core/routes/setting-endpoints.ts'
@@ -40,16 +45,34 @@ export const brandRoutes = singletonEndpoints('/api/admin/shop', {
   },
 })
 
+/** Pages have no ids, so a new one succeeds one that is gone if it has its title, or else its text. */
+function findRenames(before: readonly ContentPage[], after: readonly ContentPage[]): Rename[] {
+  const subtract = (all: readonly ContentPage[], others: readonly ContentPage[]): ContentPage[] =>
+    all.filter((page) => others.every(({ name }) => name !== page.name))
+  const added = subtract(after, before)
+  return subtract(before, after).flatMap((old) => {
+    const next =
+      added.find(({ title }) => title === old.title) ??
+      added.find(({ text }) => text !== '' && text === old.text)
+    if (next === undefined) return []
+    added.splice(added.indexOf(next), 1)
+    return [{ from: old.name, to: next.name }]
+  })
+}
+
 /** The endpoints that read and replace all content pages. */
 export const contentPageRoutes = settingEndpoints('/api/admin/pages', contentPagesSetting, {
   get: { permission: 'settings:read', summary: 'List the content pages, such as a legal notice' },
   put: {
     permission: 'settings:write',
-    summary: 'Replace all content pages. The footer lists them in this order',
+    summary:
+      'Replace all content pages. The footer lists them in this order. A page with a new name and its old title or text leaves a redirect',
     bodySizeBytesMax: brandSizeBytesMax,
   },
   name: 'OwnPages',
   fields: { pages: contentPagesSchema },
+  write: ({ node }, pages, revision) =>
+    node.settings.write(contentPagesSetting, pages, revision, findRenames(node.content.pages, pages)),
   fromJson: ({ pages }) => pages,
   toJson: (pages) => ({ pages }),
 })

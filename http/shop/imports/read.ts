@@ -8,7 +8,7 @@ import {
   type ProductChange,
 } from '../../../node/shop/catalog/product.ts'
 import { variantsMax } from '../../../node/shop/catalog/variant.ts'
-import { urlLengthMax } from '../../../node/shop/redirects/redirect.ts'
+import { toCanonicalPath, urlLengthMax } from '../../../node/shop/redirects/redirect.ts'
 import type { Currency } from '../../../node/util/currencies.ts'
 import { SoukError, isSoukError } from '../../../node/util/errors.ts'
 import { compiled, omitUndefined } from '../../../node/util/id-schemas.ts'
@@ -124,6 +124,15 @@ function warnOfUnused(change: ProductChange, taxClasses: ReadonlySet<string>, wa
 const priorPriceAssumption =
   'The compare-at prices of new products are shown as they are. In the EU, each must be the lowest price at which you offered it in the 30 days before its reduction.'
 
+const redirectedAssumption =
+  'New products have URLs that redirect to other products. If you have changed their handles in Souk, change them in the file too, or they will exist twice.'
+
+function isRedirected({ node }: AppContext, change: ProductChange): boolean {
+  if (change.op === 'merge' && change.previousHandle !== undefined) return false
+  const target = node.redirects.findTarget(toCanonicalPath(productPath(change.handle)))
+  return target?.startsWith('/products/') === true && !node.catalog.hasProduct(change.handle)
+}
+
 function hasReduction(change: ProductChange): boolean {
   const variants = change.op === 'delete' ? [] : (change.fields.variants ?? [])
   return variants.some(({ price, compareAtPrice }) => (compareAtPrice?.amount ?? 0) > (price?.amount ?? 0))
@@ -160,6 +169,7 @@ export async function spoolChanges(
       warnOfUnused(change, taxClasses, (code, message) => tally.warnings.add(code, message, subject))
       if (isNewAndReduced && needsPriorPrice(shop.node))
         tally.warnings.add('assumption', priorPriceAssumption, subject)
+      if (isRedirected(shop, change)) tally.warnings.add('assumption', redirectedAssumption, subject)
       await changes.appendLine(text)
       const target = productPath(change.handle)
       for (const path of target.length > urlLengthMax ? [] : oldPaths)

@@ -6,6 +6,7 @@ import { formatPages } from '../../core/routes/responses.ts'
 import { formatHeader, formatRows, type Columns } from '../imports/csv/report.ts'
 import { findLivePage, toLocalUrl } from './live-pages.ts'
 import { findLocation } from './resolve.ts'
+import { isOldHomeUrl } from './standard-urls.ts'
 
 /** How many broken links are listed, and how many are examined for that. */
 const [listedMax, examinedMax] = [100, 1_000]
@@ -20,7 +21,8 @@ export function requireRedirect({ shop, context }: AppRequest): Redirect {
 
 /** Returns whether a page is shown at a path, so that a redirect from it has no effect. */
 export function isShadowed(shop: AppContext, path: string): boolean {
-  return !path.startsWith('/?') && findLivePage(shop, toLocalUrl(path)) !== null
+  const url = toLocalUrl(path)
+  return !isOldHomeUrl(url) && findLivePage(shop, url) !== null
 }
 
 /** Returns the most frequent 404s of the cluster that still lead nowhere. */

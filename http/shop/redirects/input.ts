@@ -43,6 +43,7 @@ export function parseRedirect(
     parseUrl('path', /^[\w-]+(?:[/?]|(?:\.html?|\.php)?$)/.test(from) ? `/${from}` : from),
   )
   if (path === '/') throw invalid('path', 'the home page can’t be redirected')
+  if (path.includes('*')) throw invalid('path', 'a redirect is for one URL, and can’t have a wildcard')
   if (isReserved(path.split('?')[0]!)) throw invalid('path', 'this path is reserved for Souk')
   const url = parseUrl('target', to)
   const isOwnHost = publicUrl !== null && url.host === new URL(publicUrl).host

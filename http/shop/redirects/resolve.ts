@@ -17,7 +17,7 @@ import {
   localOrigin,
   toLocalUrl,
 } from './live-pages.ts'
-import { listStandardTargets, translateHomeQuery } from './standard-urls.ts'
+import { isOldHomeUrl, listStandardTargets } from './standard-urls.ts'
 
 /** The most URLs that one request tries. A loop ends here, as a 404. */
 const stepsMax = 50
@@ -47,9 +47,7 @@ class Resolution {
     const { shop } = this.#request
     if (url.origin !== localOrigin) return url
     if ((this.#steps += 1) > stepsMax) return null
-    const segments = listSegments(url)
-    const isHomeQuery = segments.length === 0 && translateHomeQuery(url.searchParams) !== undefined
-    const live = isHomeQuery ? null : findLivePage(shop, url)
+    const live = isOldHomeUrl(url) ? null : findLivePage(shop, url)
     if (live !== null) return live.split('#')[0] === this.#start ? null : toLocalUrl(live)
     const target = this.#findTarget(url)
     if (target !== null) {
@@ -102,7 +100,7 @@ export async function findLocation(request: AppRequest, href: string): Promise<s
 function isOld({ node }: SharedContext, { req }: Context): boolean {
   if (!req.url.includes('?')) return false
   const url = new URL(req.url)
-  if (url.pathname === '/') return translateHomeQuery(url.searchParams) !== undefined
+  if (url.pathname === '/') return isOldHomeUrl(url)
   const [kind, handle] = listSegments(url)
   if (kind !== 'products' || handle === undefined || !url.searchParams.has('variant')) return false
   const product = node.catalog.product(handle as Handle)

@@ -1,28 +1,16 @@
 /** WordPress's slugs, where they differ from handles. They follow its `remove_accents` and `sanitize_title_with_dashes`. */
 
 import { LruMap } from '../../../node/util/lru.ts'
-import { normalizeUnicode } from '../../../node/util/unicode.ts'
+import { normalizeUnicode, plainSpellings } from '../../../node/util/unicode.ts'
+import { getSlugSpellings } from '../../core/ui/format.ts'
 
-type Letters = { readonly [letter: string]: string }
+type Letters = typeof plainSpellings
 
-/** The letters that are no accented form of a Latin one. */
-const otherLetters: Letters = {
-  ß: 's',
-  æ: 'ae',
-  œ: 'oe',
-  ø: 'o',
-  ł: 'l',
-  đ: 'd',
-  ð: 'd',
-  þ: 'th',
-  ı: 'i',
-  '×': 'x',
-}
-/** How WordPress spells letters in most languages, in German, and in Danish. */
+/** How WordPress spells letters in most languages, in German, and in Danish. It may also have `s` for `ß`. */
 const languages: readonly Letters[] = [
-  { ß: 'ss' },
-  { ä: 'ae', ö: 'oe', ü: 'ue', ß: 'ss' },
-  { ø: 'oe', å: 'aa' },
+  plainSpellings,
+  getSlugSpellings('de'),
+  { ...getSlugSpellings('da'), ß: 's' },
 ]
 const digraph = /(?<=[aou])e|(?<=a)a/g
 /** Each digraph doubles the spellings of a slug. */
@@ -31,7 +19,8 @@ const digraphsMax = 4
 function toSlug(title: string, letters: Letters): string {
   return normalizeUnicode(title.slice(0, 200), 'NFC')
     .toLowerCase()
-    .replace(/[^\0-~]/gu, (letter) => letters[letter] ?? otherLetters[letter] ?? letter)
+    .replace(/[^\0-~]/gu, (letter) => letters[letter] ?? letter)
+    .replaceAll('×', 'x')
     .normalize('NFD')
     .replace(/(?<=[a-z])\p{M}+/gu, '')
     .normalize('NFC')
@@ -56,7 +45,7 @@ export function listSpellings(slug: string): string[] {
 }
 
 function toSkeleton(name: string): string {
-  return toSlug(name, { ß: 'ss' }).replace(/[-_]/g, '').replace(digraph, '')
+  return toSlug(name, plainSpellings).replace(/[-_]/g, '').replace(digraph, '')
 }
 
 /** Strangers' requests compare their slugs with the same names again and again. */

@@ -42,7 +42,7 @@ const brandUrl = under('brand marke marque marca merk', '/[^/]+')
 
 /** The pages that need no lookup. The first match counts. None keeps its query, which may have a token. */
 const fixedPages: readonly (readonly [pattern: RegExp, target: string])[] = [
-  [under(carts, '(?:/c/.+)?'), '/cart'],
+  [under(carts, any), '/cart'],
   [
     under(checkouts, '/(?:order-received|order-pay|bestellung-erhalten|commande-recue)(?:/.+)?'),
     '/find-order',
@@ -53,7 +53,7 @@ const fixedPages: readonly (readonly [pattern: RegExp, target: string])[] = [
   [under(accounts, `/(?:orders|view-order|bestellungen)${any}`), '/orders'],
   [under('account/login customer_authentication customer_identity', any), '/login'],
   [/^account\/register$/, '/register'],
-  [under(accounts, `(?:/(?:addresses|profile|edit-address|edit-account)${any})?`), '/account'],
+  [under(accounts, any), '/account'],
   [/^collections\/frontpage$/, '/'],
   [/^(?:sitemap_\w+|wp-sitemap[\w-]*|(?:product\w*|page)-sitemap\d*)\.xml$/, '/sitemap.xml'],
 ]
@@ -84,7 +84,7 @@ const wordPressParameters = new Map<string, (value: string) => string>([
 ])
 
 /** Returns the URL that WordPress's query of the home page stands for, or undefined if it has none. */
-export function translateHomeQuery(query: URLSearchParams): string | undefined {
+function translateHomeQuery(query: URLSearchParams): string | undefined {
   for (const [name, translate] of wordPressParameters) {
     const value = query.get(name)
     if (value === null || ((name === 'p' || name === 'page_id') && !/^\d+$/.test(value))) continue
@@ -93,11 +93,19 @@ export function translateHomeQuery(query: URLSearchParams): string | undefined {
   return undefined
 }
 
+/** Returns whether a URL is WordPress's for another page, although it has the path of the home page. */
+export function isOldHomeUrl(url: URL): boolean {
+  return listSegments(url).length === 0 && translateHomeQuery(url.searchParams) !== undefined
+}
+
 const languageNames = new Intl.DisplayNames('en', { type: 'language', fallback: 'none' })
 
-/** Returns whether a segment is a locale, such as `de` or `en-ca`. */
+/** Returns whether a segment is a locale, such as `de`, `en-ca` or `zh-hans`. */
 export function isLocale(segment = ''): boolean {
-  return /^[a-z]{2}(?:-[a-z]{2})?$/.test(segment) && languageNames.of(segment.slice(0, 2)) !== undefined
+  return (
+    /^[a-z]{2}(?:-(?:[a-z]{2}|han[st]|419|intl?))?$/.test(segment) &&
+    languageNames.of(segment.slice(0, 2)) !== undefined
+  )
 }
 
 /** The most categories that are compared with a slug. */
@@ -163,7 +171,10 @@ export async function* listStandardTargets(request: AppRequest, url: URL): Candi
   if (fixed !== undefined) return yield fixed[1]
   if (base === 'search' && segments.length <= 2)
     return yield `/products${toQueryString({ q: query.get('q') ?? slug })}`
-  if (under(shopBases).test(path)) return yield `/products${toQueryString({ q: query.get('s') ?? '' })}`
+  if (under(shopBases).test(path)) return yield* [translateHomeQuery(query) ?? [], '/products'].flat()
+  // Without its first slash, the parameter could name another host.
+  if (base === 'discount' && segments.length === 2)
+    return yield* [query.get('redirect') ?? '', '/'].filter((href) => href.startsWith('/'))
   if (/^collections\/[^/]+\/products\/[^/]+$/.test(path) || productUrl.test(path))
     yield productPath(listSegments(url).at(-1)!) + search
   if (base === 'products' && segments.length === 2)
@@ -182,7 +193,7 @@ export async function* listStandardTargets(request: AppRequest, url: URL): Candi
   else if (segments.length <= 3 && !productUrl.test(path)) yield contentPageHref({ name: last })
 }
 
-const privatePaths = under(`${carts} ${checkouts} ${accounts} orders new-password \\d+`, '/.+')
+const privatePaths = under('orders new-password \\d+', '/.+')
 
 /** Returns whether a path, without its first slash, is below a shopper's own pages, where it may have a token. */
 export function isPrivatePath(path: string): boolean {

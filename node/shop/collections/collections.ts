@@ -58,21 +58,21 @@ export class CollectionService {
     change: (current: Collection | null) => Collection,
     position?: number,
   ): Promise<Collection> {
-    let savedHandle = handle
-    const saved = await this.#settings.update(collectionsSetting, (collections) => {
+    const read = () => this.#settings.read(collectionsSetting)
+    return await this.#settings.readModifyWrite(read, async ({ value: collections, revision }) => {
       const index = collections.findIndex((collection) => collection.handle === handle)
       const current = collections[index] ?? null
       const next = collectionSchema.parse(this.#validate(change(current), current))
       const others = collections.filter((collection) => collection !== current)
-      savedHandle = next.handle
       if (others.some((other) => other.handle === next.handle))
         throw invalidField('handle', `another collection has the handle “${next.handle}”`)
       if (others.length >= collectionsMax)
         throw new SoukError('conflict', `a shop can have at most ${collectionsMax} collections`)
       const at = position === undefined ? (index < 0 ? others.length : index) : position - 1
-      return others.toSpliced(at, 0, next)
+      const renames = current === null || next.handle === handle ? [] : [{ from: handle, to: next.handle }]
+      await this.#settings.write(collectionsSetting, others.toSpliced(at, 0, next), revision, renames)
+      return next
     })
-    return requireFound(saved.find((collection) => collection.handle === savedHandle) ?? null)
   }
 
   /** Deletes a collection. Its products stay. @throws `not-found`, `precondition-failed` */

@@ -68,7 +68,7 @@ export const customerPageSchema = z.object({ items: z.array(customerSchema), nex
 /** Customers by their latest order, and then the accounts that have none. */
 export type CustomerPage = z.infer<typeof customerPageSchema>
 
-/** The most customers of one command. Applying them takes a few milliseconds. */
+/** The most customers of one command. Applying them takes about 10 ms. */
 export const customersPerCommandMax = 50
 
 /** Schema of a customer in a file, with the id for its account. */

@@ -3,6 +3,7 @@
 import type { Contact } from '../../../crdt/order-details.ts'
 import type { Reader } from '../../core/state/reports/report.ts'
 import { toAsciiDomain, toComparableEmail, toStoredEmail } from '../../util/email.ts'
+import { plainSpellings } from '../../util/unicode.ts'
 import type { OrderRecord, Tracking } from './order.ts'
 import { listTrackingNumbers } from './shipments.ts'
 
@@ -15,16 +16,7 @@ const accentedRanges = [
   [0x1e00, 0x1fff],
 ] as const
 /** Letters that Unicode does not decompose, and what people type for them. */
-const spellings: Record<string, string> = {
-  ß: 'ss',
-  æ: 'ae',
-  œ: 'oe',
-  ø: 'o',
-  ł: 'l',
-  đ: 'd',
-  ı: 'i',
-  '’': "'",
-}
+const spellings: typeof plainSpellings = { ...plainSpellings, '’': "'" }
 
 function fold(text: string): string {
   const bare = text.normalize('NFD').replaceAll(accentPattern, '').normalize('NFC').toLowerCase()
@@ -65,7 +57,7 @@ type Word = {
 }
 
 function parseWord(reader: Reader, text: string): Word {
-  const typed = (fold(text).match(/ss|ae|oe|./gu) ?? []).map(toPattern).join('')
+  const typed = (fold(text).match(/ss|ae|oe|th|./gu) ?? []).map(toPattern).join('')
   // An e-mail address is stored with the ASCII form of its domain.
   const ascii = text.includes('@') ? toStoredEmail(text) : toAsciiDomain(text)
   const source = ascii === text || ascii === '' ? typed : `(?:${typed}|${RegExp.escape(ascii)})`

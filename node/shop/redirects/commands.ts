@@ -67,7 +67,6 @@ export const importRedirects = command('redirects.import', {
   body: z.object({
     items: z.array(redirectFieldsSchema).min(1).max(redirectsPerCommandMax),
     keepsExisting: z.boolean(),
-    by: text().max(100),
   }),
   result: z.object({ outcomes: z.array(outcomeSchema), revision: z.int() }),
   isRepeatableForDay: true,

@@ -83,6 +83,8 @@ export function checkChain(
     const canonical = toCanonicalPath(next)
     if (canonical === path) return 'the redirect would lead back to its own path'
     next = findTarget(canonical)
+    // A handle that changed only its case has a redirect to itself.
+    if (next !== null && toCanonicalPath(next) === canonical) return null
     if (next !== null && length === chainLengthMax)
       return `more than ${chainLengthMax} redirects would follow each other`
   }

@@ -15,6 +15,11 @@ export const setSetting = command('setting.set', {
     name: text().regex(/^[a-z][a-z-]{0,39}$/),
     revision: z.int().min(0),
     json: text().max(largeSettingSizeBytesMax),
+    /** The handles that `json` changes, for the module `redirects`. */
+    renames: z
+      .array(z.object({ from: text().max(255), to: text().max(255) }))
+      .max(100)
+      .optional(),
   }),
   isHousekeeping: ({ name }) => name === apiKeyUsesName,
   apply({ settings }: SettingRows, { name, revision, json }, { index }) {

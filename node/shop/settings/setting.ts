@@ -15,6 +15,9 @@ export type Setting<Value> = {
 /** A setting's value and revision. The revision increases with each change, and is 0 if it was never set. */
 export type SettingValue<Value> = { readonly value: Value; readonly revision: number }
 
+/** A changed handle of an item in a setting that is a list. */
+export type Rename = { readonly from: string; readonly to: string }
+
 /** Maximum length of a setting's JSON, in characters: enough for a logo and a few hundred texts. */
 export const settingLengthMax = 400_000
 /** Maximum size of a large setting's JSON: enough for a theme with its fonts. */

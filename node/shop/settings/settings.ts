@@ -8,7 +8,7 @@ import { trackReads } from '../../util/read-set.ts'
 import { Watermark } from '../../util/timing.ts'
 import { setSetting } from './commands.ts'
 import { settingChanges } from './messages.ts'
-import { requireFits, type Setting, type SettingValue } from './setting.ts'
+import { requireFits, type Rename, type Setting, type SettingValue } from './setting.ts'
 import type { SettingRows } from './settings-table.ts'
 
 /** How long to wait for a committed change to reach the local replica. */
@@ -74,16 +74,27 @@ export class SettingsService {
   }
 
   /**
-   * Writes a setting if `revision` is current, waits briefly for the local replica, and returns the new revision.
+   * Writes a setting if `revision` is current, waits briefly for the local replica, and returns the new revision. The old
+   * handles in `renames` get redirects.
    * @throws SoukError `invalid-request`, `precondition-failed`, `too-large`, `no-primary` or `outcome-unknown`.
    */
-  async write<Value>(setting: Setting<Value>, value: NoInfer<Value>, revision: number): Promise<number> {
+  async write<Value>(
+    setting: Setting<Value>,
+    value: NoInfer<Value>,
+    revision: number,
+    renames: Rename[] = [],
+  ): Promise<number> {
     const { name, schema } = setting
     const { data, error } = schema.safeParse(value)
     requireValid(toFieldErrors(error))
     const json = JSON.stringify(data)
     requireFits(setting, json)
-    const { revision: next } = await this.#context.log.submit(setSetting, { name, revision, json })
+    const { revision: next } = await this.#context.log.submit(setSetting, {
+      name,
+      revision,
+      json,
+      ...(renames.length > 0 && { renames }),
+    })
     await this.waitForRevision(next)
     return next
   }

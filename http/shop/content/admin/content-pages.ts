@@ -90,7 +90,8 @@ const editor = new Editor({
     const pages = shop.node.content.pages.map((page) => (page.name === stored?.value.name ? edited : page))
     // An identical page is that of an earlier submission, whose response was lost.
     if (!pages.some((page) => isDeepStrictEqual(page, edited))) pages.push(edited)
-    await settings.write(contentPagesSetting, check(contentPagesSchema, pages, 'pages'), revision)
+    const renames = !stored || stored.value.name === name ? [] : [{ from: stored.value.name, to: name }]
+    await settings.write(contentPagesSetting, check(contentPagesSchema, pages, 'pages'), revision, renames)
     if (legal)
       await settings.update(legalSetting, (old) => ({ ...old, pages: { ...old.pages, [legal]: name } }))
     // The page's form says which parts won't be shown.

@@ -9,7 +9,7 @@ import { LineError, normalizeTitle, unreadable, type Header, type Row } from '..
 import type { ValueReader } from '../csv/values.ts'
 import { quote } from '../warnings.ts'
 import type { CsvFormat, FileProduct, Rows } from './format.ts'
-import { identifyBySku } from './names.ts'
+import { deriveHandle, identifyBySku } from './names.ts'
 import { getOptionTitles } from './shopify-columns.ts'
 
 /** The columns of the form with a column for each location that are no location. */
@@ -64,15 +64,23 @@ function readUnits({ columns, values }: Reading, row: Row): (number | undefined)
 }
 
 /** Returns a function that finds a row's variant by its option values, or else by a SKU that only it has. */
-function createMatcher({ columns }: Reading, { variants }: ProductFields): (row: Row) => Variant | undefined {
+function createMatcher(
+  { columns }: Reading,
+  { options, variants }: ProductFields,
+): (row: Row) => Variant | undefined {
   const toKey = (values: readonly (string | undefined)[]): string =>
     JSON.stringify(values.filter((value) => value && value !== singleVariantTitle))
   const byOptions = Map.groupBy(variants, ({ options }) => toKey(Object.values(options)))
   const bySku = Map.groupBy<string | null, Variant>(variants, ({ sku }) => sku)
   return (row) => {
+    const values = columns.optionValues.map((column) => row.text(column))
+    // For an option that is linked to a metafield, the product export has `sky-blue` for "Sky Blue".
+    const toLinked = (value: string | undefined, at: number) =>
+      !value || options[at]?.values.includes(value) ? value : deriveHandle(value)
     const candidates = [
-      byOptions.get(toKey(columns.optionValues.map((column) => row.text(column)))),
+      byOptions.get(toKey(values)),
       bySku.get(parseCode(row.cell(columns.sku) ?? '') ?? ''),
+      byOptions.get(toKey(values.map(toLinked))),
     ]
     return candidates.find((group) => group?.length === 1)?.[0]
   }

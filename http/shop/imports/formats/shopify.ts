@@ -238,7 +238,7 @@ function readStock({ columns, values }: Reading, row: Row): ImportedStock | null
   if (tracker !== undefined && !row.isFilled(columns.quantity))
     values.warn(
       'assumption',
-      'Tracked variants have no quantity, as in the export of a shop with several locations. Their quantity stays as it is, and new ones are not tracked.',
+      'Tracked variants have no quantity, as in the export of a shop with several locations. Their quantity stays as it is, and new ones are not tracked. Import the inventory export next, and then this file again if any of them sell when out of stock.',
     )
   return (quantity ?? allowsOversell) === undefined ? null : { quantity, allowsOversell }
 }

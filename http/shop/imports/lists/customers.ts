@@ -58,6 +58,7 @@ const consentTitles = [
   'Accepts WhatsApp Marketing',
 ]
 const nameLengthMax = 200
+const fiveDigitCountries = new Set(['US', 'DE', 'ES', 'FI', 'FR', 'IT', 'MX'])
 let countriesByName: ReadonlyMap<string | undefined, string> | undefined
 
 function findCountry({ country, countryName }: Cells): string | undefined {
@@ -77,9 +78,9 @@ function readAddress(
   { warn }: RowNotes,
 ): Address | undefined {
   const country = findCountry(cells)
-  // A spreadsheet program drops the first zero of a ZIP code.
+  // A spreadsheet program drops the first zero of a postal code.
   const postalCode =
-    country === 'US' && /^\d{3,4}$/.test(cells.postalCode)
+    fiveDigitCountries.has(country ?? '') && /^\d{3,4}$/.test(cells.postalCode)
       ? cells.postalCode.padStart(5, '0')
       : cells.postalCode
   const street = [cells.street, cells.street2].filter(Boolean).join('\n')

@@ -95,12 +95,14 @@ test('older files of Shopify and those of WooCommerce are read, and a retry resu
     'First Name,Last Name,Email,Address1,City,Province,Country,Zip\nEd,Old,ed@example.org,1 Main St,Albany,New York,United States,12207\n',
   )
   await load(
-    'user_login,user_pass,user_email,first_name,billing_address_1,billing_city,billing_postcode,billing_country\nfi,$P$x,fi@example.org,Fi,Weg 1,Ulm,89073,DE\n',
+    'user_login,user_pass,user_email,first_name,billing_address_1,billing_city,billing_postcode,billing_country\nfi,$P$x,fi@example.org,Fi,Weg 1,Dresden,1067,DE\n',
   )
   expect((await findCustomer(app, 'ed@example.org'))?.addresses).toMatchObject([
     { region: 'NY', country: 'US' },
   ])
-  expect((await findCustomer(app, 'fi@example.org'))?.addresses).toMatchObject([{ name: 'Fi', city: 'Ulm' }])
+  expect((await findCustomer(app, 'fi@example.org'))?.addresses).toMatchObject([
+    { name: 'Fi', postalCode: '01067' },
+  ])
   const body = `Name,Username,Email,Orders,Total Spend\n${Array.from({ length: 120 }, (_, at) => `C,c,c${at}@example.org,1,5\n`).join('')}`
   const options = { body, type: 'text/csv', headers: { ...asAdmin, 'idempotency-key': 'k' } }
   for (const _attempt of [1, 2])

@@ -54,6 +54,13 @@ test.each([
   },
 )
 
+test('a variant whose option is linked to a metafield is found by the name that shoppers saw', async () => {
+  const { load } = await startImportingShop()
+  await load('Handle,Title,Option1 Name,Option1 Value,Variant Price\ncord-cap,Cap,Color,sky-blue,5\n')
+  const report = await load(`${start},Shop\ncord-cap,Cap,Color,Sky Blue,,,,2\n`)
+  expect(report).toMatchObject({ stockUpdated: 1, rejected: [] })
+})
+
 test('an inventory file creates and deletes nothing, and reports what it can’t use', async () => {
   const { load, quantities } = await begin()
   const report = await load(

@@ -119,6 +119,7 @@ test('other formats are refused by name', async () => {
     'Square export': 'Token,Item Name,Variation Name\n',
     Google: 'id\ttitle\tlink\timage_link\tprice\tsale_price\n',
     Medusa: 'Product Id,Product Handle,Product Title,Variant SKU,Variant Price EUR\n',
+    'Settings → Tax': 'Country code,State code,Postcode / ZIP,City,Rate %\n',
     XLSX: 'PK\x03\x04....[Content_Types].xml',
     ZIP: 'PK\x03\x04....products_export_1.csv',
     'is JSON': '[{"title": "A"}]',

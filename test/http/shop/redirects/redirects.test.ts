@@ -1,11 +1,13 @@
 import { expect, test } from 'vitest'
+import { draftSetting, themeSetting } from '../../../../http/core/ui/theme/theme.ts'
 import { legalSetting } from '../../../../node/shop/content/legal.ts'
 import { pathsPerVisitorMax } from '../../../../node/shop/redirects/broken-links.ts'
 import type { Handle } from '../../../../node/util/ids.ts'
 import { asAdmin, fetchFrom, lamp, stockedShop } from '../../../fixtures/shop.ts'
 import { AdminClient, readFormFields } from '../../admin-client.ts'
 import { hire } from '../../staff.ts'
-import { startImportingShop } from '../imports/importing-shop.ts'
+import { listWarnings, startImportingShop } from '../imports/importing-shop.ts'
+import { createFullTheme, patchDraft, publishTheme } from '../theme/client.ts'
 import { createMover } from './moved-shop.ts'
 
 test('a redirect matches all spellings of its path, passes the query on, and is never cached', async () => {
@@ -52,7 +54,7 @@ test('loops and unsafe URLs are refused, and a loop through a standard URL is a 
   ]
   for (const target of targets)
     expect((await add('/b', target)).json['errors']).toMatchObject([{ path: 'target' }])
-  for (const path of ['/', '/?utm_source=a', '/Admin/x', '/api/x', '/.well-known/x', '/a'])
+  for (const path of ['/', '/?utm_source=a', '/Admin/x', '/api/x', '/.well-known/x', '/a', '/blog/*'])
     expect((await add(path, '/c')).json['errors']).toMatchObject([{ path: 'path' }])
   expect(await list()).toEqual(['/a /b'])
   await add('/products/x', '/product/y')
@@ -127,18 +129,19 @@ test('a collection’s or a page’s new handle leaves a redirect, and the setti
   await send('PUT', 'collections/sale', { title: 'Sale' })
   await send('PUT', 'collections/other', { title: 'Other' })
   expect((await send('PUT', 'collections/sale', { handle: 'other', title: 'Sale' })).status).toBe(400)
-  await send('PUT', 'collections/sale', { handle: 'offers', title: 'Offers' })
+  await send('PUT', 'collections/sale', { handle: 'offers', title: 'Offers', position: 2 })
   await send('DELETE', 'collections/other')
   const putPages = (...pages: [string, string][]) =>
     send(
       'PUT',
       'pages',
-      { pages: pages.map(([name, title]) => ({ name, title, text: 'Text' })) },
+      { pages: pages.map(([name, title]) => ({ name, title, text: title })) },
       { ...asAdmin, 'if-match': '*' },
     )
   await putPages(['a', 'Imprint'], ['b', 'Gone'])
   await app.node.content.saveLegal({ ...legalSetting.initial, pages: { imprint: 'a' } }, 0)
   await putPages(['new', 'New'], ['legal', 'Imprint'])
+  await putPages(['unrelated', 'Unrelated'], ['legal', 'Imprint'])
   expect(await list()).toEqual(['/collections/sale /collections/offers', '/pages/a /pages/legal'])
   expect([await visit('/collections/sale/red'), app.node.content.findLegalPage('imprint')?.name]).toEqual([
     '/collections/offers',
@@ -156,6 +159,54 @@ test('a collection’s or a page’s new handle leaves a redirect, and the setti
   expect([await visit('/pages/a'), await visit('/collections/sale')]).toEqual([
     '/pages/last',
     '/collections/last',
+  ])
+})
+
+test('the theme and its draft follow changed handles, also when products swap theirs', async () => {
+  const { app } = await stockedShop()
+  const { send } = createMover(app)
+  const putPage = (name: string) =>
+    send('PUT', 'pages', { pages: [{ name, title: 'Page', text: '' }] }, { ...asAdmin, 'if-match': '*' })
+  const toSections = (name: string, heading: string) => ({ name, sections: [{ type: 'text', heading }] })
+  await putPage('a')
+  await send('PUT', 'collections/picks', { title: 'Picks', products: ['lamp', 'shirt'] })
+  const pages = [toSections('b', 'Of a deleted page'), toSections('a', 'Kept')]
+  await publishTheme(app, { ...createFullTheme('/drawings/lamp.svg'), pages })
+  await patchDraft(app, { announcement: { text: 'New', href: '/products/lamp' } })
+  await putPage('b')
+  await send('PUT', 'collections/picks', { handle: 'best', title: 'Picks', products: ['lamp', 'shirt'] })
+  const body = ['lamp spare', 'shirt lamp', 'spare shirt']
+    .map((pair) => pair.split(' '))
+    .map(([previousHandle, handle]) => JSON.stringify({ previousHandle, handle }))
+    .join('\n')
+  await fetchFrom(app, '/api/admin/import', { body, type: 'application/jsonl', headers: asAdmin })
+  const { settings, collections } = app.node
+  expect(collections.find('best')?.products).toEqual(['shirt', 'lamp'])
+  expect(settings.read(draftSetting).value.announcement?.href).toBe('/products/shirt')
+  const theme = settings.read(themeSetting).value
+  expect(JSON.stringify(theme)).not.toContain('picks')
+  expect(theme).toMatchObject({
+    menu: [{ links: [{ href: '/collections/best' }] }, {}],
+    home: [{}, { collections: ['best'] }, {}, {}, { collection: 'best' }, { products: ['shirt'] }],
+    pages: [toSections('b', 'Kept')],
+  })
+})
+
+test('a handle that changed only its case is a target like any other', async () => {
+  const { send, add, visit } = createMover((await stockedShop()).app)
+  await send('PATCH', 'products/lamp', { handle: 'Lamp' })
+  expect((await add('/old', '/products/lamp')).status).toBe(201)
+  expect(await visit('/old')).toBe('/products/Lamp')
+})
+
+test('an import warns of a product that returns under its old handle, and of a redirect that the home page hides', async () => {
+  const { app, load } = await startImportingShop()
+  const file = 'Handle,Title,Variant Price\ncap,Cap,5\n'
+  expect(listWarnings(await load(file))).toBe('')
+  await createMover(app).send('PATCH', 'products/cap', { handle: 'hat' })
+  expect(listWarnings(await load(file, '?dryRun=true'))).toMatch(/exist twice\. cap$/)
+  expect((await load('/?p=1,/cart\n/?cat=3,/cart\n')).warnings).toMatchObject([
+    { message: expect.stringContaining('not in use'), products: [{ line: 2 }] },
   ])
 })
 
@@ -205,8 +256,8 @@ test('broken links are summed over the cluster, without noise and personal data,
     '/u/ada@example.org',
     '/x/0123456789abcdef0123',
     '/x/aBcDeFgH',
-    '/account/ada',
-    '/de/cart/1',
+    '/orders/ada/x',
+    '/de/12/invoices/ada',
     '/tel/491701234567',
   ]
   for (const path of unwanted) expect([path, await visit(path, '192.0.2.3')]).toEqual([path, 404])

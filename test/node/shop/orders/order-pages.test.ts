@@ -198,7 +198,7 @@ function search(shop: ShopDatabase, filter: Filter, limit = 50): (string | null)
 
 test('a search ignores case, accents and the order of words, and no field name matches', () => {
   const { shop } = memoryStores()
-  const names = ['Zoë Ångström', 'Jürgen Groß', 'Łukasz O’Neil', 'Rene\u0301 Rice', 'Νίκος 山田']
+  const names = ['Zoë Ångström', 'Jürgen Groß', 'Łukasz Þórður O’Neil', 'Rene\u0301 Rice', 'Νίκος 山田']
   insertOrders(shop, names.length, (number) => ({
     ...createOrder(number),
     contact: { name: names[number - 1], email: `p${number}@x.test` },
@@ -207,7 +207,7 @@ test('a search ignores case, accents and the order of words, and no field name m
   const cases = [
     [['angstrom ZOE', 'Ångström, Zoë', 'gströ', 'P1@x'], ['S-1']],
     [['gross jurgen', 'GROß'], ['S-2']],
-    [["lukasz o'neil"], ['S-3']],
+    [["lukasz o'neil", 'thordur'], ['S-3']],
     [['rené rice'], ['S-4']],
     [['νικοσ', '山'], ['S-5']],
     [['Own@x.test'], ['S-4', 'S-3', 'S-1']],

@@ -99,6 +99,10 @@ describe('formats', () => {
 
   it('keeps the settings', async () => {
     const entries = (await findSettings()).map(({ name, schema }) => [name, toJsonSchema(schema)] as const)
+    // A release that rejects a newer one's field would use the setting's default.
+    expect(
+      entries.filter(([, schema]) => JSON.stringify(schema).includes('"additionalProperties":false')),
+    ).toEqual([])
     await expectGolden('settings', entries)
   })
 

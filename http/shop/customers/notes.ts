@@ -94,7 +94,7 @@ async function add(
 
 async function remove({ shop, context }: AppRequest, kind: Kind): Promise<void> {
   const id = context.req.param('note') ?? ''
-  if (!/^\d{1,15}$/.test(id)) throw new SoukError('not-found', 'there is no such note')
+  if (!/^-?\d{1,15}$/.test(id)) throw new SoukError('not-found', 'there is no such note')
   await shop.node.customers.deleteNote(Number(id), kind === 'customers')
 }
 

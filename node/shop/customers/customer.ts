@@ -15,7 +15,7 @@ export const subjectSchema = text().regex(/^[oa][0-9a-f]{32}$/)
 
 /** Schema of a note by staff. It is deleted with the personal data of its `subject`. */
 export const noteSchema = z.object({
-  /** The log index of its creation, unless it was imported. */
+  /** The log index of its creation. An imported note has a negative one. */
   id: z.int(),
   subject: subjectSchema,
   /** False for a note on the order itself. */

@@ -9,9 +9,6 @@ import { noteSchema, type Note } from './customer.ts'
 /** The most notes of one order or account. */
 const notesMax = 100
 
-/** One command imports many notes, so their ids can't be log indexes. They count from here, which no log reaches. */
-const importedIdMin = 10 ** 14
-
 /** The tables that notes need. */
 export type NoteRows = OrderRows & { readonly notes: NoteTable }
 
@@ -36,9 +33,10 @@ export class NoteTable {
     return this.#connection.all<{ json: string }>(sql, subject).map(({ json }) => JSON.parse(json) as Note)
   }
 
+  /** Returns an unused negative id. One command imports many notes, so their ids can't be log indexes. */
   nextImportedId(): number {
-    const [newest = 0] = this.#connection.numbers('SELECT id FROM staff_notes ORDER BY id DESC LIMIT 1')
-    return Math.max(newest + 1, importedIdMin)
+    const [lowest = 0] = this.#connection.numbers('SELECT id FROM staff_notes ORDER BY id LIMIT 1')
+    return Math.min(lowest, 0) - 1
   }
 
   insert(note: Note): void {

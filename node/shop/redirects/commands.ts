@@ -41,7 +41,8 @@ export const putRedirect = command('redirect.put', {
       return refuse('conflict', 'path', 'this path has a redirect already')
     const problem = checkChain(fields, (one) => (one === old?.path ? null : redirects.findTarget(one)))
     if (problem !== null) return refuse('invalid-request', 'target', problem)
-    if (old === null && redirects.count() >= redirectsMax) return failed('conflict', fullMessage)
+    const isAdded = old === null && redirects.findTarget(path) === null
+    if (isAdded && redirects.count() >= redirectsMax) return failed('conflict', fullMessage)
     if (old !== null && old.path !== path) redirects.set(old.path, null, index)
     redirects.set(path, target, index)
     return succeeded(redirects.get(toRedirectId(path))!)

@@ -94,6 +94,14 @@ async function readAll(cluster: TestCluster, order: string): Promise<Record<stri
   return seen
 }
 
+/** Leaves out what a restore changes: it skips catalog versions, and holds orders for review, without a deadline. */
+function omitRestored(seen: object): object {
+  const fields = new Set(['catalogVersion', 'holds', 'payBy'])
+  return JSON.parse(
+    JSON.stringify(seen, (key, value: unknown) => (fields.has(key) ? undefined : value)),
+  ) as object
+}
+
 test.for(releases)(
   'the data of $version is read from its directory and its backup',
   needs(history),
@@ -124,7 +132,7 @@ test.for(releases)(
       rmSync(directory, { recursive: true })
       expect(await souk('restore', backup, '--data', directory)).toMatchObject({ code: 0, stderr: '' })
       await cluster.command('up', '1')
-      expect(await readAll(cluster, order)).toMatchObject(seen)
+      expect(omitRestored(await readAll(cluster, order))).toMatchObject(omitRestored(seen))
       expect(cluster.log('n1')).not.toMatch(/using its default|diverged|is damaged/)
     })
   },

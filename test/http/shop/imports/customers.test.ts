@@ -65,6 +65,16 @@ test('Shopify’s customers arrive without an event, and the report has what is 
   ])
 })
 
+test('an imported note has an id that no log entry has, is the oldest, and can be deleted', async () => {
+  const { app, load } = await startImportingShop()
+  await load(file)
+  const path = `/api/admin/customers/${(await findCustomer(app, ada.email))!.id}/notes`
+  await fetchFrom(app, path, { headers: asAdmin, json: { text: 'Called.' } })
+  expect((await findCustomer(app, ada.email))?.notes).toMatchObject([{ text: 'Called.' }, { id: -1 }])
+  await fetchFrom(app, `${path}/-1`, { method: 'DELETE', headers: asAdmin })
+  expect((await findCustomer(app, ada.email))?.notes).toMatchObject([{ text: 'Called.' }])
+})
+
 test('only the link to the address opens an imported account, and a second import leaves it alone', async () => {
   const { app, load } = await startImportingShop()
   await fetchFrom(app, '/api/accounts', { json: { ...ada, email: 'bo@example.org' } })

@@ -10,7 +10,8 @@ import type { Html } from './layouts/layout.ts'
 /** The `sizes` attribute for each use of an image. */
 const shownWidths = {
   thumbnail: '6rem',
-  card: '(max-width: 768px) 50vw, 18rem',
+  // A cropped photo is wider than its card, which shows on a coarse screen.
+  card: '(max-width: 768px) 50vw, (max-resolution: 1.3x) 30rem, 18rem',
   page: '(max-width: 768px) 100vw, 50vw',
   banner: '100vw',
   slide: '(max-width: 768px) 100vw, 50vw',

@@ -80,7 +80,11 @@ export function recipientLines(i18n: I18n, contact: Contact): string[] {
 /** Returns the lines that name the buyer, with the VAT ID. */
 export function buyerLines(i18n: I18n, contact: Contact, vatIdLabel = i18n.t('billing.vatId')): string[] {
   const { company, vatId, billingAddress = pickAddress(contact) } = contact
-  return [company ?? [], addressLines(i18n, billingAddress), vatId ? `${vatIdLabel}: ${vatId}` : []].flat()
+  return [
+    company ?? [],
+    addressLines(i18n, billingAddress),
+    vatId ? i18n.labeled(vatIdLabel, vatId) : [],
+  ].flat()
 }
 
 /** Returns whether a contact says more about its buyer than the parcel's label does. */

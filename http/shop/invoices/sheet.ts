@@ -56,8 +56,8 @@ function toSeller({ i18n, seller, sellerCountry, buyer }: Source): Party {
     isAbroad && seller.city !== undefined && countryName(i18n, sellerCountry),
     seller.email,
     seller.phone,
-    vatId && `${i18n.t('sheet.vatId')}: ${vatId}`,
-    taxId && `${i18n.t('sheet.taxId')}: ${taxId}`,
+    vatId && i18n.labeled(i18n.t('sheet.vatId'), vatId),
+    taxId && i18n.labeled(i18n.t('sheet.taxId'), taxId),
   ])
   return { label: seller.name, lines }
 }
@@ -65,7 +65,7 @@ function toSeller({ i18n, seller, sellerCountry, buyer }: Source): Party {
 function listParties({ i18n, buyer, sellerCountry }: Source): Party[] {
   if (buyer === null) return []
   const { company, vatId, recipient } = buyer
-  const vatIdLine = vatId && `${i18n.t('sheet.vatId')}: ${vatId}`
+  const vatIdLine = vatId && i18n.labeled(i18n.t('sheet.vatId'), vatId)
   const lines = compact([company, ...addressLines(i18n, buyer, sellerCountry), vatIdLine])
   return compact([
     { label: i18n.t('sheet.buyer'), lines },
@@ -92,7 +92,7 @@ function formatIntro({ i18n, corrects, isReversal, replaces, invoicedAt }: Sourc
 
 /** Returns the title of a line. One without units is a price reduction. */
 export function formatLineTitle(i18n: I18n, { title, quantity }: Invoice['lines'][number]): string {
-  return quantity === 0 ? `${i18n.t('sheet.reduction')}: ${title}` : title
+  return quantity === 0 ? i18n.labeled(i18n.t('sheet.reduction'), title) : title
 }
 
 function toGoods({ i18n, money, lines, isTaxed }: Source): Sheet['goods'] {

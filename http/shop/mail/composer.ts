@@ -52,8 +52,13 @@ export function createMailComposer(shop: AppContext, rules: readonly MailRule[])
       ...(replyTo === null ? {} : { replyTo }),
       senderName: toHeaderText(brand.name),
       subject: toHeaderText(content.subject),
-      text: renderText(content, frame),
-      html: renderHtml(content, frame, { ...brand, locale: shop.i18n.languages.mail }, logo),
+      text: renderText(shop.i18n, content, frame),
+      html: renderHtml(
+        content,
+        frame,
+        { theme: shop.branding.theme, language: shop.i18n.languages.mail },
+        logo,
+      ),
       attachments: [
         ...(logo === null ? [] : [logo.attachment]),
         ...content.blocks.flatMap(attachImages),

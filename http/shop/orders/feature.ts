@@ -16,7 +16,7 @@ import { adminOrderRoutes } from './api/admin.ts'
 import { orderChangeRoutes } from './api/changes.ts'
 import { shipmentRoutes } from './api/shipments.ts'
 import { orderRoutes } from './api/store.ts'
-import { checkoutStyles, checkoutScript } from './checkout/view.ts'
+import { checkoutScript } from './checkout/view.ts'
 import { orderMails } from './mail/mails.ts'
 import { orderProblemFields } from './schemas.ts'
 import { orderEvents } from './serializers.ts'
@@ -44,9 +44,9 @@ export const ordersFeature = defineFeature({
     { section: 'orders', position: 10, href: '/admin/orders', label: msg('Orders'), count: countOpenOrders },
   ],
   assets: [
-    checkoutStyles,
     checkoutScript,
     appendTo('personal.css', new URL('./checkout/checkout.css', import.meta.url)),
+    appendTo('personal.css', new URL('./checkout/checkout-form.css', import.meta.url)),
     appendTo('admin.css', new URL('./admin/orders.css', import.meta.url)),
     appendTo('admin.css', new URL('./admin/print.css', import.meta.url)),
   ],

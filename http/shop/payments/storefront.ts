@@ -7,7 +7,6 @@ import { isSoukError } from '../../../node/util/errors.ts'
 import type { AppContext } from '../../core/context.ts'
 import { seeOther, visitors } from '../../core/routes/page.ts'
 import { costs } from '../../core/server/rate-limits/costs.ts'
-import { defineAsset } from '../../core/ui/assets/sources.ts'
 import { factList, notice } from '../../core/ui/components.ts'
 import { toQueryString } from '../../core/ui/format.ts'
 import type { I18n } from '../../core/ui/i18n/messages.ts'
@@ -23,9 +22,6 @@ import {
   type PaymentProvider,
 } from './provider.ts'
 import { createTransferQr, listTransferFacts } from './transfer.ts'
-
-/** The styles of a page with `paymentNotice`. */
-export const paymentStyles = defineAsset('payment.css', new URL('./storefront.css', import.meta.url))
 
 /** Makes a link to the shop relative, because the shopper may use another host than the configured one. */
 function toHref({ shopUrl }: AppContext, url: string): string {
@@ -127,7 +123,7 @@ async function forwardView(shop: AppContext, access: OrderAccess, provider: Paym
     const content = html`<p class="notice" role="alert">${i18n.t(reason)}</p>
       ${paymentNotice(shop, order)}
       <p><a href="${orderPath(access)}">${i18n.t('checkout.orderedLink')}</a></p>`
-    return withProblemStatus({ title, body: page(content), styles: [paymentStyles] }, error)
+    return withProblemStatus({ title, body: page(content) }, error)
   }
 }
 

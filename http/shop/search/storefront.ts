@@ -37,15 +37,9 @@ function list(shop: SharedContext, q: string, found: ReturnType<typeof suggest>)
   const { total, nearest } = found
   const products = found.products.map(({ product: stored, variant, image }) => {
     const product = toShownProduct(shop.node, stored)
-    const name = html`<span>${product.title} ${listNotes(shop, product)}</span>`
-    const price = html`<strong class="nowrap">${formatListPrice(i18n, product)}</strong>`
-    return option(
-      productPath(product.handle, variant),
-      productImage(image, '', 'thumbnail'),
-      name,
-      ' ',
-      price,
-    )
+    const price = html`<strong>${formatListPrice(i18n, product)}</strong>`
+    const text = html`<span>${product.title} ${price} ${listNotes(shop, product)}</span>`
+    return option(productPath(product.handle, variant), productImage(image, '', 'thumbnail'), text)
   })
   const categories = found.categories.map(({ name, count }) => {
     const filter = { q: nearest?.q ?? q, category: name }

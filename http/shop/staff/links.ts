@@ -42,10 +42,13 @@ export async function findLinkedPerson(
 
 async function send(shop: AppContext, { email }: Person, content: Omit<Content, 'title'>): Promise<boolean> {
   if (!shop.node.mail.isConfigured()) return false
-  const { brand } = shop.branding
+  const { brand, theme, admin } = shop.branding
   const titled = { ...content, title: content.subject }
   const frame = { name: brand.name, footer: '', links: [] }
-  const bodies = { text: renderText(titled, frame), html: renderHtml(titled, frame, brand, null) }
+  const bodies = {
+    text: renderText(admin, titled, frame),
+    html: renderHtml(titled, frame, { theme, language: admin.languages.mail }, null),
+  }
   const { subject } = content
   return await shop.node.mail.sendOnce({
     to: email,

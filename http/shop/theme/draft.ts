@@ -21,7 +21,12 @@ import {
 } from '../../core/ui/theme/theme.ts'
 
 /** The fields that the role `catalog` may change: those that put no words on the checkout or an order. */
-const catalogFields: ReadonlySet<string> = new Set([...Object.keys(presets.modern), 'darkMode', 'home'])
+const catalogFields: ReadonlySet<string> = new Set([
+  ...Object.keys(presets.modern),
+  'darkMode',
+  'lowStockNote',
+  'home',
+])
 
 /** Returns whether a staff member may change a field. */
 export function mayChange(staff: Staff, field: string): boolean {

@@ -56,13 +56,13 @@ export function listReceiptFacts(shop: Sources, { receivedAt, statement }: Recei
   return [[i18n.t('withdraw.receivedAt'), i18n.date(receivedAt, receiptTime)], ...listFacts(shop, statement)]
 }
 
-function factsText(facts: readonly Fact[]): string {
-  return facts.map(([label, value]) => `${label}: ${value}\n`).join('')
+function factsText({ i18n }: Sources, facts: readonly Fact[]): string {
+  return facts.map(([label, value]) => `${i18n.labeled(label, value)}\n`).join('')
 }
 
 /** Returns a receipt as plain text. */
 export function formatReceipt(shop: Sources, receipt: Receipt): string {
-  return `${shop.i18n.t('withdraw.receiptTitle')}\n\n${factsText(listReceiptFacts(shop, receipt))}`
+  return `${shop.i18n.t('withdraw.receiptTitle')}\n\n${factsText(shop, listReceiptFacts(shop, receipt))}`
 }
 
 /** Renders a form that sends the statement again. With the same key, it is the same withdrawal. */
@@ -88,7 +88,7 @@ function failureHtml(shop: AppContext, statement: Statement, isUnknown: boolean)
   // Replies to the shop's e-mails go to the same address, so it is no secret.
   const { merchantAddress, senderAddress } = node.settings.read(mailSetting).value
   const email = merchantAddress ?? senderAddress
-  const draft = { subject: i18n.t('withdraw.title'), body: factsText(listFacts(shop, statement)) }
+  const draft = { subject: i18n.t('withdraw.title'), body: factsText(shop, listFacts(shop, statement)) }
   return html`<p><strong>${i18n.t(isUnknown ? 'withdraw.unknown' : 'withdraw.failed')}</strong></p>
     <p>${i18n.t('withdraw.otherWays')}</p>
     ${email === null ? '' : html`<p><a href="${toMailtoUrl(email, draft)}">${i18n.t('withdraw.byEmail', { email: formatEmail(email) })}</a></p>`}

@@ -82,6 +82,11 @@ export class I18n {
       .map(({ value }) => value)}`
   }
 
+  /** Joins a label and its value with the language's colon. */
+  labeled(label: string, value: string): string {
+    return this.t('frame.labeled', { label, value })
+  }
+
   /** Formats an amount in minor units. */
   money(amount: number, currency: string): string {
     const digits = this.#currencyDigits()

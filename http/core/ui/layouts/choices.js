@@ -2,6 +2,7 @@
  * Keeps controls and content in step on a slow network. The newest read replaces earlier ones (hx-sync), writes run in order, and when
  * no request is left, the controls show what the server rendered.
  */
+/* global htmx -- precedes this file in the bundle */
 
 /** Controls that send a request when they change. */
 const liveControls = '[hx-trigger*=change] :is(select, input:not([type=hidden]))'
@@ -102,7 +103,7 @@ addEventListener('pageshow', ({ persisted }) => {
 // Fire `change` for controls that the visitor changed before the scripts loaded, so that htmx sends their requests. The
 // microtask waits until the rest of the bundle has added its listeners.
 queueMicrotask(() => {
-  globalThis.htmx?.process(document.body)
+  htmx.process(document.body)
   for (const control of document.querySelectorAll(liveControls))
     if (isChanged(control) && !control.matches('[type=radio]:not(:checked)'))
       control.dispatchEvent(new Event('change', { bubbles: true }))

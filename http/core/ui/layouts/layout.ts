@@ -61,7 +61,6 @@ function head(shop: SharedContext, view: View, layout: Layout): Html {
     ${[...new Set([coreAssets.shopStyles, ...(layout.styles ?? []), ...styles, ...lastStyles])].map((style) => html`<link rel="stylesheet" href="${assets.url(style)}" />`)}
     <link rel="icon" href="${layout.icon}" />
     ${layout.head(view)}${view.head}
-    <script src="${assets.url(coreAssets.htmx)}" defer></script>
     ${[coreAssets.shopScript, ...(layout.scripts ?? []), ...scripts].map(own)}
   </head>`
 }

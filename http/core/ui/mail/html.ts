@@ -1,8 +1,9 @@
 /** Renders e-mails with tables and inline styles, because many mail clients drop other layouts and stylesheets. */
 
 import { escapeHtml } from '../format.ts'
-import type { ResolvedBrand } from '../theme/brand.ts'
 import { type Colors, computePalette, computePalettes } from '../theme/colors.ts'
+import { getColorScheme } from '../theme/styles.ts'
+import type { Theme } from '../theme/theme.ts'
 import type { Block, Content, Frame, Link, Row } from './content.ts'
 
 /** An attached logo, with its size in CSS pixels. */
@@ -133,10 +134,16 @@ function renderFooter(palette: Palette, { footer, links }: Frame, appendix: read
   return box(style, [...parts, renderAll(palette, appendix)].join('\n'))
 }
 
-/** Renders the HTML document of an e-mail in the brand's colors, for light and dark mode. It loads nothing remote. */
-export function renderHtml(content: Content, frame: Frame, brand: ResolvedBrand, logo: Logo | null): string {
+/** Renders the HTML document of an e-mail in the theme's colors, with its dark mode if it has one. It loads nothing remote. */
+export function renderHtml(
+  content: Content,
+  frame: Frame,
+  { theme, language }: { readonly theme: Theme; readonly language: string },
+  logo: Logo | null,
+): string {
   const { subject, title, intro, blocks, appendix = [] } = content
-  const palette = computePalette(brand)
+  const palette = computePalette(theme)
+  const scheme = getColorScheme(theme)
   const card = box(
     `class="card line" style="background-color:${palette['card']};border:1px solid ${palette['line']};border-radius:12px;padding:28px"`,
     `<h1 style="margin:0;font-size:24px;line-height:32px">${escapeHtml(title)}</h1>
@@ -151,15 +158,15 @@ ${column.join('\n')}
 <!--[if mso]></td></tr></table><![endif]-->`
   const paper = `class="paper" style="background-color:${palette['paper']}`
   return `<!doctype html>
-<html lang="${escapeHtml(brand.locale)}">
+<html lang="${escapeHtml(language)}">
 <head>
 <meta charset="utf-8">
 <meta name="viewport" content="width=device-width,initial-scale=1">
-<meta name="color-scheme" content="light dark">
+<meta name="color-scheme" content="${scheme ?? 'light dark'}">
 <title>${escapeHtml(subject)}</title>
 <style>
 @media (max-width:480px){.card{padding:20px 16px!important}}
-${darkStyles(brand)}
+${scheme === null ? darkStyles(theme) : ''}
 </style>
 </head>
 <body ${paper};margin:0">

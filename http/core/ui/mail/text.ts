@@ -1,26 +1,40 @@
+import type { I18n } from '../i18n/messages.ts'
 import type { Block, Content, Frame, Link, Row } from './content.ts'
 
+function renderBelow(i18n: I18n, label: string, value: string): string {
+  return `${i18n.labeled(label, '').trimEnd()}\n${value}`
+}
+
 /** The URL has a line of its own, so that mail clients link all of it and nothing else. */
-function renderLink({ label, url }: Link): string {
-  return `${label}:\n${url}`
+function renderLink(i18n: I18n, { label, url }: Link): string {
+  return renderBelow(i18n, label, url)
 }
 
-function renderRow({ label, value, detail }: Row): string {
-  const separator = value.includes('\n') ? '\n' : ' '
-  return `${label}${detail === undefined ? '' : ` (${detail})`}:${separator}${value}`
+function renderRow(i18n: I18n, { label, value, detail }: Row): string {
+  const name = detail === undefined ? label : `${label} (${detail})`
+  return value.includes('\n') ? renderBelow(i18n, name, value) : i18n.labeled(name, value)
 }
 
-function renderBlock(block: Block): string {
+function renderBlock(i18n: I18n, block: Block): string {
   if ('png' in block) return ''
-  if ('blocks' in block) return block.blocks.map(renderBlock).filter(Boolean).join('\n\n')
-  if ('rows' in block) return block.rows.map(renderRow).join('\n')
-  if ('url' in block) return renderLink(block)
+  if ('blocks' in block)
+    return block.blocks
+      .map((one) => renderBlock(i18n, one))
+      .filter(Boolean)
+      .join('\n\n')
+  if ('rows' in block) return block.rows.map((row) => renderRow(i18n, row)).join('\n')
+  if ('url' in block) return renderLink(i18n, block)
   return block.kind === 'heading' ? `${block.text}\n${'-'.repeat(block.text.length)}` : block.text
 }
 
 /** Renders the plain text of an e-mail. */
-export function renderText({ title, intro, blocks, appendix = [] }: Content, frame: Frame): string {
-  const footer = [frame.footer, ...frame.links.map(renderLink)]
-  const parts = [title, intro, ...blocks.map(renderBlock), '---', ...footer, ...appendix.map(renderBlock)]
+export function renderText(
+  i18n: I18n,
+  { title, intro, blocks, appendix = [] }: Content,
+  frame: Frame,
+): string {
+  const render = (block: Block): string => renderBlock(i18n, block)
+  const footer = [frame.footer, ...frame.links.map((link) => renderLink(i18n, link))]
+  const parts = [title, intro, ...blocks.map(render), '---', ...footer, ...appendix.map(render)]
   return `${parts.join('\n\n')}\n`
 }

@@ -57,6 +57,7 @@ function defineFields(object: typeof z.object) {
     photoRatio: z.enum(['portrait', 'square', 'landscape']),
     photoFit: z.enum(['cover', 'contain']).describe('`cover` crops photos to the ratio'),
     logoPosition: z.enum(['start', 'center']),
+    lowStockNote: z.boolean().describe('Whether a product’s page says that only a few are left'),
     announcement: object({
       text: trimmed(themeLimits.announcementLength).min(1),
       href: hrefSchema.nullable().default(null),
@@ -129,6 +130,7 @@ export const draftSetting = defineSetting('theme-draft')
 export const defaultTheme: Theme = {
   ...presets.modern,
   darkMode: false,
+  lowStockNote: true,
   announcement: null,
   menu: null,
   footerColumns: null,

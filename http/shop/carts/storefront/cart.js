@@ -1,7 +1,7 @@
 /**
  * Progressive enhancement for the cart: the item count in the header, and changes without a page load.
  */
-/* global htmx, beginWrite, endWrite, parseHtml, showNotice, showUnreachable, showProblem -- from shop.js and choices.js, which precede this file in the bundle */
+/* global htmx, beginWrite, endWrite, parseHtml, showNotice, showUnreachable, showProblem -- from htmx, shop.js and choices.js, which precede this file in the bundle */
 {
   const fragmentHeaders = { 'HX-Request': 'true', Accept: 'text/html' }
 

@@ -169,7 +169,8 @@ function emptyCart(i18n: I18n): Html {
 
 function cartList(shop: AppContext, cart: CartView): Html {
   const { i18n } = shop
-  return html`<ul class="cart">
+  return html`<div class="cart-columns">
+    <ul class="cart">
       ${toShownItems(shop.node, cart).map((shown, index) => itemRow(shop, cart.items[index]!, shown, cart.currency))}
     </ul>
     <div class="cart-end">
@@ -180,7 +181,8 @@ function cartList(shop: AppContext, cart: CartView): Html {
           : html`<p class="remark subline">${i18n.t('cart.goneFirst')}</p>`
       }
       <a href="/">${i18n.t('cart.look')}</a>
-    </div>`
+    </div>
+  </div>`
 }
 
 type CartMessages = {

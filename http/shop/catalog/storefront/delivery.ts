@@ -41,11 +41,11 @@ function describeDelivery({ i18n, node }: SharedContext, variant: Variant, isBac
 
 /** Renders the note on a variant that is on backorder or low in stock. It never has a quantity. */
 export function stockNote(shop: SharedContext, variant: Variant): Html | '' {
-  const { i18n, node } = shop
+  const { i18n, node, branding } = shop
   const date = findBackorderDate(shop, variant)
   if (date !== null)
     return html`<p class="remark">${i18n.t('backorder.expected', { day: i18n.day(date) })}</p>`
-  return node.stock.isLow(variant.id)
+  return branding.theme.lowStockNote && node.stock.isLow(variant.id)
     ? html`<p class="remark low-stock">${i18n.t('product.lowStock')}</p>`
     : ''
 }

@@ -85,7 +85,11 @@ export function activeOptionFilters(
 ): Html[] {
   const links = option.map((one) => {
     const others = option.filter((other) => other !== one).map(formatOptionFilter)
-    return removalLink(i18n, path + toQueryString({ ...filter, option: others }), `${one.name}: ${one.value}`)
+    return removalLink(
+      i18n,
+      path + toQueryString({ ...filter, option: others }),
+      i18n.labeled(one.name, one.value),
+    )
   })
   if (available === undefined) return links
   const text = i18n.t(available ? 'catalog.available' : 'product.soldOut')

@@ -72,9 +72,10 @@ function sortForm({ i18n, path, filter }: FacetPanel, chosen: ProductSort, isMan
  * Renders the "Show more" link. It reloads the product list with a higher `limit`, so that the Back button restores the
  * scroll position. At the maximum `limit`, the link leads to the next page by cursor instead.
  */
-function pagination({ i18n, path, filter }: FacetPanel, shown: ProductPage, query: ProductQuery): Html {
+function pagination({ i18n, path, filter }: FacetPanel, shown: ProductPage, query: ProductQuery): Html | '' {
   const { next, total, items } = shown
   const { limit, cursor } = query
+  if (next === null && cursor === undefined && total <= listLimitDefault) return ''
   const first =
     cursor === undefined ? '' : html`<a href="${path}${toQueryString(filter)}">${i18n.t('catalog.first')}</a>`
   const isLong = limit >= listLimitMax

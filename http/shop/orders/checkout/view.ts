@@ -35,12 +35,6 @@ import {
 /** The script of the checkout form. */
 export const checkoutScript = defineAsset('checkout.js', new URL('./checkout.js', import.meta.url))
 
-/** The styles of the checkout form. */
-export const checkoutStyles = defineAsset(
-  'checkout-form.css',
-  new URL('./checkout-form.css', import.meta.url),
-)
-
 /** What the page says about the last submission. */
 export type Feedback = {
   readonly errors?: Errors
@@ -235,5 +229,5 @@ export function checkoutView(checkout: PricedCheckout, feedback: Feedback = {}):
   // Send guests `no-cache`, so that the browser may store the page and restore form input on Back. Account holders keep the
   // default `no-store`, because their address book must not reappear after logout.
   const headers = isGuest(cart.user) ? { 'Cache-Control': 'private, no-cache' } : {}
-  return { title, body, headers, isCheckout: true, styles: [checkoutStyles], scripts: [checkoutScript] }
+  return { title, body, headers, isCheckout: true, scripts: [checkoutScript] }
 }

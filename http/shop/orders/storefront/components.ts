@@ -129,10 +129,11 @@ function balanceHtml(i18n: I18n, order: OrderRecord): Html | '' {
   return html`${rows} ${balance === 0 ? '' : due}`
 }
 
-/** Returns the amount of a payment, refund or credit as a suffix of its label, so that a part does not read as the whole. */
-function amountSuffix(i18n: I18n, { currency }: OrderRecord, { amount, credit }: HistoryEntry): string {
-  const shown = amount ?? credit?.total
-  return shown === undefined ? '' : `: ${i18n.money(shown, currency)}`
+/** Names an entry. A payment, refund or credit has its amount, so that a part does not read as the whole. */
+function describeEntry(i18n: I18n, order: OrderRecord, entry: HistoryEntry): string {
+  const label = i18n.t(`order.${nameEntry(order, entry)}`)
+  const amount = entry.amount ?? entry.credit?.total
+  return amount === undefined ? label : i18n.labeled(label, i18n.money(amount, order.currency))
 }
 
 /** Renders items or documents, each with a second line and its amount. */
@@ -182,7 +183,7 @@ export function orderHistory(i18n: I18n, order: OrderRecord): Html {
       ${shown.map(
         (entry) =>
           html`<li>
-            ${i18n.t(`order.${nameEntry(order, entry)}`)}${amountSuffix(i18n, order, entry)}
+            ${describeEntry(i18n, order, entry)}
             <small><time datetime="${entry.at}">${i18n.time(entry.at)}</time></small>
           </li>`,
       )}

@@ -19,7 +19,7 @@ import { ownEmail } from '../../accounts/storefront/components.ts'
 import { requireOwnInvoice } from '../../invoices/actions.ts'
 import { downloadPdf } from '../../invoices/pdf/file.ts'
 import { invoiceListHtml, invoiceView, loadInvoiceHeads } from '../../invoices/storefront.ts'
-import { paymentNotice, paymentStyles } from '../../payments/storefront.ts'
+import { paymentNotice } from '../../payments/storefront.ts'
 import { orderHistory, staleNotice, headline, orderContents } from './components.ts'
 
 const numberLengthMax = 40
@@ -115,7 +115,7 @@ const foundForm = shopperForm({
       ${orderContents(shop, { ...order, lineMetadata: undefined })} ${orderHistory(i18n, order)}
       ${invoices || html`<p><small>${i18n.t('find.less')}</small></p>`}
     </section>`
-    return { title: order.number ?? '', body, styles: [paymentStyles] }
+    return { title: order.number ?? '', body }
   },
 })
 

@@ -31,7 +31,7 @@ import { itemCountCookie } from '../../carts/storefront/components.ts'
 import { verificationOffer } from '../../customers/verification.ts'
 import { invoiceListHtml, loadInvoiceHeads } from '../../invoices/storefront.ts'
 import { findWayToPay, getPaymentProvider } from '../../payments/provider.ts'
-import { payLink, paymentNotice, paymentStyles } from '../../payments/storefront.ts'
+import { payLink, paymentNotice } from '../../payments/storefront.ts'
 import { withPurchase } from '../../snippets/storefront.ts'
 import { orderWithdrawalHtml } from '../../withdrawals/storefront.ts'
 import { requireOrder } from '../actions.ts'
@@ -148,23 +148,27 @@ async function orderPage({ shop, context, shopper }: Visit, access: OrderAccess,
     html`<a href="${orderPath(access, `/invoices/${invoice}`)}">${label}</a>`
   const body = html`<section
     id="order"
-    class="order"
+    class="order order-columns"
     data-status="${status}"
     ${raw(isNew ? 'data-new="true"' : '')}
     ${pollingAttributes(shop, access, isNew, paying)}
     hx-select="#order"
     hx-swap="outerMorph"
   >
-    ${staleNotice(i18n, found)} ${alert(message ?? null)}
-    ${isNew ? confirmation(shop, order, viewer, paying) : html`${headline(shop, order)} ${paymentNotice(shop, order, paying > 0)}`}
-    ${orderContents(shop, order)} ${orderContact(i18n, order)}
-    ${owner && (await saveAddressLink(shop, owner, order))}
-    ${invoiceListHtml(shop, found, invoices, { open })} ${isNew ? '' : orderHistory(i18n, order)}
-    ${link?.scope === 'payment' ? '' : await orderWithdrawalHtml(shop, order, wantsConfirmation)}
-    ${link === null ? actionsHtml(i18n, order, isNew) : html`<p class="no-print"><a href="/">${i18n.t('cart.look')}</a></p>`}
+    <div>
+      ${staleNotice(i18n, found)} ${alert(message ?? null)}
+      ${isNew ? confirmation(shop, order, viewer, paying) : html`${headline(shop, order)} ${paymentNotice(shop, order, paying > 0)}`}
+    </div>
+    <div class="order-contents">${orderContents(shop, order)}</div>
+    <div>
+      ${orderContact(i18n, order)} ${owner && (await saveAddressLink(shop, owner, order))}
+      ${invoiceListHtml(shop, found, invoices, { open })} ${isNew ? '' : orderHistory(i18n, order)}
+      ${link?.scope === 'payment' ? '' : await orderWithdrawalHtml(shop, order, wantsConfirmation)}
+      ${link === null ? actionsHtml(i18n, order, isNew) : html`<p class="no-print"><a href="/">${i18n.t('cart.look')}</a></p>`}
+    </div>
   </section>`
   const title = number ?? i18n.t('order.title')
-  const view = withoutReferrer(access, { title, body, headers: staleHeaders(found), styles: [paymentStyles] })
+  const view = withoutReferrer(access, { title, body, headers: staleHeaders(found) })
   return withPurchase(shop, view, order, { isNew: isNew && link === null, isBackFromPaying: paying > 0 })
 }
 

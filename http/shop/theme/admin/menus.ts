@@ -61,7 +61,7 @@ export const menuPages = editPages({
       'menu',
       t('List my collections automatically'),
       treeInput({ itemsMax: themeLimits.menuItems, sublabel: t('In submenu'), hasTopLinks: true }),
-      createMenu(shop).map((link) => ({ ...link, links: [] })),
+      createMenu(shop),
     ),
     footerColumns: orAutomatic(
       input,

@@ -20,7 +20,11 @@ import { editorForm, notices, warningList } from './frame.ts'
 
 const path = '/admin/theme'
 type Preset = keyof typeof presets
-const styleFields = [...(Object.keys(presets.modern) as (keyof typeof presets.modern)[]), 'darkMode'] as const
+const styleFields = [
+  ...(Object.keys(presets.modern) as (keyof typeof presets.modern)[]),
+  'darkMode',
+  'lowStockNote',
+] as const
 
 const presetTexts: { readonly [name in Preset]: [title: string, hint: string] } = {
   modern: [msg('Modern'), msg('Light and friendly')],
@@ -118,6 +122,7 @@ function styleInputs(input: InputTypes, theme: Theme) {
       ['cover', t('Crop them')],
       ['contain', t('Show them whole')],
     ]),
+    lowStockNote: input.checkbox(t('Tell shoppers when stock is low')),
   }
 }
 
@@ -139,6 +144,7 @@ const editor = new Editor({
         section(t('Colors'), [pair(fields.accent, fields.paper), fields.ink, fields.darkMode]),
         section(t('Fonts'), [pair(fields.headingFont, fields.bodyFont), fields.headingCase, upload]),
         section(t('Layout'), pair(fields.corners, fields.logoPosition, fields.photoRatio, fields.photoFit)),
+        section(t('Product page'), fields.lowStockNote),
       ],
     }
   },

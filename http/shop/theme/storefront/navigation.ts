@@ -8,8 +8,8 @@ import { themeLimits } from '../../../core/ui/theme/theme.ts'
 import { collectionPath } from '../../collections/actions.ts'
 import { contentPageHref } from '../../content/storefront.ts'
 
-/** The most collections in a column of the footer. */
-const columnLengthMax = 5
+/** The most collections in the header's row, and in a column of the footer. */
+const collectionsMax = 5
 
 function tryDecode(segment: string): string {
   return new URLSearchParams(`name=${segment.replaceAll('+', '%2B')}`).get('name') ?? ''
@@ -26,19 +26,25 @@ export function findTarget({ node }: SharedContext, href: string): 'shown' | 'un
   return collection.published ? 'shown' : 'unpublished'
 }
 
-/** Returns the links to the collections that are in the menu, and to all products. */
-function listCollectionLinks({ node, i18n }: SharedContext, lengthMax: number): Link[] {
+function listCollectionLinks({ node }: SharedContext): Link[] {
   const listed = node.collections.published.filter(({ inMenu }) => inMenu)
-  return [
-    ...listed.slice(0, lengthMax).map((one) => ({ label: one.title, href: collectionPath(one) })),
-    ...(listed.length > lengthMax ? [{ label: i18n.t('catalog.allCollections'), href: '/collections' }] : []),
-    { label: i18n.t('catalog.title'), href: '/products' },
-  ]
+  return listed.map((one) => ({ label: one.title, href: collectionPath(one) }))
 }
 
-/** Returns the menu of a theme that has none of its own. */
-export function createMenu(shop: SharedContext): Link[] {
-  return listCollectionLinks(shop, themeLimits.menuItems - 2)
+/** Returns the menu of a theme that has none of its own. Many collections go into a submenu, so that the header keeps to one row. */
+export function createMenu(shop: SharedContext): (Link & { links: Link[] })[] {
+  const { i18n } = shop
+  const links = listCollectionLinks(shop)
+  const submenu = {
+    label: i18n.t('catalog.collections'),
+    href: '/collections',
+    links: links.slice(0, themeLimits.sublinks),
+  }
+  const shown = links.length > collectionsMax ? [...links.slice(0, 3), submenu] : links
+  return [...shown, { label: i18n.t('catalog.title'), href: '/products' }].map((item) => ({
+    links: [],
+    ...item,
+  }))
 }
 
 /** Returns the footer's columns of a theme that has none of its own. The legal pages stay in the last row. */
@@ -48,12 +54,20 @@ export function createFooterColumns(shop: SharedContext): { label: string; links
   const pages = node.content.pages
     .filter((page) => !legal.has(page))
     .map((page) => ({ label: page.title, href: contentPageHref(page) }))
+  const collections = listCollectionLinks(shop)
+  const catalog = [
+    ...collections.slice(0, collectionsMax),
+    ...(collections.length > collectionsMax
+      ? [{ label: i18n.t('catalog.allCollections'), href: '/collections' }]
+      : []),
+    { label: i18n.t('catalog.title'), href: '/products' },
+  ]
   const account = [
     { label: i18n.t('account.title'), href: '/account' },
     { label: i18n.t('frame.orders'), href: '/orders' },
   ]
   return [
-    { label: i18n.t('frame.shopColumn'), links: listCollectionLinks(shop, columnLengthMax) },
+    { label: i18n.t('frame.shopColumn'), links: catalog },
     { label: i18n.t('frame.more'), links: [...pages, ...(branding.brand.footer?.links ?? [])] },
     { label: i18n.t('frame.accountColumn'), links: account },
   ].filter(({ links }) => links.length > 0)

@@ -141,7 +141,6 @@ describe('storefront', () => {
   test('assets have an ETag and a long cache lifetime; placeholders are generated from names', async () => {
     const { get, app } = await shop()
     for (const name of [
-      'htmx.js',
       'shop.css',
       'admin.css',
       'shop.js',

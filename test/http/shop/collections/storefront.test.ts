@@ -92,11 +92,12 @@ test('shoppers find no trace of an unpublished collection', async () => {
     expect((await fetchFrom(app, path)).status).toBe(404)
 })
 
-test('the menu has eight collections, and links to the pages that list all', async () => {
+test('many collections go into a submenu, which links to the pages that list all', async () => {
   const { app } = await stockedShop()
   for (let index = 0; index < 25; index += 1) await put(app, `collections/c${index}`, { title: `C${index}` })
   const first = await page(app, '/collections')
-  expect(listMenu(first).slice(7)).toEqual(['/collections/c7', '/collections', '/products'])
+  const paths = (length: number) => Array.from({ length }, (_, index) => `/collections/c${index}`)
+  expect(listMenu(first)).toEqual([...paths(3), ...paths(20), '/collections', '/products'])
   expect([first.includes('C24'), first.includes('href="/collections?page=2"')]).toEqual([false, true])
   expect(await page(app, '/collections?page=2')).toContain('C24')
   expect((await fetchFrom(app, '/collections?page=3')).status).toBe(404)

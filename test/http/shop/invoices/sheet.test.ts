@@ -77,3 +77,9 @@ test('a credit note is listed with a minus, unless it only moves tax', () => {
     formatInvoiceTotal(new I18n('en', () => 2), { ...base, kind: 'credit-note', total }, 'EUR')
   expect([format(100), format(0)]).toEqual(['−€1.00', '€0.00'])
 })
+
+test('a French document has a space before each colon', () => {
+  const { seller, parties } = toSheet(new I18n('fr', () => 2), { ...base, buyer: company })
+  const lines = [seller, ...parties].flatMap((party) => party.lines).join('\n')
+  expect(new Set(lines.match(/.:/g))).toEqual(new Set(['\u00a0:']))
+})

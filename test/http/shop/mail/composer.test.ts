@@ -6,6 +6,7 @@ import { contentPagesSetting } from '../../../../node/shop/content/content-page.
 import { legalSetting } from '../../../../node/shop/content/legal.ts'
 import { configure, shippingRate } from '../../../fixtures/checkout.ts'
 import { fetchFrom, type TestNode } from '../../../fixtures/shop.ts'
+import { publishTheme } from '../theme/client.ts'
 import { contact, mailingShop, order, readMails } from './mailbox.ts'
 
 async function setBrand({ node: { settings } }: TestNode, brand: Brand): Promise<void> {
@@ -23,6 +24,21 @@ test('an e-mail has the shop’s language, texts, colors and time zone', async (
   expect(mail).toMatchObject({ senderName: 'Möbel Müller', subject: 'Ihre Bestellung S-000001' })
   for (const part of ['lang="de"', 'Danke schön!', 'background-color:#8a1c4b', '112,80', 'GMT+9'])
     expect(mail?.html).toContain(part)
+})
+
+test('an e-mail turns dark only if the shop does', async () => {
+  const app = await mailingShop()
+  await order(app)
+  expect((await readMails(app))[0]?.html).not.toContain('dark')
+  await publishTheme(app, { darkMode: true })
+  expect((await readMails(app))[0]?.html).toContain('prefers-color-scheme:dark')
+})
+
+test('the text of a French e-mail has a space before each colon', async () => {
+  const app = await mailingShop()
+  await setBrand(app, { locale: 'fr' })
+  await order(app)
+  expect(new Set((await readMails(app))[0]?.text.match(/.:(?=\s)/g))).toEqual(new Set(['\u00a0:']))
 })
 
 test('no typed text adds markup or a header', async () => {

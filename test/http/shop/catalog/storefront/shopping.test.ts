@@ -5,6 +5,7 @@ import { slugify } from '../../../../../http/core/ui/format.ts'
 import { findColors, isColorOption } from '../../../../../http/shop/catalog/storefront/colors.ts'
 import { allowBackorders, configure, setStock, shippingRate } from '../../../../fixtures/checkout.ts'
 import { asAdmin, fetchFrom, startShop } from '../../../../fixtures/shop.ts'
+import { publishTheme } from '../../theme/client.ts'
 
 const price = { amount: 2_000, currency: 'USD' }
 const sized = (handle: string, ...kinds: string[]) =>
@@ -47,7 +48,7 @@ async function setUp() {
     }
     return rendered
   }
-  return { node: app.node, put, get, read, cards, listRendered }
+  return { app, node: app.node, put, get, read, cards, listRendered }
 }
 
 test('filters match one variant, which the card links to, in lists, searches, collections and the API', async () => {
@@ -117,7 +118,7 @@ test('a change renders again only the pages that show it', async () => {
 })
 
 test('the product page says what holds for its variant: delivery, free shipping, low stock or a backorder', async () => {
-  const { node, put, read, listRendered } = await setUp()
+  const { app, node, put, read, listRendered } = await setUp()
   const days = (min: number, max: number) => ({ deliveryDays: { min, max } })
   await configure(node, {
     shippingRates: [
@@ -143,6 +144,8 @@ test('the product page says what holds for its variant: delivery, free shipping,
   await setStock(node, 'mug', 5)
   expect(await notes()).toContain('Low stock')
   expect(await listRendered(['/products/mug'], () => setStock(node, 'mug', 1))).toEqual([])
+  await publishTheme(app, { lowStockNote: false })
+  expect(await notes()).not.toContain('Low stock')
   await setStock(node, 'mug', 0)
   expect(await notes()).toBeNull()
   await allowBackorders(node, 'mug', 0)

@@ -6,7 +6,7 @@ import type { Block, MailRule } from '../../core/ui/mail/content.ts'
 import { renderHtml, type Logo } from '../../core/ui/mail/html.ts'
 import { renderText } from '../../core/ui/mail/text.ts'
 import type { ResolvedBrand } from '../../core/ui/theme/brand.ts'
-import { computePalette } from '../../core/ui/theme/colors.ts'
+import { computePalette, isDark } from '../../core/ui/theme/colors.ts'
 import { createFrame } from '../content/mail.ts'
 import { flattenLogo } from '../images/resize.ts'
 import { attachPhotos } from './photos.ts'
@@ -71,7 +71,8 @@ export function createMailComposer(shop: AppContext, rules: readonly MailRule[])
 
 /** Returns null if the header must show the shop's name instead. Gmail and Outlook show no SVG. */
 async function attachLogo({ logger }: AppContext, brand: ResolvedBrand): Promise<AttachedLogo | null> {
-  const { logo, accent, paper } = brand
+  const { accent, paper } = brand
+  const logo = (isDark(paper) ? brand.darkLogo : undefined) ?? brand.logo
   if (logo === undefined || logo.type === 'image/svg+xml') return null
   try {
     const background = computePalette({ accent, paper }).paper

@@ -32,8 +32,10 @@ function account(shop: SharedContext, name: AccountName): Html {
 function brand({ branding, assets }: SharedContext): Html {
   const { name, logo } = branding.brand
   if (logo === undefined) return html`<a class="brand" href="/">${name}</a>`
-  const image = html`<img src="${assets.logoUrl()}" alt="${name}" height="40" />`
-  const darkUrl = getColorScheme(branding.theme) === null ? assets.darkLogoUrl() : null
+  const scheme = getColorScheme(branding.theme)
+  const url = (scheme === 'dark' ? assets.darkLogoUrl() : null) ?? assets.logoUrl()
+  const image = html`<img src="${url}" alt="${name}" height="40" />`
+  const darkUrl = scheme === null ? assets.darkLogoUrl() : null
   const dark = html`<source srcset="${darkUrl}" media="(prefers-color-scheme: dark)" />`
   return html`<a class="brand" href="/"
     >${darkUrl === null ? image : html`<picture>${dark}${image}</picture>`}</a

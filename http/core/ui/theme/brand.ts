@@ -63,7 +63,7 @@ function defineBrand(object: typeof z.object) {
     logo: logo('logo'),
     favicon: logo('favicon').describe('The square icon of browser tabs. Without it, the shop’s initial'),
     darkLogo: logo('darkLogo').describe(
-      'Replaces `logo` in dark mode. Without it, `logo` is shown on the color `paper`',
+      'Replaces `logo` in dark mode, and on a dark `paper`. Without it, `logo` is shown on the color `paper`',
     ),
     footer: object({
       text: text(1_000).optional(),

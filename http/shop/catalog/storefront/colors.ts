@@ -29,6 +29,9 @@ const hues = toColorsByWord({
 const shades = toColorsByWord({
   '#1c2748': 'navy marine marino marina midnight nachtblau bleunuit blunotte',
   '#38406e': 'indigo denim jeans indaco',
+  '#2447a8': 'cobalt kobalt cobalto royalblue',
+  '#e9a825': 'saffron safran azafran zafferano saffraan amber',
+  '#f1f0ea': 'chalk kreide craie tiza gesso krijt',
   '#9cc9ec': 'sky himmelblau ciel celeste azzurro azzurra hemelsblauw babyblue',
   '#17696e': 'teal petrol petrole petroleo petrolio',
   '#3cc5c0': 'turquoise turkis tuerkis turquesa turchese turkoois aqua cyan',

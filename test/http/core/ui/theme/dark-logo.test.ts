@@ -49,6 +49,13 @@ test('dark mode shows the dark logo, or else the logo on its own background', as
   expect(await readDarkMode(app)).toEqual([undefined, '#fff8ee'])
 })
 
+test('a shop with a dark background always shows the dark logo', async () => {
+  const { app } = await startShop()
+  await put(app, { logo, darkLogo, paper: '#111113' })
+  const url = /class="brand"[^]*? src="([^"]+)"/.exec((await fetchFrom(app, '/')).text)?.[1]
+  expect((await fetchFrom(app, url!)).text).toBe('white')
+})
+
 test('a theme’s dark logo goes only with the theme’s logo', () => {
   using directory = mkdtempDisposableSync(join(tmpdir(), 'souk-theme-'))
   writeFileSync(join(directory.path, 'logo-dark.svg'), 'white')

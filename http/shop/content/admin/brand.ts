@@ -61,7 +61,9 @@ const logoTexts = {
   },
   darkLogo: {
     label: msg('Logo for dark mode'),
-    hint: msg('Used on a dark background, and in dark mode. Without it, your logo keeps its light background in dark mode.'),
+    hint: msg(
+      'Used on a dark background, and in dark mode. Without it, your logo keeps its light background in dark mode.',
+    ),
     preview: msg('Your logo in dark mode'),
     remove: msg('Remove logo for dark mode'),
     removal: 'noDarkLogo',

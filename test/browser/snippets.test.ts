@@ -170,7 +170,6 @@ describe('snippets', needs(chromium), () => {
     await logInToAdmin(page)
     await open(page, '/products/lamp')
     const probes = await page.evaluate(`(async () => {
-      const until = async (read) => { while (!read()) await new Promise((resolve) => setTimeout(resolve, 20)) }
       const load = async (src) => {
         const frame = document.body.appendChild(Object.assign(document.createElement('iframe'), { src }))
         await new Promise((resolve) => frame.addEventListener('load', resolve))
@@ -183,17 +182,29 @@ describe('snippets', needs(chromium), () => {
       for (const from of [window, helper])
         for (const options of [{}, { mode: 'no-cors' }, { cache: 'force-cache' }, { method: 'POST' }])
           statuses.push((await from.fetch('/admin/snippets/new', options)).status)
-      for (const path of ['/admin', '/checkout', '/login']) {
-        const opened = open(path)
-        await until(() => opened.closed)
-      }
+      window.opened = ['/admin', '/checkout', '/login'].map((path) => open(path))
       return { statuses: [...new Set(statuses)], framed: (await load('/admin')).contentDocument }
     })()`)
     expect(probes).toEqual({ statuses: [403], framed: null })
+    // A window that is out of reach looks closed.
+    await expect
+      .poll(() => page.evaluate('opened.map(({ closed }) => closed)'), patience)
+      .toEqual([true, true, true])
     const submitted = page.waitForResponse('**/admin/logout')
     await page.evaluate(`document.body.appendChild(Object.assign(document.createElement('form'),
       { method: 'post', action: '/admin/logout' })).submit()`)
     expect((await submitted).status()).toBe(403)
+  })
+
+  test('a snippet can’t lock staff out through the service worker', async () => {
+    await putSnippets(shop.app, [marker])
+    const { page } = await shop.visit()
+    await logInToAdmin(page)
+    await page.evaluate('navigator.serviceWorker.ready.then(() => true)')
+    await open(page, '/products/lamp')
+    await page.evaluate('navigator.serviceWorker.ready.then((own) => own.navigationPreload.disable())')
+    await page.goto('/admin/snippets')
+    await page.getByRole('link', { name: 'Add snippet' }).waitFor()
   })
 
   test('the admin’s own forms and scripts work in a shop with snippets', async () => {

@@ -107,3 +107,19 @@ export function emptyState(text: Content = ''): Html {
 export function listTable(name: string, heads: Cells, rows: readonly Cells[], empty: Content): Html {
   return rows.length === 0 ? emptyState(empty) : table(name, heads, rows)
 }
+
+/** Renders the buttons that move a row, whose `position` counts from 1. Each sends the new one, so a resubmission changes nothing. */
+export function moveButtons(name: string, position: number, count: number, style: string): Html {
+  const button = (to: number, arrow: string, label: string): Html =>
+    html`<button
+      class="${style}"
+      name="position"
+      value="${to}"
+      aria-label="${label}"
+      ${to < 1 || to > count ? 'disabled' : ''}
+    >
+      ${arrow}
+    </button>`
+  return html`${button(position - 1, '↑', t('Move {name} up', { name }))}
+  ${button(position + 1, '↓', t('Move {name} down', { name }))}`
+}

@@ -15,6 +15,7 @@ import {
   brandSizeBytesMax,
   checkBrand,
 } from '../../core/ui/theme/brand.ts'
+import { writePages } from '../theme/draft.ts'
 import { writeBrand } from './permissions.ts'
 import { contentPageHref } from './storefront.ts'
 
@@ -52,6 +53,7 @@ export const contentPageRoutes = settingEndpoints('/api/admin/pages', contentPag
   fields: { pages: contentPagesSchema },
   fromJson: ({ pages }) => pages,
   toJson: (pages) => ({ pages }),
+  write: writePages,
 })
 
 const legalFields = {

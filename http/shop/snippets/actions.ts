@@ -15,18 +15,9 @@ export function listEnabled({ node }: SharedContext): Snippet[] {
   return node.settings.read(snippetsSetting).value.snippets.filter(({ isEnabled }) => isEnabled)
 }
 
-/**
- * Replaces all snippets, and returns their revision.
- *
- * @throws `forbidden` unless `staff` is an owner, `invalid-request`, and like `SettingsService.write`
- */
-export async function writeSnippets(
-  { shop, staff }: { readonly shop: AppContext; readonly staff: Staff },
-  value: Snippets,
-  revision: number,
-): Promise<number> {
-  requireRole(staff, rolesByPermission.system)
-  const { snippets } = check(snippetsSchema, value, 'body')
+/** Validates snippets, including the rules between them. @throws `invalid-request` */
+export function checkSnippets(value: unknown, source: string): Snippets {
+  const { snippets } = check(snippetsSchema, value, source)
   const errors = snippets.flatMap(({ name }, index) =>
     snippets.findIndex((other) => other.name === name) === index
       ? []
@@ -39,5 +30,19 @@ export async function writeSnippets(
   else if (createPolicy(enabled, "'none'").length > policyLengthMax)
     refuse(t('The enabled snippets have too many origins and inline scripts. Remove some.'))
   requireValid(errors)
-  return await shop.node.settings.write(snippetsSetting, { snippets }, revision)
+  return { snippets }
+}
+
+/**
+ * Replaces all snippets, and returns their revision.
+ *
+ * @throws `forbidden` unless `staff` is an owner, `invalid-request`, and like `SettingsService.write`
+ */
+export async function writeSnippets(
+  { shop, staff }: { readonly shop: AppContext; readonly staff: Staff },
+  value: Snippets,
+  revision: number,
+): Promise<number> {
+  requireRole(staff, rolesByPermission.system)
+  return await shop.node.settings.write(snippetsSetting, checkSnippets(value, 'body'), revision)
 }

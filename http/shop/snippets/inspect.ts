@@ -15,6 +15,8 @@ type Inspection = {
   readonly metas: Attributes[]
   /** Its other elements, without the content of `<noscript>`. */
   readonly elements: { readonly name: string; readonly attributes: Attributes }[]
+  /** The origins that it names, other than in links. Its scripts may load from more. */
+  readonly namedOrigins: string[]
   /** Whether it has text outside of all elements. */
   hasBareText: boolean
 }
@@ -28,8 +30,20 @@ function isStatement({ name = '', property, content, ...others }: Attributes): b
   return isNamed && content !== undefined && !reservedMetaName.test(name.trim()) && !('http-equiv' in others)
 }
 
+const urlPattern = /(?:\b(https?|wss?):|(?<=^|["'`(]))\/\/((?:[\w-]+\.)+[\w-]+|localhost)(:\d+)?/gi
+
+function findOrigins({ scripts, elements }: Inspection): string[] {
+  const urls = elements.flatMap(({ name, attributes: { src, href, action, srcset } }) =>
+    [src, srcset, action, name === 'link' ? href : undefined].flatMap((url) => url?.trim() ?? []),
+  )
+  const origins = [...urls, ...scripts]
+    .flatMap((text) => [...text.matchAll(urlPattern)])
+    .map(([, scheme = 'https', host, port = '']) => `${scheme}://${host}${port}`.toLowerCase())
+  return [...new Set(origins)]
+}
+
 function parse({ html, placement }: Snippet): Inspection {
-  const found: Inspection = { scripts: [], metas: [], elements: [], hasBareText: false }
+  const found: Inspection = { scripts: [], metas: [], elements: [], namedOrigins: [], hasBareText: false }
   const open: string[] = []
   let code: string | null = null
   const parser = new Parser({
@@ -54,7 +68,7 @@ function parse({ html, placement }: Snippet): Inspection {
   })
   // Browsers normalize line breaks before they hash a script.
   parser.end(html.replaceAll(/\r\n?/g, '\n'))
-  return found
+  return { ...found, namedOrigins: findOrigins(found) }
 }
 
 const inspections = new WeakMap<Snippet, Inspection>()
@@ -75,20 +89,6 @@ export function listHashes(snippet: Snippet): string[] {
   return inspect(snippet).scripts.map((code) => `'sha256-${hash('sha256', code, 'base64')}'`)
 }
 
-const urlPattern = /(?:\b(https?|wss?):|(?<=^|["'`(]))\/\/((?:[\w-]+\.)+[\w-]+|localhost)(:\d+)?/gi
-
-/** Returns the origins that a snippet names, other than in links. Its scripts may load from more. */
-export function listNamedOrigins(snippet: Snippet): string[] {
-  const { scripts, elements } = inspect(snippet)
-  const urls = elements.flatMap(({ name, attributes: { src, href, action, srcset } }) =>
-    [src, srcset, action, name === 'link' ? href : undefined].flatMap((url) => url?.trim() ?? []),
-  )
-  const origins = [...urls, ...scripts]
-    .flatMap((text) => [...text.matchAll(urlPattern)])
-    .map(([, scheme = 'https', host, port = '']) => `${scheme}://${host}${port}`.toLowerCase())
-  return [...new Set(origins)]
-}
-
 /** The placeholders that `browser/runtime.js` fills in. */
 const placeholders: { readonly [placement in Placement]?: RegExp } = {
   product: /^product\.(handle|title|vendor|variant|sku|price|currency)$/,
@@ -100,9 +100,9 @@ const blockedElements = new Set(['meta', 'base', 'title', 'object', 'embed'])
 
 /** Returns what won't work in a snippet, as sentences for staff. */
 export function listWarnings(snippet: Snippet): string[] {
-  const { scripts, elements, hasBareText } = inspect(snippet)
+  const { scripts, elements, namedOrigins, hasBareText } = inspect(snippet)
   const code = scripts.join('\n')
-  const origins = listNamedOrigins(snippet).filter((origin) => !snippet.origins.includes(origin))
+  const origins = namedOrigins.filter((origin) => !snippet.origins.includes(origin))
   const handlers = elements.flatMap(({ attributes }) =>
     Object.entries(attributes).flatMap(([name, value]) =>
       name.startsWith('on') ? name : /^\s*javascript:/i.test(value) ? 'javascript:' : [],

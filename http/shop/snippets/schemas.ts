@@ -50,4 +50,5 @@ export const snippetsSetting: Setting<Snippets> = {
   name: 'snippets',
   schema: snippetsSchema,
   initial: { snippets: [] },
+  isDivisible: true,
 }

@@ -14,7 +14,7 @@ import { contentPageHref } from '../content/storefront.ts'
 import { findPaymentUrl } from '../payments/provider.ts'
 import { listEnabled } from './actions.ts'
 import { describePurchase } from './events.ts'
-import { inspect, listNamedOrigins, needsBrowser } from './inspect.ts'
+import { inspect, needsBrowser } from './inspect.ts'
 import { createFrameHeaders, createPageHeaders } from './policy.ts'
 import { type Placement, purposes, type Snippet } from './schemas.ts'
 
@@ -43,7 +43,7 @@ export function listConsentPurposes(shop: SharedContext) {
     if (name === 'necessary' || snippets === undefined) return []
     return {
       name,
-      origins: [...new Set(snippets.flatMap((one) => [...one.origins, ...listNamedOrigins(one)]))],
+      origins: [...new Set(snippets.flatMap((one) => [...one.origins, ...inspect(one).namedOrigins]))],
     }
   })
 }

@@ -13,15 +13,15 @@ import { invalidRequest } from '../../../node/util/field-errors.ts'
 import { hasPermission } from '../../core/auth/roles.ts'
 import type { AppContext } from '../../core/context.ts'
 import type { AdminVisit } from '../../core/routes/admin-page.ts'
-import { check, decodeText, parseJson } from '../../core/routes/input.ts'
+import { decodeText, parseJson } from '../../core/routes/input.ts'
 import { t } from '../../core/ui/i18n/admin.ts'
 import { logoExtensions, logoFiles, type LogoField } from '../../core/ui/theme/brand.ts'
 import { parseThemeFiles, themeFilePattern, type ThemeFiles } from '../../core/ui/theme/files.ts'
 import { applyFields, checkChanges, type ThemeFields } from '../../core/ui/theme/theme.ts'
 import { getUploader } from '../images/uploads.ts'
 import { streamZip, type ZipEntry } from '../month-end/zip.ts'
-import { writeSnippets } from '../snippets/actions.ts'
-import { snippetsSchema, snippetsSetting } from '../snippets/schemas.ts'
+import { checkSnippets, writeSnippets } from '../snippets/actions.ts'
+import { snippetsSetting } from '../snippets/schemas.ts'
 import { editDraft, readDraft } from './draft.ts'
 import { listThemeProblems } from './problems.ts'
 
@@ -98,11 +98,7 @@ async function unzip(bytes: Buffer): Promise<ThemeFiles> {
 function readSnippets({ node }: AppContext, files: ThemeFiles) {
   const bytes = files.get(snippetsPath)
   if (bytes === undefined) return null
-  const snippets = check(
-    snippetsSchema,
-    parseJson(decodeText(bytes, snippetsPath), snippetsPath),
-    snippetsPath,
-  )
+  const snippets = checkSnippets(parseJson(decodeText(bytes, snippetsPath), snippetsPath), snippetsPath)
   return isDeepStrictEqual(snippets, node.settings.read(snippetsSetting).value) ? null : snippets
 }
 
@@ -125,7 +121,7 @@ async function storeImages(shop: AppContext, files: ThemeFiles, fields: ThemeFie
 type ImportOptions = { readonly dryRun?: boolean | undefined; readonly snippets?: boolean | undefined }
 
 /**
- * Puts the theme of an archive into the draft. A field that the archive lacks stays as it is. Returns the fields that change, and
+ * Puts the theme of an archive into the draft. A field or a text that the archive lacks stays as it is. Returns the fields that change, and
  * what is left out or won't be shown. @throws `invalid-request`, `too-large`, and like `editDraft`
  */
 export async function importTheme(
@@ -140,7 +136,8 @@ export async function importTheme(
   const { brand, fields } = parseThemeFiles(files)
   const snippets = readSnippets(shop, files)
   const before = readDraft(shop).theme
-  const changes = await storeImages(shop, files, checkChanges(before, fields), dryRun)
+  const texts = fields.texts && { ...before.texts, ...fields.texts }
+  const changes = await storeImages(shop, files, checkChanges(before, { ...fields, texts }), dryRun)
   const after = applyFields(before, changes)
   const changed: string[] = (Object.keys(changes) as (keyof ThemeFields)[]).filter(
     (name) => !isDeepStrictEqual(before[name], after[name]),

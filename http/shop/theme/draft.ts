@@ -1,6 +1,8 @@
 /** Changes the draft of the theme, and publishes it. The draft holds only the fields that differ from the published theme. */
 
 import { isDeepStrictEqual } from 'node:util'
+import { type ContentPage, contentPagesSetting } from '../../../node/shop/content/content-page.ts'
+import { requireFits } from '../../../node/shop/settings/setting.ts'
 import { SoukError } from '../../../node/util/errors.ts'
 import { omitUndefined } from '../../../node/util/id-schemas.ts'
 import { getRevision, requireRevision } from '../../../node/util/revisions.ts'
@@ -91,9 +93,20 @@ export async function replaceInDraft<Name extends ThemeField>(
   })
 }
 
-/** Returns the changes that a staff member may publish or discard. @throws `precondition-failed` */
-function takeChanges(shop: AppContext, staff: Staff, revision: number | null): ThemeFields {
-  const draft = shop.node.settings.read(draftSetting)
+/** Returns the changes that a staff member may publish or discard. @throws `precondition-failed`, and like a setting's write */
+async function takeChanges(
+  { node }: AppContext,
+  staff: Staff,
+  revision: number | null,
+): Promise<ThemeFields> {
+  // This node may lag. Only a write proves that it has the newest draft.
+  const draft = await node.settings.readModifyWrite(
+    () => node.settings.read(draftSetting),
+    async (read) => {
+      await node.settings.write(draftSetting, read.value, read.revision)
+      return read
+    },
+  )
   const own = filterFields(draft.value, (name) => mayChange(staff, name))
   // Without changes it is a retry, or somebody else was faster.
   if (revision !== null && revision !== draft.revision && Object.keys(own).length > 0)
@@ -114,9 +127,9 @@ async function removeChanges({ node }: AppContext, changes: ThemeFields): Promis
  */
 export async function publishDraft(shop: AppContext, staff: Staff, revision: number | null): Promise<void> {
   const { settings } = shop.node
-  await settings.waitForRevision(revision ?? 0)
-  const changes = takeChanges(shop, staff, revision)
+  const changes = await takeChanges(shop, staff, revision)
   const [ofBrand, others] = splitFields(checkChanges(shop.branding.theme, changes))
+  requireFits(themeSetting, JSON.stringify({ ...settings.read(themeSetting).value, ...others }))
   if (Object.keys(ofBrand).length > 0)
     await settings.update(brandSetting, (brand) => ({ ...brand, ...ofBrand }))
   await settings.update(themeSetting, (theme) => ({ ...theme, ...others }))
@@ -125,8 +138,16 @@ export async function publishDraft(shop: AppContext, staff: Staff, revision: num
 
 /** Drops the changes that `staff` may make. Throws like `publishDraft`. */
 export async function discardDraft(shop: AppContext, staff: Staff, revision: number | null): Promise<void> {
-  await shop.node.settings.waitForRevision(revision ?? 0)
-  await removeChanges(shop, takeChanges(shop, staff, revision))
+  await removeChanges(shop, await takeChanges(shop, staff, revision))
+}
+
+/** Changes the published fields and the draft alike. */
+async function editBoth({ node }: AppContext, change: (fields: ThemeFields) => ThemeFields): Promise<void> {
+  const edit = (fields: ThemeFields): ThemeFields => omitUndefined({ ...fields, ...change(fields) })
+  for (const setting of [themeSetting, draftSetting]) {
+    const { value } = node.settings.read(setting)
+    if (!isDeepStrictEqual(edit(value), value)) await node.settings.update(setting, edit)
+  }
 }
 
 /**
@@ -134,25 +155,32 @@ export async function discardDraft(shop: AppContext, staff: Staff, revision: num
  * @throws like `CollectionService.delete`
  */
 export async function deleteCollection(
-  { node }: AppContext,
+  shop: AppContext,
   handle: string,
   revision: number | null,
 ): Promise<void> {
-  await node.collections.delete(handle, revision)
+  await shop.node.collections.delete(handle, revision)
   const strip = (sections: Section[]): Section[] =>
     sections.flatMap((section) => {
       if (!listSectionCollections(section).includes(handle)) return section
       if (section.type !== 'collection-list') return []
       return { ...section, collections: section.collections.filter((one) => one !== handle) }
     })
-  const stripAll = ({ home, pages, ...others }: ThemeFields): ThemeFields =>
-    omitUndefined({
-      ...others,
-      home: home && strip(home),
-      pages: pages?.map(({ name, sections }) => ({ name, sections: strip(sections) })),
-    })
-  for (const setting of [themeSetting, draftSetting]) {
-    const { value } = node.settings.read(setting)
-    if (!isDeepStrictEqual(stripAll(value), value)) await node.settings.update(setting, stripAll)
-  }
+  await editBoth(shop, ({ home, pages }) => ({
+    home: home && strip(home),
+    pages: pages?.map(({ name, sections }) => ({ name, sections: strip(sections) })),
+  }))
+}
+
+/**
+ * Replaces the content pages, and returns their revision. A deleted page loses its sections, so that a later one with its name
+ * does not show them. @throws like a setting's write
+ */
+export async function writePages(shop: AppContext, next: ContentPage[], revision: number): Promise<number> {
+  const gone = new Set(shop.node.content.pages.map(({ name }) => name))
+  for (const { name } of next) gone.delete(name)
+  // The write gives the sections of a renamed page its new name.
+  const written = await shop.node.settings.write(contentPagesSetting, next, revision)
+  await editBoth(shop, ({ pages }) => ({ pages: pages?.filter(({ name }) => !gone.has(name)) }))
+  return written
 }

@@ -6,10 +6,11 @@ import { lengthsMax } from '../../../node/shop/collections/collection.ts'
 import type { AppContext, SharedContext } from '../../core/context.ts'
 import {
   createSection,
+  imageSchema,
   isHero,
+  linkSchema,
   listSectionCollections,
   type Section,
-  sectionSchemas,
   trimmed,
 } from '../../core/ui/theme/sections.ts'
 import { checkChanges, themeSetting } from '../../core/ui/theme/theme.ts'
@@ -18,8 +19,8 @@ import { checkChanges, themeSetting } from '../../core/ui/theme/theme.ts'
 export const welcomeSchema = z.strictObject({
   heading: trimmed(lengthsMax.title).default('').describe('If empty, the shop’s name'),
   text: trimmed(lengthsMax.html).default('').describe('HTML. If empty, the shop’s description'),
-  image: sectionSchemas.image,
-  button: sectionSchemas.link.nullable().default(null).describe('If null, the button leads to all products'),
+  image: imageSchema,
+  button: linkSchema.nullable().default(null).describe('If null, the button leads to all products'),
   collections: z
     .array(trimmed(lengthsMax.handle))
     .max(12)

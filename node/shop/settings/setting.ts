@@ -8,6 +8,8 @@ export type Setting<Value> = {
   readonly schema: z.ZodType<Value>
   /** The default, used while the setting is unset or its stored value fails validation. */
   readonly initial: Value
+  /** A stored value that fails validation loses only the invalid parts. Not for a setting that a missing part makes unsafe. */
+  readonly isDivisible?: boolean
   /** Raises its limit to `largeSettingSizeBytesMax`. Only a few may be large, because four settings must fit in a frame. */
   readonly isLarge?: boolean
 }

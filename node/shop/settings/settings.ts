@@ -8,6 +8,7 @@ import { trackReads } from '../../util/read-set.ts'
 import { Watermark } from '../../util/timing.ts'
 import { setSetting } from './commands.ts'
 import { settingChanges } from './messages.ts'
+import { parseReadable } from './readable.ts'
 import { requireFits, type Setting, type SettingValue } from './setting.ts'
 import type { SettingRows } from './settings-table.ts'
 
@@ -60,15 +61,20 @@ export class SettingsService {
     return this.#readTracked(setting) as SettingValue<Value>
   }
 
-  #read({ name, schema, initial }: Setting<unknown>): SettingValue<unknown> {
+  #read({ name, schema, initial, isDivisible = false }: Setting<unknown>): SettingValue<unknown> {
     const known = this.#cache.get(name)
     if (known !== undefined) return known
     const { shop, logger } = this.#context
     const row = shop.settings.get(name)
-    const parsed = schema.safeParse(row === null ? initial : JSON.parse(row.json))
+    const stored: unknown = row === null ? initial : JSON.parse(row.json)
+    const parsed = schema.safeParse(stored)
+    const readable = !parsed.success && isDivisible ? parseReadable(schema, stored) : undefined
     if (!parsed.success)
-      logger.warn({ name }, 'a setting written by another release is invalid here; using its default')
-    const read = { value: parsed.success ? parsed.data : initial, revision: row?.revision ?? 0 }
+      logger.warn(
+        { name },
+        `a setting written by another release is invalid here; using ${readable ? 'its valid parts' : 'its default'}`,
+      )
+    const read = { value: parsed.success ? parsed.data : (readable ?? initial), revision: row?.revision ?? 0 }
     this.#cache.set(name, read)
     return read
   }

@@ -53,6 +53,8 @@ async function handleFetch(event) {
   const { request, clientId } = event
   const response = await fetchWithRetry(event)
   if (request.mode !== 'navigate') return response ?? Response.error()
+  // A snippet can turn the preload off. Only with it does the admin see a navigation (`isolation.ts`).
+  if (response?.status === 403) await registration.navigationPreload?.enable()
   // A response without the Souk-Node header means that another application now serves this origin.
   const isOther = response?.type === 'basic' && response.status < 500 && !response.headers.has('souk-node')
   if (isOther) void registration.unregister()

@@ -94,13 +94,14 @@ export const brandBody = defineBrand(z.strictObject as typeof z.object)
 export type Brand = z.output<typeof brandSchema>
 
 /** The setting that holds the brand edited in the admin UI. */
-export const brandSetting: Setting<Brand> = { name: 'brand', schema: brandSchema, initial: {} }
-/** The setting that holds the brand last read from the `--theme` directory. */
-export const brandDefaultsSetting: Setting<Brand> = {
-  name: 'brand-defaults',
+export const brandSetting: Setting<Brand> = {
+  name: 'brand',
   schema: brandSchema,
   initial: {},
+  isDivisible: true,
 }
+/** The setting that holds the brand last read from the `--theme` directory. */
+export const brandDefaultsSetting: Setting<Brand> = { ...brandSetting, name: 'brand-defaults' }
 
 const { accent, paper } = presets.modern
 const defaultBrand = { name: 'Souk', locale: 'en', accent, paper, texts: {} } as const

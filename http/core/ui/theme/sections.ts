@@ -20,70 +20,70 @@ export const hrefSchema = trimmed(lengthsMax.href).regex(
   'expected a URL such as /collections/sale or https://example.com',
 )
 
-/** Returns the schemas of sections and their parts. `object` decides what happens to unknown fields. */
-export function defineSections(object: typeof z.object) {
-  const link = object({ label: trimmed(lengthsMax.label).min(1), href: hrefSchema })
-  const handles = (what: string) =>
-    z
-      .array(text().min(1).max(lengthsMax.name))
-      .max(sectionItemsMax)
-      .default([])
-      .describe(`Handles of ${what}, in order. Those that shoppers can’t see are skipped`)
-  const common = {
-    id: trimmed(40)
-      .regex(/^([a-z][a-z0-9-]*)?$/, 'use lowercase letters, digits and hyphens')
-      .default('')
-      .describe('Unique on its page. The element is `#section-ID`. If empty, Souk chooses one'),
-    heading: trimmed(lengthsMax.title).default(''),
-  }
-  const words = {
-    ...common,
-    text: trimmed(lengthsMax.html).default('').describe('HTML'),
-    button: link.nullable().default(null),
-  }
-  const image = defineImageSchema(object).nullable().default(null)
-  const align = z.enum(['start', 'center']).default('start')
-  const section = z.discriminatedUnion('type', [
-    object({ type: z.literal('banner'), ...words, image, align }),
-    object({
-      type: z.literal('image-with-text'),
-      ...words,
-      image,
-      imagePosition: z.enum(['start', 'end']).default('end'),
-    }),
-    object({ type: z.literal('text'), ...words, align }),
-    object({
-      type: z.literal('collection'),
-      ...common,
-      collection: text()
-        .min(1)
-        .max(lengthsMax.handle)
-        .nullable()
-        .default(null)
-        .describe('A handle. If null, the newest products'),
-      limit: z.int().min(1).max(sectionItemsMax).default(4),
-    }),
-    object({ type: z.literal('products'), ...common, products: handles('products') }),
-    object({ type: z.literal('collection-list'), ...common, collections: handles('collections') }),
-  ])
-  return { link, image, section, sections: z.array(section).max(sectionsMax) }
-}
+/** Validates a labeled link. */
+export const linkSchema = z.strictObject({ label: trimmed(lengthsMax.label).min(1), href: hrefSchema })
+/** Validates the image of a section. */
+export const imageSchema = defineImageSchema(z.strictObject as typeof z.object)
+  .nullable()
+  .default(null)
 
-/** The schemas of request bodies, which reject unknown fields. */
-export const sectionSchemas = defineSections(z.strictObject as typeof z.object)
+const handles = (what: string) =>
+  z
+    .array(text().min(1).max(lengthsMax.name))
+    .max(sectionItemsMax)
+    .default([])
+    .describe(`Handles of ${what}, in order. Those that shoppers can’t see are skipped`)
+const common = {
+  id: trimmed(40)
+    .regex(/^([a-z][a-z0-9-]*)?$/, 'use lowercase letters, digits and hyphens')
+    .default('')
+    .describe('Unique on its page. The element is `#section-ID`. If empty, Souk chooses one'),
+  heading: trimmed(lengthsMax.title).default(''),
+}
+const words = {
+  ...common,
+  text: trimmed(lengthsMax.html).default('').describe('HTML'),
+  button: linkSchema.nullable().default(null),
+}
+const align = z.enum(['start', 'center']).default('start')
+
+/** Validates a section. */
+export const sectionSchema = z.discriminatedUnion('type', [
+  z.strictObject({ type: z.literal('banner'), ...words, image: imageSchema, align }),
+  z.strictObject({
+    type: z.literal('image-with-text'),
+    ...words,
+    image: imageSchema,
+    imagePosition: z.enum(['start', 'end']).default('end'),
+  }),
+  z.strictObject({ type: z.literal('text'), ...words, align }),
+  z.strictObject({
+    type: z.literal('collection'),
+    ...common,
+    collection: text()
+      .min(1)
+      .max(lengthsMax.handle)
+      .nullable()
+      .default(null)
+      .describe('A handle. If null, the newest products'),
+    limit: z.int().min(1).max(sectionItemsMax).default(4),
+  }),
+  z.strictObject({ type: z.literal('products'), ...common, products: handles('products') }),
+  z.strictObject({ type: z.literal('collection-list'), ...common, collections: handles('collections') }),
+])
 
 /** A section of a page. */
-export type Section = z.output<typeof sectionSchemas.section>
+export type Section = z.output<typeof sectionSchema>
 /** The sections of the given types. */
 export type SectionOf<Type extends Section['type']> = Extract<Section, { type: Type }>
 /** A section that can open a page. */
 export type Hero = SectionOf<'banner' | 'image-with-text'>
 /** A labeled link. */
-export type Link = z.output<typeof sectionSchemas.link>
+export type Link = z.output<typeof linkSchema>
 
 /** Returns a section with the defaults of its type. */
-export function createSection(fields: z.input<typeof sectionSchemas.section>): Section {
-  return sectionSchemas.section.parse(fields)
+export function createSection(fields: z.input<typeof sectionSchema>): Section {
+  return sectionSchema.parse(fields)
 }
 
 /** Returns whether a section can open a page. As the first one, it has the page's main heading. */

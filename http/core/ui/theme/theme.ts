@@ -5,16 +5,18 @@ import { lengthsMax } from '../../../../node/shop/collections/collection.ts'
 import type { Setting } from '../../../../node/shop/settings/setting.ts'
 import { type FieldError, requireValid } from '../../../../node/util/field-errors.ts'
 import { omitUndefined, text } from '../../../../node/util/id-schemas.ts'
-import { brandBody, brandSchema, hexColor, listTextErrors, type ResolvedBrand } from './brand.ts'
+import { brandBody, hexColor, listTextErrors, type ResolvedBrand } from './brand.ts'
 import { builtInFonts } from './fonts.ts'
 import { presets } from './presets.ts'
 import {
   createSection,
-  defineSections,
   hrefSchema,
+  linkSchema,
   listSectionCollections,
   pageCollectionsMax,
   type Section,
+  sectionSchema,
+  sectionsMax,
   trimmed,
   withIds,
 } from './sections.ts'
@@ -43,11 +45,13 @@ const brandFields = {
   texts: true,
 } as const
 
-function defineFields(object: typeof z.object) {
-  const { link, sections } = defineSections(object)
-  const links = z.array(link).max(themeLimits.sublinks).default([])
-  const font = trimmed(70).describe(`${[...builtInFonts.keys()].join(', ')}, or the name of one of \`fonts\``)
-  return {
+const links = z.array(linkSchema).max(themeLimits.sublinks).default([])
+const font = trimmed(70).describe(`${[...builtInFonts.keys()].join(', ')}, or the name of one of \`fonts\``)
+const sections = z.array(sectionSchema).max(sectionsMax)
+
+/** Some fields of a theme, in a request body, a file or a setting. Unknown fields are rejected. */
+export const themeBody = z
+  .strictObject({
     headingFont: font,
     bodyFont: font,
     headingCase: z.enum(['normal', 'uppercase']),
@@ -57,40 +61,37 @@ function defineFields(object: typeof z.object) {
     photoRatio: z.enum(['portrait', 'square', 'landscape']),
     photoFit: z.enum(['cover', 'contain']).describe('`cover` crops photos to the ratio'),
     logoPosition: z.enum(['start', 'center']),
-    announcement: object({
-      text: trimmed(themeLimits.announcementLength).min(1),
-      href: hrefSchema.nullable().default(null),
-    }).nullable(),
+    announcement: z
+      .strictObject({
+        text: trimmed(themeLimits.announcementLength).min(1),
+        href: hrefSchema.nullable().default(null),
+      })
+      .nullable(),
     menu: z
-      .array(link.extend({ href: hrefSchema.nullable().default(null), links }))
+      .array(linkSchema.extend({ href: hrefSchema.nullable().default(null), links }))
       .max(themeLimits.menuItems)
       .nullable()
       .describe('The header’s menu. If null, it lists the collections'),
     footerColumns: z
-      .array(object({ label: trimmed(lengthsMax.label).min(1), links }))
+      .array(z.strictObject({ label: trimmed(lengthsMax.label).min(1), links }))
       .max(themeLimits.footerColumns)
       .nullable()
       .describe('If null, the columns list collections, pages and the account'),
     home: sections.describe('The sections of the home page'),
     pages: z
-      .array(object({ name: text().min(1).max(200), sections }))
+      .array(z.strictObject({ name: text().min(1).max(200), sections }))
       .max(100)
       .describe('The sections of content pages, by the page’s name'),
     css: text('contains invalid characters').max(themeLimits.cssLength).describe('`theme.css`'),
     fonts: z
       .array(
-        object({
+        z.strictObject({
           name: text().regex(fontNamePattern, 'expected a name such as brand-bold.woff2'),
           base64: z.base64(),
         }),
       )
       .max(themeLimits.fonts),
-  }
-}
-
-/** Changes to a theme in a request body or a file. Unknown fields are rejected. */
-export const themeBody = z
-  .strictObject(defineFields(z.strictObject as typeof z.object))
+  })
   .partial()
   .extend(brandBody.pick(brandFields).shape)
 /** Some fields of a theme. */
@@ -102,19 +103,11 @@ export type Theme = {
   readonly [Name in Exclude<ThemeField, keyof typeof brandFields>]-?: Exclude<ThemeFields[Name], undefined>
 } & Pick<ResolvedBrand, keyof typeof brandFields>
 
-/** A field that this release can't read falls back alone, so that a newer release's value doesn't reset the whole look. */
-const storedSchema = z.object(
-  Object.fromEntries(
-    Object.entries({ ...defineFields(z.object), ...brandSchema.pick(brandFields).shape }).map(
-      ([name, field]: [string, z.ZodType]) => [name, field.optional().catch(undefined)],
-    ),
-  ),
-) as z.ZodType<ThemeFields>
-
 const defineSetting = (name: string): Setting<ThemeFields> => ({
   name,
-  schema: storedSchema,
+  schema: themeBody,
   initial: {},
+  isDivisible: true,
   isLarge: true,
 })
 

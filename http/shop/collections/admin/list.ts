@@ -1,4 +1,4 @@
-import { html, raw } from 'hono/html'
+import { html } from 'hono/html'
 import {
   collectionsMax,
   type Collection,
@@ -9,7 +9,7 @@ import type { AppContext } from '../../../core/context.ts'
 import { adminPage, type AdminVisit } from '../../../core/routes/admin-page.ts'
 import { readForm, seeOther } from '../../../core/routes/page.ts'
 import { capitalize } from '../../../core/ui/admin-components.ts'
-import { pageHead, addLink, listTable } from '../../../core/ui/admin-lists.ts'
+import { pageHead, addLink, listTable, moveButtons } from '../../../core/ui/admin-lists.ts'
 import { doneNotice } from '../../../core/ui/forms/form-page.ts'
 import { formatMoney } from '../../../core/ui/forms/numbers.ts'
 import { attempt } from '../../../core/ui/forms/submission.ts'
@@ -47,25 +47,13 @@ function row(shop: AppContext, collection: Collection, index: number): (Html | s
   const isInMenu = links?.some(({ href }) => href === collectionPath(collection)) ?? inMenu
   const isOnHome = home.flatMap(listSectionCollections).includes(handle)
   const places = [isInMenu ? t('Menu') : [], isOnHome ? t('Home page') : []].flat()
-  // A button names the new position, not a step, so that a resubmission changes nothing.
-  const move = (position: number, arrow: string, label: string): Html =>
-    html`<button
-      class="secondary outline"
-      name="position"
-      value="${position}"
-      aria-label="${label}"
-      ${raw(position < 1 || position > all.length ? 'disabled' : '')}
-    >
-      ${arrow}
-    </button>`
   return [
     html`<span class="thumb">${productImage(image?.src, '', 'thumbnail')}</span>`,
     html`<a id="collection-${index + 1}" href="${editHref(collection)}">${title}</a
       ><small>${describeMembers(shop, collection)}</small>`,
     published ? places.join(', ') : html`<span class="badge draft">${t('Unpublished')}</span>`,
     html`<form class="order" method="post" action="${editHref(collection)}/move">
-      ${move(index, '↑', t('Move {name} up', { name: title }))}
-      ${move(index + 2, '↓', t('Move {name} down', { name: title }))}
+      ${moveButtons(title, index + 1, all.length, 'secondary outline')}
     </form>`,
   ]
 }

@@ -21,6 +21,7 @@ import type { Content } from '../../../core/ui/forms/fields.ts'
 import { type FormPage, settingsHead } from '../../../core/ui/forms/form-page.ts'
 import { linkTo, msg, t, tHtml } from '../../../core/ui/i18n/admin.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
+import { writePages } from '../../theme/draft.ts'
 import { contentPageHref } from '../storefront.ts'
 
 const listPath = '/admin/pages'
@@ -98,10 +99,10 @@ const editor = new Editor({
     return legal ? '/admin/legal?done=saved' : donePath
   },
   next: (href) => href,
-  remove: async ({ shop: { node }, context }, revision) => {
-    const pages = node.content.pages
+  remove: async ({ shop, context }, revision) => {
+    const { pages } = shop.node.content
     const others = pages.filter(({ name }) => name !== context.req.param('name'))
-    if (others.length < pages.length) await node.settings.write(contentPagesSetting, others, revision)
+    if (others.length < pages.length) await writePages(shop, others, revision)
   },
   layout: (fields, { shop, stored }) => ({
     ...(stored ? editLayout(stored.value) : listLayout(shop)),

@@ -33,7 +33,7 @@ function archiveView(visit: AdminVisit, message: Content = doneNotice(visit, '',
     message,
     section(
       t('Export theme'),
-      html`<a role="button" class="secondary" href="/admin/theme/theme.zip" download
+      html`<a role="button" class="secondary" href="/admin/theme/export" download
         >${t('Download theme.zip')}</a
       >`,
       t('One file with the published style, menus, sections, images, logos, texts, CSS and fonts.'),
@@ -72,5 +72,5 @@ export const archivePages = [
       (message) => archiveView(visit, message),
     ),
   ),
-  adminPage('catalog:read').get('/admin/theme/theme.zip', exportTheme),
+  adminPage('catalog:read').get('/admin/theme/export', exportTheme),
 ]

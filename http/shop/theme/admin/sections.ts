@@ -9,6 +9,7 @@ import { adminPage, type AdminVisit } from '../../../core/routes/admin-page.ts'
 import { check } from '../../../core/routes/input.ts'
 import { type Page, readForm, seeOther } from '../../../core/routes/page.ts'
 import { breadcrumb } from '../../../core/ui/admin-components.ts'
+import { moveButtons } from '../../../core/ui/admin-lists.ts'
 import { hidden, itemList } from '../../../core/ui/components.ts'
 import { plainText } from '../../../core/ui/description/plain-text.ts'
 import { type Edit, editPages } from '../../../core/ui/forms/editor.ts'
@@ -21,7 +22,7 @@ import {
   createSection,
   isHero,
   type Section,
-  sectionSchemas,
+  sectionSchema,
   sectionsMax,
   withIds,
 } from '../../../core/ui/theme/sections.ts'
@@ -80,22 +81,11 @@ function listView(visit: AdminVisit, message: Content = doneNotice(visit, '', no
   const { name, sections, title, listPath, href } = loadPage(visit)
   const row = (section: Section, index: number): Html => {
     const type = t(sectionNames[section.type])
-    const move = (to: number, label: string, sign: string): Html =>
-      html`<button
-        class="link"
-        name="to"
-        value="${to}"
-        aria-label="${label}: ${type}"
-        title="${label}"
-        ${to < 0 || to === sections.length ? 'disabled' : ''}
-      >
-        ${sign}
-      </button>`
     return html`<a href="${listPath}/sections/${section.id}"
         >${type} <small class="subline truncated">${summarize(visit.shop, section)}</small></a
       >
       <form class="row-buttons" method="post" action="${listPath}">
-        ${hidden({ id: section.id })}${move(index - 1, t('Move up'), '↑')}${move(index + 1, t('Move down'), '↓')}
+        ${hidden({ id: section.id })}${moveButtons(type, index + 1, sections.length, 'link')}
       </form>`
   }
   const adds = Object.entries(sectionNames).map(
@@ -123,12 +113,12 @@ function listView(visit: AdminVisit, message: Content = doneNotice(visit, '', no
 /** Moves a section to a position, so that sending the form twice moves it once. */
 function moveSection(visit: AdminVisit): Promise<View | Response> {
   const move = async (): Promise<Response> => {
-    const { id, to = '' } = await readForm(visit.context)
+    const { id, position = '' } = await readForm(visit.context)
     await editSections(visit, (sections) => {
       const moved = sections.find((section) => section.id === id)
-      if (moved === undefined || !/^\d\d?$/.test(to))
+      if (moved === undefined || !/^[1-9]\d?$/.test(position))
         throw new SoukError('not-found', 'there is no such section')
-      return sections.filter((section) => section !== moved).toSpliced(Number(to), 0, moved)
+      return sections.filter((section) => section !== moved).toSpliced(Number(position) - 1, 0, moved)
     })
     return seeOther(visit.shop, `${loadPage(visit).listPath}?done=saved`)
   }
@@ -151,7 +141,7 @@ async function saveSection(
   submit: SectionEdit & { readonly revision: number },
 ): Promise<string> {
   const before = getSection(submit)
-  const next = check(sectionSchemas.section, { ...before, ...values }, 'form')
+  const next = check(sectionSchema, { ...before, ...values }, 'form')
   let { id } = next
   await editSections(submit, (sections) => {
     if (submit.stored !== null) {

@@ -79,7 +79,7 @@ test('sections are added, moved and deleted, and each form can be sent twice', a
     'products.0': 'linen',
     'products.2': 'https://shop.example/products/lamp?variant=1',
   })
-  await postTwice('/admin/home', { id: 'products-1', to: '0' })
+  await postTwice('/admin/home', { id: 'products-1', position: '1' })
   await postTwice('/admin/home/sections/banner-1', { remove: 'true' })
   expect((await readDraft(app))['theme']?.['home']).toMatchObject([
     { id: 'products-1', products: ['shirt', 'lamp'] },

@@ -1,49 +1,17 @@
-/** The draft, publishing, what the storefront makes of a theme, and its archive. */
+/** The draft, publishing, and what the storefront makes of a theme. */
 
-import { strToU8, unzipSync, zipSync } from 'fflate'
 import { expect, test, vi } from 'vitest'
-import { themeSetting } from '../../../../http/core/ui/theme/theme.ts'
+import { z } from 'zod'
 import { contentPagesSetting } from '../../../../node/shop/content/content-page.ts'
-import { findImageNames } from '../../../../node/shop/images/image.ts'
-import { asAdmin, fetchFrom, startShop, stockedShop, type TestNode } from '../../../fixtures/shop.ts'
+import { asAdmin, fetchFrom, startShop, type TestNode } from '../../../fixtures/shop.ts'
 import { AdminClient } from '../../admin-client.ts'
-import { createPhoto, put } from '../collections/client.ts'
-import { createFullTheme, patchDraft, publishTheme } from './client.ts'
+import { put } from '../collections/client.ts'
+import { font, page, patchDraft, publishTheme, read, themedShop } from './client.ts'
 
-const font = { name: 'own.woff2', base64: btoa('wOF2 own') }
-const page = async (app: TestNode, path = '/'): Promise<string> => (await fetchFrom(app, path)).text
-const read = async (app: TestNode, path: string) =>
-  (await fetchFrom(app, `/api/admin/${path}`, { headers: asAdmin })).json
 const listSections = (text: string) => Array.from(text.matchAll(/id="section-([\w-]+)"/g), ([, id]) => id)
 
 function publish(app: TestNode, headers: object) {
   return fetchFrom(app, '/api/admin/theme/publish', { method: 'POST', headers: { ...headers } })
-}
-
-function importArchive(app: TestNode, bytes: Uint8Array, query = '', headers = asAdmin) {
-  const body = new Uint8Array(bytes)
-  return fetchFrom(app, `/api/admin/theme/import${query}`, {
-    headers,
-    type: 'application/zip',
-    body,
-  })
-}
-
-async function exportArchive({ app, url }: TestNode, headers = asAdmin): Promise<Uint8Array> {
-  return await (await app.fetch(new Request(`${url}/api/admin/theme/export`, { headers }))).bytes()
-}
-
-function zip(files: { [path: string]: string }): Uint8Array {
-  return zipSync(Object.fromEntries(Object.entries(files).map(([path, text]) => [path, strToU8(text)])))
-}
-
-async function themedShop(): Promise<TestNode> {
-  const { app } = await stockedShop()
-  await put(app, 'collections/picks', { title: 'Picks', products: ['shirt'] })
-  const body = new Uint8Array(await createPhoto('red'))
-  const { json } = await fetchFrom(app, '/api/admin/images', { headers: asAdmin, type: 'image/png', body })
-  await publishTheme(app, createFullTheme(String(json['src'])))
-  return app
 }
 
 test('only the preview shows a draft, until it is published for all nodes', async () => {
@@ -78,7 +46,15 @@ test('the preview shows any shared page, and says so for other addresses', async
   const show = (path: string) => clerk.get(`/admin/theme/preview?path=${encodeURIComponent(path)}`)
   for (const path of ['/products/lamp', '/collections', '/collections/picks?sort=price'])
     expect([path, (await show(path)).text.includes('Not in the preview')]).toEqual([path, false])
-  for (const path of ['/cart', '/admin', '/products/%', '/products/none', '//', '/sitemap.xml'])
+  for (const path of [
+    '/cart',
+    '/admin',
+    '/api/admin/orders',
+    '/products/%',
+    '/products/none',
+    '//',
+    '/sitemap.xml',
+  ])
     expect([path, (await show(path)).text.includes('Not in the preview')]).toEqual([path, true])
 })
 
@@ -222,82 +198,73 @@ test('sections and links follow a changed handle', async () => {
   expect([draft['warnings'], JSON.stringify(draft).match(/picks|"about"/)]).toEqual([[], null])
 })
 
-test('a field that this release can’t read falls back alone', () => {
-  expect(themeSetting.schema.parse({ corners: 'pill', home: [{ type: 'video' }] })).toEqual({
-    corners: 'pill',
-  })
-})
-
-test('another shop imports an export, with its images and fonts, into its draft', async () => {
-  const source = await themedShop()
-  const logo = { type: 'image/svg+xml', base64: btoa('<svg/>') }
-  await publishTheme(source, {
-    fonts: [font],
-    css: 'a{}',
-    accent: '#123456',
-    logo,
-    texts: { 'frame.cart': 'Bag' },
-  })
-  const bytes = await exportArchive(source)
-  expect(Object.keys(unzipSync(bytes))).toEqual(
-    expect.arrayContaining(['theme.json', 'theme.css', 'fonts/own.woff2', 'logo.svg']),
-  )
-  expect((await importArchive(source, bytes)).json).toEqual({ changes: [], warnings: [] })
-
+test('what only a later release can read is skipped, and the rest survives a change', async () => {
   const { app } = await startShop()
-  const { json } = await importArchive(app, bytes, '?dryRun=true')
-  expect(json['warnings']).toContainEqual(expect.stringContaining('“picks” is skipped'))
-  expect((await read(app, 'theme/draft'))['changes']).toEqual([])
-  expect((await importArchive(app, bytes)).json).toEqual(json)
-  expect(await page(app)).not.toContain('Welcome')
-  await publishTheme(app)
-  const [theirs, ours] = [
-    JSON.stringify(await read(source, 'theme')),
-    JSON.stringify(await read(app, 'theme')),
+  const store = (name: string, value: object) =>
+    app.node.settings.write({ name, schema: z.unknown(), initial: {} }, value, 0)
+  const home = [
+    { type: 'video', id: 'film' },
+    { type: 'text', id: 'story', heading: 'Story', align: 'justify', color: 'red' },
   ]
-  const [image] = findImageNames(ours)
-  expect(JSON.parse(ours)).toEqual(JSON.parse(theirs.replaceAll(findImageNames(theirs)[0]!, image!)))
-  expect((await fetchFrom(app, `/pictures/${image}/160.webp`)).status).toBe(200)
+  await store('theme', { home, corners: 'notched', headingFont: 'Inter', darkMode: true })
+  await store('brand', { name: 'Kiln', logo: { type: 'image/avif', base64: '' } })
+  const snippet = { name: 'Chat', placement: 'head', html: '<p>Chat</p>', regions: ['EU'] }
+  await store('snippets', { snippets: [{ ...snippet, name: 'Cart', placement: 'cart' }, snippet] })
+  await publishTheme(app, { logoPosition: 'center' })
+  expect(await read(app, 'theme')).toMatchObject({
+    home: [{ id: 'story' }],
+    corners: 'rounded',
+    darkMode: true,
+  })
+  expect(await read(app, 'snippets')).toMatchObject({ snippets: [{ name: 'Chat' }] })
+  expect(await page(app)).toMatch(/<title>Kiln[^]+Story/)
 })
 
-test('an import reads a compressed folder, names what it leaves out, and refuses what is no theme', async () => {
+test('a node that lags publishes the newest draft', async () => {
+  const { app, apps, cluster } = await startShop({ nodes: 3 })
+  const other = apps[2]!
+  cluster.isolate(other.host)
+  await patchDraft(app, { corners: 'pill' })
+  const write = vi.spyOn(other.node.settings, 'write')
+  const published = publish(other, asAdmin)
+  await vi.waitFor(() => expect(write).toHaveBeenCalled())
+  cluster.heal()
+  expect((await published).json).toMatchObject({ changes: [], theme: { corners: 'pill' } })
+})
+
+test('a draft that is too large for the published theme publishes none of its parts', async () => {
   const { app } = await startShop()
-  const folder = {
-    'mine/theme.json': '{"name": "Other", "corners": "pill"}',
-    'mine/notes.txt': '',
-    'mine/.DS_Store': '',
-  }
-  expect((await importArchive(app, zip(folder))).json).toEqual({
-    changes: ['corners'],
-    warnings: [expect.stringContaining('notes.txt'), expect.stringContaining('“name”')],
-  })
-  const lost = `a{background:url(/pictures/${'a'.repeat(32)}/640.webp)}`
-  for (const [bytes, status, detail] of [
-    [strToU8('text'), 400, 'not a ZIP archive'],
-    [zip({ 'layout/theme.liquid': '' }), 400, 'not a Souk theme'],
-    [zip({ 'theme.css': lost }), 400, 'lacks images/'],
-    [zip({ 'theme.css': ' '.repeat(5_000_000) }), 413, 'too large'],
-  ] as const)
-    expect((await importArchive(app, bytes)).json).toMatchObject({
-      status,
-      detail: expect.stringContaining(detail),
+  const sections = Array.from({ length: 20 }, () => ({ type: 'text', text: 'a'.repeat(10_000) }))
+  await publishTheme(app, { pages: ['a', 'b', 'c', 'd'].map((name) => ({ name, sections })) })
+  await patchDraft(app, { home: sections, accent: '#123456' })
+  expect([(await publish(app, asAdmin)).status, await read(app, 'shop')]).toEqual([413, {}])
+})
+
+test('a welcome that needs too many sections is refused, and the home page stays', async () => {
+  const app = await themedShop()
+  await publishTheme(app, { home: Array.from({ length: 20 }, () => ({ type: 'text', heading: 'Ours' })) })
+  expect((await put(app, 'home', { collections: ['picks'] })).status).toBe(400)
+  expect(listSections(await page(app))).toHaveLength(20)
+})
+
+test('a deleted page loses its sections, and a renamed one keeps them', async () => {
+  const { app } = await startShop()
+  const putPages = (...pages: [name: string, title: string][]) =>
+    fetchFrom(app, '/api/admin/pages', {
+      method: 'PUT',
+      headers: { ...asAdmin, 'if-match': '*' },
+      json: { pages: pages.map(([name, title]) => ({ name, title, text: '' })) },
     })
-})
-
-test('an archive’s snippets run only if an owner asks for them, and only owners export them', async () => {
-  const { app } = await startShop()
-  const bytes = zip({
-    'theme.css': '',
-    'snippets.json': '{"snippets":[{"name":"A","placement":"head","html":"<b>"}]}',
-  })
-  const key = { method: 'PUT', headers: asAdmin, json: { role: 'manager' } }
-  const manager = {
-    authorization: `Bearer ${String((await fetchFrom(app, '/api/admin/keys/m', key)).json['key'])}`,
-  }
-  expect((await importArchive(app, bytes)).json['warnings']).toEqual([expect.stringContaining('snippets')])
-  expect((await importArchive(app, bytes, '?snippets=true', manager)).status).toBe(403)
-  expect((await read(app, 'snippets'))['snippets']).toEqual([])
-  expect((await importArchive(app, bytes, '?snippets=true')).json['changes']).toEqual(['snippets'])
-  const exported = await Promise.all([asAdmin, manager].map((headers) => exportArchive(app, headers)))
-  expect(exported.map((one) => 'snippets.json' in unzipSync(one))).toEqual([true, false])
+  await putPages(['sale', 'Sale'], ['team', 'Team'], ['jobs', 'Jobs'])
+  const pages = ['sale', 'team', 'jobs', 'soon'].map((name) => ({ name, sections: [{ type: 'banner' }] }))
+  await publishTheme(app, { pages })
+  await patchDraft(app, { pages: pages.toReversed() })
+  await putPages(['people', 'Team'], ['jobs', 'Jobs'])
+  const revision = String((await read(app, 'pages'))['revision'])
+  await (await AdminClient.at(app)).post('/admin/pages/jobs', { remove: 'true', revision })
+  expect((await read(app, 'theme'))['pages']).toMatchObject([{ name: 'people' }, { name: 'soon' }])
+  expect((await read(app, 'theme/draft'))['theme']?.['pages']).toMatchObject([
+    { name: 'soon' },
+    { name: 'people' },
+  ])
 })

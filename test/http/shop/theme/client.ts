@@ -1,5 +1,14 @@
 import { expect } from 'vitest'
-import { asAdmin, fetchFrom, type TestNode, type TestResponse } from '../../../fixtures/shop.ts'
+import { asAdmin, fetchFrom, stockedShop, type TestNode, type TestResponse } from '../../../fixtures/shop.ts'
+import { createPhoto, put } from '../collections/client.ts'
+
+/** An uploaded font. */
+export const font = { name: 'own.woff2', base64: btoa('wOF2 own') }
+/** Returns the text of a page. */
+export const page = async (app: TestNode, path = '/'): Promise<string> => (await fetchFrom(app, path)).text
+/** Returns a resource of the admin API. */
+export const read = async (app: TestNode, path: string) =>
+  (await fetchFrom(app, `/api/admin/${path}`, { headers: asAdmin })).json
 
 /** Changes fields of the theme's draft. */
 export async function patchDraft(
@@ -37,4 +46,14 @@ export function createFullTheme(src: string) {
       { type: 'products', heading: 'Chosen', products: ['lamp'] },
     ],
   }
+}
+
+/** Starts a shop that has published the full theme. */
+export async function themedShop(): Promise<TestNode> {
+  const { app } = await stockedShop()
+  await put(app, 'collections/picks', { title: 'Picks', products: ['shirt'] })
+  const body = new Uint8Array(await createPhoto('red'))
+  const { json } = await fetchFrom(app, '/api/admin/images', { headers: asAdmin, type: 'image/png', body })
+  await publishTheme(app, createFullTheme(String(json['src'])))
+  return app
 }

@@ -70,6 +70,31 @@ test('a stored value that fails validation reads as the default, and can be repl
   expect(settings.read(greeting).value.text).toBe('again')
 })
 
+test('a divisible setting loses only the parts that this release can’t read', async () => {
+  const cluster = await startCluster({ nodes: 1 })
+  const { settings } = (cluster.hosts[0] as Host).api
+  const item = z.strictObject({ type: z.literal('text'), align: z.enum(['start']).default('start') })
+  const schema = z.object({ items: z.array(item).max(3), font: z.string().length(4).regex(/^J/).optional() })
+  const older: Setting<z.output<typeof schema>> = {
+    name: 'page',
+    schema,
+    initial: { items: [] },
+    isDivisible: true,
+  }
+  const read = async (value: unknown) => {
+    await cluster.run(settings.update({ ...older, schema: z.unknown() } as Setting<unknown>, () => value))
+    return settings.read(older).value
+  }
+  const text = { type: 'text', align: 'start' }
+  const items = [{ type: 'video' }, { ...text, align: 'end' }, { ...text, color: 'red' }]
+  expect(await read({ items, font: 'Inter' })).toEqual({ items: [text, text] })
+  expect(await read({ items: Array(5).fill(text), font: 'Jost' })).toEqual({
+    items: [text, text, text],
+    font: 'Jost',
+  })
+  for (const value of [{ font: 'Jost' }, [], 'text']) expect(await read(value)).toBe(older.initial)
+})
+
 test('a value that does not fit the schema gets an error at its field', async () => {
   const cluster = await startCluster({ nodes: 1 })
   const partial = {}

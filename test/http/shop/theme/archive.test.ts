@@ -1,0 +1,112 @@
+/** The export and import of a theme. */
+
+import { strToU8, unzipSync, zipSync } from 'fflate'
+import { expect, test } from 'vitest'
+import { findImageNames } from '../../../../node/shop/images/image.ts'
+import { asAdmin, fetchFrom, startShop, type TestNode } from '../../../fixtures/shop.ts'
+import { font, page, publishTheme, read, themedShop } from './client.ts'
+
+function importArchive(app: TestNode, bytes: Uint8Array, query = '', headers = asAdmin) {
+  const body = new Uint8Array(bytes)
+  return fetchFrom(app, `/api/admin/theme/import${query}`, {
+    headers,
+    type: 'application/zip',
+    body,
+  })
+}
+
+async function exportArchive({ app, url }: TestNode, headers = asAdmin): Promise<Uint8Array> {
+  return await (await app.fetch(new Request(`${url}/api/admin/theme/export`, { headers }))).bytes()
+}
+
+function zip(files: { [path: string]: string }): Uint8Array {
+  return zipSync(Object.fromEntries(Object.entries(files).map(([path, text]) => [path, strToU8(text)])))
+}
+
+test('another shop imports an export, with its images and fonts, into its draft', async () => {
+  const source = await themedShop()
+  const logo = { type: 'image/svg+xml', base64: btoa('<svg/>') }
+  await publishTheme(source, {
+    fonts: [font],
+    css: 'a{}',
+    accent: '#123456',
+    logo,
+    texts: { 'frame.cart': 'Bag' },
+  })
+  const bytes = await exportArchive(source)
+  expect(Object.keys(unzipSync(bytes))).toEqual(
+    expect.arrayContaining(['theme.json', 'theme.css', 'fonts/own.woff2', 'logo.svg']),
+  )
+  expect((await importArchive(source, bytes)).json).toEqual({ changes: [], warnings: [] })
+
+  const { app } = await startShop()
+  const { json } = await importArchive(app, bytes, '?dryRun=true')
+  expect(json['warnings']).toContainEqual(expect.stringContaining('“picks” is skipped'))
+  expect((await read(app, 'theme/draft'))['changes']).toEqual([])
+  expect((await importArchive(app, bytes)).json).toEqual(json)
+  expect(await page(app)).not.toContain('Welcome')
+  await publishTheme(app)
+  const [theirs, ours] = [
+    JSON.stringify(await read(source, 'theme')),
+    JSON.stringify(await read(app, 'theme')),
+  ]
+  const [image] = findImageNames(ours)
+  expect(JSON.parse(ours)).toEqual(JSON.parse(theirs.replaceAll(findImageNames(theirs)[0]!, image!)))
+  expect((await fetchFrom(app, `/pictures/${image}/160.webp`)).status).toBe(200)
+})
+
+test('an import reads a compressed folder, names what it leaves out, and refuses what is no theme', async () => {
+  const { app } = await startShop()
+  const folder = {
+    'mine/theme.json': '{"name": "Other", "corners": "pill"}',
+    'mine/notes.txt': '',
+    'mine/.DS_Store': '',
+  }
+  expect((await importArchive(app, zip(folder))).json).toEqual({
+    changes: ['corners'],
+    warnings: [expect.stringContaining('notes.txt'), expect.stringContaining('“name”')],
+  })
+  const lost = `a{background:url(/pictures/${'a'.repeat(32)}/640.webp)}`
+  for (const [bytes, status, detail] of [
+    [strToU8('text'), 400, 'not a ZIP archive'],
+    [zip({ 'layout/theme.liquid': '' }), 400, 'not a Souk theme'],
+    [zip({ 'theme.css': lost }), 400, 'lacks images/'],
+    [zip({ 'theme.css': ' '.repeat(5_000_000) }), 413, 'too large'],
+  ] as const)
+    expect((await importArchive(app, bytes)).json).toMatchObject({
+      status,
+      detail: expect.stringContaining(detail),
+    })
+})
+
+test('an archive’s snippets run only if an owner asks for them, and only owners export them', async () => {
+  const { app } = await startShop()
+  const bytes = zip({
+    'theme.css': '',
+    'snippets.json': '{"snippets":[{"name":"A","placement":"head","html":"<b>"}]}',
+  })
+  const key = { method: 'PUT', headers: asAdmin, json: { role: 'manager' } }
+  const manager = {
+    authorization: `Bearer ${String((await fetchFrom(app, '/api/admin/keys/m', key)).json['key'])}`,
+  }
+  expect((await importArchive(app, bytes)).json['warnings']).toEqual([expect.stringContaining('snippets')])
+  expect((await importArchive(app, bytes, '?snippets=true', manager)).status).toBe(403)
+  expect((await read(app, 'snippets'))['snippets']).toEqual([])
+  expect((await importArchive(app, bytes, '?snippets=true')).json['changes']).toEqual(['snippets'])
+  const exported = await Promise.all([asAdmin, manager].map((headers) => exportArchive(app, headers)))
+  expect(exported.map((one) => 'snippets.json' in unzipSync(one))).toEqual([true, false])
+})
+
+test('an import keeps the shop’s other texts, and changes nothing if its snippets are refused', async () => {
+  const { app } = await startShop()
+  await publishTheme(app, { texts: { 'consent.accept': 'Agree' } })
+  const files = { 'theme.css': 'a{}', 'texts.json': '{"frame.cart": "Bag"}' }
+  const snippets = Array(2).fill({ name: 'Twice', placement: 'head', html: '<b>' })
+  const refused = zip({ ...files, 'snippets.json': JSON.stringify({ snippets }) })
+  for (const query of ['?snippets=true&dryRun=true', '?snippets=true'])
+    expect((await importArchive(app, refused, query)).status).toBe(400)
+  expect((await read(app, 'theme/draft'))['changes']).toEqual([])
+  await importArchive(app, zip(files))
+  await publishTheme(app)
+  expect((await read(app, 'shop'))['texts']).toEqual({ 'consent.accept': 'Agree', 'frame.cart': 'Bag' })
+})

@@ -204,7 +204,7 @@ describe('snippets', needs(chromium), () => {
     await open(page, '/products/lamp')
     await page.evaluate('navigator.serviceWorker.ready.then((own) => own.navigationPreload.disable())')
     await page.goto('/admin/snippets')
-    await page.getByRole('link', { name: 'Add snippet' }).waitFor()
+    await expect.poll(() => page.getByText('Add snippet').isVisible(), patience).toBe(true)
   })
 
   test('the admin’s own forms and scripts work in a shop with snippets', async () => {

@@ -29,7 +29,7 @@ spec:
         seccompProfile: { type: RuntimeDefault }
       containers:
         - name: restore
-          image: example.com/souk:1.0.0
+          image: example.com/souk:1.0.0-rc.1
           # To go back, add '--to=2027-01-31T14:05:00Z'. The job then lists the orders that would be lost, and fails without --yes.
           args: [restore, $(SOUK_BACKUP_TO), --data, /var/lib/souk]
           envFrom: [{ secretRef: { name: souk-backup } }]

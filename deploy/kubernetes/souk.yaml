@@ -68,7 +68,7 @@ spec:
         seccompProfile: { type: RuntimeDefault }
       containers:
         - name: souk
-          image: example.com/souk:1.0.0
+          image: example.com/souk:1.0.0-rc.1
           # The bucket for continuous backup, and its key. Without this secret, the shop has no backup.
           envFrom: [{ secretRef: { name: souk-backup, optional: true } }]
           env:

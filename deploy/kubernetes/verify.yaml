@@ -22,7 +22,7 @@ spec:
             seccompProfile: { type: RuntimeDefault }
           containers:
             - name: verify
-              image: example.com/souk:1.0.0
+              image: example.com/souk:1.0.0-rc.1
               args: [backup, verify]
               envFrom: [{ secretRef: { name: souk-backup } }]
               resources:

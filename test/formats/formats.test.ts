@@ -98,11 +98,12 @@ describe('formats', () => {
   })
 
   it('keeps the settings', async () => {
-    const entries = (await findSettings()).map(({ name, schema }) => [name, toJsonSchema(schema)] as const)
-    // A release that rejects a newer one's field would use the setting's default.
-    expect(
-      entries.filter(([, schema]) => JSON.stringify(schema).includes('"additionalProperties":false')),
-    ).toEqual([])
+    const entries = (await findSettings()).map(({ name, schema, isDivisible }) => {
+      const json = toJsonSchema(schema)
+      // A release that rejects a newer one's field would use the setting's default.
+      if (!isDivisible) expect(JSON.stringify(json), name).not.toContain('"additionalProperties":false')
+      return [isDivisible ? `${name} (divisible)` : name, json] as const
+    })
     await expectGolden('settings', entries)
   })
 

@@ -16,16 +16,20 @@ function isObject(value: unknown): value is Json {
   return typeof value === 'object' && value !== null
 }
 
-/**
- * Returns the paths at which `now` differs from `released`. If `mayGrow`, a JSON Schema may have more properties, which are
- * optional as long as `required` is the same, and more error codes.
- */
-function listChanges(released: unknown, now: unknown, mayGrow: boolean, path: string): string[] {
+/** The paths in a JSON Schema at which it may grow. New properties are optional, because `required` may not. */
+const growth = {
+  none: /(?!)/,
+  fields: /\.properties(\.code\.enum)?$/,
+  choices: /\.(properties|enum|oneOf|anyOf)$/,
+}
+
+/** Returns the paths at which `now` differs from `released`, apart from what was added where it `mayGrow`. */
+function listChanges(released: unknown, now: unknown, mayGrow: RegExp, path: string): string[] {
   if (isDeepStrictEqual(released, now)) return []
   if (!isObject(released) || !isObject(now)) return [path]
-  if (mayGrow && path.endsWith('.properties.code.enum'))
-    return Object.values(released).every((code) => Object.values(now).includes(code)) ? [] : [path]
-  const keys = Object.keys(mayGrow && path.endsWith('.properties') ? released : { ...released, ...now })
+  if (mayGrow.test(path) && path.endsWith('.enum'))
+    return Object.values(released).every((value) => Object.values(now).includes(value)) ? [] : [path]
+  const keys = Object.keys(mayGrow.test(path) ? released : { ...released, ...now })
   return keys.flatMap((key) => listChanges(released[key], now[key], mayGrow, `${path}.${key}`))
 }
 
@@ -39,7 +43,7 @@ function readBoth(release: Release, name: string): [released: string, now: strin
 }
 
 /** Returns what has changed in the entries that a golden file had in a release. New entries are no change. */
-function compare(release: Release, name: string, mayGrow: (key: string) => boolean): string[] {
+function compare(release: Release, name: string, mayGrow: (key: string) => RegExp): string[] {
   const [released, now] = readBoth(release, name).map(parseGolden)
   expect(released!.size).toBeGreaterThan(0)
   return [...released!].flatMap(([key, value]) => listChanges(value, now!.get(key), mayGrow(key), key))
@@ -49,15 +53,17 @@ const before = { properties: { a: { enum: [1] }, code: { enum: ['x', 'z'] } }, r
 const having = (properties: Json) => ({ ...before, properties: { ...before.properties, ...properties } })
 
 test.for([
-  ['an optional field', having({ b: {} }), true],
-  ['an error code', having({ code: { enum: ['x', 'y', 'z'] } }), true],
-  ['a required field', { ...having({ b: {} }), required: ['a', 'b'] }, false],
-  ['a removed field', having({ a: undefined }), false],
-  ['a removed error code', having({ code: { enum: ['x'] } }), false],
-  ['another value of an enumeration', having({ a: { enum: [1, 2] } }), false],
-] as const)('%s changes a command, and is judged for a message', ([, after, isCompatible]) => {
-  expect(listChanges(before, after, false, '')).not.toEqual([])
-  expect(listChanges(before, after, true, '').length === 0).toBe(isCompatible)
+  ['an optional field', having({ b: {} }), ['fields', 'choices']],
+  ['an error code', having({ code: { enum: ['x', 'y', 'z'] } }), ['fields', 'choices']],
+  ['another choice', having({ a: { enum: [1, 2] } }), ['choices']],
+  ['a required field', { ...having({ b: {} }), required: ['a', 'b'] }, []],
+  ['a removed field', having({ a: undefined }), []],
+  ['a removed error code', having({ code: { enum: ['x'] } }), []],
+] as const)('%s passes only where a format may grow by it', ([, after, allowed]) => {
+  const passing = Object.entries(growth).filter(
+    ([, paths]) => listChanges(before, after, paths, '').length === 0,
+  )
+  expect(passing.map(([name]) => name)).toEqual(allowed)
 })
 
 describe.for(releases)('since $version', (release) => {
@@ -65,12 +71,16 @@ describe.for(releases)('since $version', (release) => {
     expect(readReleased(release, 'node/core/sqlite/format.ts')).toContain(
       `formatVersion = ${formatVersion}\n`,
     )
-    expect(compare(release, 'migrations', () => false)).toEqual([])
-    expect(compare(release, 'commands', (key) => key === '(result)')).toEqual([])
+    expect(compare(release, 'migrations', () => growth.none)).toEqual([])
+    expect(compare(release, 'commands', (key) => (key === '(result)' ? growth.fields : growth.none))).toEqual(
+      [],
+    )
   })
 
   test.for(['settings', 'backup'])('the formats in %s.txt have only grown', needs(history), (name) => {
-    expect(compare(release, name, () => true)).toEqual([])
+    expect(
+      compare(release, name, (key) => (key.endsWith('(divisible)') ? growth.choices : growth.fields)),
+    ).toEqual([])
   })
 })
 
@@ -80,9 +90,9 @@ describe(`beside ${newestRelease.version}`, needs(history), () => {
     const version = Number(/peerProtocol = .*newest: (\d+)/.exec(source)?.[1])
     expect(peerProtocol.oldest).toBeLessThanOrEqual(version)
     if (peerProtocol.newest > version) return
-    expect(['frames', 'rpcs', 'topics'].flatMap((name) => compare(newestRelease, name, () => true))).toEqual(
-      [],
-    )
+    expect(
+      ['frames', 'rpcs', 'topics'].flatMap((name) => compare(newestRelease, name, () => growth.fields)),
+    ).toEqual([])
   })
 
   test('the same log gives the same results and state digests', () => {

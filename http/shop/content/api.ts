@@ -20,6 +20,7 @@ import {
   brandSizeBytesMax,
   checkBrand,
 } from '../../core/ui/theme/brand.ts'
+import { writePages } from '../theme/draft.ts'
 import { writeBrand } from './permissions.ts'
 import { contentPageHref } from './storefront.ts'
 
@@ -71,8 +72,8 @@ export const contentPageRoutes = settingEndpoints('/api/admin/pages', contentPag
   },
   name: 'OwnPages',
   fields: { pages: contentPagesSchema },
-  write: ({ node }, pages, revision) =>
-    node.settings.write(contentPagesSetting, pages, revision, findRenames(node.content.pages, pages)),
+  write: (shop, pages, revision) =>
+    writePages(shop, pages, revision, findRenames(shop.node.content.pages, pages)),
   fromJson: ({ pages }) => pages,
   toJson: (pages) => ({ pages }),
 })

@@ -3,10 +3,10 @@
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs'
 
 /**
- * The format of a data directory and of a backup. Increase it only for a change that no migration covers, and name the
- * last commit with the previous format below. All smaller numbers are taken.
+ * The format of a data directory and of a backup. It is frozen since 1.0.0-rc.1: a later change is a migration.
  */
-export const formatVersion = 108
+export const formatVersion = 109
+/** The last commit that reads each format from before that release. */
 const lastCommits: { readonly [version: number]: string } = {
   100: 'c9a528cd',
   101: '2f8c3a0c',
@@ -16,6 +16,7 @@ const lastCommits: { readonly [version: number]: string } = {
   105: '39f9c072',
   106: 'c17a4673',
   107: 'fc4b9283',
+  108: '37a8f531',
 }
 const lastCommitBefore100 = 'c16ba47a'
 /** Older formats also used all numbers above this one. */

@@ -133,7 +133,7 @@ test.for(releases)(
       expect(await souk('restore', backup, '--data', directory)).toMatchObject({ code: 0, stderr: '' })
       await cluster.command('up', '1')
       expect(omitRestored(await readAll(cluster, order))).toMatchObject(omitRestored(seen))
-      expect(cluster.log('n1')).not.toMatch(/using its default|diverged|is damaged/)
+      expect(cluster.log('n1')).not.toMatch(/is invalid here|diverged|is damaged/)
     })
   },
 )

@@ -98,13 +98,19 @@ describe('formats', () => {
   })
 
   it('keeps the settings', async () => {
-    const entries = (await findSettings()).map(({ name, schema, isDivisible }) => {
-      const json = toJsonSchema(schema)
-      // A release that rejects a newer one's field would use the setting's default.
-      if (!isDivisible) expect(JSON.stringify(json), name).not.toContain('"additionalProperties":false')
-      return [isDivisible ? `${name} (divisible)` : name, json] as const
-    })
-    await expectGolden('settings', entries)
+    const settings = await findSettings()
+    // A release that rejects a newer one's field would use the setting's default.
+    const strict = settings.filter(({ schema }) =>
+      JSON.stringify(toJsonSchema(schema)).includes('"additionalProperties":false'),
+    )
+    expect(strict.filter(({ isDivisible }) => !isDivisible).map(({ name }) => name)).toEqual([])
+    await expectGolden(
+      'settings',
+      settings.map(({ name, schema, isDivisible }) => [
+        isDivisible ? `${name} (divisible)` : name,
+        toJsonSchema(schema),
+      ]),
+    )
   })
 
   it('keeps the files of a backup directory', async () => {

@@ -60,9 +60,9 @@ const projects: readonly Project[] = [
       'node/shop/catalog/{large-products,pull}.test.ts',
       'node/shop/monitoring/{events,health-monitor}.test.ts',
       'node/shop/certificates/{certificates,port-gate}.test.ts',
-      'node/process/acme.test.ts',
+      'node/process/{acme,recover}.test.ts',
       'node/shop/orders/late-refusals.test.ts',
-      '{cli/commands,formats/older,scripts/sample-catalog}.test.ts',
+      '{chaos/checkers/checkers,cli/commands,formats/older,scripts/{sample-catalog,with-node}}.test.ts',
     ],
     isQuick: false,
     isIsolated: false,
@@ -130,10 +130,13 @@ const projects: readonly Project[] = [
     isQuick: false,
     ...withDeadlines,
   },
+  // The shop's features, apart from the files that ARCHITECTURE.md names.
+  { name: 'features', globs: ['{http,node/shop}/**'], isQuick: false, isIsolated: false, ...inProcess },
   { name: 'modules', globs: ['**'], isQuick: true, isIsolated: false, ...inProcess },
 ]
 
 const root = join(import.meta.dirname, '../..')
+const architecture = read('ARCHITECTURE.md')
 
 /**
  * Returns the projects that have files in a tier, each with those files, as paths from the repository's root.
@@ -185,7 +188,10 @@ function isRandomized(file: string): boolean {
 }
 
 function findProject(file: string): Project | undefined {
-  return projects.find(({ globs }) => globs.some((glob) => matches(file, glob)))
+  return projects.find(
+    ({ name, globs }) =>
+      globs.some((glob) => matches(file, glob)) && !(name === 'features' && architecture.includes(file)),
+  )
 }
 
 function matches(file: string, glob: string): boolean {

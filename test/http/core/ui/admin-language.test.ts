@@ -15,7 +15,7 @@ const data =
   /Brass Lamp|Linen Shirt|\S*(picks|example)\S*|^(lamps?|secret|textiles|linen|summer|shirt|admin|ada|Size|Ground|Loom Street)\b|Cool in summer|Ada|New York|Order S-\d+ confirmed/gi
 /** Names and words that are the same in German. */
 const names =
-  /Souk|Figtree|Jost|Lora|Instrument Serif|Archivo Black|theme\.css|JSON Lines|(Google )?Merchant Center|https:|\/products\/|\b(Admin|Option|Import|Webhooks|April|August|September|November)\b/g
+  /Souk|Figtree|Jost|Lora|Instrument Serif|Archivo Black|theme\.css|JSON Lines|(Google )?Merchant Center|https:|\/products\/|\b(Admin|Option|Import|Export › Theme|Webhooks|April|August|September|November)\b/g
 /** Elements that hold values, and not texts of the admin. */
 const verbatim = new Set(['code', 'textarea', 'datalist', 'address', 'ins', 'del'])
 const regionNames = new Intl.DisplayNames('de', { type: 'region' })

@@ -2,7 +2,6 @@
 
 import { expect, test, vi } from 'vitest'
 import { z } from 'zod'
-import { contentPagesSetting } from '../../../../node/shop/content/content-page.ts'
 import { asAdmin, fetchFrom, startShop, type TestNode } from '../../../fixtures/shop.ts'
 import { AdminClient } from '../../admin-client.ts'
 import { put } from '../collections/client.ts'
@@ -192,7 +191,10 @@ test('sections and links follow a changed handle', async () => {
     pages: [{ name: 'about', sections: [{ type: 'collection', collection: 'picks' }] }],
   })
   await put(app, 'pages', { pages: [{ name: 'about', title: 'About', text: '' }], revision: 0 })
-  await app.node.settings.update(contentPagesSetting, (pages) => pages.map((one) => ({ ...one, name: 'us' })))
+  await put(app, 'pages', {
+    ...(await read(app, 'pages')),
+    pages: [{ name: 'us', title: 'About', text: '' }],
+  })
   await app.node.collections.put('picks', (current) => ({ ...current!, handle: 'best' }))
   const draft = await read(app, 'theme/draft')
   expect([draft['warnings'], JSON.stringify(draft).match(/picks|"about"/)]).toEqual([[], null])

@@ -47,7 +47,7 @@ export class Replay {
   /** @throws If a status differs from the recorded one, the cart is wrong, or the order is not placed. */
   async run(checksOut: boolean): Promise<void> {
     for (const step of this.#recording.browsing) await this.#replayStep(step)
-    if (this.#html.match(/<li id="item-/g)?.length !== 1)
+    if (this.#html.match(/<li\s[^>]*\bid="item-/g)?.length !== 1)
       throw new Error('a cart does not have exactly one item')
     if (!checksOut) return
     for (const step of this.#recording.checkout) await this.#replayStep(step)

@@ -279,6 +279,7 @@ describe('the service worker', needs(chromium), () => {
     await expect.poll(() => page.evaluate('navigator.serviceWorker.controller?.state')).toBe('activated')
     await fetchFrom(shop.app, '/api/admin/shop', { method: 'PUT', headers: asAdmin, json: { name: 'Basar' } })
     const state = await page.evaluate(`navigator.serviceWorker.ready.then(async (registration) => {
+      await fetch('/assets/worker.js', { cache: 'reload' })
       while (!(registration.installing ?? registration.waiting)) await registration.update()
       const next = registration.installing ?? registration.waiting
       while (next.state === 'installing') await new Promise((resolve) => (next.onstatechange = resolve))

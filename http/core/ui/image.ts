@@ -10,12 +10,13 @@ import type { Html } from './layouts/layout.ts'
 /** The `sizes` attribute for each use of an image. */
 const shownWidths = {
   thumbnail: '6rem',
-  // A cropped photo is wider than its card, which shows on a coarse screen.
-  card: '(max-width: 768px) 50vw, (max-resolution: 1.3x) 30rem, 18rem',
+  card: '(max-width: 768px) 50vw, 18rem',
   page: '(max-width: 768px) 100vw, 50vw',
   banner: '100vw',
   slide: '(max-width: 768px) 100vw, 50vw',
 } as const
+/** A card may crop a landscape photo, which is then wider than the card. That shows on a coarse screen. */
+const landscapeCardWidths = '(max-width: 768px) 50vw, (max-resolution: 1.3x) 30rem, 18rem'
 type ImageUse = keyof typeof shownWidths
 
 /** The width in pixels of the image that browsers without `srcset` support load. */
@@ -65,7 +66,8 @@ export function productImage(
   const url = imageUrl(src)
   const own = parseImageUrl(src ?? '')
   const { width, height } = own ?? defaultSize
-  const set = own && html`srcset="${formatSourceSet(own)}" sizes="${shownWidths[use]}"`
+  const sizes = use === 'card' && width > height ? landscapeCardWidths : shownWidths[use]
+  const set = own && html`srcset="${formatSourceSet(own)}" sizes="${sizes}"`
   const fallback = url === placeholderUrl ? '' : html`data-placeholder="${placeholderUrl}"`
   // Load a page's main image first, because it determines the Largest Contentful Paint. Others load lazily.
   const loading = isMain ? html`fetchpriority="high"` : html`loading="lazy"`

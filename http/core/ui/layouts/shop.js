@@ -1,7 +1,8 @@
 /** Registers the service worker that retries failed requests, and shows a notice if a request still fails. */
 const { serviceWorker } = navigator
 // The service worker is optional: without it, failed requests are simply not retried.
-serviceWorker?.register('/assets/worker.js', { scope: '/' }).catch(() => {})
+// By default, a browser asks for a new worker after every page. This way it asks once a day.
+serviceWorker?.register('/assets/worker.js', { scope: '/', updateViaCache: 'all' }).catch(() => {})
 
 const parseHtml = (text) => new DOMParser().parseFromString(text, 'text/html')
 

@@ -9,10 +9,9 @@ import { withCluster, type TestCluster } from '../../fixtures/real-cluster.ts'
 import { needs, program } from '../../harness/requirements.ts'
 import { root } from '../../repository/sources.ts'
 
-/** Returns the shell examples of a document, or only those of `section`. */
-function extractExamples(document: string, section?: string): string {
-  const page = readFileSync(join(root, document), 'utf8')
-  const text = section === undefined ? page : (page.split(`\n## ${section}\n`)[1]?.split('\n## ')[0] ?? '')
+/** Returns the shell examples of a document. */
+function extractExamples(document: string): string {
+  const text = readFileSync(join(root, document), 'utf8')
   return [...text.matchAll(/^```sh\n(.*?)^```$/gms)].map(([, example]) => example).join('')
 }
 
@@ -47,19 +46,23 @@ function paste(cluster: TestCluster, examples: string): string {
 const problemsIn = (text: string): string[] =>
   [...text.matchAll(/\/problems\/([\w-]+)/g)].flatMap(([, code]) => code ?? [])
 
-test('the README tour and the client examples work as written', needs(program('curl')), async () => {
+test('the tour works as written', needs(program('curl')), async () => {
   await withCluster({ nodes: 3, sample: true }, async (cluster) => {
-    const tour = extractExamples('README.md', 'Tour')
+    const tour = extractExamples('docs/tour.md')
     expect(tour).toContain('launch-cluster.sh kill')
     const seen = paste(cluster, tour)
     expect(problemsIn(seen)).toEqual([])
     const orders = [...seen.matchAll(/"id":"(o\w+)","number":"S-000001","[^\n]*"status":"placed"/g)]
     expect([orders.length, new Set(orders.map(([, id]) => id)).size]).toEqual([2, 1])
+  })
+})
 
+test('the examples of the API work as written', { ...needs(program('curl')), tags: 'scale' }, async () => {
+  await withCluster({ nodes: 3, sample: true }, async (cluster) => {
     const outputs = paste(cluster, extractExamples('docs/http.md'))
     // One example demonstrates an error.
     expect(problemsIn(outputs)).toEqual(['invalid-request'])
-    expect(outputs).toContain('"number":"S-000002"')
+    expect(outputs).toContain('"number":"S-000001"')
     expect(outputs).toContain('{"created":0,"updated":0,"unchanged":300,"rejected":[],"catalogVersion":')
   })
 })

@@ -8,6 +8,10 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { z } from 'zod'
+import { apiKeysSetting, apiKeyUsesSetting } from '../../http/core/auth/api-keys.ts'
+import { staffSetting } from '../../http/core/auth/people.ts'
+import { skippedSetting } from '../../http/shop/setup/checklist.ts'
+import { sampleSetting } from '../../http/shop/setup/sample.ts'
 import { envelopeSchema } from '../../node/core/log/commands.ts'
 import { commandResultSchema } from '../../node/core/log/outcome.ts'
 import { logSchema } from '../../node/core/log/schema.ts'
@@ -16,6 +20,7 @@ import { helloSchema, proofSchema } from '../../node/core/network/handshake.ts'
 import { raftMessageSchema } from '../../node/core/network/raft-messages.ts'
 import { beaconSchema } from '../../node/shop/backup/beacons.ts'
 import { summarySchema } from '../../node/shop/backup/file.ts'
+import { joinTokensSetting } from '../../node/shop/join-tokens/join-tokens.ts'
 import { application } from '../../node/shop/modules.ts'
 import type { Setting } from '../../node/shop/settings/setting.ts'
 import { repositoryFiles, root } from '../repository/sources.ts'
@@ -52,7 +57,15 @@ function toEntries(schemas: Readonly<Record<string, z.ZodType>>): [string, unkno
 
 /** Returns the settings that the product's files export. @throws If a file keeps one to itself. */
 async function findSettings(): Promise<Setting<unknown>[]> {
-  const settings = new Set<Setting<unknown>>()
+  // No other file imports these, and knip does not follow a computed import.
+  const settings = new Set<Setting<unknown>>([
+    apiKeysSetting,
+    apiKeyUsesSetting,
+    staffSetting,
+    skippedSetting,
+    sampleSetting,
+    joinTokensSetting,
+  ])
   for (const path of repositoryFiles().filter((file) => /^(http|node)\/.*\.ts$/.test(file))) {
     const source = readFileSync(join(root, path), 'utf8')
     if (!/\bSetting<.*> =/.test(source)) continue

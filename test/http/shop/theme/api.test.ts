@@ -192,7 +192,7 @@ test('sections and links follow a changed handle', async () => {
   })
   await put(app, 'pages', { pages: [{ name: 'about', title: 'About', text: '' }], revision: 0 })
   await put(app, 'pages', {
-    ...(await read(app, 'pages')),
+    revision: (await read(app, 'pages'))['revision'],
     pages: [{ name: 'us', title: 'About', text: '' }],
   })
   await app.node.collections.put('picks', (current) => ({ ...current!, handle: 'best' }))

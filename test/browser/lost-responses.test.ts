@@ -114,6 +114,11 @@ describe('lost responses', needs(chromium), () => {
     },
   )
 
+  test('the browser checks the service worker through its cache, instead of asking the shop after each page', async () => {
+    const page = await openShop(browser, `${wire.url}${product}`)
+    expect(await page.evaluate('navigator.serviceWorker.ready.then((one) => one.updateViaCache)')).toBe('all')
+  })
+
   test('during a long outage, a form keeps its input, and a page loads when the shop is back', async () => {
     const page = await openShop(browser, `${wire.url}${product}`)
     await page.click('#add')

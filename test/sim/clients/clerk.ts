@@ -26,6 +26,14 @@ type ClerkOptions = {
 /** A request with all its attempts. It is sent under its `name`, by which the orders' histories show what it has done. */
 type Sent = { readonly name: string; readonly draft: Draft; readonly outcomes: Outcome<OrderRecord>[] }
 
+/** The errors by which the state machine refuses a draft. */
+const decisions = ['conflict', 'key-reused', 'precondition-failed', 'total-changed']
+
+/** Returns whether a request was acknowledged with a change. An edit that changes nothing succeeds without an entry. */
+function hasApplied({ draft, outcomes }: Sent): boolean {
+  return outcomes.some((one) => one.kind === 'done' && one.value.history.length !== draft.edit?.revision)
+}
+
 /** Creates, edits and exchanges orders, and checks that each request applies once, however often it is sent (P4). */
 export class Clerk {
   readonly #options: ClerkOptions
@@ -42,7 +50,7 @@ export class Clerk {
       let order = await this.#findOrCreate()
       for (let left = 2 + random.below(3); left > 0 && order !== null && shouldContinue(); left -= 1)
         order = await this.#change(order)
-      if (this.#sent.length > 0 && shouldContinue()) await this.#resend(random.pick(this.#sent))
+      if (this.#sent.length > 0 && shouldContinue()) await this.resend(1 + random.below(this.#sent.length))
     }
   }
 
@@ -97,12 +105,14 @@ export class Clerk {
     return sent.outcomes.find((outcome) => outcome.kind === 'done')?.value ?? null
   }
 
-  async #resend(sent: Sent): Promise<void> {
+  /** Sends the request with this number, counted from 1, once more. If it has applied, the shop must not judge it anew. */
+  async resend(number: number): Promise<void> {
     const { cluster, client } = this.#options
-    const wasDone = sent.outcomes.some(({ kind }) => kind === 'done')
+    const sent = this.#sent[number - 1]!
+    const wasDone = hasApplied(sent)
     const outcome = await this.#attempt(sent)
     client.count('staff orders sent again')
-    const isDecision = outcome.kind === 'refused' && ['conflict', 'key-reused'].includes(outcome.fault.code)
+    const isDecision = outcome.kind === 'refused' && decisions.includes(outcome.fault.code)
     if (wasDone && isDecision) cluster.violation(`P4: ${sent.name} was done, and a retry is refused`)
   }
 
@@ -149,10 +159,10 @@ function listResults(order: OrderRecord): Result[] {
   )
 }
 
-function findProblem({ draft, outcomes }: Sent, results: readonly Result[]): string | null {
+function findProblem(request: Sent, results: readonly Result[]): string | null {
+  const { draft, outcomes } = request
   const done = outcomes.flatMap((outcome) => (outcome.kind === 'done' ? outcome.value : []))
-  // An edit that changes nothing succeeds without an entry.
-  const min = Number(done.some(({ history }) => history.length !== draft.edit?.revision))
+  const min = Number(hasApplied(request))
   const max = Number(outcomes.some(({ kind }) => kind !== 'refused'))
   if (results.length < min || results.length > max)
     return `was ${outcomes.map(({ kind }) => kind).join(' and ')}, and has applied ${results.length} times`

@@ -3,12 +3,13 @@
 import assert from 'node:assert/strict'
 import * as changes from '../../../node/shop/orders/apply-change.ts'
 import * as checkout from '../../../node/shop/orders/checkout.ts'
+import * as stateMachine from '../../../node/shop/orders/state-machine.ts'
 import * as plans from '../../../node/shop/staff-orders/plan.ts'
 import { checkShopBooks } from '../checkers/book-checks.ts'
 import { mutate } from './mutations.ts'
 import { variant, type Mutant, type Scenario } from './simulation.ts'
 
-/** An order of three units is paid and edited to two. It ships, and one unit is exchanged. Each request is a double click. */
+/** An order of three units is paid and edited to two. It ships, and one unit is exchanged. Each request is a double click, and the edit is sent again at the end. */
 const telephoneOrder: Scenario = {
   async run(simulation) {
     const { cashier, clerk, cluster, manager } = simulation
@@ -21,6 +22,7 @@ const telephoneOrder: Scenario = {
     assert(await simulation.finish(cashier.send(order, { to: 'shipped' })))
     const exchange = { order, lines: [{ line: 0, quantity: 1 }], restock: true }
     assert(await simulation.finish(clerk.send({ ...units(1), exchange })))
+    await simulation.finish(clerk.resend(2))
     await simulation.settle()
     clerk.check()
     checkShopBooks(cluster, manager, [])
@@ -37,6 +39,18 @@ export const staffOrderMutants: readonly Mutant[] = [
       let attempts = 0
       mutate(checkout, 'computeOrderId', (compute, user, key) => compute(user, `${key} ${(attempts += 1)}`))
     },
+  },
+  {
+    name: 'an edit forgets its request',
+    scenario: telephoneOrder,
+    violation: /P4: clerk 2 was done, and a retry is refused/,
+    apply: () =>
+      mutate(stateMachine, 'withHistory', (withHistory, order, history) =>
+        withHistory(
+          order,
+          history.map((entry) => (entry.status === 'edited' ? { ...entry, reference: undefined } : entry)),
+        ),
+      ),
   },
   {
     name: 'an edit gives no stock back',

@@ -3,6 +3,7 @@
 import sharp from 'sharp'
 import type { Sharp } from 'sharp'
 import { expect, test } from 'vitest'
+import { productImage } from '../../../../http/core/ui/image.ts'
 import { parseImageUrl } from '../../../../node/shop/images/image.ts'
 import {
   asAdmin,
@@ -102,6 +103,16 @@ test('rejects non-images, oversized images and SVG, with a reason', { tags: 'sca
   const name = '0'.repeat(32)
   for (const wrong of [`${name}/640.webp`, `${name}/x.webp`, 'x/640.webp', `${name}/640.png`])
     expect((await fetchFrom(app, `/pictures/${wrong}`)).status).toBe(404)
+})
+
+test('only the card of a landscape photo asks for more than its own width, because it may be cropped', async () => {
+  const readWidths = async (width: number, height: number) => {
+    const image = await productImage(`/pictures/${'0'.repeat(32)}/${width}x${height}.webp`, '')
+    return /sizes="([^"]*)"/.exec(image.toString())?.[1]?.match(/\d+rem/g)
+  }
+  expect(await readWidths(800, 1_200)).toEqual(['18rem'])
+  expect(await readWidths(800, 800)).toEqual(['18rem'])
+  expect(await readWidths(1_200, 800)).toEqual(['30rem', '18rem'])
 })
 
 test('pages provide a srcset and the image dimensions', async () => {

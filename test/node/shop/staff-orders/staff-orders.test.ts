@@ -110,6 +110,18 @@ describe('an edit', () => {
     expect([count(), ledger(id).balance]).toEqual([[5, 5, 0], -2_090])
   })
 
+  test('is remembered only if it changes something', async () => {
+    const { create, edit, change, get } = await startShop()
+    const { id } = await create({ lines: [lamps(2)] })
+    const [same, fewer] = [{ lines: [lamps(2)] }, { lines: [lamps(1)] }]
+    await edit(id, same, 2)
+    expect(get(id).history).toHaveLength(2)
+    await edit(id, fewer, 2)
+    await change(id, { to: 'cancelled' })
+    expect(await edit(id, fewer, 2)).toMatchObject({ status: 'placed', lines: [{ quantity: 1 }] })
+    await expect(edit(id, same, 2)).rejects.toMatchObject({ code: 'precondition-failed' })
+  })
+
   test('applies the code as it was, and gives it back when it is removed', async () => {
     const { cluster, api, create, edit, count } = await startShop()
     const { id } = await create({ lines: [lamps(1)], discountCode: 'TEN' })

@@ -104,7 +104,9 @@ describe('axe and the browser console', needs(chromium), () => {
     const picks = { title: 'Picks', description: '<p>Ours.</p>', products: ['shirt', 'lamp'] }
     await fetchFrom(app, '/api/admin/collections/picks', { method: 'PUT', headers: asAdmin, json: picks })
     await publishTheme(app, { darkMode: true })
-    const { webhooks } = app.node
+    const { quotes, webhooks } = app.node
+    // The shop's clock is fast, so the default time to pay can end before a slow machine has checked the admin.
+    await quotes.update((all) => ({ ...all, payOnlineWithinMinutes: 7 * 24 * 60 }))
     await webhooks.save('books', { url: 'https://books.example/', events: ['order'], isOn: true })
     await webhooks.test('books')
     const imprint = { name: 'imprint', title: 'Imprint', text: '<h2>Kiln</h2><p>1 Bazaar Street</p>' }

@@ -205,11 +205,13 @@ export class OrderService {
     const nowMs = clusterTime.calendarMs()
     const input = { user, id, request, complete, catalog: stores.shop, currency, nowMs }
     const proposal = createIntent(document, input)
+    // A failover causes retries, so a read must wait for the next primary as long as an order does.
+    const readTimeoutMs = Math.max(nodeConfig.orderWaitMs, refusalTimeoutMs)
     const isRetry = document.getOutcome(id) !== null || document.hasSoldTo(id)
     if (proposal === null || proposal.isRefusal || isRetry) {
       lock.release()
       // Look for a committed order before proposing: this request may retry one that was placed before the cart changed.
-      const committed = await this.#reads.getCommitted(id)
+      const committed = await this.#reads.getCommitted(id, readTimeoutMs)
       if (committed !== null) return committed
       if (proposal === null)
         throw noHome('not all of the cart is known at this node yet; nothing was ordered')
@@ -218,7 +220,7 @@ export class OrderService {
     const { intent, evidence } = proposal
     if (request.isStockConfirmed !== true && mayBeSoldOut(this.#context, intent)) {
       lock.release()
-      return await checkSoldOut(this.#context, intent, Math.max(nodeConfig.orderWaitMs, refusalTimeoutMs))
+      return await checkSoldOut(this.#context, intent, readTimeoutMs)
     }
 
     // 3. Propose the order under the cart's lock. If it does not commit in time, store it in the outbox for retries.

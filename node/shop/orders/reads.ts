@@ -76,8 +76,8 @@ export class OrderReads {
   }
 
   /** Returns the committed order by a linearizable read, or null. @throws `no-primary`, `overloaded` */
-  async getCommitted(id: OrderId): Promise<OrderRecord | null> {
-    return await this.#context.log.query(orderQuery, { order: id }, { timeoutMs: linearizableTimeoutMs })
+  async getCommitted(id: OrderId, timeoutMs = linearizableTimeoutMs): Promise<OrderRecord | null> {
+    return await this.#context.log.query(orderQuery, { order: id }, { timeoutMs })
   }
 
   /** Returns the order, or null. Falls back to a stale read. With `user`, it also finds pending orders. */

@@ -105,7 +105,7 @@ export class Customer {
 }
 
 /** Creates a cluster with `homes` home servers, and a customer on it. */
-export async function newCustomer(homes = 1): Promise<Customer> {
-  const nodeConfig = { orderWaitMs: 1_000 }
+export async function newCustomer(homes = 1, orderWaitMs = 1_000): Promise<Customer> {
+  const nodeConfig = { orderWaitMs }
   return new Customer(await stockedCluster(homes, { hasOwnVoters: true, nodeConfig }), homes)
 }

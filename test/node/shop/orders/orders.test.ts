@@ -188,6 +188,17 @@ describe('one key, one order', () => {
     expect(customer.items()).toEqual({ LAMP: 1 })
   })
 
+  test('a retry waits for a primary as long as the first attempt would', async () => {
+    const customer = await newCustomer(1, 10_000)
+    await customer.add('LAMP')
+    const first = await customer.place('key-1')
+    customer.loseVoters()
+    const retry = customer.order('key-1')
+    await customer.cluster.runFor(5_000)
+    customer.regainVoters()
+    expect(await customer.cluster.run(retry)).toEqual(first)
+  })
+
   test('concurrent requests with one key all get the same order', async () => {
     const customer = await newCustomer()
     await customer.add('LAMP')

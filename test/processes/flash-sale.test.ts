@@ -20,26 +20,32 @@ async function administer(api: ApiClient, method: string, path: string, json?: o
 
 /** Creates shoppers at the nodes in turn, each with one unit of `sku` in the cart. */
 async function fillCarts(api: ApiClient, count: number, sku: string): Promise<ApiShopper[]> {
-  const arrive = async (_: unknown, number: number): Promise<ApiShopper> => {
-    const shopper = await ApiShopper.arrive(api, nodes[number % nodes.length])
-    expect((await shopper.add(sku, 1, number)).status).toBe(200)
-    return shopper
-  }
-  const shoppers = await Promise.all(Array.from({ length: count }, arrive))
+  const shoppers: ApiShopper[] = []
+  // One at a time, because `arrive` does not retry a request that is shed.
+  for (let number = 0; number < count; number += 1)
+    shoppers.push(await ApiShopper.arrive(api, nodes[number % nodes.length]))
+  const added = await Promise.all(shoppers.map((shopper, number) => shopper.add(sku, 1, number)))
+  expect(new Set(added.map(outcome))).toEqual(new Set(['200']))
   await waitForConvergence(api.cluster, nodes)
   return shoppers
 }
 
-/** Sends an order once. Only if the connection breaks, it goes to the next node with the same key. */
+/** The load shedder's response. A slow machine sends it for the last requests of a burst, before it has read them. */
+const shedDetail = 'this server is overloaded; nothing was changed'
+
+/** Sends an order once. Only if the connection breaks or the node sheds it, it goes to the next node with the same key. */
 async function order(shopper: ApiShopper, first: number, json: object): Promise<string> {
   const request = { method: 'POST', key: randomUUID(), json }
-  const send = (number: number) => shopper.at(nodes[number % nodes.length]!, '/api/orders', request)
-  return outcome(
-    await send(first).catch((error: unknown) => {
-      if (!(error instanceof TypeError)) throw error
-      return send(first + 1)
-    }),
-  )
+  for (let attempt = 0; ; attempt += 1) {
+    const isLast = attempt === nodes.length
+    const response = await shopper
+      .at(nodes[(first + attempt) % nodes.length]!, '/api/orders', request)
+      .catch((error: unknown) => {
+        if (isLast || !(error instanceof TypeError)) throw error
+        return null
+      })
+    if (response !== null && (isLast || response.json['detail'] !== shedDetail)) return outcome(response)
+  }
 }
 
 /** Lets all shoppers order at once, and kills the primary at the first response. Returns each shopper's outcome. */

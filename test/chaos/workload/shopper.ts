@@ -20,6 +20,8 @@ const thinkMaxMs = 420
 const cartTimeoutMs = 900
 const orderTimeoutMs = 1_300
 const userTimeoutMs = 4_000
+/** A password hash takes up to half a second of CPU time, and runs on after a timeout. Early retries would starve the nodes. */
+const passwordTimeoutMs = 15_000
 /** A revocation reaches every node within a second. */
 const revocationDelayMs = 1_100
 const quantityMax = 3
@@ -341,7 +343,15 @@ export class ChaosShopper {
     const json = { email, password: 'correct horse' }
     const more = { json, key: this.#key() }
     const input = { guest: this.user }
-    const done = await this.#send('register', 'POST', '/api/accounts', input, 'session', userTimeoutMs, more)
+    const done = await this.#send(
+      'register',
+      'POST',
+      '/api/accounts',
+      input,
+      'session',
+      passwordTimeoutMs,
+      more,
+    )
     if (done.outcome === 'ok') this.#email = email
     this.#adoptSession(done)
   }
@@ -349,7 +359,9 @@ export class ChaosShopper {
   async #logOn(guest: string | null): Promise<void> {
     const json = { email: this.#email, password: 'correct horse' }
     const input = guest === null ? {} : { guest }
-    const done = await this.#send('login', 'POST', '/api/session', input, 'session', userTimeoutMs, { json })
+    const done = await this.#send('login', 'POST', '/api/session', input, 'session', passwordTimeoutMs, {
+      json,
+    })
     this.#adoptSession(done)
   }
 

@@ -22,8 +22,6 @@ import { sendRequest } from '../workload/http.ts'
 import { clockEnvironment, command, fsyncArguments } from './abilities.ts'
 import type { NodeAddress } from './network.ts'
 
-/** The entry point of `souk`. */
-export const entry = fileURLToPath(new URL('../../../cli/main.ts', import.meta.url))
 /** Generous for a busy machine. A node is usually ready within two seconds. */
 const readyTimeoutMs = 60_000
 const readyPollMs = 100
@@ -39,6 +37,11 @@ const fillAttemptsMax = 20
 /** Short, so that orders often get a 202. */
 const orderWaitMs = 1_000
 const logTailLines = 30
+
+/** Returns the entry point of `souk`: SOUK_ENTRY, as for the launcher, or else the sources. */
+export function findEntry(): string {
+  return process.env['SOUK_ENTRY'] ?? fileURLToPath(new URL('../../../cli/main.ts', import.meta.url))
+}
 
 export type HostOptions = {
   readonly name: string
@@ -127,7 +130,7 @@ export class Host {
       ...spot.prefix,
       process.execPath,
       ...runtimeFlags,
-      entry,
+      findEntry(),
       'start',
       ...flags,
     ]

@@ -14,7 +14,7 @@ import {
 import type { ScenarioRecord } from '../checkers/scenarios.ts'
 import { noteStuck, readDocuments, readPlacedOrders } from '../final.ts'
 import type { ChaosCluster } from '../harness/cluster.ts'
-import { entry, type Host } from '../harness/host.ts'
+import { findEntry, type Host } from '../harness/host.ts'
 import { sendRequest } from '../workload/http.ts'
 import { correctClocks, performDowntime } from './downtime.ts'
 import { performReview } from './review.ts'
@@ -53,7 +53,7 @@ function probeHost({ name, url }: Host, token: string): TimelineProbe {
 }
 
 async function restoreAndStart(host: Host, file: string): Promise<void> {
-  await promisify(execFile)(process.execPath, [entry, 'restore', file, '--data', host.dataDirectory])
+  await promisify(execFile)(process.execPath, [findEntry(), 'restore', file, '--data', host.dataDirectory])
   await host.launch([host.p2p])
   await host.ready()
 }

@@ -9,13 +9,15 @@ import type { ChaosCluster } from '../harness/cluster.ts'
 import type { Host } from '../harness/host.ts'
 import { combineOutcomes, type RecordedRequest, type Attempt, type Kind, type Outcome } from '../history.ts'
 import type { Recorder } from '../recorder.ts'
-import { sendRequest, type HttpResponse, type Request } from './http.ts'
+import { sendRequest, timeoutDefaultMs, type HttpResponse, type Request } from './http.ts'
 import { toRecordedResponse, type BodyKind } from './responses.ts'
 
 /** The deadline of an operation, including its retries. */
 const giveUpMs = 20_000
 /** The delay between attempts. */
 const pauseMs = 80
+/** The most that doubling makes of an attempt's timeout. */
+const timeoutMaxMs = 10_000
 /** How long to avoid a node that did not respond, as a browser with several IP addresses does. */
 const avoidMs = 2_000
 
@@ -62,19 +64,26 @@ export class Client {
     this.#options = options
   }
 
-  /** Runs an operation, with retries until a definite response or the deadline. */
+  /**
+   * Runs an operation, with retries until a definite response or the deadline. Each attempt without a response doubles the
+   * timeout (RFC 6298, section 5.5). Otherwise nodes that are starved of CPU would finish no attempt in time.
+   */
   async operate(spec: OperationSpec): Promise<OperationResult> {
     const { recorder } = this.#options
     const operation = recorder.nextOperation()
     const beganMs = recorder.nowMs()
     const attempts: Attempt[] = []
+    let { timeoutMs = timeoutDefaultMs } = spec.request
     for (;;) {
-      const { attempt, response } = await this.#attempt(spec, operation)
+      const request = { ...spec.request, timeoutMs }
+      const { attempt, response } = await this.#attempt({ ...spec, request }, operation)
       attempts.push(attempt)
       const isFinal = !this.#mayRepeat(spec, response)
       const isOutOfTime = recorder.nowMs() - beganMs > giveUpMs
       if (isFinal || isOutOfTime || !spec.insists)
         return { outcome: combineOutcomes(attempts), response, attempt }
+      if (response.status === null && !response.isUnsent)
+        timeoutMs = Math.max(timeoutMs, Math.min(2 * timeoutMs, timeoutMaxMs))
       await sleep(pauseMs)
     }
   }

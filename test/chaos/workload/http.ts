@@ -27,7 +27,8 @@ export type HttpResponse = {
   readonly isUnsent: boolean
 }
 
-const timeoutDefaultMs = 5_000
+/** The timeout of a request that names none. */
+export const timeoutDefaultMs = 5_000
 const neverSent: ReadonlySet<string> = new Set(['ECONNREFUSED', 'EHOSTUNREACH', 'ENETUNREACH'])
 
 function parseJson(body: string): unknown {

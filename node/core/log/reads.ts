@@ -12,8 +12,9 @@ import { reportTimeoutMs } from './limits.ts'
 import { readIndexRpc, voterQueryRpc } from './messages.ts'
 import type { LogRows } from './rows.ts'
 
-/** How long a query waits for one voter's response before it is retried. */
+/** How long a query waits for one voter's response before it is sent again. */
 const queryAttemptTimeoutMs = 700
+/** The default timeout of a query, and the longest that one attempt can still succeed. */
 const queryTimeoutMs = 3_000
 
 /** One kind of read of the data that only voters hold. */
@@ -87,7 +88,7 @@ export class VoterReads {
     options.shop.replaced.on(() => this.#applied.notify())
     options.rpc.handle(readIndexRpc, async () => ({ index: await options.raftDriver.readIndex() }))
     options.rpc.handle(voterQueryRpc, async (_from, { query: message, isLinearizable }) => ({
-      value: await this.queryLocally(message, isLinearizable, queryAttemptTimeoutMs),
+      value: await this.queryLocally(message, isLinearizable, queryTimeoutMs),
     }))
   }
 
@@ -104,29 +105,44 @@ export class VoterReads {
     })
   }
 
-  /** Sends a query to any voter, with retries, and returns the unvalidated response. */
+  /**
+   * Sends a query to any voter, with retries, and returns the unvalidated response. An overdue attempt stays open beside the
+   * next, and the first response counts (hedged requests; Dean and Barroso, "The Tail at Scale"). So a slow cluster still
+   * serves reads. A report is too costly for that.
+   */
   async send(message: VoterQuery, options: QueryOptions): Promise<unknown> {
     const { isLinearizable = true, isReport = false } = options
-    let deadlineMs = this.#options.clock.monotonicMs() + (options.timeoutMs ?? queryTimeoutMs)
-    let lastError: SoukError | null = null
+    const { clock } = this.#options
+    let deadlineMs = clock.monotonicMs() + (options.timeoutMs ?? queryTimeoutMs)
+    let lastError = null as SoukError | null
+    const outcome = Promise.withResolvers<{ value: unknown }>()
     for (let attempt = 0; ; attempt += 1) {
-      const remainingMs = deadlineMs - this.#options.clock.monotonicMs()
+      const remainingMs = deadlineMs - clock.monotonicMs()
       if (remainingMs <= 0) break
       const voter = (isReport && attempt === 0 ? this.#pickSecondary() : null) ?? this.#pickVoter(attempt)
       if (voter !== null) {
-        try {
-          const timeoutMs = Math.min(remainingMs, queryAttemptTimeoutMs)
-          return await this.#queryAt(voter, message, { isLinearizable, timeoutMs, isReport })
-        } catch (error) {
-          // Don't retry a query that is rejected as invalid, because every voter would reject it.
-          if (!isSoukError(error) || error.code === 'invalid-request') throw error
-          lastError = error
-          // The first attempt at a report may have waited for a failed voter until after the deadline.
-          if (isReport && attempt === 0 && error.code !== 'overloaded')
-            deadlineMs = Math.max(deadlineMs, this.#options.clock.monotonicMs() + queryAttemptTimeoutMs)
-        }
+        const timeoutMs = Math.min(remainingMs, isReport ? queryAttemptTimeoutMs : queryTimeoutMs)
+        const retry = Promise.withResolvers<void>()
+        const cancel = isReport
+          ? null
+          : clock.timer(Math.min(timeoutMs, queryAttemptTimeoutMs), retry.resolve)
+        this.#queryAt(voter, message, { isLinearizable, timeoutMs, isReport }).then(
+          (value) => outcome.resolve({ value }),
+          (error: unknown) => {
+            // Don't retry a query that is rejected as invalid, because every voter would reject it.
+            if (!isSoukError(error) || error.code === 'invalid-request') return outcome.reject(error)
+            lastError = error
+            // The first attempt at a report may have waited for a failed voter until after the deadline.
+            if (isReport && attempt === 0 && error.code !== 'overloaded')
+              deadlineMs = Math.max(deadlineMs, clock.monotonicMs() + queryAttemptTimeoutMs)
+            retry.resolve()
+          },
+        )
+        const response = await Promise.race([outcome.promise, retry.promise]).finally(() => cancel?.())
+        if (response) return response.value
       }
-      await this.#primary.waitForPrimary()
+      const response = await Promise.race([outcome.promise, this.#primary.waitForPrimary()])
+      if (response) return response.value
     }
     throw lastError?.code === 'overloaded'
       ? lastError

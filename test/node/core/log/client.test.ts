@@ -9,6 +9,7 @@ import { Emitter } from '../../../../node/util/emitter.ts'
 import { SoukError } from '../../../../node/util/errors.ts'
 import type { CommandId, MemberId, Term } from '../../../../node/util/ids.ts'
 import { Metrics } from '../../../../node/util/metrics.ts'
+import { pause } from '../../../../node/util/timing.ts'
 import { Scheduler, SimClock } from '../../../sim/machines/scheduler.ts'
 
 const id = 'c:1' as CommandId
@@ -16,17 +17,27 @@ const noop = command('test.noop', { level: 1, body: z.object({}), apply: () => s
 const body = { kind: noop.kind }
 const textQuery = query('text', { level: 1, request: z.object({}), response: z.string() })
 
-/** Creates the client of a non-voter. Successive attempts fail with successive `errors`; the last one repeats. */
-function client(errors: readonly SoukError[], hasPrimary = true, voters = ['other', 'third', 'fourth']) {
+/** A voter's response to a query, which arrives after a delay unless the request has timed out. */
+type SlowResponse = { readonly afterMs: number; readonly value: string }
+
+/** Creates the client of a non-voter. Successive attempts have successive `outcomes`; the last one repeats. */
+function client(
+  outcomes: readonly (SoukError | SlowResponse)[],
+  hasPrimary = true,
+  voters = ['other', 'third', 'fourth'],
+) {
   const scheduler = new Scheduler()
   const clock = new SimClock(scheduler)
   let attempts = 0
   const rpc = {
     handle: () => undefined,
-    request: async () => {
+    request: async (_to: string, _rpc: unknown, _body: unknown, { timeoutMs }: { timeoutMs: number }) => {
       attempts += 1
-      await Promise.resolve()
-      throw errors[Math.min(attempts, errors.length) - 1] as SoukError
+      const outcome = await Promise.resolve(outcomes[Math.min(attempts, outcomes.length) - 1]!)
+      if (outcome instanceof SoukError) throw outcome
+      await pause(clock, Math.min(timeoutMs, outcome.afterMs))
+      if (timeoutMs < outcome.afterMs) throw new SoukError('outcome-unknown', 'no response')
+      return { value: outcome.value }
     },
   }
   const options = {
@@ -57,7 +68,7 @@ function client(errors: readonly SoukError[], hasPrimary = true, voters = ['othe
     await scheduler.runUntil(() => ended !== null, 120_000)
     return { code: ended, tookMs: scheduler.nowMs }
   }
-  return { code, log, clock }
+  return { code, log, clock, scheduler }
 }
 
 describe('a failed proposal', () => {
@@ -115,6 +126,17 @@ test('an invalid query is rejected immediately with its own error', async () => 
     code: 'invalid-request',
   })
   expect(clock.monotonicMs()).toBeLessThan(100)
+})
+
+test.for([
+  { delaysMs: [720], value: 'attempt 0', tookMs: 720 },
+  { delaysMs: [2_000], value: 'attempt 0', tookMs: 2_000 },
+  { delaysMs: [Infinity, 10], value: 'attempt 1', tookMs: 760 },
+  { delaysMs: [Infinity], value: 'no-primary', tookMs: 3_000 },
+])('a read whose attempts take $delaysMs ms ends with $value', async ({ delaysMs, value, tookMs }) => {
+  const { log, scheduler } = client(delaysMs.map((afterMs, at) => ({ afterMs, value: `attempt ${at}` })))
+  const reading = log.query(textQuery, {}).catch((error: SoukError) => error.code)
+  expect([await scheduler.settle(reading, 5_000), scheduler.nowMs]).toEqual([value, tookMs])
 })
 
 test('a read abandons an unresponsive primary as soon as a new one is known', async () => {

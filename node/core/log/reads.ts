@@ -16,6 +16,8 @@ import type { LogRows } from './rows.ts'
 const queryAttemptTimeoutMs = 700
 /** The default timeout of a query, and the longest that one attempt can still succeed. */
 const queryTimeoutMs = 3_000
+/** The longest that a live voter takes for a report: it waits for the read index, applies it, and runs the report. */
+const reportResponseTimeoutMs = 2 * queryTimeoutMs + reportTimeoutMs
 
 /** One kind of read of the data that only voters hold. */
 export type QueryDefinition<Request, Response> = {
@@ -88,7 +90,7 @@ export class VoterReads {
     options.shop.replaced.on(() => this.#applied.notify())
     options.rpc.handle(readIndexRpc, async () => ({ index: await options.raftDriver.readIndex() }))
     options.rpc.handle(voterQueryRpc, async (_from, { query: message, isLinearizable }) => ({
-      value: await this.queryLocally(message, isLinearizable, queryTimeoutMs),
+      value: await this.queryLocally(message, isLinearizable, this.#waitMs()),
     }))
   }
 
@@ -108,25 +110,30 @@ export class VoterReads {
   /**
    * Sends a query to any voter, with retries, and returns the unvalidated response. An overdue attempt stays open beside the
    * next, and the first response counts (hedged requests; Dean and Barroso, "The Tail at Scale"). So a slow cluster still
-   * serves reads. A report is too costly for that.
+   * serves reads. A report is too costly for that. Once this node's own handler runs, the query waits for it.
    */
   async send(message: VoterQuery, options: QueryOptions): Promise<unknown> {
     const { isLinearizable = true, isReport = false } = options
-    const { clock } = this.#options
+    const { clock, selfId } = this.#options
     let deadlineMs = clock.monotonicMs() + (options.timeoutMs ?? queryTimeoutMs)
     let lastError = null as SoukError | null
     const outcome = Promise.withResolvers<{ value: unknown }>()
+    let handlerFailure: Promise<void> | undefined
     for (let attempt = 0; ; attempt += 1) {
       const remainingMs = deadlineMs - clock.monotonicMs()
       if (remainingMs <= 0) break
       const voter = (isReport && attempt === 0 ? this.#pickSecondary() : null) ?? this.#pickVoter(attempt)
       if (voter !== null) {
-        const timeoutMs = Math.min(remainingMs, isReport ? queryAttemptTimeoutMs : queryTimeoutMs)
-        const retry = Promise.withResolvers<void>()
+        const timeoutMs = isReport ? this.#waitMs() : Math.min(remainingMs, queryTimeoutMs)
+        const [failure, overdue] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()]
         const cancel = isReport
           ? null
-          : clock.timer(Math.min(timeoutMs, queryAttemptTimeoutMs), retry.resolve)
-        this.#queryAt(voter, message, { isLinearizable, timeoutMs, isReport }).then(
+          : clock.timer(Math.min(timeoutMs, queryAttemptTimeoutMs), overdue.resolve)
+        const attempted =
+          voter === selfId
+            ? this.queryLocally(message, isLinearizable, timeoutMs, () => (handlerFailure = failure.promise))
+            : this.#queryAt(voter, message, { isLinearizable, timeoutMs, isReport })
+        attempted.then(
           (value) => outcome.resolve({ value }),
           (error: unknown) => {
             // Don't retry a query that is rejected as invalid, because every voter would reject it.
@@ -135,18 +142,29 @@ export class VoterReads {
             // The first attempt at a report may have waited for a failed voter until after the deadline.
             if (isReport && attempt === 0 && error.code !== 'overloaded')
               deadlineMs = Math.max(deadlineMs, clock.monotonicMs() + queryAttemptTimeoutMs)
-            retry.resolve()
+            failure.resolve()
           },
         )
-        const response = await Promise.race([outcome.promise, retry.promise]).finally(() => cancel?.())
+        const response = await Promise.race([outcome.promise, failure.promise, overdue.promise]).finally(() =>
+          cancel?.(),
+        )
         if (response) return response.value
       }
-      const response = await Promise.race([outcome.promise, this.#primary.waitForPrimary()])
+      const nextAttempt = this.#primary.waitForPrimary().then(() => handlerFailure)
+      const response = await Promise.race([outcome.promise, nextAttempt])
       if (response) return response.value
     }
     throw lastError?.code === 'overloaded'
       ? lastError
       : noPrimary('no voter could serve a linearizable read in time')
+  }
+
+  /**
+   * Returns how long this voter waits for a read index, and then to apply it, for a report or for another node. A secondary
+   * gives up early: the primary can serve the query instead, and meanwhile the wait delays a report or holds a slot of a link.
+   */
+  #waitMs(): number {
+    return this.#options.raftDriver.raft.role === 'primary' ? queryTimeoutMs : queryAttemptTimeoutMs
   }
 
   /** Returns a live voter that is not the primary, preferably this node, or null. */
@@ -174,10 +192,9 @@ export class VoterReads {
 
   async #queryAt(voter: MemberId, message: VoterQuery, options: Required<QueryOptions>) {
     const { isLinearizable, timeoutMs, isReport } = options
-    if (voter === this.#options.selfId) return this.queryLocally(message, isLinearizable, timeoutMs)
     const request = { query: message, isLinearizable }
     const sent = this.#options.rpc.request(voter, voterQueryRpc, request, {
-      timeoutMs: timeoutMs + (isReport ? reportTimeoutMs : 0),
+      timeoutMs: isReport ? reportResponseTimeoutMs : timeoutMs,
     })
     const response = isReport ? this.#whileAlive(voter, sent) : sent
     const isPrimary = this.#options.primaryTracker.primary()?.id === voter
@@ -198,8 +215,16 @@ export class VoterReads {
     }
   }
 
-  /** Serves a query from this node's rows. With `isLinearizable`, it first waits until the read index is applied. */
-  async queryLocally(message: VoterQuery, isLinearizable: boolean, timeoutMs: number): Promise<unknown> {
+  /**
+   * Serves a query from this node's rows. With `isLinearizable`, it first waits until the read index is applied.
+   * `onReady` is called when the waits are over and the handler begins.
+   */
+  async queryLocally(
+    message: VoterQuery,
+    isLinearizable: boolean,
+    timeoutMs: number,
+    onReady?: () => void,
+  ): Promise<unknown> {
     const { primaryTracker, raftDriver, selfId, clock } = this.#options
     if (!primaryTracker.voters().includes(selfId)) throw noPrimary('this node is not a voter')
     // A voter that has stopped applying the log must not respond, because its rows may be wrong or stale.
@@ -212,6 +237,7 @@ export class VoterReads {
     }
     const handler = this.#handlers.get(message.kind)
     if (handler === undefined) throw invalidQuery(message.kind)
+    onReady?.()
     return handler(message)
   }
 

@@ -26,6 +26,11 @@ run() {
   node --no-warnings --expose-internals "$@" main.cjs
 }
 
+if [[ $(run) == *false ]]; then
+  echo "This build of Node.js has no compiled code for its modules, like conda-forge's 26.10.0. Use an official build." >&2
+  exit 2
+fi
+
 cat >expected.txt <<'OUTPUT'
 defaults: node:http came from the cache: true
 --max-semi-space-size: node:http came from the cache: true

@@ -4,13 +4,14 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { cpus } from 'node:os'
 import { join } from 'node:path'
 import { UsageError } from '../node/process/command-line.ts'
+import { buildBundle } from '../test/fixtures/bundle.ts'
 import type { Variables } from './cluster.ts'
 import { runLarge, type LargeOptions } from './large/run.ts'
 import { parseOptions, usage, type Options } from './options.ts'
 import { evaluate, renderTable, replaceTable } from './report.ts'
 import { runScenario, type Scenario } from './scenario.ts'
 import { scenarios } from './scenarios.ts'
-import { buildBundle, findBase, findHead, type Tree } from './trees.ts'
+import { findBase, findHead, type Tree } from './trees.ts'
 
 function describeRun(): string {
   const [date, cores] = [new Date().toISOString().slice(0, 10), cpus()]
@@ -71,7 +72,7 @@ async function measureAll(options: Options): Promise<string[]> {
   const trees = {
     base: findBase(options.against),
     head: findHead(),
-    bundle: options.usesCheckout ? null : buildBundle(),
+    bundle: options.usesCheckout ? null : buildBundle('.bench/package'),
   }
   const problems: string[] = []
   for (const [name, scenario] of scenarios) {

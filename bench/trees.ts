@@ -4,8 +4,6 @@ import { execFileSync, spawnSync } from 'node:child_process'
 import { existsSync, globSync, mkdirSync, readFileSync, renameSync, rmSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
 import { UsageError } from '../node/process/command-line.ts'
-import { runtimeFlags } from '../node/process/runtime-flags.ts'
-import type { Variables } from './cluster.ts'
 
 /** A directory with an installed Souk. `name` is its commit, or else its version. */
 export type Tree = { readonly root: string; readonly name: string }
@@ -47,18 +45,6 @@ function install(commit: string): string {
 /** Returns the tree that this file is in, with its uncommitted changes. */
 export function findHead(): Tree {
   return { root, name: findCommit('HEAD')?.slice(0, fixedBase.length) ?? readVersion(root) }
-}
-
-/** Packages this tree in `.bench/`. Returns the variables with which the launcher runs the bundle as the `souk` command does. */
-export function buildBundle(): Variables {
-  const out = join(root, '.bench/package')
-  const args = ['scripts/package/main.ts', '--no-deb', '--no-tarball', '--out', out]
-  execFileSync(process.execPath, args, { cwd: root, stdio: ['ignore', 'ignore', 'inherit'] })
-  const command = readFileSync(join(out, 'bundle/bin/souk'), 'utf8')
-  const flags = command.slice(command.lastIndexOf('\nexec ')).match(/(?<=\s)--\S+/g) ?? []
-  // The launcher passes `runtimeFlags` itself.
-  const others = flags.filter((flag) => !(runtimeFlags as readonly string[]).includes(flag))
-  return { SOUK_ENTRY: join(out, 'bundle/lib/main.js'), NODE_OPTIONS: others.join(' ') }
 }
 
 /** Returns the tree that `--against` names. @throws UsageError if it is neither a commit nor a Souk directory. */

@@ -3,10 +3,9 @@
  * 1 on a violation or if the run tested too little, and then keeps the history, logs and summary.
  */
 
-import { execFileSync } from 'node:child_process'
 import { readFileSync, rmSync } from 'node:fs'
-import { join } from 'node:path'
 import { parseArgs } from 'node:util'
+import { buildBundle } from '../fixtures/bundle.ts'
 import { formatMissing } from '../harness/requirements.ts'
 import { checkHistory } from './checkers/all.ts'
 import { abilityNames } from './harness/abilities.ts'
@@ -61,15 +60,6 @@ function recheck(file: string): number {
   return violations.length === 0 && shortfalls.length === 0 ? 0 : 1
 }
 
-/** Builds the bundle that servers run, and returns its entry point. It starts in half the CPU time of the sources. */
-function buildBundle(): string {
-  const root = join(import.meta.dirname, '../..')
-  const out = join(root, 'dist/chaos')
-  const args = ['scripts/package/main.ts', '--no-deb', '--no-tarball', '--out', out]
-  execFileSync(process.execPath, args, { cwd: root, stdio: ['ignore', 'ignore', 'inherit'] })
-  return join(out, 'bundle/lib/main.js')
-}
-
 async function run(): Promise<number> {
   const seed = values.seed === undefined ? Date.now() % 1_000_000 : parseNumber('seed', values.seed, 0)
   const [nodes, minutes] = [
@@ -88,7 +78,7 @@ async function run(): Promise<number> {
   const command = ['npm run chaos --', `--nodes ${nodes} --minutes ${minutes} --seed ${seed}`, ...more].join(
     ' ',
   )
-  process.env['SOUK_ENTRY'] ??= buildBundle()
+  if (process.env['SOUK_ENTRY'] === undefined) Object.assign(process.env, buildBundle('dist/chaos'))
   const { directory, history, summary, violations, missing } = await runChaos({
     seed,
     nodes,

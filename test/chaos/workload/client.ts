@@ -65,8 +65,8 @@ export class Client {
   }
 
   /**
-   * Runs an operation, with retries until a definite response or the deadline. Each attempt without a response doubles the
-   * timeout (RFC 6298, section 5.5). Otherwise nodes that are starved of CPU would finish no attempt in time.
+   * Runs an operation, with retries until a definite response or the deadline. An attempt that times out or loses its
+   * connection doubles the timeout (RFC 6298, section 5.5). Otherwise nodes that are starved of CPU would finish no attempt in time.
    */
   async operate(spec: OperationSpec): Promise<OperationResult> {
     const { recorder } = this.#options

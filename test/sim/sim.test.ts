@@ -4,7 +4,8 @@ import { expect, test } from 'vitest'
 import { cases, seed, tier } from '../harness/settings.ts'
 import { runSimulator } from './run-simulator.ts'
 
-test.for([
+// Both run at once, because the single seed of the quick tier would leave a core idle.
+test.concurrent.for([
   { all: 100, quick: 2, start: 'three to seven', env: {} },
   { all: 20, quick: 1, start: 'two', env: { SIM_NODES: '2' } },
 ])('the guarantees hold in runs that start with $start nodes', async ({ all, quick, env }, { signal }) => {

@@ -53,15 +53,15 @@ test('redirects, deletions and the most changed handles of a command reach a non
 })
 
 test.for([
-  { roomBytes: 1, handle: 'ab' },
-  { roomBytes: 0, handle: 'a' },
+  { spareBytes: 1, handle: 'ab' },
+  { spareBytes: 0, handle: 'a' },
 ])(
-  'a theme with room for $roomBytes bytes names $handle after a rename to ab',
-  async ({ roomBytes, handle }) => {
+  'a theme with $spareBytes spare bytes names $handle after a rename to ab',
+  async ({ spareBytes, handle }) => {
     const cluster = await startCluster({ nodes: 1 })
     const [{ api, parts, stores }] = cluster.hosts as [Host]
     const toJson = (product: string, font: string): string => JSON.stringify({ product, font })
-    const font = 'x'.repeat(largeSettingSizeBytesMax - toJson('a', '').length - roomBytes)
+    const font = 'x'.repeat(largeSettingSizeBytesMax - toJson('a', '').length - spareBytes)
     await cluster.run(parts.log.submit(setSetting, { name: 'theme', revision: 0, json: toJson('a', font) }))
     const price = { amount: 1, currency: api.catalog.currency().code }
     const fields = { title: 'P', variants: [{ title: '', price }] }

@@ -41,7 +41,7 @@ export type QueryOptions = {
   /** False for a stale read. Otherwise the query is linearizable. */
   readonly isLinearizable?: boolean
   readonly timeoutMs?: number
-  /** Whether the handler runs a report. The query then avoids the primary, and waits `reportTimeoutMs` longer. */
+  /** Whether the handler runs a report. The query then avoids the primary, and `timeoutMs` only limits when an attempt can begin. */
   readonly isReport?: boolean
 }
 
@@ -118,27 +118,33 @@ export class VoterReads {
     let deadlineMs = clock.monotonicMs() + (options.timeoutMs ?? queryTimeoutMs)
     let lastError = null as SoukError | null
     const outcome = Promise.withResolvers<{ value: unknown }>()
+    let isLocalAttemptOpen = false
     let handlerFailure: Promise<void> | undefined
     for (let attempt = 0; ; attempt += 1) {
       const remainingMs = deadlineMs - clock.monotonicMs()
       if (remainingMs <= 0) break
       const voter = (isReport && attempt === 0 ? this.#pickSecondary() : null) ?? this.#pickVoter(attempt)
-      if (voter !== null) {
+      const isLocal = voter === selfId
+      if (voter !== null && !(isLocal && isLocalAttemptOpen)) {
+        isLocalAttemptOpen ||= isLocal
         const timeoutMs = isReport ? this.#waitMs() : Math.min(remainingMs, queryTimeoutMs)
         const [failure, overdue] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()]
         const cancel = isReport
           ? null
           : clock.timer(Math.min(timeoutMs, queryAttemptTimeoutMs), overdue.resolve)
-        const attempted =
-          voter === selfId
-            ? this.queryLocally(message, isLinearizable, timeoutMs, () => (handlerFailure = failure.promise))
-            : this.#queryAt(voter, message, { isLinearizable, timeoutMs, isReport })
+        const onReady = (): void => {
+          handlerFailure = failure.promise
+        }
+        const attempted = isLocal
+          ? this.queryLocally(message, isLinearizable, timeoutMs, onReady)
+          : this.#queryAt(voter, message, { isLinearizable, timeoutMs, isReport })
         attempted.then(
           (value) => outcome.resolve({ value }),
           (error: unknown) => {
             // Don't retry a query that is rejected as invalid, because every voter would reject it.
             if (!isSoukError(error) || error.code === 'invalid-request') return outcome.reject(error)
             lastError = error
+            if (isLocal) isLocalAttemptOpen = false
             // The first attempt at a report may have waited for a failed voter until after the deadline.
             if (isReport && attempt === 0 && error.code !== 'overloaded')
               deadlineMs = Math.max(deadlineMs, clock.monotonicMs() + queryAttemptTimeoutMs)

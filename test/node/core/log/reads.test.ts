@@ -10,7 +10,7 @@ import {
   type QueryOptions,
 } from '../../../../node/core/log/reads.ts'
 import { Emitter } from '../../../../node/util/emitter.ts'
-import type { SoukError } from '../../../../node/util/errors.ts'
+import { SoukError } from '../../../../node/util/errors.ts'
 import { outcomeUnknown, pause, withTimeout } from '../../../../node/util/timing.ts'
 import { Scheduler, SimClock } from '../../../sim/machines/scheduler.ts'
 
@@ -26,11 +26,21 @@ type Scenario = QueryOptions & {
   /** Whether the secondary's requests for a read index are lost. */
   readonly isSecondaryCutOff?: boolean
   readonly handlerMs?: number
+  /** The voter whose handler fails in the end. */
+  readonly failsAt?: string
 }
 
 /** Runs one query. Returns the voter that served it or the error's code, its duration, and where its handler ran. */
 async function read(scenario: Scenario) {
-  const { from, confirmMs = 0, appliedAtMs = {}, isSecondaryCutOff, handlerMs = 0, ...options } = scenario
+  const {
+    from,
+    confirmMs = 0,
+    appliedAtMs = {},
+    isSecondaryCutOff,
+    handlerMs = 0,
+    failsAt,
+    ...options
+  } = scenario
   const scheduler = new Scheduler()
   const clock = new SimClock(scheduler)
   const handlers = new Map<string, (from: string, body: unknown) => Promise<unknown>>()
@@ -74,6 +84,7 @@ async function read(scenario: Scenario) {
     reads.handle(nameQuery, async () => {
       ranAt.push(selfId)
       await pause(clock, handlerMs)
+      if (selfId === failsAt) throw new SoukError('overloaded', 'too many reports')
       return selfId
     })
     return reads
@@ -126,4 +137,14 @@ test.for([
 ])('a voter waits for its own slow handler: %o', async (scenario) => {
   const result = await read({ ...scenario, from: 'secondary', timeoutMs: 2_000, handlerMs: 2_500 })
   expect(result).toEqual({ outcome: 'secondary', tookMs: scenario.confirmMs + 2_500, ranAt: ['secondary'] })
+})
+
+test('a slow primary does not hedge its own read at itself', async () => {
+  const result = await read({ from: 'primary', confirmMs: 800, timeoutMs: 2_000, handlerMs: 2_500 })
+  expect(result).toEqual({ outcome: 'primary', tookMs: 3_300, ranAt: ['primary'] })
+})
+
+test('a query goes to another voter once its own slow handler has failed', async () => {
+  const result = await read({ from: 'secondary', failsAt: 'secondary', handlerMs: 800 })
+  expect(result).toMatchObject({ outcome: 'primary', tookMs: 1_600 })
 })

@@ -52,6 +52,8 @@ class Resolution {
     const target = this.#findTarget(url)
     if (target !== null) {
       const found = await this.resolve(target)
+      // As in a browser, a target without a fragment inherits it (RFC 9110, section 10.2.2).
+      if (found?.hash === '') found.hash = target.hash
       // A proxy may serve a path that Souk lacks. But the handle of a draft is not public yet.
       const isHidden = isPublished(shop, listSegments(target)) === false
       const isEnd = this.#steps <= stepsMax && !isHidden && this.#findTarget(target) === null

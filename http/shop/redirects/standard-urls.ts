@@ -1,6 +1,7 @@
 /** The URLs that every Shopify or WooCommerce shop has, and what they stand for in Souk. */
 
 import type { LegalPageKind } from '../../../node/shop/content/legal.ts'
+import { toCanonicalPath } from '../../../node/shop/redirects/redirect.ts'
 import type { AppRequest } from '../../core/context.ts'
 import { isForOperators } from '../../core/routes/audience.ts'
 import { admit } from '../../core/server/rate-limits/metering.ts'
@@ -148,6 +149,15 @@ async function* listCollections(request: AppRequest, slug: string, query: URLSea
   else if (found.published) yield collectionPath(found)
 }
 
+/** Returns what `/collections/HANDLE/TAGS` stands for if no collection has the handle. One that redirects to a collection keeps the tags. */
+function listTagged({ shop: { node } }: AppRequest, handle: string, tags: string, search: string): string[] {
+  if (handle === 'all' || node.collections.find(handle) !== null) return []
+  const path = collectionPath({ handle })
+  const target = node.redirects.findTarget(toCanonicalPath(path)) ?? ''
+  const isCollection = /^\/collections\/[^/?#]+$/.test(target)
+  return isCollection ? [`${target}/${encodeURIComponent(tags)}${search}`, path] : [path]
+}
+
 function findContentPage({ shop: { node } }: AppRequest, slug: string): string[] {
   const kind = legalPages.find(([pattern]) => pattern.test(slug))?.[1]
   const page =
@@ -185,10 +195,8 @@ export async function* listStandardTargets(request: AppRequest, url: URL): Candi
   else if (tagUrl.test(path)) yield* listFiltered(request, slug, ['tag'])
   else if (brandUrl.test(path)) yield* listFiltered(request, slug, ['vendor', 'tag'])
   else if (base === 'collections' && segments.length === 2) yield* listCollections(request, slug, query)
-  else if (base === 'collections' && segments.length === 3) {
-    if (slug !== 'all' && request.shop.node.collections.find(slug) === null)
-      yield collectionPath({ handle: slug })
-  } else if (base === 'pages' && segments.length === 2) yield* findContentPage(request, slug)
+  else if (base === 'collections' && segments.length === 3) yield* listTagged(request, slug, last, search)
+  else if (base === 'pages' && segments.length === 2) yield* findContentPage(request, slug)
   // WordPress has its pages at the root, or below their parents.
   else if (segments.length <= 3 && !productUrl.test(path)) yield contentPageHref({ name: last })
 }

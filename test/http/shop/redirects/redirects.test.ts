@@ -19,6 +19,8 @@ test('a redirect matches all spellings of its path, passes the query on, and is 
   await add('/blog', 'https://blog.example/größe?a=1')
   await add('/chain', '/über/uns')
   await add('/draft', '/products/secret')
+  await add('/care', '/product/lamp#care')
+  await add('/size', '/chain#size')
   const expected = {
     '/%c3%bcber/UNS': '/products/lamp#top',
     '/de/u%CC%88ber//uns/?a=1&utm_source=x': '/products/lamp?a=1&utm_source=x#top',
@@ -27,6 +29,8 @@ test('a redirect matches all spellings of its path, passes the query on, and is 
     '/blog?token=t&utm_source=%0D%0Aa': 'https://blog.example/gr%C3%B6%C3%9Fe?a=1&utm_source=%0D%0Aa',
     '/chain': '/products/lamp#top',
     '/draft': 404,
+    '/care': '/products/lamp#care',
+    '/size': '/products/lamp#top',
   }
   expect(await visitAll(expected)).toEqual(expected)
   expect((await fetchFrom(app, '/chain')).headers.get('cache-control')).toBe('no-store')
@@ -144,7 +148,7 @@ test('a collection’s or a page’s new handle leaves a redirect, and the setti
   await putPages(['unrelated', 'Unrelated'], ['legal', 'Imprint'])
   expect(await list()).toEqual(['/collections/sale /collections/offers', '/pages/a /pages/legal'])
   expect([await visit('/collections/sale/red'), app.node.content.findLegalPage('imprint')?.name]).toEqual([
-    '/collections/offers',
+    '/collections/offers/red',
     'legal',
   ])
   const clerk = await AdminClient.at(app)
@@ -160,6 +164,10 @@ test('a collection’s or a page’s new handle leaves a redirect, and the setti
     '/pages/last',
     '/collections/last',
   ])
+  expect(await visit('/de/collections/sale/red+blue?page=2')).toBe('/collections/last/red+blue?page=2')
+  await send('DELETE', 'collections/last')
+  await send('POST', 'redirects', { path: '/collections/last', target: '/products/lamp' })
+  expect(await visit('/collections/sale/red')).toBe('/products/lamp')
 })
 
 test('the theme and its draft follow changed handles, also when products swap theirs', async () => {

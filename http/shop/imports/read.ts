@@ -17,6 +17,7 @@ import type { AppContext } from '../../core/context.ts'
 import { largeJsonSizeBytesMax } from '../../core/limits.ts'
 import { listFieldErrors, parseJson } from '../../core/routes/input.ts'
 import { findUnsupportedMarkup } from '../../core/ui/description/unsupported.ts'
+import { findImageUrl } from '../../core/ui/image.ts'
 import { productPath } from '../catalog/paths.ts'
 import { toProductPatch } from '../catalog/product-input.ts'
 import { handleField, productPatchBody, variantPatchBody } from '../catalog/schemas.ts'
@@ -115,6 +116,10 @@ function warnOfUnused(change: ProductChange, taxClasses: ReadonlySet<string>, wa
   if (change.op === 'delete') return
   for (const name of findUnsupportedMarkup(change.fields.description ?? ''))
     warn('markup', `Descriptions have markup that is kept, but that pages don't show: ${name}.`)
+  const { images = [], variants = [] } = change.fields
+  const sources = [...images.map(({ src }) => src), ...variants.flatMap(({ image }) => image ?? [])]
+  if (sources.some((src) => findImageUrl(src) === null))
+    warn('unsupported', "Images without a full URL (https://…) were kept, but pages don't show them.")
   for (const name of new Set(listTaxClasses(change)).difference(taxClasses)) {
     const message = `The tax class ${quote(name)} was kept. The standard rate applies until a tax rate has this class.`
     warn('assumption', message)

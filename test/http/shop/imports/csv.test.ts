@@ -75,7 +75,8 @@ describe('importing CSV', () => {
       'lamp,Lamp,,,,,FALSE,Title,Default Title,,,,129.99,,,',
     ].join('\r\n')
     const { json } = await load(`\uFEFF${file}\r\n`)
-    expect(json).toEqual({ created: 2, updated: 0, unchanged: 0, rejected: [], catalogVersion: 1 })
+    const warnings = [expect.objectContaining({ code: 'unsupported', count: 1 })]
+    expect(json).toEqual({ created: 2, updated: 0, unchanged: 0, rejected: [], warnings, catalogVersion: 1 })
     expect(await product('shirt')).toMatchObject({
       title: 'Shirt',
       description: '<p>a, "b"</p>\r\nsecond',

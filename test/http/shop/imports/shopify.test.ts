@@ -97,6 +97,19 @@ test('what arrives with less is named by product', async () => {
   )
 })
 
+test('images that no page can show are named by product, in a dry run too', async () => {
+  const { load } = await startImportingShop()
+  const file = `Handle,Title,Price,Image Src,Variant Image
+a,A,1,a.jpg,
+b,B,1,https://cdn.example/b.jpg,/photos/b.jpg
+c,C,1,//cdn.example/c.jpg,
+`
+  const line = JSON.stringify({ handle: 'c', images: [{ src: 'ftp://cdn.example/c.jpg' }] })
+  expect(listWarnings(await load(file, '?dryRun=true'))).toMatch(/^Images without a full URL.* a,b$/)
+  expect(listWarnings(await load(file, '?copyImages=false'))).toMatch(/^Images without a full URL.* a,b$/)
+  expect(listWarnings(await load(line, '', 'application/jsonl'))).toMatch(/^Images without a full URL.* c$/)
+})
+
 test('warnings are bounded, and still count every product', () => {
   const warnings = new Warnings()
   for (let line = 1; line <= 200_000; line += 1)

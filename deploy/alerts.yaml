@@ -91,6 +91,13 @@ groups:
           summary: '{{ $labels.instance }} has stopped applying the log. Its /readyz says why.'
           runbook: docs/operating.md#a-node-runs-but-is-not-ready
 
+      - alert: SoukEntryFailed
+        expr: souk_entry_failed == 1
+        labels: { severity: critical }
+        annotations:
+          summary: 'A log entry fails, or was skipped within a day. souk status at {{ $labels.instance }} names it.'
+          runbook: docs/operating.md#a-log-entry-fails
+
       - alert: SoukCatalogWrong
         expr: increase(souk_catalog_alarms_total[1h]) > 0
         labels: { severity: critical }

@@ -175,6 +175,7 @@ class NodeProcess {
     })
     return new SoukNode({
       nodeConfig,
+      release: version,
       clock,
       random,
       transport,

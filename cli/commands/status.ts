@@ -48,7 +48,17 @@ function formatBackup({ backup }: ClusterView): string {
   return `\nThe newest copy in the bucket is ${formatDuration(backup.ageMs)} old; ${state}.`
 }
 
-function hasOnlyUnavailableData({ condition: { troubles } }: ClusterView): boolean {
+function formatUpgrade({ upgrade }: Partial<ClusterView>): string {
+  return upgrade?.sentence ? `\n${upgrade.sentence}` : ''
+}
+
+/** Leaves out a skipped entry, which is past, and must not hold up the upgrade that fixes its cause. */
+function listOngoing({ condition }: ClusterView): ClusterView['condition']['troubles'] {
+  return condition.troubles.filter(({ kind }) => kind !== 'skipped-entry')
+}
+
+function hasOnlyUnavailableData(view: ClusterView): boolean {
+  const troubles = listOngoing(view)
   return troubles.length === 1 && troubles[0]?.kind === 'unavailable'
 }
 
@@ -62,7 +72,7 @@ async function waitUntilHealthy(client: ClusterClient, timeoutMs: number): Promi
   const blocker = await waitWithProgress(async () => {
     const [ready, found] = await Promise.all([tryFetch(`${url}/readyz`), client.tryFetchStatus()])
     view = found ?? view
-    const isHealthy = ready?.ok === true && found?.condition.state === 'well'
+    const isHealthy = ready?.ok === true && found !== null && listOngoing(found).length === 0
     // Also stop waiting if the only problem is data that no member has, because waiting can't bring that data back.
     if (isHealthy || (found !== null && hasOnlyUnavailableData(found))) return null
     return view?.condition.sentence ?? `no node responds at ${url}`
@@ -87,6 +97,7 @@ export const command = defineCommand({
   async run({ flags }) {
     const client = ClusterClient.fromFlags(flags)
     const view = flags.wait === null ? await client.fetchStatus() : await waitUntilHealthy(client, flags.wait)
-    return { json: view, text: formatStatus(view) + formatCertificate(view) + formatBackup(view) }
+    const text = formatStatus(view) + formatUpgrade(view) + formatCertificate(view) + formatBackup(view)
+    return { json: view, text }
   },
 })

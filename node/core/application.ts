@@ -31,7 +31,7 @@ export type Application<Modules extends readonly Module[] = readonly Module[]> =
  */
 export function defineApplication<const Modules extends readonly Module[]>(definition: {
   readonly modules: Modules
-  /** Increase it in a release that adds a command or a query, and give those the new level. */
+  /** Increase it in a release that adds a command or a query, or changes a rule. */
   readonly featureLevel: number
 }): Application<Modules> {
   const { modules, featureLevel } = definition

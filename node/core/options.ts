@@ -12,6 +12,8 @@ import type { Stores } from './state/databases.ts'
 /** The configuration and the ports that the core is built from. The simulator replaces every port. */
 export type CoreOptions = {
   readonly nodeConfig: NodeConfig
+  /** The version of the running release. */
+  readonly release: string
   readonly clock: Clock
   readonly random: Random
   readonly transport: Transport

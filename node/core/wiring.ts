@@ -19,6 +19,7 @@ import { Readiness } from './cluster/readiness.ts'
 import { Reconciler } from './cluster/reconciler.ts'
 import { Replication } from './cluster/replication.ts'
 import { SiblingDetector } from './cluster/timelines/siblings.ts'
+import { UpgradeService } from './cluster/upgrades.ts'
 import { UserEventBus } from './cluster/user-events.ts'
 import { Homes } from './homes/homes.ts'
 import { Rebalancer } from './homes/rebalancer.ts'
@@ -32,6 +33,7 @@ import { Applier } from './state/applier.ts'
 import type { CommandTable } from './state/commands.ts'
 import { ConsistencyChecker } from './state/consistency-check.ts'
 import type { Stores } from './state/databases.ts'
+import { FailedEntries } from './state/failed-entries.ts'
 import { ReportRunner } from './state/reports/runner.ts'
 import { Scrubber } from './state/scrubber/scrubber.ts'
 import { SnapshotStore } from './state/snapshots/store.ts'
@@ -54,11 +56,11 @@ export type Core<Rows = unknown, LocalRows = unknown> = ReturnType<typeof wireCo
 }
 
 function wireLog(options: Options) {
-  const { log, shop } = options.stores
+  const { log, shop, local } = options.stores
   const clusterTime = new ClusterClock({ ...options, shop })
   const base = { ...options, incarnationId: log.incarnation().id, shop, clusterTime }
   const snapshotStore = new SnapshotStore(base)
-  const applier = new Applier({ ...base, log })
+  const applier = new Applier({ ...base, log, local })
   /** Each returns the index after which it still needs the log, or null. Compaction waits for them, within its limits. */
   const logReaders = new Set([() => snapshotStore.pinnedIndex()])
   const oldestRead = () => {
@@ -72,7 +74,7 @@ function wireLog(options: Options) {
   const readiness = new Readiness()
   readiness.add(() => raftDriver.halted)
   readiness.add(() => (raftDriver.keepAlive.isHung ? 'an fsync of log.db does not end' : null))
-  return { ...base, snapshotStore, logReaders, raftDriver, readiness, catalogHooks: new CatalogHooks() }
+  return { ...base, applier, snapshotStore, logReaders, raftDriver, readiness, catalogHooks: new CatalogHooks() }
 }
 
 function wireMembership(base: ReturnType<typeof wireLog>) {
@@ -127,11 +129,14 @@ export function wireCore(options: Options) {
   const control = new ClusterControlService(cluster)
   const links = new LinkMonitor(cluster)
   const siblings = new SiblingDetector(cluster)
+  const upgrades = new UpgradeService(cluster)
+  const failedEntries = new FailedEntries(cluster)
+  const reports = new ReportRunner(cluster)
   return {
-    core: { ...cluster, scrubber, homes, control, links, siblings, reports: new ReportRunner(cluster) },
+    core: { ...cluster, scrubber, homes, control, links, siblings, upgrades, failedEntries, reports },
     background: [
       [members, discovery, admission, failureDetector, announcer, primaryTracker, raftDriver, reconciler],
-      [consistencyChecker, homes, rebalancer, scrubber, links, siblings, cluster.changes],
+      [consistencyChecker, homes, rebalancer, scrubber, links, siblings, cluster.changes, upgrades],
     ].flat(),
   }
 }

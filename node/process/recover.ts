@@ -157,10 +157,9 @@ function describeSurvivor(survivor: Survivor): string[] {
 
 function applyThrough({ log, shop }: RecoveryStores, index: LogIndex, logger: Logger): void {
   const applier = new Applier({ commands: application.commands, log, shop, logger, metrics: new Metrics() })
-  while (applier.applied.index < index) {
-    if (applier.applyNext(index).length > 0) continue
+  for (const _ of applier.replay(index));
+  if (applier.applied.index < index)
     refuse(applier.halted ?? `entry ${applier.applied.index + 1} of the log can't be applied`)
-  }
 }
 
 type RecoveryPorts = {

@@ -1,6 +1,7 @@
 /** Rebuilds `shop.db` from a bucket: a full backup, and then the log. */
 
 import { collectEffects, formatInstant } from '../core/log/outcome.ts'
+import type { SkippedEntry } from '../core/log/rows.ts'
 import type { LogEntry } from '../core/raft/types.ts'
 import { Applier } from '../core/state/applier.ts'
 import { digestMismatch } from '../core/state/state-digest.ts'
@@ -35,6 +36,8 @@ type Replay = {
   readonly directory: string | null
   /** Throws to refuse the restore. Otherwise it continues with what is intact, which ends at `intactMs` if that is given. */
   readonly onDamage: (damage: string, intactMs?: number) => void
+  /** Called for each entry that fails in the replay, and is skipped. */
+  readonly onSkip?: (entry: SkippedEntry) => void
 }
 
 /** A full backup, which began to read the carts when the log was applied through `cartsIndex`. */
@@ -84,8 +87,15 @@ async function downloadBase(replay: Replay, ports: ReplayPorts): Promise<Base> {
   })
 }
 
-/** Applies consecutive entries exactly as a voter does. */
-function applyEntries({ shop }: RestoringStores, entries: readonly LogEntry[], { onDamage }: Replay): void {
+/** Returns the advice to restore with a release that has the rules of the next entry. */
+function adviseRelease({ shop }: RestoringStores): string {
+  const releases = new Set(shop.members.all().map(({ release }) => release))
+  return `restore with Souk ${[...releases].join(' or ')}, which the cluster ran then`
+}
+
+/** Applies consecutive entries exactly as a voter does. Returns false if this release lacks the rules for one. */
+function applyEntries(stores: RestoringStores, entries: readonly LogEntry[], replay: Replay): boolean {
+  const { shop } = stores
   const before = shop.applied().index
   const last = before + entries.length
   const log = {
@@ -99,16 +109,21 @@ function applyEntries({ shop }: RestoringStores, entries: readonly LogEntry[], {
   const ignore = (): void => undefined
   const logger = { debug: ignore, info: ignore, warn: ignore, error: ignore }
   const applier = new Applier({ commands: application.commands, log, shop, logger, metrics: new Metrics() })
-  while (applier.applied.index < last) {
-    const batch = applier.applyNext(last)
-    if (batch.length === 0)
-      throw new SoukError(
-        'invalid-request',
-        `this release does not know log entry ${applier.applied.index + 1}; restore with the release that wrote it`,
+  for (const applied of applier.replay(last)) {
+    const skipped = shop.skippedEntries().at(-1)
+    if (skipped?.index === applied.index) replay.onSkip?.(skipped)
+    for (const { index } of collectEffects([applied], digestMismatch))
+      replay.onDamage(
+        `replaying the log through entry ${index} gives other rows than the cluster had; ` +
+          `if a rule has changed since, ${adviseRelease(stores)}`,
       )
-    for (const { index } of collectEffects(batch, digestMismatch))
-      onDamage(`replaying the log through entry ${index} gives other rows than the cluster had`)
   }
+  if (applier.applied.index === last) return true
+  replay.onDamage(
+    `this release does not have the rules of log entry ${applier.applied.index + 1}; ${adviseRelease(stores)}`,
+    shop.lastChange().atMs,
+  )
+  return false
 }
 
 /** Yields each segment with its entries, or with a text that names its damage. */
@@ -139,8 +154,8 @@ async function replayLog(stores: RestoringStores, replay: Replay): Promise<void>
     }
     const fresh = entries.slice(nextIndex() - from)
     const end = toMs === Infinity ? -1 : fresh.findIndex((entry) => (readEntryTimeMs(entry) ?? 0) > toMs)
-    applyEntries(stores, end < 0 ? fresh : fresh.slice(0, end), replay)
-    if (end >= 0) return
+    const isApplied = applyEntries(stores, end < 0 ? fresh : fresh.slice(0, end), replay)
+    if (!isApplied || end >= 0) return
   }
   const from = nextIndex()
   const resumesAt = Math.min(

@@ -1,7 +1,8 @@
 /** Restores a shop from a bucket, as it was last or at a given time. */
 
 import { formatInstant } from '../core/log/outcome.ts'
-import { SoukError, ignoreNotFound, isSoukError } from '../util/errors.ts'
+import type { SkippedEntry } from '../core/log/rows.ts'
+import { SoukError, isSoukError } from '../util/errors.ts'
 import type { LogIndex, OrderId } from '../util/ids.ts'
 import { tryParseJson } from '../util/json.ts'
 import type { EmailChangeId } from './accounts/email-changes-table.ts'
@@ -146,8 +147,10 @@ class Restore {
   async run(timeline: StoredTimeline, newest: StoredTimeline): Promise<BucketRestore> {
     const [reader, ports, { toMs, checksAll }] = [this.#reader, this.#ports, this.#choice]
     const onDamage = this.#onDamage.bind(this)
+    const onSkip = ({ index, kind }: SkippedEntry): void =>
+      void this.#notes.push(`log entry ${index} (${kind}) fails, and was skipped`)
     const { stores, backup, images, absentImages, cartsIndex } = await replayTimeline(
-      { reader, timeline, toMs: toMs ?? Infinity, directory: ports.directory, onDamage },
+      { reader, timeline, toMs: toMs ?? Infinity, directory: ports.directory, onDamage, onSkip },
       ports,
     )
     let head: RestoringStores | null = null
@@ -198,9 +201,14 @@ class Restore {
       directory: this.#ports.headDirectory,
       onDamage,
     }
-    const head = await replayTimeline(replay, this.#ports).catch(ignoreNotFound)
-    if (head === null) onDamage(`cluster ${timeline.cluster} has no intact full backup`)
-    return head?.stores ?? null
+    try {
+      return (await replayTimeline(replay, this.#ports)).stores
+    } catch (error) {
+      if (!isSoukError(error) || (error.code !== 'not-found' && error.code !== 'conflict')) throw error
+      const lacks = error.code === 'conflict' ? 'backups of a newer release' : 'no intact full backup'
+      onDamage(`cluster ${timeline.cluster} has ${lacks}`)
+      return null
+    }
   }
 
   /** Returns the ids that any timeline of the shop has erased, unless the restored rows already have that erasure. */

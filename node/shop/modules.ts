@@ -1,5 +1,6 @@
 import { defineApplication } from '../core/application.ts'
 import type { StoresOf } from '../core/state/databases.ts'
+import { featureLevel } from '../util/feature-level.ts'
 import { accountsModule } from './accounts/module.ts'
 import { auditModule } from './audit/module.ts'
 import { backupModule } from './backup/module.ts'
@@ -33,7 +34,7 @@ import { withdrawalsModule } from './withdrawals/module.ts'
 
 /** The shop. To add a feature, append its module to this list. */
 export const application = defineApplication({
-  featureLevel: 1,
+  featureLevel,
   modules: [
     currencyModule,
     settingsModule,

@@ -5,7 +5,7 @@ import type { Identity } from '../core/log/store.ts'
 import { openForRestore, type RestoringStores as CoreRestoringStores } from '../core/state/restore.ts'
 import { createChunkReader, decompressBlocks } from '../core/state/snapshots/format.ts'
 import type { Random } from '../util/clock.ts'
-import { isSoukError } from '../util/errors.ts'
+import { SoukError, isSoukError } from '../util/errors.ts'
 import type { ClusterId, LogIndex, OrderId, UserId } from '../util/ids.ts'
 import { decodeCartsPart, type Backup, type Summary } from './backup/file.ts'
 import { forkTimeline } from './backup/fork.ts'
@@ -48,17 +48,24 @@ export function restore(backup: Backup, directory: string | null, ports: Restore
   }
 }
 
-/** Creates databases with the backup's `shop.db`. The caller closes them. */
+/**
+ * Creates databases with the backup's `shop.db`. The caller closes them.
+ *
+ * @throws `conflict` if the backup has a higher feature level than this release.
+ */
 export function openBackup(
   backup: Backup,
   directory: string | null,
   { identity }: Pick<RestorePorts, 'identity'>,
 ): RestoringStores {
-  return openForRestore(
-    application,
-    directory,
-    identity,
-    decompressBlocks(createChunkReader(snapshotChunks(backup))),
+  const shopBytes = decompressBlocks(createChunkReader(snapshotChunks(backup)))
+  const stores = openForRestore(application, directory, identity, shopBytes)
+  const { level = 0, release } = stores.shop.clusterLevel() ?? {}
+  if (level <= application.commands.featureLevel) return stores
+  stores.close(false)
+  throw new SoukError(
+    'conflict',
+    `this backup is from a newer release; restore it with Souk ${release} or later`,
   )
 }
 

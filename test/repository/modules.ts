@@ -147,6 +147,7 @@ export const pureFiles = [
   'core/log/calendar',
   'core/log/cluster-time',
   'core/log/compaction',
+  'core/log/feature-level',
   'core/log/outcome',
   'core/state/entries',
   'core/state/scrubber/verdict',

@@ -3,7 +3,8 @@
 import { z } from 'zod'
 import { memberIdSchema } from '../../util/id-schemas.ts'
 import type { LogIndex, MemberId } from '../../util/ids.ts'
-import { commonFeatureLevel, command } from '../log/commands.ts'
+import { command } from '../log/commands.ts'
+import { findLevelRefusal } from '../log/feature-level.ts'
 import { succeeded, failed, effect, type ApplyOutcome } from '../log/outcome.ts'
 import { memberJoinSchema, memberRecordSchema, type MemberJoin, type MemberRecord } from './member.ts'
 import type { ClusterRows } from './members-table.ts'
@@ -13,7 +14,15 @@ export const membersChanged = effect()
 
 type MemberOutcome = ApplyOutcome<{ member: MemberRecord }>
 
+/** Restarts the wait before an upgrade is finalized. Call it when a member's release appears or disappears. */
+function noteReleaseChange(tables: ClusterRows): void {
+  const clusterLevel = tables.clusterLevel()
+  if (clusterLevel !== null) tables.setClusterLevel({ ...clusterLevel, upgradedAtMs: tables.clusterTimeMs() })
+}
+
 function saveMember(tables: ClusterRows, member: MemberRecord, index: LogIndex): MemberOutcome {
+  const before = tables.members.all().find(({ id }) => id === member.id)
+  if (before?.release !== member.release || before.level !== member.level) noteReleaseChange(tables)
   tables.members.put(member)
   tables.members.setVersion(index)
   return succeeded({ member }, membersChanged())
@@ -35,6 +44,8 @@ export const createCluster = command('cluster.create', {
     if (tables.members.all().length > 0) return failed('conflict', 'the cluster already exists')
     tables.members.storing.emit(body)
     tables.members.created.emit()
+    const { level, release } = body.member
+    tables.setClusterLevel({ level, release, index: 0, upgradedAtMs: 0 })
     return saveMember(tables, { ...body.member, draining: false, joinedIndex: index }, index)
   },
 })
@@ -64,11 +75,8 @@ function applyMemberJoin(tables: ClusterRows, join: MemberJoin, index: LogIndex)
   const replaced = members.find((member) => member.node === join.node && member.id !== join.id)
   const nameConflict = replaced === undefined ? null : findNameConflict(replaced)
   if (nameConflict !== null) return failed('conflict', nameConflict)
-  const others = members.filter((member) => member !== replaced)
-  const levelInUse = others.length > 0 ? commonFeatureLevel(others) : (replaced?.level ?? 1)
-  // Refuse a new node on an older release: the log may hold commands that it does not know and would halt at.
-  if (existing === undefined && join.level < levelInUse)
-    return failed('conflict', `${join.node} runs an older release than the cluster; upgrade it`)
+  const refusal = findLevelRefusal(join.level, tables.clusterLevel())
+  if (existing === undefined && refusal !== null) return failed('conflict', refusal)
   if (replaced !== undefined) tables.members.remove(replaced.id)
   const inherited = existing ?? replaced
   const member: MemberRecord = {
@@ -107,6 +115,7 @@ export const updateMember = command('member.update', {
     url: memberRecordSchema.shape.url.optional(),
     p2p: memberRecordSchema.shape.p2p.optional(),
     level: memberRecordSchema.shape.level.optional(),
+    release: memberRecordSchema.shape.release.optional(),
     replaceable: z.boolean().optional(),
   }),
   apply(tables: ClusterRows, update, { index }) {
@@ -123,6 +132,7 @@ export const updateMember = command('member.update', {
       url: update.url ?? before.url,
       p2p: update.p2p ?? before.p2p,
       level: update.level ?? before.level,
+      release: update.release ?? before.release,
     }
     // Setting the capacity resets the weight to 1.
     if (update.capacity !== undefined) delete member.weight
@@ -186,16 +196,41 @@ export const removeMember = command('member.remove', {
   body: z.object({ id: memberIdSchema }),
   apply(tables: ClusterRows, { id }, { index }) {
     const members = tables.members.all()
-    if (!members.some((member) => member.id === id)) return failed('not-found', 'no such member')
+    const member = members.find((each) => each.id === id)
+    if (member === undefined) return failed('not-found', 'no such member')
     if (members.length === 1) return failed('conflict', 'the last member cannot be removed')
     if (isLastEligible(members, id)) return failed('conflict', 'the last eligible member cannot be removed')
+    if (member.level === tables.clusterLevel()?.level) noteReleaseChange(tables)
     tables.members.remove(id)
     tables.members.setVersion(index)
     return succeeded({ id }, membersChanged())
   },
 })
 
-/** All commands that change the member list. */
+/**
+ * Raises the cluster's feature level to `level`, the level of every member's release. The entries after it follow
+ * the new rules, and no member can go back. An automatic proposal names the `upgradedAtMs` that it has waited for.
+ */
+export const finalizeUpgrade = command('upgrade.finalize', {
+  level: 1,
+  body: z.object({ level: z.int().min(1), upgradedAtMs: z.int().optional() }),
+  apply(tables: ClusterRows, { level, upgradedAtMs }, { index }) {
+    const current = tables.clusterLevel()
+    if (current === null) return failed('conflict', 'the cluster does not exist yet')
+    if (level <= current.level) return succeeded(null)
+    const members = tables.members.all()
+    const other = members.find((member) => member.level !== level)
+    if (other !== undefined)
+      return failed('conflict', `${other.node} runs Souk ${other.release}; upgrade or remove it first`)
+    if (upgradedAtMs !== undefined && upgradedAtMs !== current.upgradedAtMs)
+      return failed('conflict', 'a member has changed its release meanwhile')
+    tables.setClusterLevel({ ...current, level, release: members[0]!.release, index })
+    tables.members.setVersion(index)
+    return succeeded(null, membersChanged())
+  },
+})
+
+/** All commands that change the member list, which carries the feature level too. */
 export const clusterCommands = [
   createCluster,
   declareMember,
@@ -204,4 +239,5 @@ export const clusterCommands = [
   weighMember,
   completeHandOff,
   removeMember,
+  finalizeUpgrade,
 ]

@@ -31,6 +31,7 @@ type Services = {
   readonly primaryTracker: PrimaryTracker
   readonly raftDriver: RaftDriver
   readonly readiness: Readiness
+  readonly release: string
   readonly replication: Replication
   readonly rpc: RpcRouter
   readonly shop: ClusterRows

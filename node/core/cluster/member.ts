@@ -1,6 +1,7 @@
 import { z } from 'zod'
 import { memberIdSchema, nodeNameSchema, text, zoneSchema } from '../../util/id-schemas.ts'
 import type { NodeName } from '../../util/ids.ts'
+import { releaseSchema } from '../log/feature-level.ts'
 import type { Dependencies } from './dependencies.ts'
 
 /** The name and public URL of a node. */
@@ -26,6 +27,7 @@ export const memberRecordSchema = z.object({
   joinedIndex: z.int().min(0),
   /** The feature level of the member's release. */
   level: z.int().min(1),
+  release: releaseSchema,
   /** The member's failure zone. All members without one are treated as sharing a single extra zone. */
   zone: zoneSchema.optional(),
   /** The fraction of `capacity` that counts when users are assigned. Lowered after an overload. Defaults to 1. */
@@ -46,8 +48,9 @@ export const memberJoinSchema = memberRecordSchema.omit({
 export type MemberJoin = z.infer<typeof memberJoinSchema>
 
 /** Returns this node's declaration, built from its flags. */
-export function describeSelf({ selfId, nodeConfig, commands }: Dependencies<'commands'>): MemberJoin {
+export function describeSelf(options: Dependencies<'commands' | 'release'>): MemberJoin {
+  const { selfId, nodeConfig, commands, release } = options
   const { node, nodeUrl: url, p2p, eligible, capacity, zone } = nodeConfig
-  const member = { id: selfId, node, url, p2p, eligible, capacity, level: commands.featureLevel }
+  const member = { id: selfId, node, url, p2p, eligible, capacity, level: commands.featureLevel, release }
   return zone === null ? member : { ...member, zone }
 }

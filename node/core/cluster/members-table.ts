@@ -1,6 +1,5 @@
 import { Emitter } from '../../util/emitter.ts'
 import type { ClusterId, LogIndex, MemberId } from '../../util/ids.ts'
-import { commonFeatureLevel } from '../log/commands.ts'
 import type { LogRows } from '../log/rows.ts'
 import type { LogStore } from '../log/store.ts'
 import type { Connection } from '../sqlite/connection.ts'
@@ -49,12 +48,10 @@ export class MemberTable {
   readonly created = new Emitter()
   readonly #connection: Connection
   readonly #meta: Meta
-  #featureLevel: number | null = null
 
   constructor(connection: Connection, meta: Meta) {
     this.#connection = connection
     this.#meta = meta
-    connection.onReset(() => (this.#featureLevel = null))
   }
 
   /** Returns the log index of the last change to the member list. */
@@ -100,20 +97,13 @@ export class MemberTable {
     return rows.map((row) => JSON.parse(row.json) as MemberRecord)
   }
 
-  /** Returns the highest feature level that all members support, or Infinity without members. */
-  featureLevel(): number {
-    return (this.#featureLevel ??= commonFeatureLevel(this.all()))
-  }
-
   put(member: MemberRecord): void {
-    this.#featureLevel = null
     const sql = 'INSERT OR REPLACE INTO members (id, joined_index, json) VALUES (?, ?, ?)'
     this.#connection.run(sql, member.id, member.joinedIndex, JSON.stringify(member))
   }
 
   /** Deletes the member and leaves a tombstone in `removed_members`. */
   remove(id: MemberId): void {
-    this.#featureLevel = null
     this.#connection.run('DELETE FROM members WHERE id = ?', id)
     this.#connection.run(
       `INSERT OR IGNORE INTO removed_members (id, position)

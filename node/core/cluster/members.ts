@@ -1,6 +1,7 @@
 import { Emitter } from '../../util/emitter.ts'
 import { StorageError, isSoukError } from '../../util/errors.ts'
 import type { LogIndex, MemberId, NodeName } from '../../util/ids.ts'
+import type { ClusterLevel } from '../log/feature-level.ts'
 import { collectEffects } from '../log/outcome.ts'
 import { membersChanged } from './commands.ts'
 import type { Dependencies } from './dependencies.ts'
@@ -19,7 +20,7 @@ const retryDelayMs = 1_000
 /** How long a removed member stays connected, so that it learns of its removal from the primary's announcements. */
 const removalGraceMs = 1_500
 
-type KnownList = Pick<MemberList, 'membersVersion' | 'members' | 'removed'> & {
+type KnownList = Pick<MemberList, 'membersVersion' | 'members' | 'removed' | 'clusterLevel'> & {
   placements: readonly Placement[]
 }
 
@@ -40,6 +41,7 @@ export class Members {
   #version: LogIndex = 0
   #members: readonly MemberRecord[] = []
   #placements: readonly Placement[] = []
+  #clusterLevel: ClusterLevel | null = null
   #byId = new Map<MemberId, MemberRecord>()
   #removed = new Set<MemberId>()
   #fetching: Promise<unknown> | null = null
@@ -85,6 +87,11 @@ export class Members {
     return this.#placements
   }
 
+  /** Returns the cluster's feature level as of this list, or null without a list. */
+  clusterLevel(): ClusterLevel | null {
+    return this.#clusterLevel
+  }
+
   get(id: MemberId): MemberRecord | null {
     return this.#byId.get(id) ?? null
   }
@@ -120,6 +127,7 @@ export class Members {
       members: tables.members.all(),
       removed: tables.members.removed(),
       placements: tables.members.placements(),
+      clusterLevel: tables.clusterLevel(),
     })
   }
 
@@ -130,6 +138,7 @@ export class Members {
     this.#version = membersVersion
     this.#members = members
     this.#placements = placements
+    this.#clusterLevel = list.clusterLevel
     this.#byId = new Map(members.map((member) => [member.id, member]))
     this.#removed = new Set(removed)
     const others = members.filter((member) => member.id !== this.#options.selfId)
@@ -171,6 +180,7 @@ export class Members {
         for (const member of list.members) tables.members.put(member)
         tables.members.setVersion(list.membersVersion)
         tables.members.setPlacements(list.placements)
+        tables.setClusterLevel(list.clusterLevel)
       })
     }
     this.#setList(list)

@@ -9,6 +9,7 @@ import {
 } from '../../util/id-schemas.ts'
 import { logLevels } from '../../util/log-level.ts'
 import { calendarSchema } from '../log/calendar.ts'
+import { clusterLevelSchema } from '../log/feature-level.ts'
 import { rpc, topic } from '../network/messages.ts'
 import { backlogsSchema } from './backlog.ts'
 import { memberJoinSchema, memberRecordSchema } from './member.ts'
@@ -38,6 +39,8 @@ export const memberListSchema = z.object({
   membersVersion: index,
   members: z.array(memberRecordSchema).max(1_000),
   removed: z.array(memberIdSchema).max(10_000),
+  /** Null until the sender knows it. */
+  clusterLevel: clusterLevelSchema.nullable(),
   term,
   primary: memberIdSchema.nullable(),
   /** The sender's catalog version, which tells a starting node how far behind it is. */

@@ -28,6 +28,7 @@ type ReconcilerOptions = Dependencies<
   | 'members'
   | 'primaryTracker'
   | 'raftDriver'
+  | 'release'
   | 'rpc'
   | 'shop'
   | 'snapshots'

@@ -6,13 +6,13 @@ import { noPrimary, outcomeUnknown, withTimeout, overloaded } from '../../util/t
 import { isDiskFull } from '../sqlite/disk-full.ts'
 import {
   commandVersion,
-  commonFeatureLevel,
   unsupported,
   type Command,
   type Proposal,
   type CommandDefinition,
   type AppliedEntry,
 } from './commands.ts'
+import { isInEffect, type Feature } from './feature-level.ts'
 import { proposeRpc } from './messages.ts'
 import type { CommandResult } from './outcome.ts'
 import { WaiterMap } from './pending.ts'
@@ -112,11 +112,11 @@ export class LogClient {
   }
 
   /**
-   * Returns whether every member's release has the feature level of a command or query. A node without a member list
-   * assumes so, and leaves the decision to the primary.
+   * Returns whether a command, a query or a change of a rule is in effect, as far as this node knows. Within a
+   * command, use `position.has` instead.
    */
-  supports({ level }: { readonly level: number }): boolean {
-    return commonFeatureLevel(this.#options.members.list()) >= level
+  supports(feature: Feature): boolean {
+    return isInEffect(feature, this.#options.members.clusterLevel())
   }
 
   /** Returns a random command id, for an operation without an idempotency key. */
@@ -128,7 +128,7 @@ export class LogClient {
    * Commits a command exactly once per id, retrying across changes of primary, and returns its result. With `waitLocal`, a
    * node that replicates the log also waits until it has applied the command.
    * @throws The command's own error; `no-primary` if it was not committed and never will be; `outcome-unknown`;
-   * `overloaded`; `conflict` if a member's release does not know the command.
+   * `overloaded`; `conflict` if the command is above the cluster's feature level.
    */
   async propose<Body extends object, Value>(
     command: CommandDefinition<never, Body, Value>,
@@ -320,7 +320,7 @@ export class LogClient {
 
   /**
    * Reads data that only voters hold. The read is linearizable (ReadIndex) unless `isLinearizable` is false.
-   * @throws `no-primary`, `overloaded` or `invalid-request`; `conflict` if a member's release does not know the query.
+   * @throws `no-primary`, `overloaded` or `invalid-request`; `conflict` above the cluster's feature level.
    */
   async query<Request extends object, Response>(
     query: QueryDefinition<Request, Response>,

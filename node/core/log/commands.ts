@@ -4,6 +4,7 @@ import { SoukError } from '../../util/errors.ts'
 import { commandIdSchema } from '../../util/id-schemas.ts'
 import type { CommandId, LogIndex, Term } from '../../util/ids.ts'
 import { calendarSchema, type Calendar } from './calendar.ts'
+import type { Feature } from './feature-level.ts'
 import type { ApplyOutcome, CommandResult } from './outcome.ts'
 import type { AppliedState } from './rows.ts'
 
@@ -13,14 +14,9 @@ export type CommandBody = { readonly kind: string }
 /** The command format version that this release writes. It refuses to apply a higher version. */
 export const commandVersion = 1
 
-/** Returns the highest feature level that all `members` support, or Infinity without members. */
-export function commonFeatureLevel(members: readonly { readonly level: number }[]): number {
-  return Math.min(...members.map(({ level }) => level))
-}
-
-/** Returns the error for a command or query whose feature level some member lacks. */
+/** Returns the error for a command or query above the cluster's feature level. */
 export function unsupported({ kind }: { readonly kind: string }): SoukError {
-  return new SoukError('conflict', `not every member's release supports ${kind} yet`)
+  return new SoukError('conflict', `${kind} is not available until the upgrade is finalized`)
 }
 
 /** A state machine command, as stored in a log entry. */
@@ -50,12 +46,17 @@ export const envelopeSchema = z.object({
   actor: actorSchema.optional(),
 })
 
-/** The timestamp and log index of a command. */
-export type EntryPosition = { readonly atMs: number; readonly index: LogIndex }
+/** The timestamp and log index of a command, and the rules that are in effect there. */
+export type EntryPosition = {
+  readonly atMs: number
+  readonly index: LogIndex
+  /** Returns whether the cluster's feature level includes a change of a rule at this entry. */
+  readonly has: (change: Feature) => boolean
+}
 
 type Definition<Rows, Body, Value, Stored> = {
   /**
-   * The feature level that introduced the command. The primary accepts the command only once all members have announced that
+   * The feature level that introduced the command. The primary accepts the command only once the cluster has that
    * level, because a voter must halt at a kind that it does not know. A new command takes its release's level.
    */
   readonly level: number
@@ -112,7 +113,7 @@ export type Observer<Rows = never> = (
 
 /** The checks that the primary runs before it appends a command. */
 export type CommandChecks = {
-  /** Returns an error if the command is malformed or a member's release does not know its kind, otherwise null. */
+  /** Returns an error if the command is malformed or above the cluster's feature level, otherwise null. */
   refusal(command: Command): SoukError | null
   /** Returns the stored result of a duplicate command, or null if the command is new or its result has expired. */
   storedResult(command: Pick<Command, 'id' | 'body'>): CommandResult | null
@@ -126,11 +127,23 @@ export type AppliedEntry = {
   readonly outcome: ApplyOutcome | null
 }
 
+/** A committed entry that this node could not apply. It has changed nothing. */
+export type EntryFailure = {
+  readonly index: LogIndex
+  readonly term: Term
+  /** The kind of its command, or `unknown`. */
+  readonly kind: string
+  /** True if the process ended while applying it, which a lack of memory can cause too. */
+  readonly isCrash: boolean
+}
+
 /** The replicated state machine. It applies each committed entry exactly once, in log order. */
 export interface StateMachine {
   readonly applied: AppliedState
   /** The reason why applying has stopped, or null while it runs. */
   readonly halted: string | null
+  /** The next entry, if it has failed. Applying waits until it is skipped, or a snapshot passes it. */
+  readonly failure: EntryFailure | null
   applyNext(commitIndex: LogIndex): AppliedEntry[]
   halt(reason: string): void
   /** Reloads the applied state after a snapshot install. */

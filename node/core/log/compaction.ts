@@ -26,7 +26,10 @@ export type LogExtent = {
   readonly sizeBytes: number
   /** The log indexes from which lagging members will resume replication. They still need all later entries. */
   readonly needed: readonly LogIndex[]
-  /** Entries through this index hold erased personal data or damage, and are compacted regardless of the log's size. */
+  /**
+   * Entries through this index are compacted regardless of the log's size, because they hold erased personal data
+   * or damage, or must not be replayed.
+   */
   readonly erasedIndex: LogIndex
 }
 
@@ -53,7 +56,7 @@ export function compactionIndex(extent: LogExtent, limits = productionLimits): L
  * download or a backup continues.
  */
 export function planCompaction(
-  { log, shop }: { log: LogStore; shop: { erasedIndex(): LogIndex } },
+  { log, shop }: { log: LogStore; shop: { erasedIndex(): LogIndex; replayBarrier(): LogIndex } },
   appliedIndex: LogIndex,
   progress: ReadonlyMap<MemberId, MemberProgress>,
   oldestRead: LogIndex | null,
@@ -71,7 +74,7 @@ export function planCompaction(
     appliedIndex,
     sizeBytes: log.sizeBytes(),
     needed,
-    erasedIndex: Math.max(shop.erasedIndex(), log.damagedIndex()),
+    erasedIndex: Math.max(shop.erasedIndex(), shop.replayBarrier(), log.damagedIndex()),
   }
   const index = compactionIndex(extent, limits)
   const term = index === null ? undefined : log.termAt(index)

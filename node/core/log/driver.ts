@@ -20,6 +20,16 @@ import { Ticker, toRaftTiming } from './ticks.ts'
 /** The limit of queued Raft inputs. Beyond it, messages are dropped (Raft resends them) and proposals rejected. */
 const inboxInputsMax = 20_000
 
+/**
+ * How a node waits at the failed entry `index`. A `haltReason` means that another voter has applied the entry, so
+ * this node leaves its users to the others.
+ */
+export type Block = {
+  readonly index: LogIndex
+  readonly haltReason: string | null
+  readonly wantsSnapshot: boolean
+}
+
 type RaftDriverOptions = Environment & CompactorOptions & { transport: Transport; applier: StateMachine }
 
 /** Runs the Raft core against the disk, the network and the clock. Each cycle steps, persists, sends and applies. */
@@ -53,6 +63,7 @@ export class RaftDriver {
   #canLead = true
   /** True while this node waits for a full snapshot, because its state differs from the majority's. */
   #isRepairing: boolean
+  #lastBlock: Block | null = null
   readonly #fullDisk: DiskFullGuard
   /** The commit index reported by the last Raft step whose writes are durable. */
   #commitIndex: LogIndex
@@ -80,7 +91,7 @@ export class RaftDriver {
       onStall: (lastedMs) => this.stalled.emit(lastedMs),
     })
     this.#applier = options.applier
-    this.#isRepairing = this.halted !== null
+    this.#isRepairing = stores.shop.diverged() !== null
     this.#fullDisk = new DiskFullGuard({ ...options, ...stores }, options.nodeConfig.electionTimeoutMaxMs)
     this.#commitIndex = this.#applier.applied.index
     this.#raft = this.#coreFromDisk()
@@ -88,7 +99,7 @@ export class RaftDriver {
       if (by !== 'full') return
       // Reload the applied index after a snapshot install, or the entries in the snapshot would be applied again.
       this.#applier.reload()
-      this.#isRepairing = this.halted !== null
+      this.#isRepairing = stores.shop.diverged() !== null
     })
   }
 
@@ -136,7 +147,17 @@ export class RaftDriver {
   }
 
   get halted(): string | null {
-    return this.#applier.halted
+    return this.#applier.halted ?? this.block?.haltReason ?? null
+  }
+
+  /** Set while a failed entry keeps this node from leading. It ends when the entry is passed. */
+  get block(): Block | null {
+    return this.#lastBlock?.index === this.#applier.failure?.index ? this.#lastBlock : null
+  }
+
+  set block(block: Block) {
+    this.#lastBlock = block
+    this.#cycleTask.schedule()
   }
 
   get config(): RaftConfig {
@@ -234,7 +255,8 @@ export class RaftDriver {
 
   #needsSnapshot(): boolean {
     const { shop, log } = this.#options.stores
-    const isStuck = this.lacksState() || this.#isRepairing || log.damagedIndex() > this.appliedIndex
+    const isRepairing = this.#isRepairing || this.block?.wantsSnapshot === true
+    const isStuck = this.lacksState() || isRepairing || log.damagedIndex() > this.appliedIndex
     return isStuck && shop.replicationMode() === 'log'
   }
 
@@ -249,8 +271,10 @@ export class RaftDriver {
    * down.
    */
   #updateCanLead(): void {
-    const can =
-      this.#options.stores.shop.replicationMode() === 'log' && !this.lacksState() && this.halted === null
+    const isApplying = !this.lacksState() && this.#applier.halted === null
+    // The voter that has applied a failed entry may have a shorter log. Then only a transfer makes it primary.
+    const isWaiting = this.block?.haltReason === null
+    const can = this.#options.stores.shop.replicationMode() === 'log' && isApplying && !isWaiting
     if (can === this.#canLead) return
     this.#canLead = can
     const notifyCore = (): void => {

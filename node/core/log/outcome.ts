@@ -39,8 +39,6 @@ export function collectEffects<Data>(
 export type ApplyOutcome<Value = unknown> = {
   readonly result: { readonly ok: true; readonly value: Value } | Extract<CommandResult, { ok: false }>
   readonly effect?: Effect | undefined
-  /** The exception that made the command fail. It is logged, but is not part of the replicated result. */
-  readonly failure?: Error
 }
 
 /** Returns the outcome of a successful command. `value` must survive a JSON round trip. */
@@ -59,8 +57,8 @@ export function staleRevision(revision: number): ApplyOutcome<never> {
 }
 
 /** Returns the outcome of a command that threw. The message is fixed, because exception texts vary between runtimes. */
-export function notApplicable(failure: Error): ApplyOutcome {
-  return { ...failed('conflict', 'the change can’t be made: it contradicts what is stored'), failure }
+export function notApplicable(): ApplyOutcome {
+  return failed('conflict', 'the change can’t be made: it contradicts what is stored')
 }
 
 /** The last instant with a four-digit year. Clamping to it keeps a wrong clock from making a command throw. */

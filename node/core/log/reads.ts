@@ -8,6 +8,7 @@ import type { RpcRouter } from '../network/rpc.ts'
 import type { ClusterClock } from './cluster-clock.ts'
 import type { CommandChecks } from './commands.ts'
 import type { RaftDriver } from './driver.ts'
+import type { ClusterLevel } from './feature-level.ts'
 import { reportTimeoutMs } from './limits.ts'
 import { readIndexRpc, voterQueryRpc } from './messages.ts'
 import type { LogRows } from './rows.ts'
@@ -22,7 +23,7 @@ const reportResponseTimeoutMs = 2 * queryTimeoutMs + reportTimeoutMs
 /** One kind of read of the data that only voters hold. */
 export type QueryDefinition<Request, Response> = {
   readonly kind: string
-  /** The feature level that introduced the query. It is sent only once all members have announced that level. */
+  /** The feature level that introduced the query. It is sent only once the cluster has that level. */
   readonly level: number
   readonly request: z.ZodType<Request>
   readonly response: z.ZodType<Response>
@@ -51,7 +52,7 @@ type VoterQuery = { readonly kind: string }
 export type LogClientOptions = Environment & {
   rpc: RpcRouter
   failureDetector: { alive(member: MemberId): boolean }
-  members: { list(): readonly { readonly level: number }[] }
+  members: { clusterLevel(): ClusterLevel | null }
   checks: CommandChecks
   currentActor: () => Actor | undefined
   clusterTime: Pick<ClusterClock, 'stamp'>

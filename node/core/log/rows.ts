@@ -6,11 +6,17 @@ import { Meta } from '../sqlite/meta.ts'
 import { initialCalendar, type Calendar } from './calendar.ts'
 import { VersionTable } from './catalog-versions.ts'
 import { DeduplicationTable } from './deduplication.ts'
+import type { ClusterLevel } from './feature-level.ts'
 
 /** The last applied log entry, and the Raft configuration as of that entry. */
 export type AppliedState = { index: LogIndex; term: Term; config: RaftConfig }
 /** The applied state of an empty database. */
 const nothingApplied: AppliedState = { index: 0, term: 0, config: { voters: [], learners: [] } }
+
+/** An entry that failed and has no effect. `atMs` is the calendar's time then. */
+export type SkippedEntry = { readonly index: LogIndex; readonly kind: string; readonly atMs: number }
+/** A voter that fails at an older entry than these needs a snapshot. */
+const skippedEntriesMax = 20
 
 /** The log's own state in `shop.db`: the applied index, cluster time, stored results and catalog versions. */
 export class LogRows {
@@ -71,6 +77,32 @@ export class LogRows {
 
   setLastChange(index: LogIndex, atMs: number): void {
     this.meta.set('last_change', { index, atMs: Math.floor(atMs) })
+  }
+
+  /** Returns the cluster's feature level, or null before `cluster.create`. */
+  clusterLevel(): ClusterLevel | null {
+    return this.meta.get<ClusterLevel | null>('cluster_level', null)
+  }
+
+  setClusterLevel(level: ClusterLevel | null): void {
+    this.meta.set('cluster_level', level)
+  }
+
+  /** Returns the latest skipped entries, oldest first. */
+  skippedEntries(): readonly SkippedEntry[] {
+    return this.meta.get<readonly SkippedEntry[]>('skipped_entries', [])
+  }
+
+  addSkippedEntry(entry: SkippedEntry): void {
+    this.meta.set('skipped_entries', [...this.skippedEntries(), entry].slice(-skippedEntriesMax))
+  }
+
+  /**
+   * Returns the index through which a later release may not be able to replay the log: the last rise of the
+   * feature level, or the last skipped entry. The log is compacted through it, and a full backup follows.
+   */
+  replayBarrier(): LogIndex {
+    return Math.max(this.clusterLevel()?.index ?? 0, this.skippedEntries().at(-1)?.index ?? 0)
   }
 
   clearApplied(): void {

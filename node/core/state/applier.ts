@@ -1,14 +1,20 @@
+import { Emitter } from '../../util/emitter.ts'
 import type { Environment } from '../../util/environment.ts'
+import { InvariantError } from '../../util/errors.ts'
 import type { LogIndex } from '../../util/ids.ts'
-import { clusterCommands, createCluster } from '../cluster/commands.ts'
+import { tryParseJson } from '../../util/json.ts'
+import { clusterCommands, createCluster, finalizeUpgrade } from '../cluster/commands.ts'
 import { isDamaged } from '../log/checksums.ts'
-import type { AppliedEntry, CommandBody, StateMachine } from '../log/commands.ts'
+import type { AppliedEntry, Command, EntryFailure, StateMachine } from '../log/commands.ts'
+import { findLevelRefusal } from '../log/feature-level.ts'
 import type { AppliedState, LogRows } from '../log/rows.ts'
 import type { LogStore } from '../log/store.ts'
 import type { LogEntry, RaftConfig } from '../raft/types.ts'
-import { applyEntry, applyOrReject, rejectEntry } from './apply.ts'
+import { ignoreDiskFull } from '../sqlite/disk-full.ts'
+import { applyEntry, skipEntry } from './apply.ts'
 import type { CommandTable } from './commands.ts'
-import { isDeterministicError, readEntry, type ReadEntry } from './entries.ts'
+import { inspectEntry, isStorageFailure } from './entries.ts'
+import type { ApplyAttempt, LocalDatabase } from './local.ts'
 import { checkState } from './state-digest.ts'
 
 /** Most log entries applied in one transaction, to avoid blocking the event loop. */
@@ -17,31 +23,46 @@ const applyEntriesMax = 256
 const applySizeBytesMax = 128 * 1024
 
 /** The commands that an idle cluster runs too, and whose effects no restore keeps. */
-const housekeeping = new Set<string>(
-  [checkState, ...clusterCommands.filter((command) => command !== createCluster)].map(({ kind }) => kind),
+const housekeeping = new Set<string>([checkState, ...clusterCommands].map(({ kind }) => kind)).difference(
+  new Set([createCluster.kind, finalizeUpgrade.kind]),
 )
 
-/** A log entry and its parsed command. `read` is null for config and no-op entries. */
-type ParsedEntry = { readonly entry: LogEntry; readonly read: Exclude<ReadEntry, { kind: 'unknown' }> | null }
+/** A log entry and its command, which is null for config and no-op entries. */
+type ParsedEntry = { readonly entry: LogEntry; readonly command: Command | null }
 
 type ApplierOptions = Pick<Environment, 'logger' | 'metrics'> & {
   commands: CommandTable
   log: Pick<LogStore, 'damageFound' | 'damagedIndex' | 'snapshotIndex' | 'lastIndex' | 'entries'>
   shop: LogRows
+  /** Lets a node find the entry that ends its process at every start. An offline replay needs none. */
+  local?: Pick<LocalDatabase, 'applyAttempt' | 'setApplyAttempt'>
 }
 
 /** Applies committed log entries to `shop.db`, in order and exactly once. */
 export class Applier implements StateMachine {
+  /** Emitted when an entry fails. */
+  readonly failed = new Emitter()
   readonly #options: ApplierOptions
   /** The applied index, term and Raft configuration, as stored in `shop.db`. */
   #applied: AppliedState
-  /** Why applying has stopped (an unknown command or diverged state), or null. */
+  /** Why applying has stopped until a snapshot or a restart, or null. */
   #halted: string | null = null
+  #failure: EntryFailure | null = null
+  /** The index of the failed entry that is to be skipped. */
+  #skipIndex: LogIndex = 0
+  /** Entries through this index are applied one by one, to find the one that made their batch fail. */
+  #isolatedThrough: LogIndex = 0
+  /** The entry that the previous process was applying by itself when it ended. */
+  #crashIndex: LogIndex = 0
+  #hasApplied = false
 
   constructor(options: ApplierOptions) {
     this.#options = options
     this.#applied = options.shop.applied()
     this.#halted = options.shop.diverged()
+    const attempt = options.local?.applyAttempt() ?? null
+    if (attempt !== null) this.#isolatedThrough = attempt.index + applyEntriesMax - 1
+    if (attempt?.isAlone === true) this.#crashIndex = attempt.index
     options.log.damageFound.on((index) => {
       const remedy =
         index > this.#applied.index
@@ -56,108 +77,163 @@ export class Applier implements StateMachine {
   }
 
   get halted(): string | null {
-    const { log, shop } = this.#options
+    const { commands, log, shop } = this.#options
     const index = log.damagedIndex()
     // A non-voter applies no entries, and starts with a snapshot if it is promoted.
     const isBlocked = index > this.#applied.index && shop.replicationMode() === 'log'
     return (
-      this.#halted ?? (isBlocked ? `log entry ${index} is damaged, and another voter must supply it` : null)
+      this.#halted ??
+      findLevelRefusal(commands.featureLevel, shop.clusterLevel()) ??
+      (isBlocked ? `log entry ${index} is damaged, and another voter must supply it` : null)
     )
+  }
+
+  get failure(): EntryFailure | null {
+    return this.#failure
   }
 
   /** Stops applying until the next `reload`. */
   halt(reason: string): void {
     this.#halted ??= reason
+    this.#failure = null
   }
 
   /** Rereads the applied state after a snapshot install, which may also clear a halt. */
   reload(): void {
     this.#applied = this.#options.shop.applied()
     this.#halted = this.#options.shop.diverged()
+    this.#failure = null
+  }
+
+  /** Makes the next `applyNext` pass the failed entry, which then has no effect. */
+  skip(): void {
+    this.#skipIndex = this.#failure?.index ?? this.#skipIndex
   }
 
   /**
-   * Applies the next batch of entries up to `commitIndex` and returns their outcomes, or an empty list if there is nothing
-   * to do. If the store throws, the whole batch is rolled back.
+   * Applies the next batch of entries up to `commitIndex` and returns their outcomes. Returns an empty list if there
+   * is nothing to do, or if the next entry has failed.
+   *
+   * @throws A failure of the storage, after rolling back the whole batch.
    */
   applyNext(commitIndex: LogIndex): AppliedEntry[] {
-    const { log, shop, metrics } = this.#options
+    const { log, metrics } = this.#options
     const from = this.#applied.index + 1
-    const through = Math.min(commitIndex, log.lastIndex(), from + applyEntriesMax - 1)
+    const isAlone = from <= this.#isolatedThrough
+    const through = Math.min(commitIndex, log.lastIndex(), isAlone ? from : from + applyEntriesMax - 1)
     // Compacted entries can't be applied. Installing a snapshot moves `applied` past them.
     if (this.halted !== null || from > through || from <= log.snapshotIndex()) return []
+    if (this.#failure !== null && this.#skipIndex !== from) return []
     const entries = log.entries(from, through, applySizeBytesMax)
-    const parsed = entries.some(isDamaged) ? [] : this.#parse(entries)
-    if (parsed.length === 0) return []
-    const applied = this.#applyAll(parsed)
-    this.#applied = shop.applied()
-    metrics.add('commands_applied_total', applied.length)
-    applied.forEach((one, position) => this.#logFailure(one, parsed[position]?.read ?? null))
-    return applied
-  }
-
-  /**
-   * Applies a batch in one transaction. If a command throws, reruns the batch with savepoints and rejects only that
-   * command. Only a batch that changes the members is fsynced, because a restarting node needs them to find its peers.
-   * After a crash, other batches are replayed from the log.
-   */
-  #applyAll(parsed: readonly ParsedEntry[]): AppliedEntry[] {
-    const { shop } = this.#options
-    const durability = { isFlushed: parsed.some(changesMembers) }
-    const withAll = (apply: typeof applyEntry): AppliedEntry[] =>
-      shop.transaction(() => {
-        const done = parsed.map((one) => this.#applyOne(one, apply))
-        shop.setApplied(parsed.reduce(advanceApplied, this.#applied))
-        const change = done.findLast(({ command }) => command !== null && !this.#isHousekeeping(command.body))
-        if (change?.command) shop.setLastChange(change.index, change.command.atMs)
-        return done
-      }, durability)
+    const [first] = entries
+    if (first === undefined || entries.some(isDamaged)) return []
+    if (this.#failure !== null) return this.#skip(first)
+    // A crash in a later batch makes that batch the first one of the next process.
+    const isRecorded = isAlone || !this.#hasApplied
+    if (isRecorded) this.#recordAttempt({ index: from, isAlone })
     try {
-      return withAll(applyEntry)
+      if (from === this.#crashIndex) throw new InvariantError('the process ended while applying this entry')
+      const applied = this.#applyAll(this.#parse(entries))
+      this.#hasApplied = true
+      metrics.add('commands_applied_total', applied.length)
+      return applied
     } catch (error) {
-      if (!isDeterministicError(error)) throw error
-      return withAll(applyOrReject)
+      if (isStorageFailure(error)) throw error
+      if (isAlone) return this.#fail(first, error)
+      this.#isolatedThrough = entries.at(-1)!.index
+      return this.applyNext(commitIndex)
+    } finally {
+      if (isRecorded) this.#recordAttempt(null)
     }
   }
 
-  #isHousekeeping(body: CommandBody): boolean {
+  #recordAttempt(attempt: ApplyAttempt | null): void {
+    const { local, logger } = this.#options
+    ignoreDiskFull(logger, 'an entry that ends the process may go unnoticed', () =>
+      local?.setApplyAttempt(attempt),
+    )
+  }
+
+  /**
+   * Applies the log through `index` without asking other voters, as a restore or a recovery must. It skips the
+   * entries that fail, and ends early if it halts.
+   */
+  *replay(index: LogIndex): Generator<AppliedEntry> {
+    for (;;) {
+      const batch = this.applyNext(index)
+      yield* batch
+      if (batch.length > 0) continue
+      if (this.#failure === null || this.#failure.index === this.#skipIndex) return
+      this.skip()
+    }
+  }
+
+  /** Parses entries up to the first rise of the feature level, after which this release may have to halt. */
+  #parse(entries: readonly LogEntry[]): ParsedEntry[] {
+    const parsed: ParsedEntry[] = []
+    for (const entry of entries) {
+      const read =
+        entry.kind === 'command' ? this.#options.commands.parse(tryParseJson(entry.data)) : { command: null }
+      if ('reason' in read) throw new InvariantError(read.reason)
+      parsed.push({ entry, command: read.command })
+      if (read.command?.body.kind === finalizeUpgrade.kind) break
+    }
+    return parsed
+  }
+
+  /**
+   * Applies a batch in one transaction. Only a batch that changes the members is fsynced, because a restarting node
+   * needs them to find its peers. After a crash, other batches are replayed from the log.
+   */
+  #applyAll(parsed: readonly ParsedEntry[]): AppliedEntry[] {
+    const { commands, shop } = this.#options
+    const applyAll = (): AppliedEntry[] => {
+      const done = parsed.map(({ entry: { index, term }, command }) => {
+        const outcome = command && applyEntry(commands, shop, command, index)
+        return { index, term, command, outcome }
+      })
+      shop.setApplied(parsed.reduce(advanceApplied, this.#applied))
+      const change = done.findLast(({ command }) => command !== null && !this.#isHousekeeping(command))
+      if (change?.command) shop.setLastChange(change.index, change.command.atMs)
+      return done
+    }
+    const applied = shop.transaction(applyAll, { isFlushed: parsed.some(changesMembers) })
+    this.#applied = shop.applied()
+    return applied
+  }
+
+  #isHousekeeping({ body }: Command): boolean {
     return (
       housekeeping.has(body.kind) || this.#options.commands.get(body).isHousekeeping?.(body as never) === true
     )
   }
 
-  #applyOne({ entry: { index, term }, read }: ParsedEntry, apply: typeof applyEntry): AppliedEntry {
-    const { commands, shop } = this.#options
-    if (read?.kind === 'command')
-      return { index, term, command: read.command, outcome: apply(commands, shop, read.command, index) }
-    const outcome = read?.kind === 'invalid' ? rejectEntry(shop, read.invalid, index) : null
-    return { index, term, command: null, outcome }
-  }
-
-  /** Parses entries up to the first command from a newer release, where applying halts. */
-  #parse(entries: readonly LogEntry[]): ParsedEntry[] {
-    const parsed: ParsedEntry[] = []
-    for (const entry of entries) {
-      const read = entry.kind === 'command' ? readEntry(this.#options.commands, entry.data) : null
-      if (read?.kind === 'unknown') {
-        this.#halted = `log entry ${entry.index} is not a command this release knows; run a newer release`
-        this.#options.logger.error({ index: entry.index }, this.#halted)
-        break
-      }
-      parsed.push({ entry, read })
+  #fail({ index, term, data }: LogEntry, error: unknown): [] {
+    const { commands, logger } = this.#options
+    const { kind, isNewer } = inspectEntry(commands, data)
+    if (isNewer) {
+      this.#halted = `log entry ${index} is not a command this release knows; run a newer release`
+      logger.error({ index }, this.#halted)
+      return []
     }
-    return parsed
+    this.#failure = { index, term, kind, isCrash: index === this.#crashIndex }
+    const details = error instanceof Error ? { reason: error.message, stack: error.stack } : { reason: typeof error }
+    logger.error({ index, kind, ...details }, 'a log entry can’t be applied')
+    this.failed.emit()
+    return []
   }
 
-  /** Logs why a command failed. Call it after the commit, or a batch that is retried would log a failure twice. */
-  #logFailure({ index, command, outcome }: AppliedEntry, read: ParsedEntry['read']): void {
-    const failure = read?.kind === 'unreadable' ? read.failure : (outcome?.failure ?? null)
-    if (failure === null) return
-    const fields = { index, kind: command?.body.kind ?? null, reason: failure.message }
-    this.#options.logger.error(
-      fields,
-      'a command in the log can’t be applied; every voter rejects it, and it has no effect',
-    )
+  /** The skip is fsynced, because the other voters may not be there to agree to it again. */
+  #skip(entry: LogEntry): AppliedEntry[] {
+    const { commands, shop } = this.#options
+    const { index, term } = entry
+    const outcome = shop.transaction(() => {
+      shop.setApplied({ ...this.#applied, index, term })
+      return skipEntry(commands, shop, entry)
+    })
+    this.#applied = shop.applied()
+    this.#failure = null
+    return [{ index, term, command: null, outcome }]
   }
 }
 
@@ -166,6 +242,6 @@ function advanceApplied(before: AppliedState, { entry }: ParsedEntry): AppliedSt
   return { index: entry.index, term: entry.term, config }
 }
 
-function changesMembers({ read }: ParsedEntry): boolean {
-  return read?.kind === 'command' && clusterCommands.some(({ kind }) => kind === read.command.body.kind)
+function changesMembers({ command }: ParsedEntry): boolean {
+  return clusterCommands.some(({ kind }) => kind === command?.body.kind)
 }

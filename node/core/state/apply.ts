@@ -4,10 +4,12 @@ import { assert } from '../../util/errors.ts'
 import { isRandomCommandId, type LogIndex } from '../../util/ids.ts'
 import { applyClusterTimeMs } from '../log/cluster-time.ts'
 import { commandVersion, type Command } from '../log/commands.ts'
+import { isInEffect, type Feature } from '../log/feature-level.ts'
 import { notApplicable, failed, type ApplyOutcome } from '../log/outcome.ts'
 import type { LogRows } from '../log/rows.ts'
+import type { LogEntry } from '../raft/types.ts'
 import type { CommandTable } from './commands.ts'
-import { isDeterministicError, type InvalidCommand } from './entries.ts'
+import { inspectEntry, isStorageFailure } from './entries.ts'
 
 /** Advances the stored cluster time. Runs for every command, including duplicates and rejected ones. */
 function advanceClusterTime(tables: LogRows, stampMs: number): void {
@@ -41,7 +43,8 @@ export function applyEntry(
       'too many changes with an Idempotency-Key within 24 hours: wait, or send none',
     )
   const observations = commands.observers.map((observe) => observe(tables, command))
-  const outcome = definition.apply(tables, body as never, { atMs, index })
+  const has = (change: Feature): boolean => isInEffect(change, tables.clusterLevel())
+  const outcome = definition.apply(tables, body as never, { atMs, index, has })
   const { result } = outcome
   if (result.ok) for (const complete of observations) complete?.(result.value, index)
   if (result.ok && definition.derive !== undefined) return outcome
@@ -51,45 +54,29 @@ export function applyEntry(
   return outcome
 }
 
-/**
- * Like `applyEntry`, but turns a deterministic exception into a rejection, since it would otherwise halt every voter. The
- * savepoint costs 10 to 20%, so use this only after `applyEntry` has thrown.
- */
-export function applyOrReject(
-  commands: CommandTable,
-  tables: LogRows,
-  command: Command,
-  index: LogIndex,
-): ApplyOutcome {
-  try {
-    return tables.transaction(() => applyEntry(commands, tables, command, index))
-  } catch (error) {
-    if (!isDeterministicError(error)) throw error
-    return rejectEntry(tables, { ...command, failure: error }, index)
+/** Passes an entry without applying it, inside the caller's transaction. Its proposer gets `conflict`. */
+export function skipEntry(commands: CommandTable, tables: LogRows, { index, data }: LogEntry): ApplyOutcome {
+  const { kind, envelope } = inspectEntry(commands, data)
+  const outcome = notApplicable()
+  if (envelope !== null) {
+    advanceClusterTime(tables, envelope.clusterTimeMs)
+    if (tables.results.get(envelope.id) === null) tables.results.put(envelope.id, index, outcome.result)
   }
-}
-
-/** Stores and returns an error result for a command that can't be applied. */
-export function rejectEntry(tables: LogRows, invalid: InvalidCommand, index: LogIndex): ApplyOutcome {
-  const { id, clusterTimeMs, failure } = invalid
-  advanceClusterTime(tables, clusterTimeMs)
-  const outcome = notApplicable(failure)
-  if (tables.results.get(id) === null) tables.results.put(id, index, outcome.result)
+  tables.addSkippedEntry({ index, kind, atMs: tables.calendarMs() })
   return outcome
 }
 
 /** Returns the outcome that the command would have now, by applying it and rolling back. */
 export function dryRun(commands: CommandTable, tables: LogRows, command: Command): ApplyOutcome {
   const rollBack = new Error('a dry run is rolled back')
-  let outcome: ApplyOutcome | undefined
+  let outcome = notApplicable()
   try {
     tables.transaction(() => {
-      outcome = applyOrReject(commands, tables, command, tables.applied().index + 1)
+      outcome = applyEntry(commands, tables, command, tables.applied().index + 1)
       throw rollBack
     })
   } catch (error) {
-    if (error !== rollBack) throw error
+    if (isStorageFailure(error)) throw error
   }
-  assert(outcome !== undefined, 'a dry run has an outcome before its rollback')
   return outcome
 }

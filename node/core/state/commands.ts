@@ -1,7 +1,6 @@
 import type { z } from 'zod'
 import { SoukError, assert } from '../../util/errors.ts'
 import { compiled } from '../../util/id-schemas.ts'
-import type { ClusterRows } from '../cluster/members-table.ts'
 import {
   envelopeSchema,
   unsupported,
@@ -11,6 +10,7 @@ import {
   type CommandChecks,
   type Observer,
 } from '../log/commands.ts'
+import { isInEffect } from '../log/feature-level.ts'
 import type { CommandResult } from '../log/outcome.ts'
 import type { LogRows } from '../log/rows.ts'
 
@@ -22,7 +22,7 @@ function describeIssue({ issues: [issue] }: z.ZodError, prefix: string): string 
 export class CommandTable {
   /** The command definitions by kind. Their table types are erased, because `defineModule` has already checked them. */
   readonly byKind = new Map<string, AnyCommand<LogRows>>()
-  /** The release's feature level. A node announces it, so that nothing of that level is sent before every member has it. */
+  /** The release's feature level. The cluster's level can rise to it once every member has announced it. */
   readonly featureLevel: number
   readonly observers: readonly Observer<LogRows>[]
 
@@ -68,13 +68,12 @@ export class CommandTable {
   }
 
   /** Returns the checks that run before a command is proposed: schema, feature level and deduplication. */
-  checks(rows: ClusterRows): CommandChecks {
+  checks(rows: LogRows): CommandChecks {
     return {
       refusal: (command) => {
         const parsed = this.parse(command)
         if ('reason' in parsed) return new SoukError('invalid-request', parsed.reason)
-        const { level } = this.get(command.body)
-        return rows.members.featureLevel() >= level ? null : unsupported(command.body)
+        return isInEffect(this.get(command.body), rows.clusterLevel()) ? null : unsupported(command.body)
       },
       storedResult: (command) => this.findStoredResult(rows, command),
     }

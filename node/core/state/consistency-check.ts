@@ -16,7 +16,7 @@ import { checkState, digestMismatch } from './state-digest.ts'
 export const stateCheckIntervalMs = 10_000
 const requestTimeoutMs = 2_000
 /** A voter whose state diverges again this soon after a repair stays halted, because the cause evidently persists. */
-const repairCooldownMs = 30 * 60_000
+export const repairCooldownMs = 30 * 60_000
 
 type ConsistencyCheckerOptions = Environment & {
   rpc: RpcRouter

@@ -21,6 +21,8 @@ export const coreStorage: StorageDefinition = {
     cluster_id: { scope: 'every-node', backup: false },
     members_version: { scope: 'every-node', backup: false },
     placements: { scope: 'every-node', backup: false },
+    cluster_level: 'every-node',
+    skipped_entries: { scope: 'voters', backup: false },
     timelines: 'every-node',
     former_members: 'every-node',
     // Not scrubbed (compared between nodes), because these keys change with every log entry or describe the node itself.
@@ -32,7 +34,7 @@ export const coreStorage: StorageDefinition = {
     state_digests: { scope: 'voters', backup: false, scrub: false },
     diverged: { scope: 'voters', scrub: false },
   },
-  local: { tables: ['home_assignments', 'counts', 'erased_users'], meta: ['cluster_id'] },
+  local: { tables: ['home_assignments', 'counts', 'erased_users'], meta: ['cluster_id', 'apply_attempt'] },
   migrations: {
     shop: [
       `${createMeta}

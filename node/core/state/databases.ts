@@ -1,12 +1,15 @@
 /** Opens a node's three databases and verifies that they belong together. */
 
+import type Database from 'better-sqlite3'
 import { CorruptDatabaseError, StorageError, StaleDataError } from '../../util/errors.ts'
 import type { ClusterId, IncarnationId, MemberId } from '../../util/ids.ts'
 import type { Application } from '../application.ts'
+import { findLevelRefusal, type ClusterLevel } from '../log/feature-level.ts'
 import { createNode, readNode } from '../log/node-row.ts'
 import { LogStore } from '../log/store.ts'
 import type { Combined, Module } from '../module.ts'
 import type { Connection } from '../sqlite/connection.ts'
+import type { Layout } from './layout.ts'
 import { LocalDatabase } from './local.ts'
 import { ShopDatabase } from './shop.ts'
 import { StorageMonitor } from './storage-monitor.ts'
@@ -68,6 +71,16 @@ export type OpenedStores = Stores &
   }
 
 const remedy = "wipe this node's directory and let it join the cluster again as a new member"
+
+/** Returns the application's layout, which then refuses a `shop.db` whose feature level this release lacks. */
+export function withLevelCheck({ layout, commands }: Application): Layout {
+  const findRefusal = (database: Database.Database): string | null => {
+    const sql = "SELECT value FROM meta WHERE key = 'cluster_level'"
+    const json = database.prepare<[], string>(sql).pluck().get() ?? 'null'
+    return findLevelRefusal(commands.featureLevel, JSON.parse(json) as ClusterLevel | null)
+  }
+  return { ...layout, schemas: { ...layout.schemas, shop: { ...layout.schemas.shop, findRefusal } } }
+}
 
 /** Calls `open` for each database. If that or `finish` throws, closes what was opened and releases the storage. */
 export function connect<Result>(
@@ -172,10 +185,9 @@ export function openStores<Modules extends readonly Module[]>(
   options: OpenOptions<Modules>,
 ): OpenedStores & StoresOf<Modules> {
   const { application } = options
+  const layout = withLevelCheck(application)
   const storage: StorageBackend =
-    typeof location === 'string'
-      ? new DirectoryStorage(application.layout, location)
-      : new MemoryStorage(application.layout, location.memory)
+    typeof location === 'string' ? new DirectoryStorage(layout, location) : new MemoryStorage(layout, location.memory)
   const isNew = !storeNames.some((name) => storage.has(name))
   if (isNew) storage.mark?.('creating')
   let shopWasRebuilt = false

@@ -1,9 +1,12 @@
-import type { ClusterId, UserId } from '../../util/ids.ts'
+import type { ClusterId, LogIndex, UserId } from '../../util/ids.ts'
 import type { Application } from '../application.ts'
 import { AssignmentTable } from '../homes/assignments-table.ts'
 import type { Connection, Durability } from '../sqlite/connection.ts'
 import { Meta } from '../sqlite/meta.ts'
 import { addRows } from './rows.ts'
+
+/** Says that the process was about to apply the log from entry `index` on, either in a batch or alone. */
+export type ApplyAttempt = { readonly index: LogIndex; readonly isAlone: boolean }
 
 /** `local.db`: the node's data that is not derived from the log. */
 export class LocalDatabase {
@@ -41,6 +44,16 @@ export class LocalDatabase {
 
   setClusterId(clusterId: ClusterId): void {
     this.#meta.setClusterId(clusterId)
+  }
+
+  /** Returns the attempt during which the previous process ended, or null. */
+  applyAttempt(): ApplyAttempt | null {
+    return this.#meta.get<ApplyAttempt | null>('apply_attempt', null)
+  }
+
+  /** Records an attempt, or its end. It needs no fsync, because it has to outlast only the process. */
+  setApplyAttempt(attempt: ApplyAttempt | null): void {
+    this.transaction(() => this.#meta.set('apply_attempt', attempt), { isFlushed: false })
   }
 
   /** Deletes a user's home assignment and the user's data in all modules, and writes a permanent tombstone. */

@@ -19,6 +19,7 @@ import {
   createStores,
   readClusterId,
   readStaleReason,
+  withLevelCheck,
   type Stores,
   type StoreHandles,
 } from './databases.ts'
@@ -32,7 +33,7 @@ export function openForRecovery<Modules extends readonly Module[]>(
   application: Application<Modules>,
   directory: string,
 ) {
-  const storage = new DirectoryStorage(application.layout, directory, 'recover')
+  const storage = new DirectoryStorage(withLevelCheck(application), directory, 'recover')
   const open = (name: StoreName): Connection => {
     if (storage.has(name)) return storage.open(name)
     throw new StorageError(directory, `${name}.db is missing; recover another node`)

@@ -71,6 +71,8 @@ function begin({ log, shop, local }: Stores, clusterId: ClusterId, index: LogInd
   const config = { voters: [log.identity().memberId], learners: [] }
   shop.transaction(() => {
     shop.setClusterId(clusterId)
+    // `cluster.create` gives the new cluster the level of its first node.
+    shop.setClusterLevel(null)
     shop.setReplicationMode('log')
     shop.setApplied({ index, term: 1, config })
   })

@@ -20,8 +20,8 @@ const digestsRetained = 4
 
 /** Returns a member's fields in canonical order. */
 function toMemberTuple(member: MemberRecord): unknown[] {
-  const { id, node, url, p2p, eligible, draining, capacity, joinedIndex, level, weight, zone } = member
-  return [id, node, url, p2p, eligible, draining, capacity, joinedIndex, level, weight, zone]
+  const { id, node, url, p2p, eligible, draining, capacity, joinedIndex, level, release, weight, zone } = member
+  return [id, node, url, p2p, eligible, draining, capacity, joinedIndex, level, release, weight, zone]
 }
 
 /** Computes a SHA-256 of the state that commands depend on. Cheap, because large tables keep running digests. */
@@ -36,6 +36,8 @@ export function computeStateDigest(rows: ShopDatabase): Digest {
     members.version(),
     members.all().map(toMemberTuple),
     members.removed(),
+    rows.clusterLevel()?.level,
+    rows.skippedEntries().map(({ index }) => index),
   ]
   // Sorted by name, so that a release may reorder its modules. JSON omits the parts that are undefined.
   const modules = rows.application.modules.toSorted((one, other) => (one.name < other.name ? -1 : 1))

@@ -5,10 +5,11 @@ import { quorumSize } from '../../core/raft/quorum.ts'
 import { formatDuration } from '../../util/durations.ts'
 import type { BucketStatus } from '../backup/bucket/progress.ts'
 import type { CertificateStatus } from '../certificates/certificates.ts'
+import type { SelfReport } from './event.ts'
 import { findLagIssues, findReplicationIssues } from './replication-issues.ts'
 
 /** Issues that block orders. */
-const blockingKinds = ['not-a-member', 'no-majority', 'faulty-voter', 'electing'] as const
+const blockingKinds = ['not-a-member', 'no-majority', 'failed-entry', 'faulty-voter', 'electing'] as const
 /** Per-member issues that don't block orders, most severe first. */
 const memberIssueKinds = [
   'storage-failed',
@@ -29,6 +30,7 @@ export type HealthIssue = {
   readonly kind:
     | (typeof blockingKinds | typeof memberIssueKinds)[number]
     | 'second-shop'
+    | 'skipped-entry'
     | 'wrong-clock'
     | 'backup-behind'
     | 'backup-overdue'
@@ -58,7 +60,7 @@ export type Health = {
 export type Voter = { readonly node: string | null; readonly alive: boolean }
 
 /** What the health check knows about one member. */
-export type MemberState = {
+export type MemberState = Pick<SelfReport, 'failedEntry' | 'skippedEntry'> & {
   readonly node: string
   /** Why the member is down. Null if it is alive, or if this node has not been up long enough to tell. */
   readonly absence: Absence | null
@@ -120,6 +122,7 @@ export function computeHealth(input: HealthInput): Health {
   const troubles = [
     blocking,
     findSplitBrain(input),
+    blocking?.kind === 'failed-entry' ? null : findFailedEntry(input),
     findClockJump(input),
     ...groupMemberIssues(input),
     ...describeCutLinks(input),
@@ -128,6 +131,7 @@ export function computeHealth(input: HealthInput): Health {
     findOverdueBackup(input),
     ...findReplicationIssues(collectReports(input.members)),
     findCertificateIssue(input),
+    findSkippedEntry(input),
   ].filter((trouble) => trouble !== null)
   const [worst] = troubles
   const state = blocking !== null ? 'waiting' : worst === undefined ? 'well' : 'troubled'
@@ -156,6 +160,8 @@ function findBlockingIssue(input: HealthInput): HealthIssue {
   const count = `${aliveCount} of ${electorate.length} voters ${aliveCount === 1 ? 'is' : 'are'} alive`
   const start = dead.length === 0 ? '' : `. Start ${formatChoice(dead, missing)}`
   if (missing > 0) return blockingIssue('no-majority', dead, `${count}${start}`, recoveryRemedy)
+  const failed = findFailedEntry(input)
+  if (failed !== null) return failed
   const isNeeded = missing === 0 && voters.some(({ node }) => node === self)
   if (fault !== null && isNeeded)
     return blockingIssue('faulty-voter', [self], `${fault} at ${self}`, `The log of ${self} says more.`)
@@ -264,6 +270,34 @@ function groupMemberIssues(input: MemberIssueInput): HealthIssue[] {
     const [what, remedy] = issueTexts[kind](formatList(nodes, 'and'), nodes.length === 1 ? 'is' : 'are')
     return [{ kind, nodes, sentence: `${what}${describeImpact(kind, nodes, input)}.`, remedy }]
   })
+}
+
+const entryGuide = 'docs/operating.md, “A log entry fails”'
+
+function findFailedEntry({ members, primary }: HealthInput): HealthIssue | null {
+  const live = members.filter(({ absence }) => absence === null)
+  const entry = live.find(({ failedEntry }) => failedEntry !== undefined)?.failedEntry
+  if (entry === undefined) return null
+  const nodes = live.filter(({ failedEntry }) => failedEntry?.index === entry.index).map(({ node }) => node)
+  const what = `entry ${entry.index} (${entry.kind}) fails on ${formatList(nodes, 'and')}`
+  if (primary === null) {
+    const remedy = `Start any voter that is down, or give up this one change: souk skip-entry ${entry.index}`
+    return blockingIssue('failed-entry', nodes, `log ${what}`, `${remedy} (${entryGuide}).`)
+  }
+  const remedy = `If it began with an upgrade, go back to the previous release (${entryGuide}).`
+  return { kind: 'failed-entry', nodes, sentence: `Log ${what}.`, remedy }
+}
+
+function findSkippedEntry({ members }: HealthInput): HealthIssue | null {
+  const entries = members.flatMap(({ absence, skippedEntry }) => (absence === null && skippedEntry) || [])
+  const [entry] = entries.toSorted((one, other) => other.index - one.index)
+  if (entry === undefined) return null
+  return {
+    kind: 'skipped-entry',
+    nodes: [],
+    sentence: `Log entry ${entry.index} (${entry.kind}) failed and was skipped, so its change was not made.`,
+    remedy: `The shop goes on. Report the error in the voters’ logs (${entryGuide}).`,
+  }
 }
 
 function findClockJump({ doubtedDates: dates }: HealthInput): HealthIssue | null {

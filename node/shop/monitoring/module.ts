@@ -1,5 +1,6 @@
 import type { ClusterControlService } from '../../core/cluster/control.ts'
 import { defineModule } from '../../core/module.ts'
+import type { Core } from '../../core/wiring.ts'
 import { backupModule } from '../backup/module.ts'
 import { certificatesModule } from '../certificates/module.ts'
 import { ordersModule } from '../orders/module.ts'
@@ -13,11 +14,17 @@ import { StatsHistory } from './stats-history.ts'
 import { StatusReporter } from './status.ts'
 
 /** Returns the cluster's status and the operator's actions as one service. */
-function createClusterApi(status: StatusReporter, control: ClusterControlService) {
+function createClusterApi(status: StatusReporter, { control, failedEntries, upgrades }: Core) {
   return {
     view: () => status.view(),
     ready: () => status.ready(),
     confirmClocks: control.confirmClocks.bind(control),
+    /** Finalizes the upgrade, and returns where it stands. */
+    finalizeUpgrade: async () => {
+      await upgrades.finalize()
+      return status.upgrade()
+    },
+    skipEntry: failedEntries.skip.bind(failedEntries),
     handOver: control.handOver.bind(control),
     /** Updates a member and returns its new status. */
     patchMember: async (...change: Parameters<ClusterControlService['patchMember']>) => {
@@ -50,7 +57,7 @@ export const monitoringModule = defineModule({
       return troubles[0]?.kind === 'no-majority' ? `${sentence} ${remedy}` : null
     }
     return {
-      cluster: createClusterApi(status, core.control),
+      cluster: createClusterApi(status, core),
       clusterEvents,
       statsHistory,
       eventMonitor,

@@ -20,6 +20,7 @@ import {
   type MemberState,
 } from './health.ts'
 import { readSelfReport } from './self-report.ts'
+import { describeUpgrade } from './upgrade.ts'
 
 /** The `lastSeenMs` of a member that has sent nothing since this node started. */
 export const neverSeenMs = 2_147_483_647
@@ -63,6 +64,7 @@ export class StatusReporter {
       settled: this.#options.replication.isSettled(),
       fetching: findPulling(reports).map(({ node }) => node),
       backup: this.#options.bucketProgress.status(),
+      upgrade: this.upgrade(),
       homes: {
         takeovers: metrics.value('takeovers_total'),
         migrations: metrics.value('migrations_total'),
@@ -74,6 +76,12 @@ export class StatusReporter {
         .map((member) => this.#describe(member))
         .sort((a, b) => a.node.localeCompare(b.node, 'en', { numeric: true })),
     }
+  }
+
+  /** Returns where an upgrade stands. */
+  upgrade() {
+    const { clusterTime, members, upgrades } = this.#options
+    return describeUpgrade({ ...upgrades.status(), members: members.list(), nowMs: clusterTime.calendarMs() })
   }
 
   /** Returns the status of one member. @throws `not-found` */
@@ -94,6 +102,8 @@ export class StatusReporter {
       peerId: member.id,
       url: member.url,
       p2p: member.p2p,
+      release: member.release,
+      featureLevel: member.level,
       eligible: member.eligible,
       voter: this.#options.primaryTracker.voters().includes(id),
       alive: failureDetector.alive(id),
@@ -159,12 +169,14 @@ export class StatusReporter {
   #toMemberState(member: MemberRecord): MemberState {
     const { failureDetector, replication } = this.#options
     const heartbeat = failureDetector.lastHeartbeat(member.id)
-    const trouble = readSelfReport(heartbeat)?.trouble ?? null
+    const { trouble = null, failedEntry, skippedEntry } = readSelfReport(heartbeat) ?? {}
     const carts = heartbeat && cartsHeartbeat.read(heartbeat)
     return {
       node: member.node,
       absence: failureDetector.absence(member.id),
       trouble,
+      failedEntry,
+      skippedEntry,
       underReplicatedCarts: carts?.underReplicatedCarts ?? 0,
       oldestUnderReplicatedMs: carts?.oldestUnderReplicatedMs ?? 0,
       isOverloaded: effectiveCapacity(member) < member.capacity,

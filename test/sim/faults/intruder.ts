@@ -108,6 +108,7 @@ export class Intruder {
       currencyDigits: 2,
       membersVersion: maxInteger,
       members: [],
+      clusterLevel: null,
       removed: this.#cluster.hosts.map(({ id }) => id),
       term: maxInteger,
       primary: this.id,

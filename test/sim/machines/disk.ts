@@ -25,6 +25,8 @@ import type { FlushTimes } from './flush-times.ts'
 /** Thrown to unwind the code of a killed process. */
 export class Killed extends Error {
   override readonly name = 'Killed'
+  /** Makes it a failure of the storage, and not of the log entry that was being applied. */
+  readonly code = 'SQLITE_INTERRUPT'
 }
 
 /** One write to the Raft log store. */

@@ -126,6 +126,8 @@ export class Host {
   composeMail = composePlainMail
   /** The ports for payments and for HTTPS, from the next start on. */
   ports: Pick<NodeOptions, 'stripeGateway' | 'hasPaymentPage' | 'https'> = { stripeGateway: null }
+  /** The version that it reports, from the next start on. */
+  release = '1.0.0'
   /** The CPU load that it reports. */
   loadPercent = 5
   #disks = 1
@@ -222,6 +224,7 @@ export class Host {
     const sendMail: SendMail = (mail) => network.sendMail(mail, clock)
     const replica = new SoukNode({
       nodeConfig: this.nodeConfig,
+      release: this.release,
       clock,
       random: processRandom.fork('replica'),
       transport,

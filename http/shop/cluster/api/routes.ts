@@ -16,6 +16,7 @@ import {
   primaryTransferResponse,
   memberResponse,
   joinTokenResponse,
+  upgradeResponse,
 } from './schemas.ts'
 
 const primaryTransferBody = requestObject('HandOver', {
@@ -91,6 +92,19 @@ export const clusterRoutes = [
     responses: { 200: z.object({ now: z.iso.datetime().describe('The shop’s date and time from now on') }) },
     problems: ['no-primary', 'outcome-unknown'],
     handler: async ({ shop }) => ({ now: new Date(await shop.node.cluster.confirmClocks()).toISOString() }),
+  }),
+  administrator('system').post('/api/admin/cluster/upgrade-finalization', {
+    summary: 'Put the rules of the members’ release into effect now. After that, no host can go back',
+    responses: { 200: upgradeResponse },
+    problems: ['conflict', 'no-primary', 'outcome-unknown'],
+    handler: ({ shop }) => shop.node.cluster.finalizeUpgrade(),
+  }),
+  administrator('system').post('/api/admin/cluster/skipped-entries', {
+    summary: 'Skip a log entry that has failed, so that its change is not made. It needs no primary',
+    body: requestObject('SkippedEntry', { index: z.int().min(1) }),
+    responses: { 204: 'Skipped' },
+    problems: ['not-found', 'conflict'],
+    handler: ({ shop, body }) => shop.node.cluster.skipEntry(body.index),
   }),
   administrator('system').put('/api/admin/cluster/restart-lease', {
     summary: 'Acquire the exclusive right to restart this node, for one minute, if the others can spare it',

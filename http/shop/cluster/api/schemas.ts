@@ -24,6 +24,8 @@ export const memberResponse = responseObject('Member', {
   peerId: z.string(),
   url: z.string(),
   p2p: z.string().describe('The `HOST:PORT` at which other nodes reach it'),
+  release: z.string().describe('The version of Souk that it ran when it last reached the primary'),
+  featureLevel: z.int().describe('The feature level of that release'),
   eligible: z.boolean(),
   voter: z.boolean(),
   alive: z.boolean(),
@@ -105,6 +107,16 @@ export const clusterHistoryResponse = z
     description: 'One value per interval, newest last; null where no heartbeat arrived',
   })
 
+/** The response schema of an upgrade's state. */
+export const upgradeResponse = responseObject('Upgrade', {
+  state: z
+    .enum(['none', 'rolling', 'pending'])
+    .describe('`rolling`: the members’ releases differ. `pending`: all have rules that are not in effect yet'),
+  featureLevel: z.int().nullable().describe('The level of the rules in effect. Null outside a cluster'),
+  finalizesAt: timeField.nullable().describe('When a pending upgrade is finalized automatically'),
+  sentence: z.string().nullable().openapi({ example: 'The shop runs Souk 1.0.0 on every node.' }),
+})
+
 /** The response schema of `GET /api/cluster`. */
 export const clusterResponse = responseObject('Cluster', {
   node: z.string(),
@@ -134,6 +146,7 @@ export const clusterResponse = responseObject('Cluster', {
     })
     .nullable()
     .describe('Continuous backup, or null if `--backup-to` names no bucket'),
+  upgrade: upgradeResponse,
   homes: z.object({ takeovers: z.int(), migrations: z.int(), merges: z.int() }),
   halted: z.string().nullable(),
   members: z.array(memberResponse),

@@ -165,7 +165,7 @@ function eventHtml(nowMs: number, { at, kind, sentence }: ClusterEvent): Html {
 }
 
 function detailsHtml(view: ClusterView): Html {
-  const { primary, catalog, orders, certificate } = view
+  const { primary, catalog, orders, certificate, upgrade } = view
   return descriptionList({
     Primary: primary?.node ?? 'none',
     Orders: orders === null ? 'not a voter' : orders.count.toLocaleString('en'),
@@ -173,6 +173,7 @@ function detailsHtml(view: ClusterView): Html {
     'Log applied': `${view.appliedIndex} of ${view.commitIndex}`,
     Term: view.term,
     'Fully replicated': view.settled ? 'yes' : 'not yet',
+    ...(upgrade.sentence !== null && { Release: upgrade.sentence }),
     ...(certificate && { 'Certificate expires': certificate.expiresAt?.slice(0, 10) ?? 'none yet' }),
   })
 }

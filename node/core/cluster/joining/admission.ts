@@ -19,6 +19,7 @@ type AdmissionOptions = Dependencies<
   | 'fields'
   | 'log'
   | 'members'
+  | 'release'
   | 'rpc'
   | 'stores'
   | 'transport'
@@ -38,7 +39,7 @@ export class Admission {
     })
   }
 
-  /** Starts proposing updates whenever this node's addresses, zone or feature level differ from its member record. */
+  /** Starts proposing updates whenever this node's addresses, zone or release differ from its member record. */
   start(): void {
     // Correct this node's member record at once: its zone affects server sets, so a late correction moves more users.
     this.#options.members.changed.on(() => this.#reconcile())
@@ -82,9 +83,9 @@ export class Admission {
   #proposeCorrection(own: MemberRecord): Promise<unknown> | null {
     const { log } = this.#options
     const self = describeSelf(this.#options)
-    const { id, url, p2p, level } = self
-    if (own.url !== url || own.p2p !== p2p || own.level !== level || own.replaceable === true)
-      return log.submit(updateMember, { id, url, p2p, level, replaceable: false })
+    const { id, url, p2p, level, release } = self
+    if (!matchesRecord(own, { ...self, node: own.node }) || own.replaceable === true)
+      return log.submit(updateMember, { id, url, p2p, level, release, replaceable: false })
     if (own.zone === self.zone) return null
     return log.submit(declareMember, { member: { ...self, node: own.node } })
   }
@@ -99,6 +100,7 @@ export class Admission {
       membersVersion: members.version(),
       members: [...members.list()],
       removed: members.removed().slice(-removedSentMax),
+      clusterLevel: members.clusterLevel(),
       term: primary?.term ?? 0,
       primary: primary?.id ?? null,
       catalogVersion: stores.shop.versions.current().version,
@@ -159,6 +161,6 @@ export class Admission {
   }
 }
 
-function matchesRecord(known: MemberRecord | null, { node, url, p2p, level }: MemberJoin): boolean {
-  return known?.node === node && known.url === url && known.p2p === p2p && known.level === level
+function matchesRecord(known: MemberRecord | null, join: MemberJoin): boolean {
+  return (['node', 'url', 'p2p', 'level', 'release'] as const).every((field) => known?.[field] === join[field])
 }

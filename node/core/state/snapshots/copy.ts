@@ -138,5 +138,6 @@ export function copyNewerMembers(database: Database.Database, own: CoreRows): vo
     for (const id of own.members.removed()) copy.members.remove(id)
     for (const member of own.members.all()) copy.members.put(member)
     copy.members.setVersion(own.members.version())
+    copy.setClusterLevel(own.clusterLevel())
   })
 }

@@ -275,7 +275,8 @@ export class SnapshotTransfer {
       return
     }
     const own = shop.versions.current().version
-    if (request.catalogVersion < own)
+    // Diverged rows may have versions that the cluster never had.
+    if (request.catalogVersion < own && shop.diverged() === null)
       throw new SoukError(
         'conflict',
         `the snapshot has catalog version ${request.catalogVersion}, older than ${own} here; waiting for a newer one`,

@@ -207,7 +207,7 @@ export class BucketWriter {
   async #takeIfDue(): Promise<void> {
     const { backups, clock, clusterTime, progress, stores, everyMs } = this.#context
     const { base } = this.#listed!
-    if (base !== null) {
+    if (base !== null && base.index >= stores.shop.replayBarrier()) {
       const ageMs = getTrustedMs(clusterTime) - base.atMs
       const hasChanged = stores.shop.lastChange().index > base.index || progress.cartsChangedAtMs > base.atMs
       // A backup that a wrong clock dated in the future must not delay the later ones.

@@ -2,7 +2,6 @@
 
 import { describe, expect, test } from 'vitest'
 import type { MemberRecord } from '../../../../node/core/cluster/member.ts'
-import { commonFeatureLevel } from '../../../../node/core/log/commands.ts'
 import { applyEntry } from '../../../../node/core/state/apply.ts'
 import { computeStateDigest } from '../../../../node/core/state/state-digest.ts'
 import { application } from '../../../../node/shop/modules.ts'
@@ -192,33 +191,55 @@ test('a command from an unknown release halts the state machine', () => {
   expect(shop.results.get('x' as CommandId)).toBeNull()
 })
 
-describe('feature levels (a new command is used once every member supports it)', () => {
+describe('feature levels', () => {
   const { featureLevel } = application.commands
-  const newest = { level: featureLevel + 1 }
+  const next = { level: featureLevel + 1, release: '2.0.0' }
+  const finalize = { kind: 'upgrade.finalize', level: next.level } as const
 
-  test('the cluster’s level is the minimum over its members', () => {
-    expect([commonFeatureLevel([]), commonFeatureLevel([{ level: 3 }, { level: 2 }])]).toEqual([Infinity, 2])
+  /** Returns a cluster of n1 and n2, of which `upgraded` run the next release. */
+  function createUpgraded(...upgraded: string[]) {
+    const voter = createStateMachine()
+    join(voter, 'n2', 'idn2')
+    for (const member of upgraded) voter.run({ kind: 'member.update', id: id(member), ...next })
+    return voter
+  }
+
+  test('the level rises only by finalization, and only when every member has it', () => {
+    const voter = createUpgraded('idn1')
+    expect(voter.run(finalize).result).toMatchObject({ message: 'n2 runs Souk 1.0.0; upgrade or remove it first' })
+    voter.run({ kind: 'member.update', id: id('idn2'), ...next })
+    expect(voter.shop.clusterLevel()?.level).toBe(featureLevel)
+    expect(voter.run(finalize).membersChanged).toBe(true)
+    const finalized = { ...next, index: voter.index }
+    expect(voter.run(finalize).result.ok).toBe(true)
+    expect(voter.shop.clusterLevel()).toMatchObject(finalized)
   })
 
-  test('a member reports its level when it joins and after an upgrade', () => {
-    const shop = createStateMachine()
-    join(shop, 'n2', 'idn2', newest)
-    const levels = (): number[] => shop.shop.members.all().map(({ level }) => level)
-    expect(levels()).toEqual([featureLevel, newest.level])
-    const update = { kind: 'member.update', id: id('idn1'), ...newest } as const
-    expect(shop.run(update).membersChanged).toBe(true)
-    expect(shop.run(update).membersChanged).toBeUndefined()
-    expect(levels()).toEqual([newest.level, newest.level])
+  test.for([
+    ['gets another release', { kind: 'member.update', id: id('idn2'), release: '2.0.1' }],
+    ['joins', { kind: 'member.declare', member: { ...memberJoin('n3'), ...next } }],
+  ] as const)('the wait starts again when a member %s', ([, change]) => {
+    const voter = createUpgraded('idn1', 'idn2')
+    const { upgradedAtMs } = voter.shop.clusterLevel()!
+    voter.run({ kind: 'member.update', id: id('idn1'), draining: true })
+    expect(voter.shop.clusterLevel()?.upgradedAtMs).toBe(upgradedAtMs)
+    voter.run(change)
+    expect(voter.run({ ...finalize, upgradedAtMs }).result).toMatchObject({ code: 'conflict' })
   })
 
-  test('a node below the cluster’s level cannot join', () => {
-    const shop = createStateMachine()
-    expect(join(shop, 'n2', 'idn2').result.ok).toBe(true)
-    for (const member of ['idn1', 'idn2']) shop.run({ kind: 'member.update', id: id(member), ...newest })
-    const refusal = join(shop, 'n3', 'idn3')
-    expect(refusal.result).toMatchObject({ ok: false, code: 'conflict' })
-    expect(join(shop, 'n2', 'emptied').result.ok).toBe(false)
-    expect(names(shop)).toEqual(['n1=idn1', 'n2=idn2'])
-    expect(join(shop, 'n3', 'idn3', newest).result.ok).toBe(true)
+  test('the wait starts when the last member of the old release is removed', () => {
+    const voter = createUpgraded('idn1')
+    voter.run({ kind: 'member.remove', id: id('idn2') })
+    expect(voter.shop.clusterLevel()?.upgradedAtMs).toBe(voter.shop.clusterTimeMs())
+  })
+
+  test('a node joins only with a release that has the cluster’s rules', () => {
+    const voter = createUpgraded('idn1', 'idn2')
+    expect(join(voter, 'n3', 'idn3', { level: next.level + 1 }).result.ok).toBe(false)
+    expect(join(voter, 'n3', 'idn3').result.ok).toBe(true)
+    voter.run({ kind: 'member.remove', id: id('idn3') })
+    voter.run(finalize)
+    expect(join(voter, 'n4', 'idn4').result).toMatchObject({ message: expect.stringContaining('install 2.0.0') })
+    expect(join(voter, 'n4', 'idn4', next).result.ok).toBe(true)
   })
 })

@@ -1,4 +1,4 @@
-/** A command that cannot be applied is rejected identically on every voter, and applying continues. */
+/** How one voter treats an entry that it cannot apply. `state/failed-entries.test.ts` has whole clusters. */
 
 import { describe, expect, test } from 'vitest'
 import type { Command, AppliedEntry } from '../../../../node/core/log/commands.ts'
@@ -8,7 +8,6 @@ import { application } from '../../../../node/shop/modules.ts'
 import { SoukError, StorageError } from '../../../../node/util/errors.ts'
 import type { CommandId } from '../../../../node/util/ids.ts'
 import { Metrics } from '../../../../node/util/metrics.ts'
-import { changeCatalog, startCluster } from '../../../fixtures/simulated-cluster.ts'
 import {
   fields,
   memberJoin,
@@ -20,7 +19,6 @@ import {
   type ShopDatabase,
   type CommandBody,
 } from '../../../fixtures/stores.ts'
-import type { Host } from '../../../sim/machines/host.ts'
 
 const begin: CommandBody = {
   kind: 'cluster.create',
@@ -79,14 +77,14 @@ function createFixture(): Fixture {
         logger,
         metrics: new Metrics(),
       })
-      return made.applier.applyNext(stores.log.lastIndex())
+      return [...made.applier.replay(stores.log.lastIndex())]
     },
   }
   return made
 }
 
 /** Returns the shop database, with writes to `table` throwing `error`. */
-function failing(stores: OpenedStores, table: 'products' | 'history', error: Error): ShopDatabase {
+function failing(stores: OpenedStores, table: 'products' | 'history', error: unknown): ShopDatabase {
   const { shop } = stores
   const throws = (): never => {
     throw error
@@ -102,7 +100,7 @@ function failing(stores: OpenedStores, table: 'products' | 'history', error: Err
   return wrapped
 }
 
-describe('an entry that cannot be applied', () => {
+describe('an entry that a replay cannot apply', () => {
   test('is rejected with a result and logged once if it holds malformed text', () => {
     const { stores, errors, apply } = createFixture()
     const bad = encodeEntry('bad', catalogChange('lamp', collidingInSqlite))
@@ -157,8 +155,8 @@ describe('an entry that cannot be applied', () => {
   })
 })
 
-test('a full disk does not reject the command: the entry is applied later', () => {
-  const errors = [new SoukError('disk-full', 'full'), new Error('killed')]
+test('a full disk or a lock does not reject the command: the entry is applied later', () => {
+  const errors = [new SoukError('disk-full', 'full'), Object.assign(new Error('locked'), { code: 'SQLITE_BUSY' })]
   for (const error of errors) {
     const { stores, apply } = createFixture()
     apply([encodeEntry('begin', begin)])
@@ -182,29 +180,11 @@ test('a storage error does not reject the command: the entry is applied after a 
   expect(stores.shop.results.get('lamp' as CommandId)).toBeNull()
 })
 
-test('an exception from a bug rejects the command', () => {
+test.for([new Error('a bug'), new TypeError('a bug'), 'a text', null])('a command that throws %s is skipped', (error) => {
   const { stores, apply } = createFixture()
   apply([encodeEntry('begin', begin)])
-  const bug = failing(stores, 'history', new TypeError('a bug'))
+  const bug = failing(stores, 'history', error)
   expect(apply([encodeEntry('lamp', catalogChange('lamp'))], bug)[0]?.outcome?.result.ok).toBe(false)
   expect(stores.shop.versions.current().version).toBe(0)
 })
 
-test('three voters reject the entry identically, and restart with it in their logs', async () => {
-  const cluster = await startCluster({ nodes: 3 })
-  cluster.mayLog = /can’t be applied/
-  await cluster.waitFor('three voters', () => cluster.voters().length === 3)
-  const { raftDriver } = (cluster.primary as Host).parts
-  await cluster.run(raftDriver.propose(encodeEntry('bad', catalogChange('x', collidingInSqlite))))
-  await cluster.run(changeCatalog(cluster.primary as Host))
-  const results = (): unknown[] =>
-    cluster.hosts.map((host) => host.stores.shop.results.get('bad' as CommandId))
-  await cluster.waitFor('all have refused it', () => results().every((result) => result !== null))
-  expect(new Set(results().map((result) => JSON.stringify(result))).size).toBe(1)
-  for (const host of cluster.hosts) host.kill()
-  for (const host of cluster.hosts) host.start()
-  await cluster.waitFor('there is a primary', () => cluster.primary !== null)
-  await cluster.run(changeCatalog(cluster.primary as Host))
-  const digests = (): string[] => cluster.hosts.map((host) => host.stores.shop.versions.current().digest)
-  await cluster.waitFor('all are one', () => new Set(digests()).size === 1)
-})

@@ -221,12 +221,12 @@ test('a command whose index is covered by a snapshot has an unknown outcome and 
 })
 
 test.for([
-  [[], true],
-  [[{ level: 11 }, { level: 10 }], false],
-  [[{ level: 11 }, { level: 12 }], true],
-] as const)('whether the members %j support a command of level 11', ([members, expected]) => {
+  [null, false],
+  [{ level: 10 }, false],
+  [{ level: 11 }, true],
+] as const)('whether a cluster at %j supports a command of level 11', ([clusterLevel, expected]) => {
   const log = new LogClient({
-    members: { list: () => members },
+    members: { clusterLevel: () => clusterLevel },
     raftDriver: { changed: new Emitter(), applied: new Emitter() },
     rpc: { handle: () => undefined },
     shop: { replaced: new Emitter() },

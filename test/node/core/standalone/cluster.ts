@@ -8,10 +8,14 @@ import { createIncarnationId, type MemberId, type NodeName } from '../../../../n
 import { SimNetwork } from '../../../sim/machines/network.ts'
 import { seededRandom } from '../../../sim/machines/random.ts'
 import { Scheduler, SimClock } from '../../../sim/machines/scheduler.ts'
-import { application } from './counter.ts'
+import { application as firstApplication } from './counter.ts'
 
 /** One process of the counter application. */
-export type CounterNode = ClusterNode<typeof application.modules>
+export type CounterNode = ClusterNode<typeof firstApplication.modules>
+
+/** A version of the counter application. */
+export type Release = { readonly release: string; readonly application: typeof firstApplication }
+const firstRelease: Release = { release: '1.0.0', application: firstApplication }
 
 const voterAddresses = ['10.0.0.1:7000', '10.0.0.2:7000', '10.0.0.3:7000']
 const timeoutMs = 60_000
@@ -58,7 +62,7 @@ export class CounterCluster {
   }
 
   /** Starts a node, on the data of its previous process if there was one. */
-  start(name: string): CounterNode {
+  start(name: string, { release, application } = firstRelease): CounterNode {
     const id = name as MemberId
     const p2p = `10.0.0.${name.slice(1)}:7000`
     const clock = new SimClock(this.#scheduler)
@@ -73,6 +77,7 @@ export class CounterCluster {
     const own = { node: name as NodeName, nodeUrl: `http://${name}.test`, p2p }
     const node = new ClusterNode(application, {
       nodeConfig: { ...sharedConfig, ...own, eligible: voterAddresses.includes(p2p) },
+      release,
       limits: { logEntriesMax, logStepEntriesMax: 5, snapshotChunkSizeBytes: 64 * 1024 },
       clock,
       random,

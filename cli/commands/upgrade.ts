@@ -1,0 +1,26 @@
+import type { ClusterView } from '../../node/shop/monitoring/status.ts'
+import { UsageError } from '../../node/process/command-line.ts'
+import { ClusterClient, clusterFlags } from '../client.ts'
+import { defineCommand } from '../command.ts'
+
+/** `souk upgrade`: shows where an upgrade stands, or finalizes it. */
+export const command = defineCommand({
+  summary: 'show where an upgrade stands, or finalize it',
+  details:
+    'A new release follows the old rules until the upgrade is finalized, which happens by itself a day after ' +
+    'the last node was upgraded. After that, no host can go back.',
+  examples: ['souk upgrade status', 'souk upgrade finalize'],
+  operands: ['status|finalize'],
+  flags: clusterFlags,
+  async run({ flags, operands: [action] }) {
+    const client = ClusterClient.fromFlags(flags)
+    if (action === 'status') {
+      const { upgrade } = await client.fetchStatus()
+      return { json: upgrade, text: upgrade.sentence ?? 'This node is in no cluster.' }
+    }
+    if (action !== 'finalize') throw new UsageError(`${action} is neither status nor finalize`)
+    const response = await client.write('/api/admin/cluster/upgrade-finalization', { method: 'POST' })
+    const upgrade = (await response.json()) as ClusterView['upgrade']
+    return { json: upgrade, text: `${upgrade.sentence} The newest rules are in effect.` }
+  },
+})

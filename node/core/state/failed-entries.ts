@@ -1,0 +1,130 @@
+import { SoukError, ignoreExpected } from '../../util/errors.ts'
+import type { LogIndex, MemberId } from '../../util/ids.ts'
+import { pause } from '../../util/timing.ts'
+import type { Dependencies } from '../cluster/dependencies.ts'
+import type { EntryFailure } from '../log/commands.ts'
+import { quorumSize } from '../raft/quorum.ts'
+import type { Applier } from './applier.ts'
+import { repairCooldownMs } from './consistency-check.ts'
+import { entryStateRpc, type EntryState } from './messages.ts'
+
+const requestTimeoutMs = 500
+/** The other voters normally reach the entry within a round trip, so the first polls are quick. */
+const pollDelayMs = { min: 10, max: 1_000 }
+/** How long the primary waits for all voters, before a majority suffices. The last one may have a better release. */
+const majorityAfterMs = 500
+/** A node that has no verdict after this time gives up the primary role, so that writes fail or wait at once. */
+const blockAfterMs = 2_000
+
+/** `repair` means to pass the entry by a snapshot from a voter that has applied it. */
+type Verdict = 'skip' | 'repair' | 'wait'
+
+/**
+ * Decides what becomes of an entry that has failed on this node, from its state on every voter. An entry is skipped
+ * only if no client can have been told that it succeeded: either all voters have failed, or a majority has, and
+ * this node is still the primary that appended it. A crash may be no fault of the entry, so only an operator skips
+ * such an entry.
+ */
+export function judgeFailure(states: readonly EntryState[], isAppender: boolean): Verdict {
+  if (states.includes('skipped')) return 'skip'
+  if (states.includes('applied')) return 'repair'
+  const failedCount = states.filter((state) => state === 'failed').length
+  const needed = isAppender ? quorumSize(states.length) : states.length
+  return failedCount > 0 && failedCount >= needed ? 'skip' : 'wait'
+}
+
+type FailedEntriesOptions = Dependencies<'members' | 'primaryTracker' | 'raftDriver' | 'rpc' | 'shop'> & {
+  readonly applier: Applier
+  readonly fatal: (error: unknown) => void
+}
+
+/** Gets this node past a log entry that it can't apply. See "Entries that fail" in README.md. */
+export class FailedEntries {
+  readonly #options: FailedEntriesOptions
+  #repairedAtMs = -Infinity
+
+  constructor(options: FailedEntriesOptions) {
+    this.#options = options
+    options.applier.failed.on(() => void this.#resolve(options.applier.failure!).catch(options.fatal))
+    options.rpc.handle(entryStateRpc, async (_from, request) => ({ state: this.#respond(request) }))
+  }
+
+  /** Returns the entry that has blocked this node, or null. */
+  blocking(): EntryFailure | null {
+    const { applier, raftDriver } = this.#options
+    return raftDriver.block === null ? null : applier.failure
+  }
+
+  /**
+   * Makes the voters skip an entry that has failed, although some of them can't be asked.
+   *
+   * @throws `conflict` if a voter has applied the entry; `not-found` if it has failed on no voter that responds.
+   */
+  async skip(index: LogIndex): Promise<void> {
+    const states = await this.#poll(index, false)
+    if (states.includes('skipped')) return
+    if (states.includes('applied'))
+      throw new SoukError('conflict', `a voter has applied log entry ${index}, so it can't be skipped`)
+    const after = await this.#poll(index, true)
+    if (!after.includes('failed') && !after.includes('crashed') && !after.includes('skipped'))
+      throw new SoukError('not-found', `log entry ${index} has failed on no voter that responds`)
+  }
+
+  #respond({ index, shouldSkip }: { index: LogIndex; shouldSkip: boolean }): EntryState {
+    const { applier, shop } = this.#options
+    const { failure } = applier
+    if (failure?.index === index) {
+      if (shouldSkip) this.#skip(failure)
+      return failure.isCrash ? 'crashed' : 'failed'
+    }
+    if (shop.skippedEntries().some((entry) => entry.index === index)) return 'skipped'
+    return applier.applied.index >= index ? 'applied' : 'unknown'
+  }
+
+  /** Returns the entry's state on each voter, in the order of `primaryTracker.voters`. */
+  #poll(index: LogIndex, shouldSkip: boolean): Promise<EntryState[]> {
+    const { primaryTracker, rpc, selfId } = this.#options
+    const request = { index, shouldSkip }
+    const fetchState = async (voter: MemberId): Promise<EntryState> => {
+      if (voter === selfId) return this.#respond(request)
+      const response = await rpc.tryRequest(voter, entryStateRpc, request, { timeoutMs: requestTimeoutMs })
+      return response?.state ?? 'unknown'
+    }
+    return Promise.all(primaryTracker.voters().map(fetchState))
+  }
+
+  async #resolve(failure: EntryFailure): Promise<void> {
+    const { applier, clock, primaryTracker, raftDriver } = this.#options
+    const { index, term, kind } = failure
+    const startMs = clock.monotonicMs()
+    // A node that keeps failing has a faulty release, and more snapshots would only burden the primary.
+    const mayRepair = startMs - this.#repairedAtMs >= repairCooldownMs
+    for (let delayMs = pollDelayMs.min; ; delayMs = Math.min(2 * delayMs, pollDelayMs.max)) {
+      const voters = primaryTracker.voters()
+      const states = await this.#poll(index, false)
+      if (applier.failure !== failure) return
+      const { raft } = raftDriver
+      const elapsedMs = clock.monotonicMs() - startMs
+      const isAppender = raft.role === 'primary' && raft.term === term
+      const verdict = judgeFailure(states, isAppender && elapsedMs >= majorityAfterMs)
+      if (verdict === 'skip') return this.#skip(failure)
+      if (verdict === 'repair') {
+        if (mayRepair) this.#repairedAtMs = clock.monotonicMs()
+        const haltReason = `log entry ${index} (${kind}) fails on this node, but another voter has applied it`
+        raftDriver.block = { index, haltReason, wantsSnapshot: mayRepair }
+        const successor = voters[states.indexOf('applied')]!
+        if (raft.role === 'primary') raftDriver.transfer(successor).catch(ignoreExpected)
+      } else if (elapsedMs >= blockAfterMs) {
+        raftDriver.block = { index, haltReason: null, wantsSnapshot: false }
+      }
+      await pause(clock, delayMs)
+    }
+  }
+
+  #skip({ index, kind }: EntryFailure): void {
+    const { applier, logger, raftDriver } = this.#options
+    logger.warn({ index, kind }, 'skipping a log entry; its change is not made')
+    applier.skip()
+    raftDriver.wakeUp()
+  }
+}

@@ -1,0 +1,28 @@
+import type { MemberRecord } from '../../core/cluster/member.ts'
+import type { UpgradeStatus } from '../../core/cluster/upgrades.ts'
+import { formatInstant } from '../../core/log/outcome.ts'
+
+type Input = UpgradeStatus & {
+  readonly members: readonly Pick<MemberRecord, 'node' | 'level' | 'release'>[]
+  /** The calendar's time, in Unix milliseconds. */
+  readonly nowMs: number
+}
+
+/** Returns where an upgrade stands, for `/api/cluster`. `sentence` is null while this node is in no cluster. */
+export function describeUpgrade({ state, level, finalizesInMs, members, nowMs }: Input) {
+  const finalizesAt = finalizesInMs === null ? null : formatInstant(nowMs + finalizesInMs)
+  const groups = [...Map.groupBy(members, ({ release }) => release)]
+  const releases = groups.map(([release, own]) => {
+    const nodes = groups.length === 1 ? 'every node' : own.map(({ node }) => node).join(', ')
+    return `Souk ${release} on ${nodes}`
+  })
+  const next = {
+    none: '',
+    rolling: ' The upgrade is under way, and every host can go back.',
+    pending:
+      ` The new rules take effect at ${finalizesAt?.slice(0, 16).replace('T', ' ')} UTC, or earlier with ` +
+      'souk upgrade finalize. Until then every host can go back.',
+  }[state]
+  const sentence = level === null ? null : `The shop runs ${releases.join(', and ')}.${next}`
+  return { state, featureLevel: level, finalizesAt, sentence }
+}

@@ -1,0 +1,146 @@
+/** Three releases of the counter application. The second changes a rule: an increment adds ten instead of one. */
+
+import { expect, test } from 'vitest'
+import { defineApplication } from '../../../../node/core/application.ts'
+import { finalizeAfterMs } from '../../../../node/core/cluster/upgrades.ts'
+import type { AnyCommand } from '../../../../node/core/log/commands.ts'
+import { minuteMs } from '../../../../node/util/durations.ts'
+import { CounterCluster, type CounterNode, type Release } from './cluster.ts'
+import { application } from './counter.ts'
+
+const addsTen = { level: 2 }
+const names = ['n1', 'n2', 'n3', 'n4']
+
+function defineRelease(level: number): Release {
+  const [module] = application.modules
+  const [increment] = module.commands as [AnyCommand]
+  const apply: AnyCommand['apply'] = (rows, body, position) => {
+    const count = level >= addsTen.level && position.has(addsTen) ? 10 : 1
+    return Array.from({ length: count }, () => increment.apply(rows, body, position)).at(-1)!
+  }
+  const modules = [{ ...module, commands: [{ ...increment, apply }] }] as const
+  return { release: `${level}.0.0`, application: defineApplication({ featureLevel: level, modules }) }
+}
+
+const [first, second, third] = [defineRelease(1), defineRelease(2), defineRelease(3)]
+
+/** Three voters and the non-voter n4. */
+class Fleet extends CounterCluster {
+  #increments = 0
+
+  get(name: string): CounterNode {
+    return this.nodes.find(({ parts }) => parts.selfId === name)!
+  }
+
+  get primary(): CounterNode {
+    return this.nodes.find(({ parts }) => parts.log.isPrimary())!
+  }
+
+  async boot(): Promise<this> {
+    for (const name of names) this.start(name, first)
+    await this.until('there are three voters and four members', () =>
+      this.nodes.every(
+        ({ parts }) => parts.primaryTracker.voters().length === 3 && parts.members.list().length === 4,
+      ),
+    )
+    return this
+  }
+
+  /** Restarts nodes one by one, and waits until all know their release. */
+  async install(release: Release, ...nodes: string[]): Promise<void> {
+    for (const name of nodes) {
+      this.kill(this.get(name))
+      const { selfId } = this.start(name, release).parts
+      await this.until(`${name} runs ${release.release}`, () =>
+        this.nodes.every(({ parts }) => parts.members.get(selfId)?.release === release.release),
+      )
+    }
+  }
+
+  /** Returns what an increment adds, once every node has the same value. */
+  async measureStep(): Promise<number> {
+    this.#increments += 1
+    const name = `counter-${this.#increments}`
+    const value = await this.run(this.get('n4').parts.counter.increment(name, name))
+    await this.until('all agree', () => this.nodes.every(({ parts }) => parts.counter.readLocal(name) === value))
+    return value
+  }
+}
+
+test('a changed rule takes effect when the upgrade is finalized, and until then every node can go back', async () => {
+  const fleet = await new Fleet().boot()
+  const upgrades = () => fleet.get('n4').parts.upgrades
+  await fleet.install(second, 'n1', 'n2', 'n4')
+  expect(upgrades().status()).toEqual({ state: 'rolling', level: 1, finalizesInMs: null })
+  await expect(fleet.run(upgrades().finalize())).rejects.toThrow('n3 runs Souk 1.0.0')
+  await fleet.install(second, 'n3')
+  expect(upgrades().status()).toMatchObject({ state: 'pending', level: 1 })
+  expect(await fleet.measureStep()).toBe(1)
+
+  await fleet.install(first, ...names)
+  expect(upgrades().status()).toMatchObject({ state: 'none', level: 1 })
+  expect(await fleet.measureStep()).toBe(1)
+
+  await fleet.install(second, ...names)
+  await fleet.run(upgrades().finalize())
+  expect(upgrades().status()).toEqual({ state: 'none', level: 2, finalizesInMs: null })
+  expect(fleet.get('n4').parts.log.supports(addsTen)).toBe(true)
+  expect(await fleet.measureStep()).toBe(10)
+
+  const { index } = fleet.get('n4').parts.members.clusterLevel()!
+  await fleet.until('no log has entries of the old rules', () =>
+    ['n1', 'n2', 'n3'].every((name) => fleet.get(name).parts.stores.log.snapshotIndex() >= index),
+  )
+  for (const name of ['n1', 'n4']) {
+    fleet.kill(fleet.get(name))
+    expect(() => fleet.start(name, first)).toThrow('install 2.0.0 or later')
+  }
+})
+
+test('an upgrade is finalized a day after the last node', async () => {
+  const fleet = await new Fleet().boot()
+  await fleet.install(second, ...names)
+  await fleet.measureStep()
+  const { clusterTime, members, upgrades } = fleet.primary.parts
+  const nowMs = clusterTime.nowMs.bind(clusterTime)
+  const dueMs = members.clusterLevel()!.upgradedAtMs + finalizeAfterMs
+  const skippedMs = dueMs - nowMs() - minuteMs / 2
+  clusterTime.nowMs = () => nowMs() + skippedMs
+  expect(upgrades.status().finalizesInMs).toBe(minuteMs / 2)
+  await fleet.until('the level rises', () => upgrades.status().level === 2)
+  expect(clusterTime.nowMs()).toBeGreaterThanOrEqual(dueMs)
+  expect(await fleet.measureStep()).toBe(10)
+})
+
+test('a voter that goes back while the upgrade is finalized halts, instead of applying the old rule', async () => {
+  const fleet = await new Fleet().boot()
+  await fleet.install(second, ...names)
+  await fleet.measureStep()
+  const name = names.find((each) => fleet.get(each) !== fleet.primary)!
+  fleet.kill(fleet.get(name))
+  // A log reader keeps the entries, so that the voter gets them instead of a snapshot.
+  for (const { parts } of fleet.nodes) parts.logReaders.add(() => 0)
+  await fleet.run(fleet.primary.parts.upgrades.finalize())
+  await fleet.run(fleet.primary.parts.counter.increment('late', 'late'))
+
+  const { counter, raftDriver, readiness } = fleet.start(name, first).parts
+  await fleet.until('it halts', () => raftDriver.halted !== null)
+  expect(readiness.reason()).toContain('install 2.0.0 or later')
+  expect(counter.readLocal('late')).toBe(0)
+  await fleet.install(second, name)
+  const { parts } = fleet.get(name)
+  await fleet.until('it catches up', () => parts.counter.readLocal('late') > 0)
+  expect(parts.counter.readLocal('late')).toBe(10)
+})
+
+test('a release that no longer has the cluster’s rules does not start, and the node can go back', async () => {
+  const fleet = await new Fleet().boot()
+  await fleet.install(second, ...names)
+  fleet.kill(fleet.get('n1'))
+  expect(() => fleet.start('n1', third)).toThrow('the rules of Souk 1.0.0, which this release no longer has')
+  fleet.start('n1', second)
+  await fleet.measureStep()
+  await fleet.run(fleet.get('n1').parts.upgrades.finalize())
+  await fleet.install(third, 'n1')
+  expect(await fleet.measureStep()).toBe(10)
+})

@@ -10,7 +10,7 @@ import type { LogIndex } from '../util/ids.ts'
 import { Metrics } from '../util/metrics.ts'
 import { formatStem, type Stored, type StoredTimeline } from './backup/bucket/keys.ts'
 import { readEntryTimeMs } from './backup/bucket/log-shipper.ts'
-import { decodeObject, entrySchema } from './backup/bucket/objects.ts'
+import { decodeObject, decodeSegment } from './backup/bucket/objects.ts'
 import type { BucketReader } from './backup/bucket/reader.ts'
 import { verifyBackup, type Backup, type OpenFile } from './backup/file.ts'
 import { findImageNames, imageNameSchema, type ImageName } from './images/image.ts'
@@ -119,7 +119,7 @@ export async function* readSegments(reader: BucketReader, segments: readonly Sto
     for (const [position, bytes] of contents.entries())
       yield {
         ...batch[position]!,
-        entries: typeof bytes === 'string' ? bytes : [...decodeObject(bytes, entrySchema)],
+        entries: typeof bytes === 'string' ? bytes : decodeSegment(bytes),
       }
   }
 }

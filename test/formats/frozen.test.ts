@@ -8,7 +8,14 @@ import { peerProtocol } from '../../node/core/network/handshake.ts'
 import { formatVersion } from '../../node/core/sqlite/format.ts'
 import { needs } from '../harness/requirements.ts'
 import { root } from '../repository/sources.ts'
-import { history, newestRelease, readReleased, releases, type Release } from './releases.ts'
+import {
+  compatibleRelease,
+  frozenReleases,
+  history,
+  readReleased,
+  releases,
+  type Release,
+} from './releases.ts'
 
 type Json = { readonly [key: string]: unknown }
 
@@ -66,15 +73,9 @@ test.for([
   expect(passing.map(([name]) => name)).toEqual(allowed)
 })
 
-describe.for(releases)('since $version', (release) => {
-  test('no migration or command has changed', needs(history), () => {
-    expect(readReleased(release, 'node/core/sqlite/format.ts')).toContain(
-      `formatVersion = ${formatVersion}\n`,
-    )
+describe.for(releases)('for the backup files of $version', (release) => {
+  test('no migration has changed', needs(history), () => {
     expect(compare(release, 'migrations', () => growth.none)).toEqual([])
-    expect(compare(release, 'commands', (key) => (key === '(result)' ? growth.fields : growth.none))).toEqual(
-      [],
-    )
   })
 
   test.for(['settings', 'backup'])('the formats in %s.txt have only grown', needs(history), (name) => {
@@ -84,21 +85,30 @@ describe.for(releases)('since $version', (release) => {
   })
 })
 
-describe(`beside ${newestRelease.version}`, needs(history), () => {
-  test('messages have only grown, or have a new protocol version', () => {
-    const source = readReleased(newestRelease, 'node/core/network/handshake.ts')
+describe.for(frozenReleases)('for the data directories and the log of $version', (release) => {
+  test('neither the format nor a command has changed', needs(history), () => {
+    expect(readReleased(release, 'node/core/sqlite/format.ts')).toContain(
+      `formatVersion = ${formatVersion}\n`,
+    )
+    expect(compare(release, 'commands', (key) => (key === '(result)' ? growth.fields : growth.none))).toEqual(
+      [],
+    )
+  })
+})
+
+describe.for(compatibleRelease === null ? [] : [compatibleRelease])('beside $version', (release) => {
+  test('messages have only grown, or have a new protocol version', needs(history), () => {
+    const source = readReleased(release, 'node/core/network/handshake.ts')
     const version = Number(/peerProtocol = .*newest: (\d+)/.exec(source)?.[1])
     expect(peerProtocol.oldest).toBeLessThanOrEqual(version)
     if (peerProtocol.newest > version) return
     expect(
-      ['frames', 'rpcs', 'topics'].flatMap((name) => compare(newestRelease, name, () => growth.fields)),
+      ['frames', 'rpcs', 'topics'].flatMap((name) => compare(release, name, () => growth.fields)),
     ).toEqual([])
   })
 
-  test('the same log gives the same results and state digests', () => {
-    const [released, now] = readBoth(newestRelease, 'state').map((text) =>
-      text.match(/^\S+ [0-9a-f]{64} .*$/gm),
-    )
+  test('the same log gives the same results and state digests', needs(history), () => {
+    const [released, now] = readBoth(release, 'state').map((text) => text.match(/^\S+ [0-9a-f]{64} .*$/gm))
     expect(now?.slice(0, released!.length)).toEqual(released)
   })
 })

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import Database from 'better-sqlite3'
 import { expect, test } from 'vitest'
 import { logSchema } from '../../node/core/log/schema.ts'
-import { formatVersion } from '../../node/core/sqlite/format.ts'
+import { formatVersion, oldestBackupVersion } from '../../node/core/sqlite/format.ts'
 import { openStores } from '../../node/core/state/databases.ts'
 import { openForRecovery } from '../../node/core/state/recovery.ts'
 import { openForRestore } from '../../node/core/state/restore.ts'
@@ -17,6 +17,7 @@ import { runProgram } from '../harness/run-program.ts'
 import { root } from '../repository/sources.ts'
 
 const refusal = /is older than .* nothing was changed; commit [0-9a-f]{8} reads it\. To start afresh, \w/
+const steps = /written by 1\.0\.0-rc\.1, and nothing was changed\. To keep the shop, .* `souk backup FILE`/
 
 /** Writes the files of a killed node. Its header reaches `log.db` itself only with a checkpoint. */
 function writeOlderNode(directory: string, userVersion: number, hasCheckpoint: boolean): void {
@@ -42,19 +43,20 @@ function readTree(directory: string): Record<string, string> {
 }
 
 test.for([
-  [2, true],
-  [0x2_0003, true],
-  [0x2_0003, false],
-  [formatVersion - 1, true],
+  [2, true, refusal],
+  [0x2_0003, true, refusal],
+  [0x2_0003, false, refusal],
+  [oldestBackupVersion - 1, true, refusal],
+  [oldestBackupVersion, true, steps],
 ] as const)(
   'a node, a recovery and a restore refuse user_version %i (checkpoint: %s)',
-  ([version, hasCheckpoint]) => {
+  ([version, hasCheckpoint, message]) => {
     const directory = temporaryDirectory()
     writeOlderNode(directory, version, hasCheckpoint)
     const before = readTree(directory)
-    expect(() => openStores(directory, options())).toThrow(refusal)
-    expect(() => openForRecovery(application, directory)).toThrow(refusal)
-    expect(() => openForRestore(application, directory, options().createIdentity(), [])).toThrow(refusal)
+    expect(() => openStores(directory, options())).toThrow(message)
+    expect(() => openForRecovery(application, directory)).toThrow(message)
+    expect(() => openForRestore(application, directory, options().createIdentity(), [])).toThrow(message)
     expect(readTree(directory)).toEqual(before)
   },
 )
@@ -67,7 +69,7 @@ test('a node that was killed before its first checkpoint is not taken for an old
 })
 
 test.for([
-  ['1'.charCodeAt(0), refusal],
+  [oldestBackupVersion - 1, refusal],
   [formatVersion + 1, /is newer than this release/],
 ] as const)('a backup of format %i is refused before a directory is created', async ([version, message]) => {
   const directory = temporaryDirectory()

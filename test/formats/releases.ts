@@ -1,4 +1,4 @@
-/** The releases whose formats are frozen. CHANGELOG.md names their commits, and the repository's history has their files. */
+/** The releases, and what each has frozen. CHANGELOG.md names their commits, and the history has their files. */
 
 import assert from 'node:assert/strict'
 import { execFileSync, spawnSync } from 'node:child_process'
@@ -13,7 +13,10 @@ export type Release = { readonly version: string; readonly commit: string }
 
 const headings = readFileSync(join(root, 'CHANGELOG.md'), 'utf8').match(/^## \d.*$/gm) ?? []
 
-/** All releases since 1.0.0-rc.1, newest first. */
+/**
+ * All releases since 1.0.0-rc.1, newest first. This tree restores their backup files, so the migrations and
+ * settings in those are frozen.
+ */
 export const releases: readonly Release[] = headings.map((heading) => {
   const [, version, commit] = /^## (\S+) \([\d-]+, ([0-9a-f]{8})\)$/.exec(heading) ?? []
   assert(version !== undefined && commit !== undefined, `expected "## VERSION (DATE, COMMIT)": ${heading}`)
@@ -21,8 +24,11 @@ export const releases: readonly Release[] = headings.map((heading) => {
 })
 assert(releases.length > 0, 'CHANGELOG.md names no release')
 
-/** The release that must work in one cluster with this tree. */
-export const newestRelease = releases[0]!
+/** The releases whose commands, data directories and log segments are frozen too, newest first. */
+export const frozenReleases = releases.filter(({ version }) => version !== '1.0.0-rc.1')
+
+/** The release that must run in one cluster with this tree, or null while the formats are open. */
+export const compatibleRelease: Release | null = frozenReleases[0] ?? null
 
 /** Requires the commits of all releases, which a shallow clone lacks. */
 export const history: Requirement = {

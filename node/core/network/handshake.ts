@@ -8,12 +8,15 @@ import type { Emitter } from '../../util/emitter.ts'
 import { SoukError } from '../../util/errors.ts'
 import { clusterIdSchema, incarnationIdSchema, memberIdSchema, text } from '../../util/id-schemas.ts'
 import type { ClusterId, MemberId } from '../../util/ids.ts'
+import { describeMove } from '../sqlite/format.ts'
 
 /**
  * The supported range of peer protocol versions. Two nodes need one version in common, so each release also supports the
  * previous release's newest.
  */
-export const peerProtocol = { oldest: 14, newest: 14 } as const
+export const peerProtocol = { oldest: 15, newest: 15 } as const
+/** The version of 1.0.0-rc.1, which runs in no cluster with a later release. */
+const firstCandidateProtocol = 14
 /**
  * The handshake reports at most this many of the latest `souk recover` runs, each of which replaced a cluster. The report
  * tells surviving members of those replaced clusters to stop.
@@ -102,6 +105,11 @@ export function makeProof(
  */
 export function checkProof(signer: ProofSigner, proof: Proof, from: MemberId, to: MemberId): void {
   const { protocol: newest, oldestProtocol: oldest } = proof
+  if (newest === firstCandidateProtocol)
+    throw new SoukError(
+      'conflict',
+      `the peer runs 1.0.0-rc.1, which can't be in one cluster with this release. ${describeMove('run all its nodes')}`,
+    )
   if (newest < peerProtocol.oldest || oldest > peerProtocol.newest)
     throw new SoukError(
       'conflict',

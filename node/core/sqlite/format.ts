@@ -1,11 +1,15 @@
 /** The version of the format of data directories and backups, and what to tell an operator whose data has another. */
 
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs'
+import { SoukError } from '../../util/errors.ts'
 
 /**
- * The format of a data directory and of a backup. It is frozen since 1.0.0-rc.1: a later change is a migration.
+ * The format of a data directory, of a backup and of its log. It is frozen from 1.0.0-rc.2 on: a later
+ * change is a migration.
  */
-export const formatVersion = 109
+export const formatVersion = 110
+/** The format of 1.0.0-rc.1. Every release restores its backups, and none reads its directories or its log. */
+export const oldestBackupVersion = 109
 /** The last commit that reads each format from before that release. */
 const lastCommits: { readonly [version: number]: string } = {
   100: 'c9a528cd',
@@ -31,12 +35,49 @@ const header = {
   sizeBytes: 100,
 }
 
-/** Returns why data of `version` can't be read, or null if it can. `restart` says how to start without the data. */
+/** Returns the steps that take a shop of 1.0.0-rc.1 to this release, beginning with `firstStep`. */
+export function describeMove(firstStep: string): string {
+  return (
+    `To keep the shop, ${firstStep} with 1.0.0-rc.1 (commit bcd842cd), run \`souk backup FILE\` there, ` +
+    'and restore FILE with this release into an empty data directory. ' +
+    'See "From 1.0.0-rc.1" in docs/upgrading.md'
+  )
+}
+
+/**
+ * Returns why a data directory of `version` can't be read, or null if it can. `restart` says how to start
+ * without data that no backup can bring along.
+ */
 export function findFormatRefusal(version: number, restart: string): string | null {
   if (version === formatVersion) return null
+  if (version === oldestBackupVersion)
+    return `it was written by 1.0.0-rc.1, and nothing was changed. ${describeMove('run it')}`
   return version > formatVersion && version <= formatVersionMax
     ? `format ${version} is newer than this release supports (${formatVersion}); start a newer Souk`
     : `its format is older than this version of Souk reads, and nothing was changed; commit ${lastCommits[version] ?? lastCommitBefore100} reads it. To start afresh, ${restart}`
+}
+
+function isBackupVersion(version: number): boolean {
+  return version >= oldestBackupVersion && version <= formatVersion
+}
+
+/** Checks that this release restores a backup of `version`. @throws `invalid-request` */
+export function checkBackupVersion(version: number): void {
+  if (isBackupVersion(version)) return
+  const refusal = findFormatRefusal(version, 'create a new shop and import its products')
+  throw new SoukError('invalid-request', `this backup can't be restored: ${refusal}`)
+}
+
+/** Yields the blocks of a backup's database with this release's format in the header. Migrations do the rest. */
+export function* adoptBackup(blocks: Iterable<Uint8Array>): Generator<Uint8Array> {
+  let isFirst = true
+  for (const block of blocks) {
+    const copy = isFirst && block.byteLength >= header.sizeBytes ? Buffer.from(block) : null
+    if (copy !== null && isBackupVersion(copy.readUInt32BE(header.userVersion)))
+      copy.writeUInt32BE(formatVersion, header.userVersion)
+    isFirst = false
+    yield copy ?? block
+  }
 }
 
 /**

@@ -10,7 +10,7 @@ import { createHash } from 'node:crypto'
 import { zstdCompressSync, zstdDecompressSync } from 'node:zlib'
 import { z } from 'zod'
 import { formerMemberSchema } from '../../core/cluster/timelines/timelines-table.ts'
-import { findFormatRefusal, formatVersion } from '../../core/sqlite/format.ts'
+import { checkBackupVersion, formatVersion } from '../../core/sqlite/format.ts'
 import { SoukError } from '../../util/errors.ts'
 import { clusterIdSchema, nodeNameSchema } from '../../util/id-schemas.ts'
 import { cartCopySchema, shopContentsSchema, type CartCopy } from './messages.ts'
@@ -120,9 +120,9 @@ function* readParts(read: (sizeBytes: number) => Uint8Array): Generator<Part> {
     return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength)
   }
   if (!readExactly(magic.length).equals(magic)) throw corruptBackup('it has the wrong magic number')
-  const refusal = findFormatRefusal(readExactly(1).readUInt8(), 'create a new shop and import its products')
-  if (refusal !== null) throw new SoukError('invalid-request', `this backup can't be restored: ${refusal}`)
-  digest.update(fileHeader)
+  const version = readExactly(1)
+  checkBackupVersion(version.readUInt8())
+  digest.update(magic).update(version)
   for (;;) {
     const head = readExactly(headerSizeBytes)
     const kind = kinds[head.readUInt8()]

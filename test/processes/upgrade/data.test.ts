@@ -8,7 +8,7 @@ import { expect, test } from 'vitest'
 import { withCluster, type TestCluster } from '../../fixtures/real-cluster.ts'
 import { souk } from '../../fixtures/souk.ts'
 import { temporaryDirectory } from '../../fixtures/stores.ts'
-import { history, installRelease, releases } from '../../formats/releases.ts'
+import { frozenReleases, history, installRelease } from '../../formats/releases.ts'
 import { needs } from '../../harness/requirements.ts'
 import { runProgram } from '../../harness/run-program.ts'
 import { root } from '../../repository/sources.ts'
@@ -102,7 +102,9 @@ function omitRestored(seen: object): object {
   ) as object
 }
 
-test.for(releases)(
+test.skipIf(frozenReleases.length > 0)('no release has frozen its data directory yet', () => {})
+
+test.for(frozenReleases)(
   'the data of $version is read from its directory and its backup',
   needs(history),
   async (release) => {

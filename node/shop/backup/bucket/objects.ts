@@ -3,7 +3,12 @@
 import { crc32, zstdCompressSync, zstdDecompressSync } from 'node:zlib'
 import { z } from 'zod'
 import type { LogEntry } from '../../../core/raft/types.ts'
-import { findFormatRefusal, formatVersion } from '../../../core/sqlite/format.ts'
+import {
+  checkBackupVersion,
+  describeMove,
+  formatVersion,
+  oldestBackupVersion,
+} from '../../../core/sqlite/format.ts'
 import { SoukError } from '../../../util/errors.ts'
 import { orderIdSchema, text, userIdSchema } from '../../../util/id-schemas.ts'
 import type { LogIndex } from '../../../util/ids.ts'
@@ -42,14 +47,26 @@ export function encodeObject(blocks: readonly Uint8Array[]): Buffer {
 /** Yields the items of an object that matches its checksum. @throws `invalid-request` if it has another format. */
 export function* decodeObject<Item>(object: Uint8Array, schema: z.ZodType<Item>): Generator<Item> {
   const bytes = Buffer.from(object.buffer, object.byteOffset, object.byteLength)
-  const refusal = findFormatRefusal(bytes.readUInt8(), 'create a new shop and import its products')
-  if (refusal !== null) throw new SoukError('invalid-request', `this backup can't be restored: ${refusal}`)
+  checkBackupVersion(bytes.readUInt8())
   for (let offset = 1; offset < bytes.byteLength;) {
     const start = offset + lengthSizeBytes
     offset = start + bytes.readUInt32BE(offset)
     const json = zstdDecompressSync(bytes.subarray(start, offset), { maxOutputLength: blockSizeBytesMax })
     for (const item of JSON.parse(json.toString()) as unknown[]) yield schema.parse(item)
   }
+}
+
+/**
+ * Returns the entries of a segment that matches its checksum.
+ * @throws `invalid-request` if it has another format.
+ */
+export function decodeSegment(object: Uint8Array): z.infer<typeof entrySchema>[] {
+  if (object[0] === oldestBackupVersion)
+    throw new SoukError(
+      'invalid-request',
+      `the log in this bucket was written by 1.0.0-rc.1, and nothing was changed. ${describeMove('restore the bucket and start the node')}`,
+    )
+  return [...decodeObject(object, entrySchema)]
 }
 
 /** Returns a checksum that tells an entry from another one with the same index. */

@@ -98,6 +98,7 @@ describe('the handshake', () => {
       `versions ${newest + 1} to ${newest + 2}`,
     )
     expect(check({ oldest: 1, newest: 1 })).toThrow('version 1 of')
+    expect(check({ oldest: 14, newest: 14 })).toThrow(/the peer runs 1\.0\.0-rc\.1.* `souk backup FILE`/)
     // The offered versions are signed, which prevents a downgrade.
     expect(() => checkProof(keyring, { ...proof, oldestProtocol: 1 }, one, other)).toThrow('does not hold')
   })

@@ -1,7 +1,8 @@
 /** What a restore from a bucket yields, and what it refuses. */
 
-import { expect, test } from 'vitest'
+import { expect, onTestFinished, test } from 'vitest'
 import type { LogEntry } from '../../../../node/core/raft/types.ts'
+import { oldestBackupVersion } from '../../../../node/core/sqlite/format.ts'
 import { createKey } from '../../../../node/shop/backup/bucket/keys.ts'
 import {
   decodeObject,
@@ -10,7 +11,10 @@ import {
   entrySchema,
 } from '../../../../node/shop/backup/bucket/objects.ts'
 import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
+import { bootFromBackup, takeBackup } from '../../../fixtures/backups.ts'
+import { newCluster } from '../../../fixtures/simulated-cluster.ts'
 import { SimBucket } from '../../../sim/machines/bucket.ts'
+import { wallStartMs } from '../../../sim/machines/scheduler.ts'
 import {
   addPoster,
   bootFromBucket,
@@ -206,4 +210,35 @@ test('if a rehearsal writes to the bucket beside the shop, the operator chooses'
   expect(
     (await restore(bucket, { cluster: cluster.primary!.stores.shop.clusterId()!.slice(0, 8) })).orders,
   ).toBe(1)
+})
+
+test('the log of 1.0.0-rc.1 is refused with the steps, and the restored file can keep the prefix', async () => {
+  const { cluster, bucket } = await startShop(1)
+  await addPoster(cluster)
+  await sellAndCopy(cluster, email)
+  const file = await cluster.run(takeBackup(cluster.primary!))
+  // A restore of the next timeline reads this erasure's list, and its retention reads the manifests.
+  await cluster.run(cluster.primary!.api.erasures.erase(email))
+  await waitForCopy(cluster)
+  const old = new SimBucket()
+  for (const [key, bytes] of bucket.objects) {
+    const object = /\/(log|full|erased)\//.test(key) ? bytes.with(0, oldestBackupVersion) : bytes
+    await old.put(createKey(key.split('-').slice(0, -3).join('-'), object, cluster.random), object)
+  }
+  const oldSegments = listKeys(old, 'log')
+  for (const choice of [{}, { allowIncomplete: true }])
+    await expect(restore(old, choice)).rejects.toThrow(
+      /restore the bucket .* with 1\.0\.0-rc\.1.*souk backup FILE/,
+    )
+
+  const moved = newCluster({ nodes: 1, seed: 2, backup: { bucket: old, everyMs: 20_000, keep: 3 } })
+  onTestFinished(() => moved.close())
+  await moved.runFor(30_000)
+  await bootFromBackup(moved, file, { nowMs: wallStartMs + 30_000 })
+  await sellAndCopy(moved)
+  expect(await restore(old, { checksAll: true })).toMatchObject({ orders: 2, images: 1 })
+  expect(listKeys(old, 'log')).toEqual(expect.arrayContaining(oldSegments))
+  await moved.runFor(100_000)
+  expect(listKeys(old, 'log')).not.toContain(oldSegments.at(-1))
+  expect(await restore(old, { checksAll: true })).toMatchObject({ orders: 2, images: 1 })
 })

@@ -1,5 +1,6 @@
 import { defineConfig } from 'vitest/config'
-import { selectProjects } from './test/harness/projects.ts'
+import { withBundle } from './test/harness/bundle-setup.ts'
+import { selectProjects, tags } from './test/harness/projects.ts'
 import { Reporter } from './test/harness/reporter.ts'
 import { tier } from './test/harness/settings.ts'
 
@@ -21,23 +22,24 @@ export default defineConfig({
       include: ['{cli,crdt,http,node}/**/*.ts'],
       reporter: ['text-summary', 'html'],
     },
-    projects: selectProjects(tier).map(({ name, files, group, workers, isIsolated, timeoutMs }) => ({
-      test: {
-        name,
-        include: files,
-        setupFiles: ['test/harness/setup.ts'],
-        tags: [
-          { name: 'scale', description: 'Needs a second of CPU time or more. `npm test` leaves it out.' },
-        ],
-        isolate: isIsolated,
-        server: { deps: { external: isIsolated ? [] : external } },
-        maxWorkers: workers,
-        sequence: { groupOrder: group },
-        testTimeout: timeoutMs,
-        hookTimeout: timeoutMs,
-        // The default of one second is too short for a busy machine.
-        expect: { poll: { timeout: 20_000 } },
-      },
-    })),
+    projects: selectProjects(tier).map(
+      ({ name, files, group, workers, isIsolated, usesBundle, timeoutMs }) => ({
+        test: {
+          name,
+          include: files,
+          setupFiles: ['test/harness/setup.ts'],
+          ...(usesBundle ? withBundle : {}),
+          tags,
+          isolate: isIsolated,
+          server: { deps: { external: isIsolated ? [] : external } },
+          maxWorkers: workers,
+          sequence: { groupOrder: group },
+          testTimeout: timeoutMs,
+          hookTimeout: timeoutMs,
+          // The default of one second is too short for a busy machine.
+          expect: { poll: { timeout: 20_000 } },
+        },
+      }),
+    ),
   },
 })

@@ -17,9 +17,9 @@ concurrency:
 
 jobs:
   linux:
-    name: All tests (Linux)
+    name: Gate (Linux)
     runs-on: ubuntu-24.04
-    timeout-minutes: 60
+    timeout-minutes: 40
     env:
       # The runner's stable Chrome. Its `chromium` is a development snapshot.
       SOUK_CHROMIUM: /usr/bin/google-chrome

@@ -1,3 +1,5 @@
+// @module-tag gate
+
 /** A merchant's daily tasks in a real browser, and an import with errors. */
 
 import type { BrowserContextOptions, Page } from 'playwright-core'

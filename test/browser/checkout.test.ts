@@ -1,3 +1,5 @@
+// @module-tag gate
+
 /** The checkout's total in a real browser, with and without JavaScript. */
 
 import type { BrowserContextOptions, Page } from 'playwright-core'

@@ -1,3 +1,5 @@
+// @module-tag gate
+
 /**
  * The connection repeatedly breaks after the shop has processed a request. Chromium retries once on a reused connection,
  * and the service worker does the rest.

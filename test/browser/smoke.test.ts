@@ -1,3 +1,6 @@
+// @module-tag quick
+// @module-tag sources
+
 /** Smoke test: one purchase in a real browser against a real node, as after the README's first command. */
 
 import { expect, onTestFinished, test } from 'vitest'

@@ -1,3 +1,5 @@
+// @module-tag gate
+
 /**
  * A short chaos run with real processes. Clients work while nodes are killed, paused, partitioned and wiped, and the
  * history is checked against the guarantees in ARCHITECTURE.md.

@@ -1,3 +1,5 @@
+// @module-tag gate
+
 /** CLI commands against nodes with the real HTTP app. */
 
 import { once } from 'node:events'

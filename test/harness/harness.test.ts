@@ -5,7 +5,7 @@ import { repositoryFiles } from '../repository/sources.ts'
 import { isTestInTier, selectProjects } from './projects.ts'
 import { findMissing, formatMissing, program, type Requirement } from './requirements.ts'
 import { runProgram } from './run-program.ts'
-import type { Tier } from './settings.ts'
+import { tiers, type Tier } from './settings.ts'
 
 describe('tiers', () => {
   const listFiles = (tier: Tier): string[] => selectProjects(tier).flatMap(({ files }) => files)
@@ -16,23 +16,34 @@ describe('tiers', () => {
     expect(listFiles('all').toSorted()).toEqual(testFiles)
   })
 
-  test('quick and rest together, as CI runs them, leave no file out', () => {
-    expect(new Set([...listFiles('quick'), ...listFiles('rest')])).toEqual(new Set(testFiles))
+  test.for([
+    { file: 'test/node/core/log/new.test.ts', tags: [], runBy: ['quick', 'all'] },
+    { file: 'test/node/core/log/new.test.ts', tags: ['scale'], runBy: ['gate', 'all'] },
+    { file: 'test/node/core/log/new.test.ts', tags: ['gate'], runBy: ['gate', 'all'] },
+    { file: 'test/node/shop/new/new.test.ts', tags: [], runBy: ['gate', 'all'] },
+    { file: 'test/http/new.test.ts', tags: ['quick', 'isolated'], runBy: ['quick', 'all'] },
+    { file: 'test/http/new.test.ts', tags: ['quick', 'scale'], runBy: ['gate', 'all'] },
+    { file: 'test/chaos/checkers/new.test.ts', tags: [], runBy: ['gate', 'all'] },
+    { file: 'test/processes/new.test.ts', tags: ['scale'], runBy: ['all'] },
+    { file: 'test/browser/new.test.ts', tags: ['gate'], runBy: ['gate', 'all'] },
+  ])('a test in $file with the tags $tags is run by $runBy', ({ file, tags, runBy }) => {
+    expect(tiers.filter((tier) => isTestInTier(tier, file, tags))).toEqual(runBy)
   })
 
-  test.each(['rest', 'soak'] as const)('%s reruns the randomized files of the quick tier', (tier) => {
-    const randomized = ['test/crdt/converge.test.ts', 'test/crdt/fuzz.test.ts', 'test/node/util/lru.test.ts']
-    expect(listFiles(tier)).toEqual(expect.arrayContaining([...randomized, 'test/sim/sim.test.ts']))
-    expect(listFiles(tier)).not.toContain('test/crdt/cart.test.ts')
+  test('the gate loads a file of the quick tier only for its tests of scale', () => {
+    expect(listFiles('gate')).toContain('test/crdt/size.test.ts')
+    expect(listFiles('gate')).not.toContain('test/crdt/converge.test.ts')
   })
 
-  test('of a file with tests of scale, rest runs exactly what quick leaves out', () => {
-    const file = 'test/crdt/size.test.ts'
-    const listTiers = (tags: string[]): Tier[] =>
-      (['quick', 'rest', 'all'] as const).filter((tier) => isTestInTier(tier, file, tags))
-    expect(listFiles('rest')).toContain(file)
-    expect(listTiers(['scale'])).toEqual(['rest', 'all'])
-    expect(listTiers([])).toEqual(['quick', 'all'])
+  test('quick and gate leave no test of a module or a feature out', () => {
+    const run = new Set([...listFiles('quick'), ...listFiles('gate')])
+    const others = testFiles.filter((path) => !run.has(path))
+    expect(others.filter((path) => !/^test\/(processes|browser|chaos|sim)\//.test(path))).toEqual([])
+  })
+
+  test('the quick tier builds no bundle, so its nodes start from the sources as a user’s do', () => {
+    expect(listFiles('quick')).toContain('test/processes/launcher/tour.test.ts')
+    expect(selectProjects('quick').filter(({ usesBundle }) => usesBundle)).toEqual([])
   })
 })
 

@@ -1,203 +1,101 @@
-/** Assigns every test file to one Vitest project, and selects the projects and files of each tier. */
+/**
+ * Decides when a test file runs (its tier) and how (its Vitest project). Both follow from its folder, unless
+ * a `@module-tag` comment in the file names another tier or project.
+ */
 
 import { globSync, readFileSync } from 'node:fs'
-import { join, matchesGlob } from 'node:path'
-import type { Tier } from './settings.ts'
+import { join } from 'node:path'
+import { tiers, type Tier } from './settings.ts'
 
 /** A Vitest project: test files that share isolation, concurrency and timeout settings. */
 export type Project = {
   readonly name: string
-  /** Globs below `test/`. A file belongs to the first project that matches it. */
-  readonly globs: readonly string[]
-  /** Whether `npm test` runs it. */
-  readonly isQuick: boolean
-  /** Groups run one after the other, lowest first, so that CPU-bound tests never run beside tests with deadlines. */
+  /** Folders below `test/`. A file belongs to the project with the longest folder that contains it. */
+  readonly folders: readonly string[]
+  /** Groups run one after the other, lowest first, so that CPU-bound tests never run beside deadlines. */
   readonly group: number
   /** How many files of the group run at once. */
   readonly workers: number
-  /** Whether each file gets a new process, and can mock modules. Otherwise a worker loads the product once for all its files. */
+  /** Whether each file gets a new process. Otherwise a worker loads the product once for all its files. */
   readonly isIsolated: boolean
+  /** Whether its nodes start from the bundle, which the run then builds once. */
+  readonly usesBundle: boolean
   /** The timeout of each test and hook. */
   readonly timeoutMs: number
 }
 
-const inProcess = { group: 0, workers: 2, timeoutMs: 120_000 } as const
-const withDeadlines = { group: 2, workers: 2, timeoutMs: 300_000, isIsolated: false } as const
+const defaults = { folders: [], workers: 2, isIsolated: false, usesBundle: false, timeoutMs: 300_000 }
+const inProcess = { ...defaults, group: 0, timeoutMs: 120_000 }
+const bundled = { ...defaults, usesBundle: true }
 
 const projects: readonly Project[] = [
-  // These files mock module exports or measure their whole process.
-  {
-    name: 'isolated',
-    globs: [
-      'node/core/sqlite/costs.test.ts',
-      'node/core/sqlite/flush.test.ts',
-      'node/core/sqlite/wipe-prefetch.test.ts',
-      'node/core/state/{large-files,snapshot-fsyncs}.test.ts',
-      'node/process/idle-gc.test.ts',
-      'node/core/raft/mutants.test.ts',
-    ],
-    isQuick: true,
-    isIsolated: true,
-    ...inProcess,
-  },
-  {
-    name: 'directed',
-    globs: ['sim/mutants/**', 'sim/{order-steps,simulator,traffic}.test.ts'],
-    isQuick: false,
-    isIsolated: true,
-    ...inProcess,
-  },
-  // Most tests in these files take a cluster through failures, or start programs, and need a third of a second or more.
-  {
-    name: 'scenarios',
-    globs: [
-      'node/core/cluster/{leases,removed-members,voters-cluster,incarnations/{fencing,incarnations}}.test.ts',
-      'node/core/homes/{balance,scale-out}.test.ts',
-      'node/core/log/wrong-clocks.test.ts',
-      'node/core/state/{consistency-check,damage,snapshot-crashes,snapshots}.test.ts',
-      'node/shop/backup/bucket-writer.test.ts',
-      'node/shop/carts/{complete,corruption,peers,slow-disk,stream}.test.ts',
-      'node/shop/catalog/{large-products,pull}.test.ts',
-      'node/shop/monitoring/{events,health-monitor}.test.ts',
-      'node/shop/certificates/{certificates,port-gate}.test.ts',
-      'node/process/{acme,recover}.test.ts',
-      'node/shop/orders/late-refusals.test.ts',
-      '{chaos/checkers/checkers,cli/commands,formats/older,scripts/{sample-catalog,with-node}}.test.ts',
-    ],
-    isQuick: false,
-    isIsolated: false,
-    ...inProcess,
-  },
+  { ...inProcess, name: 'modules', folders: ['', 'chaos/checkers/'] },
+  // For files that mock module exports or measure their whole process.
+  { ...inProcess, name: 'isolated', isIsolated: true },
   // The simulator starts one process per core.
-  {
-    name: 'simulator',
-    globs: ['sim/sim.test.ts'],
-    isQuick: true,
-    isIsolated: true,
-    group: 1,
-    workers: 1,
-    timeoutMs: 2_400_000,
-  },
-  {
-    name: 'smoke',
-    globs: ['processes/launcher/tour.test.ts', 'browser/smoke.test.ts'],
-    isQuick: true,
-    ...withDeadlines,
-  },
-  // These files mostly wait on timers, with deadlines of a second or less.
-  {
-    name: 'deadlines',
-    globs: [
-      'node/core/network/{costs,libp2p}.test.ts',
-      '{node/shop/catalog,http}/text-costs.test.ts',
-      'http/core/{server/{public-ports,shared-port,slow-clients},routes/event-streams}.test.ts',
-    ],
-    isQuick: false,
-    ...withDeadlines,
-    isIsolated: true,
-    group: 3,
-  },
-  // Each of these files needs both cores, or adds IP addresses, which makes Chromium abort requests (ERR_NETWORK_CHANGED).
-  {
-    name: 'load',
-    globs: [
-      'chaos/{chaos,healing,harness/leftovers}.test.ts',
-      'processes/{snapshot,flash-sale,balancers/balanced-shoppers}.test.ts',
-    ],
-    isQuick: false,
-    ...withDeadlines,
-    group: 4,
-    workers: 1,
-  },
-  // These files often wait, and run no elections that CPU contention could disturb.
-  {
-    name: 'end-to-end',
-    globs: [
-      'browser/!(console|purchase).test.ts',
-      'processes/{signals,disk-failure,launcher/{compiled,launcher,orphans}}.test.ts',
-    ],
-    isQuick: false,
-    ...withDeadlines,
-    group: 5,
-    workers: 3,
-  },
-  {
-    name: 'clusters',
-    globs: [
-      '{processes,browser}/**',
-      'node/core/network/{dual-stack,probe,pending-connections,stalled-connections,transport}.test.ts',
-    ],
-    isQuick: false,
-    ...withDeadlines,
-  },
-  // The shop's features, apart from the files that ARCHITECTURE.md names.
-  { name: 'features', globs: ['{http,node/shop}/**'], isQuick: false, isIsolated: false, ...inProcess },
-  { name: 'modules', globs: ['**'], isQuick: true, isIsolated: false, ...inProcess },
+  { ...defaults, name: 'simulator', group: 1, workers: 1, isIsolated: true, timeoutMs: 3_600_000 },
+  // For files that test how a checkout starts its nodes.
+  { ...defaults, name: 'sources', group: 2 },
+  { ...bundled, name: 'clusters', folders: ['processes/'], group: 2 },
+  // For files that use real sockets and timers in their own process.
+  { ...defaults, name: 'deadlines', group: 3, isIsolated: true },
+  // For files that need both cores, or add IP addresses, which makes Chromium abort requests.
+  { ...bundled, name: 'load', folders: ['chaos/'], group: 4, workers: 1 },
+  // For files that often wait, and run no elections that CPU contention could disturb.
+  { ...bundled, name: 'end-to-end', folders: ['browser/'], group: 5, workers: 3 },
+]
+
+const tierFolders: readonly { readonly name: Tier; readonly folders: readonly string[] }[] = [
+  { name: 'quick', folders: [''] },
+  { name: 'gate', folders: ['http/', 'node/shop/', 'chaos/checkers/', 'sim/faults/', 'sim/machines/'] },
+  { name: 'all', folders: ['processes/', 'browser/', 'chaos/', 'sim/'] },
+]
+
+/** The tags that a test or a file can have. Vitest rejects others. */
+export const tags = [
+  { name: 'scale', description: 'Needs a second of CPU time or more. `npm test` leaves it to the gate.' },
+  ...tiers.map((name) => ({ name, description: `The file is in the tier ${name}.` })),
+  ...projects.map(({ name }) => ({ name, description: `The file is in the project ${name}.` })),
 ]
 
 const root = join(import.meta.dirname, '../..')
-const architecture = read('ARCHITECTURE.md')
 
-/**
- * Returns the projects that have files in a tier, each with those files, as paths from the repository's root.
- *
- * @throws If a glob matches no file, as after a rename. The file would otherwise change its project unnoticed.
- */
+/** Returns the projects that have files in a tier, each with those files, as paths from the root. */
 export function selectProjects(tier: Tier): (Project & { readonly files: string[] })[] {
-  const files = globSync('test/**/*.test.ts', { cwd: root }).toSorted()
-  const stale = projects
-    .flatMap(({ globs }) => globs)
-    .find((glob) => !files.some((file) => matches(file, glob)))
-  if (stale !== undefined) throw new Error(`no test file matches ${stale}`)
-  const byProject = Map.groupBy(files, findProject)
+  const files = globSync('test/**/*.test.ts', { cwd: root })
+    .toSorted()
+    .map((path) => {
+      const source = readFileSync(join(root, path), 'utf8')
+      const own = [...source.matchAll(/^\/\/ @module-tag (\S+)$/gm)].flatMap(([, tag]) => tag ?? [])
+      const kinds = /\btags: 'scale'/.test(source) ? [own, [...own, 'scale']] : [own]
+      const isInTier = kinds.some((kind) => isTestInTier(tier, path, kind))
+      return { path, isInTier, project: choose(projects, path, own)[0] }
+    })
   return projects
     .map((project) => ({
       ...project,
-      files: (byProject.get(project) ?? []).filter((file) => isInTier(tier, project, file)),
+      files: files.filter((file) => file.isInTier && file.project === project).map(({ path }) => path),
     }))
     .filter((project) => project.files.length > 0)
 }
 
-function isInTier(tier: Tier, project: Project, file: string): boolean {
-  switch (tier) {
-    case 'all':
-      return true
-    case 'quick':
-      return project.isQuick
-    case 'rest':
-      return !project.isQuick || isRandomized(file) || hasScaleTests(file)
-    case 'soak':
-      return isRandomized(file)
-  }
-}
-
-/** Returns whether a tier runs a test of one of its files. `file` is a path from the repository's root. */
-export function isTestInTier(tier: Tier, file: string, tags: readonly string[]): boolean {
-  if (tags.includes('scale')) return tier !== 'quick'
-  // The quick tier has run the other tests of such a file, but only a part of their random cases.
-  return tier !== 'rest' || !hasScaleTests(file) || isRandomized(file) || !findProject(file)?.isQuick
-}
-
-/** Returns whether a file has tests with the tag `scale`, which the quick tier leaves out. */
-function hasScaleTests(file: string): boolean {
-  return /\btags: 'scale'/.test(read(file))
-}
-
-function isRandomized(file: string): boolean {
-  return /from '(fast-check|.*\/harness\/settings\.ts)'/.test(read(file))
-}
-
-function findProject(file: string): Project | undefined {
-  return projects.find(
-    ({ name, globs }) =>
-      globs.some((glob) => matches(file, glob)) && !(name === 'features' && architecture.includes(file)),
+/** Returns whether a tier runs a test. `file` is a path from the root, and `testTags` include the file's. */
+export function isTestInTier(tier: Tier, file: string, testTags: readonly string[]): boolean {
+  const chosen = choose(tierFolders, file, testTags).map(({ name }) =>
+    name === 'quick' && testTags.includes('scale') ? 'gate' : name,
   )
+  return tier === 'all' || chosen.includes(tier)
 }
 
-function matches(file: string, glob: string): boolean {
-  return matchesGlob(file, `test/${glob}`)
-}
-
-function read(file: string): string {
-  return readFileSync(join(root, file), 'utf8')
+/** Returns the choices that the tags name, or else the one with the longest folder that contains the file. */
+function choose<Choice extends Pick<Project, 'name' | 'folders'>>(
+  choices: readonly Choice[],
+  file: string,
+  fileTags: readonly string[],
+): Choice[] {
+  const tagged = choices.filter(({ name }) => fileTags.includes(name))
+  if (tagged.length > 0) return tagged
+  const depth = ({ folders }: Choice): number =>
+    Math.max(...folders.filter((folder) => file.startsWith(`test/${folder}`)).map(({ length }) => length), -1)
+  return choices.toSorted((one, other) => depth(other) - depth(one)).slice(0, 1)
 }

@@ -23,6 +23,7 @@ export class Reporter extends DefaultReporter {
 
   override onTestRunStart(specifications: readonly TestSpecification[]): void {
     super.onTestRunStart(specifications)
+    this.log(` SOUK_TEST_TIER=${tier} SOUK_TEST_SEED=${seed}`)
     for (const [name, { length }] of Map.groupBy(specifications, ({ project }) => project.name))
       this.#projects.set(name, { files: length, filesLeft: length, startMs: null })
   }

@@ -1,3 +1,5 @@
+// @module-tag quick
+
 /** Cross-cutting HTTP behavior: errors, methods, bodies, cluster endpoints, metrics, OpenAPI and sockets. */
 
 import { connect } from 'node:net'

@@ -1,3 +1,5 @@
+// @module-tag quick
+
 /** Fuzzes every route with seeded input: no response is a 500, and the node keeps serving. */
 
 import fc from 'fast-check'

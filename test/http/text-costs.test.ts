@@ -1,3 +1,5 @@
+// @module-tag deadlines
+
 /** Guards against ReDoS and other superlinear parsing: all input, valid or not, is processed in linear time. */
 
 import { html } from 'hono/html'

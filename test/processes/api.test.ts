@@ -1,3 +1,5 @@
+// @module-tag gate
+
 /** The HTTP API of a real three-node cluster behaves the same at every node. */
 
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'

@@ -1,3 +1,6 @@
+// @module-tag gate
+// @module-tag end-to-end
+
 /**
  * A node whose disk fails logs the error and exits at once, without losing acknowledged writes. The failure is real:
  * `ulimit -f` makes writes fail, which SQLite reports as an I/O error.
@@ -10,9 +13,9 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { expect, onTestFinished, test } from 'vitest'
+import { soukCommand } from '../fixtures/bundle.ts'
 import { claimBasePort } from '../fixtures/ports.ts'
 import { until } from '../fixtures/real-cluster.ts'
-import { root } from '../repository/sources.ts'
 
 const adminToken = 'an-administrator-token'
 /** Enough for the databases of a new cluster, but not for many products. */
@@ -28,7 +31,7 @@ function start(directory: string, port: number, limit: string): Running {
   const addresses = ['--http', `127.0.0.1:${port + 1}`, '--p2p', `127.0.0.1:${port + 1001}`]
   const files = ['--secret-file', join(directory, 'secret'), '--admin-token-file', join(directory, 'token')]
   const command = `trap '' XFSZ; ulimit -f ${limit}; exec "$@"`
-  const args = ['-c', command, 'bash', join(root, 'scripts/souk'), 'start', ...words, ...addresses, ...files]
+  const args = ['-c', command, 'bash', soukCommand, 'start', ...words, ...addresses, ...files]
   const child = spawn('bash', args, { stdio: ['ignore', 'pipe', 'pipe'] })
   const ended = Promise.all([once(child, 'exit'), text(child.stdout), text(child.stderr)]).then(
     ([, stdout, stderr]) => ({ code: child.exitCode, output: stdout + stderr }),

@@ -1,3 +1,5 @@
+// @module-tag load
+
 /** Many shoppers at three nodes want the last units, or the last uses of a code, while the primary is killed (P17, P18). */
 
 import { randomUUID } from 'node:crypto'

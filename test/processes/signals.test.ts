@@ -1,3 +1,6 @@
+// @module-tag gate
+// @module-tag end-to-end
+
 /** How a node handles signals, a closed terminal and an unwritable log. */
 
 import { spawn, type ChildProcess, type StdioOptions } from 'node:child_process'
@@ -6,10 +9,10 @@ import { mkdtempSync, openSync, readFileSync, rmSync, writeFileSync } from 'node
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
+import { soukCommand } from '../fixtures/bundle.ts'
 import { claimBasePort } from '../fixtures/ports.ts'
 import { until } from '../fixtures/real-cluster.ts'
 import { linux, needs, program } from '../harness/requirements.ts'
-import { root } from '../repository/sources.ts'
 
 type StandaloneNode = {
   /** The shell command that starts the node. */
@@ -50,7 +53,7 @@ async function createStandaloneNode(stopDelay = '0s'): Promise<StandaloneNode> {
     return response?.status ?? null
   }
   return {
-    command: `exec "${join(root, 'scripts/souk')}" start --name a --expect 1 --stop-delay ${stopDelay} ${addresses} ${files}`,
+    command: `exec "${soukCommand}" start --name a --expect 1 --stop-delay ${stopDelay} ${addresses} ${files}`,
     log,
     files: { secret, token, level },
     getStatus: request,

@@ -1,3 +1,5 @@
+// @module-tag load
+
 /** New and wiped nodes install snapshots under write load, and the primary keeps its lease. */
 
 import { join } from 'node:path'

@@ -1,3 +1,5 @@
+// @module-tag gate
+
 /** A real node with the Stripe SDK, against the fake server. */
 
 import { mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs'

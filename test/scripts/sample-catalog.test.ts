@@ -1,3 +1,5 @@
+// @module-tag gate
+
 /** The sample catalog that a new cluster starts with. */
 
 import { existsSync, readFileSync } from 'node:fs'

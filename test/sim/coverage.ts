@@ -4,6 +4,11 @@ import { countCoverage } from './checkers/books.ts'
 
 /** Coverage is enforced only from this many seeds on. */
 const coverageSeedsMin = 50
+/**
+ * A run that has missed a mark takes further seeds, up to this many. A mark that occurs in one seed of thirty
+ * is missed by 100 seeds once in 30 runs, and by 300 once in 26,000.
+ */
+const coverageSeedsMax = 300
 /** The `rare` events occur in about one run of thirty, and are required only from this many seeds on. */
 const rareSeedsMin = 500
 const rare = ['orders decided refused already-sold']
@@ -105,6 +110,11 @@ const requiredResponses = [
 ]
 
 type Sums = { faults: Totals; seen: Totals; totals: Totals; tally: Totals }
+
+/** Returns how many seeds a run may take to hit every mark, if it was asked for `seeds`. */
+export function countSeedsMax(seeds: number): number {
+  return seeds < coverageSeedsMin ? seeds : Math.max(seeds, coverageSeedsMax)
+}
 
 /** Returns the coverage marks that were never hit. `faults` names every fault that the nemesis can inject. */
 export function findMissedCoverage(sums: Sums, faults: readonly string[], seeds: number): string[] {

@@ -5,7 +5,7 @@
 
 import { availableParallelism } from 'node:os'
 import { parseArgs } from 'node:util'
-import { findMissedCoverage } from './coverage.ts'
+import { countSeedsMax, findMissedCoverage } from './coverage.ts'
 import { runSeeds } from './jobs.ts'
 import { runSeed, type SeedReport } from './run-seed.ts'
 import type { SimulationResult } from './simulation.ts'
@@ -88,8 +88,13 @@ async function main(): Promise<number> {
     addTo(sums, pickSums(result))
     if (values.seed !== undefined) console.log(`trace of seed ${seed}: ${result.trace.toString(16)}`)
   }
-  if (values.seed === undefined) for await (const reported of runSeeds(from, count, jobs)) take(reported)
-  else take(await runSeed(from, values.trace))
+  const findMissing = (): string[] => findMissedCoverage({ faults, tally, totals, seen }, faultNames, count)
+  if (values.seed !== undefined) take(await runSeed(from, values.trace))
+  else
+    for await (const reported of runSeeds(from, countSeedsMax(count), jobs)) {
+      take(reported)
+      if (finished >= count && (failed.length > 0 || findMissing().length === 0)) break
+    }
   const seconds = (performance.now() - startedMs) / 1_000
   if (!values.quiet) {
     report('faults injected', faults)
@@ -100,10 +105,11 @@ async function main(): Promise<number> {
   console.log(
     `${finished} seeds from ${from}: ${failed.length} failed${failed.length > 0 ? ` (${failed.join(', ')})` : ''}; ` +
       `${(sums.virtualMs / 60_000).toFixed(1)} virtual minutes, ${sums.terms} terms, ${sums.committed} entries, ` +
-      `${sums.operations} operations, ${sums.messages} messages, ${sums.steps} events in ${seconds.toFixed(1)} s (${(seconds / count).toFixed(2)} s each)`,
+      `${sums.operations} operations, ${sums.messages} messages, ${sums.steps} events in ${seconds.toFixed(1)} s (${(seconds / finished).toFixed(2)} s each)`,
   )
-  const missing = findMissedCoverage({ faults, tally, totals, seen }, faultNames, count)
-  if (missing.length > 0) console.log(`FAILED: coverage marks missed in ${count} runs: ${missing.join(', ')}`)
+  const missing = findMissing()
+  if (missing.length > 0)
+    console.log(`FAILED: coverage marks missed in ${finished} runs: ${missing.join(', ')}`)
   return failed.length > 0 || missing.length > 0 ? 1 : 0
 }
 

@@ -1,3 +1,5 @@
+// @module-tag isolated
+
 import { expect, test } from 'vitest'
 import { seed } from '../harness/settings.ts'
 import { runSimulator } from './run-simulator.ts'

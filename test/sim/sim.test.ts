@@ -1,17 +1,21 @@
+// @module-tag quick
+// @module-tag gate
+// @module-tag simulator
+
 /** Runs whole clusters under seeded faults, for at least a virtual minute each, and checks the guarantees. */
 
 import { expect, test } from 'vitest'
-import { cases, seed, tier } from '../harness/settings.ts'
+import { seed, tier } from '../harness/settings.ts'
 import { runSimulator } from './run-simulator.ts'
 
 // Both run at once, because the single seed of the quick tier would leave a core idle.
 test.concurrent.for([
-  { all: 100, quick: 2, start: 'three to seven', env: {} },
-  { all: 20, quick: 1, start: 'two', env: { SIM_NODES: '2' } },
-])('the guarantees hold in runs that start with $start nodes', async ({ all, quick, env }, { signal }) => {
-  const alreadyRun = tier === 'rest' ? quick : 0
-  const [from, count] = [seed + alreadyRun, cases(all, quick) - alreadyRun]
-  const args = ['--from', `${from}`, '--seeds', `${count}`, '--quiet']
+  { counts: { quick: 2, gate: 4, all: 100 }, start: 'three to seven', env: {} },
+  { counts: { quick: 1, gate: 2, all: 20 }, start: 'two', env: { SIM_NODES: '2' } },
+])('the guarantees hold in runs that start with $start nodes', async ({ counts, env }, { signal }) => {
+  const from = seed + (tier === 'gate' ? counts.quick : 0)
+  const args = ['--from', `${from}`, '--seeds', `${counts[tier]}`, '--quiet']
   const summary = await runSimulator('main.ts', args, { signal, env })
-  expect(summary).toMatch(new RegExp(`^${count} seeds from ${from}: 0 failed;`))
+  expect(summary).toContain(` seeds from ${from}: 0 failed;`)
+  expect(Number.parseInt(summary)).toBeGreaterThanOrEqual(counts[tier])
 })

@@ -1,3 +1,5 @@
+// @module-tag isolated
+
 /** Tests the simulator itself. The mutant tests show that its checkers can fail. */
 
 import { expect, test } from 'vitest'

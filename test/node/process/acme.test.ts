@@ -1,3 +1,5 @@
+// @module-tag gate
+
 /** Tests the ACME client against CAs that fail. test/processes/https/ has a real one. */
 
 import type { RequestListener } from 'node:http'

@@ -1,3 +1,5 @@
+// @module-tag isolated
+
 import { expect, test } from 'vitest'
 import { createIdleCollector, processHeap } from '../../../node/process/idle-gc.ts'
 

@@ -1,3 +1,5 @@
+// @module-tag gate
+
 /** `souk recover`: one survivor becomes a single-node cluster. */
 
 import { existsSync, readdirSync } from 'node:fs'

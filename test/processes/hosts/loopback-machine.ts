@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { Host } from '../../../cli/host/host.ts'
 import type { Machine } from '../../../cli/host/machine.ts'
 import type { Variables } from '../../../node/process/command-line.ts'
-import { root } from '../../repository/sources.ts'
+import { soukCommand } from '../../fixtures/bundle.ts'
 
 /** A host with one loopback address, whose node is a child process. `npm run test:production` uses real systemd. */
 export class LoopbackMachine implements Machine {
@@ -45,7 +45,7 @@ export class LoopbackMachine implements Machine {
 
   #start(): void {
     const { settings } = new Host(this)
-    const child = spawn(join(root, 'scripts/souk'), ['start'], { env: { ...process.env, ...settings } })
+    const child = spawn(soukCommand, ['start'], { env: { ...process.env, ...settings } })
     for (const output of [child.stdout, child.stderr])
       output.on('data', (text) => (this.#log += String(text)))
     child.on('exit', () => (this.#node = null))

@@ -8,11 +8,9 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { onTestFailed, onTestFinished } from 'vitest'
 import { fetchClusterStatus } from '../../../cli/client.ts'
+import { soukCommand } from '../../fixtures/bundle.ts'
 import { claimBasePort } from '../../fixtures/ports.ts'
 import { runProgram } from '../../harness/run-program.ts'
-import { root } from '../../repository/sources.ts'
-
-const program = join(root, 'scripts/souk')
 
 /** Returns a line of a cluster secret file. */
 export function createSecret(id: string): string {
@@ -51,7 +49,7 @@ export class SiteHost {
       '--stop-delay',
       '1s',
     ]
-    const child = spawn(program, ['start', ...own, ...ports, ...flags], {
+    const child = spawn(soukCommand, ['start', ...own, ...ports, ...flags], {
       cwd: this.directory,
       env: this.#env,
     })
@@ -113,6 +111,6 @@ export async function createSite(domain: string, count: number) {
     redirectPort: port + 1,
     joinFlag: `--join=127.0.0.1:${port + 3}`,
     /** Runs a command of `souk` against the domain. */
-    souk: (...args: string[]) => runProgram(program, [...args, '--url', url], { env, cwd: directory }),
+    souk: (...args: string[]) => runProgram(soukCommand, [...args, '--url', url], { env, cwd: directory }),
   }
 }

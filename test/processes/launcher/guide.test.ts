@@ -5,10 +5,10 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
+import { soukCommand } from '../../fixtures/bundle.ts'
 import { until, withCluster, type TestCluster } from '../../fixtures/real-cluster.ts'
 import { root } from '../../repository/sources.ts'
 
-const souk = join(root, 'scripts/souk')
 const guide = readFileSync(join(root, 'docs/operating.md'), 'utf8')
 
 /** Returns the `souk` lines in a section's shell examples, with hosts a, b and c mapped to nodes n1, n2 and n3. */
@@ -26,7 +26,7 @@ function extractCommands(section: string): string[] {
 
 /** Runs one line in a shell, and returns its output. */
 function runLine(line: string, directory: string, env: NodeJS.ProcessEnv): string {
-  const script = `souk() { "${souk}" "$@"; }; ${line}`
+  const script = `souk() { "${soukCommand}" "$@"; }; ${line}`
   const { status, stdout, stderr } = spawnSync('bash', ['-c', script], {
     cwd: directory,
     env,
@@ -37,7 +37,7 @@ function runLine(line: string, directory: string, env: NodeJS.ProcessEnv): strin
 }
 
 function followedAt(cluster: TestCluster, node: string): () => string {
-  const child = spawn(souk, ['events', '--follow', '--url', cluster.url(node)], {
+  const child = spawn(soukCommand, ['events', '--follow', '--url', cluster.url(node)], {
     stdio: ['ignore', 'pipe', 'inherit'],
   })
   let output = ''

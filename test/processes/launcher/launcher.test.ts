@@ -1,3 +1,6 @@
+// @module-tag gate
+// @module-tag end-to-end
+
 /** Tests the launcher with real processes and a stub node, which is fast and isolates the launcher. */
 
 import { execFileSync, spawn, spawnSync } from 'node:child_process'

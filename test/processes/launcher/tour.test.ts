@@ -1,3 +1,6 @@
+// @module-tag quick
+// @module-tag sources
+
 /** The shell commands in the documents work, against a cluster of this test. */
 
 import { spawnSync } from 'node:child_process'

@@ -11,6 +11,7 @@ import { listBucket } from '../../../node/shop/backup/bucket/keys.ts'
 import { forEachConcurrently } from '../../../node/shop/backup/bucket/port.ts'
 import type { ClusterView } from '../../../node/shop/monitoring/status.ts'
 import { ignoreExpected } from '../../../node/util/errors.ts'
+import { soukCommand } from '../../fixtures/bundle.ts'
 import { until, withCluster, type TestCluster } from '../../fixtures/real-cluster.ts'
 import { s3Kinds, s3Program, startS3Server, type S3Server } from '../../fixtures/s3-server.ts'
 import { souk } from '../../fixtures/souk.ts'
@@ -87,7 +88,7 @@ for (const kind of s3Kinds)
         AWS_ACCESS_KEY_ID: server.credentials.accessKeyId,
         AWS_SECRET_ACCESS_KEY: server.credentials.secretAccessKey,
       }
-      return runProgram(join(root, 'scripts/souk'), parse(args) as string[], {
+      return runProgram(soukCommand, parse(args) as string[], {
         env: { ...process.env, ...secret },
       })
     }

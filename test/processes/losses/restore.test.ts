@@ -1,3 +1,5 @@
+// @module-tag gate
+
 /** A cluster loses all disks under load, and is restored from its last scheduled backup. */
 
 import assert from 'node:assert/strict'

@@ -1,3 +1,5 @@
+// @module-tag isolated
+
 /** Tests the simulator's checkers. Each mutant must violate a guarantee in its scenario, and the intact product must not. */
 
 import { afterEach, describe, expect, test, vi } from 'vitest'

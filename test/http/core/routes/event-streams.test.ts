@@ -1,3 +1,5 @@
+// @module-tag deadlines
+
 import { describe, expect, test, vi } from 'vitest'
 import {
   heartbeatMs,

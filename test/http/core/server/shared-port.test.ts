@@ -1,3 +1,5 @@
+// @module-tag deadlines
+
 /** The port that the nodes of one machine share: which nodes serve it, and what a client sees when one stops. */
 
 import { once } from 'node:events'

@@ -1,3 +1,5 @@
+// @module-tag deadlines
+
 /** Deliberately slow clients (Slowloris) over real sockets must not affect other clients. */
 
 import { once } from 'node:events'

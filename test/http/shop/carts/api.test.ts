@@ -1,3 +1,5 @@
+// @module-tag quick
+
 import { describe, expect, test } from 'vitest'
 import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
 import type { UserId } from '../../../../node/util/ids.ts'

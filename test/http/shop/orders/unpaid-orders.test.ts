@@ -1,3 +1,5 @@
+// @module-tag quick
+
 /** What an anonymous client gets and learns by ordering without paying. */
 
 import { randomUUID } from 'node:crypto'

@@ -1,3 +1,5 @@
+// @module-tag gate
+
 /** Primary transfers, pauses, partitions and flapping links, with simulated nodes. */
 
 import { expect, test } from 'vitest'

@@ -1,3 +1,5 @@
+// @module-tag gate
+
 /** Members that were offline when they were removed. */
 
 import { expect, test } from 'vitest'

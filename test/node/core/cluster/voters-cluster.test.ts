@@ -1,3 +1,5 @@
+// @module-tag gate
+
 /** Voter selection as members join, die and are removed, with simulated nodes. */
 
 import { expect, test } from 'vitest'

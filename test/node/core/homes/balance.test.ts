@@ -1,3 +1,5 @@
+// @module-tag gate
+
 /** Users are spread in proportion to capacity, after many arrivals and after a node is replaced. */
 
 import { describe, expect, test } from 'vitest'

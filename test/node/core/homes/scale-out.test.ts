@@ -1,3 +1,5 @@
+// @module-tag gate
+
 /** Counts what a visit costs and where it is served, as the cluster grows. */
 
 import { describe, expect, test, vi } from 'vitest'

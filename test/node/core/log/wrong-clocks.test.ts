@@ -1,3 +1,5 @@
+// @module-tag gate
+
 /** Wall clocks that are weeks off, tested on whole nodes with their HTTP apps in virtual time. */
 
 import { expect, test } from 'vitest'

@@ -1,3 +1,6 @@
+// @module-tag gate
+// @module-tag deadlines
+
 /** Bounds the per-message overhead between two nodes, which dominates the log's network cost. */
 
 import crypto from 'node:crypto'

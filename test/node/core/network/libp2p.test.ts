@@ -1,3 +1,6 @@
+// @module-tag gate
+// @module-tag deadlines
+
 /** Cases that need the real transport: secrets, malicious input, slow readers, killed processes, many nodes. */
 
 import { spawn } from 'node:child_process'

@@ -1,3 +1,6 @@
+// @module-tag gate
+// @module-tag deadlines
+
 /** A peer without the cluster secret learns nothing from a node and can't stay connected. */
 
 import { connect, type Socket } from 'node:net'

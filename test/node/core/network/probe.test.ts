@@ -1,3 +1,6 @@
+// @module-tag gate
+// @module-tag deadlines
+
 /** Which TCP probe results prove that a process is gone. */
 
 import { once } from 'node:events'

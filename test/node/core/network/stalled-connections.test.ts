@@ -1,3 +1,6 @@
+// @module-tag gate
+// @module-tag deadlines
+
 /** The real transport gives up connections and dials that wait for TCP, which backs off separately in each direction of each. */
 
 import { once } from 'node:events'

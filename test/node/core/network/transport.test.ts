@@ -1,3 +1,6 @@
+// @module-tag gate
+// @module-tag deadlines
+
 /** The contract of every Transport: the same tests on loopback and on the simulated network. */
 
 import { afterEach, describe, expect, test } from 'vitest'

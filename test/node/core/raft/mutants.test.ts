@@ -1,3 +1,5 @@
+// @module-tag isolated
+
 /**
  * Tests the safety checks (checks.ts) and the core's own assertions. Each mutant must fail one of them in its scenario, and
  * the intact core must not. Scenarios use the commands of golden/README.md and have no randomness.

@@ -1,3 +1,5 @@
+// @module-tag isolated
+
 /** Bounds the fixed cost of a transaction, and checks that the savings skip no fsync. */
 
 import * as fs from 'node:fs'

@@ -1,3 +1,5 @@
+// @module-tag isolated
+
 /** What waits for an async fsync, what that fsync needs, and how it fails. */
 
 import * as fs from 'node:fs'

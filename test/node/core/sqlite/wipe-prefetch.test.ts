@@ -1,3 +1,5 @@
+// @module-tag isolated
+
 /** A wipe does not make the event loop wait for pages that are not cached. */
 
 import type * as fs from 'node:fs'

@@ -1,3 +1,5 @@
+// @module-tag gate
+
 /** The consistency check: detecting and repairing a voter that diverges from the majority. */
 
 import { describe, expect, test } from 'vitest'

@@ -1,3 +1,5 @@
+// @module-tag gate
+
 /** Corruption in files too large to check fully at startup: how it is found, and what the next start does. */
 
 import { closeSync, openSync, readFileSync, writeFileSync, writeSync } from 'node:fs'

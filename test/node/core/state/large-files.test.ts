@@ -1,3 +1,5 @@
+// @module-tag isolated
+
 /** Large files are flushed and freed in steps. The files here are sparse, and the flushes are only recorded. */
 
 import * as fs from 'node:fs'

@@ -1,3 +1,5 @@
+// @module-tag isolated
+
 /** The log is reset to an installed snapshot, so the snapshot's content and name must be durable by then. */
 
 import * as fs from 'node:fs'

@@ -1,3 +1,5 @@
+// @module-tag gate
+
 /** Snapshots: full and catalog only, all or nothing, over files and memory. */
 
 import { describe, expect, test } from 'vitest'

@@ -1,3 +1,5 @@
+// @module-tag quick
+
 /** What a restore from a bucket yields, and what it refuses. */
 
 import { expect, test } from 'vitest'

@@ -1,3 +1,5 @@
+// @module-tag quick
+
 /** Write and read quorums of carts for each value of `--cart-acks`. */
 
 import { describe, expect, test } from 'vitest'

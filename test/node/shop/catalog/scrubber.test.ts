@@ -1,3 +1,5 @@
+// @module-tag quick
+
 /** Detection and repair of corrupt or diverged catalogs. */
 
 import { describe, expect, test } from 'vitest'

@@ -1,3 +1,5 @@
+// @module-tag quick
+
 /** Discount codes and checkout settings on a simulated cluster. */
 
 import { describe, expect, test } from 'vitest'

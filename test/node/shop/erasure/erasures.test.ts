@@ -1,3 +1,5 @@
+// @module-tag quick
+
 /** Erasure in simulated clusters. The tests search the raw bytes of each node's databases. */
 
 import { expect, test } from 'vitest'

@@ -1,3 +1,5 @@
+// @module-tag quick
+
 /** The feed delivers each event once, in one order, on every node and across failovers. */
 
 import { expect, test } from 'vitest'

@@ -1,3 +1,5 @@
+// @module-tag quick
+
 /** Status, member removal and backups account for images that are not fully replicated. */
 
 import { expect, test } from 'vitest'

@@ -1,3 +1,5 @@
+// @module-tag quick
+
 import { expect, test } from 'vitest'
 import { toDay } from '../../../../http/core/ui/i18n/days.ts'
 import type { OrderId } from '../../../../node/util/ids.ts'

@@ -1,3 +1,5 @@
+// @module-tag quick
+
 import { expect, test } from 'vitest'
 import { getRetainedUntil, getRetentionCutoff } from '../../../../node/shop/invoices/retention.ts'
 import { restoredCluster, takeBackup } from '../../../fixtures/backups.ts'

@@ -1,3 +1,5 @@
+// @module-tag quick
+
 /** Every order gets its e-mails at least once, across failovers, outages, wrong configurations and restores. */
 
 import { expect, test } from 'vitest'

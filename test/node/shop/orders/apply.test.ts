@@ -1,3 +1,5 @@
+// @module-tag quick
+
 /** Applying order and account commands: one result per order id, and no entry sold twice (guarantees P2 and P4). */
 
 import { describe, expect, test } from 'vitest'

@@ -1,3 +1,5 @@
+// @module-tag quick
+
 /** Orders across crashes between any two steps, lost responses and takeovers (guarantees P3 and P4). */
 
 import { describe, expect, test } from 'vitest'

@@ -1,3 +1,5 @@
+// @module-tag quick
+
 /** Money that goes back belongs to a line, to the shipping, or to nothing. */
 
 import fc from 'fast-check'

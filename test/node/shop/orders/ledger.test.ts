@@ -1,3 +1,5 @@
+// @module-tag quick
+
 /** The money and the stock of an order, over random histories and in the cases that need a rule of their own. */
 
 import { readFileSync } from 'node:fs'

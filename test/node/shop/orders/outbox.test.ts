@@ -1,3 +1,5 @@
+// @module-tag quick
+
 import { describe, expect, test } from 'vitest'
 import { planOutbox, sendsInFlightMax, type OutboxEntry } from '../../../../node/shop/orders/outbox-plan.ts'
 import { defaultBackoff, backoffMs } from '../../../../node/util/timing.ts'

@@ -1,3 +1,5 @@
+// @module-tag quick
+
 /** An order writes no cart. Each replica looks up the sold entries, and a non-voter pulls them for that purpose. */
 
 import { expect, test } from 'vitest'

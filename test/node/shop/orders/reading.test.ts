@@ -1,3 +1,5 @@
+// @module-tag quick
+
 /** Reading, cancelling and shipping orders, committed or pending. */
 
 import { describe, expect, test } from 'vitest'

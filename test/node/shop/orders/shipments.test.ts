@@ -1,3 +1,5 @@
+// @module-tag quick
+
 /** Orders that go out in parts (P25). */
 
 import { expect, test } from 'vitest'

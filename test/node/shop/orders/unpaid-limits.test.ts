@@ -1,3 +1,5 @@
+// @module-tag quick
+
 /** What the state machine lets one client reserve without paying (P23). */
 
 import { expect, test } from 'vitest'

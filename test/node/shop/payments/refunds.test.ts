@@ -1,3 +1,5 @@
+// @module-tag quick
+
 /** Refunds at Stripe: the real SDK and a fake account, on a simulated cluster. */
 
 import { expect, test } from 'vitest'

@@ -1,3 +1,5 @@
+// @module-tag quick
+
 /** Runs every case of `test/cases/totals.json`. */
 
 import { readFileSync } from 'node:fs'

@@ -1,3 +1,5 @@
+// @module-tag quick
+
 /** Stock as state of the log: orders, replication of sold-out variants, fencing, and restores. */
 
 import { expect, test, vi } from 'vitest'

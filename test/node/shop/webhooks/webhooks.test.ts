@@ -1,3 +1,5 @@
+// @module-tag quick
+
 /** Webhooks receive every event, in order per subject, across failovers and receiver failures. */
 
 import { Webhook } from 'standardwebhooks'

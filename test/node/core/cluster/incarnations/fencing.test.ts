@@ -1,3 +1,5 @@
+// @module-tag gate
+
 /** After `souk recover`, returning members of the old cluster are fenced, so only one shop runs. */
 
 import { expect, test } from 'vitest'

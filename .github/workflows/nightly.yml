@@ -1,5 +1,5 @@
-# Checked with actionlint, but not yet run on GitHub.
-name: Soak
+# Not yet run on GitHub.
+name: Nightly
 
 on:
   schedule:
@@ -10,35 +10,49 @@ permissions:
   contents: read
 
 concurrency:
-  group: soak-${{ github.ref }}
+  group: nightly-${{ github.ref }}
   cancel-in-progress: false
 
 jobs:
-  soak:
-    name: Simulator, property tests, and chaos
+  tests:
+    name: ${{ matrix.name }}
+    strategy:
+      fail-fast: false
+      matrix:
+        # Each command takes a new seed, and prints how to replay a failure.
+        include:
+          - name: All tests
+            command: scripts/install-s3-servers && npm run test:all
+          - name: Simulations
+            command: npm run sim -- --from "$(npm run -s seed)" --seeds 2000 --quiet
+          - name: Chaos
+            command: npm run chaos -- --nodes 5 --minutes 10
     runs-on: ubuntu-24.04
-    timeout-minutes: 200
+    timeout-minutes: 300
     steps:
       - uses: actions/checkout@v7
         with:
           persist-credentials: false
+          # The tests of formats and upgrades take the releases from the history.
+          fetch-depth: 0
       - uses: actions/setup-node@v7
         with:
           node-version: 26
           cache: npm
-      - name: Install the fault injection tools
-        run: |
-          sudo apt-get update -qq
-          sudo apt-get install -qq -y --no-install-recommends iproute2 nftables strace faketime
+      - run: .ci/install-programs
       # Docker sets this policy to DROP, which can block traffic on the bridge between the chaos nodes.
       - name: Allow forwarding between network namespaces
         run: sudo iptables -P FORWARD ACCEPT
       - run: npm ci
       # Network partitions and full disks need root.
-      - name: Run the soak tests
+      - name: Run the tests
         # Shorter than the job's timeout, so that a stuck run still uploads its logs.
-        timeout-minutes: 180
-        run: sudo env "PATH=$PATH" CI=true npm run test:soak
+        timeout-minutes: 280
+        env:
+          COMMAND: ${{ matrix.command }}
+        run: >-
+          sudo env "PATH=$PATH" "CONDA=$CONDA" CI=true SOUK_CHROMIUM=/usr/bin/google-chrome
+          sh -c "git config --global --add safe.directory '$PWD' && $COMMAND"
       # A failed chaos run keeps its history, logs, and summary in a directory that only root can read.
       - name: Archive the failed chaos run
         if: failure()
@@ -52,7 +66,7 @@ jobs:
       - uses: actions/upload-artifact@v7
         if: failure()
         with:
-          name: chaos-${{ github.run_attempt }}
+          name: chaos-${{ strategy.job-index }}-${{ github.run_attempt }}
           path: ${{ runner.temp }}/chaos.tar.gz
           if-no-files-found: ignore
           retention-days: 14

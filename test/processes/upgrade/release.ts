@@ -1,7 +1,8 @@
 /**
- * The entry point of a node that runs the shop and version `TEST_VERSION` of a test module. Version 2 adds a column, a command and
- * a query, at the next feature level. The test calls the module over the Unix socket `TEST_SOCKETS/NODE`. The next release's test
- * runs this file as version 1, so these variables and paths must stay.
+ * The entry point of a node that runs the shop and version `TEST_VERSION` of a test module. Version 2 has the feature
+ * level after `TEST_LEVEL`. It adds a column, a command and a query, and changes a rule: a new memo is pinned. The
+ * test calls the module over the Unix socket `TEST_SOCKETS/NODE`. The next release's test runs this file as version 1,
+ * so these variables and paths must stay.
  */
 
 import { rmSync } from 'node:fs'
@@ -16,15 +17,17 @@ import { isSoukError } from '../../../node/util/errors.ts'
 type Rows = { readonly memos: Database['connection'] }
 
 const version = Number(process.env['TEST_VERSION'])
-const nextLevel = application.commands.featureLevel + 1
+const nextLevel = Number(process.env['TEST_LEVEL'] ?? application.commands.featureLevel) + 1
 const featureLevel = version === 1 ? nextLevel - 1 : nextLevel
 const empty = z.object({})
+const pinsNewMemos = { level: nextLevel }
 
 const add = command('memo.add', {
   level: 1,
   body: empty,
-  apply({ memos }: Rows, _body, { index }) {
+  apply({ memos }: Rows, _body, { index, has }) {
     memos.run('INSERT INTO memos (id) VALUES (?)', index)
+    if (version === 2 && has(pinsNewMemos)) memos.run('UPDATE memos SET is_pinned = 1 WHERE id = ?', index)
     return succeeded(null)
   },
 })

@@ -1,15 +1,23 @@
-/** A rolling upgrade from the newest release to this tree, a rollback and a second upgrade, all while shoppers keep shopping. */
+/**
+ * A rolling upgrade to a release with a changed rule, a rollback, the switch, and a restore across it, all while
+ * shoppers keep ordering. It starts from the newest frozen release, or from this tree while there is none.
+ */
 
 import { once } from 'node:events'
+import { rmSync } from 'node:fs'
 import { get, type IncomingMessage } from 'node:http'
 import { join } from 'node:path'
 import { json } from 'node:stream/consumers'
-import { expect, test } from 'vitest'
-import { until, withCluster } from '../../fixtures/real-cluster.ts'
+import { expect, onTestFinished, test } from 'vitest'
+import { listBucket } from '../../../node/shop/backup/bucket/keys.ts'
+import type { ClusterView } from '../../../node/shop/monitoring/status.ts'
+import { until, withCluster, type TestCluster } from '../../fixtures/real-cluster.ts'
+import { s3Program, startS3Server } from '../../fixtures/s3-server.ts'
 import { temporaryDirectory } from '../../fixtures/stores.ts'
 import { WebClient } from '../../fixtures/web-client.ts'
-import { history, installRelease, newestRelease } from '../../formats/releases.ts'
+import { compatibleRelease, history, installRelease } from '../../formats/releases.ts'
 import { needs } from '../../harness/requirements.ts'
+import { runProgram } from '../../harness/run-program.ts'
 import { root } from '../../repository/sources.ts'
 import { BusyShopper, shopWhile } from '../busy-shopper.ts'
 import { allAlive, fetchOrders, addSampleProducts, waitForConvergence } from '../cluster-state.ts'
@@ -22,12 +30,36 @@ async function callModule(socketPath: string, path: string): Promise<unknown> {
   return await json(response)
 }
 
-test('two nodes are upgraded, go back, and then all are upgraded', needs(history), async () => {
-  const [sockets, old] = [temporaryDirectory(), installRelease(newestRelease)]
+async function fetchStatus(cluster: TestCluster): Promise<ClusterView> {
+  return (await (await fetch(cluster.url('n1', '/api/cluster'))).json()) as ClusterView
+}
+
+/** Runs the `souk` command of the release that nodes start with. */
+function souk(cluster: TestCluster, ...args: string[]) {
+  const env = {
+    ...cluster.env,
+    SOUK_URL: cluster.url('n1'),
+    SOUK_ADMIN_TOKEN_FILE: join(cluster.directory, 'admin-token'),
+  }
+  return runProgram(process.execPath, [join(cluster.release, entry), ...args], { env })
+}
+
+test('a rule changes for all voters at once, and until then they can go back', needs(history, s3Program('rclone')), async () => {
+  const sockets = temporaryDirectory()
+  const old = compatibleRelease === null ? root : installRelease(compatibleRelease)
   const call = (node: string, path: string) => callModule(join(sockets, node), path)
-  const env = { TEST_VERSION: '1', TEST_SOCKETS: sockets }
+  const server = await startS3Server('rclone')
+  onTestFinished(() => server.stop())
+  const env = {
+    TEST_VERSION: '1',
+    TEST_SOCKETS: sockets,
+    SOUK_BACKUP_TO: `${server.url}/shop`,
+    SOUK_S3_ENDPOINT: server.endpoint,
+    SOUK_S3_CREDENTIALS_FILE: server.credentialsFile,
+  }
   await withCluster({ nodes: 3, release: old, entry: join(old, entry), env }, async (cluster) => {
     await addSampleProducts(cluster, nodes)
+    cluster.env['TEST_LEVEL'] = String((await fetchStatus(cluster)).upgrade.featureLevel)
     const apps = nodes.map((node) => new WebClient(cluster.address(node)))
     const options = { isStrict: true, pauseMs: 40 }
     const shoppers = Array.from(
@@ -35,35 +67,57 @@ test('two nodes are upgraded, go back, and then all are upgraded', needs(history
       (_, seed) => new BusyShopper(`shopper ${seed + 1}`, apps, { ...options, seed }),
     )
     for (const shopper of shoppers) await shopper.arrive()
-    let moves = 0
-    /** Restarts a node on another release, and routes shoppers around it as a load balancer would. Then it orders and adds a memo. */
+    let orders = 0
+    let memos = 0
+
+    const order = async (): Promise<void> => {
+      const buyer = new BusyShopper(`buyer ${++orders}`, apps, { ...options, seed: 100 + orders })
+      await buyer.arrive()
+      await buyer.order()
+    }
+    const addMemo = async (node: string): Promise<void> => {
+      expect(await call(node, '/add')).toBeNull()
+      memos += 1
+      for (const reader of nodes) expect(await call(reader, '/count')).toBe(memos)
+    }
+    const install = (version: 1 | 2): void => {
+      cluster.release = version === 1 ? old : root
+      Object.assign(cluster.env, { SOUK_ENTRY: join(cluster.release, entry), TEST_VERSION: String(version) })
+    }
+    /** Restarts a node on another release, and routes shoppers around it as a load balancer would. */
     const move = async (node: string, version: 1 | 2): Promise<void> => {
       for (const shopper of shoppers) shopper.goThrough(apps.filter(({ name }) => name !== node))
       await cluster.command('stop', node)
-      cluster.release = version === 1 ? old : root
-      Object.assign(cluster.env, { SOUK_ENTRY: join(cluster.release, entry), TEST_VERSION: String(version) })
+      install(version)
       await cluster.command('start', node)
       await until(`all nodes see ${node} alive again`, () => allAlive(cluster, nodes))
       for (const shopper of shoppers) shopper.goThrough(apps)
-      moves += 1
-      const buyer = new BusyShopper(`buyer ${moves}`, apps, { ...options, seed: 100 + moves })
-      await buyer.arrive()
-      await buyer.order()
-      expect([await call(node, '/version'), await call(node, '/add')]).toEqual([version, null])
-      for (const reader of nodes) expect(await call(reader, '/count')).toBe(moves)
+      expect(await call(node, '/version')).toBe(version)
+      await order()
+      await addMemo(node)
     }
+    const waitForState = (state: string) =>
+      until(`the upgrade is ${state}`, async () => (await fetchStatus(cluster)).upgrade.state === state)
+
     await shopWhile(shoppers, async () => {
-      for (const node of ['n1', 'n2']) await move(node, 2)
-      for (const node of ['n1', 'n2'])
-        expect([await call(node, '/pin-all'), await call(node, '/count-pinned')]).toEqual([
-          "conflict: not every member's release supports memos.pin yet",
-          "conflict: not every member's release supports pinned-memo-count yet",
-        ])
-      for (const node of ['n2', 'n1']) await move(node, 1)
       for (const node of nodes) await move(node, 2)
+      await waitForState('pending')
+      expect((await souk(cluster, 'status')).stdout).toContain('Until then every host can go back')
+      expect(await call('n1', '/pin-all')).toBe('conflict: memos.pin is not available until the upgrade is finalized')
+
+      for (const node of ['n2', 'n1']) await move(node, 1)
+      await waitForState('rolling')
+      install(2)
+      expect(await souk(cluster, 'upgrade', 'finalize')).toMatchObject({ code: 1, stderr: expect.stringContaining('upgrade or remove') })
+
+      for (const node of ['n1', 'n2']) await move(node, 2)
+      await waitForState('pending')
+      const [finalized] = await Promise.all([souk(cluster, 'upgrade', 'finalize'), order().then(order)])
+      expect(finalized).toMatchObject({ code: 0 })
       for (const node of nodes) await expect.poll(() => call(node, '/count-pinned')).toBe(0)
-      expect(await call('n1', '/pin-all')).toBeNull()
-      for (const node of nodes) expect(await call(node, '/count-pinned')).toBe(moves)
+      await addMemo('n3')
+      for (const node of nodes) expect(await call(node, '/count-pinned')).toBe(1)
+      await order()
     })
     for (const shopper of shoppers) {
       await shopper.check()
@@ -71,8 +125,30 @@ test('two nodes are upgraded, go back, and then all are upgraded', needs(history
     }
     await waitForConvergence(cluster, nodes)
     for (const node of nodes) {
-      expect((await fetchOrders(cluster, node)).size).toBe(moves)
-      expect(cluster.log(node)).not.toMatch(/diverged|is damaged|rows differ/)
+      expect((await fetchOrders(cluster, node)).size).toBe(orders)
+      expect(cluster.log(node)).not.toMatch(/diverged|is damaged|rows differ|can’t be applied/)
     }
+
+    const bucket = server.open('shop')
+    const listFullBackups = async () => (await listBucket(bucket)).timelines[0]!.full
+    await until('a full backup follows the switch', async () => (await listFullBackups()).length > 1)
+    await until('the bucket has every change', async () => (await fetchStatus(cluster)).backup?.lagMs === 0)
+    await Promise.all(nodes.map((node) => cluster.crash(node)))
+    install(1)
+    expect(await cluster.run('start', 'n1')).toMatchObject({ code: 1, stderr: expect.stringContaining('newer than this release') })
+
+    // Without the later full backups, the restore replays the log under both rules.
+    for (const { key } of (await listFullBackups()).slice(1)) await bucket.delete(key)
+    for (const node of nodes) rmSync(join(cluster.directory, node), { recursive: true })
+    const restore = () => souk(cluster, 'restore', env.SOUK_BACKUP_TO, '--data', join(cluster.directory, 'n1'))
+    expect(await restore()).toMatchObject({ code: 1, stderr: expect.stringMatching(/does not have the rules .* restore with Souk/) })
+    install(2)
+    expect(await restore()).toMatchObject({ code: 0 })
+    await cluster.command('start', 'n1')
+    expect((await fetchOrders(cluster, 'n1')).size).toBe(orders)
+    expect({ all: await call('n1', '/count'), pinned: await call('n1', '/count-pinned') }).toEqual({
+      all: memos,
+      pinned: 1,
+    })
   })
 })

@@ -1,0 +1,59 @@
+/** Gets the logs that a tree's own tests and simulations produce. */
+
+import { spawnSync } from 'node:child_process'
+import { hash } from 'node:crypto'
+import { existsSync, mkdirSync, readFileSync, readdirSync, renameSync, rmSync } from 'node:fs'
+import { join } from 'node:path'
+import { zstdDecompressSync } from 'node:zlib'
+import type { Command } from '../../../node/core/log/commands.ts'
+
+/** Commands in log order, and the bytes of the `shop.db` that they were applied to. */
+export type RecordedLog = {
+  readonly image: Uint8Array
+  readonly entries: readonly { readonly index: number; readonly command: Command }[]
+}
+
+/** The arguments of `npm run` for the runs that are recorded. */
+const runs = [
+  ['vitest', '--', 'test/node/shop', 'test/http', 'test/node/core/cluster'],
+  ['sim', '--', '--seeds', '3', '--quiet'],
+]
+
+function record(root: string, directory: string): void {
+  console.error('replay: recording the logs of the base’s tests; this happens once, and takes minutes')
+  // The directory gets its name last, so that an interrupted recording is never used.
+  const partial = `${directory}.partial`
+  rmSync(partial, { recursive: true, force: true })
+  mkdirSync(partial, { recursive: true })
+  const env = {
+    ...Object.fromEntries(Object.entries(process.env).filter(([name]) => !/^(SOUK_|VITEST)/.test(name))),
+    NODE_OPTIONS: `--import=${new URL('recorder.ts', import.meta.url).href}`,
+    SOUK_REPLAY_DIRECTORY: partial,
+  }
+  for (const args of runs) {
+    const { status, signal } = spawnSync('npm', ['run', '-s', ...args], { cwd: root, env, stdio: 'ignore' })
+    if (signal !== null) throw new Error(`the recording was ended by ${signal}`)
+    // A failed test has still produced a valid log, and `compareLogs` reports commands that are missing.
+    if (status !== 0) console.error(`replay: some of the base’s tests failed: npm run ${args.join(' ')}`)
+  }
+  renameSync(partial, directory)
+}
+
+/** Yields the distinct logs of the tree in `root`. The first call for a tree runs its tests to record them. */
+export function* readLogs(root: string): Generator<RecordedLog> {
+  const directory = join(root, 'node_modules/.cache/replay')
+  if (!existsSync(directory)) record(root, directory)
+  // Every voter of a cluster has recorded the same commands.
+  const seen = new Set<string>()
+  for (const name of readdirSync(directory).toSorted()) {
+    if (!name.endsWith('.log')) continue
+    const text = readFileSync(join(directory, name), 'utf8')
+    const digest = hash('sha256', text)
+    if (seen.has(digest)) continue
+    seen.add(digest)
+    yield {
+      image: zstdDecompressSync(readFileSync(join(directory, `${name.split('.')[0]}.image`))),
+      entries: text.trimEnd().split('\n').map((line) => JSON.parse(line) as RecordedLog['entries'][number]),
+    }
+  }
+}

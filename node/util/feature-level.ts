@@ -4,7 +4,7 @@
 export const featureLevel = 1
 
 /**
- * A named change of a rule, for `position.has` and `log.supports`. When the level rises again, the compiler rejects
+ * A named change of a rule, for `rows.supports` and `log.supports`. When the level rises again, the compiler rejects
  * each earlier one, and its old branch can be deleted.
  *
  * @public

@@ -113,7 +113,7 @@ export class LogClient {
 
   /**
    * Returns whether a command, a query or a change of a rule is in effect, as far as this node knows. Within a
-   * command, use `position.has` instead.
+   * command, use `rows.supports` instead.
    */
   supports(feature: Feature): boolean {
     return isInEffect(feature, this.#options.members.clusterLevel())

@@ -4,7 +4,6 @@ import { SoukError } from '../../util/errors.ts'
 import { commandIdSchema } from '../../util/id-schemas.ts'
 import type { CommandId, LogIndex, Term } from '../../util/ids.ts'
 import { calendarSchema, type Calendar } from './calendar.ts'
-import type { Feature } from './feature-level.ts'
 import type { ApplyOutcome, CommandResult } from './outcome.ts'
 import type { AppliedState } from './rows.ts'
 
@@ -46,13 +45,8 @@ export const envelopeSchema = z.object({
   actor: actorSchema.optional(),
 })
 
-/** The timestamp and log index of a command, and the rules that are in effect there. */
-export type EntryPosition = {
-  readonly atMs: number
-  readonly index: LogIndex
-  /** Returns whether the cluster's feature level includes a change of a rule at this entry. */
-  readonly has: (change: Feature) => boolean
-}
+/** The timestamp and log index of a command. */
+export type EntryPosition = { readonly atMs: number; readonly index: LogIndex }
 
 type Definition<Rows, Body, Value, Stored> = {
   /**

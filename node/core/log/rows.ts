@@ -6,7 +6,7 @@ import { Meta } from '../sqlite/meta.ts'
 import { initialCalendar, type Calendar } from './calendar.ts'
 import { VersionTable } from './catalog-versions.ts'
 import { DeduplicationTable } from './deduplication.ts'
-import type { ClusterLevel } from './feature-level.ts'
+import { isInEffect, type ClusterLevel, type Feature } from './feature-level.ts'
 
 /** The last applied log entry, and the Raft configuration as of that entry. */
 export type AppliedState = { index: LogIndex; term: Term; config: RaftConfig }
@@ -82,6 +82,11 @@ export class LogRows {
   /** Returns the cluster's feature level, or null before `cluster.create`. */
   clusterLevel(): ClusterLevel | null {
     return this.meta.get<ClusterLevel | null>('cluster_level', null)
+  }
+
+  /** Returns whether a command or a change of a rule is in effect. All voters switch at the same log entry. */
+  supports(feature: Feature): boolean {
+    return isInEffect(feature, this.clusterLevel())
   }
 
   setClusterLevel(level: ClusterLevel | null): void {

@@ -4,7 +4,6 @@ import { assert } from '../../util/errors.ts'
 import { isRandomCommandId, type LogIndex } from '../../util/ids.ts'
 import { applyClusterTimeMs } from '../log/cluster-time.ts'
 import { commandVersion, type Command } from '../log/commands.ts'
-import { isInEffect, type Feature } from '../log/feature-level.ts'
 import { notApplicable, failed, type ApplyOutcome } from '../log/outcome.ts'
 import type { LogRows } from '../log/rows.ts'
 import type { LogEntry } from '../raft/types.ts'
@@ -43,8 +42,7 @@ export function applyEntry(
       'too many changes with an Idempotency-Key within 24 hours: wait, or send none',
     )
   const observations = commands.observers.map((observe) => observe(tables, command))
-  const has = (change: Feature): boolean => isInEffect(change, tables.clusterLevel())
-  const outcome = definition.apply(tables, body as never, { atMs, index, has })
+  const outcome = definition.apply(tables, body as never, { atMs, index })
   const { result } = outcome
   if (result.ok) for (const complete of observations) complete?.(result.value, index)
   if (result.ok && definition.derive !== undefined) return outcome

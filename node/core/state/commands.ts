@@ -10,7 +10,6 @@ import {
   type CommandChecks,
   type Observer,
 } from '../log/commands.ts'
-import { isInEffect } from '../log/feature-level.ts'
 import type { CommandResult } from '../log/outcome.ts'
 import type { LogRows } from '../log/rows.ts'
 
@@ -73,7 +72,7 @@ export class CommandTable {
       refusal: (command) => {
         const parsed = this.parse(command)
         if ('reason' in parsed) return new SoukError('invalid-request', parsed.reason)
-        return isInEffect(this.get(command.body), rows.clusterLevel()) ? null : unsupported(command.body)
+        return rows.supports(this.get(command.body)) ? null : unsupported(command.body)
       },
       storedResult: (command) => this.findStoredResult(rows, command),
     }

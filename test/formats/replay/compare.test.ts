@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest'
 import { defineApplication } from '../../../node/core/application.ts'
 import type { AnyCommand, Command } from '../../../node/core/log/commands.ts'
+import type { LogRows } from '../../../node/core/log/rows.ts'
 import { createStateMachine, replace, type CommandBody } from '../../fixtures/stores.ts'
 import { root } from '../../repository/sources.ts'
 import { compareLogs, loadRules, type Rules } from './compare.ts'
@@ -14,7 +15,7 @@ function changeRule(isChanged: (has: boolean) => boolean): Rules {
   const wrap = (command: AnyCommand): AnyCommand => ({
     ...command,
     apply: (rows, body, position) => {
-      const isLater = command.kind === 'catalog.write' && isChanged(position.has(change))
+      const isLater = command.kind === 'catalog.write' && isChanged((rows as LogRows).supports(change))
       return command.apply(rows, body, { ...position, atMs: position.atMs + Number(isLater) })
     },
   })

@@ -10,6 +10,7 @@ import { createServer } from 'node:http'
 import { join } from 'node:path'
 import { z } from 'zod'
 import { defineApplication } from '../../../node/core/application.ts'
+import type { LogRows } from '../../../node/core/log/rows.ts'
 import { command, defineModule, query, succeeded, type Database } from '../../../node/core/module.ts'
 import { application } from '../../../node/shop/modules.ts'
 import { isSoukError } from '../../../node/util/errors.ts'
@@ -25,9 +26,10 @@ const pinsNewMemos = { level: nextLevel }
 const add = command('memo.add', {
   level: 1,
   body: empty,
-  apply({ memos }: Rows, _body, { index, has }) {
+  apply(rows: Rows & LogRows, _body, { index }) {
+    const { memos } = rows
     memos.run('INSERT INTO memos (id) VALUES (?)', index)
-    if (version === 2 && has(pinsNewMemos)) memos.run('UPDATE memos SET is_pinned = 1 WHERE id = ?', index)
+    if (version === 2 && rows.supports(pinsNewMemos)) memos.run('UPDATE memos SET is_pinned = 1 WHERE id = ?', index)
     return succeeded(null)
   },
 })

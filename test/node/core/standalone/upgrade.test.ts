@@ -4,6 +4,7 @@ import { expect, test } from 'vitest'
 import { defineApplication } from '../../../../node/core/application.ts'
 import { finalizeAfterMs } from '../../../../node/core/cluster/upgrades.ts'
 import type { AnyCommand } from '../../../../node/core/log/commands.ts'
+import type { LogRows } from '../../../../node/core/log/rows.ts'
 import { minuteMs } from '../../../../node/util/durations.ts'
 import { CounterCluster, type CounterNode, type Release } from './cluster.ts'
 import { application } from './counter.ts'
@@ -15,7 +16,7 @@ function defineRelease(level: number): Release {
   const [module] = application.modules
   const [increment] = module.commands as [AnyCommand]
   const apply: AnyCommand['apply'] = (rows, body, position) => {
-    const count = level >= addsTen.level && position.has(addsTen) ? 10 : 1
+    const count = level >= addsTen.level && (rows as LogRows).supports(addsTen) ? 10 : 1
     return Array.from({ length: count }, () => increment.apply(rows, body, position)).at(-1)!
   }
   const modules = [{ ...module, commands: [{ ...increment, apply }] }] as const

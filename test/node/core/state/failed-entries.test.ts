@@ -1,3 +1,5 @@
+// @module-tag gate
+
 /** One log entry that fails must neither close the shop, nor undo what a client was told. */
 
 import { expect, onTestFinished, test, vi } from 'vitest'

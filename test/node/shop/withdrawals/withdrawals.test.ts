@@ -72,7 +72,7 @@ test('a withdrawal is late only after the delivery time and the period', async (
   const isLate = (count: number, order: OrderId, days: number) => {
     const [id, emailKey] = [toId(count), buyerContact.email]
     const body = { id, statement: toStatement(emailKey), emailKey, order, account: null, periodDays: 14 }
-    receiveWithdrawal.apply(shop, body, { atMs: shippedAtMs + days * dayMs, index: 0, has: () => true })
+    receiveWithdrawal.apply(shop, body, { atMs: shippedAtMs + days * dayMs, index: 0 })
     return shop.withdrawals.get(id)?.isLate
   }
   expect([isLate(1, shipped, 17.9), isLate(2, shipped, 18.1), isLate(3, unshipped, 400)]).toEqual([

@@ -12,7 +12,8 @@ export const command = defineCommand({
   operands: ['INDEX'],
   flags: clusterFlags,
   async run({ flags, operands: [operand = ''] }) {
-    if (!/^[1-9]\d{0,15}$/.test(operand)) throw new UsageError('INDEX must be the number that souk status names')
+    if (!/^[1-9]\d{0,15}$/.test(operand))
+      throw new UsageError('INDEX must be the number that souk status names')
     const index = Number(operand)
     await ClusterClient.fromFlags(flags).write('/api/admin/cluster/skipped-entries', {
       method: 'POST',

@@ -74,7 +74,15 @@ function wireLog(options: Options) {
   const readiness = new Readiness()
   readiness.add(() => raftDriver.halted)
   readiness.add(() => (raftDriver.keepAlive.isHung ? 'an fsync of log.db does not end' : null))
-  return { ...base, applier, snapshotStore, logReaders, raftDriver, readiness, catalogHooks: new CatalogHooks() }
+  return {
+    ...base,
+    applier,
+    snapshotStore,
+    logReaders,
+    raftDriver,
+    readiness,
+    catalogHooks: new CatalogHooks(),
+  }
 }
 
 function wireMembership(base: ReturnType<typeof wireLog>) {

@@ -1,7 +1,6 @@
 /** Rebuilds `shop.db` from a bucket: a full backup, and then the log. */
 
 import { collectEffects, formatInstant } from '../core/log/outcome.ts'
-import type { SkippedEntry } from '../core/log/rows.ts'
 import type { LogEntry } from '../core/raft/types.ts'
 import { Applier } from '../core/state/applier.ts'
 import { digestMismatch } from '../core/state/state-digest.ts'
@@ -36,8 +35,6 @@ type Replay = {
   readonly directory: string | null
   /** Throws to refuse the restore. Otherwise it continues with what is intact, which ends at `intactMs` if that is given. */
   readonly onDamage: (damage: string, intactMs?: number) => void
-  /** Called for each entry that fails in the replay, and is skipped. */
-  readonly onSkip?: (entry: SkippedEntry) => void
 }
 
 /** A full backup, which began to read the carts when the log was applied through `cartsIndex`. */
@@ -109,15 +106,11 @@ function applyEntries(stores: RestoringStores, entries: readonly LogEntry[], rep
   const ignore = (): void => undefined
   const logger = { debug: ignore, info: ignore, warn: ignore, error: ignore }
   const applier = new Applier({ commands: application.commands, log, shop, logger, metrics: new Metrics() })
-  for (const applied of applier.replay(last)) {
-    const skipped = shop.skippedEntries().at(-1)
-    if (skipped?.index === applied.index) replay.onSkip?.(skipped)
-    for (const { index } of collectEffects([applied], digestMismatch))
-      replay.onDamage(
-        `replaying the log through entry ${index} gives other rows than the cluster had; ` +
-          `if a rule has changed since, ${adviseRelease(stores)}`,
-      )
-  }
+  for (const { index } of collectEffects([...applier.replay(last)], digestMismatch))
+    replay.onDamage(
+      `replaying the log through entry ${index} gives other rows than the cluster had; ` +
+        `if a rule has changed since, ${adviseRelease(stores)}`,
+    )
   if (applier.applied.index === last) return true
   replay.onDamage(
     `this release does not have the rules of log entry ${applier.applied.index + 1}; ${adviseRelease(stores)}`,

@@ -1,7 +1,6 @@
 /** Restores a shop from a bucket, as it was last or at a given time. */
 
 import { formatInstant } from '../core/log/outcome.ts'
-import type { SkippedEntry } from '../core/log/rows.ts'
 import { SoukError, isSoukError } from '../util/errors.ts'
 import type { LogIndex, OrderId } from '../util/ids.ts'
 import { tryParseJson } from '../util/json.ts'
@@ -147,12 +146,13 @@ class Restore {
   async run(timeline: StoredTimeline, newest: StoredTimeline): Promise<BucketRestore> {
     const [reader, ports, { toMs, checksAll }] = [this.#reader, this.#ports, this.#choice]
     const onDamage = this.#onDamage.bind(this)
-    const onSkip = ({ index, kind }: SkippedEntry): void =>
-      void this.#notes.push(`log entry ${index} (${kind}) fails, and was skipped`)
     const { stores, backup, images, absentImages, cartsIndex } = await replayTimeline(
-      { reader, timeline, toMs: toMs ?? Infinity, directory: ports.directory, onDamage, onSkip },
+      { reader, timeline, toMs: toMs ?? Infinity, directory: ports.directory, onDamage },
       ports,
     )
+    for (const { index, kind } of stores.shop.skippedEntries())
+      if (index > backup.summary.index)
+        this.#notes.push(`log entry ${index} (${kind}) fails, and was skipped`)
     let head: RestoringStores | null = null
     try {
       head = toMs === null ? null : await this.#replayHead(newest)

@@ -6,6 +6,7 @@ import { isDeepStrictEqual } from 'node:util'
 import { describe, expect, test } from 'vitest'
 import { peerProtocol } from '../../node/core/network/handshake.ts'
 import { formatVersion } from '../../node/core/sqlite/format.ts'
+import { featureLevel } from '../../node/util/feature-level.ts'
 import { needs } from '../harness/requirements.ts'
 import { root } from '../repository/sources.ts'
 import {
@@ -107,7 +108,15 @@ describe.for(compatibleRelease === null ? [] : [compatibleRelease])('beside $ver
     ).toEqual([])
   })
 
-  test('the same log gives the same results and state digests', needs(history), () => {
+  test('every new migration is additive, so that a host can go back', needs(history), () => {
+    const [released, now] = readBoth(release, 'migrations').map(parseGolden)
+    const added = [...now!].filter(([key]) => !released!.has(key))
+    expect(added.filter(([, migration]) => (migration as Json)['isAdditive'] !== true)).toEqual([])
+  })
+
+  test('the same log gives the same results and state digests', needs(history), ({ skip }) => {
+    const source = readReleased(release, 'node/util/feature-level.ts')
+    skip(!source.includes(`featureLevel = ${featureLevel}\n`), 'the replay test compares two feature levels')
     const [released, now] = readBoth(release, 'state').map((text) => text.match(/^\S+ [0-9a-f]{64} .*$/gm))
     expect(now?.slice(0, released!.length)).toEqual(released)
   })

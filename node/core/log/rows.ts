@@ -1,3 +1,4 @@
+import { hourMs } from '../../util/durations.ts'
 import { Emitter } from '../../util/emitter.ts'
 import type { ClusterId, LogIndex, Term } from '../../util/ids.ts'
 import type { RaftConfig } from '../raft/types.ts'
@@ -13,8 +14,15 @@ export type AppliedState = { index: LogIndex; term: Term; config: RaftConfig }
 /** The applied state of an empty database. */
 const nothingApplied: AppliedState = { index: 0, term: 0, config: { voters: [], learners: [] } }
 
-/** An entry that failed and has no effect. `atMs` is the calendar's time then. */
-export type SkippedEntry = { readonly index: LogIndex; readonly kind: string; readonly atMs: number }
+/** An entry that failed and has no effect. */
+type SkippedEntry = {
+  readonly index: LogIndex
+  readonly kind: string
+  /** The calendar's time then. */
+  readonly atMs: number
+  /** Whether another entry was skipped in the hour before, as when a job keeps retrying its command. */
+  readonly isRepeat: boolean
+}
 /** A voter that fails at an older entry than these needs a snapshot. */
 const skippedEntriesMax = 20
 
@@ -98,16 +106,20 @@ export class LogRows {
     return this.meta.get<readonly SkippedEntry[]>('skipped_entries', [])
   }
 
-  addSkippedEntry(entry: SkippedEntry): void {
-    this.meta.set('skipped_entries', [...this.skippedEntries(), entry].slice(-skippedEntriesMax))
+  addSkippedEntry(index: LogIndex, kind: string): void {
+    const [earlier, atMs] = [this.skippedEntries(), this.calendarMs()]
+    const isRepeat = atMs - (earlier.at(-1)?.atMs ?? -Infinity) < hourMs
+    this.meta.set('skipped_entries', [...earlier, { index, kind, atMs, isRepeat }].slice(-skippedEntriesMax))
   }
 
   /**
    * Returns the index through which a later release may not be able to replay the log: the last rise of the
    * feature level, or the last skipped entry. The log is compacted through it, and a full backup follows.
+   * Repeated skips don't count, because their backups would displace the older ones.
    */
   replayBarrier(): LogIndex {
-    return Math.max(this.clusterLevel()?.index ?? 0, this.skippedEntries().at(-1)?.index ?? 0)
+    const skipped = this.skippedEntries().findLast(({ isRepeat }) => !isRepeat)
+    return Math.max(this.clusterLevel()?.index ?? 0, skipped?.index ?? 0)
   }
 
   clearApplied(): void {

@@ -217,7 +217,8 @@ export class Applier implements StateMachine {
       return []
     }
     this.#failure = { index, term, kind, isCrash: index === this.#crashIndex }
-    const details = error instanceof Error ? { reason: error.message, stack: error.stack } : { reason: typeof error }
+    const details =
+      error instanceof Error ? { reason: error.message, stack: error.stack } : { reason: typeof error }
     logger.error({ index, kind, ...details }, 'a log entry can’t be applied')
     this.failed.emit()
     return []

@@ -60,7 +60,7 @@ export function skipEntry(commands: CommandTable, tables: LogRows, { index, data
     advanceClusterTime(tables, envelope.clusterTimeMs)
     if (tables.results.get(envelope.id) === null) tables.results.put(envelope.id, index, outcome.result)
   }
-  tables.addSkippedEntry({ index, kind, atMs: tables.calendarMs() })
+  tables.addSkippedEntry(index, kind)
   return outcome
 }
 

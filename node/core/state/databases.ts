@@ -187,7 +187,9 @@ export function openStores<Modules extends readonly Module[]>(
   const { application } = options
   const layout = withLevelCheck(application)
   const storage: StorageBackend =
-    typeof location === 'string' ? new DirectoryStorage(layout, location) : new MemoryStorage(layout, location.memory)
+    typeof location === 'string'
+      ? new DirectoryStorage(layout, location)
+      : new MemoryStorage(layout, location.memory)
   const isNew = !storeNames.some((name) => storage.has(name))
   if (isNew) storage.mark?.('creating')
   let shopWasRebuilt = false

@@ -20,7 +20,8 @@ const digestsRetained = 4
 
 /** Returns a member's fields in canonical order. */
 function toMemberTuple(member: MemberRecord): unknown[] {
-  const { id, node, url, p2p, eligible, draining, capacity, joinedIndex, level, release, weight, zone } = member
+  const { id, node, url, p2p, eligible, draining, capacity, joinedIndex, level, release, weight, zone } =
+    member
   return [id, node, url, p2p, eligible, draining, capacity, joinedIndex, level, release, weight, zone]
 }
 

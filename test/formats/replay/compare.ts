@@ -41,9 +41,18 @@ const ignoredTables = ['command_results', 'idempotency_results']
 
 /** Loads the state machine of the tree in `root`. */
 export async function loadRules(root: string): Promise<Rules> {
-  const files = ['shop/modules', 'core/state/apply', 'core/state/shop', 'core/sqlite/open', 'core/sqlite/connection']
+  const files = [
+    'shop/modules',
+    'core/state/apply',
+    'core/state/shop',
+    'core/sqlite/open',
+    'core/sqlite/connection',
+  ]
   const load = (file: string) => import(pathToFileURL(join(root, `node/${file}.ts`)).href) as Promise<object>
-  return Object.assign({}, ...(await Promise.all(files.map(load)))) as Rules
+  const modules = await Promise.all(files.map(load))
+  // Yjs would warn of the other tree's copy, with which it shares no object.
+  Reflect.deleteProperty(globalThis, '__ $YJS$ __')
+  return Object.assign({}, ...modules) as Rules
 }
 
 function listTables({ application: { layout }, openMemory }: Rules): Tables {
@@ -52,7 +61,10 @@ function listTables({ application: { layout }, openMemory }: Rules): Tables {
   const tables = names.map((name) => {
     const all = database.pragma(`table_info("${name}")`) as { name: string; pk: number }[]
     const key = all.filter(({ pk }) => pk > 0).map((column) => `"${column.name}"`)
-    return [name, { key: key.length > 0 ? key : ['rowid'], columns: all.map((column) => column.name) }] as const
+    return [
+      name,
+      { key: key.length > 0 ? key : ['rowid'], columns: all.map((column) => column.name) },
+    ] as const
   })
   database.close()
   return new Map(tables)
@@ -112,7 +124,8 @@ class Voter {
 
 /** Returns whether `tree` equals `base`, apart from additional fields, which a result may get. */
 function extendsResult(base: unknown, tree: unknown): boolean {
-  if (typeof base !== 'object' || typeof tree !== 'object' || base === null || tree === null) return base === tree
+  if (typeof base !== 'object' || typeof tree !== 'object' || base === null || tree === null)
+    return base === tree
   if (Array.isArray(base) && base.length !== Reflect.get(tree, 'length')) return false
   return Object.entries(base).every(([name, value]) => extendsResult(value, Reflect.get(tree, name)))
 }
@@ -132,7 +145,10 @@ export function compareLogs(base: Rules, tree: Rules, logs: Iterable<RecordedLog
       counts.entries += 1
       written.clear()
       const isParsed = 'command' in commands.parse(command)
-      const results = { base: before.apply(command, index, isParsed), tree: after.apply(command, index, isParsed) }
+      const results = {
+        base: before.apply(command, index, isParsed),
+        tree: after.apply(command, index, isParsed),
+      }
       if (extendsResult({ ok: true }, results.base)) uncovered.delete(command.body.kind)
       if (!extendsResult(results.base, results.tree)) return { command, what: 'result', ...results }
       for (const [what, row] of written) {

@@ -53,7 +53,10 @@ export function* readLogs(root: string): Generator<RecordedLog> {
     seen.add(digest)
     yield {
       image: zstdDecompressSync(readFileSync(join(directory, `${name.split('.')[0]}.image`))),
-      entries: text.trimEnd().split('\n').map((line) => JSON.parse(line) as RecordedLog['entries'][number]),
+      entries: text
+        .trimEnd()
+        .split('\n')
+        .map((line) => JSON.parse(line) as RecordedLog['entries'][number]),
     }
   }
 }

@@ -37,10 +37,13 @@ const { logs, entries, uncovered, differences } = compareLogs(
 )
 
 for (const [kind, own] of Map.groupBy(differences, ({ command }) => command.body.kind))
-  console.log(`${kind} has changed, in ${own.length} of the logs. For example:\n${formatDifference(own[0]!)}\n`)
+  console.log(
+    `${kind} has changed, in ${own.length} of the logs. For example:\n${formatDifference(own[0]!)}\n`,
+  )
 if (differences.length > 0)
   console.log('Keep the old rule behind rows.supports: see "Changing a rule" in docs/upgrading.md.')
-if (uncovered.length > 0) console.log(`No test of the base lets these commands succeed: ${uncovered.join(', ')}`)
+if (uncovered.length > 0)
+  console.log(`No test of the base lets these commands succeed: ${uncovered.join(', ')}`)
 const isSame = differences.length === 0 && uncovered.length === 0
 console.log(`replay: ${isSame ? 'passed' : 'FAILED'}; ${entries} entries in ${logs} logs of ${base.name}`)
 process.exitCode = isSame ? 0 : 1

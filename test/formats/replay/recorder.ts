@@ -51,7 +51,8 @@ function wrap(apply: typeof applyEntry): typeof applyEntry {
       const line = `${JSON.stringify({ index, command })}\n`
       recording.entries += 1
       recording.sizeBytes += line.length
-      if (recording.entries > limits.logEntries || recording.sizeBytes > limits.logSizeBytes) recording.path = null
+      if (recording.entries > limits.logEntries || recording.sizeBytes > limits.logSizeBytes)
+        recording.path = null
       else appendFileSync(recording.path, line)
     }
     isApplying = true

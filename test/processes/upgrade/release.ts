@@ -29,7 +29,8 @@ const add = command('memo.add', {
   apply(rows: Rows & LogRows, _body, { index }) {
     const { memos } = rows
     memos.run('INSERT INTO memos (id) VALUES (?)', index)
-    if (version === 2 && rows.supports(pinsNewMemos)) memos.run('UPDATE memos SET is_pinned = 1 WHERE id = ?', index)
+    if (version === 2 && rows.supports(pinsNewMemos))
+      memos.run('UPDATE memos SET is_pinned = 1 WHERE id = ?', index)
     return succeeded(null)
   },
 })

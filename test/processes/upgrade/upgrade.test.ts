@@ -44,111 +44,130 @@ function souk(cluster: TestCluster, ...args: string[]) {
   return runProgram(process.execPath, [join(cluster.release, entry), ...args], { env })
 }
 
-test('a rule changes for all voters at once, and until then they can go back', needs(history, s3Program('rclone')), async () => {
-  const sockets = temporaryDirectory()
-  const old = compatibleRelease === null ? root : installRelease(compatibleRelease)
-  const call = (node: string, path: string) => callModule(join(sockets, node), path)
-  const server = await startS3Server('rclone')
-  onTestFinished(() => server.stop())
-  const env = {
-    TEST_VERSION: '1',
-    TEST_SOCKETS: sockets,
-    SOUK_BACKUP_TO: `${server.url}/shop`,
-    SOUK_S3_ENDPOINT: server.endpoint,
-    SOUK_S3_CREDENTIALS_FILE: server.credentialsFile,
-  }
-  await withCluster({ nodes: 3, release: old, entry: join(old, entry), env }, async (cluster) => {
-    await addSampleProducts(cluster, nodes)
-    cluster.env['TEST_LEVEL'] = String((await fetchStatus(cluster)).upgrade.featureLevel)
-    const apps = nodes.map((node) => new WebClient(cluster.address(node)))
-    const options = { isStrict: true, pauseMs: 40 }
-    const shoppers = Array.from(
-      { length: 4 },
-      (_, seed) => new BusyShopper(`shopper ${seed + 1}`, apps, { ...options, seed }),
-    )
-    for (const shopper of shoppers) await shopper.arrive()
-    let orders = 0
-    let memos = 0
+test(
+  'a rule changes for all voters at once, and until then they can go back',
+  needs(history, s3Program('rclone')),
+  async () => {
+    const sockets = temporaryDirectory()
+    const old = compatibleRelease === null ? root : installRelease(compatibleRelease)
+    const call = (node: string, path: string) => callModule(join(sockets, node), path)
+    const server = await startS3Server('rclone')
+    onTestFinished(() => server.stop())
+    const env = {
+      TEST_VERSION: '1',
+      TEST_SOCKETS: sockets,
+      SOUK_BACKUP_TO: `${server.url}/shop`,
+      SOUK_S3_ENDPOINT: server.endpoint,
+      SOUK_S3_CREDENTIALS_FILE: server.credentialsFile,
+    }
+    await withCluster({ nodes: 3, release: old, entry: join(old, entry), env }, async (cluster) => {
+      await addSampleProducts(cluster, nodes)
+      cluster.env['TEST_LEVEL'] = String((await fetchStatus(cluster)).upgrade.featureLevel)
+      const apps = nodes.map((node) => new WebClient(cluster.address(node)))
+      const options = { isStrict: true, pauseMs: 40 }
+      const shoppers = Array.from(
+        { length: 4 },
+        (_, seed) => new BusyShopper(`shopper ${seed + 1}`, apps, { ...options, seed }),
+      )
+      for (const shopper of shoppers) await shopper.arrive()
+      let orders = 0
+      let memos = 0
 
-    const order = async (): Promise<void> => {
-      const buyer = new BusyShopper(`buyer ${++orders}`, apps, { ...options, seed: 100 + orders })
-      await buyer.arrive()
-      await buyer.order()
-    }
-    const addMemo = async (node: string): Promise<void> => {
-      expect(await call(node, '/add')).toBeNull()
-      memos += 1
-      for (const reader of nodes) expect(await call(reader, '/count')).toBe(memos)
-    }
-    const install = (version: 1 | 2): void => {
-      cluster.release = version === 1 ? old : root
-      Object.assign(cluster.env, { SOUK_ENTRY: join(cluster.release, entry), TEST_VERSION: String(version) })
-    }
-    /** Restarts a node on another release, and routes shoppers around it as a load balancer would. */
-    const move = async (node: string, version: 1 | 2): Promise<void> => {
-      for (const shopper of shoppers) shopper.goThrough(apps.filter(({ name }) => name !== node))
-      await cluster.command('stop', node)
-      install(version)
-      await cluster.command('start', node)
-      await until(`all nodes see ${node} alive again`, () => allAlive(cluster, nodes))
-      for (const shopper of shoppers) shopper.goThrough(apps)
-      expect(await call(node, '/version')).toBe(version)
-      await order()
-      await addMemo(node)
-    }
-    const waitForState = (state: string) =>
-      until(`the upgrade is ${state}`, async () => (await fetchStatus(cluster)).upgrade.state === state)
+      const order = async (): Promise<void> => {
+        const buyer = new BusyShopper(`buyer ${++orders}`, apps, { ...options, seed: 100 + orders })
+        await buyer.arrive()
+        await buyer.order()
+      }
+      const addMemo = async (node: string): Promise<void> => {
+        expect(await call(node, '/add')).toBeNull()
+        memos += 1
+        for (const reader of nodes) expect(await call(reader, '/count')).toBe(memos)
+      }
+      const install = (version: 1 | 2): void => {
+        cluster.release = version === 1 ? old : root
+        Object.assign(cluster.env, {
+          SOUK_ENTRY: join(cluster.release, entry),
+          TEST_VERSION: String(version),
+        })
+      }
+      /** Restarts a node on another release, and routes shoppers around it as a load balancer would. */
+      const move = async (node: string, version: 1 | 2): Promise<void> => {
+        for (const shopper of shoppers) shopper.goThrough(apps.filter(({ name }) => name !== node))
+        await cluster.command('stop', node)
+        install(version)
+        await cluster.command('start', node)
+        await until(`all nodes see ${node} alive again`, () => allAlive(cluster, nodes))
+        for (const shopper of shoppers) shopper.goThrough(apps)
+        expect(await call(node, '/version')).toBe(version)
+        await order()
+        await addMemo(node)
+      }
+      const waitForState = (state: string) =>
+        until(`the upgrade is ${state}`, async () => (await fetchStatus(cluster)).upgrade.state === state)
 
-    await shopWhile(shoppers, async () => {
-      for (const node of nodes) await move(node, 2)
-      await waitForState('pending')
-      expect((await souk(cluster, 'status')).stdout).toContain('Until then every host can go back')
-      expect(await call('n1', '/pin-all')).toBe('conflict: memos.pin is not available until the upgrade is finalized')
+      await shopWhile(shoppers, async () => {
+        for (const node of nodes) await move(node, 2)
+        await waitForState('pending')
+        expect((await souk(cluster, 'status')).stdout).toContain('Until then every host can go back')
+        expect(await call('n1', '/pin-all')).toBe(
+          'conflict: memos.pin is not available until the upgrade is finalized',
+        )
 
-      for (const node of ['n2', 'n1']) await move(node, 1)
-      await waitForState('rolling')
+        for (const node of ['n2', 'n1']) await move(node, 1)
+        await waitForState('rolling')
+        install(2)
+        expect(await souk(cluster, 'upgrade', 'finalize')).toMatchObject({
+          code: 1,
+          stderr: expect.stringContaining('upgrade or remove'),
+        })
+
+        for (const node of ['n1', 'n2']) await move(node, 2)
+        await waitForState('pending')
+        const [finalized] = await Promise.all([souk(cluster, 'upgrade', 'finalize'), order().then(order)])
+        expect(finalized).toMatchObject({ code: 0 })
+        for (const node of nodes) await expect.poll(() => call(node, '/count-pinned')).toBe(0)
+        await addMemo('n3')
+        for (const node of nodes) expect(await call(node, '/count-pinned')).toBe(1)
+        await order()
+      })
+      for (const shopper of shoppers) {
+        await shopper.check()
+        expect([...shopper.statuses].filter((status) => ![200, 201].includes(status))).toEqual([])
+      }
+      await waitForConvergence(cluster, nodes)
+      for (const node of nodes) {
+        expect((await fetchOrders(cluster, node)).size).toBe(orders)
+        expect(cluster.log(node)).not.toMatch(/diverged|is damaged|rows differ|can’t be applied/)
+      }
+
+      const bucket = server.open('shop')
+      const listFullBackups = async () => (await listBucket(bucket)).timelines[0]!.full
+      await until('a full backup follows the switch', async () => (await listFullBackups()).length > 1)
+      await until('the bucket has every change', async () => (await fetchStatus(cluster)).backup?.lagMs === 0)
+      await Promise.all(nodes.map((node) => cluster.crash(node)))
+      install(1)
+      expect(await cluster.run('start', 'n1')).toMatchObject({
+        code: 1,
+        stderr: expect.stringContaining('newer than this release'),
+      })
+
+      // Without the later full backups, the restore replays the log under both rules.
+      for (const { key } of (await listFullBackups()).slice(1)) await bucket.delete(key)
+      for (const node of nodes) rmSync(join(cluster.directory, node), { recursive: true })
+      const restore = () =>
+        souk(cluster, 'restore', env.SOUK_BACKUP_TO, '--data', join(cluster.directory, 'n1'))
+      expect(await restore()).toMatchObject({
+        code: 1,
+        stderr: expect.stringMatching(/does not have the rules .* restore with Souk/),
+      })
       install(2)
-      expect(await souk(cluster, 'upgrade', 'finalize')).toMatchObject({ code: 1, stderr: expect.stringContaining('upgrade or remove') })
-
-      for (const node of ['n1', 'n2']) await move(node, 2)
-      await waitForState('pending')
-      const [finalized] = await Promise.all([souk(cluster, 'upgrade', 'finalize'), order().then(order)])
-      expect(finalized).toMatchObject({ code: 0 })
-      for (const node of nodes) await expect.poll(() => call(node, '/count-pinned')).toBe(0)
-      await addMemo('n3')
-      for (const node of nodes) expect(await call(node, '/count-pinned')).toBe(1)
-      await order()
+      expect(await restore()).toMatchObject({ code: 0 })
+      await cluster.command('start', 'n1')
+      expect((await fetchOrders(cluster, 'n1')).size).toBe(orders)
+      expect({ all: await call('n1', '/count'), pinned: await call('n1', '/count-pinned') }).toEqual({
+        all: memos,
+        pinned: 1,
+      })
     })
-    for (const shopper of shoppers) {
-      await shopper.check()
-      expect([...shopper.statuses].filter((status) => ![200, 201].includes(status))).toEqual([])
-    }
-    await waitForConvergence(cluster, nodes)
-    for (const node of nodes) {
-      expect((await fetchOrders(cluster, node)).size).toBe(orders)
-      expect(cluster.log(node)).not.toMatch(/diverged|is damaged|rows differ|can’t be applied/)
-    }
-
-    const bucket = server.open('shop')
-    const listFullBackups = async () => (await listBucket(bucket)).timelines[0]!.full
-    await until('a full backup follows the switch', async () => (await listFullBackups()).length > 1)
-    await until('the bucket has every change', async () => (await fetchStatus(cluster)).backup?.lagMs === 0)
-    await Promise.all(nodes.map((node) => cluster.crash(node)))
-    install(1)
-    expect(await cluster.run('start', 'n1')).toMatchObject({ code: 1, stderr: expect.stringContaining('newer than this release') })
-
-    // Without the later full backups, the restore replays the log under both rules.
-    for (const { key } of (await listFullBackups()).slice(1)) await bucket.delete(key)
-    for (const node of nodes) rmSync(join(cluster.directory, node), { recursive: true })
-    const restore = () => souk(cluster, 'restore', env.SOUK_BACKUP_TO, '--data', join(cluster.directory, 'n1'))
-    expect(await restore()).toMatchObject({ code: 1, stderr: expect.stringMatching(/does not have the rules .* restore with Souk/) })
-    install(2)
-    expect(await restore()).toMatchObject({ code: 0 })
-    await cluster.command('start', 'n1')
-    expect((await fetchOrders(cluster, 'n1')).size).toBe(orders)
-    expect({ all: await call('n1', '/count'), pinned: await call('n1', '/count-pinned') }).toEqual({
-      all: memos,
-      pinned: 1,
-    })
-  })
-})
+  },
+)

@@ -111,7 +111,9 @@ export const clusterHistoryResponse = z
 export const upgradeResponse = responseObject('Upgrade', {
   state: z
     .enum(['none', 'rolling', 'pending'])
-    .describe('`rolling`: the members’ releases differ. `pending`: all have rules that are not in effect yet'),
+    .describe(
+      '`rolling`: the members’ releases differ. `pending`: all have rules that are not in effect yet',
+    ),
   featureLevel: z.int().nullable().describe('The level of the rules in effect. Null outside a cluster'),
   finalizesAt: timeField.nullable().describe('When a pending upgrade is finalized automatically'),
   sentence: z.string().nullable().openapi({ example: 'The shop runs Souk 1.0.0 on every node.' }),

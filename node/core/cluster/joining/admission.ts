@@ -162,5 +162,7 @@ export class Admission {
 }
 
 function matchesRecord(known: MemberRecord | null, join: MemberJoin): boolean {
-  return (['node', 'url', 'p2p', 'level', 'release'] as const).every((field) => known?.[field] === join[field])
+  return (['node', 'url', 'p2p', 'level', 'release'] as const).every(
+    (field) => known?.[field] === join[field],
+  )
 }

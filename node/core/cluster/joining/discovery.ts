@@ -28,7 +28,16 @@ const clusterIdSizeBytes = 16
 const silent: DialResult = { kind: 'silent' }
 
 type DiscoveryOptions = Dependencies<
-  'announcer' | 'commands' | 'fields' | 'log' | 'members' | 'readiness' | 'release' | 'rpc' | 'stores' | 'transport'
+  | 'announcer'
+  | 'commands'
+  | 'fields'
+  | 'log'
+  | 'members'
+  | 'readiness'
+  | 'release'
+  | 'rpc'
+  | 'stores'
+  | 'transport'
 >
 
 /** Dials the `--join` addresses to join a cluster, bootstrap a new one, or reconnect after losing contact. */

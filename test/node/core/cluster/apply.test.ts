@@ -206,7 +206,9 @@ describe('feature levels', () => {
 
   test('the level rises only by finalization, and only when every member has it', () => {
     const voter = createUpgraded('idn1')
-    expect(voter.run(finalize).result).toMatchObject({ message: 'n2 runs Souk 1.0.0; upgrade or remove it first' })
+    expect(voter.run(finalize).result).toMatchObject({
+      message: 'n2 runs Souk 1.0.0; upgrade or remove it first',
+    })
     voter.run({ kind: 'member.update', id: id('idn2'), ...next })
     expect(voter.shop.clusterLevel()?.level).toBe(featureLevel)
     expect(voter.run(finalize).membersChanged).toBe(true)
@@ -239,7 +241,9 @@ describe('feature levels', () => {
     expect(join(voter, 'n3', 'idn3').result.ok).toBe(true)
     voter.run({ kind: 'member.remove', id: id('idn3') })
     voter.run(finalize)
-    expect(join(voter, 'n4', 'idn4').result).toMatchObject({ message: expect.stringContaining('install 2.0.0') })
+    expect(join(voter, 'n4', 'idn4').result).toMatchObject({
+      message: expect.stringContaining('install 2.0.0'),
+    })
     expect(join(voter, 'n4', 'idn4', next).result.ok).toBe(true)
   })
 })

@@ -156,7 +156,10 @@ describe('an entry that a replay cannot apply', () => {
 })
 
 test('a full disk or a lock does not reject the command: the entry is applied later', () => {
-  const errors = [new SoukError('disk-full', 'full'), Object.assign(new Error('locked'), { code: 'SQLITE_BUSY' })]
+  const errors = [
+    new SoukError('disk-full', 'full'),
+    Object.assign(new Error('locked'), { code: 'SQLITE_BUSY' }),
+  ]
   for (const error of errors) {
     const { stores, apply } = createFixture()
     apply([encodeEntry('begin', begin)])
@@ -180,11 +183,13 @@ test('a storage error does not reject the command: the entry is applied after a 
   expect(stores.shop.results.get('lamp' as CommandId)).toBeNull()
 })
 
-test.for([new Error('a bug'), new TypeError('a bug'), 'a text', null])('a command that throws %s is skipped', (error) => {
-  const { stores, apply } = createFixture()
-  apply([encodeEntry('begin', begin)])
-  const bug = failing(stores, 'history', error)
-  expect(apply([encodeEntry('lamp', catalogChange('lamp'))], bug)[0]?.outcome?.result.ok).toBe(false)
-  expect(stores.shop.versions.current().version).toBe(0)
-})
-
+test.for([new Error('a bug'), new TypeError('a bug'), 'a text', null])(
+  'a command that throws %s is skipped',
+  (error) => {
+    const { stores, apply } = createFixture()
+    apply([encodeEntry('begin', begin)])
+    const bug = failing(stores, 'history', error)
+    expect(apply([encodeEntry('lamp', catalogChange('lamp'))], bug)[0]?.outcome?.result.ok).toBe(false)
+    expect(stores.shop.versions.current().version).toBe(0)
+  },
+)

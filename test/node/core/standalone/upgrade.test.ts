@@ -63,7 +63,9 @@ class Fleet extends CounterCluster {
     this.#increments += 1
     const name = `counter-${this.#increments}`
     const value = await this.run(this.get('n4').parts.counter.increment(name, name))
-    await this.until('all agree', () => this.nodes.every(({ parts }) => parts.counter.readLocal(name) === value))
+    await this.until('all agree', () =>
+      this.nodes.every(({ parts }) => parts.counter.readLocal(name) === value),
+    )
     return value
   }
 }

@@ -62,9 +62,12 @@ test.for([
   { states: ['crashed', 'skipped', 'applied'], isAppender: false, verdict: 'skip' },
   { states: ['crashed'], isAppender: true, verdict: 'wait' },
   { states: [], isAppender: false, verdict: 'wait' },
-] as const)('the verdict on $states is $verdict (appender: $isAppender)', ({ states, isAppender, verdict }) => {
-  expect(judgeFailure(states, isAppender)).toBe(verdict)
-})
+] as const)(
+  'the verdict on $states is $verdict (appender: $isAppender)',
+  ({ states, isAppender, verdict }) => {
+    expect(judgeFailure(states, isAppender)).toBe(verdict)
+  },
+)
 
 test.for([1, 4])('%i nodes skip an entry that fails everywhere, name it, and go on', async (nodes) => {
   const cluster = await stockedCluster(nodes)
@@ -132,10 +135,17 @@ test('a voter that fails again soon after its repair stays halted, until it runs
 
 /** Expects that orders wait, and that every running node names the entry and serves carts. Returns its index. */
 async function expectBlocked(cluster: SimulatedCluster): Promise<number> {
-  await cluster.poll('all are blocked, without a primary', () =>
-    cluster.up.every(({ api, parts }) => {
-      return parts.failedEntries.blocking() !== null && api.cluster.view().condition.troubles[0]?.kind === 'failed-entry'
-    }) && cluster.primary === null && cluster.up.every(({ api }) => api.cluster.view().primary === null),
+  await cluster.poll(
+    'all are blocked, without a primary',
+    () =>
+      cluster.up.every(({ api, parts }) => {
+        return (
+          parts.failedEntries.blocking() !== null &&
+          api.cluster.view().condition.troubles[0]?.kind === 'failed-entry'
+        )
+      }) &&
+      cluster.primary === null &&
+      cluster.up.every(({ api }) => api.cluster.view().primary === null),
   )
   const { index } = cluster.up[0]!.parts.failedEntries.blocking()!
   for (const host of cluster.up) {
@@ -176,21 +186,24 @@ test('an operator skips such an entry', async () => {
   expect(cluster.up.filter(hasBad)).toEqual([])
 })
 
-test.for([1, 3])('an entry that ends the process leaves %i nodes running, until it is skipped', async (nodes) => {
-  const cluster = await stockedCluster(nodes)
-  injectFault(cluster, (host) => {
-    host!.kill()
-    void cluster.sleep(100).then(() => host!.start())
-    throw new Killed('out of memory')
-  })
-  writeBad(cluster).catch(() => undefined)
-  await cluster.waitFor('all have stopped crashing', () =>
-    cluster.hosts.every((host) => host.isUp && host.parts.applier.failure !== null),
-  )
-  const index = await expectBlocked(cluster)
-  await cluster.run(cluster.up[0]!.api.cluster.skipEntry(index))
-  await expectSales(cluster)
-})
+test.for([1, 3])(
+  'an entry that ends the process leaves %i nodes running, until it is skipped',
+  async (nodes) => {
+    const cluster = await stockedCluster(nodes)
+    injectFault(cluster, (host) => {
+      host!.kill()
+      void cluster.sleep(100).then(() => host!.start())
+      throw new Killed('out of memory')
+    })
+    writeBad(cluster).catch(() => undefined)
+    await cluster.waitFor('all have stopped crashing', () =>
+      cluster.hosts.every((host) => host.isUp && host.parts.applier.failure !== null),
+    )
+    const index = await expectBlocked(cluster)
+    await cluster.run(cluster.up[0]!.api.cluster.skipEntry(index))
+    await expectSales(cluster)
+  },
+)
 
 test('a restore passes a skipped entry, with the release that fails and with one that does not', async () => {
   const { cluster, bucket } = await startShop(1)
@@ -199,14 +212,23 @@ test('a restore passes a skipped entry, with the release that fails and with one
   await expect(cluster.run(writeBad(cluster))).rejects.toMatchObject({ code: 'conflict' })
   const { id } = await sell(cluster)
   await waitForCopy(cluster)
-  await cluster.poll('a full backup follows', () => cluster.primary!.parts.metrics.value('backups_taken_total') > 1)
+  await cluster.poll(
+    'a full backup follows',
+    () => cluster.primary!.parts.metrics.value('backups_taken_total') > 1,
+  )
   isFaulty = false
   const fixed = await restore(bucket)
   expect(fixed.shop.orders.get(id)).not.toBeNull()
   expect(fixed.shop.products.get(bad)).toBeNull()
 
   isFaulty = true
-  const newest = [...bucket.objects.keys()].filter((key) => key.includes('/full/')).toSorted().at(-1)!
+  const barrier = cluster.primary!.stores.shop.replayBarrier()
+  await expect(cluster.run(writeBad(cluster))).rejects.toMatchObject({ code: 'conflict' })
+  expect(cluster.primary!.stores.shop.replayBarrier(), 'a repeat causes no backup').toBe(barrier)
+  const newest = [...bucket.objects.keys()]
+    .filter((key) => key.includes('/full/'))
+    .toSorted()
+    .at(-1)!
   bucket.objects.delete(newest)
   const replayed = await restore(bucket)
   expect(replayed.shop.orders.get(id)).not.toBeNull()

@@ -122,6 +122,9 @@ const causes: { readonly [alert: string]: (shop: TestShop) => unknown } = {
   SoukReplicationBehind: leaveAlone,
   SoukDataUnavailable: referToLostImage,
   SoukBackupIncomplete: referToLostImage,
+  SoukEntryFailed: async ({ cluster }) => {
+    await cluster.primary!.parts.raftDriver.propose('no command')
+  },
   SoukClockJumped: ({ cluster }) => {
     for (const host of cluster.hosts) host.setClock(400 * 86_400_000)
   },

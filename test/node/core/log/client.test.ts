@@ -51,7 +51,7 @@ function client(
       followsLog: () => false,
       changed: new Emitter(),
     },
-    members: { list: () => [{ level: 1 }] },
+    members: { clusterLevel: () => ({ level: 1 }) },
     raftDriver: { changed: new Emitter(), applied: new Emitter() },
     shop: { replaced: new Emitter() },
     failureDetector: { alive: () => true },
@@ -171,7 +171,7 @@ test('a read abandons an unresponsive primary as soon as a new one is known', as
     },
     failureDetector: { alive: () => true },
     random: { next: () => 0.5 },
-    members: { list: () => [] },
+    members: { clusterLevel: () => null },
   } as unknown as LogClientOptions
   const log = new LogClient(options)
   const reading = log.query(textQuery, {})

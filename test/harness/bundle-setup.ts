@@ -21,10 +21,12 @@ export const withBundle = {
   },
 }
 
-/** Builds the bundle of this run, unless another project did. Returns a function that deletes it. */
-export default function setup({ config }: TestProject): () => void {
+/** Builds the bundle of this run, unless another project did. It is deleted when the run ends. */
+export default function setup({ config }: TestProject): void {
   const directory = config.env['SOUK_TEST_BUNDLE']
   if (directory === undefined) throw new Error('the project does not set SOUK_TEST_BUNDLE')
-  if (!existsSync(directory)) buildBundle(directory)
-  return () => rmSync(directory, { recursive: true, force: true })
+  if (existsSync(directory)) return
+  // Vitest skips the teardown if a signal ends the run.
+  process.once('exit', () => rmSync(directory, { recursive: true, force: true }))
+  buildBundle(directory)
 }

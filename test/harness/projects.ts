@@ -40,7 +40,7 @@ const projects: readonly Project[] = [
   // For files that use real sockets and timers in their own process.
   { ...defaults, name: 'deadlines', group: 3, isIsolated: true },
   // For files that need both cores, or add IP addresses, which makes Chromium abort requests.
-  { ...bundled, name: 'load', folders: ['chaos/'], group: 4, workers: 1 },
+  { ...bundled, name: 'load', folders: ['chaos/'], group: 4, workers: 1, timeoutMs: 900_000 },
   // For files that often wait, and run no elections that CPU contention could disturb.
   { ...bundled, name: 'end-to-end', folders: ['browser/'], group: 5, workers: 3 },
 ]

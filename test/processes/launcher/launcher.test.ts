@@ -1,4 +1,3 @@
-// @module-tag gate
 // @module-tag end-to-end
 
 /** Tests the launcher with real processes and a stub node, which is fast and isolates the launcher. */

@@ -167,6 +167,13 @@ test('an import with an invalid line exits with 1 and reports the line', async (
   await expect(souk('import', file('token'))).rejects.toThrow('pass --format')
 })
 
+test('the exit code of a command’s result is that of the process', async () => {
+  writeFileSync(file('invalid.jsonl'), '{"handle":"x"}\n')
+  const flags = ['--url', url, '--admin-token-file', file('token')]
+  const outcome = await program('import', file('invalid.jsonl'), ...flags)
+  expect(outcome).toMatchObject({ code: 1, stdout: expect.stringMatching(/^line 1 rejected: /) })
+})
+
 test('an interrupted download leaves the previous file intact', async () => {
   writeFileSync(file('orders.csv'), 'good')
   const broken = async function* (): AsyncGenerator<Uint8Array> {

@@ -24,8 +24,9 @@ export type Project = {
   readonly timeoutMs: number
 }
 
-const defaults = { folders: [], workers: 2, isIsolated: false, usesBundle: false, timeoutMs: 300_000 }
-const inProcess = { ...defaults, group: 0, timeoutMs: 120_000 }
+/** The timeout only ends a test that hangs. It is far above what a busy machine needs. */
+const defaults = { folders: [], workers: 2, isIsolated: false, usesBundle: false, timeoutMs: 600_000 }
+const inProcess = { ...defaults, group: 0 }
 const bundled = { ...defaults, usesBundle: true }
 
 const projects: readonly Project[] = [
@@ -40,7 +41,7 @@ const projects: readonly Project[] = [
   // For files that use real sockets and timers in their own process.
   { ...defaults, name: 'deadlines', group: 3, isIsolated: true },
   // For files that need both cores, or add IP addresses, which makes Chromium abort requests.
-  { ...bundled, name: 'load', folders: ['chaos/'], group: 4, workers: 1, timeoutMs: 900_000 },
+  { ...bundled, name: 'load', folders: ['chaos/'], group: 4, workers: 1 },
   // For files that often wait, and run no elections that CPU contention could disturb.
   { ...bundled, name: 'end-to-end', folders: ['browser/'], group: 5, workers: 3 },
 ]

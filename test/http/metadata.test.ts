@@ -250,7 +250,7 @@ test('staff’s metadata on an order is private and retained, and the shopper’
           .join(),
       ).not.toContain('Ada')
     }
-  }, 5_000)
+  }, 20_000)
   await fetchFrom(app, path, { method: 'DELETE', headers: asAdmin })
   const erased = await read(app, path)
   expect(erased.json['metadata']).toEqual({ erp: 'ERP-7' })

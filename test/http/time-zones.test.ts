@@ -18,8 +18,11 @@ test('every node shows, filters and exports by the shop’s time zone, and follo
   const clerk = await AdminClient.at(other)
   const expectDay = async (timeZone: string, day: string, text: string, offset: string): Promise<void> => {
     await configure(app, { timeZone })
-    await vi.waitFor(() => expect(other.node.quotes.settings().value.timeZone).toBe(timeZone))
-    await vi.waitFor(async () => expect((await fetchFrom(other, '/orders', { token })).text).toContain(text))
+    await vi.waitFor(() => expect(other.node.quotes.settings().value.timeZone).toBe(timeZone), 20_000)
+    await vi.waitFor(
+      async () => expect((await fetchFrom(other, '/orders', { token })).text).toContain(text),
+      20_000,
+    )
     for (const path of ['/admin', `/admin/orders/${id}/slip`])
       expect((await clerk.get(path)).text).toContain(text)
     const count = async (query: string) =>

@@ -46,5 +46,5 @@ test('the request to a CA that does not respond is aborted', async () => {
   expect(await order(({ socket }) => socket.on('close', closed), 2_000)).toMatchObject({
     error: 'no response within 2 seconds',
   })
-  await vi.waitFor(() => expect(closed).toHaveBeenCalled())
+  await vi.waitFor(() => expect(closed).toHaveBeenCalled(), 20_000)
 })

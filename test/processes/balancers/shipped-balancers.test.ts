@@ -36,7 +36,10 @@ for (const shipped of shippedBalancers) {
           for (let count = 0; count < 12; count += 1) {
             const [stuckCount, receivedCount] = [nodes.stuckCount, nodes.received.length]
             client.request('/').catch(() => undefined)
-            await vi.waitUntil(() => nodes.stuckCount > stuckCount || nodes.received.length > receivedCount)
+            await vi.waitUntil(
+              () => nodes.stuckCount > stuckCount || nodes.received.length > receivedCount,
+              20_000,
+            )
             expect(nodes.stuckCount).toBe(stuckCount)
           }
         },

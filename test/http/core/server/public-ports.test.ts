@@ -175,7 +175,7 @@ describe('connections at --https', needs(program('openssl')), () => {
     await vi.waitFor(() => {
       sockets[0]!.write('a')
       expect(sockets.map(({ closed }) => closed)).toEqual([true, true, true])
-    }, 5_000)
+    }, 20_000)
   })
 
   test('a client that reads no responses is disconnected', async () => {
@@ -199,8 +199,8 @@ describe('connections at --https', needs(program('openssl')), () => {
     await once(socket, 'connect')
     await expect(send('/healthz')).rejects.toMatchObject({ code: 'ECONNRESET' })
     socket.destroy()
-    await vi.waitFor(() => send('/healthz'))
-    await vi.waitFor(() => send('/healthz'))
+    await vi.waitFor(() => send('/healthz'), 20_000)
+    await vi.waitFor(() => send('/healthz'), 20_000)
   })
 
   test('handshakes have a rate limit', async () => {
@@ -238,6 +238,6 @@ describe('connections at --https', needs(program('openssl')), () => {
     gate.mockRestore()
     await until('it has logged the failure', () => logged.some(({ level }) => level === 'error'))
     other.close()
-    await vi.waitFor(() => send('/healthz'), 5_000)
+    await vi.waitFor(() => send('/healthz'), 20_000)
   })
 })

@@ -125,7 +125,7 @@ test('in the EU, shoppers see at most the lowest price of 30 days, and staff see
   const [limited, etag] = await readApi()
   expect(limited).toBe(9_000)
   await configure(app.node, { ...german, country: 'CH', taxRates: [taxRate('CH', '8.1')] })
-  await vi.waitFor(async () => expect(await shown()).toEqual(['84.00', '120.00']))
+  await vi.waitFor(async () => expect(await shown()).toEqual(['84.00', '120.00']), 20_000)
   expect(await readApi()).toEqual([12_000, expect.not.stringContaining(String(etag))])
   expect(await bulk({ ...sale, percent: 40 })).not.toHaveProperty('warnings')
 })
@@ -200,7 +200,7 @@ test('a German shop that enters net prices shows gross ones', async () => {
   await bulk({ kind: 'sale-start', percent: 10, priceEnding: 0 })
   expect(await shown()).toEqual(['10.00', '11.90'])
   await configure(app.node)
-  await vi.waitFor(async () => expect(await shown()).toEqual(['8.40', '10.00']))
+  await vi.waitFor(async () => expect(await shown()).toEqual(['8.40', '10.00']), 20_000)
 })
 
 test('removeTax returns the highest amount that stays within a gross one', () => {

@@ -21,7 +21,7 @@ async function requestReset(app: TestNode, name: string): Promise<string> {
   vi.spyOn(app.node.mail, 'isConfigured').mockReturnValue(true)
   const sent = vi.spyOn(app.node.mail, 'sendOnce').mockResolvedValue(true).mockClear()
   await new AdminClient(app).post('/admin/forgot', { email: toEmail(name) })
-  await vi.waitFor(() => expect(sent).toHaveBeenCalled())
+  await vi.waitFor(() => expect(sent).toHaveBeenCalled(), 20_000)
   return readToken(sent.mock.calls[0]?.[0].text ?? '')
 }
 

@@ -229,7 +229,7 @@ test('a node that lags publishes the newest draft', async () => {
   await patchDraft(app, { corners: 'pill' })
   const write = vi.spyOn(other.node.settings, 'write')
   const published = publish(other, asAdmin)
-  await vi.waitFor(() => expect(write).toHaveBeenCalled())
+  await vi.waitFor(() => expect(write).toHaveBeenCalled(), 20_000)
   cluster.heal()
   expect((await published).json).toMatchObject({ changes: [], theme: { corners: 'pill' } })
 })

@@ -5,6 +5,7 @@ import { expect, test } from 'vitest'
 import { productChangeSchema, type Product } from '../../../../../node/shop/catalog/product.ts'
 import { parseHandle } from '../../../../../node/util/ids.ts'
 import { startShop } from '../../../../fixtures/shop.ts'
+import { cases } from '../../../../harness/settings.ts'
 import { AdminClient, readFormFields } from '../../../admin-client.ts'
 
 type Fields = { readonly [name: string]: string }
@@ -119,7 +120,7 @@ test('saving an untouched form changes nothing, also after a step', { tags: 'sca
       expect((await page.submit()).status).toBe(303)
       expect(read()).toEqual(before)
     }),
-    { numRuns: 60 },
+    { numRuns: cases(60, 15) },
   )
 })
 

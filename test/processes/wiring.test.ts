@@ -1,0 +1,56 @@
+// @module-tag gate
+
+/** The protections that only `node/main.ts` and the launcher turn on. Other tests inject their own ports. */
+
+import { once } from 'node:events'
+import { rmSync } from 'node:fs'
+import { createServer } from 'node:http'
+import type { AddressInfo } from 'node:net'
+import { join } from 'node:path'
+import { expect, onTestFinished, test } from 'vitest'
+import { until, withCluster } from '../fixtures/real-cluster.ts'
+import { ApiClient, outcome } from './api-client.ts'
+
+test('without its flag, a node neither accepts nor calls a webhook at a private address', async () => {
+  let calls = 0
+  const receiver = createServer((_request, response) => response.end(String((calls += 1))))
+  onTestFinished(() => void receiver.close().closeAllConnections())
+  await once(receiver.listen(0, '127.0.0.1'), 'listening')
+  const json = { url: `http://127.0.0.1:${(receiver.address() as AddressInfo).port}/`, events: ['order'] }
+  await withCluster({ nodes: 1, env: { SOUK_WEBHOOKS_TO_PRIVATE_ADDRESSES: 'true' } }, async (cluster) => {
+    const api = new ApiClient(cluster, ['n1'])
+    const call = (method: string, path: string, body?: object) =>
+      api.requestWithRetry(`/api/admin/webhooks/${path}`, { method, token: api.admin, json: body })
+    await call('PUT', 'books', json)
+    await call('POST', 'books/test')
+    expect(calls).toBe(1)
+
+    await cluster.crash('n1')
+    delete cluster.env['SOUK_WEBHOOKS_TO_PRIVATE_ADDRESSES']
+    await cluster.restart('n1')
+    expect((await call('POST', 'books/test')).text).toContain('it has a private address')
+    expect(calls).toBe(1)
+    expect((await call('PUT', 'other', json)).text).toContain('it has a private address')
+  })
+})
+
+test('by default, a node limits rates, is not wiped unasked, and notices deleted files', async () => {
+  await withCluster({ nodes: 1, env: { SOUK_DISABLE_BUDGETS: 'false' } }, async (cluster) => {
+    const api = new ApiClient(cluster, ['n1'])
+    // The smallest budget: ten feeds at once, then one a minute.
+    const feeds: string[] = []
+    while (feeds.length < 20) feeds.push(outcome(await api.request('n1', '/feeds/google.xml')))
+    expect(feeds).toContain('429 too-many-requests')
+
+    expect(await cluster.run('wipe', 'n1')).toMatchObject({
+      code: 3,
+      stderr: expect.stringContaining('--yes'),
+    })
+
+    rmSync(join(cluster.directory, 'n1', 'images'), { recursive: true })
+    await until(
+      'n1 reports the loss',
+      async () => outcome(await api.request('n1', '/readyz')) === '503 storage-failed',
+    )
+  })
+})

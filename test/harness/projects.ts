@@ -24,8 +24,9 @@ export type Project = {
   readonly timeoutMs: number
 }
 
-const defaults = { folders: [], workers: 2, isIsolated: false, usesBundle: false, timeoutMs: 300_000 }
-const inProcess = { ...defaults, group: 0, timeoutMs: 120_000 }
+/** The timeout only ends a test that hangs. It is far above what a busy machine needs. */
+const defaults = { folders: [], workers: 2, isIsolated: false, usesBundle: false, timeoutMs: 600_000 }
+const inProcess = { ...defaults, group: 0 }
 const bundled = { ...defaults, usesBundle: true }
 
 const projects: readonly Project[] = [

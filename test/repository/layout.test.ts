@@ -52,7 +52,7 @@ describe('the repository', () => {
   })
 
   test('names no package registry and no machine-specific path', () => {
-    const binary = /\.(png|jpe?g|gif|ico|woff2?|gz|db)$/
+    const binary = /\.(png|jpe?g|gif|ico|woff2?|gz|db|backup)$/
     const found = files.filter((path) => !binary.test(path)).flatMap((path) => foreignNames(path, read(path)))
     expect(found.join('\n')).toBe('')
   })

@@ -1,0 +1,113 @@
+/** Requests to a restored shop, and its responses in a form that two releases can agree on. */
+
+import { createHash } from 'node:crypto'
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { parse } from 'csv-parse/sync'
+import type { StripeGateway } from '../../../node/shop/payments/port.ts'
+import { bootFromBackup } from '../../fixtures/backups.ts'
+import { adminToken, createTestNode, type TestNode } from '../../fixtures/shop.ts'
+import { newCluster } from '../../fixtures/simulated-cluster.ts'
+import { readAttachedXml } from '../../http/shop/invoices/documents.ts'
+import { wallStartMs } from '../../sim/machines/scheduler.ts'
+
+/** A request. Without `token` it is the admin's, or with `login` that account's. */
+export type ApiRequest = {
+  readonly route: string
+  readonly json?: unknown
+  readonly token?: string
+  readonly login?: { readonly email: string; readonly password: string }
+}
+/** A request, and what a release responded. */
+export type Exchange = ApiRequest & { readonly status: number; readonly body: unknown }
+/** Sends an HTTP request to a node. */
+export type Fetch = (path: string, init: RequestInit) => Response | Promise<Response>
+
+/** The address of the recorded shop. */
+export const publicUrl = 'https://shop.test'
+/** Some days after the last change of the recorded shop. */
+export const restoredAtMs = Date.UTC(2026, 1, 8)
+
+/** Fields that depend on the random id of the restored cluster, or on when the request is made. */
+const unstableFields = new Set(['catalogVersion', 'nextAttemptAt', 'deliveries'])
+
+const hash = (bytes: Uint8Array | string): string => createHash('sha256').update(bytes).digest('hex')
+
+/** Returns the path of a release's backup, and what that release responded after restoring it. */
+export function readRecording(version: string): { path: string; exchanges: Exchange[] } {
+  const stem = join(import.meta.dirname, version)
+  const lines = readFileSync(`${stem}.jsonl`, 'utf8').trimEnd().split('\n')
+  return { path: `${stem}.backup`, exchanges: lines.map((line) => JSON.parse(line) as Exchange) }
+}
+
+function toFetch({ app, url }: TestNode): Fetch {
+  return (path, init) => app.fetch(new Request(url + path, init), {})
+}
+
+function parseJson(text: string): unknown {
+  return JSON.parse(text, (key, value: unknown) => (unstableFields.has(key) ? undefined : value))
+}
+
+async function readBody(response: Response): Promise<unknown> {
+  const type = response.headers.get('content-type') ?? ''
+  // The wording of an error is no part of the API.
+  if (!response.ok) return { type: ((await response.json()) as { type: string }).type }
+  if (type.includes('csv')) return parse(await response.text(), { columns: true, bom: true })
+  if (/jsonl|ndjson/.test(type)) return (await response.text()).match(/.+/g)?.map(parseJson) ?? []
+  if (type.includes('json')) return parseJson(await response.text())
+  const bytes = await response.bytes()
+  const xml = readAttachedXml(bytes)
+  return { type, sha256: hash(bytes), ...(xml !== undefined && { xmlSha256: hash(xml) }) }
+}
+
+/** Sends a request. A CSV file becomes its records, and any other file its hash. */
+export async function exchange(fetch: Fetch, request: ApiRequest, admin = adminToken): Promise<Exchange> {
+  const { route, json, login } = request
+  const session = login && (await exchange(fetch, { route: 'POST /api/session', json: login, token: '' }))
+  const token = session ? (session.body as { token: string }).token : (request.token ?? admin)
+  const [method = '', path = ''] = route.split(' ')
+  const response = await fetch(path, {
+    method,
+    headers: {
+      ...(token && { authorization: `Bearer ${token}` }),
+      ...(json !== undefined && { 'content-type': 'application/json' }),
+    },
+    body: json === undefined ? null : JSON.stringify(json),
+  })
+  return { ...request, status: response.status, body: await readBody(response) }
+}
+
+/** Starts a shop of one node at `nowMs`, from a backup unless `file` is null. Its time runs at `speed`. */
+export async function openShopAt(
+  nowMs: number,
+  file: Uint8Array | null,
+  {
+    stripe,
+    speed = 1,
+    seed = nowMs / 100_000,
+  }: { stripe?: StripeGateway; speed?: number; seed?: number } = {},
+) {
+  const cluster = newCluster({ nodes: 1, seed, stripe })
+  await cluster.runFor(nowMs - wallStartMs)
+  await (file === null ? cluster.boot(60_000) : bootFromBackup(cluster, file, { nowMs }))
+  const app = createTestNode(cluster.host('n1'), { publicUrl })
+  // The node finishes the work that the backup interrupted, so that no response depends on the machine's speed.
+  await cluster.runFor(60_000)
+  let stop = cluster.scheduler.runInRealTime(speed)
+  return {
+    cluster,
+    app,
+    fetch: toFetch(app),
+    /** Lets time pass at once. */
+    async skip(durationMs: number) {
+      await stop()
+      await cluster.runFor(durationMs)
+      stop = cluster.scheduler.runInRealTime(speed)
+    },
+    async [Symbol.asyncDispose]() {
+      await app.app.close()
+      await stop()
+      cluster.close()
+    },
+  }
+}

@@ -1,0 +1,128 @@
+/** Writes VERSION.backup and VERSION.jsonl with the release that this file is in. `main.ts` runs it. */
+
+import assert from 'node:assert/strict'
+import { readFileSync, writeFileSync } from 'node:fs'
+import Database from 'better-sqlite3'
+import { application } from '../../../node/shop/modules.ts'
+import { extractShopDatabase } from '../../fixtures/backups.ts'
+import type { Json } from '../../fixtures/shop.ts'
+import {
+  exchange,
+  openShopAt,
+  restoredAtMs,
+  type ApiRequest,
+  type Exchange,
+  type Fetch,
+} from './exchanges.ts'
+import { useEveryFeature } from './shop.ts'
+
+/** These have rows only while a node is between two entries of one erasure, or of one checkout. */
+const transientTables = ['erasure_jobs', 'restored_intents']
+
+const adminPaths =
+  `products history?limit=100 synonyms setup collections stock backorders remote-images orders/export
+  invoices/export withdrawals withdrawals/export payment-methods accounts/export webhooks mail/settings staff
+  staff-settings keys shop pages legal theme theme/draft home snippets redirects checkout-settings discounts review
+  stripe export?format=csv shipments/pick-list audit-log?limit=100`.split(/\s+/)
+const publicPaths = 'products?q=light categories collections home legal payment-methods shipping-countries'
+
+function checkCoverage(file: Uint8Array): void {
+  // SQLite opens no bytes that are marked as having a WAL.
+  const database = new Database(extractShopDatabase(file).fill(1, 18, 20))
+  const list = (sql: string) => database.prepare<[], string>(sql).pluck().all()
+  const empty = Object.entries(application.layout.tables).flatMap(([name, { backup }]) =>
+    backup !== false && list(`SELECT 1 FROM ${name}`).length === 0 ? [name] : [],
+  )
+  assert.deepEqual(empty, transientTables, 'tables without rows')
+  const settings = readFileSync(new URL('../golden/settings.txt', import.meta.url), 'utf8').match(/^\S+/gm)
+  const unset = new Set(settings).difference(new Set(list('SELECT name FROM settings')))
+  assert.deepEqual([...unset], [], 'settings without a value')
+}
+
+/** Reads everything that the books depend on. */
+async function readBooks(fetch: Fetch): Promise<Exchange[]> {
+  const exchanges: Exchange[] = []
+  const get = async (path: string): Promise<Json> => {
+    exchanges.push(await exchange(fetch, { route: `GET /api/admin/${path}` }))
+    return exchanges.at(-1)!.body as Json
+  }
+  for (const { id } of (await get('orders?limit=100'))['items']!)
+    for (const part of ['notes', 'stripe']) await get(`orders/${id}/${part}`)
+  for (const { number } of (await get('invoices?limit=100'))['items']!) await get(`invoices/${number}/pdf`)
+  for (const month of ['2026-01', '2026-02'])
+    for (const path of ['month-end?', 'month-end/export?', 'month-end/export?table=taxes&'])
+      await get(`${path}month=${month}`)
+  return exchanges
+}
+
+async function readTheRest(fetch: Fetch, privateReads: readonly ApiRequest[]): Promise<Exchange[]> {
+  const exchanges: Exchange[] = []
+  const send = async (request: ApiRequest): Promise<Json> => {
+    exchanges.push(await exchange(fetch, request))
+    return exchanges.at(-1)!.body as Json
+  }
+  const get = (path: string) => send({ route: `GET /api/admin/${path}` })
+  for (const path of adminPaths) await get(path)
+  for (const path of publicPaths.split(' ')) await send({ route: `GET /api/${path}`, token: '' })
+  for (const request of privateReads) await send(request)
+  for (const { id } of (await get('customers'))['items']!) await get(`customers/${id}`)
+  for (const type of ['order', 'product', 'staff']) await get(`audit-log?limit=100&type=${type}`)
+  await get('events?limit=100')
+  for (const filter of [
+    'open=on-hold',
+    'open=shipped-unpaid',
+    'payment=paid',
+    'q=licht',
+    'email=urs@example.org',
+  ])
+    await get(`orders/export?${filter}`)
+  for (const handle of ['tea', 'rug'])
+    await send({ route: `GET ${(await get(`products/${handle}`))['images']![0]!['src']}` })
+  // A preview shows what is left of each line, which the order itself does not.
+  const { body } = await exchange(fetch, { route: 'GET /api/admin/orders?limit=100' })
+  for (const { id } of (body as Json)['items']!)
+    await send({
+      route: `POST /api/admin/orders/${id}/refunds/preview`,
+      json: { lines: [{ line: 0, quantity: 1 }] },
+    })
+  return exchanges
+}
+
+/** Goes on with the books: the waiting documents are issued, and an old order gets a credit note. */
+async function continueBooks(fetch: Fetch): Promise<Exchange[]> {
+  const { body } = await exchange(fetch, { route: 'GET /api/admin/orders?number=S-000002' })
+  const refund = { reference: 'later', lines: [{ line: 0, quantity: 1 }] }
+  const exchanges: Exchange[] = []
+  for (const write of [
+    { route: 'POST /api/admin/review/finish', json: { issueDocuments: true } },
+    { route: `POST /api/admin/orders/${(body as Json)['items']![0]!['id']}/refunds`, json: refund },
+  ])
+    // The response has the time of the request.
+    exchanges.push({ ...(await exchange(fetch, write)), body: {} })
+  exchanges.push(await exchange(fetch, { route: 'GET /api/admin/month-end?month=2026-02' }))
+  return exchanges
+}
+
+/** Leaves out what a restore changes: it holds orders and their documents for review, without a deadline. */
+function omitReview(exchanges: readonly Exchange[]): unknown {
+  const fields = new Set(['holds', 'payBy', 'held', 'withheld'])
+  return JSON.parse(JSON.stringify(exchanges), (key, value: unknown) => (fields.has(key) ? undefined : value))
+}
+
+const [stem] = process.argv.slice(2)
+let live: Exchange[] = []
+const { file, privateReads } = await useEveryFeature(async ({ fetch }) => {
+  live = await readBooks(fetch)
+})
+checkCoverage(file)
+await using restored = await openShopAt(restoredAtMs, file, { seed: 1 })
+const books = await readBooks(restored.fetch)
+assert.deepEqual(omitReview(books), omitReview(live))
+const exchanges = [
+  ...books,
+  ...(await readTheRest(restored.fetch, privateReads)),
+  ...(await continueBooks(restored.fetch)),
+]
+writeFileSync(`${stem}.backup`, file)
+writeFileSync(`${stem}.jsonl`, exchanges.map((one) => `${JSON.stringify(one)}\n`).join(''))
+for (const { route, status } of exchanges) if (status !== 200) console.log(`${status} ${route}`)

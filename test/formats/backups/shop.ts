@@ -1,0 +1,423 @@
+/** Two months of a shop that uses every feature, with a restore between them. All its secrets are made up. */
+
+import assert from 'node:assert/strict'
+import { randomUUID } from 'node:crypto'
+import sharp from 'sharp'
+import { brandDefaultsSetting } from '../../../http/core/ui/theme/brand.ts'
+import { themeDefaultsSetting } from '../../../http/core/ui/theme/theme.ts'
+import { acmeSetting } from '../../../node/shop/certificates/state.ts'
+import { dayMs, minuteMs } from '../../../node/util/durations.ts'
+import { takeBackup } from '../../fixtures/backups.ts'
+import { buyerContact } from '../../fixtures/invoices.ts'
+import { until } from '../../fixtures/real-cluster.ts'
+import { adminToken, fetchFrom, guest, stock, type Json, type TestRequest } from '../../fixtures/shop.ts'
+import { StripeConnection, signEvent } from '../../fixtures/stripe/connection.ts'
+import { company, seller, transfer } from '../../http/shop/invoices/documents.ts'
+import { SoftwarePasskey, hire, password, readToken } from '../../http/staff.ts'
+import { photo } from '../../sim/machines/image-hosts.ts'
+import { openShopAt, type ApiRequest } from './exchanges.ts'
+
+type Shop = Awaited<ReturnType<typeof openShopAt>>
+
+const usd = (amount: number) => ({ amount, currency: 'USD' })
+const erika = { email: 'erika.m@example.org', password }
+const farFuture = '2099-01-01T00:00:00.000Z'
+const one = [{ line: 0, quantity: 1 }]
+const stripe = new StripeConnection()
+/** What only the holder of a secret can ask. */
+const privateReads: ApiRequest[] = []
+let shop: Shop
+
+/** Sends a request below /api/, by default as the admin, and asserts that it succeeds. */
+async function call(route: string, json?: unknown, more: TestRequest = {}): Promise<Json> {
+  const [method = '', path = ''] = route.split(' ')
+  const replaces = /^PUT admin\/(synonyms|back|payment|mail|shop|pages|legal|home|snippets|checkout)/
+  const headers = { 'idempotency-key': randomUUID(), ...(replaces.test(route) && { 'if-match': '*' }) }
+  const response = await fetchFrom(shop.app, `/api/${path}`, {
+    method,
+    json,
+    token: adminToken,
+    headers,
+    ...more,
+  })
+  assert(response.status < 300, `${route}: ${response.text}`)
+  return response.json
+}
+
+function importCsv(body: string, query = ''): Promise<Json> {
+  return call(`POST admin/import${query}`, undefined, { type: 'text/csv', body })
+}
+
+async function setUpCatalog(): Promise<void> {
+  await call('POST admin/sample', { discounts: ['WELCOME'] })
+  await call('POST admin/setup/skip', { step: 'storefront', skipped: true })
+  await stock(shop.app)
+  const create = { width: 64, height: 48, channels: 3, background: 'teal' } as const
+  const png = await sharp({ create }).png().toBuffer()
+  const { src } = await call('POST admin/images', undefined, { type: 'image/png', body: new Uint8Array(png) })
+  const measurement = { quantityValue: 250, quantityUnit: 'g', referenceValue: 1, referenceUnit: 'kg' }
+  const tea = { sku: 'TEA', options: { Size: 'S' }, price: usd(799), taxClass: 'reduced', weightGrams: 260 }
+  const product = {
+    title: 'Tea',
+    images: [{ src, alt: 'Tea' }],
+    seoTitle: 'Green tea',
+    metadata: { erp: '7' },
+  }
+  const variants = [{ ...tea, barcode: '4006381333931', unitPriceMeasurement: measurement }]
+  const tin = { sku: 'TIN', options: { Size: 'L' }, price: usd(1_499) }
+  await call('PUT admin/products/tea', { ...product, variants: [...variants, tin] })
+  await call('POST cart/items', { sku: 'TIN', quantity: 1 }, await keepGuest())
+  await call('PUT admin/products/tea', { ...product, variants })
+  const course = { sku: 'COURSE', price: usd(900), requiresShipping: false, taxable: false }
+  await call('PUT admin/products/course', { title: 'Course', variants: [course] })
+  await call('PATCH admin/products/course', { handle: 'tea-course' })
+  const sale = { handles: ['shirt'], change: { kind: 'sale-start', percent: 15, endsAt: farFuture } }
+  const { catalogVersion } = await call('POST admin/products/bulk?dryRun=true', sale)
+  await call('POST admin/products/bulk', { ...sale, catalogVersion })
+  await call('DELETE admin/products/secret')
+  const changes = [
+    { sku: 'LAMP', quantity: 90, expectedQuantity: '*' },
+    { sku: 'SHIRT-M', quantity: 1, expectedQuantity: '*', allowsOversell: true },
+  ]
+  await call('POST admin/stock', { changes })
+  await importCsv('Handle,SKU,Location,On hand\ntea,TEA,Shop,70\n')
+  await call('PUT admin/backorders', { shipsWithinDays: 12 })
+  await call('PUT admin/collections/light', {
+    title: 'Light',
+    filter: { categories: ['lamps'] },
+    inMenu: true,
+  })
+  await call('PUT admin/collections/gifts', { title: 'Gifts', products: ['tea', 'shirt'], sort: 'manual' })
+  await call('PUT admin/synonyms', { groups: [['lamp', 'light']] })
+  const logo = { type: 'image/png', base64: png.toString('base64') }
+  await call('PUT admin/shop', { name: 'Basar', logo, footer: { text: 'Since 1990' } })
+}
+
+async function setUpCheckout(): Promise<void> {
+  const exemption = { reason: 'export' }
+  const parts = [
+    { name: 'GST', rate: '5' },
+    { name: 'RST', rate: '7' },
+  ]
+  await call('PUT admin/checkout-settings', {
+    country: 'DE',
+    timeZone: 'Europe/Berlin',
+    pricesIncludeTax: true,
+    euVat: 'home',
+    seller,
+    payWithinHours: 480,
+    payOnlineWithinMinutes: 5,
+    shippingRates: [
+      { name: 'DHL', countries: ['DE', 'AT', 'CH', 'CA'], price: usd(490), freeFrom: usd(30_000) },
+      { name: 'Pickup', countries: ['DE'], price: usd(0), pickup: { instructions: 'Ring twice.' } },
+    ],
+    taxRates: [
+      { country: 'DE', rate: '19', shipping: 'goods' },
+      { country: 'DE', rate: '7', taxClass: 'reduced', shipping: 'goods' },
+      { country: 'CH', rate: '0', exemption },
+      { country: 'CA', rate: '12', parts },
+    ],
+  })
+  await call('PUT admin/payment-methods', {
+    bankTransfer: { enabled: true, instructions: 'Name the order.', account: transfer.account },
+    onDelivery: { enabled: true, countries: ['DE'] },
+  })
+  for (const discount of [
+    { code: 'WELCOME', value: { type: 'percent', percent: '12.5' }, oncePerCustomer: true },
+    { code: 'FIVE', value: { type: 'amount', amount: usd(500) }, usesMax: 9, endsAt: farFuture },
+    { code: 'SHIP', value: { type: 'free-shipping' }, subtotalMin: usd(1_000) },
+    { code: 'GONE', value: { type: 'free-shipping' } },
+  ])
+    await call('POST admin/discounts', discount)
+  await call('DELETE admin/discounts/GONE')
+}
+
+async function setUpContentAndStaff(): Promise<void> {
+  await call('PUT admin/pages', { pages: [{ name: 'about', title: 'About', text: 'We sell **lamps**.' }] })
+  await call('PUT admin/legal', { pages: { imprint: 'about' }, withdrawalFunction: 'on', withdrawalDays: 30 })
+  await call('PUT admin/home', { heading: 'Welcome', collections: ['light'] })
+  await call('PATCH admin/theme/draft', { css: 'h1 { color: teal }', accent: '#004466', corners: 'pill' })
+  await call('POST admin/theme/publish')
+  await call('PATCH admin/theme/draft', { announcement: { text: 'Spring is coming' } })
+  await call('PUT admin/snippets', {
+    snippets: [{ name: 'Badge', placement: 'footer', html: '<b>Fair</b>' }],
+  })
+  await call('POST admin/redirects', { path: '/old', target: '/pages/about' })
+  const { id } = await call('POST admin/redirects', { path: '/older', target: '/' })
+  await call(`DELETE admin/redirects/${id}`)
+  await call('PUT admin/mail/settings', {
+    senderAddress: 'shop@shop.test',
+    merchantAddress: 'owner@shop.test',
+  })
+  await call('PUT admin/webhooks/erp', { url: 'https://erp.example/hook', events: ['order.paid'] })
+  await call('PUT admin/webhooks/crm', { url: 'https://crm.example/hook', enabled: false })
+  await new SoftwarePasskey().enroll((await hire(shop.app, 'Olga', 'owner')).client)
+  await call('POST admin/staff', {
+    name: 'Paul',
+    email: 'paul@example.org',
+    role: 'packer',
+    sendEmail: false,
+  })
+  const token = String((await call('PUT admin/keys/books', { role: 'accountant' }))['key'])
+  await call('GET admin/invoices', undefined, { token })
+  privateReads.push({ route: 'GET /api/admin/discounts', token }, { route: 'GET /api/admin/keys', token })
+  await call('POST admin/cluster/join-tokens', { ttlSeconds: 600 })
+  // A node's flags write these settings.
+  const { settings } = shop.app.node
+  await settings.update(brandDefaultsSetting, () => ({ description: 'Lamps and tea' }))
+  await settings.update(themeDefaultsSetting, (theme) => ({ ...theme, photoRatio: 'square' as const }))
+  await settings.update(acmeSetting, (state) => ({
+    ...state,
+    account: { key: { k1: 'made up' }, thumbprint: 'made up' },
+  }))
+}
+
+/** Returns a guest whose cart and orders are compared. */
+async function keepGuest(): Promise<{ token: string }> {
+  const { token } = await guest(shop.app)
+  privateReads.push({ route: 'GET /api/cart', token }, { route: 'GET /api/orders', token })
+  return { token }
+}
+
+/** Orders as a new guest, unless `as` is given. `staff` sends a request about the order. */
+async function order(items: Record<string, number>, more: object = {}, as?: { token: string }) {
+  const shopper = as ?? { token: (await guest(shop.app)).token }
+  for (const [sku, quantity] of Object.entries(items))
+    await call('POST cart/items', { sku, quantity }, shopper)
+  const contact = { ...buyerContact, email: `buyer-${randomUUID().slice(0, 4)}@example.org` }
+  const request = { hash: '*', contact, shippingMethod: 'DHL', paymentMethod: 'bank-transfer', ...more }
+  const placed = await call('POST orders', request, { ...shopper, from: '203.0.113.7' })
+  const staff = (route: string, json?: object) =>
+    call(route.replace(/ |$/, ` admin/orders/${placed['id']}`), json)
+  const pay = () => staff('PATCH', { status: 'paid', reference: 'bank' })
+  return { placed, shopper, staff, pay }
+}
+
+async function deliverStripeEvent(): Promise<void> {
+  const { body, signature } = signEvent(stripe.account.events.at(-1)!)
+  const headers = { 'stripe-signature': signature }
+  await call('POST stripe/webhook', undefined, { headers, type: 'application/json', body })
+}
+
+async function orderOnline() {
+  const online = await order({ LAMP: 2 }, { paymentMethod: 'online' })
+  await fetchFrom(shop.app, String(online.placed['paymentUrl']))
+  return { ...online, session: stripe.account.sessions.at(-1)!.id }
+}
+
+async function payOnline(method?: 'debit') {
+  const online = await orderOnline()
+  const payment = stripe.account.pay(online.session, method)!
+  await deliverStripeEvent()
+  return { ...online, payment }
+}
+
+async function serveAccounts(): Promise<void> {
+  const first = { email: buyerContact.email, password }
+  const visitor = { token: (await guest(shop.app)).token }
+  await (await order({ COURSE: 1 }, { contact: buyerContact, shippingMethod: undefined }, visitor)).pay()
+  const account = await call('POST accounts', { ...first, name: 'Erika' }, visitor)
+  const as = { token: String(account['token']) }
+  await call('POST account/verifications', undefined, as)
+  const { mails } = shop.cluster.network.mailServer
+  const link = await until('the link is sent', () => mails.find(({ text }) => /verif\S*token=/.test(text)))
+  await call('POST account/verifications/finish', { token: readToken(link.text) }, as)
+  const { email: _, ...address } = buyerContact
+  for (const id of ['home', 'work']) await call(`PUT account/addresses/${id}`, address, as)
+  await call('DELETE account/addresses/work', undefined, as)
+  const details = { contact: buyerContact, discountCode: 'WELCOME', note: 'A gift', metadata: { crm: '1' } }
+  const { placed, staff, pay } = await order({ LAMP: 2, TEA: 3, 'SHIRT-S': 1 }, details, as)
+  await pay()
+  await staff('POST /shipments', { reference: 'a', lines: one, carrier: 'DHL', tracking: '1' })
+  await staff('PUT /shipments/1/tracking', { carrier: 'DHL', tracking: '2' })
+  await staff('POST /shipments', { reference: 'b', lines: one })
+  await staff('POST /shipments/2/cancel')
+  await staff('POST /refunds', { reference: 'c', lines: [{ line: 1, quantity: 1 }], restock: true })
+  await staff('POST /notes', { text: 'Called back.' })
+  await staff(`DELETE /notes/${(await staff('POST /notes', { text: 'Wrong order.' }))['id']}`)
+  await staff('PATCH', { metadata: { erp: '42' } })
+  await call('POST withdrawals', { name: 'Erika', email: first.email, order: placed['number'] }, as)
+  await call(`POST admin/customers/${account['user']!['id']}/notes`, { text: 'Prefers the phone.' })
+  await call('POST cart/items', { sku: 'TEA', quantity: 2, metadata: { wrap: 'red' } }, as)
+  await call('PUT account/email', erika, as)
+  const traveler = await keepGuest()
+  await (await order({ TEA: 1 }, {}, traveler)).pay()
+  await call('POST cart/items', { sku: 'LAMP', quantity: 1 }, traveler)
+  const other = { token: (await guest(shop.app)).token }
+  await order({ TEA: 1 }, {}, other)
+  await call('DELETE session', undefined, {
+    token: String((await call('POST session', erika, other))['token']),
+  })
+  privateReads.push({
+    route: 'POST /api/cart/quote',
+    json: { contact: buyerContact, discountCode: 'WELCOME' },
+    login: erika,
+  })
+  for (const path of ['cart', 'orders', 'account/addresses'])
+    privateReads.push({ route: `GET /api/${path}`, login: erika })
+
+  const gone = { email: 'gone@example.org', password }
+  const leaver = { token: String((await call('POST accounts', gone, await guest(shop.app)))['token']) }
+  const last = await order(
+    { LAMP: 1 },
+    { contact: { ...buyerContact, name: 'Gone', email: gone.email } },
+    leaver,
+  )
+  await last.pay()
+  await last.staff('PATCH', { status: 'shipped' })
+  await call('POST admin/erasures', { email: gone.email })
+  await importCsv(
+    'First Name,Last Name,Email,Default Address Address1,Note\nIda,Ivo,ida@example.org,Weg 1,VIP\n',
+  )
+  await call('POST password-resets', { email: 'ida@example.org' })
+}
+
+async function sell(): Promise<void> {
+  const business = await order(
+    { LAMP: 1, TEA: 2 },
+    { contact: { ...buyerContact, ...company }, discountCode: 'FIVE' },
+  )
+  await business.staff('PATCH', { status: 'shipped' })
+  await business.staff('POST /payments', { reference: 'part', amount: usd(5_000) })
+  await business.staff('POST /credits', { reference: 'dent', amount: usd(700) })
+  await business.staff('PUT /contact', { ...buyerContact, ...company, company: 'Licht AG' })
+  const invoices = await call(`GET admin/invoices?order=${business.placed['id']}&kind=invoice`)
+  await call(`POST admin/invoices/${invoices['items']![0]!['number']}/reissue`)
+
+  const swiss = {
+    ...buyerContact,
+    email: 'urs@example.org',
+    country: 'CH',
+    postalCode: '8001',
+    city: 'Zürich',
+  }
+  const exported = await order({ 'SHIRT-S': 2 }, { contact: swiss, discountCode: 'SHIP' })
+  await exported.pay()
+  await exported.staff('PATCH', { status: 'shipped' })
+  await exported.staff('POST /exchanges', {
+    returns: one,
+    restock: true,
+    lines: [{ sku: 'SHIRT-M', quantity: 2 }],
+  })
+  const canadian = { ...swiss, country: 'CA', region: 'MB', postalCode: 'R3C 4T3', city: 'Winnipeg' }
+  const returned = await order({ LAMP: 1 }, { contact: canadian })
+  await returned.pay()
+  await returned.staff('PATCH', { status: 'shipped' })
+  await returned.staff('POST /refunds', {
+    reference: 'r',
+    lines: one,
+    shipping: true,
+    fee: usd(300),
+    isReturn: true,
+  })
+  const withdrawal = { name: 'Urs', email: swiss.email, order: returned.placed['number'], items: 'The lamp' }
+  await call('POST withdrawals', withdrawal, returned.shopper)
+  const [newest] = (await call('GET admin/withdrawals'))['items']!
+  await call(`PATCH admin/withdrawals/${newest!['id']}`, { status: 'resolved' })
+
+  const edited = await order({ TEA: 1 }, { shippingMethod: 'Pickup' })
+  const path = `admin/orders/${edited.placed['id']}`
+  const etag = (await fetchFrom(shop.app, `/api/${path}`, { token: adminToken })).headers.get('etag')!
+  const edit = {
+    lines: [
+      { line: 0, sku: 'TEA', quantity: 4 },
+      { sku: 'COURSE', quantity: 1 },
+    ],
+  }
+  await call(`PUT ${path}/lines`, edit, { headers: { 'if-match': etag } })
+  await edited.staff('POST /payments', { reference: 'too much', amount: usd(9_000) })
+  await (await order({ TEA: 1 }, { paymentMethod: 'on-delivery' })).staff('PATCH', { status: 'shipped' })
+  const regretted = await order({ TEA: 1 })
+  await call(`POST orders/${regretted.placed['id']}/cancel`, undefined, regretted.shopper)
+  await order({ TEA: 1 }, { paymentMethod: 'online' })
+  const expired = await order({ LAMP: 1 }, { paymentMethod: 'online' })
+  await shop.skip(7 * minuteMs)
+  await expired.staff('POST /reopen')
+  await expired.pay()
+  const canceled = await order({ LAMP: 1 })
+  await canceled.pay()
+  await canceled.staff('POST /cancel', { restock: true })
+  const lines = [{ sku: 'LAMP', quantity: 1, unitPrice: usd(9_999) }]
+  const byPhone = await call('POST admin/orders', { lines, contact: buyerContact, shippingMethod: 'DHL' })
+  await call(`POST admin/orders/${byPhone['id']}/payment-requests`)
+}
+
+async function sellWithStripe(): Promise<void> {
+  const { account } = stripe
+  const refunded = await payOnline()
+  await refunded.staff('POST /refunds', { reference: 'a', lines: one })
+  await until('Stripe has refunded', async () => (await refunded.staff('GET'))['refunded']!['amount'] !== 0)
+  account.refundInDashboard(refunded.payment, 150)
+  await deliverStripeEvent()
+  for (const status of ['needs_response', 'lost'] as const) {
+    account.dispute((await payOnline()).payment, status)
+    await deliverStripeEvent()
+  }
+  account.refundStatus = 'pending'
+  for (const reference of ['fails', 'stays pending']) {
+    const count = account.refunds.length
+    await (await payOnline()).staff('POST /refunds', { reference, amount: usd(1_000) })
+    const refund = await until('Stripe has the refund', () => account.refunds[count])
+    if (reference === 'fails') account.settleRefund(refund, 'failed')
+    await deliverStripeEvent()
+  }
+  await payOnline('debit')
+  await orderOnline()
+}
+
+async function open(nowMs: number, file: Uint8Array | null): Promise<Shop> {
+  shop = await openShopAt(nowMs, file, { stripe: stripe.gateway, speed: 5 })
+  const { network } = shop.cluster
+  network.hasSmtp = () => true
+  network.imageHosts.respond = (url) =>
+    url.includes('rug') ? photo(url) : { kind: 'no-response', reason: 'refused' }
+  return shop
+}
+
+async function runJanuary(): Promise<Buffer> {
+  await using january = await open(Date.UTC(2026, 0, 28), null)
+  for (const step of [setUpCatalog, setUpCheckout, setUpContentAndStaff, serveAccounts, sell]) await step()
+  await sellWithStripe()
+  const file = await takeBackup(january.app.host)
+  // The restore loses this order, and Stripe keeps its payment.
+  await payOnline()
+  return file
+}
+
+/**
+ * Runs the shop until February, when it is still in the review after its restore, and returns its backup.
+ * `inspect` sees the shop just before the backup.
+ */
+export async function useEveryFeature(inspect: (shop: Shop) => Promise<void>) {
+  await stripe.gateway.load()
+  await using february = await open(Date.UTC(2026, 1, 3), await runJanuary())
+  const old = (await call('GET admin/orders?sort=oldest&status=placed'))['items']!
+  await call(`POST admin/orders/${old[0]!['id']}/payments`, { reference: 'held', amount: old[0]!['total'] })
+  await call(`POST admin/orders/${old[1]!['id']}/release`, {})
+  await call('POST admin/staff-settings/finish-review')
+  const { staff, pay } = await order({ LAMP: 3, TEA: 1 })
+  await pay()
+  await staff('POST /refunds', { reference: 'goodwill', amount: usd(250) })
+  await order({ LAMP: 1, TEA: 1 }, { discountCode: 'FIVE' })
+  await call('DELETE session', undefined, {
+    token: String((await call('POST session', erika, { token: '' }))['token']),
+  })
+  const importImage = (name: string) =>
+    importCsv(
+      `Handle,Title,Variant SKU,Variant Price,Image Src\n${name},A ${name},${name},9.00,https://old.example/${name}.jpg\n`,
+      '?copyImages=true',
+    )
+  for (const name of ['rug', 'mat']) await importImage(name)
+  await until('an image is copied', async () =>
+    String((await call('GET products/rug'))['images']![0]!['src']).startsWith('/'),
+  )
+  await importCsv('Redirect from,Redirect to\n/shop/lamp.html,/products/lamp\n')
+  await february.skip(6 * minuteMs)
+  // While the clocks are in doubt, an invoice waits for its date.
+  february.app.host.running.clock.jumpWall(2 * dayMs)
+  await february.skip(10_000)
+  await (await order({ LAMP: 1 })).pay()
+  await inspect(february)
+  await importImage('vase')
+  return { file: await takeBackup(february.app.host), privateReads }
+}

@@ -7,7 +7,7 @@ import { beaconSchema, type Beacon } from '../shop/backup/beacons.ts'
 import { joinPieces } from '../shop/backup/file.ts'
 import type { BackupStorage } from '../shop/backup/schedule.ts'
 import { orderIdSchema, userIdSchema } from '../util/id-schemas.ts'
-import type { NodeName, OrderId, UserId } from '../util/ids.ts'
+import type { ClusterId, NodeName, OrderId, UserId } from '../util/ids.ts'
 import { FileProcess } from './file-process.ts'
 
 /** The longest wait for one file operation. Deleting a large backup can take many seconds. */
@@ -15,24 +15,33 @@ const defaultTimeoutMs = 60_000
 /** Pieces of a backup are collected to this size, because each write opens the file, which is slow on a network mount. */
 const writeSizeBytesMin = 1024 * 1024
 
-const filePattern = /^shop-(\d{6,})-(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)Z\.backup$/
+const filePattern = /^shop-(\d{6,})-(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)Z(?:-([0-9a-f]{8}))?\.backup$/
 const beaconPattern = /^beacon-[0-9a-f]{32}\.json$/
 const erasedPattern = /^erased-accounts-.+\.txt$/
 
 /** A backup's file. Its `sequence` is above that of all files before it, so a wrong clock can't change their order. */
-type BackupFile = { readonly name: string; readonly sequence: number; readonly atMs: number }
+type BackupFile = {
+  readonly name: string
+  readonly sequence: number
+  readonly atMs: number
+  /** Tells shops apart. The names of 1.0.0-rc.1 have none. */
+  readonly shop: string | undefined
+}
 
-/** Returns a name such as `shop-000042-20260131T140000Z.backup`. */
-function toFileName(sequence: number, atMs: number): string {
+const toShopTag = (origin: ClusterId): string => origin.slice(0, 8)
+
+/** Returns a name such as `shop-000042-20260131T140000Z-5f3a9c1e.backup`. */
+function toFileName(sequence: number, atMs: number, origin: ClusterId): string {
   const time = new Date(atMs).toISOString().replaceAll(/[-:]|\.\d+/g, '')
-  return `shop-${String(sequence).padStart(6, '0')}-${time}.backup`
+  return `shop-${String(sequence).padStart(6, '0')}-${time}-${toShopTag(origin)}.backup`
 }
 
 function parseFileName(name: string): BackupFile | null {
-  const parts = filePattern.exec(name)?.slice(1).map(Number)
-  if (parts === undefined) return null
+  const match = filePattern.exec(name)
+  if (match === null) return null
+  const parts = match.slice(1, -1).map(Number)
   const [sequence, year, month, ...rest] = parts as [number, number, number, number, number, number, number]
-  return { name, sequence, atMs: Date.UTC(year, month - 1, ...rest) }
+  return { name, sequence, atMs: Date.UTC(year, month - 1, ...rest), shop: match.at(-1) }
 }
 
 /** Returns the backups among file names, the one that was written last first. */
@@ -68,7 +77,7 @@ export class BackupDirectory implements BackupStorage {
     return (await this.#list())[0]?.atMs ?? 0
   }
 
-  async write(atMs: number, pieces: AsyncIterable<Uint8Array>): Promise<number> {
+  async write(atMs: number, pieces: AsyncIterable<Uint8Array>, origin: ClusterId): Promise<number> {
     const files = this.#files
     const part = join(this.#path, `unfinished-${this.#node}.part`)
     await this.#create()
@@ -91,7 +100,7 @@ export class BackupDirectory implements BackupStorage {
       if ((await files.run('stat', part)).size !== sizeBytes)
         throw new Error(`${part} was changed while it was written`)
       const [newest] = await this.#list()
-      await files.run('rename', part, join(this.#path, toFileName((newest?.sequence ?? 0) + 1, atMs)))
+      await files.run('rename', part, join(this.#path, toFileName((newest?.sequence ?? 0) + 1, atMs, origin)))
       await files.run('fsync', this.#path)
       return sizeBytes
     } catch (error) {
@@ -101,8 +110,9 @@ export class BackupDirectory implements BackupStorage {
     }
   }
 
-  async prune(keep: number): Promise<void> {
-    for (const { name } of (await this.#list()).slice(keep))
+  async prune(keep: number, origin: ClusterId): Promise<void> {
+    const own = (await this.#list()).filter(({ shop }) => shop === toShopTag(origin))
+    for (const { name } of own.slice(keep))
       await this.#files.run('rm', join(this.#path, name), { force: true })
   }
 

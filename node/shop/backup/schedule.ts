@@ -2,7 +2,7 @@ import { clockToleranceMs, getTrustedMs } from '../../core/log/calendar.ts'
 import type { Core } from '../../core/wiring.ts'
 import type { Emitter } from '../../util/emitter.ts'
 import { isSoukError } from '../../util/errors.ts'
-import type { MemberId, OrderId, UserId } from '../../util/ids.ts'
+import type { ClusterId, MemberId, OrderId, UserId } from '../../util/ids.ts'
 import { every, pause } from '../../util/timing.ts'
 import type { BackupService } from './backups.ts'
 import type { BeaconStore } from './beacons.ts'
@@ -32,9 +32,9 @@ export interface BackupStorage extends BeaconStore {
   /** Returns the date of the backup that was written last, or 0 if there is none. */
   newestAtMs(): Promise<number>
   /** Writes a backup atomically and returns its size in bytes. Leaves no file behind on failure. */
-  write(atMs: number, pieces: AsyncIterable<Uint8Array>): Promise<number>
-  /** Deletes all backups but the `keep` that were written last. */
-  prune(keep: number): Promise<void>
+  write(atMs: number, pieces: AsyncIterable<Uint8Array>, origin: ClusterId): Promise<number>
+  /** Deletes all backups of the shop `origin` but the `keep` that were written last. Another shop's stay. */
+  prune(keep: number, origin: ClusterId): Promise<void>
   /** Durably records the erasure of users and orders, so that restoring an older backup erases them again. */
   noteErased(ids: readonly (UserId | OrderId)[]): Promise<void>
 }
@@ -174,15 +174,18 @@ export class BackupScheduler {
   }
 
   async #take({ storage, keep }: ScheduleSettings): Promise<void> {
-    const { backups, clusterTime, clock, metrics, logger } = this.#context
+    const { backups, clusterTime, clock, metrics, logger, stores } = this.#context
     const beganMs = clock.monotonicMs()
     const atMs = getTrustedMs(clusterTime)
-    const sizeBytes = await storage.write(atMs, await backups.take())
+    const pieces = await backups.take()
+    // Only a member takes backups, and a member knows its cluster.
+    const origin = stores.shop.timelines.origin()!
+    const sizeBytes = await storage.write(atMs, pieces, origin)
     this.#newestAtMs = atMs
     metrics.add('backups_taken_total')
     logger.info({ sizeBytes, tookMs: Math.round(clock.monotonicMs() - beganMs) }, 'took a backup')
     try {
-      await storage.prune(keep)
+      await storage.prune(keep, origin)
     } catch (error) {
       this.#logError(error, 'could not delete an old backup')
     }

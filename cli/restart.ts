@@ -2,19 +2,27 @@
 
 import { spawnSync } from 'node:child_process'
 import { fetchClusterStatus, parseProblem, toCliError, tryFetch, type ClusterClient } from './client.ts'
-import { CliError, ConfirmationRequiredError } from './errors.ts'
+import { CliError, ConfirmationRequiredError, getErrorCode } from './errors.ts'
 import { slowPollIntervalMs, waitUntil, waitWithProgress } from './wait.ts'
 
 const logHint = 'See: sudo journalctl -u souk'
+/** `TimeoutStopSec` of the service. */
+const stopTimeoutMs = 30_000
 
-function systemctl(...args: string[]): string {
+const ignore = (): null => null
+
+function systemctl(args: readonly string[], timeoutMs?: number): string {
   const { status, stdout, stderr, error } = spawnSync('systemctl', [...args, 'souk.service'], {
     encoding: 'utf8',
+    timeout: timeoutMs,
   })
+  if (getErrorCode(error) === 'ETIMEDOUT') throw new CliError(`the node has not started in time. ${logHint}`)
   if (status !== 0)
     throw new CliError(`systemctl ${args[0]} failed: ${error?.message ?? stderr.split('\n')[0]} ${logHint}`)
   return stdout.trim()
 }
+
+const showService = (property: string): string => systemctl(['show', `--property=${property}`, '--value'])
 
 /**
  * Acquires or releases the lease. Returns null, or why that is not possible now. It never fails over, because the lease
@@ -67,17 +75,24 @@ export async function restartNode(
 ): Promise<string> {
   if (process.getuid?.() !== 0)
     throw new CliError('only root can restart the service; run: sudo souk restart')
-  const isActive = (): boolean => systemctl('show', '--property=ActiveState', '--value') === 'active'
+  const isActive = (): boolean => showService('ActiveState') === 'active'
   const needsLease = !isForced && isActive()
   if (needsLease) await waitForLease(client, timeoutMs)
-  systemctl('restart')
+  const deadlineMs = performance.now() + stopTimeoutMs + timeoutMs
+  systemctl(['restart'], stopTimeoutMs + timeoutMs)
+  const invocation = showService('InvocationID')
   if (!isActive())
     throw new CliError(`the service did not start; has souk init or souk join set up this host? ${logHint}`)
-  const blocker = await waitWithProgress(async () => {
-    if ((await tryFetch(`${restarted.url}/readyz`))?.ok === true)
-      return needsLease ? await changeLease(restarted, 'DELETE') : null
-    return 'The node is starting.'
-  }, timeoutMs)
+  const findBlocker = async (): Promise<string | null> => {
+    const isReady = (await tryFetch(`${restarted.url}/readyz`))?.ok === true
+    if (!isActive() || showService('InvocationID') !== invocation)
+      throw new CliError(`the node has exited after its start. ${logHint}`)
+    if (!isReady) return 'The node is starting.'
+    // A forced restart may follow one that failed and still has the lease, but it does not depend on a quorum.
+    if (!needsLease) return await changeLease(restarted, 'DELETE').then(ignore, ignore)
+    return await changeLease(restarted, 'DELETE')
+  }
+  const blocker = await waitWithProgress(findBlocker, Math.min(timeoutMs, deadlineMs - performance.now()))
   if (blocker !== null) {
     const reason = (await fetchClusterStatus(restarted.url))?.condition.troubles[0]?.sentence ?? blocker
     throw new CliError(`the node has restarted, but is not ready: ${reason} ${logHint}`)

@@ -366,6 +366,6 @@ export function createRestorePorts() {
 
 export { readReloadableConfig }
 export { requestEnrollment } from './core/network/enrollment.ts'
-export { peekClusterId } from './core/state/storage.ts'
+export { findDirectoryRefusal, peekClusterId } from './core/state/storage.ts'
 export { checkBucket } from './process/backup-target.ts'
 export { restoreFile, restoreFrom, verifyRestorable } from './process/restore.ts'

@@ -1,6 +1,8 @@
 import { duration } from '../../node/process/flag-values.ts'
 import { ClusterClient, clusterFlags } from '../client.ts'
 import { defineCommand } from '../command.ts'
+import { CliError } from '../errors.ts'
+import { readDataDirectory } from '../host/settings-file.ts'
 import { restartNode } from '../restart.ts'
 
 /** `souk restart`: restarts this host's service when the other nodes can spare it. */
@@ -8,7 +10,7 @@ export const command = defineCommand({
   summary: 'restart this host’s node when the others can spare it',
   details:
     'Hosts that run it at the same time take turns. It ends when the node is ready again.\n' +
-    'Installing a newer Debian package runs it for you.',
+    'Installing another Debian package runs it for you. If the node does not start, the previous release runs again.',
   examples: ['souk restart', 'souk restart --yes'],
   operands: [],
   flags: {
@@ -21,8 +23,16 @@ export const command = defineCommand({
       fallback: '2m',
     },
     yes: { help: 'restart now, even if that interrupts the shop', typed: true },
+    check: { help: 'only check that this release reads this host’s data directory', typed: true },
   },
   async run({ flags }) {
+    if (flags.check) {
+      const { findDirectoryRefusal } = await import('../../node/main.ts')
+      const directory = readDataDirectory()
+      const refusal = findDirectoryRefusal(directory)
+      if (refusal !== null) throw new CliError(`${directory}: ${refusal}`)
+      return { json: { directory }, text: `This release can use ${directory}.` }
+    }
     const node = await restartNode(ClusterClient.fromFlags(flags), {
       timeoutMs: flags.wait,
       isForced: flags.yes,

@@ -6,7 +6,7 @@ import type { Variables } from '../../node/process/command-line.ts'
 import { ClusterClient } from '../client.ts'
 import { CliError } from '../errors.ts'
 import { restartNode } from '../restart.ts'
-import { configDirectory, readIfPresent, toLocalUrl } from './settings-file.ts'
+import { configDirectory, defaultDataDirectory, readIfPresent, toLocalUrl } from './settings-file.ts'
 
 /** What the host commands need of the operating system. Tests replace it. */
 export type Machine = {
@@ -99,7 +99,7 @@ export function openMachine(): Machine {
   lockHost()
   return {
     configDirectory,
-    dataDirectory: '/var/lib/souk',
+    dataDirectory: defaultDataDirectory,
     hostName: hostname(),
     addresses: Object.values(networkInterfaces()).flatMap((all = []) => all.map(({ address }) => address)),
     owner: { uid: Number(run('id', '-u', 'souk')), gid: Number(run('id', '-g', 'souk')) },

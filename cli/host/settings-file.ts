@@ -8,6 +8,8 @@ import { getErrorCode } from '../errors.ts'
 
 /** The directory of the service's settings and secrets. */
 export const configDirectory = '/etc/souk'
+/** The service's data directory, unless the settings name another. */
+export const defaultDataDirectory = '/var/lib/souk'
 /** The name of the settings file in `configDirectory`. */
 export const settingsFileName = 'souk.env'
 
@@ -49,6 +51,12 @@ export function editSettings(text: string | null, changes: Variables): string {
 /** Returns the URL at which commands on this host reach a node with these settings. */
 export function toLocalUrl({ SOUK_ADMIN_HTTP, SOUK_HTTP }: Variables): string {
   return deriveNodeUrl(SOUK_ADMIN_HTTP || SOUK_HTTP || '[::]:8080', '127.0.0.1:0')
+}
+
+/** Returns the service's data directory. Only root can read the settings. */
+export function readDataDirectory(): string {
+  const settings = parseSettings(readIfPresent(`${configDirectory}/${settingsFileName}`))
+  return settings['SOUK_DATA'] ?? defaultDataDirectory
 }
 
 /** Returns what other commands take from the service's settings: its URL and its backups. Only root can read them. */

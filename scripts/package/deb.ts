@@ -88,20 +88,19 @@ export function writeDeb(out: string, { program, nodePrefix, version, compressio
   for (const path of globSync(['CHANGELOG.md', 'docs/*.md', 'deploy/*.*'], { cwd: root }))
     write(`usr/share/doc/souk/${path}`, read(path))
 
-  const checksums = formatChecksums(tree)
+  const contents = createHash('sha256').update(formatChecksums(tree)).digest('hex')
   const values: Record<string, string> = {
     // A tilde sorts a prerelease before its release.
     VERSION: version.replaceAll('-', '~'),
     ARCHITECTURE: run('dpkg', '--print-architecture').trim(),
     SIZE: String(Number.parseInt(run('du', '-sk', tree))),
-    RELEASE: `${version}-${createHash('sha256').update(checksums).digest('hex').slice(0, 8)}`,
+    RELEASE: `${version}-${contents.slice(0, 8)}`,
   }
-  write('DEBIAN/md5sums', checksums)
-  for (const name of ['control', 'postinst', 'prerm', 'postrm'])
-    write(
-      `DEBIAN/${name}`,
-      read(`deploy/debian/${name}`).replaceAll(/@([A-Z]+)@/g, (all, key: string) => values[key] ?? all),
-    )
+  const fill = (name: string): string =>
+    read(`deploy/debian/${name}`).replaceAll(/@([A-Z]+)@/g, (all, key: string) => values[key] ?? all)
+  write('usr/lib/souk/activate', fill('activate'))
+  write('DEBIAN/md5sums', formatChecksums(tree))
+  for (const name of ['control', 'postinst', 'prerm', 'postrm']) write(`DEBIAN/${name}`, fill(name))
   run('chmod', '-R', 'u=rwX,go=rX', tree)
   const file = join(out, `souk_${version}_${values['ARCHITECTURE']}.deb`)
   run('dpkg-deb', '--root-owner-group', `-Z${compression}`, '-z6', '--build', tree, file)

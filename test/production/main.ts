@@ -24,6 +24,7 @@ import {
 
 const root = join(import.meta.dirname, '../..')
 const versions = ['1.0.0', '1.0.1'] as const
+const brokenVersion = '1.0.2'
 const lostOrdersMsMax = 10_000
 /** Less than a node takes to stop and start. */
 const upgradeGapMsMax = 5_000
@@ -35,6 +36,13 @@ for (const version of versions)
     `node "$1/scripts/package/main.ts" --out dist --version ${version} --compression none --no-tarball; mv dist/*.deb home`,
     root,
   )
+// The same package as the newest, but its node exits at once.
+await sh(`
+  dpkg-deb --raw-extract home/souk_${versions[1]}_*.deb broken
+  sed -i 's/${versions[1]}/${brokenVersion}/' broken/DEBIAN/control broken/usr/lib/souk/activate
+  sed -i '2i [ "$1" != start ] || { echo "a bug in ${brokenVersion}"; exit 1; }' broken/usr/lib/souk/package/bin/souk
+  dpkg-deb -Znone --build broken home
+  rm -r broken`)
 const internet = await startInternet()
 const { hosts, s3 } = internet
 const [a, b, c] = hosts
@@ -210,6 +218,22 @@ await step('Three hosts that upgrade at once take turns', async () => {
     times.toSorted((one, other) => one - other),
     'two restarts overlap',
   )
+  assert.deepEqual(await listLostPurchases(), [])
+})
+
+await step('Three hosts that install a release that does not start go back in turn', async () => {
+  const gapMs = await orderDuring(() =>
+    onAll((host) =>
+      assert.rejects(install(host, brokenVersion), /exited with 100[^]*a bug in[^]*runs 1\.0\.1 again/),
+    ),
+  )
+  assert(gapMs < upgradeGapMsMax)
+  await onAll(async (host) => {
+    await host.run(`sudo apt install -y --allow-downgrades ./souk_${versions[1]}_*.deb`)
+    assert.equal(await host.run('sudo dpkg --audit'), '')
+    assert.equal(await readRunningVersion(host), versions[1])
+  })
+  await waitUntilHealthy()
   assert.deepEqual(await listLostPurchases(), [])
 })
 

@@ -11,8 +11,8 @@ import type { HealthIssue } from '../monitoring/health.ts'
 import { monitoringModule } from '../monitoring/module.ts'
 import type { ClusterView } from '../monitoring/status.ts'
 
-/** Twice the time in which a node stops. After that, its absence keeps the others from restarting. */
-const leaseDurationMs = 60_000
+/** Long enough to wait two minutes for a release that never gets ready, and to go back to the previous one. */
+const leaseDurationMs = 5 * 60_000
 
 type Lease = { readonly node: NodeName; readonly expiresAtMs: number }
 

@@ -93,7 +93,7 @@ export const clusterRoutes = [
     handler: async ({ shop }) => ({ now: new Date(await shop.node.cluster.confirmClocks()).toISOString() }),
   }),
   administrator('system').put('/api/admin/cluster/restart-lease', {
-    summary: 'Acquire the exclusive right to restart this node, for one minute, if the others can spare it',
+    summary: 'Acquire the exclusive right to restart this node, for five minutes, if the others can spare it',
     query: z.object({
       confirm: z
         .enum(['downtime'])

@@ -32,12 +32,20 @@ test('of three nodes that ask at once, one gets the lease, and keeps it until it
   expect(await cluster.run(acquire(other))).toBe('granted')
 })
 
+test('the lease outlasts a release that never gets ready, and the way back', async () => {
+  const cluster = await startHealthy(3)
+  const [holder, other] = cluster.hosts as [Host, Host]
+  expect(await cluster.run(acquire(holder))).toBe('granted')
+  await cluster.runFor(200_000)
+  expect(await cluster.run(acquire(other))).toBe('n1 is restarting.')
+})
+
 test('the lease expires, but a holder that stays down holds up the others', async () => {
   const cluster = await startHealthy(3)
   const [holder, other] = cluster.hosts as [Host, Host]
   expect(await cluster.run(acquire(holder))).toBe('granted')
   holder.kill()
-  await cluster.runFor(70_000)
+  await cluster.runFor(310_000)
   expect(await cluster.run(acquire(other))).toBe('n1 is dead.')
   await cluster.bringBack(holder)
   await waitUntilHealthy(cluster)

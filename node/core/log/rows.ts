@@ -1,3 +1,4 @@
+import { hourMs } from '../../util/durations.ts'
 import { Emitter } from '../../util/emitter.ts'
 import type { ClusterId, LogIndex, Term } from '../../util/ids.ts'
 import type { RaftConfig } from '../raft/types.ts'
@@ -6,11 +7,24 @@ import { Meta } from '../sqlite/meta.ts'
 import { initialCalendar, type Calendar } from './calendar.ts'
 import { VersionTable } from './catalog-versions.ts'
 import { DeduplicationTable } from './deduplication.ts'
+import { isInEffect, type ClusterLevel, type Feature } from './feature-level.ts'
 
 /** The last applied log entry, and the Raft configuration as of that entry. */
 export type AppliedState = { index: LogIndex; term: Term; config: RaftConfig }
 /** The applied state of an empty database. */
 const nothingApplied: AppliedState = { index: 0, term: 0, config: { voters: [], learners: [] } }
+
+/** An entry that failed and has no effect. */
+type SkippedEntry = {
+  readonly index: LogIndex
+  readonly kind: string
+  /** The calendar's time then. */
+  readonly atMs: number
+  /** Whether another entry was skipped in the hour before, as when a job keeps retrying its command. */
+  readonly isRepeat: boolean
+}
+/** A voter that fails at an older entry than these needs a snapshot. */
+const skippedEntriesMax = 20
 
 /** The log's own state in `shop.db`: the applied index, cluster time, stored results and catalog versions. */
 export class LogRows {
@@ -71,6 +85,41 @@ export class LogRows {
 
   setLastChange(index: LogIndex, atMs: number): void {
     this.meta.set('last_change', { index, atMs: Math.floor(atMs) })
+  }
+
+  /** Returns the cluster's feature level, or null before `cluster.create`. */
+  clusterLevel(): ClusterLevel | null {
+    return this.meta.get<ClusterLevel | null>('cluster_level', null)
+  }
+
+  /** Returns whether a command or a change of a rule is in effect. All voters switch at the same log entry. */
+  supports(feature: Feature): boolean {
+    return isInEffect(feature, this.clusterLevel())
+  }
+
+  setClusterLevel(level: ClusterLevel | null): void {
+    this.meta.set('cluster_level', level)
+  }
+
+  /** Returns the latest skipped entries, oldest first. */
+  skippedEntries(): readonly SkippedEntry[] {
+    return this.meta.get<readonly SkippedEntry[]>('skipped_entries', [])
+  }
+
+  addSkippedEntry(index: LogIndex, kind: string): void {
+    const [earlier, atMs] = [this.skippedEntries(), this.calendarMs()]
+    const isRepeat = atMs - (earlier.at(-1)?.atMs ?? -Infinity) < hourMs
+    this.meta.set('skipped_entries', [...earlier, { index, kind, atMs, isRepeat }].slice(-skippedEntriesMax))
+  }
+
+  /**
+   * Returns the index through which a later release may not be able to replay the log: the last rise of the
+   * feature level, or the last skipped entry. The log is compacted through it, and a full backup follows.
+   * Repeated skips don't count, because their backups would displace the older ones.
+   */
+  replayBarrier(): LogIndex {
+    const skipped = this.skippedEntries().findLast(({ isRepeat }) => !isRepeat)
+    return Math.max(this.clusterLevel()?.index ?? 0, skipped?.index ?? 0)
   }
 
   clearApplied(): void {

@@ -107,7 +107,7 @@ export const clusterRoutes = [
     handler: ({ shop, body }) => shop.node.cluster.skipEntry(body.index),
   }),
   administrator('system').put('/api/admin/cluster/restart-lease', {
-    summary: 'Acquire the exclusive right to restart this node, for one minute, if the others can spare it',
+    summary: 'Acquire the exclusive right to restart this node, for five minutes, if the others can spare it',
     query: z.object({
       confirm: z
         .enum(['downtime'])

@@ -74,10 +74,14 @@ export async function requestPasswordReset({ shop, context }: AppRequest, email:
  * @throws `forbidden` for an invalid, expired or used token, `unauthorized` for a deleted account, `too-many-requests`
  */
 export async function resetPassword(request: AppRequest, { token, password }: z.output<typeof resetBody>) {
-  const { passwordLinks, node } = request.shop
+  const { auth, passwordLinks, node } = request.shop
   const claims = passwordLinks.verify(token)
   if (claims === null) throw new SoukError('forbidden', 'this link is invalid or has expired')
-  const reset = (guest?: UserId) => node.users.resetPassword(omitUndefined({ ...claims, password, guest }))
+  const credentials = auth.authenticate(request.context)
+  const isLoggedIn = credentials.kind === 'session' && credentials.claims.user === claims.user
+  const { user, since } = claims
+  const reset = (guest?: UserId) =>
+    node.users.resetPassword(omitUndefined({ user, since, isLoggedIn, password, guest }))
   return await limitingGuesses({ ...request, user: claims.user }, () => replacingGuest(request, reset))
 }
 

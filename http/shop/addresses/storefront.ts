@@ -64,12 +64,13 @@ const form = shopperForm({
   },
 })
 
-/** The pages that add, edit and delete a saved address. `?order=` fills in a new one from that order. */
+/** The pages that add, edit and delete a saved address. `?order=` fills in a new one from that order, if the account has placed it. */
 export const addressPages = [
   customers().get(`${addressBookPath}/new`, { cost: costs.remote }, async (visit) => {
     const id = visit.context.req.query('order')
     const found = id === undefined ? null : await requireOrder(visit.shop, visit.user, parseOrderId(id))
-    return await form.show(visit, addressToFormValues(found?.order.contact ?? {}))
+    const contact = found?.order.isMatchedByEmail ? undefined : found?.order.contact
+    return await form.show(visit, addressToFormValues(contact ?? {}))
   }),
   customers().get(`${addressBookPath}/:address`, { cost: costs.remote }, async (visit) => {
     const saved = await visit.shop.node.addresses.list(visit.user)

@@ -99,7 +99,7 @@ function figuresHtml(shop: AppContext, customer: Customer): Html {
 async function customerView(visit: AdminVisit): Promise<View> {
   const { shop, context, staff } = visit
   const customer = await shop.node.customers.get(context.req.param('id') ?? '')
-  const { id, email, name, lastOrder, notes } = customer
+  const { id, email, name, notes } = customer
   const page = await shop.node.orders.list({
     email,
     ...omitUndefined(checkQuery(nonEmptyQuery(context), pageQuery)),
@@ -109,7 +109,7 @@ async function customerView(visit: AdminVisit): Promise<View> {
     statusBadge(shop, order),
     formatMoney(shop, order.total),
   ])
-  const create = html`<a role="button" href="/admin/orders/new${lastOrder && `?from=${lastOrder.id}`}"
+  const create = html`<a role="button" href="/admin/orders/new?from=${id}"
     >${t('Create order')}</a
   >`
   const erase = buttonForm(

@@ -277,6 +277,10 @@ export const orderResponse = responseObject('Order', {
     .optional()
     .describe('Why the order must not ship. Absent if there is no reason. Staff only'),
   exchangeFor: orderReferenceField.describe('The order whose returned items this one replaces'),
+  isMatchedByEmail: z
+    .literal(true)
+    .optional()
+    .describe('The account has not placed the order, which only names its email. Never fill in a form from it'),
   catalogVersion: z.int(),
   createdAt: timeField,
   placedAt: timeField.optional(),

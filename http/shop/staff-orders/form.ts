@@ -66,7 +66,7 @@ function listRows(typed: FormValues): number[] {
   return rows.map(Number).slice(0, orderLinesMax)
 }
 
-/** Returns the values of a new form. `contact` is that of an earlier order of the customer. */
+/** Returns the values of a new form. `contact` is the customer's. */
 export function createValues(shop: AppContext, { kind, order }: Task, contact: Contact = {}): FormValues {
   const key = randomUUID()
   if (order === null)

@@ -3,8 +3,8 @@
 import type { Draft, Preview } from '../../../node/shop/staff-orders/draft.ts'
 import { findEditProblem, findExchangeProblem } from '../../../node/shop/staff-orders/problems.ts'
 import type { StockItem } from '../../../node/shop/stock/stock.ts'
-import { SoukError, isSoukError } from '../../../node/util/errors.ts'
-import { parseOrderId, type OrderId, type Sku } from '../../../node/util/ids.ts'
+import { SoukError, ignoreNotFound, isSoukError } from '../../../node/util/errors.ts'
+import { type OrderId, type Sku } from '../../../node/util/ids.ts'
 import type { AppContext } from '../../core/context.ts'
 import { queryTextLengthMax } from '../../core/limits.ts'
 import { adminPage, type AdminVisit } from '../../core/routes/admin-page.ts'
@@ -141,18 +141,14 @@ async function loadTask({ shop, context }: AdminVisit, kind: Task['kind']): Prom
   return { kind, order: (await shop.node.orders.get(pathOrder(context))).order }
 }
 
-/** Shows a new form. `?from=ORDER` fills in the customer of that order. */
+/** Shows a new form. `?from=ID` fills in the customer of that order or account. */
 async function start(visit: AdminVisit, task: Task): Promise<View> {
   const { shop, context } = visit
   const problem = task.order && (task.kind === 'edit' ? findEditProblem : findExchangeProblem)(task.order)
   if (problem !== null) throw new SoukError('conflict', problem)
   const from = context.req.query('from')
-  const earlier = from === undefined ? null : await shop.node.orders.get(parseOrderId(from))
-  return await show(
-    shop,
-    task,
-    createValues(shop, task, earlier?.order.erasure ? {} : earlier?.order.contact),
-  )
+  const customer = from === undefined ? null : await shop.node.customers.get(from).catch(ignoreNotFound)
+  return await show(shop, task, createValues(shop, task, customer?.contact))
 }
 
 const paths = {

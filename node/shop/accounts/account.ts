@@ -37,7 +37,7 @@ export const previousEmailsMax = 5
 
 /** Schema of an account without its credentials and session state. `previousEmails` is absent if there are none. */
 export const accountSummarySchema = accountRecordSchema
-  .pick({ id: true, email: true, name: true, createdAt: true })
+  .pick({ id: true, email: true, name: true, createdAt: true, isEmailVerified: true })
   .extend({ previousEmails: z.array(text()).optional() })
 /** An account without its credentials and session state. */
 export type AccountSummary = z.infer<typeof accountSummarySchema>
@@ -74,6 +74,11 @@ export type UserInfo = {
  * token carries it, and becomes invalid when the account's value increases.
  */
 export type AuthenticatedUser = { user: UserInfo; assignment: HomeLocation; sessionsSince: LogIndex }
+
+/** Returns whether nobody but the owner of its address, or staff by an import, can have filled an account. */
+export function isTrusted({ isEmailVerified, passwordHash }: AccountRecord): boolean {
+  return isEmailVerified === true || passwordHash === ''
+}
 
 /** Returns the public profile of an account. */
 export function toUserInfo({ id, email, name, isEmailVerified }: AccountRecord): UserInfo {

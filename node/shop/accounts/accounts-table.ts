@@ -39,7 +39,7 @@ const sessionsSince = `json_extract(json, '$.sessionsSince')`
  */
 const purgeBatchSize = 4
 
-/** Tables `accounts`, `erased_accounts` and `revoked_tokens`. */
+/** Tables `accounts`, `erased_accounts`, `replaced_accounts` and `revoked_tokens`. */
 export class AccountTable {
   readonly #connection: Connection
   readonly #appendEvent: AppendEvent<typeof accountEventTypes>
@@ -59,7 +59,9 @@ export class AccountTable {
     this.#appendEvent = appendEvent
     this.#meta = meta
     this.#erasures = erasures
-    const loggedOut = `SELECT max(${sessionsSince}) AS max FROM accounts WHERE ${sessionsSince} IS NOT NULL`
+    const loggedOut = `SELECT max(
+      ifnull((SELECT max(${sessionsSince}) FROM accounts WHERE ${sessionsSince} IS NOT NULL), 0),
+      ifnull((SELECT max(replaced_index) FROM replaced_accounts), 0)) AS max`
     this.#newestErased = new CachedMax(connection, 'SELECT max(erased_index) AS max FROM erased_accounts')
     this.#newestLoggedOut = new CachedMax(connection, loggedOut)
     this.#newestRevoked = new CachedMax(connection, 'SELECT max("index") AS max FROM revoked_tokens')
@@ -148,6 +150,27 @@ export class AccountTable {
     this.#appendEvent('account.deleted', id)
   }
 
+  /** Deletes the account and revokes its sessions. Unlike `delete`, it leaves its orders their personal data. */
+  replace(id: UserId, successor: UserId, index: LogIndex): void {
+    const sql = 'INSERT INTO replaced_accounts (user, successor, replaced_index) VALUES (?, ?, ?)'
+    this.#connection.run(sql, id, successor, index)
+    this.#connection.run('DELETE FROM accounts WHERE id = ?', id)
+    this.#newestLoggedOut.invalidate()
+    this.#appendEvent('account.deleted', id)
+  }
+
+  /** Returns the account that has replaced this one, unless there is none or it is gone too. */
+  getSuccessor(id: UserId): AccountRecord | null {
+    const sql = 'SELECT json FROM replaced_accounts CROSS JOIN accounts ON id = successor WHERE user = ?'
+    return this.#connection.oneJson(sql, id)
+  }
+
+  /** Returns the id of the account that this one has replaced, or null. */
+  findPredecessor(id: UserId): UserId | null {
+    const sql = 'SELECT user FROM replaced_accounts WHERE successor = ?'
+    return this.#connection.one<{ user: UserId }>(sql, id)?.user ?? null
+  }
+
   isErased(id: UserId): boolean {
     return this.#connection.one('SELECT 1 FROM erased_accounts WHERE user = ?', id) !== undefined
   }
@@ -176,8 +199,9 @@ export class AccountTable {
 
   loggedOutSince(afterIndex: LogIndex, limit: number): AccountChange[] {
     const sql = `SELECT ${sessionsSince} AS "index", id AS user FROM accounts WHERE ${sessionsSince} > ?
-      ORDER BY ${sessionsSince} LIMIT ?`
-    return this.#connection.all<AccountChange>(sql, afterIndex, limit)
+      UNION ALL SELECT replaced_index, user FROM replaced_accounts WHERE replaced_index > ?
+      ORDER BY 1 LIMIT ?`
+    return this.#connection.all<AccountChange>(sql, afterIndex, afterIndex, limit)
   }
 
   appendRevoked({ index, tokens }: RevokedTokens): void {

@@ -35,6 +35,7 @@ import {
   createAccount,
   recordPasswordReset,
   linkGuest,
+  resetPassword,
   revokeSessions,
   setPassword,
   setEmail,
@@ -68,6 +69,12 @@ const accountById = query('account-by-id', {
   request: z.object({ user: userIdSchema }),
   response: accountRecordSchema.nullable(),
 })
+/** Finds the account of a reset link, or the one with which a reset has replaced it. */
+const accountOrSuccessor = query('account-or-successor', {
+  level: 1,
+  request: z.object({ user: userIdSchema }),
+  response: accountRecordSchema.nullable(),
+})
 const accountsAfter = query('accounts-after', {
   level: 1,
   request: z.object({ after: userIdSchema.nullable() }),
@@ -79,7 +86,12 @@ type Credentials = { readonly email: string; readonly password: string; readonly
  * The input of a password reset. `since` is the account's `sessionsSince` (the log index of its last session revocation)
  * when the link was requested. A reset changes that value, so a link works only once.
  */
-type PasswordReset = Omit<Credentials, 'email'> & { readonly user: UserId; readonly since: LogIndex }
+type PasswordReset = Omit<Credentials, 'email'> & {
+  readonly user: UserId
+  readonly since: LogIndex
+  /** Whether the request comes from a session of that account. */
+  readonly isLoggedIn: boolean
+}
 type PasswordChange = { readonly user: UserId; readonly current: string; readonly password: string }
 type ResetRequest = { readonly email: string; readonly id?: CommandId; readonly client?: string }
 type Registration = Credentials & { readonly name?: string; readonly id?: CommandId }
@@ -106,6 +118,7 @@ export class UserService {
     const { accounts, emailChanges } = context.stores.shop
     context.log.handleQuery(accountByEmail, ({ email }) => accounts.byEmail(email))
     context.log.handleQuery(accountById, ({ user }) => accounts.get(user))
+    context.log.handleQuery(accountOrSuccessor, ({ user }) => accounts.get(user) ?? accounts.getSuccessor(user))
     context.log.handleQuery(accountsAfter, ({ after }) =>
       accounts.after(after, accountsPerPage).map((account) => {
         const previousEmails = emailChanges.listPrevious(account.id)
@@ -280,22 +293,32 @@ export class UserService {
   }
 
   /**
-   * Sets a new password through a single-use reset link, revokes all sessions and logs the user in.
+   * Sets a new password through a single-use reset link, revokes all sessions and logs the user in. The
+   * account may be a new one: see the command `resetPassword`.
    * @throws `forbidden` for a used link, `unauthorized` if the account was deleted, `conflict`
    */
-  async resetPassword({ user, since, password, guest }: PasswordReset): Promise<AuthenticatedUser> {
-    const { hasher } = this.#context
-    const account = await this.#accountById(user)
-    if ((account.sessionsSince ?? 0) !== since) {
+  async resetPassword({ password, guest, ...link }: PasswordReset): Promise<AuthenticatedUser> {
+    const { hasher, homes, random } = this.#context
+    const account = await this.#accountOrSuccessor(link.user)
+    if (account.id !== link.user || (account.sessionsSince ?? 0) !== link.since) {
       // The reset link is used up. If the new password is already set, this is a retry after a lost response: log in.
       if (await hasher.verify(password, account.passwordHash || null))
         return await this.#completeLogin(account, guest)
       throw new SoukError('forbidden', 'this link has already been used')
     }
     const passwordHash = await hasher.hash(password, 'owner')
-    const change = { user, previousHash: account.passwordHash, passwordHash, isEmailVerified: true } as const
-    const sessionsSince = await this.endSessions(setPassword, change)
-    return await this.#completeLogin({ ...account, sessionsSince, isEmailVerified: true }, guest)
+    const successor = homes.drawUser(() => createAccountId(random.bytes(16)))
+    await this.endSessions(resetPassword, { ...link, passwordHash, successor })
+    const after = await this.#accountOrSuccessor(link.user).catch((error: unknown) =>
+      rethrowAfterSideEffect('the password was reset', error),
+    )
+    return await this.#completeLogin(after, guest)
+  }
+
+  async #accountOrSuccessor(user: UserId): Promise<AccountRecord> {
+    const account = await this.#context.log.query(accountOrSuccessor, { user })
+    if (account === null) throw accountDeletedError()
+    return account
   }
 
   /** Revokes all sessions of the account. @throws `no-primary`, `outcome-unknown` */

@@ -1,12 +1,13 @@
 import { z } from 'zod'
 import { command } from '../../core/log/commands.ts'
-import { succeeded, failed, type ApplyOutcome } from '../../core/log/outcome.ts'
+import { formatInstant, succeeded, failed, type ApplyOutcome } from '../../core/log/outcome.ts'
 import { RunningDigest } from '../../util/digest.ts'
 import { clientIdSchema, text, userIdSchema } from '../../util/id-schemas.ts'
 import { isGuest, type LogIndex, type UserId } from '../../util/ids.ts'
 import {
   addressesMax,
   accountRecordSchema,
+  isTrusted,
   revokedGraceMs,
   revokedTokenSchema,
   revokedTokensMax,
@@ -84,15 +85,46 @@ export const setPassword = command('account.password', {
     user: userIdSchema,
     previousHash: text().max(300),
     passwordHash: text().max(300),
-    /** Set for a reset, whose link went to the account's address. */
-    isEmailVerified: accountRecordSchema.shape.isEmailVerified,
   }),
   result: revocationResultSchema,
   apply(tables: AccountRows, change, { index }) {
     const account = checkAccount(tables, change)
     if ('result' in account) return account
-    const { passwordHash, isEmailVerified = account.isEmailVerified } = change
-    return endSessions(tables, account, { ...account, passwordHash, isEmailVerified }, index)
+    return endSessions(tables, account, { ...account, passwordHash: change.passwordHash }, index)
+  },
+})
+
+/**
+ * Sets the password of whoever has opened a reset link, which proves the e-mail address, and revokes all sessions.
+ * If somebody else may have filled the account, an empty one with the id `successor` replaces it.
+ */
+export const resetPassword = command('account.reset-password', {
+  level: 1,
+  body: z.object({
+    user: userIdSchema,
+    /** The account's `sessionsSince` when the link was requested. A change of the address raises it. */
+    since: z.int().min(0),
+    passwordHash: text().max(300),
+    /** Whether the request came from a session of the account. */
+    isLoggedIn: z.boolean(),
+    successor: userIdSchema,
+  }),
+  result: revocationResultSchema,
+  apply(tables: AccountRows, { user, since, passwordHash, isLoggedIn, successor }, { index, atMs }) {
+    const account = tables.accounts.get(user)
+    if (account === null || (account.sessionsSince ?? 0) !== since)
+      return failed('forbidden', 'this link has already been used')
+    const proven = { email: account.email, passwordHash, isEmailVerified: true } as const
+    if (isLoggedIn || isTrusted(account)) return endSessions(tables, account, { ...account, ...proven }, index)
+    if (tables.accounts.get(successor) !== null || tables.accounts.isErased(successor))
+      return failed('conflict', 'an account with this id exists already')
+    removeAccountData(tables, account)
+    tables.emailChanges.deleteAll(user)
+    tables.accounts.replace(user, successor, index)
+    const created = { id: successor, ...proven, createdAt: formatInstant(atMs) }
+    tables.accounts.put(created)
+    updateDigest(tables, null, accountText(created))
+    return succeeded({ user, sessionsSince: index })
   },
 })
 
@@ -176,12 +208,17 @@ function removeAddress(tables: AccountRows, user: UserId, address: SavedAddress)
   updateDigest(tables, addressText(user, address), null)
 }
 
+/** Deletes the addresses of an account whose row is about to be deleted, and takes both out of the digest. */
+function removeAccountData(tables: AccountRows, account: AccountRecord): void {
+  for (const address of tables.addresses.addresses(account.id)) removeAddress(tables, account.id, address)
+  updateDigest(tables, accountText(account), null)
+}
+
 /** Deletes the account and its addresses, but leaves its orders untouched. */
 export function deleteAccount(tables: AccountRows, account: AccountRecord, index: LogIndex): void {
-  for (const address of tables.addresses.addresses(account.id)) removeAddress(tables, account.id, address)
+  removeAccountData(tables, account)
   tables.eraseUser(account.id)
   tables.accounts.delete(account.id, index)
-  updateDigest(tables, accountText(account), null)
 }
 
 /** Stores revoked tokens for all members to pull, and purges expired ones. */
@@ -240,6 +277,7 @@ export const linkGuest = command('guest.link', {
 export const accountCommands = [
   createAccount,
   setPassword,
+  resetPassword,
   setEmail,
   revokeSessions,
   recordPasswordReset,

@@ -26,6 +26,7 @@ export const accountsModule = defineModule({
     email_changes: 'voters',
     revoked_tokens: 'voters',
     erased_accounts: 'voters',
+    replaced_accounts: 'voters',
     erasures: 'voters',
     erasure_jobs: 'voters',
   },
@@ -65,6 +66,11 @@ export const accountsModule = defineModule({
       CREATE TABLE erasures ("index" INTEGER PRIMARY KEY, guests TEXT NOT NULL, orders TEXT NOT NULL);
       -- Erased accounts with more orders than one entry erases.
       CREATE TABLE erasure_jobs (account TEXT PRIMARY KEY, user TEXT NOT NULL, after_index INTEGER NOT NULL) WITHOUT ROWID;`,
+      `-- Accounts whose e-mail address a password reset has given to a new account, the successor.
+      CREATE TABLE replaced_accounts (
+        user TEXT PRIMARY KEY, successor TEXT NOT NULL UNIQUE, replaced_index INTEGER NOT NULL
+      ) WITHOUT ROWID;
+      CREATE INDEX replaced_accounts_by_index ON replaced_accounts (replaced_index);`,
     ],
     local: [
       `-- Sessions that were revoked at this node must still be proposed to the log, which replicates them to every node.

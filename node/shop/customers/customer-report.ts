@@ -6,9 +6,9 @@ import { decodeCursor, encodeCursor } from '../../core/sqlite/cursor.ts'
 import type { Reader, Report, Steps } from '../../core/state/reports/report.ts'
 import { toComparableEmail, toStoredEmail } from '../../util/email.ts'
 import type { Address } from '../../util/postal-address.ts'
-import type { AccountRecord } from '../accounts/account.ts'
-import { getAmountDue, getLedger, isPaidOrShipped } from '../orders/ledger.ts'
-import { contactEmail } from '../orders/order-pages.ts'
+import { isTrusted, type AccountRecord } from '../accounts/account.ts'
+import { getAmountDue, getLedger, isByStaff, isPaidOrShipped } from '../orders/ledger.ts'
+import { contactEmail, owner } from '../orders/order-pages.ts'
 import { createSearch } from '../orders/order-search.ts'
 import type { OrderRecord } from '../orders/order.ts'
 import { sum } from '../quotes/rounding.ts'
@@ -61,30 +61,49 @@ function listNotes(reader: Reader, email: string, account: AccountRecord | undef
     .slice(0, shownNotesMax)
 }
 
+/** An order with its contact. `owner` is the account or the guest who placed it. */
+type CustomerOrder = OrderRecord & { readonly contact: Contact; readonly owner: string }
+
+/**
+ * Returns the users whose input counts as the customer's own, because anybody can type any e-mail address: the
+ * account that has verified it, or else those for whom a payment, a shipment or staff vouch, or else the first to
+ * use it. `orders` are newest first.
+ */
+function findOwnUsers(orders: readonly CustomerOrder[], account: AccountRecord | undefined): string[] {
+  if (account?.isEmailVerified) return [account.id]
+  const vouched = orders.filter((order) => isPaidOrShipped(order) || isByStaff(order)).map((one) => one.owner)
+  if (account !== undefined && isTrusted(account)) vouched.push(account.id)
+  if (vouched.length > 0) return vouched
+  const oldest = orders.at(-1)
+  if (account === undefined) return oldest === undefined ? [] : [oldest.owner]
+  return [oldest !== undefined && oldest.createdAt < account.createdAt ? oldest.owner : account.id]
+}
+
 /** Returns the customer with an address, or null if that has neither an account nor an order that was placed. */
 function readCustomer(reader: Reader, email: string, isDetailed: boolean): Customer | null {
-  const sql = `SELECT json, contact FROM ${byEmail} CROSS JOIN orders USING (log_index)
+  const sql = `SELECT json, contact, ${owner} AS owner FROM ${byEmail} CROSS JOIN orders USING (log_index)
     WHERE ${contactEmail} = lower(?) ORDER BY log_index DESC LIMIT ?`
-  const rows = reader.all<{ json: string; contact: string }>(sql, email, examinedOrdersMax + 1)
+  const rows = reader.all<{ json: string; contact: string; owner: string }>(sql, email, examinedOrdersMax + 1)
   const orders = rows
     .slice(0, examinedOrdersMax)
-    .map((row) => ({ ...(JSON.parse(row.json) as OrderRecord), contact: JSON.parse(row.contact) as Contact }))
+    .map((row) => ({ ...(JSON.parse(row.json) as OrderRecord), contact: JSON.parse(row.contact) as Contact, owner: row.owner }))
     .filter(({ number }) => number !== null)
   const accountSql = 'SELECT json FROM accounts WHERE email_key = ?'
   const [account] = parseRows<AccountRecord>(reader.all(accountSql, toComparableEmail(email)))
+  const ownUsers = new Set(findOwnUsers(orders, account))
+  const ownAccount = account !== undefined && ownUsers.has(account.id) ? account : undefined
   // Notes go to this id, and an order without payment or shipment may be deleted as spam.
-  const [id, last] = [(orders.findLast(isPaidOrShipped) ?? orders.at(-1) ?? account)?.id, orders[0]]
+  const [id, last] = [(orders.findLast(isPaidOrShipped) ?? ownAccount ?? orders.at(-1))?.id, orders[0]]
   if (id === undefined) return null
   const ledgers = orders.map((order) => ({ total: order.total, ...getLedger(order) }))
-  const addresses = listAddresses(
-    reader,
-    orders.map(({ contact }) => contact),
-    account,
-  )
+  const contacts = orders.filter((one) => ownUsers.has(one.owner) || isByStaff(one)).map((one) => one.contact)
+  const addresses = listAddresses(reader, contacts, ownAccount)
+  const contact = contacts[0] ?? { name: ownAccount?.name, ...addresses[0], email: account?.email }
   return {
     id,
-    email: last?.contact.email ?? email,
-    name: last?.contact.billingAddress?.name ?? last?.contact.name ?? account?.name ?? null,
+    email: contact.email ?? email,
+    name: contacts[0]?.billingAddress?.name ?? contacts[0]?.name ?? ownAccount?.name ?? null,
+    ...(isDetailed && { contact }),
     account: account
       ? {
           id: account.id,
@@ -114,32 +133,37 @@ function findCustomer(reader: Reader, id: string): Customer | null {
 /** A place in the list: after the contact with the log index `key`, or, once that is 0, after the account `id`. */
 type Position = { readonly key: number; readonly id: string }
 type Slice = { readonly found: readonly (Position & { email: string })[]; readonly end: Position | null }
-type Matches = (contact: string) => boolean
+type Matches = (contact: string | null) => boolean
 
-/** Finds the contacts that are the latest of their address. */
+/** Returns SQL that is true unless one of the next contacts with an address, after a log index, matches too. */
+function hasNoLaterMatch(email: string, after: string): string {
+  return `NOT EXISTS (SELECT 1 FROM (SELECT contact FROM ${byEmail} WHERE ${contactEmail} = lower(${email})
+    AND log_index > ${after} ORDER BY log_index LIMIT ${examinedOrdersMax}) later WHERE accepts(later.contact))`
+}
+
+/** Finds the latest matching contact of each address. So a stranger's later order hides no customer. */
 function scanContacts(reader: Reader, { key }: Position, matches: Matches, limit: number): Slice {
   const lastSql =
     'SELECT log_index FROM order_contacts WHERE log_index < ? ORDER BY log_index DESC LIMIT 1 OFFSET ?'
   const [last = 0] = reader.numbers(lastSql, key, sliceLength - 1)
   const sql = `SELECT log_index FROM order_contacts own WHERE log_index < ? AND log_index >= ? AND accepts(contact)
-    AND log_index = (SELECT max(log_index) FROM ${byEmail} WHERE ${contactEmail} = lower(own.contact ->> '$.email'))
+    AND ${contactEmail} IS NOT NULL AND ${hasNoLaterMatch(`own.contact ->> '$.email'`, 'own.log_index')}
     ORDER BY log_index DESC LIMIT ?`
-  const isMatch = (contact: string | null): boolean => contact !== null && matches(contact)
   const emailSql = `SELECT contact ->> '$.email' AS email FROM order_contacts WHERE log_index = ?`
   const found = reader
-    .filter(isMatch, sql, key, last, limit)
+    .filter(matches, sql, key, last, limit)
     .map((index) => ({ key: index, id: '', ...reader.one<{ email: string }>(emailSql, index)! }))
   return { found, end: { key: found.length === limit ? found.at(-1)!.key : last, id: '' } }
 }
 
-/** Finds the accounts whose address has no order. */
+/** Finds the accounts whose address has no order that matches. */
 function scanAccounts(reader: Reader, { id: after }: Position, matches: Matches): Slice {
   const sql = `SELECT id, json ->> 'email' AS email, json ->> 'name' AS name FROM accounts WHERE id > ? ORDER BY id LIMIT ?`
   const rows = reader.all<{ id: string; email: string; name: string | null }>(sql, after, sliceLength)
-  const orderSql = `SELECT log_index FROM ${byEmail} WHERE ${contactEmail} = lower(?) LIMIT 1`
+  const orderSql = `SELECT 1 WHERE ${hasNoLaterMatch('?', '0')}`
   const found = rows.filter(
     ({ email, name }) =>
-      matches(JSON.stringify({ email, name })) && reader.numbers(orderSql, email).length === 0,
+      matches(JSON.stringify({ email, name })) && reader.filter(matches, orderSql, email).length > 0,
   )
   return {
     found: found.map(({ id, email }) => ({ key: 0, id, email })),
@@ -152,7 +176,7 @@ function* readPage(reader: Reader, { id, q, limit, cursor }: CustomerQuery): Ste
   const named = q?.includes('@') ? readCustomer(reader, toStoredEmail(q), false) : null
   if (named !== null) return { items: [named], next: null }
   const search = q === undefined ? null : createSearch(reader, q)
-  const matches: Matches = (contact) => search?.byCustomer(contact, '', '') ?? true
+  const matches: Matches = (contact) => contact !== null && (search?.byCustomer(contact, '', '') ?? true)
   const start = { key: Number.MAX_SAFE_INTEGER, id: '' }
   let position: Position | null =
     cursor === undefined ? start : (decodeCursor(cursorList, 'number', cursor) as Position)

@@ -1,6 +1,7 @@
 /** A customer is an e-mail address that has an order or an account. Nothing is stored about one but notes. */
 
 import { z } from 'zod'
+import { contactSchema } from '../../../crdt/order-details.ts'
 import { text, userIdSchema } from '../../util/id-schemas.ts'
 import { addressSchema } from '../../util/postal-address.ts'
 import { accountRecordSchema } from '../accounts/account.ts'
@@ -29,7 +30,7 @@ export type Note = z.infer<typeof noteSchema>
 
 /** Schema of a customer. Amounts are in minor units. */
 const customerSchema = z.object({
-  /** The id of the oldest order, preferably one that is paid or shipped, or else of the account. */
+  /** The id of the oldest order that is paid or shipped, or else of the account or the oldest order. */
   id: subjectSchema,
   email: text(),
   name: text().nullable(),
@@ -45,6 +46,8 @@ const customerSchema = z.object({
   /** False if the customer has more than `examinedOrdersMax` orders. */
   isComplete: z.boolean(),
   lastOrder: z.object({ id: text(), at: text() }).nullable(),
+  /** What a new order for the customer starts with. A list has none. */
+  contact: contactSchema.optional(),
   /** Those of the latest orders first, and then the account's. A list has only the first. */
   addresses: z.array(addressSchema),
   /** Newest first. A list has none. */
@@ -53,7 +56,7 @@ const customerSchema = z.object({
 /** An e-mail address with the sums of its orders. */
 export type Customer = z.infer<typeof customerSchema>
 
-/** Schema of a query for one customer by `id`, or for a page of those whose latest contact has the words of `q`. */
+/** Schema of a query for one customer by `id`, or for a page of those of whom a contact has the words of `q`. */
 export const customerQuerySchema = z.object({
   id: subjectSchema.optional(),
   q: text().max(200).optional(),

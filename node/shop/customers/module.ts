@@ -29,6 +29,9 @@ export const customersModule = defineModule({
       CREATE TRIGGER account_notes_erased AFTER DELETE ON accounts BEGIN
         DELETE FROM staff_notes WHERE subject = old.id;
       END;`,
+      `CREATE TRIGGER account_notes_kept AFTER INSERT ON replaced_accounts BEGIN
+        UPDATE staff_notes SET subject = new.successor WHERE subject = new.user;
+      END;`,
     ],
   },
   rows: ({ connection }) => ({ notes: new NoteTable(connection) }),

@@ -20,8 +20,8 @@ function eraseOrder(tables: OrderRows, order: OrderHead): void {
 }
 
 /**
- * Erases the next batch of orders of the job's account, and of the guests who later logged in to it. Returns the guests
- * visited.
+ * Erases the next batch of orders of the job's account, and of the guests who later logged in to it. The account that
+ * it has replaced gets the next job. Returns the users visited.
  */
 function advanceJob(tables: OrderRows, job: ErasureJob): UserId[] {
   const { account } = job
@@ -38,7 +38,11 @@ function advanceJob(tables: OrderRows, job: ErasureJob): UserId[] {
     const guest = tables.addresses.guestAfter(account, user === account ? null : user)
     if (guest === null) {
       tables.erasures.deleteJob(account)
-      return guests
+      const replaced = tables.accounts.findPredecessor(account)
+      if (replaced === null) return guests
+      tables.eraseUser(replaced)
+      tables.erasures.putJob({ account: replaced, user: replaced, afterIndex: 0 })
+      return [...guests, replaced]
     }
     guests.push(guest)
     user = guest

@@ -25,7 +25,7 @@ import {
 import type { CorrectionBody, TransitionBody } from './order-change.ts'
 import { omitPersonalData, type HistoryEntry, type Hold, type OrderRecord } from './order.ts'
 import type { OrderRows } from './orders-table.ts'
-import { isOwner } from './owner.ts'
+import { findAccess } from './owner.ts'
 import { completeErasure } from './pending-erasure.ts'
 import { checkReopening, reopen } from './reopening.ts'
 import { isShipmentUnchanged, withTracking } from './shipment-rules.ts'
@@ -209,7 +209,7 @@ export function applyTransition(tables: OrderRows, change: TransitionBody, posit
   const before = tables.orders.get(id)
   if (user !== undefined && to !== 'cancelled') return failed('forbidden', 'a shopper may only cancel')
   if (before === null && user !== undefined) return cancelBeforePlacement(tables, id, user, position)
-  if (before === null || (user !== undefined && !isOwner(tables, before, user)))
+  if (before === null || (user !== undefined && findAccess(tables, before, user) === null))
     return failed('not-found', 'no such order')
   const { history, status } = before
   const known = history.findIndex((entry) => hasSameReference(entry, change))

@@ -38,6 +38,11 @@ const isListed = `(status NOT IN ('cancelled', 'refused') OR json ->> 'isDeleted
 /** Matches the contacts with the e-mail address that follows it, by the index `order_contacts_by_email`. */
 export const contactEmail = `is_erasure_pending IS NULL AND lower(contact ->> '$.email') > '' AND lower(contact ->> '$.email')`
 
+/** The account to which an order's guest has logged in, or else its user. */
+export const owner = 'ifnull((SELECT account FROM linked_guests WHERE guest = user), user)'
+/** Matches the orders of guests, and of accounts that a password reset has replaced. */
+export const hasNoAccount = `NOT EXISTS (SELECT 1 FROM accounts WHERE accounts.id = ${owner})`
+
 /** A stored order joined with its personal data. */
 export type OrderRow = {
   json: string
@@ -77,7 +82,7 @@ type Scan = {
 }
 type FilterQuery = Pick<
   OrderPageQuery,
-  'number' | 'user' | 'email' | 'open' | 'review' | 'hasProvider' | 'payment' | 'status'
+  'number' | 'user' | 'includesMatchedByEmail' | 'email' | 'open' | 'review' | 'hasProvider' | 'payment' | 'status'
 >
 
 /** Parses a stored order and adds its personal data. */
@@ -131,11 +136,10 @@ function toEmailFilter(email: string): Filter {
   }
 }
 
-/** Matches the orders that `isOwner` gives to a user. */
-function toUserFilter(reader: Reader, user: string): Filter {
+/** Matches the orders that `findAccess` opens to a user. */
+function toUserFilter(reader: Reader, user: string, { includesMatchedByEmail }: FilterQuery): Filter {
   const guests = reader.all<{ guest: string }>('SELECT guest FROM linked_guests WHERE account = ?', user)
   const keys = [user, ...guests.map(({ guest }) => guest)]
-  const owner = 'ifnull((SELECT account FROM linked_guests WHERE guest = user), user)'
   const own = {
     index: 'orders_by_user',
     expression: 'user',
@@ -144,10 +148,10 @@ function toUserFilter(reader: Reader, user: string): Filter {
     values: [user],
   }
   const sql = `SELECT json ->> 'email' AS email FROM accounts WHERE id = ? AND json ->> 'isEmailVerified'`
-  const verified = reader.one<{ email: string }>(sql, user)
+  const verified = includesMatchedByEmail && reader.one<{ email: string }>(sql, user)
   if (verified === undefined) return own
   const other = toEmailFilter(verified.email)
-  const check = `(${own.check} OR (${owner} LIKE 'g%' AND status != 'refused' AND ${other.check}))`
+  const check = `(${own.check} OR (${hasNoAccount} AND status != 'refused' AND ${other.check}))`
   return { ...own, other, check, values: [user, ...other.values] }
 }
 
@@ -158,7 +162,7 @@ function toFilters(reader: Reader, query: FilterQuery): Filter[] {
   const add = (index: string, expression: string, key: Value, more: Partial<Filter> = {}): void =>
     void filters.push({ index, expression, keys: [key], check: `${expression} = ?`, values: [key], ...more })
   if (number !== undefined) add('orders_by_number', `json_extract(json, '$.number')`, number)
-  if (user !== undefined) filters.push(toUserFilter(reader, user))
+  if (user !== undefined) filters.push(toUserFilter(reader, user, query))
   if (email !== undefined) filters.push(toEmailFilter(email))
   if (open === 'shipped-unpaid') filters.push(shippedUnpaidFilter)
   else if (open !== undefined) filters.push(toOpenFilter(open, hasProvider))

@@ -229,6 +229,8 @@ export const orderRecordSchema = z.object({
   isRefusedLate: z.literal(true).optional(),
   /** Set if staff deleted the order as spam. It is in no list, unless money arrives for it. */
   isDeleted: z.literal(true).optional(),
+  /** Never stored. Set in a read for an account that sees the order only because of its e-mail address. */
+  isMatchedByEmail: z.literal(true).optional(),
   /** The order whose returned items this one replaces. */
   exchangeFor: orderReferenceSchema.optional(),
   /** Absent until a payment is recorded. */
@@ -298,7 +300,10 @@ export type OrderPage = CommittedPage & { stale: boolean }
  * `createdAt` if `from` or `to` is set. A page of large orders, or of a long search, may be short and still have a `next`.
  */
 export const orderPageQuerySchema = z.object({
+  /** The orders that the user has placed. */
   user: userIdSchema.optional(),
+  /** With `user`: also those that others may have placed with the account's verified e-mail address. */
+  includesMatchedByEmail: z.literal(true).optional(),
   /** The whole e-mail address of the contact, ignoring case. */
   email: text().max(254).optional(),
   status: orderStatusSchema.optional(),

@@ -16,7 +16,7 @@ import type { DeadlineTable } from './deadlines-table.ts'
 import { isInReview, toReviewed } from './holds.ts'
 import { addToHour } from './order-hours.ts'
 import { formatOrderNumber } from './order-number.ts'
-import { contactEmail, readFirstSlice, toOrder, type OrderRow } from './order-pages.ts'
+import { contactEmail, hasNoAccount, readFirstSlice, toOrder, type OrderRow } from './order-pages.ts'
 import {
   pickPersonalData,
   omitPersonalData,
@@ -257,10 +257,10 @@ export class OrderTable {
     this.#connection.run(`UPDATE order_contacts SET is_erasure_pending = 1 WHERE ${ofOrder}`, id)
   }
 
-  /** Returns some of the guests' orders with an e-mail address that are not erased. */
+  /** Returns some of the orders with an e-mail address that belong to no account, and are not erased. */
   findGuestOrders(email: string, limit: number): OrderId[] {
     const sql = `SELECT id FROM order_contacts INDEXED BY order_contacts_by_email CROSS JOIN orders USING (log_index)
-      WHERE ${contactEmail} = lower(?) AND user LIKE 'g%' AND NOT EXISTS (SELECT 1 FROM linked_guests WHERE guest = user) LIMIT ?`
+      WHERE ${contactEmail} = lower(?) AND ${hasNoAccount} LIMIT ?`
     return this.#connection.all<{ id: OrderId }>(sql, email, limit).map(({ id }) => id)
   }
 

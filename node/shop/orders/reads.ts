@@ -23,7 +23,7 @@ import {
   type SummaryQuery,
 } from './order.ts'
 import type { OrderContext } from './orders-table.ts'
-import { isOwner } from './owner.ts'
+import { findAccess } from './owner.ts'
 
 /** Timeout of a linearizable read, after which a stale read is tried. */
 const linearizableTimeoutMs = 2_000
@@ -165,10 +165,12 @@ export class OrderReads {
     return order === null ? null : this.#asOwned(order, user)
   }
 
-  /** Returns the order with `user` as its owner if a guest's order belongs to that account. */
+  /** Returns the order with `user` as its owner if that account has access to it. */
   #asOwned(order: OrderRecord, user: UserId | undefined): OrderRecord {
     if (user === undefined || order.user === user) return order
-    return isOwner(this.#context.stores.shop, order, user) ? { ...order, user } : order
+    const access = findAccess(this.#context.stores.shop, order, user)
+    if (access === null) return order
+    return access === 'email' ? { ...order, user, isMatchedByEmail: true } : { ...order, user }
   }
 
   /** Tries a linearizable read, then a stale read from any voter, then this node's own tables if it is a voter. */

@@ -67,10 +67,10 @@ const passwordForm = shopperForm({
     }
   },
   async view({ token, password }, { shop: { i18n, node }, claims }) {
-    const email = (await bestEffort(node.users.describe(claims.user)))?.user.email ?? ''
+    const { email = '', isEmailVerified } = (await bestEffort(node.users.describe(claims.user)))?.user ?? {}
     const body = html`${email && html`<p>${i18n.t('forgot.newFor', { email: formatEmail(email) })}</p>`}
       ${shopperFormHtml('/new-password', i18n.t('forgot.newDo'), token, email && usernameField(email), password)}
-      <p><small>${i18n.t('forgot.newText')}</small></p>`
+      <p><small>${i18n.t('forgot.newText')} ${isEmailVerified ? '' : i18n.t('forgot.newUnverified')}</small></p>`
     return narrowView(i18n.t('forgot.new'), body)
   },
 })

@@ -4,7 +4,7 @@ import { z } from 'zod'
 import { quantityMax } from '../../../../node/shop/carts/cart.ts'
 import { hasParcel, isPickup } from '../../../../node/shop/orders/fulfillment.ts'
 import { isInReview } from '../../../../node/shop/orders/holds.ts'
-import { getDeadline } from '../../../../node/shop/orders/ledger.ts'
+import { getDeadline, isByStaff, isUnpaid } from '../../../../node/shop/orders/ledger.ts'
 import { withLineMetadata } from '../../../../node/shop/orders/metadata.ts'
 import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
 import { hasShipment } from '../../../../node/shop/orders/shipments.ts'
@@ -18,7 +18,7 @@ import { readForm, seeOther, visitors, type Visit } from '../../../core/routes/p
 import { keyField } from '../../../core/routes/request-schemas.ts'
 import { staleHeaders } from '../../../core/routes/response-schemas.ts'
 import { costs } from '../../../core/server/rate-limits/costs.ts'
-import { alert, hidden, nextPageLink, table } from '../../../core/ui/components.ts'
+import { alert, hidden, nextPageLink, notice, table } from '../../../core/ui/components.ts'
 import { toQueryString } from '../../../core/ui/format.ts'
 import { buttonForm } from '../../../core/ui/forms/form-page.ts'
 import type { I18n } from '../../../core/ui/i18n/messages.ts'
@@ -125,6 +125,11 @@ function actionsHtml(i18n: I18n, order: OrderRecord, isNew: boolean): Html {
     </p>`
 }
 
+/** Returns the warning for an order that a stranger may have placed in the account's name, or else nothing. */
+function doubtText(i18n: I18n, order: OrderRecord): string {
+  return order.isMatchedByEmail && !isByStaff(order) && isUnpaid(order) ? i18n.t('order.matchedByEmail') : ''
+}
+
 async function orderPage({ shop, context, shopper }: Visit, access: OrderAccess, message?: string) {
   const { i18n } = shop
   const { found, link } = access
@@ -144,6 +149,7 @@ async function orderPage({ shop, context, shopper }: Visit, access: OrderAccess,
   const isPaidEarlier = order.payment !== undefined && order.total > 0 && paying === 0
   const isNew =
     wantsConfirmation && (isOpen(order) || (status === 'shipped' && !hasParcel(order))) && !isPaidEarlier
+  const doubt = doubtText(i18n, order)
   const open = (invoice: string, label: string): Html =>
     html`<a href="${orderPath(access, `/invoices/${invoice}`)}">${label}</a>`
   const body = html`<section
@@ -156,12 +162,12 @@ async function orderPage({ shop, context, shopper }: Visit, access: OrderAccess,
     hx-swap="outerMorph"
   >
     <div>
-      ${staleNotice(i18n, found)} ${alert(message ?? null)}
+      ${staleNotice(i18n, found)} ${alert(message ?? null)} ${doubt && notice(doubt)}
       ${isNew ? confirmation(shop, order, viewer, paying) : html`${headline(shop, order)} ${paymentNotice(shop, order, paying > 0)}`}
     </div>
     <div class="order-contents">${orderContents(shop, order)}</div>
     <div>
-      ${orderContact(i18n, order)} ${owner && (await saveAddressLink(shop, owner, order))}
+      ${orderContact(i18n, order)} ${owner && !order.isMatchedByEmail ? await saveAddressLink(shop, owner, order) : ''}
       ${invoiceListHtml(shop, found, invoices, { open })} ${isNew ? '' : orderHistory(i18n, order)}
       ${link?.scope === 'payment' ? '' : await orderWithdrawalHtml(shop, order, wantsConfirmation)}
       ${link === null ? actionsHtml(i18n, order, isNew) : html`<p class="no-print"><a href="/">${i18n.t('cart.look')}</a></p>`}
@@ -189,6 +195,7 @@ function statusRemark(i18n: I18n, order: OrderRecord): Html | '' {
   const deadline = getDeadline(order)
   const isUnderWay = ['placed', 'paid', 'shipped'].includes(order.status)
   const texts = [
+    doubtText(i18n, order),
     deadline === null ? '' : i18n.t('order.payBy', { time: i18n.time(deadline) }),
     isUnderWay ? shippingMethodText(i18n, order) : '',
   ]
@@ -198,11 +205,11 @@ function statusRemark(i18n: I18n, order: OrderRecord): Html | '' {
 async function ordersView({ shop, context }: Visit, { claims }: Shopper): Promise<View> {
   const { i18n } = shop
   const query = { user: claims.user, ...omitUndefined(readQuery(context, ordersQuery)) }
-  const found = await shop.node.orders.list(query)
+  const found = await shop.node.orders.list({ ...query, includesMatchedByEmail: true })
   const rows = found.items.map((order) => [
     html`<a href="/orders/${order.id}">${order.number ?? i18n.t('order.title')}</a>`,
     i18n.day(order.createdAt),
-    html`${statusBadge(i18n, order)} ${payLink(shop, order, false)}${statusRemark(i18n, order)}`,
+    html`${statusBadge(i18n, order)} ${order.isMatchedByEmail ? '' : payLink(shop, order, false)}${statusRemark(i18n, order)}`,
     order.lines.length === 0 ? '' : i18n.money(order.total, order.currency),
   ])
   // A guest may have placed orders on another device.

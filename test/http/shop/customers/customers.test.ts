@@ -23,6 +23,7 @@ test('a customer is an address in any case, with the sums of its orders; account
   await app.node.orders.change(await orderAs(app, contact.email), { to: 'cancelled' })
   const last = await orderAs(app, 'ADA@example.org', { address: '2 Side Street' })
   await app.node.orders.change(first, { to: 'paid', reference: 'a', amount: 11_380 })
+  await app.node.orders.change(last, { to: 'shipped' })
 
   const emails = []
   for (let cursor: string | null = ''; cursor !== null;) {

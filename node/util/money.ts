@@ -1,8 +1,14 @@
 import { z } from 'zod'
 import { text } from './id-schemas.ts'
 
-/** The maximum price in minor units, chosen so that the largest order (1,000 lines of 999) totals a safe integer. */
+/** The maximum price in minor units, chosen so that the largest cart (1,000 lines of 999) totals a safe integer. */
 export const priceAmountMax = 1_000_000_000
+
+/**
+ * The largest subtotal and total of an order, in minor units. Sums are exact below 2^53, which leaves room for
+ * 90,000 such orders in a month.
+ */
+export const orderTotalMax = 100_000_000_000
 
 /** Validates a price in minor units. */
 export const priceAmountSchema = z.int().min(0).max(priceAmountMax)

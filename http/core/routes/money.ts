@@ -5,8 +5,11 @@ import type { Currency } from '../../../node/util/currencies.ts'
 import { assert } from '../../../node/util/errors.ts'
 import { normalizePercent, currencySchema, priceAmountMax } from '../../../node/util/money.ts'
 
+/** An amount that the shop has stored or summed up. It has no limit, so that no row can make a response fail. */
+const storedAmount = z.number().openapi({ type: 'integer' })
+
 const moneySchema = z.object({
-  amount: z.int().describe('Minor units'),
+  amount: storedAmount.describe('Minor units'),
   currency: z.string().describe('ISO 4217 code'),
   digits: z.int().describe('Decimal places: the value is `amount` / 10^`digits`. Constant for a shop'),
 })
@@ -52,7 +55,7 @@ function getCurrency(): Currency {
 
 /** Returns a codec between `schema` and minor units. Decoding rejects an amount that is not in the shop's currency. */
 export function createMoneyCodec(schema: z.ZodType<z.output<typeof priceBody>, z.input<typeof priceBody>>) {
-  return z.codec(schema, z.int(), {
+  return z.codec(schema, storedAmount, {
     encode: (amount) => serializeMoney(amount, getCurrency()),
     decode: ({ amount, currency, digits }, { issues }) => {
       const own = getCurrency()

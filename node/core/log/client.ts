@@ -2,6 +2,7 @@ import { Emitter } from '../../util/emitter.ts'
 import { ignoreExpected, SoukError, isSoukError } from '../../util/errors.ts'
 import { compiled } from '../../util/id-schemas.ts'
 import { randomCommandId, type CommandId, type LogIndex, type MemberId, type Term } from '../../util/ids.ts'
+import { parseStored } from '../../util/stored.ts'
 import { noPrimary, outcomeUnknown, withTimeout, overloaded } from '../../util/timing.ts'
 import { isDiskFull } from '../sqlite/disk-full.ts'
 import {
@@ -145,7 +146,7 @@ export class LogClient {
       if (options.waitLocal === true) await this.#waitForLocalApply(index)
       if (!result.ok) throw new SoukError(result.code, result.message, result.data)
       return (
-        command.result === undefined ? result.value : compiled(command.result).parse(result.value)
+        command.result === undefined ? result.value : parseStored(compiled(command.result), result.value)
       ) as Value
     } catch (error) {
       // A primary that does not know the command's kind rejects it as malformed.
@@ -328,7 +329,7 @@ export class LogClient {
     options: QueryOptions = {},
   ): Promise<Response> {
     if (!this.supports(query)) throw unsupported(query)
-    return query.response.parse(await this.reads.send({ kind: query.kind, ...request }, options))
+    return parseStored(query.response, await this.reads.send({ kind: query.kind, ...request }, options))
   }
 
   #waitForPrimary(timeoutMs: number): Promise<void> {

@@ -1,10 +1,19 @@
 import type { Connection } from '../../core/sqlite/connection.ts'
 import { decodeCursor, encodeCursor } from '../../core/sqlite/cursor.ts'
+import type { Actor } from '../../util/actor.ts'
 import type { AuditEntry, AuditPage, AuditQuery } from './entry.ts'
 
 /** The most entries that one read examines. */
 const sliceLength = 500
+/** A read ends once its entries have this size, so that it fits into one RPC response. */
+const pageSizeBytesMax = 1_000_000
 const cursorList = 'audit-log'
+
+/** Parses a row. Release 1.0.0-rc.1 has recorded imports of redirects without the name of their author. */
+function parseEntry(json: string): AuditEntry {
+  const entry = JSON.parse(json) as Omit<AuditEntry, 'actor'> & { actor: Partial<Actor> }
+  return { ...entry, actor: { kind: 'job', name: 'unknown', ...entry.actor } }
+}
 
 function createFilter({ q = '', type, from = '', to = '~' }: AuditQuery): (entry: AuditEntry) => boolean {
   const words = q.toLowerCase().split(/\s+/)
@@ -36,10 +45,13 @@ export class AuditTable {
     const isMatch = createFilter(query)
     const items: AuditEntry[] = []
     let last = 0
+    let sizeBytes = 0
     for (const { id, json } of this.#connection.all<{ id: number; json: string }>(sql, before, sliceLength)) {
-      const entry = JSON.parse(json) as AuditEntry
+      const entry = parseEntry(json)
       last = id
-      if (isMatch(entry) && items.push(entry) === limit) break
+      if (!isMatch(entry)) continue
+      sizeBytes += Buffer.byteLength(json)
+      if (items.push(entry) === limit || sizeBytes > pageSizeBytesMax) break
     }
     return { items, next: last > 1 ? encodeCursor(cursorList, { key: last, id: '' }) : null }
   }

@@ -5,11 +5,15 @@ import { command, defineModule, query, succeeded } from '../../core/module.ts'
 import type { Core } from '../../core/wiring.ts'
 import type { Actor } from '../../util/actor.ts'
 import { text } from '../../util/id-schemas.ts'
+import { writeCatalog } from '../catalog/commands.ts'
+import { importCustomers } from '../customers/import.ts'
 import { customersModule } from '../customers/module.ts'
 import { erasureModule } from '../erasure/module.ts'
 import { paymentsModule } from '../payments/module.ts'
+import { importRedirects } from '../redirects/commands.ts'
 import { redirectsModule } from '../redirects/module.ts'
 import { staffOrdersModule } from '../staff-orders/module.ts'
+import { importProducts } from '../stock/commands.ts'
 import { AuditTable } from './audit-table.ts'
 import { descriptions } from './describe.ts'
 import { auditPageSchema, auditQuerySchema, type AuditPage, type AuditQuery } from './entry.ts'
@@ -56,7 +60,14 @@ class AuditService {
   }
 }
 
-const importKinds = new Set(['catalog.write', 'stock.import', 'redirects.import', 'customers.import'])
+/** The commands of imports. The type makes sure that each names its author. */
+const importCommands: readonly { readonly kind: string; readonly body: z.ZodType<{ by: string }> }[] = [
+  writeCatalog,
+  importProducts,
+  importRedirects,
+  importCustomers,
+]
+const importKinds = new Set(importCommands.map(({ kind }) => kind))
 
 /** Returns who is behind a command. An import outlasts its request, so its commands name their author themselves. */
 function findActor({ actor, body }: Command): Actor | undefined {

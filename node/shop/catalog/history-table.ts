@@ -10,6 +10,8 @@ export const productEventTypes = ['product.created', 'product.updated', 'product
 /** Maximum entries kept in the catalog's change history (about 40 MB). Every voter keeps the same entries. */
 export const historyEntriesMax = 200_000
 
+/** A page ends once its entries have this size, so that it fits into one RPC response. */
+const pageSizeBytesMax = 1_000_000
 const cursorList = 'catalog-history'
 
 type Row = { id: number; json: string }
@@ -53,10 +55,15 @@ export class HistoryTable {
       `SELECT id, json FROM catalog_history WHERE ${where}id < ? ORDER BY id DESC LIMIT ?`,
       ...(handle === undefined ? [before, limit + 1] : [handle, before, limit + 1]),
     )
-    const items = rows.slice(0, limit).map(({ json }) => JSON.parse(json) as CatalogHistoryEntry)
-    const last = rows[limit - 1]
+    const items: CatalogHistoryEntry[] = []
+    let sizeBytes = 0
+    for (const { json } of rows) {
+      sizeBytes += Buffer.byteLength(json)
+      if (items.push(JSON.parse(json) as CatalogHistoryEntry) === limit || sizeBytes > pageSizeBytesMax) break
+    }
+    const last = rows[items.length - 1]
     const next =
-      rows.length > limit && last !== undefined ? encodeCursor(cursorList, { key: last.id, id: '' }) : null
+      rows.length > items.length && last !== undefined ? encodeCursor(cursorList, { key: last.id, id: '' }) : null
     return { items, next }
   }
 }

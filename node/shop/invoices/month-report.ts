@@ -5,12 +5,13 @@ import { getWidestRange } from './periods.ts'
 
 const monthsShown = 12
 
+// total() is as exact as a JavaScript number. Unlike sum(), it can't overflow, whatever an earlier release has accepted.
 const sumOf = (column: string, kind: string): string =>
-  `ifnull(sum(${column}) FILTER (WHERE kind = '${kind}'), 0) AS ${kind}`
+  `total(${column}) FILTER (WHERE kind = '${kind}') AS ${kind}`
 const byKind = (column: string): string =>
   ['sales', 'refunds', 'reissues'].map((kind) => sumOf(column, kind)).join(', ')
-const amounts = `${byKind('net')}, ifnull(sum(net), 0) AS net, ifnull(sum(tax), 0) AS tax, ifnull(sum(net + tax), 0) AS gross,
-  ifnull(sum(shipping_net), 0) AS shippingNet, ifnull(sum(shipping_gross), 0) AS shippingGross`
+const amounts = `${byKind('net')}, total(net) AS net, total(tax) AS tax, total(net + tax) AS gross,
+  total(shipping_net) AS shippingNet, total(shipping_gross) AS shippingGross`
 const rate = `nullif(tax_country, '') AS taxCountry, rate, nullif(exemption, '') AS exemption`
 const ofMonth = `FROM invoice_totals WHERE (period, time_zone) IN (SELECT value ->> 0, value ->> 1 FROM json_each(?))`
 /** A credit note lists every rate of its invoice, also those of which it credits nothing. */
@@ -21,7 +22,7 @@ const countsSql = `SELECT ${byKind('documents')} ${ofMonth}`
 const rowsSql = `SELECT nullif(destination_country, '') AS destinationCountry, ${rate}, ${amounts} ${ofMonth} AND scope != 'part'
   GROUP BY destination_country, tax_country, rate, exemption ${isUsed}
   ORDER BY destination_country, tax_country, CAST(rate AS REAL) DESC, exemption`
-const taxesSql = `SELECT ${rate}, nullif(name, '') AS name, sum(net) AS net, sum(tax) AS tax ${ofMonth} AND scope != 'sum'
+const taxesSql = `SELECT ${rate}, nullif(name, '') AS name, total(net) AS net, total(tax) AS tax ${ofMonth} AND scope != 'sum'
   GROUP BY tax_country, name, rate, exemption ${isUsed} ORDER BY tax_country, name, CAST(rate AS REAL) DESC, exemption`
 
 /** Returns, as JSON, the pairs of a period and a time zone whose documents are dated in a month. */

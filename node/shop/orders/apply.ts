@@ -6,6 +6,7 @@ import type { EntryPosition } from '../../core/log/commands.ts'
 import { formatInstant, type ApplyOutcome } from '../../core/log/outcome.ts'
 import { effect, succeeded } from '../../core/module.ts'
 import { isGuest, type LogIndex, type OrderId, type Tag, type UserId } from '../../util/ids.ts'
+import { orderTotalMax } from '../../util/money.ts'
 import { fullTitle } from '../catalog/product.ts'
 import { checkConditions, type Discount, type DiscountRefusal } from '../discounts/discount.ts'
 import type { Customer } from '../discounts/discounts-table.ts'
@@ -97,8 +98,7 @@ function checkCart(tables: OrderRows, intent: OrderIntent): Refusal | null {
   if (intent.lines.length === 0 || intent.tags.length === 0) return { reason: 'empty-cart' }
   const refusal = checkAlreadySold(tables, intent) ?? checkPrices(tables, intent)
   if (refusal !== null) return refusal
-  // Defensive: checkout never creates an intent whose total is not an exact integer.
-  if (!Number.isSafeInteger(computeSubtotal(intent))) return { reason: 'cart-changed' }
+  if (computeSubtotal(intent) > orderTotalMax) return { reason: 'too-large' }
   // This comes first, so that nobody can measure a large stock by ordering too much.
   const unpaidLimit = checkUnpaidUnits(tables, intent)
   if (unpaidLimit !== null) return { reason: 'unpaid-limit', unpaidLimit }
@@ -148,7 +148,7 @@ function price(tables: OrderRows, intent: OrderIntent, at: string): Priced | Ref
   })
   const { total } = quote
   if (shippingProblem !== null) return { reason: 'not-shippable' }
-  if (!Number.isSafeInteger(total)) return { reason: 'cart-changed' }
+  if (total > orderTotalMax) return { reason: 'too-large' }
   return (shown ?? total) === total
     ? { total, quote, discount }
     : { reason: 'total-changed', newTotal: total }

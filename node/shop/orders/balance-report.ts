@@ -33,9 +33,10 @@ export const balanceReport: Report<BalancePeriod, Balances> = {
   url: import.meta.url,
   *read(reader, period) {
     const uninvoiced = yield* findUninvoiced(reader, period)
+    // Unlike sum(), total() can't overflow, whatever orders an earlier release has accepted.
     const sumOf = (name: string) =>
       reader.one<Balances['unpaid']>(
-        `SELECT ifnull(sum(${name}), 0) AS orders, ifnull(sum(${name}_amount), 0) AS amount FROM order_hours`,
+        `SELECT ifnull(sum(${name}), 0) AS orders, total(${name}_amount) AS amount FROM order_hours`,
       )!
     return {
       unpaid: sumOf('unpaid'),

@@ -14,6 +14,7 @@ import { SoukError, assert } from '../../util/errors.ts'
 import { compiled, omitUndefined } from '../../util/id-schemas.ts'
 import type { OrderId, Tag, UserId } from '../../util/ids.ts'
 import { sumMetadataSizeBytes } from '../../util/metadata.ts'
+import { orderTotalMax } from '../../util/money.ts'
 import {
   atShownPrices,
   cartHash,
@@ -147,8 +148,8 @@ export function createIntent(document: CartDocument, input: CheckoutInput): Prop
   const sold = now.verdict === 'agreed' ? null : findSoldCart(document, input)
   if (now.verdict !== 'agreed' && sold === null && !input.complete) return null
   const { cartHash: seenHash, lines, tags, dots, verdict } = sold ?? now
-  if (verdict === 'agreed' && cartTotal(lines) === Number.MAX_SAFE_INTEGER)
-    throw new SoukError('too-large', 'the total of this cart is too large')
+  if (verdict === 'agreed' && cartTotal(lines) > orderTotalMax)
+    throw new SoukError('too-large', `the total of an order is at most ${orderTotalMax} minor units`)
   const metadataSizeBytes = sumMetadataSizeBytes(lines)
   // Merged carts can exceed what one accepts.
   if (metadataSizeBytes > cartMetadataSizeBytesMax)

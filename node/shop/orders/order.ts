@@ -73,6 +73,7 @@ export const refusalReasonSchema = z.enum([
   'not-shippable',
   'total-changed',
   'unpaid-limit',
+  'too-large',
 ])
 
 /** Schema of a limit on one client's unpaid orders, and its value. */

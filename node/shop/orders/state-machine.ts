@@ -2,6 +2,7 @@
 
 import type { ErrorData } from '../../util/errors.ts'
 import { omitUndefined } from '../../util/id-schemas.ts'
+import { orderTotalMax } from '../../util/money.ts'
 import {
   computeCredit,
   requestAll,
@@ -40,6 +41,8 @@ export type { Rejection }
  * because it must always be possible.
  */
 export const changesMax = 100
+/** The most that is recorded as paid for an order, in minor units. Even the largest order may be paid twice. */
+const paidMax = 2 * orderTotalMax
 
 /** Derives the status and the payment state from an order's history. */
 export function computeStatus(order: LedgerOrder): Derived {
@@ -202,8 +205,8 @@ export function planRefund(change: OrderChange, order: OrderRecord): Plan | Reje
 function planPayment(change: OrderChange, order: OrderRecord): Plan | Rejection {
   const { paid, balance } = getLedger(order)
   const amount = change.amount ?? (balance > 0 ? balance : order.total)
-  const max = Number.MAX_SAFE_INTEGER - paid
-  return amount <= max ? { amount } : { problem: 'the payment is too large', path: 'amount', max }
+  const max = Math.max(0, paidMax - paid)
+  return amount <= max ? { amount } : { problem: `the payments of an order are at most ${paidMax} minor units`, path: 'amount', max }
 }
 
 /** Returns whether a change refunds a whole payment or all that is left, which can happen only once per payment. */

@@ -68,6 +68,8 @@ export const importRedirects = command('redirects.import', {
   body: z.object({
     items: z.array(redirectFieldsSchema).min(1).max(redirectsPerCommandMax),
     keepsExisting: z.boolean(),
+    /** Who has started the import, for the audit log. */
+    by: text().max(100),
   }),
   result: z.object({ outcomes: z.array(outcomeSchema), revision: z.int() }),
   isRepeatableForDay: true,

@@ -92,8 +92,8 @@ export class RedirectService {
   }
 
   /** Imports a batch, once per `id`, and returns the outcome of each redirect. */
-  async import(items: RedirectFields[], id: CommandId, keepsExisting: boolean) {
-    const { outcomes, revision } = await this.#core.log.propose(importRedirects, id, { items, keepsExisting })
+  async import(items: RedirectFields[], id: CommandId, options: { keepsExisting: boolean; by: string }) {
+    const { outcomes, revision } = await this.#core.log.propose(importRedirects, id, { items, ...options })
     await this.#waitFor(revision)
     return outcomes
   }

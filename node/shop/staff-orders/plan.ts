@@ -1,6 +1,7 @@
 /** Prices and checks a draft. The same function serves its preview and the state machine. */
 
 import type { VariantId } from '../../util/ids.ts'
+import { orderTotalMax } from '../../util/money.ts'
 import { fullTitle } from '../catalog/product.ts'
 import { checkConditions, type AppliedDiscount, type DiscountRefusal } from '../discounts/discount.ts'
 import { isErased, toCustomer, withQuotedPrices } from '../orders/apply.ts'
@@ -34,6 +35,8 @@ export type DraftPlan = Omit<Preview, 'rejection'> & {
   /** Of an exchange: the credit for the returned items. Of an edit: the goodwill that stays. */
   readonly credit: Credit | undefined
 }
+
+const tooLarge = { problem: `the total of an order is at most ${orderTotalMax} minor units`, path: 'lines' }
 
 const getEdited = ({ draft, base }: Subject): OrderRecord | null => (draft.edit === undefined ? null : base)
 
@@ -211,7 +214,8 @@ export function planDraft(tables: OrderRows, subject: Subject, at: string): Draf
     }
     return { ...line, isPriceFinal: agreed !== undefined }
   })
-  const found = findDiscount(tables, subject, sum(priced.map((line) => line.unitPrice * line.quantity)), at)
+  const subtotal = sum(priced.map((line) => line.unitPrice * line.quantity))
+  const found = findDiscount(tables, subject, subtotal, at)
   const refusal = found !== undefined && 'reason' in found ? found.reason : null
   const result = priceDraft(
     tables,
@@ -238,7 +242,7 @@ export function planDraft(tables: OrderRows, subject: Subject, at: string): Draf
     checkLines(tables, subject, { lines, origins, units }) ??
     (refusal && { problem: refusalMessages[refusal], path: 'discountCode' }) ??
     (shippingProblem && { problem: noRate, path: 'shippingMethod' }) ??
-    (Number.isSafeInteger(quote.total) ? settled.rejection : { problem: 'the total is too large' })
+    (Math.max(subtotal, quote.total) > orderTotalMax ? tooLarge : settled.rejection)
   const preview = {
     lines,
     quote,

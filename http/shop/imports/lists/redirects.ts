@@ -21,7 +21,7 @@ const toTitles = ['Redirect to', 'target', 'target URL']
 /** Returns what writes redirects. With `keepsExisting`, it only adds. A dry run lists its changes in `tally`, if there is one. */
 export function createRedirectWriter(
   { node: { redirects } }: AppContext,
-  { dryRun }: SendOptions,
+  { dryRun, by }: SendOptions,
   tally: ImportTally | null,
   keepsExisting = false,
 ): ListWriter<RedirectFields> {
@@ -56,7 +56,7 @@ export function createRedirectWriter(
           redirects.import(
             batch.map(([, fields]) => fields),
             id,
-            keepsExisting,
+            { keepsExisting, by },
           ),
   }
 }

@@ -87,6 +87,7 @@ export const refusalMessages = {
     'The unpaid orders from its IP address would have exceeded a limit in your checkout settings.',
   ),
   'total-changed': msg('The total changed during checkout.'),
+  'too-large': msg('The total was too large for one order.'),
 } as const satisfies { [reason in NonNullable<OrderRecord['reason']>]: string }
 
 /** The label of each payment state in the admin UI. */

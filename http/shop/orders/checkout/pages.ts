@@ -67,6 +67,7 @@ const finalErrors: ErrorMessages = {
   'discount-invalid': 'checkout.discountInvalid',
   'not-shippable': 'checkout.notShippable',
   'total-changed': 'checkout.totalChanged',
+  'too-large': 'checkout.tooLarge',
   'already-sold': 'checkout.ordered',
   'key-reused': 'checkout.ordered',
   'empty-cart': 'checkout.nothing',

@@ -1,0 +1,142 @@
+/** An entry is permanent, so one that the log's readers refuse would close the log for good. */
+
+import { expect, test } from 'vitest'
+import { actingAs } from '../../../../http/core/auth/actor.ts'
+import { descriptions } from '../../../../node/shop/audit/describe.ts'
+import type { AuditEntry } from '../../../../node/shop/audit/entry.ts'
+import { application } from '../../../../node/shop/modules.ts'
+import { beginReview } from '../../../../node/shop/orders/apply-review.ts'
+import { toRedirectId } from '../../../../node/shop/redirects/redirect.ts'
+import { configure, putCode, setStock } from '../../../fixtures/checkout.ts'
+import { asAdmin, fetchFrom, type TestNode } from '../../../fixtures/shop.ts'
+import { memberJoin, orderId, user } from '../../../fixtures/stores.ts'
+import { AdminClient } from '../../admin-client.ts'
+import { contact, mailingShop, order } from '../mail/mailbox.ts'
+
+const zoe = { kind: 'person', name: 'Zoë' }
+
+/** Opens the page and the API, and returns the API's entries. */
+async function openLog(app: TestNode, clerk: AdminClient): Promise<AuditEntry[]> {
+  expect((await clerk.get('/admin/audit-log')).status).toBe(200)
+  const { status, json } = await fetchFrom(app, '/api/admin/audit-log?limit=200', { headers: asAdmin })
+  expect(status).toBe(200)
+  return json['items'] as unknown as AuditEntry[]
+}
+
+test('the log opens after every kind of command that it records, and names who sent it', async () => {
+  const app = await mailingShop()
+  const { node, host } = app
+  const clerk = await AdminClient.at(app)
+  const submit = (kind: string, body: object) =>
+    host.parts.log.submit(application.commands.byKind.get(kind) as never, body as never)
+  const importFile = (body: string) =>
+    fetchFrom(app, '/api/admin/import', { headers: asAdmin, type: 'text/csv', body })
+  const [{ id, lines }, { id: spam }] = [await order(app), await order(app)]
+  const draft = { lines: [{ variant: lines[0]!.variant, quantity: 1 }], contact }
+  const session = { id: 'cs_1', amount: 100, isLive: false, status: 'paid', payment: 'pi_1' }
+  const member = memberJoin('n9')
+  const withdrawal = { id: orderId(9), periodDays: 14 }
+  const by = zoe.name
+
+  // A step without a function sends its body.
+  const steps: Record<string, object | (() => Promise<unknown>)> = {
+    'audit.record': { action: 'export.downloaded', subject: 'orders' },
+    'setting.set': { name: 'other', revision: 0, json: '{"a":1}' },
+    'checkout.configure': () => configure(node, { invoiceRetentionYears: 3 }),
+    'discount.put': () => putCode(node, 'TEN'),
+    'discount.delete': { code: 'TEN' },
+    'redirect.put': { fields: { path: '/old', target: '/new' } },
+    'redirect.delete': { id: toRedirectId('/old') },
+    'redirects.import': () => importFile('Redirect from,Redirect to\n/older,/new\n'),
+    'customers.import': { customers: [{ id: user, email: 'bob@example.org' }], by },
+    'catalog.write': () =>
+      fetchFrom(app, '/api/admin/products/lamp', { method: 'PATCH', headers: asAdmin, json: { title: 'L' } }),
+    'stock.import': () => importFile('Handle,Variant SKU,Variant Inventory Qty\nlamp,LAMP,7\n'),
+    'stock.update': () => setStock(node, 'LAMP', 3),
+    'order.create': { id: orderId(1), draft, hash: 'a', by },
+    'order.edit': { draft: { ...draft, edit: { order: id } }, hash: 'b', by },
+    'order.request-payment': { order: id },
+    'order.correct': { order: id, contact: { ...contact, name: 'Ada King' } },
+    'order.update-metadata': { order: id, metadata: { erp: '1' } },
+    'order.invoice': { order: id, shopName: 'Loom' },
+    'order.reissue-invoice': async () => {
+      await node.orders.correctContact(id, { contact })
+      await node.orders.reissueInvoice(id, 'INV-000001')
+    },
+    'stripe.refund': async () => {
+      await submit('stripe.session', { order: id, session })
+      await submit('stripe.refund', { order: id, reference: 'r', amount: 50 })
+    },
+    'stripe.refund-withdraw': { order: id, by },
+    'stripe.unmatched-settle': async () => {
+      await submit('stripe.unmatched', { payment: 'pi_2', order: orderId(8), session: 'cs_2', amount: 1 })
+      await submit('stripe.unmatched-settle', { payment: 'pi_2', by })
+    },
+    'order.transition': { order: id, to: 'shipped' },
+    'order.delete': { order: spam },
+    'note.add': { subject: id, isAboutCustomer: false, text: 'Called', by },
+    'note.delete': async () => node.customers.deleteNote((await node.customers.listNotes(id))[0]!.id, false),
+    'withdrawal.update': async () => {
+      const statement = { name: 'Ada', email: contact.email, order: 'x' }
+      await submit('withdrawal.receive', { ...withdrawal, statement, emailKey: 'a', order: null, account: null })
+      await submit('withdrawal.update', { ...withdrawal, isResolved: true })
+    },
+    'review.end': {},
+    'order.release': async () => {
+      host.stores.shop.transaction((tables) => beginReview(tables, []))
+      await submit('order.release', { order: orderId(1), issueDocuments: false, notify: false })
+    },
+    'member.update': async () => {
+      await submit('member.declare', { member: { ...member, eligible: false } })
+      await submit('member.update', { id: member.id, capacity: 2 })
+    },
+    'member.retire': async () => {
+      await submit('member.update', { id: member.id, eligible: true })
+      await submit('member.retire', { id: member.id, confirmed: true })
+    },
+    'member.remove': async () => {
+      const other = { ...memberJoin('n8'), eligible: false }
+      await submit('member.declare', { member: other })
+      await submit('member.remove', { id: other.id })
+    },
+    'withdrawals.erase': { ids: [withdrawal.id] },
+    'previous-emails.erase': { changes: [] },
+    'orders.erase': { orders: [id] },
+    'account.erase': { user },
+  }
+  expect(Object.keys(steps).sort()).toEqual(['audit.record', ...descriptions.keys()].sort())
+
+  let count = (await openLog(app, clerk)).length
+  for (const [kind, step] of Object.entries(steps)) {
+    await actingAs(zoe, () => (typeof step === 'function' ? (step() as Promise<unknown>) : submit(kind, step)))
+    const entries = await openLog(app, clerk)
+    expect(entries.length, kind).toBeGreaterThan(count)
+    expect([zoe.name, 'admin'], kind).toContain(entries[0]!.actor.name)
+    count = entries.length
+  }
+})
+
+test('it opens with entries that have no author, or exceed the limits of input', async () => {
+  const app = await mailingShop()
+  const entry = { at: '2026-01-01T00:00:00.000Z', action: 'redirect.imported', subject: '', changes: [] }
+  app.host.stores.shop.transaction(({ audit }) => {
+    audit.append({ ...entry, actor: { kind: 'job' } as never })
+    audit.append({ ...entry, actor: { kind: 'key', name: 'x'.repeat(101) }, subject: '\0' })
+  })
+  const [long, nameless] = await openLog(app, await AdminClient.at(app))
+  expect(long?.actor.name).toHaveLength(101)
+  expect(nameless?.actor).toEqual({ kind: 'job', name: 'unknown' })
+  expect((await app.node.audit.list({ q: 'unknown', limit: 9 })).items).toHaveLength(1)
+})
+
+test('large entries are read in parts that fit into a response between nodes', async () => {
+  const { node, host } = await mailingShop()
+  const value = '語'.repeat(200)
+  const changes = Array.from({ length: 20 }, () => ({ field: value, before: value, after: value }))
+  const entry = { at: '2026-01-01', actor: zoe, action: 'product.updated', subject: 'a', changes }
+  host.stores.shop.transaction(({ audit }) => {
+    for (let count = 0; count < 200; count += 1) audit.append(entry)
+  })
+  expect(Buffer.byteLength(JSON.stringify(host.stores.shop.audit.page({ limit: 200 })))).toBeLessThan(2e6)
+  expect((await node.audit.list({ limit: 200 })).items).toHaveLength(200)
+})

@@ -17,7 +17,7 @@ type SharedPortOptions = {
 }
 
 /** How often a node that is ready to serve tries to bind the port that the nodes of its machine share. */
-const pollIntervalMs = 250
+export const pollIntervalMs = 250
 /** How often a node that listens on the shared port checks that it is still ready to serve requests. */
 const listeningPollIntervalMs = 1_000
 /** A node that is no longer ready keeps the shared port open this long, to ride out a brief catalog lag. */

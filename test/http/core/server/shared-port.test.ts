@@ -3,9 +3,9 @@
 import { once } from 'node:events'
 import { createServer, request, type IncomingMessage } from 'node:http'
 import { createServer as createNetServer, type Server } from 'node:net'
-import { describe, expect, onTestFinished, test } from 'vitest'
+import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import type { HttpServer } from '../../../../http/core/server/server.ts'
-import { SharedPort, type Address } from '../../../../http/core/server/shared-port.ts'
+import { SharedPort, pollIntervalMs, type Address } from '../../../../http/core/server/shared-port.ts'
 import { claimBasePort } from '../../../fixtures/ports.ts'
 import { until } from '../../../fixtures/real-cluster.ts'
 import { startShop, type TestNode, type TestShop } from '../../../fixtures/shop.ts'
@@ -103,10 +103,14 @@ describe('without SO_REUSEPORT', () => {
     await share(n2)
     await until('n2 has seen it', () => shop.logged.some(({ message }) => message.includes('takes over')))
     expect(await probeMany(address, 10)).toEqual(['n1'])
-    const beganMs = performance.now()
+    // The first poll after the port is free must take it.
+    const polls = vi.spyOn(SharedPort.prototype, 'start')
+    onTestFinished(() => polls.mockRestore())
     await n1.app.close()
-    await until('n2 serves', async () => (await probe(address)) === 'n2')
-    expect(performance.now() - beganMs).toBeLessThan(1_000)
+    polls.mockClear()
+    await until('a poll of n2 has ended', () => polls.mock.calls.length >= 2)
+    expect(await probe(address)).toBe('n2')
+    expect(pollIntervalMs).toBeLessThan(1_000)
   })
 
   test('a foreign process on the port is logged once, and stops no node', async () => {

@@ -2,6 +2,7 @@
 
 import crypto from 'node:crypto'
 import { Socket } from 'node:net'
+import { setImmediate as nextTurn } from 'node:timers/promises'
 import { YamuxStream } from '@libp2p/yamux/stream'
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
 import type { MessageOf } from '../../../../node/core/network/messages.ts'
@@ -137,20 +138,27 @@ test('decoding an incomplete message throws no exception', async () => {
 
 describe('a ping', () => {
   const minuteMs = 60_000
-  /** Returns a clock whose timers of several seconds run 20 times faster, still longer than a busy machine's stalls. */
-  function fastClock(): Clock {
+
+  /** Returns a clock whose timers of several seconds fire only in `passSeconds`. */
+  function createManualClock(): Clock & { passSeconds(): void } {
     const clock = systemClock()
+    const waiting = new Set<{ readonly fire: () => void }>()
     return {
       ...clock,
-      timer: (delayMs, then) => clock.timer(delayMs < 4_000 ? delayMs : delayMs / 20, then),
+      timer(delayMs, fire) {
+        if (delayMs < 4_000) return clock.timer(delayMs, fire)
+        const timer = { fire }
+        waiting.add(timer)
+        return () => void waiting.delete(timer)
+      },
+      passSeconds() {
+        for (const timer of Array.from(waiting)) if (waiting.delete(timer)) timer.fire()
+      },
     }
   }
 
-  async function two(): Promise<[TestNode, TestNode]> {
-    const nodes = [
-      await fixture.node({ clock: fastClock() }),
-      await fixture.node({ clock: fastClock() }),
-    ] as const
+  async function two(clock: Clock): Promise<[TestNode, TestNode]> {
+    const nodes = [await fixture.node({ clock }), await fixture.node({ clock: createManualClock() })] as const
     const [one, other] = nodes
     one.transport.setPeers([{ id: other.id, p2p: other.p2p }])
     await fixture.until(() => nodes.every(({ transport }) => transport.connected().length === 1), 'connected')
@@ -159,25 +167,35 @@ describe('a ping', () => {
   }
 
   test('is sent only to an idle peer', async () => {
-    const [one, other] = await two()
+    const clock = createManualClock()
+    const [one, other] = await two(clock)
     const pings = vi.mocked(ping)
-    const sendRequest = async (): Promise<unknown> =>
+    pings.mockClear()
+    for (let round = 0; round < 5; round += 1) {
       await one.transport.request(other.id, { kind: 'read-index' }, { timeoutMs: minuteMs })
-    pings.mockClear()
-    await fixture.until(() => pings.mock.calls.length > 4, 'silent peers are pinged')
+      clock.passSeconds()
+    }
+    expect(pings).not.toHaveBeenCalled()
+    for (let count = 1; count <= 3; count += 1) {
+      await fixture.until(() => {
+        if (pings.mock.calls.length < count) clock.passSeconds()
+        return pings.mock.calls.length === count
+      }, 'the silent peer is pinged')
+      await pings.mock.results.at(-1)?.value
+      await nextTurn()
+    }
     expect(one.handlers.disconnectedFrom).toEqual([])
-    await sendRequest()
-    pings.mockClear()
-    const beganMs = performance.now()
-    while (performance.now() - beganMs < 1_000) await sendRequest()
-    expect(pings.mock.calls.length).toBeLessThan(3)
-    expect(one.transport.connected().length).toBe(1)
   })
 
   test('that times out closes the connection', async () => {
-    const [one] = await two()
+    const clock = createManualClock()
+    const [one, other] = await two(clock)
+    await one.transport.request(other.id, { kind: 'read-index' }, { timeoutMs: minuteMs })
     vi.spyOn(Socket.prototype, 'write').mockImplementation(() => true)
-    await fixture.until(() => one.transport.connected().length === 0, 'the peer is gone')
+    await fixture.until(() => {
+      clock.passSeconds()
+      return one.transport.connected().length === 0
+    }, 'the peer is gone')
     expect(one.transport.connected()).toEqual([])
   })
 })

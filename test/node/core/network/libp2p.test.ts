@@ -5,6 +5,8 @@ import { once } from 'node:events'
 import { fileURLToPath } from 'node:url'
 import type { Stream } from '@libp2p/interface'
 import { afterEach, beforeEach, describe, expect, onTestFinished, test } from 'vitest'
+import { systemClock } from '../../../../node/process/system.ts'
+import type { Clock } from '../../../../node/util/clock.ts'
 import { seededRandom } from '../../../sim/machines/random.ts'
 import { Libp2pFixture, freePort, secret } from './libp2p-fixture.ts'
 import { RawPeer, type RawLane } from './raw-peer.ts'
@@ -61,19 +63,26 @@ test('a message sent right after connecting arrives, even before the other laneâ
   expect(new Set(received())).toEqual(new Set([3]))
 })
 
+/** Returns a clock whose timers of half a second or more never fire, so nothing that a test sees is due to one. */
+function clockWithoutTimeouts(): Clock {
+  const clock = systemClock()
+  return {
+    ...clock,
+    timer: (delayMs, then) => (delayMs < 500 ? clock.timer(delayMs, then) : () => undefined),
+  }
+}
+
 describe('secrets', () => {
   test('a node with a different secret is rejected, and both sides log one line', async () => {
-    const member = await fixture.node()
-    const nonMember = await fixture.node({ secret: secret(), cluster: null })
+    const member = await fixture.node({ clock: clockWithoutTimeouts() })
+    const nonMember = await fixture.node({ secret: secret(), cluster: null, clock: clockWithoutTimeouts() })
     const lines = (node: TestNode): number =>
       node.log.filter(
         ({ level, data }) => level === 'warn' && String(data['reason']).includes("this cluster's secret"),
       ).length
-    const beganAtMs = performance.now()
     for (let attempt = 0; attempt < 4; attempt += 1)
       await expect(nonMember.transport.dial(member.p2p, 5_000)).rejects.toMatchObject({ code: 'forbidden' })
     await fixture.until(() => lines(member) === 1 && lines(nonMember) === 1, 'one line each')
-    expect(performance.now() - beganAtMs).toBeLessThan(3_000)
     expect(member.handlers.connectedTo).toEqual([])
     expect(await isAlive(member)).toBe(true)
   })
@@ -243,8 +252,8 @@ test('a broken gossip stream is reopened', async () => {
 })
 
 describe('processes', () => {
-  test('a killed process is noticed at once', async () => {
-    const member = await fixture.node()
+  test('a killed process is noticed without a timeout or a ping', async () => {
+    const member = await fixture.node({ clock: clockWithoutTimeouts() })
     const p2p = `127.0.0.1:${await freePort()}`
     const script = fileURLToPath(new URL('./transport-child.ts', import.meta.url))
     const child = spawn(process.execPath, [script, p2p, fixture.secretText, member.id, member.p2p], {
@@ -253,10 +262,8 @@ describe('processes', () => {
     const exit = once(child, 'exit')
     onTestFinished(() => void child.kill('SIGKILL'))
     await fixture.until(() => member.transport.connected().length === 1, 'the child connects')
-    const killedAtMs = performance.now()
     child.kill('SIGKILL')
     await fixture.until(() => member.handlers.disconnectedFrom.length === 1, 'noticed')
-    expect(performance.now() - killedAtMs).toBeLessThan(500)
     expect(await exit).toEqual([null, 'SIGKILL'])
     expect(await member.transport.probe(p2p)).toBe('refused')
   })

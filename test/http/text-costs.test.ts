@@ -11,6 +11,7 @@ import { slugify } from '../../http/core/ui/format.ts'
 import { toPlainText } from '../../http/core/ui/forms/typed-text.ts'
 import { parsePrice } from '../../http/core/ui/i18n/price.ts'
 import { imageUrl } from '../../http/core/ui/image.ts'
+import { markdownToHtml } from '../../http/core/ui/markdown.ts'
 import { accountBody } from '../../http/shop/accounts/schemas.ts'
 import { findRegion } from '../../http/shop/addresses/regions.ts'
 import { productPatchBody, productsQuery } from '../../http/shop/catalog/schemas.ts'
@@ -68,6 +69,10 @@ async function readProducts(csv: string): Promise<void> {
 }
 
 describe('linear time', () => {
+  test('Markdown', async () => {
+    await expectLinear(markdownToHtml, ['a ', '*a* ', '[a](/b) ', '| a ', 'www.', 'www.a ', 'a@b.example '])
+  })
+
   test('for a description on a page', async () => {
     await expectLinear(safeDescription)
     await expectLinear(imageUrl)

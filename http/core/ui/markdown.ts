@@ -1,41 +1,51 @@
 /** Converts the Markdown that staff type to HTML. Only the HTML is stored, and pages sanitize it like any other. */
 
-import { runInNewContext } from 'node:vm'
-import { Marked } from 'marked'
-import { escapeHtml } from './format.ts'
+import MarkdownIt, { type StateCore, type StateInline } from 'markdown-it'
 import { msg } from './i18n/admin.ts'
 
-/** How long a conversion may block the event loop. `marked` does not guarantee linear time. */
-const timeoutMs = 250
+/** The limits of a text. A conversion takes linear time, so they bound how long it blocks the event loop. */
+const lengthMax = 100_000
+const linesMax = 5_000
+/** The deepest nesting of lists and quotes. The parser would drop what lies beyond its own limit of 100. */
+const levelMax = 50
 
 const looksLikeHtml = /<\/?[a-z][\w:-]*(\s[^<>]*|\/)?>|&([a-z][a-z\d]*|#\d+|#x[\da-f]+);/i
 
-/** In `marked`, a tokenizer returns undefined to leave text as it is, and false to apply the standard rule. */
-const off = (): undefined => undefined
+/** What follows `www.` in a link without a scheme. Punctuation at its end belongs to the sentence. */
+const hostAndPath = /[\w-]+\.[\w.-]*\w(\/([^\s<]*[^\s<.,:;!?)])?)?/y
+
+/** Leaves an asterisk as text in "20*30*40 cm", and in the "(*)" of the EU's model withdrawal form. */
+function keepAsterisk(state: StateInline, isSilent: boolean): boolean {
+  const { src, pos } = state
+  if (pos === 0 || !/^(\w\*\w|\(\*\))/.test(src.slice(pos - 1, pos + 2))) return false
+  if (!isSilent) state.pending += '*'
+  state.pos += 1
+  return true
+}
+
+function adaptToPages({ tokens }: StateCore): void {
+  for (const [index, token] of tokens.entries()) {
+    // The page has its own `h1`.
+    if (token.type.startsWith('heading_')) token.tag = `h${Math.min(Number(token.tag[1]) + 1, 6)}`
+    // Pages show no inputs.
+    if (token.type === 'inline' && tokens[index - 2]?.type === 'list_item_open')
+      token.content = token.content.replace(/^\[ \] /, '☐ ').replace(/^\[x\] /i, '☑ ')
+  }
+}
 
 /** GitHub Flavored Markdown, without the rules that would swallow or distort the text of somebody who does not know it. */
-const markdown = new Marked({
-  breaks: true,
-  tokenizer: {
-    code: off,
-    def: off,
-    html: off,
-    tag: off,
-    // As in "20*30*40 cm", "5~10 or 20~30", and the "(*)" of the EU's model withdrawal form.
-    emStrong: (text, _masked, before = '') =>
-      /^(\w\*[^*]|\(\*\))/.test(before + text.slice(0, 2)) ? undefined : false,
-    del: (text) => (text.startsWith('~~') ? false : undefined),
+const markdown = new MarkdownIt({ breaks: true, linkify: true }).disable(['code', 'reference'])
+markdown.validateLink = (url) => /^(https?:|mailto:|tel:|\/)/i.test(url)
+markdown.inline.ruler.before('emphasis', 'asterisk', keepAsterisk)
+markdown.core.ruler.after('block', 'pages', adaptToPages)
+markdown.renderer.rules['s_open'] = () => '<del>'
+markdown.renderer.rules['s_close'] = () => '</del>'
+markdown.linkify.add('www.', {
+  validate(text, position) {
+    hostAndPath.lastIndex = position
+    return hostAndPath.exec(text)?.[0].length ?? 0
   },
-  renderer: {
-    // The page has its own `h1`.
-    heading({ depth, tokens }) {
-      const tag = `h${Math.min(depth + 1, 6)}`
-      return `<${tag}>${this.parser.parseInline(tokens)}</${tag}>\n`
-    },
-    link: ({ href, raw }) => (/^(https?:|mailto:|tel:|\/)/i.test(href) ? false : escapeHtml(raw)),
-    // Pages show no inputs.
-    checkbox: ({ checked }) => (checked ? '☑ ' : '☐ '),
-  },
+  normalize: (match) => void (match.url = `http://${match.url}`),
 })
 
 /** The error of a field whose text `markdownToHtml` gave up on. */
@@ -51,13 +61,8 @@ export function markdownToHtml(typed: string, stored = ''): string | null {
   // A form normalizes line ends.
   if (typed.trim() === stored.replaceAll(/\r\n?/g, '\n').trim()) return stored
   if (typed.trim() === '' || looksLikeHtml.test(typed)) return typed
-  const convert = (): string => markdown.parse(typed.trimEnd(), { async: false }).trim()
-  try {
-    // Only a script's timeout can interrupt synchronous code.
-    return runInNewContext('convert()', { convert }, { timeout: timeoutMs }) as string
-  } catch (error) {
-    const isTimeout = (error as NodeJS.ErrnoException).code === 'ERR_SCRIPT_EXECUTION_TIMEOUT'
-    if (isTimeout || error instanceof RangeError) return null
-    throw error
-  }
+  if (typed.length > lengthMax || typed.split(/\r\n?|\n/).length > linesMax) return null
+  const tokens = markdown.parse(typed.trimEnd(), {})
+  if (tokens.some(({ level }) => level > levelMax)) return null
+  return markdown.renderer.render(tokens, markdown.options, {}).trim()
 }

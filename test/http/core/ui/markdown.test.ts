@@ -1,7 +1,5 @@
 import fc from 'fast-check'
-import { Lexer } from 'marked'
-import { expect, onTestFinished, test, vi } from 'vitest'
-import { safeDescription } from '../../../../http/core/ui/description/sanitize.ts'
+import { expect, test } from 'vitest'
 import { markdownToHtml } from '../../../../http/core/ui/markdown.ts'
 
 test.for([
@@ -14,6 +12,8 @@ test.for([
   ['# A\n## B', '<h2>A</h2><h3>B</h3>'],
   ['[Wash](/care) < 30° & dry', '<p><a href="/care">Wash</a> &lt; 30° &amp; dry</p>'],
   ['<https://a.example>', '<p><a href="https://a.example">https://a.example</a></p>'],
+  ['See www.a.example/b.', '<p>See <a href="http://www.a.example/b">www.a.example/b</a>.</p>'],
+  ['*size 40*, *a*', '<p><em>size 40</em>, <em>a</em></p>'],
   ['a <b, and <!-- c -->', '<p>a &lt;b, and &lt;!-- c --&gt;</p>'],
   [
     '| a |\n|---|\n| 1 |',
@@ -31,8 +31,11 @@ test.for([
   'I/We (*) withdraw from my/our (*) contract',
   '#1 seller',
   'SKU_A_1',
+  'readme.md',
+  'Gift* and card*',
   '[Color]: red',
   '[x](javascript:alert(1))',
+  '![a](javascript:b)',
 ])('%j stays text', (typed) => expect(markdownToHtml(typed)).toBe(`<p>${typed}</p>`))
 
 test.for(['', 'A&nbsp;B', '<p>Sizes:<br>- S</p>\n<h3>*a*</h3>', '* a<br/>'])(
@@ -57,16 +60,11 @@ test('converting the result again changes nothing', () => {
   )
 })
 
-test('pages sanitize the result', async () => {
-  expect(String(await safeDescription(markdownToHtml('![a](javascript:b)')!))).not.toContain('javascript:')
-})
-
-test('a conversion that does not end, or overflows the stack, is given up', () => {
-  const lex = vi.spyOn(Lexer.prototype, 'lex')
-  onTestFinished(() => lex.mockRestore())
-  const recurse = (): never => recurse()
-  lex.mockImplementationOnce(recurse).mockImplementationOnce(() => {
-    for (;;) continue
-  })
-  expect(['a', 'b', 'c'].map((typed) => markdownToHtml(typed))).toEqual([null, null, '<p>c</p>'])
+test.for([
+  ['characters', (count: number) => 'a'.repeat(count), 100_000],
+  ['lines', (count: number) => 'a\n'.repeat(count - 1), 5_000],
+  ['nested quotes', (count: number) => `${'>'.repeat(count)} a`, 49],
+] as const)('the number of %s has a limit', ([, create, max]) => {
+  expect(markdownToHtml(create(max))).toContain('a</p>')
+  expect(markdownToHtml(create(max + 1))).toBeNull()
 })

@@ -4,7 +4,8 @@ import { administrator } from '../../core/routes/endpoint.ts'
 /** Exports all accounts as JSON Lines: the initial load for an integration that then follows the event feed. */
 export const accountExportRoutes = [
   administrator('customers:read').get('/api/admin/accounts/export', {
-    summary: 'Export all accounts as JSON Lines: `id`, `email`, `name`, `createdAt`, `isEmailVerified` and `previousEmails`',
+    summary:
+      'Export all accounts as JSON Lines: `id`, `email`, `name`, `createdAt`, `isEmailVerified` and `previousEmails`',
     responses: { 200: { 'application/jsonl': z.string() } },
     problems: ['no-primary'],
     handler: async ({ shop, context }) => {

@@ -127,7 +127,8 @@ export const accountRoutes = [
     handler: (request) => requestPasswordReset(request, request.body.email, idempotencyKey(request.context)),
   }),
   anybody.post('/api/password-resets/finish', {
-    summary: 'Reset the password with the link’s `token`. Revokes all sessions and returns a new one, perhaps of a new account',
+    summary:
+      'Reset the password with the link’s `token`. Revokes all sessions and returns a new one, perhaps of a new account',
     cost: costs.password,
     body: resetBody,
     responses: { 200: sessionResponse },

@@ -109,9 +109,7 @@ async function customerView(visit: AdminVisit): Promise<View> {
     statusBadge(shop, order),
     formatMoney(shop, order.total),
   ])
-  const create = html`<a role="button" href="/admin/orders/new?from=${id}"
-    >${t('Create order')}</a
-  >`
+  const create = html`<a role="button" href="/admin/orders/new?from=${id}">${t('Create order')}</a>`
   const erase = buttonForm(
     '/admin/erasures/preview',
     t('Erase data…'),

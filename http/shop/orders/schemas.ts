@@ -280,7 +280,9 @@ export const orderResponse = responseObject('Order', {
   isMatchedByEmail: z
     .literal(true)
     .optional()
-    .describe('The account has not placed the order, which only names its email. Never fill in a form from it'),
+    .describe(
+      'The account has not placed the order, which only names its email. Never fill in a form from it',
+    ),
   catalogVersion: z.int(),
   createdAt: timeField,
   placedAt: timeField.optional(),

@@ -118,7 +118,10 @@ export class UserService {
     const { accounts, emailChanges } = context.stores.shop
     context.log.handleQuery(accountByEmail, ({ email }) => accounts.byEmail(email))
     context.log.handleQuery(accountById, ({ user }) => accounts.get(user))
-    context.log.handleQuery(accountOrSuccessor, ({ user }) => accounts.get(user) ?? accounts.getSuccessor(user))
+    context.log.handleQuery(
+      accountOrSuccessor,
+      ({ user }) => accounts.get(user) ?? accounts.getSuccessor(user),
+    )
     context.log.handleQuery(accountsAfter, ({ after }) =>
       accounts.after(after, accountsPerPage).map((account) => {
         const previousEmails = emailChanges.listPrevious(account.id)

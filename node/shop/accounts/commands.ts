@@ -115,7 +115,8 @@ export const resetPassword = command('account.reset-password', {
     if (account === null || (account.sessionsSince ?? 0) !== since)
       return failed('forbidden', 'this link has already been used')
     const proven = { email: account.email, passwordHash, isEmailVerified: true } as const
-    if (isLoggedIn || isTrusted(account)) return endSessions(tables, account, { ...account, ...proven }, index)
+    if (isLoggedIn || isTrusted(account))
+      return endSessions(tables, account, { ...account, ...proven }, index)
     if (tables.accounts.get(successor) !== null || tables.accounts.isErased(successor))
       return failed('conflict', 'an account with this id exists already')
     removeAccountData(tables, account)

@@ -63,7 +63,9 @@ export class HistoryTable {
     }
     const last = rows[items.length - 1]
     const next =
-      rows.length > items.length && last !== undefined ? encodeCursor(cursorList, { key: last.id, id: '' }) : null
+      rows.length > items.length && last !== undefined
+        ? encodeCursor(cursorList, { key: last.id, id: '' })
+        : null
     return { items, next }
   }
 }

@@ -86,7 +86,11 @@ function readCustomer(reader: Reader, email: string, isDetailed: boolean): Custo
   const rows = reader.all<{ json: string; contact: string; owner: string }>(sql, email, examinedOrdersMax + 1)
   const orders = rows
     .slice(0, examinedOrdersMax)
-    .map((row) => ({ ...(JSON.parse(row.json) as OrderRecord), contact: JSON.parse(row.contact) as Contact, owner: row.owner }))
+    .map((row) => ({
+      ...(JSON.parse(row.json) as OrderRecord),
+      contact: JSON.parse(row.contact) as Contact,
+      owner: row.owner,
+    }))
     .filter(({ number }) => number !== null)
   const accountSql = 'SELECT json FROM accounts WHERE email_key = ?'
   const [account] = parseRows<AccountRecord>(reader.all(accountSql, toComparableEmail(email)))

@@ -82,7 +82,15 @@ type Scan = {
 }
 type FilterQuery = Pick<
   OrderPageQuery,
-  'number' | 'user' | 'includesMatchedByEmail' | 'email' | 'open' | 'review' | 'hasProvider' | 'payment' | 'status'
+  | 'number'
+  | 'user'
+  | 'includesMatchedByEmail'
+  | 'email'
+  | 'open'
+  | 'review'
+  | 'hasProvider'
+  | 'payment'
+  | 'status'
 >
 
 /** Parses a stored order and adds its personal data. */

@@ -206,7 +206,9 @@ function planPayment(change: OrderChange, order: OrderRecord): Plan | Rejection 
   const { paid, balance } = getLedger(order)
   const amount = change.amount ?? (balance > 0 ? balance : order.total)
   const max = Math.max(0, paidMax - paid)
-  return amount <= max ? { amount } : { problem: `the payments of an order are at most ${paidMax} minor units`, path: 'amount', max }
+  return amount <= max
+    ? { amount }
+    : { problem: `the payments of an order are at most ${paidMax} minor units`, path: 'amount', max }
 }
 
 /** Returns whether a change refunds a whole payment or all that is left, which can happen only once per payment. */

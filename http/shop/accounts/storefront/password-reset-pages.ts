@@ -70,7 +70,9 @@ const passwordForm = shopperForm({
     const { email = '', isEmailVerified } = (await bestEffort(node.users.describe(claims.user)))?.user ?? {}
     const body = html`${email && html`<p>${i18n.t('forgot.newFor', { email: formatEmail(email) })}</p>`}
       ${shopperFormHtml('/new-password', i18n.t('forgot.newDo'), token, email && usernameField(email), password)}
-      <p><small>${i18n.t('forgot.newText')} ${isEmailVerified ? '' : i18n.t('forgot.newUnverified')}</small></p>`
+      <p>
+        <small>${i18n.t('forgot.newText')} ${isEmailVerified ? '' : i18n.t('forgot.newUnverified')}</small>
+      </p>`
     return narrowView(i18n.t('forgot.new'), body)
   },
 })

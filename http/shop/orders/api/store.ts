@@ -60,7 +60,11 @@ export const orderRoutes = [
     responseHeaders: staleHeader,
     problems: ['no-primary', 'no-home'],
     handler: async ({ shop, user, query }) => {
-      const page = await shop.node.orders.list({ user, includesMatchedByEmail: true, ...omitUndefined(query) })
+      const page = await shop.node.orders.list({
+        user,
+        includesMatchedByEmail: true,
+        ...omitUndefined(query),
+      })
       return toOrderPageResponse(shop, page, serializeOrderForShopper)
     },
   }),

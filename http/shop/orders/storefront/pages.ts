@@ -167,7 +167,8 @@ async function orderPage({ shop, context, shopper }: Visit, access: OrderAccess,
     </div>
     <div class="order-contents">${orderContents(shop, order)}</div>
     <div>
-      ${orderContact(i18n, order)} ${owner && !order.isMatchedByEmail ? await saveAddressLink(shop, owner, order) : ''}
+      ${orderContact(i18n, order)}
+      ${owner && !order.isMatchedByEmail ? await saveAddressLink(shop, owner, order) : ''}
       ${invoiceListHtml(shop, found, invoices, { open })} ${isNew ? '' : orderHistory(i18n, order)}
       ${link?.scope === 'payment' ? '' : await orderWithdrawalHtml(shop, order, wantsConfirmation)}
       ${link === null ? actionsHtml(i18n, order, isNew) : html`<p class="no-print"><a href="/">${i18n.t('cart.look')}</a></p>`}
@@ -209,7 +210,8 @@ async function ordersView({ shop, context }: Visit, { claims }: Shopper): Promis
   const rows = found.items.map((order) => [
     html`<a href="/orders/${order.id}">${order.number ?? i18n.t('order.title')}</a>`,
     i18n.day(order.createdAt),
-    html`${statusBadge(i18n, order)} ${order.isMatchedByEmail ? '' : payLink(shop, order, false)}${statusRemark(i18n, order)}`,
+    html`${statusBadge(i18n, order)}
+    ${order.isMatchedByEmail ? '' : payLink(shop, order, false)}${statusRemark(i18n, order)}`,
     order.lines.length === 0 ? '' : i18n.money(order.total, order.currency),
   ])
   // A guest may have placed orders on another device.

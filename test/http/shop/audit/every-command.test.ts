@@ -78,7 +78,13 @@ test('the log opens after every kind of command that it records, and names who s
     'note.delete': async () => node.customers.deleteNote((await node.customers.listNotes(id))[0]!.id, false),
     'withdrawal.update': async () => {
       const statement = { name: 'Ada', email: contact.email, order: 'x' }
-      await submit('withdrawal.receive', { ...withdrawal, statement, emailKey: 'a', order: null, account: null })
+      await submit('withdrawal.receive', {
+        ...withdrawal,
+        statement,
+        emailKey: 'a',
+        order: null,
+        account: null,
+      })
       await submit('withdrawal.update', { ...withdrawal, isResolved: true })
     },
     'review.end': {},
@@ -108,7 +114,9 @@ test('the log opens after every kind of command that it records, and names who s
 
   let count = (await openLog(app, clerk)).length
   for (const [kind, step] of Object.entries(steps)) {
-    await actingAs(zoe, () => (typeof step === 'function' ? (step() as Promise<unknown>) : submit(kind, step)))
+    await actingAs(zoe, () =>
+      typeof step === 'function' ? (step() as Promise<unknown>) : submit(kind, step),
+    )
     const entries = await openLog(app, clerk)
     expect(entries.length, kind).toBeGreaterThan(count)
     expect([zoe.name, 'admin'], kind).toContain(entries[0]!.actor.name)

@@ -138,7 +138,9 @@ describe('proving the address', () => {
     const shopper = await logIn(app, newPassword)
     for (const path of ['/account', '/cart', '/checkout'])
       expect((await shopper.open(path)).text).not.toMatch(/Mallory|Brass Lamp/)
-    expect((await fetchFrom(app, '/api/admin/accounts/export', { headers: asAdmin })).text).not.toMatch(/mallory/i)
+    expect((await fetchFrom(app, '/api/admin/accounts/export', { headers: asAdmin })).text).not.toMatch(
+      /mallory/i,
+    )
     expect(await app.node.customers.get(ada.user)).toMatchObject({ addresses: [], notes: [{ text: 'VIP' }] })
     expect((await fetchFrom(app, '/api/cart', { token: mallory.token })).status).toBe(401)
     // A node may not have learned yet that his session is revoked.
@@ -156,9 +158,14 @@ describe('proving the address', () => {
       const ada = await register(app)
       await app.node.addresses.save(ada.user, { ...herAddress, id: 'a' })
       if (how.includes('verification')) await verify(app, ada)
-      const { user } = how.includes('reset') ? await reset(app, how.includes('session') ? ada : undefined) : ada
+      const { user } = how.includes('reset')
+        ? await reset(app, how.includes('session') ? ada : undefined)
+        : ada
       expect(await app.node.addresses.list(user)).toMatchObject([herAddress])
-      expect((await app.node.users.describe(user)).user).toMatchObject({ id: ada.user, isEmailVerified: true })
+      expect((await app.node.users.describe(user)).user).toMatchObject({
+        id: ada.user,
+        isEmailVerified: true,
+      })
     },
   )
 

@@ -13,16 +13,19 @@ function call(app: TestNode, path: string, json: object, method = 'POST') {
 }
 
 // The first subtotal is within the limit, and its total with tax is not.
-test.for([unitsMax, unitsMax + 1])('a shopper can’t order %i units at the highest price', async (quantity) => {
-  const app = await mailingShop()
-  await addCourse(app, priceAmountMax)
-  const { token } = await guest(app)
-  await fetchFrom(app, '/api/cart/items', { token, json: { sku: 'COURSE', quantity } })
-  const json = { hash: '*', contact, paymentMethod: 'bank-transfer' }
-  const refused = await fetchFrom(app, '/api/orders', { token, headers: { 'idempotency-key': 'k' }, json })
-  expect(refused.status).toBe(413)
-  expect(refused.text).toContain(`at most ${orderTotalMax} minor units`)
-})
+test.for([unitsMax, unitsMax + 1])(
+  'a shopper can’t order %i units at the highest price',
+  async (quantity) => {
+    const app = await mailingShop()
+    await addCourse(app, priceAmountMax)
+    const { token } = await guest(app)
+    await fetchFrom(app, '/api/cart/items', { token, json: { sku: 'COURSE', quantity } })
+    const json = { hash: '*', contact, paymentMethod: 'bank-transfer' }
+    const refused = await fetchFrom(app, '/api/orders', { token, headers: { 'idempotency-key': 'k' }, json })
+    expect(refused.status).toBe(413)
+    expect(refused.text).toContain(`at most ${orderTotalMax} minor units`)
+  },
+)
 
 test.for([
   { lineCount: 1, quantity: unitsMax },
@@ -64,8 +67,23 @@ test('reports survive the orders that release 1.0.0-rc.1 has accepted', async ()
     await node.orders.issueInvoice(one, 'Loom')
   }
   const clerk = await AdminClient.at(app)
-  const pages = ['', '/month-end', '/month-end/export', '/customers', `/customers/${id}`, `/orders/${id}`, '/invoices']
-  const endpoints = ['month-end', 'month-end/export', 'customers', 'orders/export', 'invoices/export', 'events']
+  const pages = [
+    '',
+    '/month-end',
+    '/month-end/export',
+    '/customers',
+    `/customers/${id}`,
+    `/orders/${id}`,
+    '/invoices',
+  ]
+  const endpoints = [
+    'month-end',
+    'month-end/export',
+    'customers',
+    'orders/export',
+    'invoices/export',
+    'events',
+  ]
   const expectAllOpen = async () => {
     for (const path of pages) expect((await clerk.get(`/admin${path}`)).status, path).toBe(200)
     for (const path of endpoints)

@@ -3,6 +3,7 @@
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { isDeepStrictEqual } from 'node:util'
+import Database from 'better-sqlite3'
 import type { Application } from '../../../node/core/application.ts'
 import type { Command } from '../../../node/core/log/commands.ts'
 import type { Connection } from '../../../node/core/sqlite/connection.ts'
@@ -14,7 +15,7 @@ export type Rules = { readonly application: Application } & Pick<
     typeof import('../../../node/core/state/shop.ts') &
     typeof import('../../../node/core/sqlite/open.ts') &
     typeof import('../../../node/core/sqlite/connection.ts'),
-  'applyEntry' | 'ShopDatabase' | 'openMemory' | 'Connection'
+  'applyEntry' | 'ShopDatabase' | 'openMemory' | 'prepareDatabase' | 'Connection'
 >
 
 /** The first entry of a log at which two trees differ. `what` is `result`, or a table and a primary key. */
@@ -78,7 +79,8 @@ class Voter {
   readonly #shop: InstanceType<Rules['ShopDatabase']>
 
   constructor(rules: Rules, image: Uint8Array, tables: Tables, written: Map<string, [string, ...string[]]>) {
-    const database = rules.openMemory('shop.db', rules.application.layout.schemas.shop, image)
+    const schema = rules.application.layout.schemas.shop
+    const database = rules.prepareDatabase(new Database(Buffer.from(image)), 'shop.db', schema, 'none')
     this.#rules = rules
     this.#tables = tables
     this.#connection = new rules.Connection('shop.db', database)

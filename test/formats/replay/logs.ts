@@ -43,20 +43,15 @@ function record(root: string, directory: string): void {
 export function* readLogs(root: string): Generator<RecordedLog> {
   const directory = join(root, 'node_modules/.cache/replay')
   if (!existsSync(directory)) record(root, directory)
-  // Every voter of a cluster has recorded the same commands.
+  // Every voter of a cluster has recorded the same commands, and many tests begin alike.
   const seen = new Set<string>()
   for (const name of readdirSync(directory).toSorted()) {
     if (!name.endsWith('.log')) continue
-    const text = readFileSync(join(directory, name), 'utf8')
-    const digest = hash('sha256', text)
+    const lines = readFileSync(join(directory, name), 'utf8').trimEnd().split('\n')
+    const entries = lines.map((line) => JSON.parse(line) as RecordedLog['entries'][number])
+    const digest = hash('sha256', JSON.stringify(entries.map(({ command }) => [command.atMs, command.body])))
     if (seen.has(digest)) continue
     seen.add(digest)
-    yield {
-      image: zstdDecompressSync(readFileSync(join(directory, `${name.split('.')[0]}.image`))),
-      entries: text
-        .trimEnd()
-        .split('\n')
-        .map((line) => JSON.parse(line) as RecordedLog['entries'][number]),
-    }
+    yield { image: zstdDecompressSync(readFileSync(join(directory, `${name.split('.')[0]}.image`))), entries }
   }
 }

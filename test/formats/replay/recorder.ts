@@ -12,30 +12,38 @@ import type { Connection } from '../../../node/core/sqlite/connection.ts'
 import type { applyEntry } from '../../../node/core/state/apply.ts'
 
 /** Tests of scale repeat the same few commands, and would only slow the replay down. */
-const limits = { imageSizeBytes: 4 * 1024 * 1024, logEntries: 1_000, logSizeBytes: 2 * 1024 * 1024 }
+const limits = {
+  imageSizeBytes: 4 * 1024 * 1024,
+  logsPerDatabase: 20,
+  logEntries: 1_000,
+  logSizeBytes: 2 * 1024 * 1024,
+}
 
 const directory = process.env['SOUK_REPLAY_DIRECTORY'] ?? '.'
 
+/** `path` is null once a limit is reached. */
 type Recording = { path: string | null; entries: number; sizeBytes: number }
+type Watched = { current: Recording | null; logs: number }
 
-const recordings = new WeakMap<Connection, { current: Recording | null }>()
+const databases = new WeakMap<Connection, Watched>()
 let isApplying = false
 
-function watch(connection: Connection): { current: Recording | null } {
-  const state = { current: null }
+function watch(connection: Connection): Watched {
+  const watched = { current: null, logs: 0 }
   const run = connection.run.bind(connection)
   connection.run = (sql, ...values) => {
     // The applier itself writes `meta` between commands.
-    if (!isApplying && !sql.includes(' meta ')) state.current = null
+    if (!isApplying && !sql.includes(' meta ')) watched.current = null
     return run(sql, ...values)
   }
-  connection.onReset(() => (state.current = null))
-  return state
+  connection.onReset(() => (watched.current = null))
+  return watched
 }
 
-function begin(connection: Connection): Recording {
-  if (!connection.database.memory || connection.sizeBytes() > limits.imageSizeBytes)
-    return { path: null, entries: 0, sizeBytes: 0 }
+function begin(connection: Connection, watched: Watched): Recording {
+  watched.logs += 1
+  const isTooMuch = watched.logs > limits.logsPerDatabase || connection.sizeBytes() > limits.imageSizeBytes
+  if (isTooMuch || !connection.database.memory) return { path: null, entries: 0, sizeBytes: 0 }
   const image = connection.database.serialize()
   const name = hash('sha256', image)
   writeFileSync(join(directory, `${name}.image`), zstdCompressSync(image))
@@ -45,8 +53,8 @@ function begin(connection: Connection): Recording {
 function wrap(apply: typeof applyEntry): typeof applyEntry {
   return (commands, rows, command, index) => {
     const connection = Reflect.get(rows, 'connection') as Connection
-    const state = recordings.getOrInsertComputed(connection, watch)
-    const recording = (state.current ??= begin(connection))
+    const watched = databases.getOrInsertComputed(connection, watch)
+    const recording = (watched.current ??= begin(connection, watched))
     if (recording.path !== null) {
       const line = `${JSON.stringify({ index, command })}\n`
       recording.entries += 1

@@ -38,6 +38,8 @@ const exceptions = [
   /FROM addresses WHERE account = \? ORDER BY number$/,
   // An order has a bounded number of documents.
   /FROM invoices INDEXED BY invoices_by_order WHERE "order" = \? /,
+  // Scans the result of a subquery, which has a limit.
+  / LIMIT \d+\) later WHERE accepts\(later\.contact\)\)/,
   // Sorts less than one slice of orders.
   /FROM orders NOT INDEXED WHERE log_index IN \(SELECT value FROM json_each\(\?\)\) AND .* LIMIT \?$/,
 ]
@@ -57,7 +59,7 @@ async function runBuiltStatements(shop: ShopDatabase): Promise<void> {
   const filters: Partial<OrderPageQuery>[] = [
     {},
     { user },
-    { user: account.id },
+    { user: account.id, includesMatchedByEmail: true },
     { email: account.email },
     { status: 'placed' },
     { payment: 'paid' },

@@ -38,6 +38,7 @@ const markdown = new MarkdownIt({ breaks: true, linkify: true }).disable(['code'
 markdown.validateLink = (url) => /^(https?:|mailto:|tel:|\/)/i.test(url)
 markdown.inline.ruler.before('emphasis', 'asterisk', keepAsterisk)
 markdown.core.ruler.after('block', 'pages', adaptToPages)
+markdown.renderer.rules['softbreak'] = () => '<br>'
 markdown.renderer.rules['s_open'] = () => '<del>'
 markdown.renderer.rules['s_close'] = () => '</del>'
 markdown.linkify.add('www.', {

@@ -107,7 +107,11 @@ test('login, registration and reset all revoke the guest’s token; a retry with
   })
   const entries: ((token: string) => Promise<[path: string, request: object]>)[] = [
     async (token) => ['/api/accounts', { token, json, headers: { 'idempotency-key': 'k' } }],
-    async (token) => ['/api/session', { token, json }],
+    async (token) => {
+      // A reset keeps the cart of an account only if that is verified.
+      await n1.node.customers.verifyEmail((await n1.node.users.logIn(json)).user.id, 0)
+      return ['/api/session', { token, json }]
+    },
     async (token) => ['/login', form(token, json)],
     async (token) => [
       '/api/password-resets/finish',

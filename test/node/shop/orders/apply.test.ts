@@ -161,7 +161,7 @@ describe('placing', () => {
     const line = intentLine('gold', 1_000_000, 1_000_000_000)
     expect(toOrder(shop.place({ lines: Array.from({ length: 10 }, () => line) }))).toMatchObject({
       status: 'refused',
-      reason: 'cart-changed',
+      reason: 'too-large',
       total: 0,
     })
     expect(toOrder(shop.place({ id: orderId(2), lines: [line] })).total).toBe(1e15)

@@ -10,7 +10,7 @@ import {
   decodeCartToken,
   encodeCartToken,
 } from '../../../../node/shop/carts/pricing.ts'
-import { priceAmountMax } from '../../../../node/util/money.ts'
+import { orderTotalMax, priceAmountMax } from '../../../../node/util/money.ts'
 import { createStateMachine, replace, variant } from '../../../fixtures/stores.ts'
 import type { Host } from '../../../sim/machines/host.ts'
 import { newCustomer, type Customer } from './customer.ts'
@@ -171,10 +171,11 @@ describe('money is exact', () => {
     return customer
   }
 
-  test('the largest total that is a safe integer is exact', { tags: 'scale' }, async () => {
-    const customer = await filled(priceAmountMax - 1, 400)
+  test('a total just below the limit is exact', { tags: 'scale' }, async () => {
+    const price = Math.floor(orderTotalMax / (400 * 999))
+    const customer = await filled(price, 400)
     const { order } = await customer.place('key-1')
-    expect(order).toMatchObject({ status: 'placed', total: 400 * 999 * (priceAmountMax - 1) })
+    expect(order).toMatchObject({ status: 'placed', total: 400 * 999 * price })
   })
 
   test('a price of zero is valid', async () => {

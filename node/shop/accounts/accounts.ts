@@ -1,13 +1,10 @@
-import { z } from 'zod'
 import type { HomeLocation } from '../../core/homes/homes.ts'
 import type { CommandDefinition } from '../../core/log/commands.ts'
 import { formatInstant } from '../../core/log/outcome.ts'
-import { query } from '../../core/module.ts'
 import { ignoreDiskFull } from '../../core/sqlite/disk-full.ts'
 import type { CancelTimer } from '../../util/clock.ts'
 import { Emitter } from '../../util/emitter.ts'
 import { rethrowAfterSideEffect, SoukError, assert, isSoukError } from '../../util/errors.ts'
-import { text, userIdSchema } from '../../util/id-schemas.ts'
 import {
   createAccountId,
   createGuestId,
@@ -40,6 +37,7 @@ import {
   setPassword,
   setEmail,
 } from './commands.ts'
+import { accountByEmail, accountById, accountOrSuccessor, accountsAfter, emailLengthMax } from './queries.ts'
 import { followRevocations } from './revocation-puller.ts'
 import { Revocations } from './revocations.ts'
 
@@ -55,31 +53,6 @@ const describeTimeoutMs = 1_000
 const staleReadTimeoutMs = 500
 /** Characters of the cluster id that go into a session token. */
 const clusterPrefixLength = 8
-/** Longest e-mail address in a lookup. Must match the limit in `accountRecordSchema`. */
-const emailLengthMax = 254
-
-/** Finds an account by its e-mail, ignoring case. */
-export const accountByEmail = query('account-by-email', {
-  level: 1,
-  request: z.object({ email: text().max(emailLengthMax) }),
-  response: accountRecordSchema.nullable(),
-})
-const accountById = query('account-by-id', {
-  level: 1,
-  request: z.object({ user: userIdSchema }),
-  response: accountRecordSchema.nullable(),
-})
-/** Finds the account of a reset link, or the one with which a reset has replaced it. */
-const accountOrSuccessor = query('account-or-successor', {
-  level: 1,
-  request: z.object({ user: userIdSchema }),
-  response: accountRecordSchema.nullable(),
-})
-const accountsAfter = query('accounts-after', {
-  level: 1,
-  request: z.object({ after: userIdSchema.nullable() }),
-  response: z.array(accountSummarySchema).max(accountsPerPage),
-})
 
 type Credentials = { readonly email: string; readonly password: string; readonly guest?: UserId }
 /**

@@ -354,13 +354,6 @@ export const orderSummarySchema = z.object({
 /** Sales per hour, best sellers, and counts of the orders that need attention. */
 export type OrderSummary = z.infer<typeof orderSummarySchema>
 
-/** Schema of the review after a restore or recovery. `orders` counts the listed ones, up to `reviewCountMax`. */
-export const reviewSchema = z.object({ isOpen: z.boolean(), orders: z.int() })
-/** The state of the review after a restore or recovery. */
-export type Review = z.infer<typeof reviewSchema>
-/** The orders in review are counted up to this number. */
-export const reviewCountMax = 10_000
-
 /** Schema of an order's latest status and the ids of the cart entries that it bought, as of log index `index`. */
 export const orderUpdateSchema = z.object({
   index: z.int().min(0),

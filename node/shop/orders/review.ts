@@ -4,8 +4,8 @@ import { orderIdSchema } from '../../util/id-schemas.ts'
 import type { OrderId } from '../../util/ids.ts'
 import { endReview, releaseOrder } from './commands.ts'
 import type { Release } from './order-change.ts'
-import { reviewCountMax, reviewSchema, type Review } from './order.ts'
 import type { OrderContext } from './orders-table.ts'
+import { reviewCountMax, reviewSchema, type Review } from './review-state.ts'
 
 /** The orders that are proposed together, so that they share a commit without crowding out shoppers. */
 const batchMax = 20

@@ -2,7 +2,8 @@
 
 import { html } from 'hono/html'
 import type { Release } from '../../../../node/shop/orders/order-change.ts'
-import { reviewCountMax, type OrderPage, type Review } from '../../../../node/shop/orders/order.ts'
+import type { OrderPage } from '../../../../node/shop/orders/order.ts'
+import { reviewCountMax, type Review } from '../../../../node/shop/orders/review-state.ts'
 import type { UnmatchedPayment } from '../../../../node/shop/payments/payment.ts'
 import { orderIdSchema } from '../../../../node/util/id-schemas.ts'
 import { hasPermission } from '../../../core/auth/roles.ts'

@@ -118,8 +118,8 @@ test('the log opens after every kind of command that it records, and names who s
       typeof step === 'function' ? (step() as Promise<unknown>) : submit(kind, step),
     )
     const entries = await openLog(app, clerk)
-    expect(entries.length, kind).toBeGreaterThan(count)
-    expect([zoe.name, 'admin'], kind).toContain(entries[0]!.actor.name)
+    const name = entries.length > count ? entries[0]?.actor.name : null
+    expect({ kind, name }).toEqual({ kind, name: expect.stringMatching(/^(Zoë|admin)$/) })
     count = entries.length
   }
 })

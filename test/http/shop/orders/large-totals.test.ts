@@ -85,9 +85,12 @@ test('reports survive the orders that release 1.0.0-rc.1 has accepted', async ()
     'events',
   ]
   const expectAllOpen = async () => {
-    for (const path of pages) expect((await clerk.get(`/admin${path}`)).status, path).toBe(200)
+    const failed = []
+    for (const path of pages)
+      if ((await clerk.get(`/admin${path}`)).status !== 200) failed.push(`/admin${path}`)
     for (const path of endpoints)
-      expect((await fetchFrom(app, `/api/admin/${path}`, { headers: asAdmin })).status, path).toBe(200)
+      if ((await fetchFrom(app, `/api/admin/${path}`, { headers: asAdmin })).status !== 200) failed.push(path)
+    expect(failed).toEqual([])
   }
   await expectAllOpen()
   const { json } = await fetchFrom(app, '/api/admin/month-end', { headers: asAdmin })

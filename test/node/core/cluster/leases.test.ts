@@ -1,7 +1,7 @@
 /** Primary transfers, pauses, partitions and flapping links, with simulated nodes. */
 
 import { expect, test } from 'vitest'
-import { accountByEmail } from '../../../../node/shop/accounts/accounts.ts'
+import { accountByEmail } from '../../../../node/shop/accounts/queries.ts'
 import { changeCatalog, startCluster, type SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
 import type { Host } from '../../../sim/machines/host.ts'
 

@@ -1,0 +1,32 @@
+import { z } from 'zod'
+import { query } from '../../core/module.ts'
+import { text, userIdSchema } from '../../util/id-schemas.ts'
+import { accountRecordSchema, accountSummarySchema, accountsPerPage } from './account.ts'
+
+/** Longest e-mail address in a lookup. Must match the limit in `accountRecordSchema`. */
+export const emailLengthMax = 254
+
+/** Finds an account by its e-mail, ignoring case. */
+export const accountByEmail = query('account-by-email', {
+  level: 1,
+  request: z.object({ email: text().max(emailLengthMax) }),
+  response: accountRecordSchema.nullable(),
+})
+/** Finds an account by its id. */
+export const accountById = query('account-by-id', {
+  level: 1,
+  request: z.object({ user: userIdSchema }),
+  response: accountRecordSchema.nullable(),
+})
+/** Finds the account of a reset link, or the one with which a reset has replaced it. */
+export const accountOrSuccessor = query('account-or-successor', {
+  level: 1,
+  request: z.object({ user: userIdSchema }),
+  response: accountRecordSchema.nullable(),
+})
+/** Lists a page of accounts by id. */
+export const accountsAfter = query('accounts-after', {
+  level: 1,
+  request: z.object({ after: userIdSchema.nullable() }),
+  response: z.array(accountSummarySchema).max(accountsPerPage),
+})

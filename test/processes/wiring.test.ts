@@ -14,7 +14,7 @@ import { ApiClient, outcome } from './api-client.ts'
 test('without its flag, a node neither accepts nor calls a webhook at a private address', async () => {
   let calls = 0
   const receiver = createServer((_request, response) => response.end(String((calls += 1))))
-  onTestFinished(() => void receiver.close().closeAllConnections())
+  onTestFinished(() => receiver.close().closeAllConnections())
   await once(receiver.listen(0, '127.0.0.1'), 'listening')
   const json = { url: `http://127.0.0.1:${(receiver.address() as AddressInfo).port}/`, events: ['order'] }
   await withCluster({ nodes: 1, env: { SOUK_WEBHOOKS_TO_PRIVATE_ADDRESSES: 'true' } }, async (cluster) => {

@@ -54,6 +54,7 @@ async function allPages<T>(cluster: ChaosCluster, host: Host, path: string): Pro
     const more: string = cursor === '' ? '' : `&cursor=${encodeURIComponent(cursor)}`
     const response = await sendRequest(`${host.url}${path}&limit=${pageSize}${more}`, {
       token: cluster.adminToken,
+      timeoutMs: settleTimeoutMs,
     })
     if (response.status !== 200) throw new Error(`${path} at ${host.name} returned ${response.status}`)
     const page = response.json as { items: T[]; next: string | null }

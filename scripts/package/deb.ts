@@ -80,6 +80,7 @@ export function writeDeb(out: string, { program, nodePrefix, version, compressio
   cpSync(program, installed, { recursive: true })
   copyRuntime(realpathSync(nodePrefix), join(installed, 'runtime'))
   write('usr/bin/souk', read('deploy/debian/souk'))
+  write('usr/lib/souk/environment', read('deploy/debian/environment'))
   write('usr/lib/systemd/system/souk.service', read('deploy/systemd/souk.service'))
   write('usr/share/bash-completion/completions/souk', run(join(installed, 'bin/souk'), 'completion', 'bash'))
   write('usr/share/zsh/vendor-completions/_souk', read('deploy/debian/completion.zsh'))

@@ -1,3 +1,5 @@
+// @module-tag gate
+
 /** The Debian package's way to a new release and back, with fakes of systemd and of the releases' programs. */
 
 import {
@@ -75,6 +77,7 @@ async function startHost() {
   write('bin/systemctl', systemctl)
   write('bin/journalctl', '#!/bin/sh\necho the reason')
   write('usr/bin/souk', read('souk'))
+  write('usr/lib/souk/environment', read('environment'))
   for (const path of ['run/systemd/system/unit', 'proc/1/cmdline', 'InvocationID']) write(path)
   write('ActiveState', 'inactive')
   write('MainPID', '1')

@@ -29,7 +29,7 @@ export const publicUrl = 'https://shop.test'
 export const restoredAtMs = Date.UTC(2026, 1, 8)
 
 /** Fields that depend on the random id of the restored cluster, or on when the request is made. */
-const unstableFields = new Set(['catalogVersion', 'nextAttemptAt', 'deliveries'])
+const unstableFields = new Set(['catalogVersion', 'attempts', 'nextAttemptAt', 'deliveries'])
 
 const hash = (bytes: Uint8Array | string): string => createHash('sha256').update(bytes).digest('hex')
 

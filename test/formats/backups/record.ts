@@ -48,7 +48,11 @@ async function readBooks(fetch: Fetch): Promise<Exchange[]> {
   }
   for (const { id } of (await get('orders?limit=100'))['items']!)
     for (const part of ['notes', 'stripe']) await get(`orders/${id}/${part}`)
-  for (const { number } of (await get('invoices?limit=100'))['items']!) await get(`invoices/${number}/pdf`)
+  // A PDF takes long to render, and depends only on its document, so one of each sort suffices.
+  const sorts = Map.groupBy((await get('invoices?limit=100'))['items']!, ({ kind, buyer, erasure }) =>
+    [kind, buyer?.['country'], buyer?.['vatId'], erasure].join(),
+  )
+  for (const [invoice] of sorts.values()) await get(`invoices/${invoice!['number']}/pdf`)
   for (const month of ['2026-01', '2026-02'])
     for (const path of ['month-end?', 'month-end/export?', 'month-end/export?table=taxes&'])
       await get(`${path}month=${month}`)

@@ -39,7 +39,7 @@ for (const version of versions)
 // The same package as the newest, but its node exits at once.
 await sh(`
   dpkg-deb --raw-extract home/souk_${versions[1]}_*.deb broken
-  sed -i 's/${versions[1]}/${brokenVersion}/' broken/DEBIAN/control broken/usr/lib/souk/activate
+  sed -i -E 's,(Version: |releases/)${versions[1]},\\1${brokenVersion},' broken/DEBIAN/control broken/usr/lib/souk/activate
   sed -i '2i [ "$1" != start ] || { echo "a bug in ${brokenVersion}"; exit 1; }' broken/usr/lib/souk/package/bin/souk
   dpkg-deb -Znone --build broken home
   rm -r broken`)

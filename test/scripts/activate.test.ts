@@ -26,7 +26,7 @@ case $1 in
   restart)
     echo x >>InvocationID
     rm -f proc/1/cmdline
-    usr/bin/souk start && echo active >ActiveState && exit
+    usr/bin/souk start && rm -f usr/lib/souk/previous && echo active >ActiveState && exit
     echo activating >ActiveState
     [ "$2" = --no-block ] ;;
 esac`
@@ -164,11 +164,14 @@ describe('the Debian package', needs(linux), () => {
   test('leaves a stopped service stopped, and `souk restart` can still go back', async () => {
     const host = await startHost()
     await host.systemctl('stop')
-    for (const version of ['2', '3'])
-      expect(await host.install(version, 'crashes')).toMatchObject({ code: 0 })
-    expect(host.inspect()).toEqual({ running: null, next: '3', kept: ['1', '3'] })
+    await host.install('2')
+    await host.systemctl('restart')
+    await host.systemctl('stop')
+    for (const version of ['3', '4'])
+      expect(await host.install(version, 'is never ready')).toMatchObject({ code: 0 })
+    expect(host.inspect()).toEqual({ running: null, next: '4', kept: ['2', '4'] })
     expect(await host.souk('restart')).toMatchObject({ code: 1 })
-    expect(host.inspect()).toMatchObject({ running: '1', next: '1' })
+    expect(host.inspect()).toMatchObject({ running: '2', next: '2' })
   })
 
   test('stays with a release that has migrated the data, and accepts its successor', async () => {

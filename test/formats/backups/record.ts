@@ -49,7 +49,8 @@ async function readBooks(fetch: Fetch): Promise<Exchange[]> {
   for (const { id } of (await get('orders?limit=100'))['items']!)
     for (const part of ['notes', 'stripe']) await get(`orders/${id}/${part}`)
   // A PDF takes long to render, and depends only on its document, so one of each sort suffices.
-  const sorts = Map.groupBy((await get('invoices?limit=100'))['items']!, ({ kind, buyer, erasure }) =>
+  const invoices: readonly Json[] = (await get('invoices?limit=100'))['items']!
+  const sorts = Map.groupBy(invoices, ({ kind, buyer, erasure }) =>
     [kind, buyer?.['country'], buyer?.['vatId'], erasure].join(),
   )
   for (const [invoice] of sorts.values()) await get(`invoices/${invoice!['number']}/pdf`)

@@ -1,6 +1,5 @@
 /** Two months of a shop that uses every feature, with a restore between them. All its secrets are made up. */
 
-import assert from 'node:assert/strict'
 import { randomUUID } from 'node:crypto'
 import sharp from 'sharp'
 import { brandDefaultsSetting } from '../../../http/core/ui/theme/brand.ts'
@@ -10,44 +9,16 @@ import { dayMs, minuteMs } from '../../../node/util/durations.ts'
 import { takeBackup } from '../../fixtures/backups.ts'
 import { buyerContact } from '../../fixtures/invoices.ts'
 import { until } from '../../fixtures/real-cluster.ts'
-import { adminToken, fetchFrom, guest, stock, type Json, type TestRequest } from '../../fixtures/shop.ts'
-import { StripeConnection, signEvent } from '../../fixtures/stripe/connection.ts'
+import { adminToken, fetchFrom, guest, stock } from '../../fixtures/shop.ts'
+import { signEvent } from '../../fixtures/stripe/connection.ts'
 import { company, seller, transfer } from '../../http/shop/invoices/documents.ts'
 import { SoftwarePasskey, hire, password, readToken } from '../../http/staff.ts'
-import { photo } from '../../sim/machines/image-hosts.ts'
-import { openShopAt, type ApiRequest } from './exchanges.ts'
-
-type Shop = Awaited<ReturnType<typeof openShopAt>>
+import { call, importCsv, open, privateReads, shop, stripe, type Shop } from './client.ts'
 
 const usd = (amount: number) => ({ amount, currency: 'USD' })
 const erika = { email: 'erika.m@example.org', password }
 const farFuture = '2099-01-01T00:00:00.000Z'
 const one = [{ line: 0, quantity: 1 }]
-const stripe = new StripeConnection()
-/** What only the holder of a secret can ask. */
-const privateReads: ApiRequest[] = []
-let shop: Shop
-
-/** Sends a request below /api/, by default as the admin, and asserts that it succeeds. */
-async function call(route: string, json?: unknown, more: TestRequest = {}): Promise<Json> {
-  const [method = '', path = ''] = route.split(' ')
-  const replaces = /^PUT admin\/(synonyms|back|payment|mail|shop|pages|legal|home|snippets|checkout)/
-  const headers = { 'idempotency-key': randomUUID(), ...(replaces.test(route) && { 'if-match': '*' }) }
-  const response = await fetchFrom(shop.app, `/api/${path}`, {
-    method,
-    json,
-    token: adminToken,
-    headers,
-    ...more,
-  })
-  assert(response.status < 300, `${route}: ${response.text}`)
-  return response.json
-}
-
-function importCsv(body: string, query = ''): Promise<Json> {
-  return call(`POST admin/import${query}`, undefined, { type: 'text/csv', body })
-}
-
 async function setUpCatalog(): Promise<void> {
   await call('POST admin/sample', { discounts: ['WELCOME'] })
   await call('POST admin/setup/skip', { step: 'storefront', skipped: true })
@@ -363,15 +334,6 @@ async function sellWithStripe(): Promise<void> {
   }
   await payOnline('debit')
   await orderOnline()
-}
-
-async function open(nowMs: number, file: Uint8Array | null): Promise<Shop> {
-  shop = await openShopAt(nowMs, file, { stripe: stripe.gateway, speed: 5 })
-  const { network } = shop.cluster
-  network.hasSmtp = () => true
-  network.imageHosts.respond = (url) =>
-    url.includes('rug') ? photo(url) : { kind: 'no-response', reason: 'refused' }
-  return shop
 }
 
 async function runJanuary(): Promise<Buffer> {

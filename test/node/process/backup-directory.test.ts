@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { BackupDirectory, readErasedIds } from '../../../node/process/backup-directory.ts'
 import { dayMs } from '../../../node/util/durations.ts'
-import { createAccountId, type NodeName } from '../../../node/util/ids.ts'
+import { createAccountId, type ClusterId, type NodeName } from '../../../node/util/ids.ts'
 import { temporaryDirectory } from '../../fixtures/stores.ts'
 
 const noon = Date.UTC(2026, 0, 31, 12)

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { withCluster, type TestCluster } from '../../fixtures/real-cluster.ts'
 import { exchange, readRecording, type ApiRequest, type Exchange } from '../../formats/backups/exchanges.ts'
-import { frozenReleases, history, installRelease } from '../../formats/releases.ts'
+import { frozenReleases, history, installRelease, releases } from '../../formats/releases.ts'
 import { needs } from '../../harness/requirements.ts'
 import { runProgram } from '../../harness/run-program.ts'
 import { root } from '../../repository/sources.ts'
@@ -17,7 +17,10 @@ async function sendAll(cluster: TestCluster, requests: readonly ApiRequest[]): P
   return exchanges
 }
 
-if (frozenReleases.length === 0) test.skip('no release has frozen its data directory yet')
+// Vitest fails a file that has no test.
+test.runIf(frozenReleases.length === 0)('only 1.0.0-rc.1 has not frozen its data directory', () => {
+  expect(releases).toMatchObject([{ version: '1.0.0-rc.1' }])
+})
 
 test.for(frozenReleases)('the data directory of $version is read', needs(history), async (release) => {
   const old = installRelease(release)

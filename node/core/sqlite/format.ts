@@ -64,7 +64,7 @@ function isBackupVersion(version: number): boolean {
 /** Checks that this release restores a backup of `version`. @throws `invalid-request` */
 export function checkBackupVersion(version: number): void {
   if (isBackupVersion(version)) return
-  const refusal = findFormatRefusal(version, 'create a new shop and import its products')
+  const refusal = findFormatRefusal(version, 'create a new shop and import its catalog')
   throw new SoukError('invalid-request', `this backup can't be restored: ${refusal}`)
 }
 

@@ -23,8 +23,7 @@ export type Exchange = ApiRequest & { readonly status: number; readonly body: un
 /** Sends an HTTP request to a node. */
 export type Fetch = (path: string, init: RequestInit) => Response | Promise<Response>
 
-/** The address of the recorded shop. */
-export const publicUrl = 'https://shop.test'
+const publicUrl = 'https://shop.test'
 /** Some days after the last change of the recorded shop. */
 export const restoredAtMs = Date.UTC(2026, 1, 8)
 

@@ -34,8 +34,10 @@ test.for(frozenReleases)('the data directory of $version is read', needs(history
     await cluster.command('up', '1')
     const write = { route: 'POST /api/admin/redirects', json: { path: '/newest', target: '/' } }
     expect(await sendAll(cluster, [write])).toMatchObject([{ status: 201 }])
-    // In real time, the node keeps trying to download the recorded shop's images.
-    const reads = exchanges.filter(({ route }) => !route.includes('remote-images'))
+    // Retries change the state of downloads and webhooks, and reads change the audit log and a key's last use.
+    const reads = exchanges.filter(
+      ({ route }) => route.startsWith('GET') && !/remote-images|webhooks|audit-log|keys/.test(route),
+    )
     const seen = await sendAll(cluster, reads)
     // A killed node leaves its write-ahead logs, and entries that the next release applies again.
     await cluster.crash('n1')

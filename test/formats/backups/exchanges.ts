@@ -23,13 +23,12 @@ export type Exchange = ApiRequest & { readonly status: number; readonly body: un
 /** Sends an HTTP request to a node. */
 export type Fetch = (path: string, init: RequestInit) => Response | Promise<Response>
 
-/** The address of the recorded shop. */
-export const publicUrl = 'https://shop.test'
+const publicUrl = 'https://shop.test'
 /** Some days after the last change of the recorded shop. */
 export const restoredAtMs = Date.UTC(2026, 1, 8)
 
 /** Fields that depend on the random id of the restored cluster, or on when the request is made. */
-const unstableFields = new Set(['catalogVersion', 'nextAttemptAt', 'deliveries'])
+const unstableFields = new Set(['catalogVersion', 'attempts', 'nextAttemptAt', 'deliveries'])
 
 const hash = (bytes: Uint8Array | string): string => createHash('sha256').update(bytes).digest('hex')
 

@@ -5,7 +5,7 @@ import { text } from './id-schemas.ts'
 export const priceAmountMax = 1_000_000_000
 
 /**
- * The largest subtotal and total of an order, in minor units. Sums are exact below 2^53, which leaves room for
+ * The largest subtotal and total of an order, in minor units. Sums are exact below 2^53, which allows
  * 90,000 such orders in a month.
  */
 export const orderTotalMax = 100_000_000_000

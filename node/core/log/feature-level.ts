@@ -31,7 +31,7 @@ export function isInEffect({ level }: Feature, cluster: ClusterLevel | null): bo
 }
 
 /** Returns whether a release has the rules of a level. It has its own, and those of the level before. */
-export function hasRules(releaseLevel: number, { level }: Feature): boolean {
+function hasRules(releaseLevel: number, { level }: Feature): boolean {
   return level === releaseLevel || level === releaseLevel - 1
 }
 

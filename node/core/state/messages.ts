@@ -20,7 +20,7 @@ export const stateDigestRpc = rpc('state-digest', {
  * What a voter has done with a log entry. `crashed`: applying it ended the process. `unknown`: the voter has not
  * reached the entry.
  */
-export const entryStateSchema = z.enum(['applied', 'skipped', 'failed', 'crashed', 'unknown'])
+const entryStateSchema = z.enum(['applied', 'skipped', 'failed', 'crashed', 'unknown'])
 /** What a voter has done with a log entry. */
 export type EntryState = z.infer<typeof entryStateSchema>
 

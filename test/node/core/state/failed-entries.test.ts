@@ -13,18 +13,18 @@ import { restore, sell, startShop, waitForCopy } from '../../shop/backup/bucket-
 
 const bad = handle('bad')
 
-function throwError(): never {
-  throw new Error('a bug')
-}
-
-/** Calls `fault` on each voter after it has written the product `bad`. `host` is undefined in a restore. */
-function injectFault(cluster: SimulatedCluster, fault: (host: Host | undefined) => void): void {
+/**
+ * Makes a voter throw after it has written the product `bad`, if `isFaulty` says so. `host` is undefined in a
+ * restore.
+ */
+function injectFault(cluster: SimulatedCluster, isFaulty: (host: Host | undefined) => boolean): void {
   cluster.mayLog = /a log entry can’t be applied/
   const definition = application.commands.byKind.get('catalog.write')!
   const { apply } = definition
   const spy = vi.spyOn(definition, 'apply').mockImplementation((rows, body, position) => {
     const outcome = apply(rows, body, position)
-    if (JSON.stringify(body).includes(`"${bad}"`)) fault(cluster.up.find(({ parts }) => parts.shop === rows))
+    const host = cluster.up.find(({ parts }) => parts.shop === rows)
+    if (JSON.stringify(body).includes(`"${bad}"`) && isFaulty(host)) throw new Error('a bug')
     return outcome
   })
   onTestFinished(() => spy.mockRestore())
@@ -71,7 +71,7 @@ test.for([
 
 test.for([1, 4])('%i nodes skip an entry that fails everywhere, name it, and go on', async (nodes) => {
   const cluster = await stockedCluster(nodes)
-  injectFault(cluster, throwError)
+  injectFault(cluster, () => true)
   const { term } = cluster.primary!.parts.raftDriver.raft
   await expect(cluster.run(writeBad(cluster))).rejects.toMatchObject({ code: 'conflict' })
   await expectSales(cluster)
@@ -91,7 +91,7 @@ test.for([1, 4])('%i nodes skip an entry that fails everywhere, name it, and go 
 test('a voter that was down passes the skipped entry, even if its release would apply it', async () => {
   const cluster = await stockedCluster(3)
   const absent = cluster.hosts.find((host) => host !== cluster.primary)!
-  injectFault(cluster, (host) => void (host === absent || throwError()))
+  injectFault(cluster, (host) => host !== absent)
   absent.kill()
   await expect(cluster.run(writeBad(cluster))).rejects.toMatchObject({ code: 'conflict' })
   await expectSales(cluster)
@@ -105,7 +105,7 @@ test('a voter that was down passes the skipped entry, even if its release would 
 test.for(['the primary', 'both secondaries'])('an entry that fails only on %s is kept', async (where) => {
   const cluster = await stockedCluster(3)
   const { primary } = cluster
-  injectFault(cluster, (host) => void ((host === primary) === (where === 'the primary') && throwError()))
+  injectFault(cluster, (host) => (host === primary) === (where === 'the primary'))
   await cluster.run(writeBad(cluster))
   await cluster.poll('all have the change', () => cluster.hosts.every(hasBad))
   await expectSales(cluster)
@@ -116,7 +116,7 @@ test('a voter that fails again soon after its repair stays halted, until it runs
   const cluster = await stockedCluster(3)
   const faulty = cluster.hosts.find((host) => host !== cluster.primary)!
   let isFaulty = true
-  injectFault(cluster, (host) => void (host === faulty && isFaulty && throwError()))
+  injectFault(cluster, (host) => host === faulty && isFaulty)
   await cluster.run(writeBad(cluster))
   await cluster.poll('it is repaired', () => hasBad(faulty))
   await cluster.run(cluster.primary!.api.catalog.change([replace(bad, { title: 'Worse' })], 'test'))
@@ -162,7 +162,7 @@ async function expectBlocked(cluster: SimulatedCluster): Promise<number> {
 async function loseOnlyWitness(): Promise<{ cluster: SimulatedCluster; witness: Host }> {
   const cluster = await stockedCluster(3)
   const witness = cluster.primary!
-  injectFault(cluster, (host) => void (host === witness || throwError()))
+  injectFault(cluster, (host) => host !== witness)
   await cluster.run(writeBad(cluster))
   witness.kill()
   return { cluster, witness }
@@ -208,7 +208,7 @@ test.for([1, 3])(
 test('a restore passes a skipped entry, with the release that fails and with one that does not', async () => {
   const { cluster, bucket } = await startShop(1)
   let isFaulty = true
-  injectFault(cluster, () => void (isFaulty && throwError()))
+  injectFault(cluster, () => isFaulty)
   await expect(cluster.run(writeBad(cluster))).rejects.toMatchObject({ code: 'conflict' })
   const { id } = await sell(cluster)
   await waitForCopy(cluster)

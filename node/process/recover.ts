@@ -155,10 +155,17 @@ function describeSurvivor(survivor: Survivor): string[] {
   return lines
 }
 
-function applyThrough({ log, shop }: RecoveryStores, index: LogIndex, logger: Logger): void {
+/** Applies the log through `index`. An entry that fails ends it early, unless `skipsFailures` is set. */
+function applyThrough(
+  { log, shop }: RecoveryStores,
+  index: LogIndex,
+  logger: Logger,
+  skipsFailures: boolean,
+): void {
   const applier = new Applier({ commands: application.commands, log, shop, logger, metrics: new Metrics() })
-  for (const _ of applier.replay(index));
-  if (applier.applied.index < index)
+  if (skipsFailures) for (const _ of applier.replay(index));
+  else while (applier.applyNext(index).length > 0);
+  if (applier.applied.index < index && applier.failure === null)
     refuse(applier.halted ?? `entry ${applier.applied.index + 1} of the log can't be applied`)
 }
 
@@ -180,11 +187,11 @@ function recover(stores: RecoveryStores, ports: RecoveryPorts): ClusterId {
   const marker = readMarker(stores) ?? { from, to: newClusterId, hasOrders, addresses }
   stores.begin(marker)
   if (stores.readClusterId('shop') !== marker.to) {
-    if (hasOrders) applyThrough(stores, survivor.committedIndex, ports.logger)
+    if (hasOrders) applyThrough(stores, survivor.committedIndex, ports.logger, false)
     // Apply the possibly uncommitted entries only after switching to the new cluster's order numbers and event ids. The
-    // other voters may have given the old numbers to different entries.
+    // other voters may have given the old numbers to different entries. That also holds after an entry that fails here.
     forkOnce(stores, marker)
-    if (hasOrders) applyThrough(stores, stores.log.lastIndex(), ports.logger)
+    if (hasOrders) applyThrough(stores, stores.log.lastIndex(), ports.logger, true)
     // The review comes last, so that those entries have the results that the old cluster may have reported.
     holdOldOrders(stores)
     const member = { ...survivor.member, eligible: true, draining: false }
@@ -254,9 +261,14 @@ export function runRecovery(stores: RecoveryStores, confirm: string | null, port
         `Only when the others are lost permanently: stop whatever is left of them, then repeat with --confirm ${expected}`,
     )
   try {
+    const appliedIndex = stores.shop.applied().index
     const clusterId = recover(stores, ports)
+    const skipped = stores.shop
+      .skippedEntries()
+      .filter(({ index }) => index > appliedIndex)
+      .map(({ index, kind }) => `Log entry ${index} (${kind}) fails, and was skipped. Its change is lost.\n`)
     return (
-      `recovered as cluster ${clusterId}:\n${facts}${listRenumbered(stores).join('')}` +
+      `recovered as cluster ${clusterId}:\n${facts}${skipped.join('')}${listRenumbered(stores).join('')}` +
       `New orders come after ${stores.shop.orders.newestNumber()}. Compare recent payments with your payment provider.\n` +
       'Older orders wait at /admin/orders/review until staff release them. E-mails that were waiting are not sent.\n' +
       'Start this node as before. Every other node: empty its directory, then run `souk join` with a new token, or start it\n' +

@@ -35,7 +35,7 @@ const refusalMessages = {
   'too-large': `the total of an order is at most ${orderTotalMax} minor units`,
   'discount-invalid': 'the discount code does not apply',
   'not-shippable': 'no shipping rate covers this order',
-  conflict: 'the order was canceled before it was placed',
+  conflict: 'the order was canceled before it was placed, or the shop could not place it',
 }
 type Refusal = keyof typeof refusalMessages
 

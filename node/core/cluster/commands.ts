@@ -15,7 +15,7 @@ export const membersChanged = effect()
 type MemberOutcome = ApplyOutcome<{ member: MemberRecord }>
 
 /** Restarts the wait before an upgrade is finalized. Call it when a member's release appears or disappears. */
-function noteReleaseChange(tables: ClusterRows): void {
+export function noteReleaseChange(tables: ClusterRows): void {
   const clusterLevel = tables.clusterLevel()
   if (clusterLevel !== null) tables.setClusterLevel({ ...clusterLevel, upgradedAtMs: tables.clusterTimeMs() })
 }

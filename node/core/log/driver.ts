@@ -28,6 +28,7 @@ export type Block = {
   readonly index: LogIndex
   readonly haltReason: string | null
   readonly wantsSnapshot: boolean
+  readonly mayLead: boolean
 }
 
 type RaftDriverOptions = Environment & CompactorOptions & { transport: Transport; applier: StateMachine }
@@ -150,7 +151,7 @@ export class RaftDriver {
     return this.#applier.halted ?? this.block?.haltReason ?? null
   }
 
-  /** Set while a failed entry keeps this node from leading. It ends when the entry is passed. */
+  /** Set while this node waits at a failed entry. It ends when the entry is passed. */
   get block(): Block | null {
     return this.#lastBlock?.index === this.#applier.failure?.index ? this.#lastBlock : null
   }
@@ -272,8 +273,7 @@ export class RaftDriver {
    */
   #updateCanLead(): void {
     const isApplying = !this.lacksState() && this.#applier.halted === null
-    // The voter that has applied a failed entry may have a shorter log. Then only a transfer makes it primary.
-    const isWaiting = this.block?.haltReason === null
+    const isWaiting = this.block?.mayLead === false
     const can = this.#options.stores.shop.replicationMode() === 'log' && isApplying && !isWaiting
     if (can === this.#canLead) return
     this.#canLead = can

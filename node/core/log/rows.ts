@@ -20,7 +20,7 @@ type SkippedEntry = {
   readonly kind: string
   /** The calendar's time then. */
   readonly atMs: number
-  /** Whether another entry was skipped in the hour before, as when a job keeps retrying its command. */
+  /** Whether an entry of its kind was skipped in the hour before, as when a job keeps retrying its command. */
   readonly isRepeat: boolean
 }
 /** A voter that fails at an older entry than these needs a snapshot. */
@@ -108,7 +108,7 @@ export class LogRows {
 
   addSkippedEntry(index: LogIndex, kind: string): void {
     const [earlier, atMs] = [this.skippedEntries(), this.calendarMs()]
-    const isRepeat = atMs - (earlier.at(-1)?.atMs ?? -Infinity) < hourMs
+    const isRepeat = earlier.some((entry) => entry.kind === kind && atMs - entry.atMs < hourMs)
     this.meta.set('skipped_entries', [...earlier, { index, kind, atMs, isRepeat }].slice(-skippedEntriesMax))
   }
 

@@ -1,6 +1,6 @@
 import { SoukError, ignoreExpected } from '../../util/errors.ts'
 import type { LogIndex, MemberId } from '../../util/ids.ts'
-import { pause } from '../../util/timing.ts'
+import { outcomeUnknown, pause } from '../../util/timing.ts'
 import type { Dependencies } from '../cluster/dependencies.ts'
 import type { EntryFailure } from '../log/commands.ts'
 import { quorumSize } from '../raft/quorum.ts'
@@ -11,8 +11,6 @@ import { entryStateRpc, type EntryState } from './messages.ts'
 const requestTimeoutMs = 500
 /** The other voters normally reach the entry within a round trip, so the first polls are quick. */
 const pollDelayMs = { min: 10, max: 1_000 }
-/** How long the primary waits for all voters, before a majority suffices. The last one may have a better release. */
-const majorityAfterMs = 500
 /** A node that has no verdict after this time gives up the primary role, so that writes fail or wait at once. */
 const blockAfterMs = 2_000
 
@@ -20,20 +18,22 @@ const blockAfterMs = 2_000
 type Verdict = 'skip' | 'repair' | 'wait'
 
 /**
- * Decides what becomes of an entry that has failed on this node, from its state on every voter. An entry is skipped
- * only if no client can have been told that it succeeded: either all voters have failed, or a majority has, and
- * this node is still the primary that appended it. A crash may be no fault of the entry, so only an operator skips
- * such an entry.
+ * Decides what becomes of an entry that has failed on this node, from its state on every voter. Any voter may tell
+ * a client that an entry succeeded. So the entry is skipped only if a majority has failed, and no other voter can
+ * have applied it: `absent` stands for one that never got it. A crash may be no fault of the entry, so only an
+ * operator skips such an entry.
  */
-export function judgeFailure(states: readonly EntryState[], isAppender: boolean): Verdict {
+export function judgeFailure(states: readonly (EntryState | 'absent')[]): Verdict {
   if (states.includes('skipped')) return 'skip'
   if (states.includes('applied')) return 'repair'
-  const failedCount = states.filter((state) => state === 'failed').length
-  const needed = isAppender ? quorumSize(states.length) : states.length
-  return failedCount > 0 && failedCount >= needed ? 'skip' : 'wait'
+  const present = states.filter((state) => state !== 'absent')
+  const isUnanimous = present.every((state) => state === 'failed')
+  return isUnanimous && present.length >= quorumSize(states.length) ? 'skip' : 'wait'
 }
 
-type FailedEntriesOptions = Dependencies<'members' | 'primaryTracker' | 'raftDriver' | 'rpc' | 'shop'> & {
+type FailedEntriesOptions = Dependencies<
+  'failureDetector' | 'primaryTracker' | 'raftDriver' | 'rpc' | 'shop'
+> & {
   readonly applier: Applier
   readonly fatal: (error: unknown) => void
 }
@@ -58,16 +58,20 @@ export class FailedEntries {
   /**
    * Makes the voters skip an entry that has failed, although some of them can't be asked.
    *
-   * @throws `conflict` if a voter has applied the entry; `not-found` if it has failed on no voter that responds.
+   * @throws `conflict` if a voter has applied the entry, or still may; `not-found` if it has failed on no voter that
+   * responds; `outcome-unknown`.
    */
   async skip(index: LogIndex): Promise<void> {
     const states = await this.#poll(index, false)
     if (states.includes('skipped')) return
     if (states.includes('applied'))
       throw new SoukError('conflict', `a voter has applied log entry ${index}, so it can't be skipped`)
-    const after = await this.#poll(index, true)
-    if (!after.includes('failed') && !after.includes('crashed') && !after.includes('skipped'))
+    if (!states.includes('failed') && !states.includes('crashed'))
       throw new SoukError('not-found', `log entry ${index} has failed on no voter that responds`)
+    if (states.includes('behind'))
+      throw new SoukError('conflict', `a voter has yet to reach log entry ${index}; wait for it, or stop it`)
+    const after = await this.#poll(index, true)
+    if (after.every((state) => state === 'unknown')) throw outcomeUnknown()
   }
 
   #respond({ index, shouldSkip }: { index: LogIndex; shouldSkip: boolean }): EntryState {
@@ -78,7 +82,8 @@ export class FailedEntries {
       return failure.isCrash ? 'crashed' : 'failed'
     }
     if (shop.skippedEntries().some((entry) => entry.index === index)) return 'skipped'
-    return applier.applied.index >= index ? 'applied' : 'unknown'
+    if (applier.applied.index >= index) return 'applied'
+    return applier.halted === null ? 'behind' : 'unknown'
   }
 
   /** Returns the entry's state on each voter, in the order of `primaryTracker.voters`. */
@@ -93,29 +98,46 @@ export class FailedEntries {
     return Promise.all(primaryTracker.voters().map(fetchState))
   }
 
+  /**
+   * Returns the voters that have not got an entry. Only the primary that appended it can know: they are down as it
+   * commits the entry, and have not acknowledged it.
+   */
+  #listAbsent({ index, term }: EntryFailure): MemberId[] {
+    const { failureDetector, raftDriver, selfId } = this.#options
+    const { raft } = raftDriver
+    if (raft.role !== 'primary' || raft.term !== term) return []
+    return [...raft.progress()].flatMap(([id, { matchIndex }]) =>
+      id !== selfId && matchIndex < index && !failureDetector.alive(id) ? [id] : [],
+    )
+  }
+
   async #resolve(failure: EntryFailure): Promise<void> {
     const { applier, clock, primaryTracker, raftDriver } = this.#options
-    const { index, term, kind } = failure
+    const { index, kind } = failure
     const startMs = clock.monotonicMs()
     // A node that keeps failing has a faulty release, and more snapshots would only burden the primary.
     const mayRepair = startMs - this.#repairedAtMs >= repairCooldownMs
+    let absent = this.#listAbsent(failure)
     for (let delayMs = pollDelayMs.min; ; delayMs = Math.min(2 * delayMs, pollDelayMs.max)) {
       const voters = primaryTracker.voters()
       const states = await this.#poll(index, false)
       if (applier.failure !== failure) return
-      const { raft } = raftDriver
-      const elapsedMs = clock.monotonicMs() - startMs
-      const isAppender = raft.role === 'primary' && raft.term === term
-      const verdict = judgeFailure(states, isAppender && elapsedMs >= majorityAfterMs)
+      absent = this.#listAbsent(failure).filter((voter) => absent.includes(voter))
+      const verdict = judgeFailure(
+        states.map((state, at) => (state === 'unknown' && absent.includes(voters[at]!) ? 'absent' : state)),
+      )
       if (verdict === 'skip') return this.#skip(failure)
       if (verdict === 'repair') {
         if (mayRepair) this.#repairedAtMs = clock.monotonicMs()
         const haltReason = `log entry ${index} (${kind}) fails on this node, but another voter has applied it`
-        raftDriver.block = { index, haltReason, wantsSnapshot: mayRepair }
+        // That voter may have a shorter log. Then only a transfer makes it primary.
+        raftDriver.block = { index, haltReason, wantsSnapshot: mayRepair, mayLead: true }
         const successor = voters[states.indexOf('applied')]!
-        if (raft.role === 'primary') raftDriver.transfer(successor).catch(ignoreExpected)
-      } else if (elapsedMs >= blockAfterMs) {
-        raftDriver.block = { index, haltReason: null, wantsSnapshot: false }
+        if (raftDriver.raft.role === 'primary') raftDriver.transfer(successor).catch(ignoreExpected)
+      } else if (clock.monotonicMs() - startMs >= blockAfterMs) {
+        // A voter that is behind needs a primary to learn that the entry is committed.
+        const mayLead = states.includes('behind')
+        raftDriver.block = { index, haltReason: null, wantsSnapshot: false, mayLead }
       }
       await pause(clock, delayMs)
     }

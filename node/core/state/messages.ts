@@ -17,10 +17,10 @@ export const stateDigestRpc = rpc('state-digest', {
 })
 
 /**
- * What a voter has done with a log entry. `crashed`: applying it ended the process. `unknown`: the voter has not
- * reached the entry.
+ * What a voter has done with a log entry. `crashed`: applying it ended the process. `behind`: the voter has yet to
+ * reach it. `unknown`: the voter has halted before it, or does not respond.
  */
-const entryStateSchema = z.enum(['applied', 'skipped', 'failed', 'crashed', 'unknown'])
+const entryStateSchema = z.enum(['applied', 'skipped', 'failed', 'crashed', 'behind', 'unknown'])
 /** What a voter has done with a log entry. */
 export type EntryState = z.infer<typeof entryStateSchema>
 

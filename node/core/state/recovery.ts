@@ -6,6 +6,7 @@
 import { StorageError } from '../../util/errors.ts'
 import type { ClusterId, MemberId } from '../../util/ids.ts'
 import type { Application } from '../application.ts'
+import { noteReleaseChange } from '../cluster/commands.ts'
 import { mergeRecoveryRecords } from '../cluster/incarnations/recovery-record.ts'
 import type { MemberRecord } from '../cluster/member.ts'
 import { skipAhead } from '../cluster/timelines/timeline.ts'
@@ -110,6 +111,7 @@ function rebindShop(
     // them stop serving.
     connection.run('DELETE FROM removed_members')
     tables.members.put(member)
+    noteReleaseChange(tables)
     // Clear the history of which members stored which users' data, because the other members' data is now lost.
     tables.members.setPlacements([])
     tables.members.setVersion(logStart.index)

@@ -266,10 +266,12 @@ function toRefusedOrder(tables: OrderRows, intent: OrderIntent, refusal: Refusal
  */
 export function applyOrderRefuse(
   tables: OrderRows,
-  evidence: OrderIntent,
+  { intent: evidence, wasSkipped }: { readonly intent: OrderIntent; readonly wasSkipped?: true | undefined },
   { atMs, index }: EntryPosition,
 ): ApplyOutcome<PlaceResult | null> {
-  const refusal = checkAlreadySold(tables, evidence) ?? checkPrices(tables, evidence)
+  const refusal: Refusal | null = wasSkipped
+    ? { reason: 'conflict' }
+    : (checkAlreadySold(tables, evidence) ?? checkPrices(tables, evidence))
   if (refusal === null) return succeeded(null)
   return insert(tables, toRefusedOrder(tables, { ...evidence, lines: [] }, refusal, atMs), index, [])
 }

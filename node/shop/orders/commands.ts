@@ -48,13 +48,13 @@ export const placeOrder = command('order.place', {
 
 /**
  * Refuses an order, given an excerpt of its intent with a sold, repriced or unavailable item. The result is null if the
- * state machine finds no such item.
+ * state machine finds no such item. With `wasSkipped`, the voters have skipped its placement, and no item is needed.
  */
 export const refuseOrder = command('order.refuse', {
   level: 1,
-  body: placeBody,
+  body: placeBody.extend({ wasSkipped: z.literal(true).optional() }),
   result: placeResult.nullable(),
-  apply: (rows: OrderRows, { intent }, position) => applyOrderRefuse(rows, intent, position),
+  apply: (rows: OrderRows, body, position) => applyOrderRefuse(rows, body, position),
   derive: (rows, { intent }) => findPlaceResult(rows, intent.id),
 })
 

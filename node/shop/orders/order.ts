@@ -74,6 +74,7 @@ export const refusalReasonSchema = z.enum([
   'total-changed',
   'unpaid-limit',
   'too-large',
+  'conflict',
 ])
 
 /** Schema of a limit on one client's unpaid orders, and its value. */

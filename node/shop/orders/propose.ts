@@ -1,7 +1,8 @@
 import type { OrderIntent } from '../../../crdt/types.ts'
+import { isSoukError } from '../../util/errors.ts'
 import type { CommandId, Tag } from '../../util/ids.ts'
 import { markLateRefusal, placeOrder, refuseOrder } from './commands.ts'
-import type { OrderRecord } from './order.ts'
+import { omitPersonalData, type OrderRecord } from './order.ts'
 import type { OrderContext } from './orders-table.ts'
 
 /**
@@ -28,8 +29,22 @@ export async function proposeOrder(
   const refusalId = `order-refuse:${intent.id}` as CommandId
   const refusal = evidence && (await log.propose(refuseOrder, refusalId, { intent: evidence }, { timeoutMs }))
   const options = { timeoutMs: deadlineMs - clock.monotonicMs() }
+  // The command itself never fails: it places or refuses. So a conflict means that the voters have skipped it.
+  const refuseSkipped = async (error: unknown) => {
+    if (!isSoukError(error) || error.code !== 'conflict') throw error
+    const id = `order-skipped:${intent.id}` as CommandId
+    return (await log.propose(
+      refuseOrder,
+      id,
+      { intent: omitPersonalData(intent), wasSkipped: true },
+      options,
+    ))!
+  }
   const { tags, ...order } =
-    refusal ?? (await log.propose(placeOrder, `order:${intent.id}` as CommandId, { intent }, options))
+    refusal ??
+    (await log
+      .propose(placeOrder, `order:${intent.id}` as CommandId, { intent }, options)
+      .catch(refuseSkipped))
   return { order, tags }
 }
 

@@ -88,6 +88,7 @@ export const refusalMessages = {
   ),
   'total-changed': msg('The total changed during checkout.'),
   'too-large': msg('The total was too large for one order.'),
+  conflict: msg('An error in Souk prevented the order.'),
 } as const satisfies { [reason in NonNullable<OrderRecord['reason']>]: string }
 
 /** The label of each payment state in the admin UI. */

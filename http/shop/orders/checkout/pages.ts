@@ -71,7 +71,7 @@ const finalErrors: ErrorMessages = {
   'already-sold': 'checkout.ordered',
   'key-reused': 'checkout.ordered',
   'empty-cart': 'checkout.nothing',
-  conflict: 'checkout.nothing',
+  conflict: 'checkout.review',
 }
 const checkoutErrors: ErrorMessages = {
   ...finalErrors,

@@ -54,20 +54,35 @@ async function expectSales(cluster: SimulatedCluster): Promise<void> {
 }
 
 test.for([
-  { states: ['failed', 'failed', 'unknown'], isAppender: true, verdict: 'skip' },
-  { states: ['failed', 'failed', 'unknown'], isAppender: false, verdict: 'wait' },
-  { states: ['failed', 'failed', 'failed'], isAppender: false, verdict: 'skip' },
-  { states: ['failed', 'unknown', 'unknown'], isAppender: true, verdict: 'wait' },
-  { states: ['failed', 'failed', 'applied'], isAppender: true, verdict: 'repair' },
-  { states: ['crashed', 'skipped', 'applied'], isAppender: false, verdict: 'skip' },
-  { states: ['crashed'], isAppender: true, verdict: 'wait' },
-  { states: [], isAppender: false, verdict: 'wait' },
-] as const)(
-  'the verdict on $states is $verdict (appender: $isAppender)',
-  ({ states, isAppender, verdict }) => {
-    expect(judgeFailure(states, isAppender)).toBe(verdict)
-  },
-)
+  { states: ['failed', 'failed', 'failed'], verdict: 'skip' },
+  { states: ['failed', 'failed', 'absent'], verdict: 'skip' },
+  { states: ['failed', 'failed', 'unknown'], verdict: 'wait' },
+  { states: ['failed', 'failed', 'behind'], verdict: 'wait' },
+  { states: ['failed', 'absent', 'absent'], verdict: 'wait' },
+  { states: ['failed', 'failed', 'applied'], verdict: 'repair' },
+  { states: ['crashed', 'skipped', 'applied'], verdict: 'skip' },
+  { states: ['crashed'], verdict: 'wait' },
+  { states: [], verdict: 'wait' },
+] as const)('the verdict on $states is $verdict', ({ states, verdict }) => {
+  expect(judgeFailure(states)).toBe(verdict)
+})
+
+test('an order whose placement is skipped is refused, and leaves the outbox', async () => {
+  const cluster = await stockedCluster(3)
+  cluster.mayLog = /a log entry can’t be applied/
+  const spy = vi.spyOn(application.commands.byKind.get('order.place')!, 'apply').mockImplementation(() => {
+    throw new Error('a bug')
+  })
+  onTestFinished(() => spy.mockRestore())
+  const user = cluster.guest()
+  expect(await sell(cluster, 'guest@example.test', user)).toMatchObject({
+    status: 'refused',
+    reason: 'conflict',
+  })
+  spy.mockRestore()
+  expect(await sell(cluster, 'guest@example.test', user)).toMatchObject({ status: 'placed' })
+  await cluster.poll('nothing is left to do', () => cluster.up.every(({ api }) => api.cluster.view().settled))
+})
 
 test.for([1, 4])('%i nodes skip an entry that fails everywhere, name it, and go on', async (nodes) => {
   const cluster = await stockedCluster(nodes)
@@ -93,6 +108,7 @@ test('a voter that was down passes the skipped entry, even if its release would 
   const absent = cluster.hosts.find((host) => host !== cluster.primary)!
   injectFault(cluster, (host) => host !== absent)
   absent.kill()
+  await cluster.waitFor('its death is known', () => !cluster.primary!.parts.failureDetector.alive(absent.id))
   await expect(cluster.run(writeBad(cluster))).rejects.toMatchObject({ code: 'conflict' })
   await expectSales(cluster)
   cluster.mayLog = /can’t be applied|from the majority/
@@ -173,6 +189,33 @@ test('an acknowledged entry is not skipped while the only voter that applied it 
   await expectBlocked(cluster)
   witness.start()
   await cluster.poll('all have the change', () => cluster.hosts.every(hasBad))
+  await expectSales(cluster)
+})
+
+test('it is not skipped either if a secondary has applied it, and then falls silent', async () => {
+  const cluster = await stockedCluster(3)
+  const witness = cluster.hosts.find((host) => host !== cluster.primary)!
+  injectFault(cluster, (host) => host !== witness)
+  writeBad(cluster).catch(() => undefined)
+  await cluster.waitFor('it has applied the entry', () => hasBad(witness))
+  witness.kill()
+  await expectBlocked(cluster)
+  witness.start()
+  await cluster.poll('all have the change', () => cluster.hosts.every(hasBad))
+})
+
+test('a voter that returns without knowing that the entry is committed lets the others decide', async () => {
+  const cluster = await stockedCluster(3)
+  const first = cluster.primary!
+  injectFault(cluster, () => true)
+  writeBad(cluster).catch(() => undefined)
+  await cluster.waitFor('it fails at the primary', () => first.parts.applier.failure !== null)
+  first.kill()
+  await expectBlocked(cluster)
+  first.start()
+  await cluster.poll('all have skipped it', () =>
+    cluster.hosts.every(({ stores }) => stores.shop.skippedEntries().length === 1),
+  )
   await expectSales(cluster)
 })
 

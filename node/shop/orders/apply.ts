@@ -263,11 +263,13 @@ function toRefusedOrder(tables: OrderRows, intent: OrderIntent, refusal: Refusal
 /**
  * Applies `order.refuse`. If `evidence` (an excerpt of the order intent) has a sold cart entry or a line that is
  * unavailable or repriced, stores the order as refused, without lines. Otherwise changes nothing and returns a null result.
+ * An order whose placement `wasSkipped` is refused in any case.
  */
 export function applyOrderRefuse(
   tables: OrderRows,
-  { intent: evidence, wasSkipped }: { readonly intent: OrderIntent; readonly wasSkipped?: true | undefined },
+  evidence: OrderIntent,
   { atMs, index }: EntryPosition,
+  wasSkipped = false,
 ): ApplyOutcome<PlaceResult | null> {
   const refusal: Refusal | null = wasSkipped
     ? { reason: 'conflict' }

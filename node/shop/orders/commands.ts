@@ -54,7 +54,8 @@ export const refuseOrder = command('order.refuse', {
   level: 1,
   body: placeBody.extend({ wasSkipped: z.literal(true).optional() }),
   result: placeResult.nullable(),
-  apply: (rows: OrderRows, body, position) => applyOrderRefuse(rows, body, position),
+  apply: (rows: OrderRows, { intent, wasSkipped }, position) =>
+    applyOrderRefuse(rows, intent, position, wasSkipped),
   derive: (rows, { intent }) => findPlaceResult(rows, intent.id),
 })
 

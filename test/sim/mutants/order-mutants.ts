@@ -97,8 +97,8 @@ const outageDuringCheckout: Scenario = {
 /** Makes `order.place` and `order.refuse` apply against the tables that `overrides` returns. */
 function mutateOrderTables(overrides: (tables: OrderRows, intent: OrderIntent) => Partial<OrderRows>): void {
   for (const name of ['applyOrderPlace', 'applyOrderRefuse'] as const)
-    mutate(orderApply, name, (apply, tables, intent, position) =>
-      apply(withOverrides(tables, overrides(tables, intent)), intent, position),
+    mutate(orderApply, name, (apply, tables, intent, position, ...rest) =>
+      apply(withOverrides(tables, overrides(tables, intent)), intent, position, ...(rest as [])),
     )
 }
 

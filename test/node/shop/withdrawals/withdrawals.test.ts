@@ -1,8 +1,11 @@
 import { expect, test } from 'vitest'
+import type { Command } from '../../../../node/core/log/commands.ts'
+import { applyEntry } from '../../../../node/core/state/apply.ts'
+import { application } from '../../../../node/shop/modules.ts'
 import { receiveWithdrawal } from '../../../../node/shop/withdrawals/commands.ts'
 import type { Withdrawal } from '../../../../node/shop/withdrawals/withdrawal.ts'
 import { dayMs } from '../../../../node/util/durations.ts'
-import type { OrderId } from '../../../../node/util/ids.ts'
+import type { CommandId, OrderId } from '../../../../node/util/ids.ts'
 import { restoredCluster, takeBackup } from '../../../fixtures/backups.ts'
 import { buyerContact, invoicingSettings } from '../../../fixtures/invoices.ts'
 import { stockedCluster, type SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
@@ -72,7 +75,14 @@ test('a withdrawal is late only after the delivery time and the period', async (
   const isLate = (count: number, order: OrderId, days: number) => {
     const [id, emailKey] = [toId(count), buyerContact.email]
     const body = { id, statement: toStatement(emailKey), emailKey, order, account: null, periodDays: 14 }
-    receiveWithdrawal.apply(shop, body, { atMs: shippedAtMs + days * dayMs, index: 0 })
+    const envelope = {
+      v: 1,
+      id: `late-${count}` as CommandId,
+      atMs: shippedAtMs + days * dayMs,
+      clusterTimeMs: 0,
+    }
+    const command = { ...envelope, body: { kind: receiveWithdrawal.kind, ...body } }
+    applyEntry(application.commands, shop, command as Command, shop.applied().index + count)
     return shop.withdrawals.get(id)?.isLate
   }
   expect([isLate(1, shipped, 17.9), isLate(2, shipped, 18.1), isLate(3, unshipped, 400)]).toEqual([

@@ -73,14 +73,11 @@ test.for([
 })
 
 test.for([
-  { unitPrice: price, isValid: true },
-  { unitPrice: price - 1, isValid: false },
-])('whether an edit to $unitPrice may keep a code with a minimum: $isValid', ({ unitPrice, isValid }) => {
+  { unitPrice: price, result: { ok: true } },
+  { unitPrice: price - 1, result: { message: expect.stringContaining('below the minimum') } },
+])('an edit to $unitPrice keeps a code only if it reaches the minimum', ({ unitPrice, result }) => {
   const { voter, order } = place({}, { subtotalMin: price })
   const lines = [{ variant: order.lines[0]!.variant, quantity: 1, unitPrice }]
   const draft = { lines, edit: { order: order.id, revision: order.history.length } }
-  const { result } = voter.run({ kind: 'order.edit', hash: 'edit', by: 'Zoë', draft })
-  expect(result).toMatchObject(
-    isValid ? { ok: true } : { message: expect.stringContaining('below the minimum') },
-  )
+  expect(voter.run({ kind: 'order.edit', hash: 'edit', by: 'Zoë', draft }).result).toMatchObject(result)
 })

@@ -79,12 +79,12 @@ test.for<[string, (each: Declaration) => boolean, string]>([
     'sends to non-voters',
     ({ scope }) => scope === 'every-node',
     `availability catalog_versions former_variants members settings products redirects removed_members variants
-     catalog cluster_id currency former_members cluster_time_ms members_version placements timelines`,
+     catalog cluster_id cluster_level currency former_members cluster_time_ms members_version placements timelines`,
   ],
   [
     'omits from backups',
     ({ backup }) => backup === false,
-    'catalog_versions command_results members removed_members applied last_change cluster_id replication_mode members_version placements state_digests',
+    'catalog_versions command_results members removed_members applied last_change cluster_id replication_mode members_version placements skipped_entries state_digests',
   ],
   [
     'does not scrub',

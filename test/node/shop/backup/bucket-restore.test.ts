@@ -125,7 +125,7 @@ test('--allow-incomplete gets past a damaged full backup and a missing image, an
 })
 
 test.each([
-  ['order.place', 'order.of-another-release', 'restore with the release that wrote it'],
+  ['order.place', 'order.of-another-release', 'does not have the rules of log entry'],
   ['"quantity":1', '"quantity":2', 'gives other rows than the cluster had'],
 ])('a release that reads %s as %s refuses the log', async (written, read, refusal) => {
   const { cluster, bucket } = await startShop(1)

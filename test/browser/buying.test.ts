@@ -1,5 +1,3 @@
-// @module-tag gate
-
 /** End-to-end purchases in a real browser against a fake cluster: by keyboard, on a phone, and without JavaScript. */
 
 import type { Page } from 'playwright-core'

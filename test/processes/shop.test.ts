@@ -1,5 +1,3 @@
-// @module-tag gate
-
 /** End to end: shops through different nodes while the home server and the primary are killed. */
 
 import { readFileSync } from 'node:fs'

@@ -1,7 +1,7 @@
 /** What each command of staff adds to the audit log. A command that changes nothing adds nothing. */
 
 import { z } from 'zod'
-import { removeMember, retireMember, updateMember } from '../../core/cluster/commands.ts'
+import { finalizeUpgrade, removeMember, retireMember, updateMember } from '../../core/cluster/commands.ts'
 import type { ClusterRows } from '../../core/cluster/members-table.ts'
 import type { AnyCommand } from '../../core/log/commands.ts'
 import { text } from '../../util/id-schemas.ts'
@@ -297,6 +297,12 @@ export const descriptions = new Map<string, Describe>([
     on<{ id: MemberId }>(command, ({ members }, { id }) => {
       const read = () => members.all().find((member) => member.id === id) ?? null
       return watch('cluster', read()?.node ?? id, read)
+    }),
+  ),
+  on(finalizeUpgrade, (rows) =>
+    watch('cluster', 'upgrade', () => {
+      const { level, release } = rows.clusterLevel() ?? {}
+      return { featureLevel: level, release }
     }),
   ),
   on(eraseAccount, () => named('customer.erased', 'account')),

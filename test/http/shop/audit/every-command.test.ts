@@ -1,6 +1,6 @@
 /** An entry is permanent, so one that the log's readers refuse would close the log for good. */
 
-import { expect, test } from 'vitest'
+import { expect, onTestFinished, test } from 'vitest'
 import { actingAs } from '../../../../http/core/auth/actor.ts'
 import { descriptions } from '../../../../node/shop/audit/describe.ts'
 import type { AuditEntry } from '../../../../node/shop/audit/entry.ts'
@@ -104,6 +104,14 @@ test('the log opens after every kind of command that it records, and names who s
       const other = { ...memberJoin('n8'), eligible: false }
       await submit('member.declare', { member: other })
       await submit('member.remove', { id: other.id })
+    },
+    'upgrade.finalize': async () => {
+      const { featureLevel } = application.commands
+      const level = featureLevel + 1
+      Object.assign(application.commands, { featureLevel: level })
+      onTestFinished(() => void Object.assign(application.commands, { featureLevel }))
+      for (const each of host.parts.members.list()) await submit('member.update', { id: each.id, level })
+      await submit('upgrade.finalize', { level })
     },
     'withdrawals.erase': { ids: [withdrawal.id] },
     'previous-emails.erase': { changes: [] },

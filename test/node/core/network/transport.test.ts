@@ -29,6 +29,7 @@ const joinRequest = {
     eligible: true,
     capacity: 1,
     level: 1,
+    release: '1.0.0',
   },
 }
 

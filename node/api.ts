@@ -5,6 +5,7 @@ import type { ShopTimeline } from './shop/events/timeline.ts'
 import { application } from './shop/modules.ts'
 import type { ClusterTime } from './util/clock.ts'
 import type { NodeName, UserId } from './util/ids.ts'
+import { trackValue } from './util/read-set.ts'
 
 /** What `http/` may call: the services of all modules, and a few values from the core. Expected errors are SoukErrors. */
 export type NodeApi = ReturnType<typeof createApi>
@@ -27,6 +28,8 @@ export function createApi({ parts, services }: ClusterNode<typeof application.mo
     self: { node: nodeConfig.node, url: nodeConfig.nodeUrl },
     /** The clocks for everything that expires. They do not depend on this node's wall clock. */
     clusterTime: parts.clusterTime as ClusterTime,
+    /** Returns whether this shop is a copy, which sends nothing out and must not be taken for the live shop. */
+    isCopy: trackValue(() => parts.fence.isCopy()),
     /** Returns the event number at which the latest restore or recovery resumed the event feed, or 0 if there was none. */
     timelineOffset: () => stores.shop.timelines.current<ShopTimeline>()?.firstEvent ?? 0,
     /** Returns the address of the user's home server as far as this node knows it, or null. */

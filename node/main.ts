@@ -1,6 +1,7 @@
 /** The entry point of a node process: wires the node to the real disk, network and clock, and handles signals. */
 
-import { readFileSync } from 'node:fs'
+import { existsSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { performance } from 'node:perf_hooks'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { isatty } from 'node:tty'
@@ -14,14 +15,13 @@ import { resizeImage } from '../http/shop/images/resize.ts'
 import { imageUploadSizeBytesMax } from '../http/shop/images/uploads.ts'
 import { readReloadableConfig } from './config-files.ts'
 import { DnsResolver, formatAddress, type Address } from './core/network/address.ts'
-import { isSignedBy, signAs } from './core/network/identity.ts'
 import { findListenHosts } from './core/network/listen.ts'
 import { createIdentity, createTransport } from './core/network/transport.ts'
 import { checkpointThreadFailed } from './core/sqlite/checkpoints.ts'
 import { openStores, type OpenedStores } from './core/state/databases.ts'
 import { openForRecovery } from './core/state/recovery.ts'
 import { SoukNode } from './node.ts'
-import { openBackupTarget, type BackupTarget } from './process/backup-target.ts'
+import { compareWithBackup, openBackupTarget, type BackupSource, type BackupTarget } from './process/backup-target.ts'
 import { CacheDirectory } from './process/cache-directory.ts'
 import { UsageError, type Variables } from './process/command-line.ts'
 import { createDownloader } from './process/downloader.ts'
@@ -30,9 +30,9 @@ import type { NodeFlags } from './process/flags.ts'
 import { createUrlCheck, createHttpPoster } from './process/http-client.ts'
 import { createHttpsPorts } from './process/https.ts'
 import { createIdleCollector, processHeap } from './process/idle-gc.ts'
-import { ImageDirectory, getImageDirectory } from './process/image-directory.ts'
+import { ImageDirectory, createImageWriter, getImageDirectory } from './process/image-directory.ts'
 import type { Keyring } from './process/keyring.ts'
-import { runRecovery } from './process/recover.ts'
+import { runRecovery, type RecoveryChoice } from './process/recover.ts'
 import { StorageGuard } from './process/storage-guard.ts'
 import { SdkGateway, toServerConfig } from './process/stripe.ts'
 import {
@@ -202,7 +202,7 @@ class NodeProcess {
       mailedEvents: featureParts.mailedEvents,
       composeMail: (event, audience) => this.#httpApp.composeMail(event, audience),
       https: flags.https && createHttpsPorts(flags.https, keyring, this.#dns, () => this.#certificate),
-      isSignedBy,
+      signer: keyring,
       currentTrace,
       currentActor,
       onFatal: (error) => this.fail(error, 'this node cannot continue'),
@@ -354,19 +354,31 @@ export async function runNode(flags: NodeFlags, variables: Variables): Promise<v
 }
 
 /** Recovers a cluster that lost its quorum from a stopped node's data directory. Returns a report for the operator. */
-export function recoverNode(dataDirectory: string, confirm: string | null): string {
-  using stores = closing(openForRecovery(application, dataDirectory))
-  const logger = systemLogger({ level: 'warn', base: {} })
-  return runRecovery(stores, confirm, { random: systemRandom(), logger, sign: signAs })
+export async function recoverNode(flags: RecoveryChoice & BackupSource & { readonly data: string }): Promise<string> {
+  using stores = closing(openForRecovery(application, flags.data))
+  const directory = getImageDirectory(flags.data)
+  return await runRecovery(stores, flags, {
+    random: systemRandom(),
+    logger: systemLogger({ level: 'warn', base: {} }),
+    compare: flags.backupTo === null ? null : (survivor) => compareWithBackup(flags, survivor),
+    images: { has: (name) => existsSync(join(directory, name)), store: createImageWriter(directory) },
+  })
 }
 
-/** Returns what a restore needs of this process. */
+/** Returns the currency of the shop in a stopped node's data directory. */
+export function readCurrency(dataDirectory: string): string {
+  using stores = closing(openForRecovery(application, dataDirectory))
+  return stores.shop.currency.code()!
+}
+
+/** Returns what a restore needs of this process. It creates a copy, unless the caller says otherwise. */
 export function createRestorePorts() {
-  return { random: systemRandom(), nowMs: Date.now(), identity: createIdentity() }
+  return { random: systemRandom(), nowMs: Date.now(), identity: createIdentity(), isCopy: true }
 }
 
 export { readReloadableConfig }
 export { requestEnrollment } from './core/network/enrollment.ts'
 export { findDirectoryRefusal, peekClusterId } from './core/state/storage.ts'
 export { checkBucket } from './process/backup-target.ts'
+export { discardTimeline } from './process/discard.ts'
 export { restoreFile, restoreFrom, verifyRestorable } from './process/restore.ts'

@@ -3,6 +3,7 @@ import type { Combined } from './core/module.ts'
 import { ClusterNode } from './core/node.ts'
 import type { CoreOptions } from './core/options.ts'
 import { application } from './shop/modules.ts'
+import { guardOutput } from './shop/output.ts'
 
 type Modules = typeof application.modules
 
@@ -15,7 +16,7 @@ export class SoukNode extends ClusterNode<Modules> {
   readonly api: NodeApi
 
   constructor(options: NodeOptions) {
-    super(application, options)
+    super(application, { ...options, ...guardOutput(options, () => this.parts.fence) })
     this.api = createApi(this)
   }
 }

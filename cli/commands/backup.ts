@@ -31,12 +31,18 @@ export const command = defineCommand({
   details:
     'FILE contains the catalog, images, orders, accounts and carts, so store it securely. It is verified and written atomically.\n' +
     '`souk restore FILE` lists its contents.\n' +
-    '`souk backup verify [FILE_OR_URL]` checks every byte of a backup, and restores it into a temporary directory. It needs no running node.',
+    '`souk backup verify [FILE_OR_URL]` checks every byte of a backup, and restores it into a temporary directory. It needs no running node.\n' +
+    '`souk backup discard CLUSTER` lists the orders that only another cluster’s backups have, and with --yes deletes those backups.',
   examples: ['souk backup shop.backup', 'souk backup verify', 'souk backup verify s3://bucket/shop'],
   operands: ['FILE', '[FILE_OR_URL]'],
-  flags: { ...clusterFlags, ...verifyFlags },
+  flags: { ...clusterFlags, ...verifyFlags, yes: { help: 'let `discard` delete', typed: true } },
   async run({ flags, operands: [path = '', source] }) {
     if (path === 'verify') return await verify(source ?? flags.backupTo, flags)
+    if (path === 'discard') {
+      const { createRestorePorts, discardTimeline } = await import('../../node/main.ts')
+      const facts = await discardTimeline(source ?? '', flags, createRestorePorts())
+      return { json: { facts }, text: facts.join('\n') }
+    }
     if (source !== undefined) throw new UsageError(`unexpected argument: ${source}`)
     if (path.startsWith('s3:'))
       throw new UsageError('only nodes write to a bucket; start them with --backup-to')

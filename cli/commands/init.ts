@@ -25,7 +25,7 @@ export const command = defineCommand({
     'Getting a certificate accepts the terms of the certificate authority. Repeating the command keeps the shop.',
   examples: [
     'sudo souk init --domain shop.example --currency EUR',
-    'sudo souk init --domain shop.example --restore shop.backup',
+    'sudo souk init --domain shop.example --restore shop.backup --take-over',
   ],
   operands: [],
   flags: {

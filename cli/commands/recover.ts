@@ -1,18 +1,24 @@
+import { backupFlags, restoreFlags, s3Flags } from '../../node/process/backup-flags.ts'
 import { defineCommand } from '../command.ts'
 import { print } from '../terminal.ts'
 
 /** `souk recover`: forces a new cluster from a surviving node after a permanent loss of quorum. */
 export const command = defineCommand({
   summary: 'force a new cluster from a surviving node after a permanent loss of quorum',
-  details: 'Without --confirm, it only prints this node’s state and the confirmation text.',
+  details:
+    'It compares this node with the shop’s backup, and adds the changes that only the bucket has.\n' +
+    'Without --confirm, it only prints this node’s state and the confirmation text.',
   examples: ['souk recover --data /var/lib/souk'],
   operands: [],
   flags: {
     data: { value: 'DIR', help: 'data directory of the stopped node' },
     confirm: { value: 'TEXT', help: 'confirm that the other nodes are lost', optional: true, typed: true },
+    copy: restoreFlags.copy,
+    'backup-to': { ...backupFlags['backup-to'], help: 'the shop’s backups (default: this host’s setting)' },
+    ...s3Flags,
   },
   async run({ flags }) {
     const { recoverNode } = await import('../../node/main.ts')
-    print(recoverNode(flags.data, flags.confirm).trimEnd())
+    print((await recoverNode(flags)).trimEnd())
   },
 })

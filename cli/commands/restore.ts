@@ -6,12 +6,13 @@ import { inheritOwner } from '../host/ownership.ts'
 export const command = defineCommand({
   summary: 'inspect a backup, or restore it as a new cluster',
   details:
-    'With --data, it creates the first node of the new cluster. Start that node as usual, and all others with empty data directories.\n' +
+    'With --data, it creates the first node of a new cluster: the live shop with --take-over, or else a --copy.\n' +
+    'Start that node as usual, and all others with empty data directories.\n' +
     'With --to, it lists the orders that would be lost, and changes nothing without --yes.',
   examples: [
     'souk restore shop.backup',
-    'souk restore shop.backup --data /var/lib/souk',
-    'souk restore s3://bucket/shop --to 2027-01-31T14:05:00Z --data /var/lib/souk',
+    'souk restore shop.backup --data /var/lib/souk --copy',
+    'souk restore s3://bucket/shop --to 2027-01-31T14:05:00Z --data /var/lib/souk --take-over',
   ],
   operands: ['FILE_OR_URL'],
   flags: {

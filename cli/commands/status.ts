@@ -3,6 +3,7 @@ import { formatDuration } from '../../node/util/durations.ts'
 import { timeFlag, tryFetch, ClusterClient, clusterFlags } from '../client.ts'
 import { defineCommand } from '../command.ts'
 import { CliError } from '../errors.ts'
+import { readDataDirectory } from '../host/settings-file.ts'
 import { formatTable } from '../terminal.ts'
 import { waitWithProgress } from '../wait.ts'
 
@@ -48,13 +49,17 @@ function formatBackup({ backup }: ClusterView): string {
   return `\nThe newest copy in the bucket is ${formatDuration(backup.ageMs)} old; ${state}.`
 }
 
+function formatCopy({ isCopy }: Partial<ClusterView>): string {
+  return isCopy === true ? '\nThis shop is a copy: it sends nothing, takes no online payments and writes no backups.' : ''
+}
+
 function formatUpgrade({ upgrade }: Partial<ClusterView>): string {
   return upgrade?.sentence ? `\n${upgrade.sentence}` : ''
 }
 
-/** Leaves out a skipped entry, which is past, and must not hold up the upgrade that fixes its cause. */
+/** Leaves out what is past, such as a skipped entry. It must not hold up the upgrade that fixes its cause. */
 function listOngoing({ condition }: ClusterView): ClusterView['condition']['troubles'] {
-  return condition.troubles.filter(({ kind }) => kind !== 'skipped-entry')
+  return condition.troubles.filter(({ kind }) => kind !== 'skipped-entry' && kind !== 'abandoned-backup')
 }
 
 function hasOnlyUnavailableData(view: ClusterView): boolean {
@@ -82,6 +87,14 @@ async function waitUntilHealthy(client: ClusterClient, timeoutMs: number): Promi
   return view
 }
 
+/** Throws why this host's node has stopped for good, if it has. Starting it would not help. */
+async function explainStop(): Promise<void> {
+  if (process.getuid?.() !== 0) return
+  const { peekStaleReason } = await import('../../node/core/state/storage.ts')
+  const reason = peekStaleReason(readDataDirectory())
+  if (reason !== null) throw new CliError(`this host's node has stopped for good: ${reason}`)
+}
+
 /** `souk status`: prints the cluster's health and members. */
 export const command = defineCommand({
   summary: 'show the cluster’s health and members',
@@ -96,8 +109,12 @@ export const command = defineCommand({
   },
   async run({ flags }) {
     const client = ClusterClient.fromFlags(flags)
-    const view = flags.wait === null ? await client.fetchStatus() : await waitUntilHealthy(client, flags.wait)
-    const text = formatStatus(view) + formatUpgrade(view) + formatCertificate(view) + formatBackup(view)
+    const status = flags.wait === null ? client.fetchStatus() : waitUntilHealthy(client, flags.wait)
+    const view = await status.catch(async (error: unknown) => {
+      await explainStop()
+      throw error
+    })
+    const text = [formatStatus, formatCopy, formatUpgrade, formatCertificate, formatBackup].map((format) => format(view)).join('')
     return { json: view, text }
   },
 })

@@ -3,7 +3,7 @@ import { globSync, rmSync } from 'node:fs'
 import { isIPv4 } from 'node:net'
 import { join, resolve } from 'node:path'
 import { createRestorePorts, restoreFrom } from '../../node/main.ts'
-import type { restoreFlags, S3Flags } from '../../node/process/backup-flags.ts'
+import { chooseCopy, type restoreFlags, type S3Flags } from '../../node/process/backup-flags.ts'
 import { UsageError, type FlagValues } from '../../node/process/command-line.ts'
 import { canConnect } from '../../node/process/enrollment.ts'
 import { filterVariables } from '../../node/process/host-settings.ts'
@@ -30,9 +30,9 @@ const joinTokenTtlMs = 3_600_000
 /** The file in /etc/souk by which a repeated `init --restore` recognizes its own work. */
 const restoreRecordName = 'restored-from'
 
-function describeRestore(host: Host, { restore, to }: InitCall['flags']): string {
+function describeRestore(host: Host, { restore, to, copy }: InitCall['flags']): string {
   const source = restore?.startsWith('s3:') === true ? restore : resolve(restore ?? '')
-  return `${JSON.stringify({ source, to, cluster: host.readClusterId() })}\n`
+  return `${JSON.stringify({ source, to, copy, cluster: host.readClusterId() })}\n`
 }
 
 /** Returns the settings of a first host. What is stored stays, so that no repetition replaces a secret. */
@@ -61,7 +61,7 @@ function planSettings(host: Host, { flags, variables }: InitCall): Changes {
 async function checkHost(
   host: Host,
   { settings, flags }: ReturnType<Host['preview']>,
-  { domain, restore, skipChecks }: InitCall['flags'],
+  { domain, restore, copy, skipChecks }: InitCall['flags'],
 ): Promise<string> {
   await using preflight = new Preflight(host.machine, settings, skipChecks)
   await preflight.holdPorts()
@@ -85,7 +85,8 @@ async function checkHost(
     // If no address is known to be this host's, one of the others may be.
     ...(own.length === 0 ? [] : others.map(checkPeer)),
     preflight.checkAcme(flags),
-    preflight.checkBackups(flags, { isNewShop: restore === null }),
+    // The check writes to the bucket.
+    copy ? undefined : preflight.checkBackups(flags, { isNewShop: restore === null }),
   ])
   preflight.finish()
   const address = own[0] ?? host.machine.addresses.find((one) => isIPv4(one) && !one.startsWith('127.'))
@@ -126,8 +127,9 @@ async function createShop(host: Host, call: InitCall, hasData: boolean): Promise
 
 async function setUp(host: Host, call: InitCall): Promise<Outcome> {
   const { flags, variables } = call
-  if (flags.restore === null && flags.to !== null)
-    throw new UsageError('--to has no effect without --restore')
+  if (flags.restore !== null) chooseCopy(flags)
+  else if (flags.to !== null || flags.takeOver || flags.copy)
+    throw new UsageError('--to, --take-over and --copy have no effect without --restore')
   if (flags.restore !== null && variables['SOUK_CURRENCY'])
     throw new UsageError('--currency: a restored shop keeps its currency')
   if (host.readClusterId() === null) return await createShop(host, call, false)

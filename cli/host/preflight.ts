@@ -162,7 +162,7 @@ export class Preflight {
       if ((await checkBucket(flags)).hasShop && isNewShop)
         this.fail(
           'backup',
-          `${to} holds a shop. Add --restore ${to} to bring it back, or choose another prefix.`,
+          `${to} holds a shop. Add --restore ${to} --take-over to bring it back, or choose another prefix.`,
         )
     } catch (error) {
       this.fail('backup', getErrorMessage(error))

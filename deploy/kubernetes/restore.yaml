@@ -31,7 +31,7 @@ spec:
         - name: restore
           image: example.com/souk:1.0.0-rc.1
           # To go back, add '--to=2027-01-31T14:05:00Z'. The job then lists the orders that would be lost, and fails without --yes.
-          args: [restore, $(SOUK_BACKUP_TO), --data, /var/lib/souk]
+          args: [restore, $(SOUK_BACKUP_TO), --data, /var/lib/souk, --take-over]
           envFrom: [{ secretRef: { name: souk-backup } }]
           resources:
             requests: { cpu: 500m, memory: 1Gi }

@@ -107,6 +107,7 @@ export type SharedContext = Pick<AppContext, 'assets' | 'i18n' | 'publicUrl' | '
       NodeApi['stock'],
       'isSoldOut' | 'isLow' | 'isBackordered' | 'wasAnySoldOut' | 'todayMs'
     >
+    readonly isCopy: NodeApi['isCopy']
     readonly settings: Pick<NodeApi['settings'], 'read'>
     readonly quotes: Pick<NodeApi['quotes'], 'settings' | 'homeTaxRate'>
     /** These two read only settings. */

@@ -6,13 +6,12 @@ import { NodeClock } from '../util/node-clock.ts'
 import { noPrimary, pause } from '../util/timing.ts'
 import { createServices, type Application } from './application.ts'
 import { MessageFields } from './cluster/fields.ts'
-import { RecoveryFence } from './cluster/incarnations/fencing.ts'
 import { IncarnationTracker } from './cluster/incarnations/incarnations.ts'
 import { prepareStores } from './cluster/joining/crash-recovery.ts'
-import type { RecoveryRecord } from './log/incarnations.ts'
 import { productionLimits } from './log/limits.ts'
 import { coreCollector, coreCounters } from './metrics.ts'
 import type { Combined, Module } from './module.ts'
+import type { FencingRecord } from './network/handshake.ts'
 import type { GossipVerdict, Protocol } from './network/messages.ts'
 import type { PeerInfo, TransportHandlers } from './network/port.ts'
 import { RpcRouter } from './network/rpc.ts'
@@ -33,7 +32,6 @@ export class ClusterNode<Modules extends readonly Module[]> {
   readonly #protocol: Protocol
   readonly #rpc: RpcRouter
   readonly #incarnations: IncarnationTracker
-  readonly #fencing: RecoveryFence
   /** The node's components, for the process, tests and the simulator's checkers. */
   readonly parts: Core<Combined<Modules, 'rows'>, Combined<Modules, 'localRows'>> &
     Combined<Modules, 'services'>
@@ -78,12 +76,7 @@ export class ClusterNode<Modules extends readonly Module[]> {
     this.parts = { ...core, ...services } as this['parts']
     this.parts.discovery.clusterKnown.on(() => this.#setHello())
     stores.shop.replaced.on(() => this.#setHello())
-    this.#fencing = new RecoveryFence({
-      ...options,
-      members: this.parts.members,
-      onFenced: (reason, record) => this.#retireStaleData(reason, [record]),
-      onRecordsChanged: () => this.#setHello(),
-    })
+    this.parts.fence.replaced.on((reason, record) => this.#retireStaleData(reason, record))
   }
 
   /** Bootstraps, joins or resumes. Resolves once the node listens; it becomes a member and ready later. */
@@ -101,35 +94,36 @@ export class ClusterNode<Modules extends readonly Module[]> {
     for (const service of [...this.#background, ...this.#moduleServices]) service.start?.()
   }
 
-  #setHello(recoveryRecords = this.#options.stores.log.recoveryRecords()): void {
+  #setHello(fencing = this.parts.fence.createRecord()): void {
     const { transport, nodeConfig } = this.#options
     const { log, shop } = this.#options.stores
     const { starts, id: incarnation } = log.incarnation()
     const lastIndex = log.lastIndex()
     const lastTerm = log.termAt(lastIndex) ?? 0
     const { clusterId } = log.identity()
+    const origin = this.parts.fence.isCopy() ? null : shop.timelines.origin()
     const about = {
       node: nodeConfig.node,
       url: nodeConfig.nodeUrl.slice(0, 300),
-      ...omitUndefined({ origin: shop.timelines.origin() ?? undefined }),
+      ...omitUndefined({ origin: origin ?? undefined, fencing: fencing ?? undefined }),
     }
-    transport.setHello({ ...about, clusterId, starts, incarnation, lastTerm, lastIndex, recoveryRecords })
+    transport.setHello({ ...about, clusterId, starts, incarnation, lastTerm, lastIndex })
   }
 
   #onRollbackDetected(reason: string): void {
     if (!this.#clock.isStopped) this.parts.failureDetector.announceShutdown({ isStale: true })
-    this.#retireStaleData(reason, [])
+    this.#retireStaleData(reason, null)
   }
 
   /** Stops this node and marks its data directory as unusable. Peers get a moment to learn why before it exits. */
-  #retireStaleData(reason: string, recoveryRecords: readonly RecoveryRecord[]): void {
+  #retireStaleData(reason: string, fencing: FencingRecord | null): void {
     if (this.#clock.isStopped) return
     const { stores, clock, logger, onFatal, nodeConfig } = this.#options
     this.#halt()
     ignoreDiskFull(logger, 'the stale directory will be detected again after a restart', () =>
       stores.log.markStale(reason),
     )
-    this.#setHello(recoveryRecords)
+    this.#setHello(fencing)
     clock.timer(lingerMs, () => onFatal(new StaleDataError(`node ${nodeConfig.node}`, reason)))
   }
 
@@ -207,7 +201,6 @@ export class ClusterNode<Modules extends readonly Module[]> {
         // Ignore new connections once stopped, or the peer would record this run of the node (its incarnation) as valid.
         if (this.#clock.isStopped) return
         this.#incarnations.connected(peer)
-        this.#fencing.connected(peer)
         raftDriver.input({ kind: 'peer-connected', member: peer.id })
         this.#rpc.connected.emit(peer)
       },
@@ -231,7 +224,7 @@ export class ClusterNode<Modules extends readonly Module[]> {
   /** Throws a SoukError if the peer must be rejected. The transport itself checks the cluster secret and the cluster id. */
   #admit(peer: PeerInfo): void {
     this.parts.discovery.onHandshake()
-    this.#fencing.onHandshake(peer.hello)
+    if (peer.hello.fencing !== undefined) this.parts.fence.observe(peer.hello.fencing)
     this.parts.siblings.observeHello(peer)
     const own = this.#options.stores.log.identity().clusterId
     if (!this.#clock.isStopped && own !== null && own === peer.hello.clusterId) this.#incarnations.admit(peer)

@@ -1,9 +1,9 @@
 import type { Actor } from '../util/actor.ts'
 import type { Clock, DiskSpace, Logger, PasswordHasher, Random } from '../util/clock.ts'
-import type { MemberId } from '../util/ids.ts'
 import type { NodeConfig } from '../util/node-config.ts'
 import type { Trace } from '../util/trace.ts'
 import type { ClusterRows } from './cluster/members-table.ts'
+import type { FencingSigner } from './cluster/timelines/fencing.ts'
 import type { HomeLocal } from './homes/context.ts'
 import type { Limits } from './log/limits.ts'
 import type { Transport } from './network/port.ts'
@@ -20,8 +20,7 @@ export type CoreOptions = {
   readonly stores: Stores<ClusterRows, HomeLocal>
   readonly hasher: PasswordHasher
   readonly logger: Logger
-  /** Verifies a signature against the public key in a member's id. */
-  readonly isSignedBy: (member: MemberId, text: string, signature: string) => boolean
+  readonly signer: FencingSigner
   /** Returns the event loop utilization in percent. */
   readonly loadPercent: () => number
   /** Returns the space on the file system that holds the databases. */

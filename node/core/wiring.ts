@@ -18,6 +18,7 @@ import { PrimaryTracker } from './cluster/primary-tracker.ts'
 import { Readiness } from './cluster/readiness.ts'
 import { Reconciler } from './cluster/reconciler.ts'
 import { Replication } from './cluster/replication.ts'
+import { TimelineFence } from './cluster/timelines/fencing.ts'
 import { SiblingDetector } from './cluster/timelines/siblings.ts'
 import { UpgradeService } from './cluster/upgrades.ts'
 import { UserEventBus } from './cluster/user-events.ts'
@@ -136,15 +137,16 @@ export function wireCore(options: Options) {
   const rebalancer = new Rebalancer(cluster, homes)
   const control = new ClusterControlService(cluster)
   const links = new LinkMonitor(cluster)
-  const siblings = new SiblingDetector(cluster)
+  const fence = new TimelineFence(cluster)
+  const siblings = new SiblingDetector({ ...cluster, fence })
   const upgrades = new UpgradeService(cluster)
   const failedEntries = new FailedEntries(cluster)
   const reports = new ReportRunner(cluster)
   return {
-    core: { ...cluster, scrubber, homes, control, links, siblings, upgrades, failedEntries, reports },
+    core: { ...cluster, scrubber, homes, control, links, fence, siblings, upgrades, failedEntries, reports },
     background: [
       [members, discovery, admission, failureDetector, announcer, primaryTracker, raftDriver, reconciler],
-      [consistencyChecker, homes, rebalancer, scrubber, links, siblings, cluster.changes, upgrades],
+      [consistencyChecker, homes, rebalancer, scrubber, links, fence, siblings, cluster.changes, upgrades],
     ].flat(),
   }
 }

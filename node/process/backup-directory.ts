@@ -1,11 +1,12 @@
 import { readFileSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
+import type { ClusterIndexes } from '../core/cluster/timelines/timeline.ts'
 import { ownerOnly } from '../core/sqlite/open.ts'
 import { createFlushCounter } from '../core/state/large-files.ts'
 import { ownerOnlyDirectory } from '../core/state/storage.ts'
 import { beaconSchema, type Beacon } from '../shop/backup/beacons.ts'
 import { joinPieces } from '../shop/backup/file.ts'
-import type { BackupStorage } from '../shop/backup/schedule.ts'
+import type { BackupLabel, BackupStorage } from '../shop/backup/schedule.ts'
 import { orderIdSchema, userIdSchema } from '../util/id-schemas.ts'
 import type { ClusterId, NodeName, OrderId, UserId } from '../util/ids.ts'
 import { FileProcess } from './file-process.ts'
@@ -15,7 +16,7 @@ const defaultTimeoutMs = 60_000
 /** Pieces of a backup are collected to this size, because each write opens the file, which is slow on a network mount. */
 const writeSizeBytesMin = 1024 * 1024
 
-const filePattern = /^shop-(\d{6,})-(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)Z(?:-([0-9a-f]{8}))?\.backup$/
+const filePattern = /^shop-(\d{6,})-(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)Z(?:-([0-9a-f]{8})(?:-([0-9a-f]{8})-(\d+))?)?\.backup$/
 const beaconPattern = /^beacon-[0-9a-f]{32}\.json$/
 const erasedPattern = /^erased-accounts-.+\.txt$/
 
@@ -24,24 +25,38 @@ type BackupFile = {
   readonly name: string
   readonly sequence: number
   readonly atMs: number
-  /** Tells shops apart. The names of 1.0.0-rc.1 have none. */
+  /** Tells shops apart. The names of 1.0.0-rc.1 have no tags and no index. */
   readonly shop: string | undefined
+  readonly cluster: string | undefined
+  readonly index: number
 }
 
-const toShopTag = (origin: ClusterId): string => origin.slice(0, 8)
+const toTag = (cluster: string): string => cluster.slice(0, 8)
 
-/** Returns a name such as `shop-000042-20260131T140000Z-5f3a9c1e.backup`. */
-function toFileName(sequence: number, atMs: number, origin: ClusterId): string {
+/** Returns a name such as `shop-000042-20260131T140000Z-5f3a9c1e-5f3a9c1e-81234.backup`. */
+function toFileName(sequence: number, atMs: number, { origin, cluster, index }: BackupLabel): string {
   const time = new Date(atMs).toISOString().replaceAll(/[-:]|\.\d+/g, '')
-  return `shop-${String(sequence).padStart(6, '0')}-${time}-${toShopTag(origin)}.backup`
+  return `shop-${String(sequence).padStart(6, '0')}-${time}-${toTag(origin)}-${toTag(cluster)}-${index}.backup`
 }
 
 function parseFileName(name: string): BackupFile | null {
   const match = filePattern.exec(name)
   if (match === null) return null
-  const parts = match.slice(1, -1).map(Number)
+  const parts = match.slice(1, -3).map(Number)
   const [sequence, year, month, ...rest] = parts as [number, number, number, number, number, number, number]
-  return { name, sequence, atMs: Date.UTC(year, month - 1, ...rest), shop: match.at(-1) }
+  const [shop, cluster, index] = match.slice(-3)
+  return { name, sequence, atMs: Date.UTC(year, month - 1, ...rest), shop, cluster, index: Number(index ?? 0) }
+}
+
+/** Splits a shop's files into those that end within `covered`, and the newest of each cluster that does not. */
+function compareFiles(files: readonly BackupFile[], origin: ClusterId, covered: ClusterIndexes) {
+  const indexes = new Map(Object.entries(covered).map(([cluster, index]) => [toTag(cluster), index]))
+  const { within = [], beyond = [] } = Object.groupBy(
+    files.filter(({ shop }) => shop === toTag(origin)),
+    ({ cluster = '', index }) => (index <= (indexes.get(cluster) ?? 0) ? 'within' : 'beyond'),
+  )
+  const abandoned = [...Map.groupBy(beyond, ({ cluster }) => cluster).values()].map(([newest]) => newest!.name)
+  return { within, abandoned }
 }
 
 /** Returns the backups among file names, the one that was written last first. */
@@ -54,6 +69,11 @@ function sortBackups(names: readonly string[]): BackupFile[] {
 export function findNewestBackup(directory: string): string | null {
   const [newest] = sortBackups(readdirSync(directory))
   return newest === undefined ? null : join(directory, newest.name)
+}
+
+/** Returns the newest file of each cluster of the shop `origin` whose backups go beyond `covered`. */
+export function findAbandonedFiles(directory: string, origin: ClusterId, covered: ClusterIndexes): string[] {
+  return compareFiles(sortBackups(readdirSync(directory)), origin, covered).abandoned
 }
 
 /**
@@ -77,7 +97,7 @@ export class BackupDirectory implements BackupStorage {
     return (await this.#list())[0]?.atMs ?? 0
   }
 
-  async write(atMs: number, pieces: AsyncIterable<Uint8Array>, origin: ClusterId): Promise<number> {
+  async write(atMs: number, pieces: AsyncIterable<Uint8Array>, getLabel: () => BackupLabel): Promise<number> {
     const files = this.#files
     const part = join(this.#path, `unfinished-${this.#node}.part`)
     await this.#create()
@@ -100,7 +120,7 @@ export class BackupDirectory implements BackupStorage {
       if ((await files.run('stat', part)).size !== sizeBytes)
         throw new Error(`${part} was changed while it was written`)
       const [newest] = await this.#list()
-      await files.run('rename', part, join(this.#path, toFileName((newest?.sequence ?? 0) + 1, atMs, origin)))
+      await files.run('rename', part, join(this.#path, toFileName((newest?.sequence ?? 0) + 1, atMs, getLabel())))
       await files.run('fsync', this.#path)
       return sizeBytes
     } catch (error) {
@@ -110,10 +130,11 @@ export class BackupDirectory implements BackupStorage {
     }
   }
 
-  async prune(keep: number, origin: ClusterId): Promise<void> {
-    const own = (await this.#list()).filter(({ shop }) => shop === toShopTag(origin))
-    for (const { name } of own.slice(keep))
+  async prune(keep: number, origin: ClusterId, covered: ClusterIndexes): Promise<string[]> {
+    const { within, abandoned } = compareFiles(await this.#list(), origin, covered)
+    for (const { name } of within.slice(keep))
       await this.#files.run('rm', join(this.#path, name), { force: true })
+    return abandoned
   }
 
   async noteErased(ids: readonly (UserId | OrderId)[]): Promise<void> {

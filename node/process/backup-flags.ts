@@ -83,7 +83,18 @@ export const restoreFlags = {
     typed: true,
   },
   'allow-incomplete': { help: 'restore what is intact if an object is missing or damaged', typed: true },
+  'take-over': { help: 'make it the live shop, which stops the cluster that it replaces', typed: true },
+  copy: { help: 'make it a copy, which sends nothing and writes no backups', typed: true },
 } as const satisfies FlagTable
+
+/** Returns whether a restore creates a copy. @throws UsageError unless the operator has chosen. */
+export function chooseCopy({ takeOver, copy }: Pick<FlagValues<typeof restoreFlags>, 'takeOver' | 'copy'>): boolean {
+  if (takeOver !== copy) return copy
+  throw new UsageError(
+    'add either --take-over, to make this the live shop and stop the old one, or --copy, for a rehearsal or a ' +
+      'staging shop that sends nothing',
+  )
+}
 
 /** A parsed `s3://` URL. `prefix` is empty, or ends with a slash. */
 export type BucketAddress = { readonly url: string; readonly name: string; readonly prefix: string }

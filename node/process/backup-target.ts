@@ -3,8 +3,9 @@
 import { randomUUID } from 'node:crypto'
 import { listBucket } from '../shop/backup/bucket/keys.ts'
 import type { BackupPorts } from '../shop/backup/module.ts'
+import { compareWithBucket, type BackupComparison, type SurvivorPosition } from '../shop/bucket-catch-up.ts'
 import { SoukError } from '../util/errors.ts'
-import { BackupDirectory } from './backup-directory.ts'
+import { BackupDirectory, findAbandonedFiles } from './backup-directory.ts'
 import { parseBucketUrl, type BucketAddress, type S3Flags } from './backup-flags.ts'
 import { UsageError } from './command-line.ts'
 import type { NodeFlags } from './flags.ts'
@@ -30,12 +31,25 @@ export function openBackupTarget(flags: NodeFlags): BackupTarget {
   return { ports: { continuous: { ...settings, bucket } }, reload }
 }
 
+/** The flags by which a command finds the shop's backups. */
+export type BackupSource = S3Flags & { readonly backupTo: string | null }
+
+/** Compares a survivor with the bucket or the directory that `--backup-to` names. */
+export async function compareWithBackup(flags: BackupSource, survivor: SurvivorPosition): Promise<BackupComparison> {
+  const address = parseBucketUrl(flags.backupTo!)
+  if (address !== null) return await compareWithBucket(openBucket(address, flags), survivor)
+  const reachIndex = survivor.committedIndex ?? 0
+  const covered = { ...survivor.replaces, [survivor.cluster]: reachIndex }
+  const lacks = findAbandonedFiles(flags.backupTo!, survivor.origin, covered)
+  return { reachIndex, clusters: {}, lacks, catchUp: async () => undefined }
+}
+
 /**
  * Checks that objects in `--backup-to` can be listed, written, read and deleted, and returns whether it holds a shop.
  * @throws UsageError, or a SoukError that says what to fix.
  */
 export async function checkBucket(
-  flags: S3Flags & { readonly backupTo: string | null },
+  flags: BackupSource,
 ): Promise<{ hasShop: boolean }> {
   const address = parseBucketUrl(flags.backupTo ?? '')
   if (address === null) throw new UsageError('--backup-to names no bucket')

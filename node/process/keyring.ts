@@ -27,6 +27,7 @@ const labels = [
   'hello',
   'certificate',
   'join',
+  'fencing',
 ] as const
 type KeyLabel = (typeof labels)[number]
 

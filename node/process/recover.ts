@@ -1,12 +1,12 @@
 /** `souk recover`: after a majority of voters is permanently lost, turns one survivor into a new cluster. */
 
-import { truncateAddresses, toSignedText } from '../core/cluster/incarnations/recovery-record.ts'
-import { skipAhead } from '../core/cluster/timelines/timeline.ts'
+import type { MemberRecord } from '../core/cluster/member.ts'
+import { mergeIndexes, skipAhead, type ClusterIndexes } from '../core/cluster/timelines/timeline.ts'
 import type { AppliedState } from '../core/log/rows.ts'
-import type { Identity } from '../core/log/store.ts'
 import { Applier } from '../core/state/applier.ts'
 import type { RecoveryStores as CoreRecoveryStores } from '../core/state/recovery.ts'
 import { forkTimeline, skipOrderNumbers } from '../shop/backup/fork.ts'
+import type { BackupComparison, ImageTarget, SurvivorPosition } from '../shop/bucket-catch-up.ts'
 import type { ShopTimeline } from '../shop/events/timeline.ts'
 import { application, type ShopStores } from '../shop/modules.ts'
 import { holdOldOrders } from '../shop/old-orders.ts'
@@ -24,16 +24,19 @@ const confirmationDigits = 8
 /** The databases of the surviving node, which `souk recover` turns into a new cluster. */
 export type RecoveryStores = CoreRecoveryStores & ShopStores
 
-/**
- * The state needed to resume an interrupted recovery. `hasOrders` and `addresses` are saved here because they can't be read
- * from `shop.db` once the recovery has rewritten it.
- */
+/** The decisions of a recovery, from which an interrupted one resumes. It rewrites what they were based on. */
 type RecoveryMarker = {
   readonly from: ClusterId
   readonly to: ClusterId
+  readonly member: MemberRecord
   readonly hasOrders: boolean
-  readonly addresses: readonly string[]
+  readonly committedIndex: LogIndex
+  readonly isCopy: boolean
+  readonly replaces: ClusterIndexes
 }
+
+/** What the operator asks for. */
+export type RecoveryChoice = { readonly confirm: string | null; readonly copy: boolean }
 
 /** A summary of the surviving node's data. */
 type Survivor = ReturnType<typeof inspectSurvivor>
@@ -75,7 +78,7 @@ export function inspectSurvivor(stores: RecoveryStores) {
   const clusterId = marker?.from ?? log.identity().clusterId
   const selfId = log.identity().memberId
   const members = shop.members.all()
-  const member = members.find(({ id }) => id === selfId)
+  const member = marker?.member ?? members.find(({ id }) => id === selfId)
   if (clusterId === null || shop.currency.code() === null)
     return refuse('this node was never in a bootstrapped cluster: there is nothing to recover')
   if (member === undefined)
@@ -95,11 +98,10 @@ export function inspectSurvivor(stores: RecoveryStores) {
     hasOrders,
     lastIndex: Math.max(log.lastIndex(), applied.index),
     lastTerm: log.termAt(log.lastIndex()) ?? applied.term,
-    committedIndex: findCommittedIndex(stores),
+    committedIndex: marker?.committedIndex ?? findCommittedIndex(stores),
     /** The highest log index of order and account changes pulled from other members. May exceed `lastIndex`. */
     pulledIndex: Math.max(local.sales.watermark(), local.revocations.watermark()),
     others: others.map(({ node }) => node),
-    addresses: marker?.addresses ?? truncateAddresses(others.map(({ p2p }) => p2p)),
     staleReason: stores.staleReason(),
     counts: {
       orders: countRows(stores, 'shop', 'orders'),
@@ -111,22 +113,27 @@ export function inspectSurvivor(stores: RecoveryStores) {
   }
 }
 
-/** Returns the required `--confirm` text: a prefix of the old cluster id, plus a suffix if orders will be lost. */
-export function confirmationFor({ clusterId, hasOrders }: Survivor): string {
-  return `${clusterId.slice(0, confirmationDigits)}${hasOrders ? '' : '-without-orders'}`
+/** Returns the required `--confirm` text: a prefix of the old cluster id, plus a suffix for each kind of loss. */
+export function confirmationFor({ clusterId, hasOrders }: Survivor, lacksBackup = false): string {
+  const losses = `${hasOrders ? '' : '-without-orders'}${lacksBackup ? '-without-backup' : ''}`
+  return clusterId.slice(0, confirmationDigits) + losses
 }
 
 /** Describes what the survivor has and what may be lost, one statement per line. */
-function describeSurvivor(survivor: Survivor): string[] {
-  const { member, clusterId, lastIndex, lastTerm, committedIndex, pulledIndex, counts, others } = survivor
+function describeSurvivor(survivor: Survivor, reachIndex: LogIndex): string[] {
+  const { member, clusterId, lastTerm, pulledIndex, counts, others } = survivor
+  const committedIndex = Math.max(survivor.committedIndex, reachIndex)
+  const lastIndex = Math.max(survivor.lastIndex, reachIndex)
   const lines = [
     `node ${member.node} (member ${member.id}) of cluster ${clusterId}`,
     `catalog version ${survivor.catalogVersion}, ${formatCount(counts.carts, 'cart')}, ${formatCount(counts.outbox, 'pending order')}`,
   ]
   if (survivor.hasOrders) {
     lines.push(
-      `log through entry ${lastIndex} of term ${lastTerm}; ${formatCount(counts.orders, 'order')}, ${formatCount(counts.accounts, 'account')}`,
+      `log through entry ${survivor.lastIndex} of term ${lastTerm}; ${formatCount(counts.orders, 'order')}, ${formatCount(counts.accounts, 'account')}`,
     )
+    if (reachIndex > survivor.lastIndex)
+      lines.push(`the bucket has more: entries ${survivor.lastIndex + 1} to ${reachIndex} are added from it`)
     if (lastIndex > committedIndex)
       lines.push(
         `entries ${committedIndex + 1} to ${lastIndex} are not known to be committed; they are kept, because they may have been`,
@@ -172,20 +179,46 @@ function applyThrough(
 type RecoveryPorts = {
   readonly random: Random
   readonly logger: Logger
-  /** Signs a text with the member's private key. */
-  readonly sign: (identity: Identity, text: string) => string
+  /** Null if the shop has no `--backup-to`. */
+  readonly compare: ((survivor: SurvivorPosition) => Promise<BackupComparison>) | null
+  readonly images: ImageTarget
+}
+
+/** Compares the survivor with the backup. One that can't be read counts as having more. */
+async function compare(
+  { shop }: RecoveryStores,
+  { clusterId: cluster, hasOrders, committedIndex }: Survivor,
+  ports: RecoveryPorts,
+): Promise<BackupComparison & { readonly facts: readonly string[] }> {
+  const none = { reachIndex: 0, clusters: {}, lacks: [], catchUp: async () => undefined }
+  if (ports.compare === null)
+    return { ...none, facts: ['no backup was compared; if the shop has one, add --backup-to, because it may have more'] }
+  try {
+    const comparison = await ports.compare({
+      origin: shop.timelines.origin()!,
+      cluster,
+      appliedIndex: shop.applied().index,
+      committedIndex: hasOrders ? committedIndex : null,
+      replaces: shop.timelines.current()?.replaces,
+    })
+    const facts = comparison.lacks.map((history) => `THE BACKUP HAS CHANGES THAT THIS NODE LACKS: ${history}`)
+    if (facts.length > 0) facts.push('`souk restore` shows what the backup has; restore it instead, unless this node has more')
+    return { ...comparison, facts }
+  } catch (error) {
+    if (!(error instanceof Error)) throw error
+    const fact = `THE BACKUP CAN'T BE READ, and may have more than this node: ${error.message}`
+    return { ...none, lacks: [fact], facts: [fact] }
+  }
 }
 
 /**
- * Turns the survivor into a single-node cluster and returns the new cluster id. After a crash or a `disk-full` error,
- * calling it again resumes the recovery.
+ * Turns the survivor into a single-node cluster. After a crash or a `disk-full` error, calling it again
+ * resumes the recovery.
  */
-function recover(stores: RecoveryStores, ports: RecoveryPorts): ClusterId {
-  const survivor = inspectSurvivor(stores)
-  const newClusterId = Buffer.from(ports.random.bytes(16)).toString('hex') as ClusterId
-  const { clusterId: from, hasOrders, addresses } = survivor
-  const marker = readMarker(stores) ?? { from, to: newClusterId, hasOrders, addresses }
+function recover(stores: RecoveryStores, marker: RecoveryMarker, ports: RecoveryPorts): void {
+  const { hasOrders } = marker
   stores.begin(marker)
+  const survivor = inspectSurvivor(stores)
   if (stores.readClusterId('shop') !== marker.to) {
     if (hasOrders) applyThrough(stores, survivor.committedIndex, ports.logger, false)
     // Apply the possibly uncommitted entries only after switching to the new cluster's order numbers and event ids. The
@@ -198,22 +231,18 @@ function recover(stores: RecoveryStores, ports: RecoveryPorts): ClusterId {
     stores.rebindShop(marker.to, member, computeLogStart(stores, survivor, marker.to))
   }
   if (stores.readClusterId('local') !== marker.to) stores.rebindLocal(marker.to, survivor.member.id)
-  if (stores.readClusterId('log') !== marker.to) {
-    const record = { from: marker.from, to: marker.to, by: survivor.member.id }
-    const signature = ports.sign(stores.log.identity(), toSignedText(record))
-    stores.rebindLog({ ...record, signature, addresses }, stores.shop.applied())
-  }
+  if (stores.readClusterId('log') !== marker.to) stores.rebindLog(marker.to, stores.shop.applied())
   for (const name of ['log', 'shop', 'local'] as const)
     assert(stores.readClusterId(name) === marker.to, 'a recovery ends with three files of one cluster')
   stores.finish()
-  return marker.to
 }
 
-function forkOnce({ shop, connections }: RecoveryStores, { from, to, hasOrders }: RecoveryMarker): void {
+function forkOnce({ shop, connections }: RecoveryStores, marker: RecoveryMarker): void {
+  const { from, to, hasOrders, isCopy, replaces } = marker
   if (shop.timelines.current()?.id === to) return
   shop.transaction((tables) => {
     if (!hasOrders) recoverStock(connections.shop)
-    forkTimeline(tables, { id: to, parent: from, members: shop.members.all() })
+    forkTimeline(tables, { id: to, parent: from, members: shop.members.all(), isCopy, isRecovery: true, replaces })
   })
 }
 
@@ -244,35 +273,71 @@ function listRenumbered({ shop }: RecoveryStores): string[] {
   )
 }
 
+/** Returns what the operator must know and do after a recovery. */
+function listNextSteps({ shop }: RecoveryStores, { isCopy }: RecoveryMarker): string {
+  if (isCopy) return 'It is a copy: it sends nothing, takes no online payments and writes no backups.\n'
+  return (
+    `New orders come after ${shop.orders.newestNumber()}. Compare recent payments with your payment provider.\n` +
+    'Older orders wait at /admin/orders/review until staff release them. E-mails that were waiting are not sent.\n' +
+    'Start this node as before. Every other node: set its directory aside, then run `souk join` with a new token, or\n' +
+    'start it with this node’s address in --join. An old member that comes back stops by itself.\n'
+  )
+}
+
 /**
  * Runs `souk recover` and returns its report.
  * @throws `needs-confirmation` unless `confirm` matches; nothing is changed in that case.
  */
-export function runRecovery(stores: RecoveryStores, confirm: string | null, ports: RecoveryPorts): string {
+export async function runRecovery(
+  stores: RecoveryStores,
+  { confirm, copy }: RecoveryChoice,
+  ports: RecoveryPorts,
+): Promise<string> {
   const survivor = inspectSurvivor(stores)
-  const facts = describeSurvivor(survivor)
+  const unfinished = readMarker(stores)
+  const isCopy = unfinished?.isCopy ?? (copy || stores.shop.timelines.current()?.isCopy === true)
+  // A copy shows what is on this disk, and an unfinished recovery has made its choice.
+  const backup = unfinished !== null || isCopy ? null : await compare(stores, survivor, ports)
+  const facts = [...describeSurvivor(survivor, backup?.reachIndex ?? 0), ...(backup?.facts ?? [])]
     .map((line) => `  ${line}\n`)
     .join('')
-  const expected = confirmationFor(survivor)
-  if (confirm !== expected)
+  const expected = confirmationFor(survivor, (backup?.lacks.length ?? 0) > 0)
+  if (confirm !== expected && !(unfinished !== null && confirm === confirmationFor(survivor, true)))
     throw new SoukError(
       'needs-confirmation',
       `${confirm === null ? 'it needs a confirmation' : `${confirm} is not the confirmation`}; nothing was changed.\n${facts}` +
-        `Only when the others are lost permanently: stop whatever is left of them, then repeat with --confirm ${expected}`,
+        (isCopy
+          ? `To turn this directory into a copy, repeat with --confirm ${expected}`
+          : `Only when the others are lost permanently: stop whatever is left of them, then repeat with --confirm ${expected}`),
     )
   try {
+    await backup?.catchUp(stores.log, ports.images)
+    const { clusterId: from, member, hasOrders } = survivor
+    // The bucket may have replaced entries that this node took for committed.
+    const committedIndex = Math.min(
+      Math.max(survivor.committedIndex, backup?.reachIndex ?? 0),
+      inspectSurvivor(stores).lastIndex,
+    )
+    const marker = unfinished ?? {
+      from,
+      to: Buffer.from(ports.random.bytes(16)).toString('hex') as ClusterId,
+      member,
+      hasOrders,
+      committedIndex,
+      isCopy,
+      replaces: mergeIndexes(backup?.clusters, { [from]: hasOrders ? committedIndex : 0 }),
+    }
     const appliedIndex = stores.shop.applied().index
-    const clusterId = recover(stores, ports)
+    recover(stores, marker, ports)
     const skipped = stores.shop
       .skippedEntries()
       .filter(({ index }) => index > appliedIndex)
       .map(({ index, kind }) => `Log entry ${index} (${kind}) fails, and was skipped. Its change is lost.\n`)
+    const orders = formatCount(countRows(stores, 'shop', 'orders'), 'order')
     return (
-      `recovered as cluster ${clusterId}:\n${facts}${skipped.join('')}${listRenumbered(stores).join('')}` +
-      `New orders come after ${stores.shop.orders.newestNumber()}. Compare recent payments with your payment provider.\n` +
-      'Older orders wait at /admin/orders/review until staff release them. E-mails that were waiting are not sent.\n' +
-      'Start this node as before. Every other node: empty its directory, then run `souk join` with a new token, or start it\n' +
-      'with this node’s address in --join. An old member that comes back stops as soon as it contacts this cluster.\n'
+      `recovered as cluster ${marker.to}, with ${orders}:\n${facts}${skipped.join('')}` +
+      listRenumbered(stores).join('') +
+      listNextSteps(stores, marker)
     )
   } catch (error) {
     if (error instanceof SoukError && error.code === 'disk-full')

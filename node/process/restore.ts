@@ -14,7 +14,7 @@ import { minuteMs } from '../util/durations.ts'
 import { SoukError, isSoukError } from '../util/errors.ts'
 import { formatCount } from '../util/format-count.ts'
 import { findNewestBackup, readErasedIds } from './backup-directory.ts'
-import { parseBucketUrl, type restoreFlags, type S3Flags } from './backup-flags.ts'
+import { chooseCopy, parseBucketUrl, type restoreFlags, type S3Flags } from './backup-flags.ts'
 import { openBucket } from './backup-target.ts'
 import { UsageError, type FlagValues } from './command-line.ts'
 import { getImageDirectory, createImageWriter } from './image-directory.ts'
@@ -82,7 +82,15 @@ export function restoreFile(path: string, directory: string | null, ports: Proce
 function closeRestored(stores: RestoringStores, erasedCount: number): string[] {
   const clusterId = stores.log.identity().clusterId
   const next = stores.shop.orders.newestNumber()
+  const { isCopy } = stores.shop.timelines.current()!
   stores.close(true)
+  const start = 'start this node as usual, and all others with empty directories'
+  if (isCopy)
+    return [
+      `restored as cluster ${clusterId}, a copy: it sends nothing, takes no online payments and writes no backups`,
+      'it holds personal data that no later erasure reaches, so delete it when you are done',
+      start,
+    ]
   return [
     ...(erasedCount > 0
       ? [`accounts, guests and orders that were noted as erased, and are erased again: ${erasedCount}`]
@@ -91,7 +99,8 @@ function closeRestored(stores: RestoringStores, erasedCount: number): string[] {
     'compare the payments since that time with your payment provider: orders that are not in the backup may have been paid',
     'older orders wait at /admin/orders/review until staff release them; e-mails that were waiting are not sent',
     'API keys that were revoked since that time work again: revoke them once more',
-    'start this node as usual, and all others with empty directories',
+    'old hosts stop by themselves only if this node starts with the same cluster secret and --backup-to',
+    start,
   ]
 }
 
@@ -153,8 +162,9 @@ async function restoreBucket(
 export async function restoreFrom(
   source: string,
   flags: FlagValues<typeof restoreFlags> & S3Flags & Destination,
-  ports: ProcessPorts,
+  processPorts: ProcessPorts,
 ): Promise<string[]> {
+  const ports = { ...processPorts, isCopy: flags.data === null || chooseCopy(flags) }
   const address = parseBucketUrl(source)
   if (address === null) {
     if (flags.to !== null || flags.cluster !== null || flags.allowIncomplete)

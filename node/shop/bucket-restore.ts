@@ -1,10 +1,12 @@
 /** Restores a shop from a bucket, as it was last or at a given time. */
 
+import { mergeIndexes } from '../core/cluster/timelines/timeline.ts'
 import { formatInstant } from '../core/log/outcome.ts'
 import { SoukError, isSoukError } from '../util/errors.ts'
 import type { LogIndex, OrderId } from '../util/ids.ts'
 import { tryParseJson } from '../util/json.ts'
 import type { EmailChangeId } from './accounts/email-changes-table.ts'
+import { listRecords, readFencingRecords } from './backup/bucket/fencing.ts'
 import {
   formatImageStem,
   formatStem,
@@ -14,8 +16,8 @@ import {
 } from './backup/bucket/keys.ts'
 import { decodeObject, erasureSchema, readErasures, type Erasure } from './backup/bucket/objects.ts'
 import { forEachConcurrently, type Bucket } from './backup/bucket/port.ts'
-import { BucketReader, chooseTimeline, describeTimeline } from './backup/bucket/reader.ts'
-import { findReach, listCompleteBackups } from './backup/bucket/retention.ts'
+import { BucketReader, chooseTimeline, describeTimeline, listClusters } from './backup/bucket/reader.ts'
+import { findReach, isAbandoned, listCompleteBackups } from './backup/bucket/retention.ts'
 import type { Summary } from './backup/file.ts'
 import { listUsedImages, readSegments, replayTimeline, type ReplayPorts } from './bucket-replay.ts'
 import type { ImageName } from './images/image.ts'
@@ -55,7 +57,7 @@ export type BucketRestore = {
 }
 
 /** Returns the orders of `head` that `stores` lack. Two timelines share the orders up to their fork, and no later ones. */
-function listLostOrders(head: RestoringStores, { shop }: RestoringStores): string[] {
+export function listLostOrders(head: RestoringStores, { shop }: RestoringStores): string[] {
   const lines: string[] = []
   const { code = '', digits = 0 } = head.shop.currency.get() ?? {}
   const sql = 'SELECT id FROM orders WHERE log_index < ? ORDER BY log_index DESC LIMIT 1'
@@ -73,7 +75,7 @@ function listLostOrders(head: RestoringStores, { shop }: RestoringStores): strin
 }
 
 /** Returns the checkouts in the segments after a gap. Their numbers and outcomes depend on the missing entries. */
-async function listUnreplayed(
+export async function listUnreplayed(
   reader: BucketReader,
   { log }: StoredTimeline,
   index: LogIndex,
@@ -166,7 +168,13 @@ class Restore {
         images: await this.#restoreImages(timeline, stores, images, absentImages),
       }
       if (checksAll) await this.#checkOlder(timeline)
-      finishRestore(stores, { ...backup, summary }, { ...ports, erased }, cartsIndex)
+      // Going back gives up the orders that it lists, and with them what their cluster had given up.
+      const givenUp = head && {
+        ...head.shop.timelines.current()?.replaces,
+        [newest.cluster]: head.shop.applied().index,
+      }
+      const replaces = mergeIndexes(ports.replaces, givenUp ?? {})
+      finishRestore(stores, { ...backup, summary }, { ...ports, erased, replaces }, cartsIndex)
       if (head !== null) eraseLikeHead(head, stores)
       const notes = [
         `carts are those of the full backup of ${formatInstant(backup.summary.atMs)}`,
@@ -306,18 +314,24 @@ export async function restoreFromBucket(
   choice: RestoreChoice,
   ports: BucketRestorePorts,
 ): Promise<BucketRestore> {
-  const { target, head, others } = chooseTimeline(
-    listing,
-    bucket.url,
-    choice.cluster,
-    choice.toMs ?? Infinity,
-  )
-  const alternatives = others.map((other) => `also in the bucket, for --cluster: ${describeTimeline(other)}`)
+  const origins = new Set(listing.timelines.map(({ origin }) => origin))
+  const stored = await Promise.all([...origins].map((origin) => readFencingRecords(bucket, origin)))
+  const records = stored.flatMap(listRecords)
+  const wanted = { url: bucket.url, cluster: choice.cluster, toMs: choice.toMs ?? Infinity }
+  const { target, head, others } = chooseTimeline(listing, records, wanted)
+  const offer = (other: StoredTimeline): string =>
+    `also in the bucket, for --cluster: ${describeTimeline(other, records)}`
+  const related = others.filter(({ origin }) => origin === target.origin)
+  const replaces = listClusters(related, listRecords(stored[[...origins].indexOf(target.origin)]!))
   try {
-    const restored = await new Restore(bucket, listing, choice, ports).run(target, head)
-    return { ...restored, notes: [...restored.notes, ...alternatives] }
+    const restored = await new Restore(bucket, listing, choice, { ...ports, replaces }).run(target, head)
+    const covered = restored.stores.shop.timelines.current()!.replaces
+    const warnings = [target, ...related]
+      .filter((timeline) => isAbandoned(timeline, covered))
+      .map(({ cluster }) => `not in it: changes of cluster ${cluster}, which stay in the bucket`)
+    return { ...restored, notes: [...restored.notes, ...others.map(offer), ...warnings] }
   } catch (error) {
     if (!isSoukError(error) || error.code !== 'not-found') throw error
-    throw new SoukError(error.code, [error.message, ...alternatives].join('\n'), error.data)
+    throw new SoukError(error.code, [error.message, ...others.map(offer)].join('\n'), error.data)
   }
 }

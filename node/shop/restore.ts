@@ -1,5 +1,5 @@
 import { CartDocument, writerId } from '../../crdt/cart.ts'
-import { skipAhead } from '../core/cluster/timelines/timeline.ts'
+import { mergeIndexes, skipAhead, type ClusterIndexes } from '../core/cluster/timelines/timeline.ts'
 import { initialCalendar } from '../core/log/calendar.ts'
 import type { Identity } from '../core/log/store.ts'
 import { openForRestore, type RestoringStores as CoreRestoringStores } from '../core/state/restore.ts'
@@ -26,6 +26,10 @@ export type RestorePorts = {
   /** Wall-clock time. */
   readonly nowMs: number
   readonly identity: Pick<Identity, 'memberId' | 'privateKey'>
+  /** Whether the new cluster is a copy. Otherwise it takes over. */
+  readonly isCopy: boolean
+  /** The clusters that it replaces besides its ancestors, and how much of their logs is given up. */
+  readonly replaces?: ClusterIndexes
   /** Accounts, guests and orders that were erased after the backup was taken. */
   readonly erased: readonly (UserId | OrderId)[]
   /** Writes an image to the new node's disk, synchronously. */
@@ -162,7 +166,7 @@ function mergeCartRows(one: CartRow, other: CartRow, random: Random): CartRow {
 function startNewTimeline(
   stores: RestoringStores,
   summary: Summary,
-  { random, nowMs, erased }: RestorePorts,
+  { random, nowMs, erased, isCopy, replaces }: RestorePorts,
 ): void {
   const { shop, local } = stores
   const id = Buffer.from(random.bytes(16)).toString('hex') as ClusterId
@@ -173,7 +177,9 @@ function startNewTimeline(
     // The operator who restores vouches for the clock, however old the backup is.
     tables.setClusterTimeMs(Math.max(tables.clusterTimeMs(), nowMs))
     tables.setCalendar(initialCalendar)
-    forkTimeline(tables, { id, parent: summary.cluster, members: summary.members })
+    const { cluster: parent, index, members } = summary
+    const replaced = mergeIndexes(replaces, { [parent]: index })
+    forkTimeline(tables, { id, parent, members, isCopy, isRecovery: false, replaces: replaced })
     tables.versions.skipTo(skipAhead(tables.versions.current().version, id))
     eraseRestored(tables, { users, orders }, beginning)
   })

@@ -7,12 +7,20 @@ export const flags = {
   'base-port': { value: 'PORT' },
   eligible: { value: 'K' },
   currency: { value: 'CODE' },
+  'copy-of': { value: 'BACKUP' },
+  to: { value: 'TIME' },
+  's3-endpoint': { value: 'URL' },
+  's3-region': { value: 'NAME' },
+  's3-credentials-file': { value: 'FILE' },
   fresh: {},
   'no-sample': {},
   yes: {},
   follow: {},
   json: {},
 } as const
+
+/** The options that `--copy-of` passes on to the restore. */
+const restoreOptions = ['to', 's3-endpoint', 's3-region', 's3-credentials-file'] as const
 
 const nodeCommands = ['start', 'stop', 'kill', 'pause', 'resume', 'wipe', 'remove', 'logs'] as const
 const clusterCommands = ['status', 'add', 'down'] as const
@@ -45,7 +53,11 @@ export function parseOptions(args: readonly string[], env: NodeJS.ProcessEnv = {
     throw new UsageError('--follow is only valid with logs')
   if (values.yes === true && command.kind !== 'remove' && command.kind !== 'wipe')
     throw new UsageError('--yes is only valid with remove and wipe')
-  const { data = '.souk' } = values
+  const { data = '.souk', 'copy-of': copyOf = null } = values
+  if (copyOf !== null && (command.kind !== 'up' || values.currency !== undefined))
+    throw new UsageError('--copy-of is only valid with up, and a copy keeps its currency')
+  const passedOn = restoreOptions.filter((name) => values[name] !== undefined)
+  if (copyOf === null && passedOn.length > 0) throw new UsageError(`--${passedOn[0]} is only valid with --copy-of`)
   if (data === '') throw new UsageError('--data needs a directory')
   return {
     command,
@@ -54,6 +66,8 @@ export function parseOptions(args: readonly string[], env: NodeJS.ProcessEnv = {
     basePort: parseNumber('--base-port', values['base-port'], basePortMax),
     eligible: parseNumber('--eligible', values.eligible, nodeIndexMax),
     currency: parseCurrency(values.currency ?? (env['SOUK_CURRENCY'] || undefined)),
+    copyOf,
+    restoreArguments: passedOn.map((name) => `--${name}=${values[name]}`),
     fresh: values.fresh ?? false,
     sample: values['no-sample'] !== true,
     follow: values.follow ?? false,

@@ -2,6 +2,7 @@ import { CliError } from '../../cli/errors.ts'
 import { waitUntil } from '../../cli/wait.ts'
 import { targetVoterCount } from '../../node/core/cluster/voters.ts'
 import type { ClusterView } from '../../node/shop/monitoring/status.ts'
+import { createCopy } from './copy.ts'
 import {
   checkCurrency,
   claimDirectory,
@@ -66,6 +67,7 @@ async function startAll(directory: string, options: Options, count: number): Pro
   // `--fresh` preserves the base port.
   const basePort = options.basePort ?? readRecord(directory)?.basePort ?? null
   if (options.fresh) await deleteCluster(directory)
+  if (options.copyOf !== null) await createCopy(directory, { ...options, basePort }, options.copyOf)
   const stored = readRecord(directory) ?? newRecord({ ...options, basePort })
   checkCurrency(directory, stored.currency, options.currency)
   const before = applyOptions(directory, stored, options)

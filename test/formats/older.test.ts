@@ -81,6 +81,7 @@ test.for([
   const outcome = await runProgram(join(root, 'scripts/souk'), [
     'restore',
     file,
+    '--copy',
     '--data',
     join(directory, 'n1'),
   ])

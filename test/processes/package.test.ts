@@ -113,7 +113,7 @@ async function expectWorkingShop(directory: string, souk: string): Promise<void>
   // A node takes one backup at a time.
   await until('a scheduled backup exists', () => globSync('backups/*.backup', { cwd: directory }).length > 0)
   await command('backup', 'shop.backup')
-  await run(directory, souk, 'restore', 'shop.backup', '--data', 'restored')
+  await run(directory, souk, 'restore', 'shop.backup', '--data', 'restored', '--copy')
   node.kill()
   expect(await once(node, 'exit')).toEqual([0, null])
   expect(log.split('\n').filter((line) => !/^$|"level":"(info|warn)"/.test(line))).toEqual([])

@@ -54,7 +54,7 @@ export type HowToPay = WayToPay & { readonly url: string | null }
 export const getPaymentProvider = defineService((shop) => {
   const { node, paymentUrl } = shop
   if (node.stripe.hasKey) return createStripeProvider(shop, getOrderLinks(shop))
-  return paymentUrl === null ? null : createPaymentPage(paymentUrl, getOrderLinks(shop))
+  return paymentUrl === null || node.isCopy() ? null : createPaymentPage(paymentUrl, getOrderLinks(shop))
 })
 
 /** Returns the ways to pay for an order, its own method first. */

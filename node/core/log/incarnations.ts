@@ -1,4 +1,4 @@
-import type { ClusterId, IncarnationId, LogIndex, MemberId, Term } from '../../util/ids.ts'
+import type { IncarnationId, LogIndex, Term } from '../../util/ids.ts'
 
 /** One run of a node on its data directory. */
 export type Incarnation = {
@@ -15,15 +15,3 @@ export type LogEnd = { readonly lastTerm: Term; readonly lastIndex: LogIndex }
 
 /** A peer's latest known incarnation, with the last committed entry that the peer acknowledged. */
 export type KnownIncarnation = Incarnation & LogEnd
-
-/** Signed proof that cluster `to` was recovered from a survivor of cluster `from`, which lost its quorum for good. */
-export type RecoveryRecord = {
-  readonly from: ClusterId
-  readonly to: ClusterId
-  /** The survivor, which is a member of both clusters. */
-  readonly by: MemberId
-  /** The survivor's signature. Members of `from` can verify it no matter which node relays the record. */
-  readonly signature: string
-  /** The p2p addresses of the other members of `from`. */
-  readonly addresses: readonly string[]
-}

@@ -16,7 +16,6 @@ type NodeRow = {
   readonly snapshot_term: number
   readonly snapshot_config: string
   readonly stale_reason: string | null
-  readonly recovery_records: string
 }
 
 const columns = [
@@ -29,7 +28,6 @@ const columns = [
   'snapshot_term',
   'snapshot_config',
   'stale_reason',
-  'recovery_records',
 ] as const
 
 function computeCrc(row: NodeRow): number {
@@ -38,7 +36,7 @@ function computeCrc(row: NodeRow): number {
 
 function write(connection: Connection, row: NodeRow): void {
   const sql = `INSERT OR REPLACE INTO node (id, crc, member_id, private_key, cluster_id, term, vote, snapshot_index,
-    snapshot_term, snapshot_config, stale_reason, recovery_records) VALUES (1, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)`
+    snapshot_term, snapshot_config, stale_reason) VALUES (1, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)`
   connection.run(sql, computeCrc(row), ...columns.map((column) => row[column]))
 }
 
@@ -54,7 +52,6 @@ export function createNode(connection: Connection, memberId: MemberId, privateKe
     snapshot_term: 0,
     snapshot_config: JSON.stringify(emptyConfig),
     stale_reason: null,
-    recovery_records: '[]',
   })
 }
 

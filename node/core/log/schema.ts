@@ -17,8 +17,7 @@ export const logSchema: Schema = {
         snapshot_index INTEGER NOT NULL,
         snapshot_term INTEGER NOT NULL,
         snapshot_config TEXT NOT NULL,
-        stale_reason TEXT,
-        recovery_records TEXT NOT NULL
+        stale_reason TEXT
       );
       CREATE TABLE entries (
         "index" INTEGER PRIMARY KEY,

@@ -5,7 +5,7 @@ import type { ClusterId, IncarnationId, LogIndex, MemberId, Term } from '../../u
 import type { HardState, LogEntry, LogReader, RaftConfig, RaftEffects } from '../raft/types.ts'
 import type { Connection, Durability } from '../sqlite/connection.ts'
 import { computeHeaderCrc, isDamaged, verifyEntry, type EntryRow } from './checksums.ts'
-import type { KnownIncarnation, Incarnation, RecoveryRecord } from './incarnations.ts'
+import type { KnownIncarnation, Incarnation } from './incarnations.ts'
 import { readNode, updateNode } from './node-row.ts'
 import { LogTail, entrySizeBytes } from './tail.ts'
 
@@ -52,7 +52,6 @@ export class LogStore implements LogReader {
   #incarnation: Incarnation
   /** The age that was last written. `#incarnation` has the last one that is durable. */
   #writtenAge: number
-  #recoveryRecords: readonly RecoveryRecord[]
   /** The last measured database size, or null after a deletion. */
   #measuredBytes: number | null = null
   #addedBytes = 0
@@ -70,7 +69,6 @@ export class LogStore implements LogReader {
       privateKey: new Uint8Array(row.private_key),
       clusterId: row.cluster_id as ClusterId | null,
     }
-    this.#recoveryRecords = JSON.parse(row.recovery_records) as RecoveryRecord[]
     this.#hardState = { term: row.term, vote: row.vote as MemberId | null }
     const config = JSON.parse(row.snapshot_config) as RaftConfig
     this.#snapshot = { index: row.snapshot_index, term: row.snapshot_term, config }
@@ -322,15 +320,6 @@ export class LogStore implements LogReader {
     }, durability)
     this.#writtenAge = own.age
     if (incrementAge && durability?.isFlushed !== false) this.#incarnation = own
-  }
-
-  recoveryRecords(): readonly RecoveryRecord[] {
-    return this.#recoveryRecords
-  }
-
-  setRecoveryRecords(records: readonly RecoveryRecord[]): void {
-    updateNode(this.#connection, { recovery_records: JSON.stringify(records) })
-    this.#recoveryRecords = records
   }
 
   /** Marks the data directory as stale, so that the node refuses to start from it. */

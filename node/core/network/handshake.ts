@@ -6,7 +6,7 @@
 import { z } from 'zod'
 import type { Emitter } from '../../util/emitter.ts'
 import { SoukError } from '../../util/errors.ts'
-import { clusterIdSchema, incarnationIdSchema, memberIdSchema, text } from '../../util/id-schemas.ts'
+import { clusterIdSchema, incarnationIdSchema, text } from '../../util/id-schemas.ts'
 import type { ClusterId, MemberId } from '../../util/ids.ts'
 import { describeMove } from '../sqlite/format.ts'
 
@@ -17,22 +17,20 @@ import { describeMove } from '../sqlite/format.ts'
 export const peerProtocol = { oldest: 15, newest: 15 } as const
 /** The version of 1.0.0-rc.1, which runs in no cluster with a later release. */
 const firstCandidateProtocol = 14
-/**
- * The handshake reports at most this many of the latest `souk recover` runs, each of which replaced a cluster. The report
- * tells surviving members of those replaced clusters to stop.
- */
-export const recoveryRecordsMax = 4
+/** The most clusters that a fencing record names. */
+export const replacedClustersMax = 50
 
 const term = z.int().min(0)
 const index = z.int().min(0)
 
-const recoveryRecordSchema = z.object({
-  from: clusterIdSchema,
-  to: clusterIdSchema,
-  by: memberIdSchema,
-  signature: text().max(128),
-  addresses: z.array(text().max(300)).max(1_000).readonly(),
+/** States that `cluster` has taken over from earlier ones. It has a signature for each key of the secret. */
+export const fencingRecordSchema = z.object({
+  cluster: clusterIdSchema,
+  replaces: z.array(clusterIdSchema).max(replacedClustersMax),
+  signatures: z.array(text().max(64)).max(16),
 })
+/** The proof that a restored or recovered cluster has replaced others. */
+export type FencingRecord = z.infer<typeof fencingRecordSchema>
 
 type Versions = { readonly oldest: number; readonly newest: number }
 
@@ -55,7 +53,7 @@ export type Proof = z.infer<typeof proofSchema>
 export const helloSchema = z.object({
   /** Null if the node has not joined a cluster yet. Such a node may only send join and bootstrap requests. */
   clusterId: clusterIdSchema.nullable(),
-  /** The id of the original cluster from which restores or recoveries derived this one. Absent before joining. */
+  /** The first cluster from which this one descends. Absent before joining, and in a copy. */
   origin: clusterIdSchema.optional(),
   node: text().max(63),
   url: text().max(300).optional(),
@@ -64,8 +62,8 @@ export const helloSchema = z.object({
   incarnation: incarnationIdSchema,
   /** The receiver's latest run known to the sender. If the receiver has no record of it, its data is an old copy. */
   knows: z.object({ id: incarnationIdSchema, age: index }).nullable(),
-  /** Signed records of the clusters that this one replaced by `souk recover`. They make the old members stop. */
-  recoveryRecords: z.array(recoveryRecordSchema).max(recoveryRecordsMax).readonly(),
+  /** The record of the sender's cluster, or the one that has just stopped the sender. */
+  fencing: fencingRecordSchema.optional(),
   /** The sender's last log entry, for detecting a member whose log was rolled back. */
   lastTerm: term,
   lastIndex: index,

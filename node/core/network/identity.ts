@@ -29,23 +29,6 @@ export function toPeerId(member: MemberId): PeerId {
   return peerIdFromString(member)
 }
 
-/** Signs `text` with the node's private key and returns the signature in base64. */
-export function signAs(identity: { memberId: MemberId; privateKey: Uint8Array }, text: string): string {
-  const signature = decodePrivateKey(identity).sign(Buffer.from(text))
-  assert(signature instanceof Uint8Array, 'Ed25519 signing is synchronous')
-  return Buffer.from(signature).toString('base64')
-}
-
-/** Verifies a `signAs` signature against the public key embedded in the member id. */
-export function isSignedBy(member: MemberId, text: string, signature: string): boolean {
-  try {
-    return toPeerId(member).publicKey?.verify(Buffer.from(text), Buffer.from(signature, 'base64')) === true
-  } catch {
-    // Malformed peer id or signature.
-    return false
-  }
-}
-
 /** Decodes the identity's private key and asserts that it matches the member id. */
 export function decodePrivateKey(identity: { memberId: MemberId; privateKey: Uint8Array }): PrivateKey {
   const key = privateKeyFromProtobuf(identity.privateKey)

@@ -98,7 +98,7 @@ export class PeerTable {
     const hasClusterChanged =
       this.#localHello !== null &&
       (this.#localHello.clusterId !== own.clusterId ||
-        this.#localHello.recoveryRecords.length !== own.recoveryRecords.length)
+        this.#localHello.fencing?.cluster !== own.fencing?.cluster)
     this.#localHello = own
     if (!hasClusterChanged) return
     for (const connection of this.#all()) {

@@ -7,10 +7,8 @@ import { StorageError } from '../../util/errors.ts'
 import type { ClusterId, MemberId } from '../../util/ids.ts'
 import type { Application } from '../application.ts'
 import { noteReleaseChange } from '../cluster/commands.ts'
-import { mergeRecoveryRecords } from '../cluster/incarnations/recovery-record.ts'
 import type { MemberRecord } from '../cluster/member.ts'
 import { skipAhead } from '../cluster/timelines/timeline.ts'
-import type { RecoveryRecord } from '../log/incarnations.ts'
 import { updateNode } from '../log/node-row.ts'
 import type { AppliedState } from '../log/rows.ts'
 import type { Module } from '../module.ts'
@@ -68,7 +66,7 @@ export function openForRecovery<Modules extends readonly Module[]>(
        * Empties the Raft log in `log.db` and forgets the peers. Call it last, because the cluster id in `log.db` decides
        * which cluster the node belongs to.
        */
-      rebindLog: (record: RecoveryRecord, logStart: AppliedState) => rebindLog(stores, record, logStart),
+      rebindLog: (clusterId: ClusterId, logStart: AppliedState) => rebindLog(stores, clusterId, logStart),
     }
   })
 }
@@ -78,17 +76,15 @@ function setClusterId(connection: Connection, clusterId: ClusterId): void {
   connection.run(sql, JSON.stringify(clusterId))
 }
 
-function rebindLog(stores: Stores & StoreHandles, record: RecoveryRecord, logStart: AppliedState): void {
+function rebindLog(stores: Stores & StoreHandles, clusterId: ClusterId, logStart: AppliedState): void {
   const { index, term, config } = logStart
   const { log } = stores.connections
-  const known = stores.log.recoveryRecords()
   stores.shop.flush()
   log.transaction(() => {
     log.run('DELETE FROM entries')
     log.run('DELETE FROM peer_incarnations')
     updateNode(log, {
-      cluster_id: record.to,
-      recovery_records: JSON.stringify(mergeRecoveryRecords(known, [record]) ?? known),
+      cluster_id: clusterId,
       stale_reason: null,
       term,
       vote: null,

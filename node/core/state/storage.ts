@@ -145,13 +145,22 @@ export function findDirectoryRefusal(directory: string, restart = 'move the dire
  * directory, so a node may be running. @throws StorageError if the directory is damaged or has another format.
  */
 export function peekClusterId(directory: string): string | null {
+  return peekNode(directory, 'cluster_id')
+}
+
+/** Returns why no node may start in a data directory again, or null. It reads and throws like `peekClusterId`. */
+export function peekStaleReason(directory: string): string | null {
+  return peekNode(directory, 'stale_reason')
+}
+
+function peekNode(directory: string, column: 'cluster_id' | 'stale_reason'): string | null {
   const has = (name: string): boolean => existsSync(join(directory, name))
   if (has('creating') || has('restoring') || !storeNames.some((name) => has(`${name}.db`))) return null
   const refusal = findDirectoryRefusal(directory)
   if (refusal !== null) throw new StorageError(directory, refusal)
   try {
     using log = closing(new Database(join(directory, 'log.db'), { readonly: true }))
-    return log.prepare('SELECT cluster_id FROM node').pluck().get() as string | null
+    return log.prepare(`SELECT ${column} FROM node`).pluck().get() as string | null
   } catch (error) {
     throw new StorageError(directory, "log.db can't be read; move the directory aside", error)
   }

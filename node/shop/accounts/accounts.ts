@@ -390,7 +390,9 @@ export class UserService {
    */
   #acceptsTokensFrom(cluster: string): boolean {
     if (cluster === this.cluster()) return true
-    return this.#context.stores.log.recoveryRecords().some(({ from }) => from.startsWith(cluster))
+    const timelines = this.#context.stores.shop.timelines.all()
+    const recoveries = timelines.slice(timelines.findLastIndex(({ isRecovery }) => isRecovery !== true) + 1)
+    return recoveries.some(({ parent }) => parent.startsWith(cluster))
   }
 }
 

@@ -68,14 +68,14 @@ export class BackupService {
   }
 
   /**
-   * Returns a backup file as a stream that is produced while it is read.
+   * Returns a backup file as a stream that is produced while it is read. `onIndex` gets the last log entry in it.
    * @throws `overloaded` if this node is already taking a backup, `no-primary` if no quorum confirms the applied index.
    */
-  async take(): Promise<AsyncIterable<Uint8Array>> {
+  async take(onIndex?: (index: LogIndex) => void): Promise<AsyncIterable<Uint8Array>> {
     this.#assertIdle()
     // Check for a quorum now, so that the request can fail before the backup starts streaming.
     await this.#context.log.query(appliedIndexQuery, {})
-    return this.#stream()
+    return this.#stream(onIndex)
   }
 
   /** Waits until this voter has applied everything that is committed. @throws `no-primary` */
@@ -121,21 +121,22 @@ export class BackupService {
     throw new SoukError('overloaded', 'this node is already taking a backup', {}, { retryAfterSeconds: 60 })
   }
 
-  async *#stream(): AsyncGenerator<Uint8Array> {
+  async *#stream(onIndex?: (index: LogIndex) => void): AsyncGenerator<Uint8Array> {
     this.#assertIdle()
     this.#isTaking = true
     try {
-      yield* encodeBackup(this.#parts())
+      yield* encodeBackup(this.#parts(onIndex))
     } finally {
       this.#isTaking = false
     }
   }
 
-  async *#parts(): AsyncGenerator<Part> {
+  async *#parts(onIndex?: (index: LogIndex) => void): AsyncGenerator<Part> {
     const { clusterTime, snapshots } = this.#context
     const cartExport = new CartExport(this.#context)
     for await (const copies of cartExport.pages()) yield encodeCartsPart(copies)
     const { voter, snapshot, sizeBytes, ...described } = await this.#openAtVoter()
+    onIndex?.(described.index)
     const atMs = getTrustedMs(clusterTime)
     for await (const bytes of snapshots.read(voter, snapshot, sizeBytes)) yield { kind: 'shop', bytes }
     let images = 0

@@ -1,5 +1,6 @@
 import { z } from 'zod'
 import { siblingPollIntervalMs } from '../../core/cluster/timelines/siblings.ts'
+import { fencingRecordSchema } from '../../core/network/handshake.ts'
 import type { Core } from '../../core/wiring.ts'
 import { clusterIdSchema, text } from '../../util/id-schemas.ts'
 import type { ClusterId } from '../../util/ids.ts'
@@ -15,6 +16,8 @@ export const beaconSchema = z.object({
   /** Name and URL of the node that wrote the beacon, shown to the operator. */
   description: text(),
   nonce: text(),
+  /** Stops the clusters that this one has replaced, also when its beacon no longer changes. */
+  fencing: fencingRecordSchema.nullish(),
 })
 /** A cluster's heartbeat in the backup directory. */
 export type Beacon = z.infer<typeof beaconSchema>
@@ -32,7 +35,7 @@ type BeaconExchangeOptions = Core & { readonly store: BeaconStore | null }
 
 /**
  * Detects split brain through heartbeat files (beacons) in a shared `--backup-to` directory, which needs no common secret
- * or network route. A restored or recovered cluster always writes its beacon. The original cluster writes one only when it
+ * or network route. A cluster that has taken over always writes its beacon. The original cluster writes one only when it
  * sees another live cluster that was created from its data.
  */
 export class BeaconExchange {
@@ -41,6 +44,11 @@ export class BeaconExchange {
 
   constructor(options: BeaconExchangeOptions) {
     this.#options = options
+    const { store, fence } = options
+    if (store === null) return
+    fence.checkStorage = async () => {
+      for (const { fencing } of await store.readBeacons()) if (fencing) fence.observe(fencing)
+    }
   }
 
   start(): void {
@@ -55,7 +63,8 @@ export class BeaconExchange {
   }
 
   async #poll(store: BeaconStore): Promise<void> {
-    const { stores, siblings, nodeConfig, random } = this.#options
+    const { stores, siblings, nodeConfig, random, fence } = this.#options
+    if ((await fence.permit()) !== null) return
     const beacons = await store.readBeacons()
     const { timelines } = stores.shop
     const [cluster, origin] = [stores.shop.clusterId(), timelines.origin()]
@@ -67,6 +76,6 @@ export class BeaconExchange {
     if (timelines.current() === null && live.length === 0) return
     const nonce = Buffer.from(random.bytes(8)).toString('hex')
     const description = `${nodeConfig.node} at ${nodeConfig.nodeUrl}`
-    await store.writeBeacon({ cluster, origin, description, nonce })
+    await store.writeBeacon({ cluster, origin, description, nonce, fencing: fence.createRecord() })
   }
 }

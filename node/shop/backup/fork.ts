@@ -1,18 +1,17 @@
 /** Moves the order numbers and event ids in `shop.db` to a new range (a timeline), for `souk restore` and `souk recover`. */
 
-import { skipAhead } from '../../core/cluster/timelines/timeline.ts'
+import { mergeIndexes, skipAhead, type Timeline } from '../../core/cluster/timelines/timeline.ts'
 import type { FormerMember } from '../../core/cluster/timelines/timelines-table.ts'
 import type { ClusterId } from '../../util/ids.ts'
 import type { FeedRows } from '../events/events-table.ts'
 import type { ShopTimeline } from '../events/timeline.ts'
 import type { OrderRows } from '../orders/orders-table.ts'
 
-/** Describes a restore or recovery: the new cluster `id` continues the data of `parent`, whose members were `members`. */
-export type Fork = {
-  readonly id: ClusterId
-  readonly parent: ClusterId
-  readonly members: readonly FormerMember[]
-}
+/**
+ * Describes a restore or recovery: the new timeline, and the members of its parent. `replaces` need not repeat
+ * what the parent has replaced.
+ */
+export type Fork = Timeline & { readonly members: readonly FormerMember[] }
 
 /**
  * Returns the number from which the restored or recovered cluster `id` continues its order numbers, far beyond `newest`.
@@ -27,7 +26,8 @@ export function skipOrderNumbers(newest: number, id: ClusterId): number {
  * Call it in a transaction. The caller must also skip the catalog version and the log index (`skipAhead`), because settings
  * revisions and session tokens contain log indexes.
  */
-export function forkTimeline(tables: OrderRows & FeedRows, { id, parent, members }: Fork): void {
+export function forkTimeline(tables: OrderRows & FeedRows, { members, ...fork }: Fork): void {
+  const { id } = fork
   const { orders, events, timelines } = tables
   const forkOrder = orders.numberCount()
   orders.skipTo(skipOrderNumbers(forkOrder, id))
@@ -35,7 +35,8 @@ export function forkTimeline(tables: OrderRows & FeedRows, { id, parent, members
   // Start beyond the replaced cluster's first event id too, because a non-voter stores no events (`forkEvent` is 0).
   const firstEvent = skipAhead(Math.max(forkEvent, timelines.current<ShopTimeline>()?.firstEvent ?? 0), id)
   // Record the new timeline before skipping the event ids, or the skipped ids would count toward the feed's retention limit.
-  const timeline: ShopTimeline = { id, parent, forkOrder, forkEvent, firstEvent }
+  const replaces = mergeIndexes(timelines.current()?.replaces, fork.replaces)
+  const timeline: ShopTimeline = { ...fork, replaces, forkOrder, forkEvent, firstEvent }
   timelines.append(timeline, members)
   events.skipTo(firstEvent)
 }

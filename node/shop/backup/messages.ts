@@ -2,7 +2,7 @@ import { z } from 'zod'
 import { fields } from '../../core/cluster/fields.ts'
 import { heartbeatSchema } from '../../core/cluster/messages.ts'
 import { rpc } from '../../core/network/messages.ts'
-import { text, userIdSchema } from '../../util/id-schemas.ts'
+import { clusterIdSchema, text, userIdSchema } from '../../util/id-schemas.ts'
 
 const index = z.int().min(0)
 const base64 = text().max(6 * 1024 * 1024)
@@ -54,9 +54,13 @@ export const backupCartsRpc = rpc('backup-carts', {
   }),
 })
 
+/** The most abandoned timelines or backup files that a member reports. */
+export const abandonedMax = 3
+
 /** The status of a member that takes scheduled backups. `newestAtMs` is in cluster time, and 0 without a backup. */
 export const backupHeartbeat = fields(heartbeatSchema, {
   backups: z.object({ state: z.enum(['ready', 'taking', 'failed']), newestAtMs: index }).optional(),
+  abandonedFiles: z.array(text().max(100)).max(abandonedMax).optional(),
 })
 
 const bucketReportSchema = z.object({
@@ -72,6 +76,7 @@ const bucketReportSchema = z.object({
   canWrite: z.boolean(),
   error: text().max(300).nullable(),
   failingMs: index,
+  abandoned: z.array(clusterIdSchema).max(abandonedMax),
 })
 /** What a member knows about its bucket. */
 export type BucketReport = z.infer<typeof bucketReportSchema>

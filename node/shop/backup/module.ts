@@ -6,6 +6,7 @@ import { imagesModule } from '../images/module.ts'
 import { ordersModule } from '../orders/module.ts'
 import { BackupService } from './backups.ts'
 import { BeaconExchange } from './beacons.ts'
+import { guardBucket, watchBucket } from './bucket/fencing.ts'
 import type { BucketSettings } from './bucket/port.ts'
 import { BucketProgress } from './bucket/progress.ts'
 import { BucketWriter } from './bucket/writer.ts'
@@ -61,8 +62,10 @@ export const backupModule = defineModule({
       )
       gauge('backup_failing', '1 if no voter can use the bucket.', Number(error !== null))
     })
+    if (continuous !== null) watchBucket(core, continuous.bucket)
+    const guarded = continuous && { ...continuous, bucket: guardBucket(core, continuous.bucket) }
     const bucketWriter =
-      continuous === null ? {} : new BucketWriter({ ...core, ...services, ...continuous, backups, progress })
+      guarded === null ? {} : new BucketWriter({ ...core, ...services, ...guarded, backups, progress })
     return { backups, backupScheduler, beacons, bucketProgress: progress, bucketWriter }
   },
 })

@@ -1,12 +1,13 @@
+import type { ClusterIndexes } from '../../core/cluster/timelines/timeline.ts'
 import { clockToleranceMs, getTrustedMs } from '../../core/log/calendar.ts'
 import type { Core } from '../../core/wiring.ts'
 import type { Emitter } from '../../util/emitter.ts'
 import { isSoukError } from '../../util/errors.ts'
-import type { ClusterId, MemberId, OrderId, UserId } from '../../util/ids.ts'
+import type { ClusterId, LogIndex, MemberId, OrderId, UserId } from '../../util/ids.ts'
 import { every, pause } from '../../util/timing.ts'
 import type { BackupService } from './backups.ts'
 import type { BeaconStore } from './beacons.ts'
-import { backupHeartbeat } from './messages.ts'
+import { abandonedMax, backupHeartbeat } from './messages.ts'
 import {
   shouldTakeBackup,
   newestBackupAtMs,
@@ -27,14 +28,23 @@ const unrecordedMessage =
   'could not record an erasure in --backup-to; restoring an older backup would bring the data back'
 const recordRetryDelayMs = 30_000
 
+/** What a backup file holds: the log of `cluster`, of the shop `origin`, through `index`. */
+export type BackupLabel = { readonly origin: ClusterId; readonly cluster: ClusterId; readonly index: LogIndex }
+
 /** Stores backup files in the order in which they were written, whatever their dates. Every call ends, if only by a timeout. */
 export interface BackupStorage extends BeaconStore {
   /** Returns the date of the backup that was written last, or 0 if there is none. */
   newestAtMs(): Promise<number>
-  /** Writes a backup atomically and returns its size in bytes. Leaves no file behind on failure. */
-  write(atMs: number, pieces: AsyncIterable<Uint8Array>, origin: ClusterId): Promise<number>
-  /** Deletes all backups of the shop `origin` but the `keep` that were written last. Another shop's stay. */
-  prune(keep: number, origin: ClusterId): Promise<void>
+  /**
+   * Writes a backup atomically and returns its size in bytes. Calls `getLabel` after the last piece. Leaves no
+   * file behind on failure.
+   */
+  write(atMs: number, pieces: AsyncIterable<Uint8Array>, getLabel: () => BackupLabel): Promise<number>
+  /**
+   * Deletes the backups of the shop `origin` that end within `covered`, except the `keep` that were written
+   * last. Returns the name of the newest file of each cluster of the shop that goes beyond `covered`.
+   */
+  prune(keep: number, origin: ClusterId, covered: ClusterIndexes): Promise<string[]>
   /** Durably records the erasure of users and orders, so that restoring an older backup erases them again. */
   noteErased(ids: readonly (UserId | OrderId)[]): Promise<void>
 }
@@ -62,15 +72,20 @@ export class BackupScheduler {
   #isTaking = false
   #failedUntilMs = 0
   #newestAtMs = 0
+  #abandonedFiles: string[] = []
   /** Monotonic time at which this node first saw that a backup is due. */
   #dueSinceMs: number | null = null
 
   constructor(context: ScheduleContext) {
     this.#context = context
-    const { schedule, fields, erased } = context
+    const { schedule, fields, erased, fence } = context
     if (schedule === null) return
-    fields.provide(backupHeartbeat, () => ({ backups: this.#status() }))
+    fields.provide(backupHeartbeat, () =>
+      fence.isCopy() ? {} : { backups: this.#status(), abandonedFiles: this.#abandonedFiles },
+    )
     erased.on((id) => {
+      // A restore of the live shop would repeat what staff have tried out in a copy.
+      if (fence.isCopy()) return
       if (this.#unrecorded.length < unrecordedMax) this.#unrecorded.push(id)
       else this.#logError('too many are waiting', unrecordedMessage)
       if (this.#unrecorded.length === 1) void this.#recordErasures(schedule.storage)
@@ -89,8 +104,8 @@ export class BackupScheduler {
 
   /** Returns the age of the cluster's newest backup and the interval, or null if this node takes no scheduled backups. */
   age(): { readonly ageMs: number; readonly everyMs: number } | null {
-    const { schedule } = this.#context
-    return schedule === null ? null : { ageMs: this.#ageMs(), everyMs: schedule.everyMs }
+    const { schedule, fence } = this.#context
+    return schedule === null || fence.isCopy() ? null : { ageMs: this.#ageMs(), everyMs: schedule.everyMs }
   }
 
   /** Returns the members whose backups fail, if that leaves a backup overdue. */
@@ -99,6 +114,14 @@ export class BackupScheduler {
     const failing = this.#candidates().filter(({ isAlive, state }) => isAlive && state === 'failed')
     const isOverdue = failing.length > 0 && schedule !== null && this.#ageMs() >= schedule.everyMs
     return isOverdue ? failing.map(({ id }) => id) : []
+  }
+
+  /** Returns the files with changes that are neither in this shop nor given up, as of the last backup. */
+  listAbandoned(): string[] {
+    const { members, failureDetector } = this.#context
+    const reports = members.list().map(({ id }) => backupHeartbeat.read(failureDetector.get(id) ?? {}))
+    const newest = reports.toSorted((one, other) => (one.backups?.newestAtMs ?? 0) - (other.backups?.newestAtMs ?? 0))
+    return newest.at(-1)?.abandonedFiles ?? []
   }
 
   async #recordErasures(storage: BackupStorage): Promise<void> {
@@ -149,9 +172,9 @@ export class BackupScheduler {
   }
 
   #poll(schedule: ScheduleSettings): void {
-    const { selfId, failureDetector, clock } = this.#context
+    const { selfId, failureDetector, clock, fence } = this.#context
     // Until every member has sent a heartbeat, this node may not know of the newest backup.
-    if (this.#isTaking || !failureDetector.isWarmedUp()) return
+    if (this.#isTaking || fence.isCopy() || !failureDetector.isWarmedUp()) return
     const nowMs = clock.monotonicMs()
     const isDue = this.#ageMs() >= schedule.everyMs
     this.#dueSinceMs = isDue ? (this.#dueSinceMs ?? nowMs) : null
@@ -174,18 +197,22 @@ export class BackupScheduler {
   }
 
   async #take({ storage, keep }: ScheduleSettings): Promise<void> {
-    const { backups, clusterTime, clock, metrics, logger, stores } = this.#context
+    const { backups, clusterTime, clock, metrics, logger, stores, fence } = this.#context
+    if ((await fence.permit()) !== null) return
     const beganMs = clock.monotonicMs()
     const atMs = getTrustedMs(clusterTime)
-    const pieces = await backups.take()
+    let index = 0
+    const pieces = await backups.take((last) => (index = last))
+    const { timelines } = stores.shop
     // Only a member takes backups, and a member knows its cluster.
-    const origin = stores.shop.timelines.origin()!
-    const sizeBytes = await storage.write(atMs, pieces, origin)
+    const cluster = stores.shop.clusterId()!
+    const sizeBytes = await storage.write(atMs, pieces, () => ({ origin: timelines.origin()!, cluster, index }))
     this.#newestAtMs = atMs
     metrics.add('backups_taken_total')
     logger.info({ sizeBytes, tookMs: Math.round(clock.monotonicMs() - beganMs) }, 'took a backup')
     try {
-      await storage.prune(keep, origin)
+      const covered = { ...timelines.current()?.replaces, [cluster]: Infinity }
+      this.#abandonedFiles = (await storage.prune(keep, timelines.origin()!, covered)).slice(0, abandonedMax)
     } catch (error) {
       this.#logError(error, 'could not delete an old backup')
     }

@@ -5,8 +5,8 @@ export type OutgoingMail = Omit<Mail, 'documents'> & { readonly from: string; re
 
 /** How an SMTP transaction ended. */
 export type SmtpResponse = {
-  /** The step that failed, or null if the server accepted the e-mail. */
-  readonly failedAt: 'connection' | 'tls' | 'login' | 'sender' | 'recipient' | 'message' | null
+  /** The step that failed, or null if the server accepted the e-mail. A copy of the shop takes no step. */
+  readonly failedAt: 'copy' | 'connection' | 'tls' | 'login' | 'sender' | 'recipient' | 'message' | null
   /** The SMTP reply code, or null if there was no reply. */
   readonly status: number | null
   /** The server's reply, or the error. It never contains the password. */

@@ -18,6 +18,7 @@ export const mailProblems = [
   'content',
   'recipient',
   'limit',
+  'copy',
 ] as const
 /** The reason why an attempt failed. */
 export type MailProblem = (typeof mailProblems)[number]

@@ -30,6 +30,7 @@ export type HealthIssue = {
   readonly kind:
     | (typeof blockingKinds | typeof memberIssueKinds)[number]
     | 'second-shop'
+    | 'abandoned-backup'
     | 'skipped-entry'
     | 'wrong-clock'
     | 'backup-behind'
@@ -100,6 +101,8 @@ export type HealthInput = {
   readonly bucket?: BucketStatus | null
   /** The members whose backups fail while one is overdue. */
   readonly failingBackups?: readonly string[]
+  /** The clusters in the bucket, and the files in the backup directory, with changes that this shop lacks. */
+  readonly abandoned?: { readonly clusters: readonly string[]; readonly files: readonly string[] }
   /** This node's TLS certificate, if it serves HTTPS. */
   readonly certificate?: CertificateStatus | null
   /** Pairs of live members that can't reach each other directly. */
@@ -129,6 +132,7 @@ export function computeHealth(input: HealthInput): Health {
     findVoterShortage(input),
     findBackupLag(input),
     findOverdueBackup(input),
+    findAbandonedBackup(input),
     ...findReplicationIssues(collectReports(input.members)),
     findCertificateIssue(input),
     findSkippedEntry(input),
@@ -359,6 +363,21 @@ function findSplitBrain({ siblings }: HealthInput): HealthIssue | null {
     sentence: `A second shop with the same origin is running: ${formatList(siblings, 'and')}.`,
     remedy:
       'Each takes its own orders. Export the orders of the wrong one, and stop it (docs/operating.md, “Two shops”).',
+  }
+}
+
+function findAbandonedBackup({ abandoned }: HealthInput): HealthIssue | null {
+  const { clusters = [], files = [] } = abandoned ?? {}
+  const names = [...clusters.map((cluster) => `cluster ${cluster}`), ...files]
+  if (names.length === 0) return null
+  const inspect = clusters.length > 0 ? `souk backup discard ${clusters[0]}` : `souk restore ${files[0]}`
+  return {
+    kind: 'abandoned-backup',
+    nodes: [],
+    sentence: `The backups of ${formatList(names, 'and')} have changes that this shop lacks.`,
+    remedy:
+      `They may be the only copy of some orders, so they are kept. To see them, run ${inspect} ` +
+      '(docs/operating.md, “Backups of another cluster”).',
   }
 }
 

@@ -31,9 +31,9 @@ export type MemberStatus = ReturnType<StatusReporter['member']>
 export type ClusterView = ReturnType<StatusReporter['view']>
 
 type StatusReporterOptions = Core<{ readonly orders: OrderTable }> & {
-  readonly backupScheduler: Pick<BackupScheduler, 'listFailing'>
+  readonly backupScheduler: Pick<BackupScheduler, 'listFailing' | 'listAbandoned'>
   readonly certificates: CertificateService
-  readonly bucketProgress: Pick<BucketProgress, 'status'>
+  readonly bucketProgress: Pick<BucketProgress, 'status' | 'listAbandoned'>
 }
 
 /** Builds the responses of `/api/cluster` and `/readyz` from local state and heartbeats. */
@@ -56,6 +56,7 @@ export class StatusReporter {
       primary: this.#primaryAddress(),
       leaseRemainingMs: Math.round(raftDriver.leaseRemainingMs()),
       condition: this.health(),
+      isCopy: this.#options.fence.isCopy(),
       certificate: this.#options.certificates.status(),
       commitIndex: raftDriver.raft.commitIndex,
       appliedIndex: raftDriver.appliedIndex,
@@ -153,6 +154,10 @@ export class StatusReporter {
       failingBackups: this.#options.backupScheduler
         .listFailing()
         .flatMap((id) => members.get(id)?.node ?? []),
+      abandoned: {
+        clusters: this.#options.bucketProgress.listAbandoned(),
+        files: this.#options.backupScheduler.listAbandoned(),
+      },
       doubtedDates: this.#findDoubtedDates(),
     })
   }

@@ -10,6 +10,7 @@ import type { PaymentContext } from './stripe-table.ts'
 type Operation =
   | 'create-session'
   | 'session'
+  | 'expire-session'
   | 'create-refund'
   | 'refunds'
   | 'disputes'
@@ -30,10 +31,13 @@ const generalFailures: ReadonlySet<Failure> = new Set(['unreachable', 'server-er
 /** How long a general failure is reported. The primary would have met it again by then. Others are reported for a day. */
 const generalFailureMs = 10 * 60_000
 
+/** The requests that would harm the cluster that has replaced this one. The others need no permit. */
+const changesOldPayments: ReadonlySet<Operation> = new Set(['create-refund', 'expire-session'])
+
 /** Makes this node's requests to Stripe, and remembers what fails. */
 export class StripeClient {
   readonly #context: PaymentContext
-  readonly #gateway: StripeGateway | null
+  readonly #configured: StripeGateway | null
   readonly #log: ThrottledLog
   readonly #problems = new Map<Operation, Problem>()
   #requests = 0
@@ -41,8 +45,17 @@ export class StripeClient {
 
   constructor(context: PaymentContext, gateway: StripeGateway | null) {
     this.#context = context
-    this.#gateway = gateway
+    this.#configured = gateway
     this.#log = new ThrottledLog(context.logger, logIntervalMs, () => context.clock.monotonicMs())
+  }
+
+  /** A copy of the shop ignores its key, because it has the live shop's payments. */
+  get #gateway(): StripeGateway | null {
+    return this.#context.fence.isCopy() ? null : this.#configured
+  }
+
+  get hasKey(): boolean {
+    return this.#gateway !== null
   }
 
   /** @throws `not-found` if this node has no key */
@@ -58,6 +71,8 @@ export class StripeClient {
     this.#requests += 1
     metrics.add('stripe_requests_total')
     try {
+      if (changesOldPayments.has(operation) && (await this.#context.fence.permit()) === 'replaced')
+        throw overloaded('another cluster has replaced this one')
       const result = await send(this.gateway)
       for (const [other, { failure }] of this.#problems)
         if (other === operation || generalFailures.has(failure)) this.#problems.delete(other)

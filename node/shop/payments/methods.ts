@@ -12,21 +12,25 @@ import {
 import type { SettingValue } from '../settings/setting.ts'
 import type { SettingsService } from '../settings/settings.ts'
 
-/** Returns whether the payment provider takes an amount in minor units. */
-type CanCharge = (amount: number) => boolean
+type Provider = {
+  readonly hasProvider: () => boolean
+  /** Returns whether the payment provider takes an amount in minor units. */
+  readonly canCharge: (amount: number) => boolean
+}
 
 /** The shop's payment methods, and how an order is paid with them. */
 export class PaymentMethodService {
-  /** Whether the shop takes online payments. */
-  readonly hasProvider: boolean
   readonly #settings: SettingsService
-  readonly #canCharge: CanCharge
+  readonly #provider: Provider
 
-  /** @param canCharge Null if the shop has no provider. */
-  constructor(settings: SettingsService, canCharge: CanCharge | null) {
+  constructor(settings: SettingsService, provider: Provider) {
     this.#settings = settings
-    this.hasProvider = canCharge !== null
-    this.#canCharge = canCharge ?? (() => false)
+    this.#provider = provider
+  }
+
+  /** Whether the shop takes online payments. */
+  get hasProvider(): boolean {
+    return this.#provider.hasProvider()
   }
 
   settings(): SettingValue<PaymentSettings> {
@@ -54,7 +58,7 @@ export class PaymentMethodService {
   /** Returns the methods that the checkout offers. The first is the default. */
   listMethods({ total, requiresShipping = true, country }: Purchase = {}): PaymentMethod[] {
     const { bankTransfer, onDelivery } = this.settings().value
-    const isCharged = total === undefined ? this.hasProvider : this.#canCharge(total)
+    const isCharged = this.hasProvider && (total === undefined || this.#provider.canCharge(total))
     const isServed = country === undefined || (onDelivery.countries?.includes(country ?? '') ?? true)
     return [
       ...(isCharged ? ['online' as const] : []),

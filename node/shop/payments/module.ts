@@ -59,9 +59,9 @@ export const paymentsModule = defineModule({
   create: (core, { settings, catalog, orders }, { stripeGateway, hasPaymentPage }: PaymentPorts) => {
     const canCharge = (amount: number) =>
       stripeGateway === null || canChargeAtStripe(amount, catalog.currency())
-    const hasProvider = stripeGateway !== null || hasPaymentPage === true
+    const hasProvider = () => (stripeGateway !== null || hasPaymentPage === true) && !core.fence.isCopy()
     return {
-      payments: new PaymentMethodService(settings, hasProvider ? canCharge : null),
+      payments: new PaymentMethodService(settings, { hasProvider, canCharge }),
       stripe: new StripeService(core, orders, () => catalog.currency(), stripeGateway),
     }
   },

@@ -80,8 +80,6 @@ function readBacklog({ stripe, orders, unmatched }: PaymentRows): Backlog {
 
 /** Takes payments through Stripe Checkout, and refunds them. */
 export class StripeService {
-  /** Whether this node has a key. */
-  readonly hasKey: boolean
   readonly #context: PaymentContext
   readonly #orders: OrderService
   readonly #currency: () => Currency
@@ -96,7 +94,6 @@ export class StripeService {
     currency: () => Currency,
     gateway: StripeGateway | null,
   ) {
-    this.hasKey = gateway !== null
     this.#context = context
     this.#orders = orders
     this.#currency = currency
@@ -124,6 +121,11 @@ export class StripeService {
       )
       gauge('stripe_problems', 'Kinds of Stripe requests that fail at this node.', problems.length)
     })
+  }
+
+  /** Whether this node has a key. A copy of the shop has none. */
+  get hasKey(): boolean {
+    return this.#client.hasKey
   }
 
   start(): void {

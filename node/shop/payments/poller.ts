@@ -62,8 +62,13 @@ export class StripePoller {
     repeatingTask(this.#context, tickMs, () => this.#readEvents(), 'failed to read the events of Stripe')
   }
 
+  /** A new member learns only after its start that it belongs to a copy, which has no key. */
+  #isActive(): boolean {
+    return this.#client.hasKey && this.#context.log.isPrimary()
+  }
+
   #hasRoom(): boolean {
-    return this.#startsLeft > 0 && this.#running.size < ordersMax && this.#context.log.isPrimary()
+    return this.#startsLeft > 0 && this.#running.size < ordersMax && this.#isActive()
   }
 
   #startChanged(): void {
@@ -113,7 +118,7 @@ export class StripePoller {
 
   /** Takes one step of a pass. It finds disputes, refunds that were made or failed at Stripe, and payments that a restore lost. */
   async #readEvents(): Promise<void> {
-    if (!this.#context.log.isPrimary()) return
+    if (!this.#isActive()) return
     const { clock, clusterTime, log, shop } = this.#context
     const { keyId } = this.#client.gateway
     if (keyId !== this.#events.keyId)

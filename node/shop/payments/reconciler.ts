@@ -110,7 +110,7 @@ export class Reconciler {
     const { id } = session
     let remote = await this.#fetchSession(session)
     if (remote.status === 'open' && !isWanted(session, state.order, state.isOverdue))
-      remote = await this.#client.request('session', (stripe) => stripe.expireSession(id))
+      remote = await this.#client.request('expire-session', (stripe) => stripe.expireSession(id))
     await this.recordSession(state, remote)
     return remote.status === 'open' ? remote.url : null
   }

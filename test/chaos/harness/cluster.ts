@@ -93,6 +93,7 @@ export class ChaosCluster {
     recorder: HostOptions['recorder'] = this.recorder,
     list = this.hosts,
     environment = this.#environment,
+    secretFile = this.#secretFile,
   ): Promise<Host> {
     const index = this.#nextIndex
     this.#nextIndex += 1
@@ -101,7 +102,7 @@ export class ChaosCluster {
       name: `n${index}`,
       spot: await this.network.place(index),
       directory: this.directory,
-      secretFile: this.#secretFile,
+      secretFile,
       adminTokenFile: this.#adminTokenFile,
       recorder,
       environment,
@@ -117,7 +118,10 @@ export class ChaosCluster {
 
   /** Adds a stopped non-member on the same network. It is left out of the history, because the checkers expect only members. */
   async addOutsider(environment: NodeJS.ProcessEnv): Promise<Host> {
-    return await this.#newHost({ add: () => undefined, nowMs: () => 0 }, this.outsiders, environment)
+    // With the members' secret, a restore on it would stop them.
+    const secretFile = `${this.#secretFile}-${this.#nextIndex}`
+    writeFileSync(secretFile, `k1:${randomBytes(secretBytes).toString('base64')}\n`)
+    return await this.#newHost({ add: () => undefined, nowMs: () => 0 }, this.outsiders, environment, secretFile)
   }
 
   /** Starts `count` nodes, and waits until the cluster is healthy. Only members get `environment`. */

@@ -13,6 +13,10 @@ import { temporaryDirectory } from '../../fixtures/stores.ts'
 const noon = Date.UTC(2026, 0, 31, 12)
 const origin = 'a'.repeat(32) as ClusterId
 
+function label(shop: ClusterId, cluster = shop, index = 7) {
+  return () => ({ origin: shop, cluster, index })
+}
+
 function open(path: string, node: string, timeoutMs?: number): BackupDirectory {
   const directory = new BackupDirectory(path, node as NodeName, timeoutMs)
   onTestFinished(() => directory.close())
@@ -30,25 +34,25 @@ test('a backup is written atomically and is owner-only', async () => {
   const path = join(temporaryDirectory(), 'shared', 'back-ups')
   const [one, other] = ['n1', 'n2'].map((node) => open(path, node)) as [BackupDirectory, BackupDirectory]
   expect(await one.newestAtMs()).toBe(0)
-  expect(await one.write(noon, pieces('ab', 'c'), origin)).toBe(3)
+  expect(await one.write(noon, pieces('ab', 'c'), label(origin))).toBe(3)
   const names: string[] = []
   const looking = async function* (): AsyncGenerator<Uint8Array> {
     yield Buffer.alloc(2_000_000)
     names.push(...readdirSync(path))
   }
-  await other.write(noon + 1_000, looking(), origin)
-  expect(names).toEqual(['shop-000001-20260131T120000Z-aaaaaaaa.backup', 'unfinished-n2.part'])
-  expect(readFileSync(join(path, 'shop-000001-20260131T120000Z-aaaaaaaa.backup'), 'utf8')).toBe('abc')
-  expect(statSync(join(path, 'shop-000001-20260131T120000Z-aaaaaaaa.backup')).mode & 0o777).toBe(0o600)
+  await other.write(noon + 1_000, looking(), label(origin))
+  expect(names).toEqual(['shop-000001-20260131T120000Z-aaaaaaaa-aaaaaaaa-7.backup', 'unfinished-n2.part'])
+  expect(readFileSync(join(path, 'shop-000001-20260131T120000Z-aaaaaaaa-aaaaaaaa-7.backup'), 'utf8')).toBe('abc')
+  expect(statSync(join(path, 'shop-000001-20260131T120000Z-aaaaaaaa-aaaaaaaa-7.backup')).mode & 0o777).toBe(0o600)
   // A file left by a crash does no harm, and other files are not touched.
   writeFileSync(join(path, 'unfinished-n1.part'), 'x')
   writeFileSync(join(path, 'notes.txt'), 'x')
-  await expect(one.write(noon + 2_000, pieces('e', new Error('no space')), origin)).rejects.toThrow(
+  await expect(one.write(noon + 2_000, pieces('e', new Error('no space')), label(origin))).rejects.toThrow(
     'no space',
   )
   expect(await one.newestAtMs()).toBe(noon + 1_000)
-  await one.prune(1, origin)
-  expect(readdirSync(path)).toEqual(['notes.txt', 'shop-000002-20260131T120001Z-aaaaaaaa.backup'])
+  await one.prune(1, origin, { [origin]: Infinity })
+  expect(readdirSync(path)).toEqual(['notes.txt', 'shop-000002-20260131T120001Z-aaaaaaaa-aaaaaaaa-7.backup'])
 })
 
 test('a backup that a wrong clock has dated keeps its position in the listing, and is deleted in its turn', async () => {
@@ -59,9 +63,9 @@ test('a backup that a wrong clock has dated keeps its position in the listing, a
       .toSorted()
       .map((name) => readFileSync(join(path, name), 'utf8'))
   for (const [text, days] of Object.entries({ future: 400, right: 0, past: -400 }))
-    await directory.write(noon + days * dayMs, pieces(text), origin)
+    await directory.write(noon + days * dayMs, pieces(text), label(origin))
   expect(read()).toEqual(['future', 'right', 'past'])
-  await directory.prune(2, origin)
+  await directory.prune(2, origin, { [origin]: Infinity })
   expect(read()).toEqual(['right', 'past'])
 })
 
@@ -70,13 +74,24 @@ test('a shop deletes neither the backups of another shop nor those of 1.0.0-rc.1
   const directory = open(path, 'n1')
   writeFileSync(join(path, 'shop-000007-20260101T000000Z.backup'), 'x')
   for (const shop of ['b'.repeat(32) as ClusterId, origin, origin])
-    await directory.write(noon, pieces('x'), shop)
-  await directory.prune(1, origin)
+    await directory.write(noon, pieces('x'), label(shop))
+  await directory.prune(1, origin, { [origin]: Infinity })
   expect(readdirSync(path).toSorted()).toEqual([
     'shop-000007-20260101T000000Z.backup',
-    'shop-000008-20260131T120000Z-bbbbbbbb.backup',
-    'shop-000010-20260131T120000Z-aaaaaaaa.backup',
+    'shop-000008-20260131T120000Z-bbbbbbbb-bbbbbbbb-7.backup',
+    'shop-000010-20260131T120000Z-aaaaaaaa-aaaaaaaa-7.backup',
   ])
+})
+
+test('the files of a replaced cluster are deleted only as far as its successor has them', async () => {
+  const path = temporaryDirectory()
+  const directory = open(path, 'n1')
+  const successor = 'c'.repeat(32) as ClusterId
+  for (const index of [5, 7, 9]) await directory.write(noon, pieces('x'), label(origin, origin, index))
+  await directory.write(noon, pieces('x'), label(origin, successor, 100))
+  const abandoned = await directory.prune(1, origin, { [origin]: 5, [successor]: Infinity })
+  expect(abandoned).toEqual(['shop-000003-20260131T120000Z-aaaaaaaa-aaaaaaaa-9.backup'])
+  expect(readdirSync(path).map((name) => /(\d+)\.backup/.exec(name)?.[1])).toEqual(['7', '9', '100'])
 })
 
 test('erased accounts are read from the lists of all nodes, also after a line that was cut short', async () => {
@@ -94,7 +109,7 @@ test('a backup whose unfinished file is deleted meanwhile fails', async () => {
     rmSync(join(path, 'unfinished-n1.part'))
     yield Buffer.from('end')
   }
-  await expect(open(path, 'n1').write(noon, deleting(), origin)).rejects.toThrow('was changed')
+  await expect(open(path, 'n1').write(noon, deleting(), label(origin))).rejects.toThrow('was changed')
   expect(readdirSync(path)).toEqual([])
 })
 

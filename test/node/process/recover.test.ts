@@ -37,8 +37,7 @@ import {
 
 const logger: Logger = { debug: () => {}, info: () => {}, warn: () => {}, error: () => {} }
 const random = { bytes: (size: number) => new Uint8Array(size).fill(7) } as unknown as Random
-const sign = ({ memberId }: { memberId: MemberId }, text: string): string => `${memberId}: ${text.length}`
-const ports = { random, logger, sign }
+const ports = { random, logger, compare: null, images: { has: () => true, store: () => undefined } }
 const recovered = '07'.repeat(16) as ClusterId
 const confirmation = clusterId.slice(0, 8)
 
@@ -109,14 +108,14 @@ function fillLocal(local: OpenedStores['local']): void {
   local.revocations.revoke([{ id: 'token', expiresAtMs: 5_000 }], { isInLog: false })
 }
 
-function attempt(
+async function attempt(
   directory: string,
   confirm: string | null,
   wrap = (stores: RecoveryStores) => stores,
-): string {
+): Promise<string> {
   const stores = openForRecovery(application, directory)
   try {
-    return runRecovery(wrap(stores), confirm, ports)
+    return await runRecovery(wrap(stores), { confirm, copy: false }, ports)
   } catch (error) {
     if (error instanceof StorageError || isSoukError(error)) return `refused: ${error.message}`
     throw error
@@ -169,9 +168,7 @@ function readState(directory: string) {
       .page(null, 10)
       .map(({ assignment }) => [assignment.epoch, assignment.home === self]),
     carts: [local.carts.count(), local.carts.cursors()],
-    succeeds: log
-      .recoveryRecords()
-      .map(({ from, to, by, addresses }) => [from, to, by === self, addresses.length]),
+    succeeds: [shop.timelines.current()?.replaces, shop.timelines.formerMembers().length],
     kept: [
       local.outbox.all().length,
       local.revocations.has({ id: 'token', user, since: 0 }),
@@ -194,16 +191,16 @@ const whole = {
   catalog: skipAhead(1, recovered),
   homes: [[5, true]],
   carts: [2, null],
-  succeeds: [[clusterId, recovered, true, 2]],
+  succeeds: [{ [clusterId]: 5 }, 3],
   kept: [1, true, null],
 }
 
 describe('a voter that survived', () => {
   test.each([null, 'yes', recovered.slice(0, 8)])(
     'is not touched without the confirmation (%s)',
-    (confirm) => {
+    async (confirm) => {
       const directory = survivorDirectory()
-      const said = attempt(directory, confirm)
+      const said = await attempt(directory, confirm)
       expect(said).toContain('nothing was changed')
       expect(said).toContain(`repeat with --confirm ${confirmation}`)
       expect(said).toContain('entries 6 to 6 are not known to be committed')
@@ -220,15 +217,15 @@ describe('a voter that survived', () => {
     },
   )
 
-  test('becomes a single-node cluster with all its data', () => {
+  test('becomes a single-node cluster with all its data', async () => {
     const directory = survivorDirectory()
-    expect(attempt(directory, confirmation)).toContain(`recovered as cluster ${recovered}`)
+    expect(await attempt(directory, confirmation)).toContain(`recovered as cluster ${recovered}`)
     expect(readState(directory)).toEqual(whole)
     expect(readdirSync(directory)).not.toContain('recovering')
     expect(readClusterId(directory)).toBe(recovered)
   })
 
-  test('keeps a product change whose If-Match names the version of another entry that was not applied', () => {
+  test('keeps a product change whose If-Match names the version of another entry that was not applied', async () => {
     const directory = survivorDirectory()
     const before = openStores(directory, options())
     const append = [1, 2].map((ifMatch): LogEntry => {
@@ -239,15 +236,15 @@ describe('a voter that survived', () => {
     })
     before.log.persist({ hardState: null, truncateFrom: null, append })
     before.close()
-    attempt(directory, confirmation)
+    await attempt(directory, confirmation)
     const after = openStores(directory, options())
     expect(after.shop.products.text(replace('lamp').handle)).toContain('Lamp 3')
     after.close()
   })
 
-  test('starts its log after every index it has seen, and reports what is certainly missing', () => {
+  test('starts its log after every index it has seen, and reports what is certainly missing', async () => {
     const directory = survivorDirectory({ heardIndex: 40 })
-    const said = attempt(directory, confirmation)
+    const said = await attempt(directory, confirmation)
     expect(said).toContain('certainly missing: order outcomes or account changes between entry 6 and 40')
     const index = skipAhead(40, recovered)
     expect(readState(directory).begins).toMatchObject({ index, last: index })
@@ -273,40 +270,40 @@ function crashAt(step: string, when: 'before' | 'after') {
 
 describe('an interrupted recovery', () => {
   const moments = steps.flatMap((step) => (['before', 'after'] as const).map((when) => [when, step] as const))
-  test.each(moments.slice(1, -1))('%s %s: no node starts, and repeating it resumes', (when, step) => {
+  test.each(moments.slice(1, -1))('%s %s: no node starts, and repeating it resumes', async (when, step) => {
     const directory = survivorDirectory()
-    expect(attempt(directory, confirmation, crashAt(step, when))).toContain('killed')
+    expect(await attempt(directory, confirmation, crashAt(step, when))).toContain('killed')
     const refusal = catchMessage(() => openStores(directory, options()))
     expect(refusal).toContain('a recovery of this directory is unfinished')
     // The resumed recovery must keep the cluster id of the first attempt.
     const bytes = (size: number): Uint8Array => new Uint8Array(size).fill(9)
     const stores = openForRecovery(application, directory)
-    const said = runRecovery(stores, confirmation, { ...ports, random: { bytes } as unknown as Random })
+    const said = await runRecovery(stores, { confirm: confirmation, copy: false }, { ...ports, random: { bytes } as unknown as Random })
     stores.close()
     expect(said).toContain(recovered)
     expect(said.match(/^Order .*/gm)).toEqual([`Order S-000002 is now ${newNumber}.`])
     expect(readState(directory)).toEqual(whole)
   })
 
-  test('changes nothing before its first step, and is complete after its last', () => {
+  test('changes nothing before its first step, and is complete after its last', async () => {
     const directory = survivorDirectory()
-    expect(attempt(directory, confirmation, crashAt('begin', 'before'))).toContain('killed')
+    expect(await attempt(directory, confirmation, crashAt('begin', 'before'))).toContain('killed')
     expect(readClusterId(directory)).toBe(clusterId)
-    expect(attempt(directory, confirmation, crashAt('finish', 'after'))).toContain('killed')
+    expect(await attempt(directory, confirmation, crashAt('finish', 'after'))).toContain('killed')
     expect(readState(directory)).toEqual(whole)
   })
 })
 
 describe('a non-voter that survived', () => {
-  test('needs a confirmation that acknowledges the loss of orders', () => {
+  test('needs a confirmation that acknowledges the loss of orders', async () => {
     const directory = survivorDirectory({ feed: 'broadcast', applied: 4 })
-    const said = attempt(directory, confirmation)
+    const said = await attempt(directory, confirmation)
     expect(said).toContain('THIS NODE WAS NOT A VOTER')
     expect(said).toContain(`repeat with --confirm ${confirmation}-without-orders`)
-    expect(attempt(directory, `${confirmation}-without-orders`, crashAt('rebindShop', 'after'))).toContain(
+    expect(await attempt(directory, `${confirmation}-without-orders`, crashAt('rebindShop', 'after'))).toContain(
       'killed',
     )
-    expect(attempt(directory, `${confirmation}-without-orders`)).toContain('recovered')
+    expect(await attempt(directory, `${confirmation}-without-orders`)).toContain('recovered')
     const state = readState(directory)
     expect([state.orders, state.catalog, state.applied]).toEqual([
       [null, null, null],
@@ -330,26 +327,26 @@ describe('recovery is rejected for', () => {
     stores.close()
   })
 
-  test('a node that never was in a cluster, or was removed from it', () => {
+  test('a node that never was in a cluster, or was removed from it', async () => {
     const directory = join(temporaryDirectory(), 'n1')
     openStores(directory, options()).close()
-    expect(attempt(directory, confirmation)).toContain('nothing to recover')
+    expect(await attempt(directory, confirmation)).toContain('nothing to recover')
     const other = survivorDirectory()
     const stores = openStores(other, options())
     stores.shop.transaction((tables) => tables.members.remove(stores.log.identity().memberId))
     stores.close()
-    expect(attempt(other, confirmation)).toContain('was removed')
+    expect(await attempt(other, confirmation)).toContain('was removed')
   })
 
-  test('a voter whose shop.db lacks what the log no longer has', () => {
+  test('a voter whose shop.db lacks what the log no longer has', async () => {
     const directory = survivorDirectory({ applied: 4 })
     const stores = openStores(directory, options())
     stores.log.compact(5, 3, { voters: ['x' as MemberId], learners: [] })
     stores.close()
-    expect(attempt(directory, confirmation)).toContain('recover another survivor')
+    expect(await attempt(directory, confirmation)).toContain('recover another survivor')
   })
 
-  test('a log with an entry that this release does not know', () => {
+  test('a log with an entry that this release does not know', async () => {
     const directory = survivorDirectory()
     const stores = openStores(directory, options())
     const data = JSON.stringify({ v: 9, id: 'c9', atMs: 1, body: { kind: 'of the future' } })
@@ -359,6 +356,6 @@ describe('recovery is rejected for', () => {
       append: [{ index: 7, term: 4, kind: 'command', data }],
     })
     stores.close()
-    expect(attempt(directory, confirmation)).toContain('run a newer release')
+    expect(await attempt(directory, confirmation)).toContain('run a newer release')
   })
 })

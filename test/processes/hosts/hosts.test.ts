@@ -28,6 +28,8 @@ const flags = {
   to: null,
   cluster: null,
   allowIncomplete: false,
+  takeOver: false,
+  copy: false,
   skipChecks: null,
   wait: 90_000,
   yes: false,
@@ -194,14 +196,15 @@ test('init restores a backup once, and never over a shop', requirements, async (
   await a.init()
   await a.souk('key', 'before', '--role', 'reader')
   await a.souk('backup', restore)
-  await expect(a.init({ restore })).rejects.toThrow('--restore does not replace')
+  await expect(b.init({ restore })).rejects.toThrow('add either --take-over')
+  await expect(a.init({ restore, takeOver: true })).rejects.toThrow('--restore does not replace')
   await a.machine.control('stop')
 
-  await expect(b.init({ restore: import.meta.filename })).rejects.toThrow('backup')
+  await expect(b.init({ restore: import.meta.filename, takeOver: true })).rejects.toThrow('backup')
   expect(existsSync(b.machine.configDirectory)).toBe(false)
-  await b.init({ restore })
+  await b.init({ restore, takeOver: true })
   await b.souk('key', 'after', '--role', 'reader')
-  const token = await b.init({ restore })
+  const token = await b.init({ restore, takeOver: true })
   await expect(a.join(token)).rejects.toThrow('the data of another shop')
   await a.loseDisk()
   // The empty node has the ports, so the check can't recognize the host by listening there.

@@ -127,7 +127,7 @@ for (const kind of s3Kinds)
         const api = new ApiClient(cluster, nodes)
         const data = join(cluster.directory, 'n1')
         const restore = (...args: string[]) =>
-          souk('restore', env.SOUK_BACKUP_TO, '--data', data, ...server.args, ...args)
+          souk('restore', env.SOUK_BACKUP_TO, '--data', data, '--take-over', ...server.args, ...args)
         await until('the first full backup exists', async () => (await readBackup(cluster)).copiedAt)
         expect(await checkBucket({ ...server.flags, backupTo: env.SOUK_BACKUP_TO })).toEqual({
           hasShop: true,
@@ -181,10 +181,10 @@ for (const kind of s3Kinds)
       const args = [env.SOUK_BACKUP_TO, ...server.args]
       const refusal = { code: 1, stderr: expect.stringContaining(`${key.split('-')[0]}-* is missing`) }
       expect(await souk('backup', 'verify', ...args)).toMatchObject(refusal)
-      const refused = await souk('restore', ...args, '--data', data)
+      const refused = await souk('restore', ...args, '--take-over', '--data', data)
       expect([refused, readdirSync(data)]).toMatchObject([refusal, []])
       const time = /--to (\S+)/.exec(refused.stderr)![1]!
-      const restored = await souk('restore', ...args, '--data', data, '--to', time, '--yes')
+      const restored = await souk('restore', ...args, '--take-over', '--data', data, '--to', time, '--yes')
       expect(restored).toMatchObject({ code: 0, stdout: expect.stringMatching(/orders: 1,.*after the gap/s) })
     })
   })

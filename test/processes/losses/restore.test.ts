@@ -105,7 +105,7 @@ test('after losing all disks under load, a restore has every order up to the bac
     await Promise.all(buying)
     for (const node of nodes) rmSync(join(cluster.directory, node), { recursive: true })
     expect(await souk('backup', 'verify', directory)).toMatchObject({ code: 0, stderr: '' })
-    const restored = await souk('restore', file, '--data', join(cluster.directory, 'n1'))
+    const restored = await souk('restore', file, '--data', join(cluster.directory, 'n1'), '--take-over')
     expect([restored.code, restored.stderr]).toEqual([0, ''])
     await cluster.command('up')
 

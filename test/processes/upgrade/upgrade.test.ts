@@ -155,7 +155,7 @@ test(
       for (const { key } of (await listFullBackups()).slice(1)) await bucket.delete(key)
       for (const node of nodes) rmSync(join(cluster.directory, node), { recursive: true })
       const restore = () =>
-        souk(cluster, 'restore', env.SOUK_BACKUP_TO, '--data', join(cluster.directory, 'n1'))
+        souk(cluster, 'restore', env.SOUK_BACKUP_TO, '--take-over', '--data', join(cluster.directory, 'n1'))
       expect(await restore()).toMatchObject({
         code: 1,
         stderr: expect.stringMatching(/does not have the rules .* restore with Souk/),

@@ -63,7 +63,7 @@ export class BackupClient {
   #check(file: Buffer, decided: readonly PlacedOrder[]): void {
     const identity = { memberId: 'restored' as never, privateKey: new Uint8Array([1]) }
     const storeImage = (): void => undefined
-    const ports = { random: this.#random, nowMs: wallStartMs, identity, erased: [], storeImage }
+    const ports = { random: this.#random, nowMs: wallStartMs, identity, erased: [], storeImage, isCopy: true }
     const stores = restore(
       verifyBackup(() => createChunkReader([file])),
       null,

@@ -1,5 +1,5 @@
 import type { MemberList, announcementTopic, heartbeatTopic } from '../../../node/core/cluster/messages.ts'
-import { recoveryRecordsMax, type Hello } from '../../../node/core/network/handshake.ts'
+import type { Hello } from '../../../node/core/network/handshake.ts'
 import type { MessageOf } from '../../../node/core/network/messages.ts'
 import type { TransportHandlers } from '../../../node/core/network/port.ts'
 import type { RaftMessage } from '../../../node/core/raft/types.ts'
@@ -48,7 +48,8 @@ export class Intruder {
     })
     const hello = { clusterId: known, node: 'intruder', starts: maxInteger, incarnation }
     const end = { lastTerm: maxInteger, lastIndex: maxInteger }
-    this.#transport.setHello({ ...hello, ...end, recoveryRecords: this.#recoveryRecords() })
+    const fencing = { cluster: 'f'.repeat(32) as ClusterId, replaces: [known], signatures: ['made up'] }
+    this.#transport.setHello({ ...hello, ...end, fencing })
   }
 
   /** Connects to every node, and keeps reconnecting. */
@@ -92,13 +93,6 @@ export class Intruder {
       admit: () => undefined,
       knows: () => this.#knows,
     }
-  }
-
-  /** Forges recovery records in the intruder's name and in the members' names. */
-  #recoveryRecords(): Hello['recoveryRecords'] {
-    const members = [this.id, ...this.#cluster.hosts.map(({ id }) => id)]
-    const over = { from: this.#clusterId, to: 'f'.repeat(32) as ClusterId, addresses: [] }
-    return members.slice(0, recoveryRecordsMax).map((by) => ({ ...over, by, signature: 'made up' }))
   }
 
   #list(): MemberList & ShopFields {

@@ -18,7 +18,7 @@ import {
 } from '../../../node/util/ids.ts'
 import type { NodeConfig } from '../../../node/util/node-config.ts'
 import type { OpenedStores } from '../../fixtures/stores.ts'
-import { quickHasher, signAs } from './crypto.ts'
+import { quickHasher } from './crypto.ts'
 import { FaultyDisk, type DiskHooks, type FlushedStores } from './disk.ts'
 import { FlushTimes } from './flush-times.ts'
 import { composePlainMail } from './mail-server.ts'
@@ -245,7 +245,7 @@ export class Host {
       smtp: () => (network.hasSmtp(this.name) ? sendMail : null),
       mailedEvents: featureParts.mailedEvents,
       composeMail: (event, audience) => this.composeMail(event, audience),
-      isSignedBy: (member, text, signature) => signature === signAs({ memberId: member }, text),
+      signer: this.#keyring,
       currentTrace,
       currentActor,
       onFatal: (error) => this.#fatal(clock, error),

@@ -3,6 +3,7 @@
  * message crosses it as JSON.
  */
 
+import { hash } from 'node:crypto'
 import type { ProofSigner } from '../../../node/core/network/handshake.ts'
 import type { PeerRequest } from '../../../node/core/network/messages.ts'
 import type { BucketSettings } from '../../../node/shop/backup/bucket/port.ts'
@@ -68,12 +69,13 @@ export class SimKeyring implements ProofSigner {
     this.#keys = keys
   }
 
-  sign(): readonly string[] {
-    return this.#keys
+  /** A handshake's proof is the keys themselves, which saves time. */
+  sign(label: 'hello' | 'fencing', payload: string): readonly string[] {
+    return label === 'hello' ? this.#keys : this.#keys.map((key) => hash('sha256', key + payload))
   }
 
-  verify(_label: 'hello', _payload: string, signatures: readonly string[]): boolean {
-    return signatures.some((signature) => this.#keys.includes(signature))
+  verify(label: 'hello' | 'fencing', payload: string, signatures: readonly string[]): boolean {
+    return this.sign(label, payload).some((signature) => signatures.includes(signature))
   }
 
   setKeys(keys: readonly string[]): void {

@@ -11,6 +11,7 @@ import { catalogMutants } from './catalog-mutants.ts'
 import { imageMutants } from './image-mutants.ts'
 import { logMutants } from './log-mutants.ts'
 import { orderMutants } from './order-mutants.ts'
+import { rescueMutants } from './rescue-mutants.ts'
 import { securityMutants } from './security-mutants.ts'
 import { runScenario } from './simulation.ts'
 import { staffOrderMutants } from './staff-order-mutants.ts'
@@ -27,6 +28,7 @@ const groups = {
   security: securityMutants,
   bucket: bucketMutants,
   timelines: timelineMutants,
+  rescues: rescueMutants,
 }
 
 afterEach(() => void vi.restoreAllMocks())

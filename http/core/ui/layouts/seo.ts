@@ -9,7 +9,7 @@ export const noIndex = html`<meta name="robots" content="noindex" />`
 export function seoHead(shop: SharedContext, view: View): Html {
   const { publicUrl, branding } = shop
   const { title, seoTitle, canonical, structuredData, isProduct = false } = view
-  if (canonical === undefined) return noIndex
+  if (canonical === undefined || shop.node.isCopy()) return noIndex
   const { name } = branding.brand
   const description = view.description || (branding.brand.description ?? '')
   const image = view.image ?? shop.assets.logoUrl()

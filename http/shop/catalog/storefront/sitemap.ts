@@ -77,6 +77,8 @@ function sitemap(shop: AppContext, context: Context): string {
 
 function robots(shop: AppContext, context: Context): string {
   const rules = disallowedPaths.map((path) => `Disallow: ${path}\n`).join('')
+  // A copy is not closed to crawlers, because they must read its pages' `noindex`.
+  if (shop.node.isCopy()) return `User-agent: *\n${rules}`
   return `User-agent: *\n${rules}\nSitemap: ${getBaseUrl(shop, context)}/sitemap.xml\n`
 }
 

@@ -125,6 +125,7 @@ export const clusterResponse = responseObject('Cluster', {
   term: z.int(),
   primary: nodeResponse.nullable(),
   leaseRemainingMs: z.number(),
+  isCopy: z.boolean().describe('Whether this shop is a copy, which sends nothing and writes no backups.'),
   condition: healthSchema,
   certificate: certificateSchema.nullable().describe('This node’s TLS certificate. Null without `--https`'),
   commitIndex: z.int(),

@@ -33,6 +33,7 @@ export const remedies: { readonly [problem in MailProblem]: string } = {
   limit: msg(
     'Too many emails went to unverified addresses. Delete spam orders, or raise the limits on the Email page.',
   ),
+  copy: msg('This shop is a copy, and sends no emails.'),
 }
 
 /** A problem as a headline and its remedy. */

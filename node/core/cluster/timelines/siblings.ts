@@ -3,6 +3,7 @@ import { every } from '../../../util/timing.ts'
 import type { PeerInfo } from '../../network/port.ts'
 import type { Dependencies } from '../dependencies.ts'
 import { siblingNodesMax } from '../messages.ts'
+import type { TimelineFence } from './fencing.ts'
 
 /** How often a node searches for other live clusters that were restored or recovered from the same data. */
 export const siblingPollIntervalMs = 5_000
@@ -20,7 +21,9 @@ const sightingsMax = 100
 
 type Sighting = { readonly description: string; readonly firstAtMs: number; readonly lastAtMs: number }
 
-type SiblingDetectorOptions = Dependencies<'failureDetector' | 'members' | 'stores' | 'transport'>
+type SiblingDetectorOptions = Dependencies<'failureDetector' | 'members' | 'stores' | 'transport'> & {
+  readonly fence: Pick<TimelineFence, 'isCopy'>
+}
 
 /**
  * Detects split brain between siblings: live clusters that descend from the same origin by restore or recovery. Dials the
@@ -54,7 +57,7 @@ export class SiblingDetector {
   /** Records the peer if its handshake shows that it is in another cluster that descends from the same data. */
   observeHello({ id, hello: { clusterId, origin, node, url } }: PeerInfo): void {
     const { log, shop } = this.#options.stores
-    if (clusterId === null || clusterId === log.identity().clusterId) return
+    if (clusterId === null || clusterId === log.identity().clusterId || this.#options.fence.isCopy()) return
     if (origin === shop.timelines.origin()) this.observe(id, url === undefined ? node : `${node} at ${url}`)
   }
 
@@ -84,10 +87,10 @@ export class SiblingDetector {
    * members.
    */
   #addresses(): string[] {
-    const { stores, members, nodeConfig } = this.#options
+    const { stores, members, nodeConfig, fence } = this.#options
+    if (fence.isCopy()) return []
     const { timelines } = stores.shop
     const known = [
-      ...stores.log.recoveryRecords().flatMap(({ addresses }) => addresses),
       ...timelines.formerMembers().map(({ p2p }) => p2p),
       ...(timelines.current() === null ? [] : nodeConfig.join),
     ]
@@ -95,7 +98,7 @@ export class SiblingDetector {
     return [...new Set(known)].filter((address) => !taken.has(address))
   }
 
-  /** Dials the next few addresses of former members. After a recovery, the handshake also tells them to shut down. */
+  /** Dials the next few addresses of former members. The handshake carries the fencing record. */
   #poll(): void {
     const { transport, logger } = this.#options
     const addresses = this.#addresses()

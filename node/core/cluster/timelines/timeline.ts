@@ -1,10 +1,34 @@
-import type { ClusterId } from '../../../util/ids.ts'
+import type { ClusterId, LogIndex } from '../../../util/ids.ts'
+import { replacedClustersMax } from '../../network/handshake.ts'
+
+/** A log index for each of some clusters. */
+export type ClusterIndexes = { readonly [cluster: ClusterId]: LogIndex }
 
 /** A fork of the cluster's history, created by a restore or recovery, as in PostgreSQL. The application may store more fields. */
 export type Timeline = {
   /** The cluster that the restore or recovery created. */
   readonly id: ClusterId
   readonly parent: ClusterId
+  /** A copy replaces no cluster, and has no effect on the outside world. */
+  readonly isCopy?: boolean
+  /** Whether it continues a member's own files, and so has everything that the member had. */
+  readonly isRecovery?: boolean
+  /**
+   * The earlier clusters, the parent last. Through its index, a cluster's log is part of this timeline, or an
+   * operator has given it up. Later entries may be the only copy of something. 1.0.0-rc.1 did not store it.
+   */
+  readonly replaces?: ClusterIndexes
+}
+
+/** Merges lists of clusters, keeping the highest index of each, and the clusters that were named last. */
+export function mergeIndexes(...lists: readonly (ClusterIndexes | undefined)[]): ClusterIndexes {
+  const merged = new Map<string, LogIndex>()
+  for (const [cluster, index] of lists.flatMap((list) => Object.entries(list ?? {}))) {
+    const highest = Math.max(index, merged.get(cluster) ?? 0)
+    merged.delete(cluster)
+    merged.set(cluster, highest)
+  }
+  return Object.fromEntries([...merged].slice(-replacedClustersMax))
 }
 
 /** After a restore, counters such as order numbers jump ahead by at most this fraction of their remaining range. */

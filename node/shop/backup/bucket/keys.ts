@@ -3,6 +3,7 @@
  *
  *     shops/ORIGIN/CLUSTER/KIND/FIELD-…-SIZE-NONCE-CHECKSUM
  *     shops/ORIGIN/images/NAME-SIZE-NONCE-CHECKSUM
+ *     shops/ORIGIN/fencing/CLUSTER-SIZE-NONCE-CHECKSUM
  */
 
 import { createHash } from 'node:crypto'
@@ -59,6 +60,11 @@ export function formatStem<K extends Kind>(id: TimelineId, kind: K, fields: Part
 /** Returns the start of an image's key. */
 export function formatImageStem(origin: ClusterId, name: ImageName): string {
   return `${root}${origin}/images/${name}`
+}
+
+/** Returns what the keys of a shop's fencing records start with. */
+export function formatFencingPrefix(origin: ClusterId): string {
+  return `${root}${origin}/fencing/`
 }
 
 /** The checksum covers the key too, so that a renamed object is refused. */

@@ -2,8 +2,8 @@ import { hash } from 'node:crypto'
 import { getTrustedMs } from '../../../core/log/calendar.ts'
 import { formatInstant } from '../../../core/log/outcome.ts'
 import type { Core } from '../../../core/wiring.ts'
-import type { LogIndex, MemberId } from '../../../util/ids.ts'
-import { bucketHeartbeat, type BucketReport } from '../messages.ts'
+import type { ClusterId, LogIndex, MemberId } from '../../../util/ids.ts'
+import { abandonedMax, bucketHeartbeat, type BucketReport } from '../messages.ts'
 import type { Bucket } from './port.ts'
 import type { Position } from './retention.ts'
 
@@ -35,8 +35,7 @@ type Mark = { readonly index: LogIndex; readonly sinceMs: number }
 /** What the members know about the bucket. They share it by heartbeat, and derive from it who writes. */
 export class BucketProgress {
   readonly #core: Core
-  /** Null if this node has no bucket. It then only shows what the others report. */
-  readonly #location: string | null
+  readonly #urlHash: string | null
   readonly #failures = new Map<Task, { readonly reason: string; readonly sinceMs: number }>()
   /** Changes that can't be restored yet, oldest first. */
   #waiting: Mark[] = []
@@ -52,16 +51,23 @@ export class BucketProgress {
   shippingSinceMs = Infinity
   /** Monotonic time since which the images that are being uploaded have waited. */
   imagesSinceMs = Infinity
+  /** The abandoned timelines in this node's last listing, while it is the writer. */
+  abandoned: readonly ClusterId[] = []
 
   constructor(core: Core, bucket: Bucket | null) {
     this.#core = core
-    this.#location = bucket && hash('sha256', bucket.url).slice(0, 8)
+    this.#urlHash = bucket && hash('sha256', bucket.url).slice(0, 8)
     if (bucket === null) return
-    core.fields.provide(bucketHeartbeat, () => ({ bucket: this.#report() }))
+    core.fields.provide(bucketHeartbeat, () => (this.#location === null ? {} : { bucket: this.#report() }))
     core.logReaders.add(() => {
       const isOverdue = this.#elapsedMs(this.#delayedCompaction?.sinceMs) > compactionDelayMsMax
-      return isOverdue ? null : this.shippedIndex
+      return isOverdue || this.#location === null ? null : this.shippedIndex
     })
+  }
+
+  /** Null if this node has no bucket, or belongs to a copy. It then only shows what the others report. */
+  get #location(): string | null {
+    return this.#core.fence.isCopy() ? null : this.#urlHash
   }
 
   /** Adopts the progress of the other members, and notes new changes. Call it every second. */
@@ -127,7 +133,7 @@ export class BucketProgress {
   /** Returns whether this node should run a task: all voters before it are dead or fail. Two writers at once are harmless. */
   isWriter(task: Task): boolean {
     const { selfId, raftDriver, primaryTracker, failureDetector } = this.#core
-    if (!primaryTracker.followsLog() || raftDriver.halted !== null) return false
+    if (this.#location === null || !primaryTracker.followsLog() || raftDriver.halted !== null) return false
     for (const id of this.#listVoters()) {
       if (id === selfId) return true
       const report = this.#readReport(id)
@@ -161,6 +167,11 @@ export class BucketProgress {
     }
   }
 
+  /** Returns the clusters whose changes are in the bucket, and neither in this shop nor given up. */
+  listAbandoned(): ClusterId[] {
+    return [...new Set(this.#listVoters().flatMap((id) => this.#readReport(id)?.abandoned ?? []))]
+  }
+
   /** Returns the voters with the primary first, because it is the first to know that an entry is committed. */
   #listVoters(): MemberId[] {
     const { primaryTracker } = this.#core
@@ -192,6 +203,7 @@ export class BucketProgress {
         this.#core.raftDriver.halted === null && this.#failures.keys().every((task) => task === 'retention'),
       error: (failure?.reason ?? this.#core.raftDriver.halted)?.slice(0, 300) ?? null,
       failingMs: this.#elapsedMs(failure?.sinceMs),
+      abandoned: this.abandoned.slice(0, abandonedMax),
     }
   }
 

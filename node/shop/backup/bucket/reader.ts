@@ -1,4 +1,6 @@
+import type { ClusterIndexes } from '../../../core/cluster/timelines/timeline.ts'
 import { formatInstant } from '../../../core/log/outcome.ts'
+import type { FencingRecord } from '../../../core/network/handshake.ts'
 import { SoukError } from '../../../util/errors.ts'
 import { matchesKey, type Listing, type StoredObject, type StoredTimeline } from './keys.ts'
 import type { Bucket } from './port.ts'
@@ -34,30 +36,51 @@ export class BucketReader {
 
 type DatedTimeline = StoredTimeline & ReturnType<typeof findSpan>
 
-/** Returns a timeline's cluster and the times of its backups. */
-export function describeTimeline(timeline: StoredTimeline): string {
+/** Returns a timeline's cluster, the times of its backups, and the cluster that claims to have replaced it. */
+export function describeTimeline(timeline: StoredTimeline, records: readonly FencingRecord[]): string {
   const { startMs, endMs } = findSpan(timeline)
-  return `cluster ${timeline.cluster}, written from ${formatInstant(startMs)} to ${formatInstant(endMs)}`
+  const successor = records.find(({ replaces }) => replaces.includes(timeline.cluster))
+  return (
+    `cluster ${timeline.cluster}, written from ${formatInstant(startMs)} to ${formatInstant(endMs)}` +
+    (successor === undefined ? '' : `, replaced by cluster ${successor.cluster}`)
+  )
+}
+
+/** Returns the clusters that have written to the bucket, with nothing of their logs given up. */
+export function listClusters(
+  timelines: readonly StoredTimeline[],
+  records: readonly FencingRecord[],
+): ClusterIndexes {
+  return Object.fromEntries([...records, ...timelines].map(({ cluster }) => [cluster, 0]))
 }
 
 /**
  * Returns the timeline to restore, which is the one that ran at `toMs`, and the one with the shop's newest state.
- * @throws `not-found`, or `conflict` if two clusters wrote at the same time: only the operator knows which was production.
+ * @throws `not-found`, or `conflict` if two clusters wrote at the same time, unless the one that wrote last
+ * had replaced the other. Only the operator knows which was production.
  */
-export function chooseTimeline({ timelines }: Listing, url: string, cluster: string | null, toMs: number) {
+export function chooseTimeline(
+  { timelines }: Listing,
+  records: readonly FencingRecord[],
+  { url, cluster, toMs }: { readonly url: string; readonly cluster: string | null; readonly toMs: number },
+) {
   const all = timelines
     .map((timeline): DatedTimeline => ({ ...timeline, ...findSpan(timeline) }))
     .filter(({ startMs }) => Number.isFinite(startMs))
     .sort((one, other) => one.startMs - other.startMs)
   if (all.length === 0) throw new SoukError('not-found', `${url} holds no backup`)
-  const choices = all.map((timeline) => `\n  ${describeTimeline(timeline)}`).join('')
+  const choices = all.map((timeline) => `\n  ${describeTimeline(timeline, records)}`).join('')
   const named = all.filter((timeline) => timeline.cluster.startsWith(cluster ?? ''))
   const head = named.at(-1)
   if (head === undefined)
     throw new SoukError('not-found', `${url} holds no cluster ${cluster}, but:${choices}`)
   const target = named.findLast(({ startMs }) => startMs <= toMs) ?? named[0]!
+  const hasStopped = (other: DatedTimeline): boolean =>
+    other.endMs <= target.startMs ||
+    (other.endMs <= target.endMs &&
+      records.some((record) => record.cluster === target.cluster && record.replaces.includes(other.cluster)))
   const isRival = (other: DatedTimeline): boolean =>
-    other.origin !== target.origin || (other.startMs <= target.startMs && other.endMs > target.startMs)
+    other.origin !== target.origin || (other.startMs <= target.startMs && !hasStopped(other))
   if (named.some((other) => other !== target && isRival(other)))
     throw new SoukError(
       'conflict',

@@ -1,5 +1,6 @@
 /** Decides from a listing what can be restored, and what may be deleted. */
 
+import type { ClusterIndexes } from '../../../core/cluster/timelines/timeline.ts'
 import { dayMs } from '../../../util/durations.ts'
 import type { LogIndex } from '../../../util/ids.ts'
 import type { TimeSlice } from '../../../util/timing.ts'
@@ -45,20 +46,33 @@ export function findSpan({ full, part, log }: StoredTimeline): { startMs: number
   return span
 }
 
+/** Returns the index of the last change of a timeline that is in the bucket, even beyond a gap, or 0. */
+export function findLastChange({ full, log }: StoredTimeline): LogIndex {
+  const indexes = [...full.map(({ changedIndex }) => changedIndex), ...log.map(({ through }) => through)]
+  return indexes.reduce((one, other) => Math.max(one, other), 0)
+}
+
+/** Returns whether a timeline has changes that a cluster with these `replaces` neither has nor gave up. */
+export function isAbandoned(timeline: StoredTimeline, replaces: ClusterIndexes = {}): boolean {
+  return findLastChange(timeline) > (replaces[timeline.cluster] ?? 0)
+}
+
 type RetentionInput = Omit<BucketSettings, 'bucket'> & {
   readonly own: StoredTimeline
   /** The other timelines of the same shop. */
   readonly others: readonly StoredTimeline[]
-  /** Whether one of them is known to run. */
-  readonly hasSibling: boolean
+  readonly replaces: ClusterIndexes | undefined
   readonly nowMs: number
 }
 
-/** Returns the objects to delete. They never include the newest complete backup or the log after it, however stale the listing. */
+/**
+ * Returns the objects to delete. They never include the newest complete backup or the log after it, however
+ * stale the listing, nor an abandoned timeline.
+ */
 export function findExpired({
   own,
   others,
-  hasSibling,
+  replaces,
   nowMs,
   keep,
   everyMs,
@@ -74,10 +88,10 @@ export function findExpired({
   const uploads = new Set(kept.map(({ upload }) => upload))
   const superseded = own.full.filter(({ key, upload }) => key < newest.key && !uploads.has(upload))
   const supersededUploads = new Set(superseded.map(({ upload }) => upload))
-  const mayReplace = !hasSibling && (complete.length >= keep || isOld(complete[0]!.atMs))
+  const mayReplace = complete.length >= keep || isOld(complete[0]!.atMs)
   const replaced = others.filter((other) => {
     const { endMs } = findSpan(other)
-    return mayReplace && isOld(endMs) && endMs < newest.atMs
+    return mayReplace && isOld(endMs) && endMs < newest.atMs && !isAbandoned(other, replaces)
   })
   return new Set([
     ...superseded,

@@ -17,7 +17,7 @@ import { LogShipper } from './log-shipper.ts'
 import { computeEntryCrc } from './objects.ts'
 import { forEachConcurrently } from './port.ts'
 import type { Task } from './progress.ts'
-import { findExpired, findExpiredImages, findReach, listCompleteBackups, segmentsMax } from './retention.ts'
+import { findExpired, findExpiredImages, findReach, isAbandoned, listCompleteBackups, segmentsMax } from './retention.ts'
 
 const tickMs = 1_000
 /** Providers charge per request, so segments begin at every second tick at most. */
@@ -72,6 +72,7 @@ export class BucketWriter {
   async flushBeforeStop(): Promise<void> {
     const { clock, logger, primaryTracker, progress, raftDriver } = this.#context
     if (clock.isStopped || !primaryTracker.followsLog() || raftDriver.halted !== null) return
+    if (this.#context.fence.isCopy()) return
     progress.update()
     const uploads = Promise.all([this.#log.ship(), this.#isListed() ? this.#images.ship() : undefined])
     const createError = () => new SoukError('too-slow', 'the bucket did not respond in time')
@@ -90,6 +91,7 @@ export class BucketWriter {
   #startTasks(): void {
     const { progress, stores, clock, everyMs } = this.#context
     if (clock.isStopped || stores.shop.lastChange().index === 0) return
+    if (!progress.isWriter('listing')) progress.abandoned = []
     const nowMs = clock.monotonicMs()
     if (!progress.isWriter('listing')) this.#outdatedAtMs = nowMs
     const listedAtMs = this.#listed?.atMs ?? -Infinity
@@ -148,12 +150,14 @@ export class BucketWriter {
 
   /** Compares the bucket with what this node expects. Whatever is missing there, a new full backup replaces. */
   async #list(): Promise<void> {
-    const { progress, clock } = this.#context
+    const { progress, clock, stores } = this.#context
     const atMs = clock.monotonicMs()
     // A listing may miss segments that arrive while it runs.
     let expectedIndex = progress.shippedIndex
     const listing = await this.#listShop()
-    const { own } = listing
+    const { own, others } = listing
+    const { replaces } = stores.shop.timelines.current() ?? {}
+    progress.abandoned = others.filter((other) => isAbandoned(other, replaces)).map(({ cluster }) => cluster)
     const complete = listCompleteBackups(own)
     const newest = complete.at(-1)
     const reach = newest === undefined ? null : findReach(own, newest)
@@ -219,12 +223,12 @@ export class BucketWriter {
   }
 
   async #prune(): Promise<void> {
-    const { bucket, clock, clusterTime, siblings, keep, everyMs } = this.#context
+    const { bucket, clock, clusterTime, stores, keep, everyMs } = this.#context
     const listing = this.#unpruned
     if (listing === null) return
     const { own, others, images } = listing
-    const hasSibling = siblings.nodes().length > 0
-    const expired = findExpired({ own, others, hasSibling, keep, everyMs, nowMs: getTrustedMs(clusterTime) })
+    const { replaces } = stores.shop.timelines.current() ?? {}
+    const expired = findExpired({ own, others, replaces, keep, everyMs, nowMs: getTrustedMs(clusterTime) })
     const manifests = [own, ...others].flatMap(({ full }) => full)
     const { old = [], kept = [] } = Object.groupBy(manifests, (manifest) =>
       expired.delete(manifest) ? 'old' : 'kept',

@@ -30,7 +30,6 @@ export function buildHello(node: string, overrides: Partial<Hello> = {}): Hello 
     knows: null,
     lastTerm: 0,
     lastIndex: 0,
-    recoveryRecords: [],
   }
   return { ...own, ...overrides }
 }

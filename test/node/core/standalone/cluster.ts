@@ -85,7 +85,7 @@ export class CounterCluster {
       stores,
       transport: this.#network.transport({ id, p2p, clock, random, logger }),
       hasher: { hash: async () => '', verify: async () => false },
-      isSignedBy: () => false,
+      signer: { sign: () => [], verify: () => false },
       loadPercent: () => 0,
       diskSpace: () => ({ freeBytes: 2 ** 30, sizeBytes: 2 ** 31 }),
       currentTrace: () => undefined,

@@ -26,7 +26,7 @@ function createTimeline(...indexes: number[]): StoredTimeline {
 }
 
 function listExpired(own: StoredTimeline, more: Partial<Parameters<typeof findExpired>[0]> = {}): string[] {
-  const input = { own, others: [], hasSibling: false, keep: 1, everyMs: hourMs, nowMs: 2 * hourMs, ...more }
+  const input = { own, others: [], replaces: {}, keep: 1, everyMs: hourMs, nowMs: 2 * hourMs, ...more }
   return Array.from(findExpired(input), ({ key }) => key)
 }
 
@@ -49,12 +49,13 @@ test('segments beyond the limit are deleted, but none after the newest full back
   expect(listExpired(own, { keep: 2 })).toEqual(['log 2', 'log 3'])
 })
 
-test('another timeline stays while it runs, or is newer, or this one has no backup', () => {
+test('another timeline stays if it has more than was restored, or is newer, or this one has no backup', () => {
   const others = [createTimeline(2)]
-  expect(listExpired(createTimeline(3), { others })).toEqual(['full 2', 'part 2'])
-  expect(listExpired(createTimeline(3), { others, hasSibling: true })).toEqual([])
-  expect(listExpired(createTimeline(1), { others })).toEqual([])
-  expect(listExpired(createTimeline(), { others })).toEqual([])
+  const through = (index: number) => ({ others, replaces: { [others[0]!.cluster]: index } })
+  expect(listExpired(createTimeline(3), through(2))).toEqual(['full 2', 'part 2'])
+  expect(listExpired(createTimeline(3), through(1))).toEqual([])
+  expect(listExpired(createTimeline(1), through(2))).toEqual([])
+  expect(listExpired(createTimeline(), through(2))).toEqual([])
 })
 
 test('one whole copy of each used image stays, and the search can pause at every image', async () => {

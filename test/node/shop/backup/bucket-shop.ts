@@ -74,11 +74,11 @@ export async function restore(bucket: SimBucket, choice: Partial<RestoreChoice> 
   return { ...restored, ...restored.summary, shop: restored.stores.shop }
 }
 
-/** Starts a restored shop with the same bucket, `afterMs` after the start of the first one. */
+/** Starts a restored shop with the same bucket, `afterMs` after the start of the first one. `keys` is its secret. */
 export async function bootFromBucket(
   backup: BucketSpec,
   afterMs: number,
-  choice: Partial<RestoreChoice> = {},
+  { isCopy = false, keys, ...choice }: Partial<RestoreChoice> & { isCopy?: boolean; keys?: string[] } = {},
 ): Promise<SimulatedCluster> {
   const cluster = newCluster({ nodes: 1, seed: Math.round(afterMs), backup })
   onTestFinished(() => cluster.close())
@@ -87,13 +87,15 @@ export async function bootFromBucket(
   const { stores } = await restoreInMemory(backup.bucket, choice, {
     random: cluster.random,
     nowMs,
+    isCopy,
     identity: { memberId: host.id, privateKey: new Uint8Array([1]) },
     storeImage: (name, file) => void host.images.write(name, file, nowMs),
   })
   host.restore(stores.serialize())
   stores.close(true)
+  host.keys = keys ?? host.keys
   await cluster.boot(waitTimeoutMs)
-  await waitForCopy(cluster)
+  if (!isCopy) await waitForCopy(cluster)
   return cluster
 }
 
@@ -109,6 +111,6 @@ export function findText({ objects }: SimBucket, text: string): string[] {
       ? extractShopDatabase(bytes)
       : JSON.stringify([...decodeObject(bytes, z.unknown())])
   return [...objects].flatMap(([key, bytes]) =>
-    !key.includes('/images/') && decompress(key, bytes).includes(text) ? [key] : [],
+    !/\/(images|fencing)\//.test(key) && decompress(key, bytes).includes(text) ? [key] : [],
   )
 }

@@ -5,7 +5,7 @@ import { toDay } from '../../../../http/core/ui/i18n/days.ts'
 import type { OrderId } from '../../../../node/util/ids.ts'
 import { restoredCluster, takeBackup } from '../../../fixtures/backups.ts'
 import { stockedCluster, type SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
-import { recoverHost } from '../../core/cluster/incarnations/recovered-host.ts'
+import { recoverHost } from '../../../fixtures/recovered-host.ts'
 import { listInvoices, place, sell, setInvoicing } from './sales.ts'
 
 async function listNumbers(cluster: SimulatedCluster): Promise<string[]> {
@@ -105,7 +105,7 @@ test('a survivor that lacks the newest invoice does not reuse its number', async
   survivor.kill()
   await sell(cluster)
   for (const host of cluster.up) host.kill()
-  recoverHost(cluster, survivor)
+  await recoverHost(cluster, survivor)
   survivor.start()
   await cluster.waitFor('the survivor is primary', () => cluster.primary === survivor)
   await sell(cluster)

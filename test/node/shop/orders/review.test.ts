@@ -6,7 +6,7 @@ import { hourMs } from '../../../../node/util/durations.ts'
 import type { OrderId } from '../../../../node/util/ids.ts'
 import { restoredCluster, takeBackup } from '../../../fixtures/backups.ts'
 import { stockedCluster, type SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
-import { recoverHost } from '../../core/cluster/incarnations/recovered-host.ts'
+import { recoverHost } from '../../../fixtures/recovered-host.ts'
 import { listInvoices, place, sell, setInvoicing } from '../invoices/sales.ts'
 
 const quietly = { issueDocuments: false, notify: false }
@@ -117,7 +117,7 @@ test('a recovery puts the open orders in review, and those that were still pendi
   const { order } = await cluster.run(home.api.orders.place(guest, { key: 'k', hash: '*' }))
   expect(order.status).toBe('pending')
   home.kill()
-  recoverHost(cluster, home)
+  await recoverHost(cluster, home)
   home.start()
   await cluster.waitFor('the order is placed', () => home.stores.shop.orders.get(order.id) !== null)
   await place(cluster)

@@ -10,7 +10,7 @@ import { restoredCluster, takeBackup } from '../../../fixtures/backups.ts'
 import { stockedCluster, type SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
 import { merge, remove, replace, variant, variantId } from '../../../fixtures/stores.ts'
 import type { Host } from '../../../sim/machines/host.ts'
-import { recoverHost } from '../../core/cluster/incarnations/recovered-host.ts'
+import { recoverHost } from '../../../fixtures/recovered-host.ts'
 import { Customer, newCustomer } from '../orders/customer.ts'
 
 const lamp = variantId('LAMP')
@@ -213,7 +213,7 @@ test('a recovered non-voter keeps a variant sold out until it is restocked', asy
   await setLamps(cluster, 0)
   expect(await isEverywhere(cluster, true)).toBe(true)
   for (const host of cluster.up) host.kill()
-  recoverHost(cluster, survivor)
+  await recoverHost(cluster, survivor)
   survivor.start()
   await cluster.waitFor('the survivor is primary', () => cluster.primary === survivor)
   expect([await countLamps(cluster), survivor.api.stock.isSoldOut(lamp)]).toEqual([0, true])
@@ -236,7 +236,7 @@ test('every node knows what is on backorder, also after a recovery, and a sale o
   await expectBackordered(6)
   expect(cluster.primary!.stores.shop.availability.hasChangedSince(lamp, 0)).toBe(false)
   for (const host of cluster.up) host.kill()
-  recoverHost(cluster, survivor)
+  await recoverHost(cluster, survivor)
   survivor.start()
   await cluster.waitFor('the survivor is primary', () => cluster.primary === survivor)
   expect(await countLamps(cluster)).toBe(6)

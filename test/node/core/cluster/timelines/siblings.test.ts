@@ -8,13 +8,13 @@ import {
   type SimulatedCluster,
 } from '../../../../fixtures/simulated-cluster.ts'
 import type { Host } from '../../../../sim/machines/host.ts'
-import { recoverHost } from '../incarnations/recovered-host.ts'
+import { recoverHost } from '../../../../fixtures/recovered-host.ts'
 
 const sentence = (host: Host): string => host.api.cluster.view().condition.sentence
 const seesSibling = (host: Host): boolean => sentence(host).startsWith('A second shop')
 
 /** Restores a backup of `cluster` on a new host in the same network, without `--join`. */
-async function restoreBeside(cluster: SimulatedCluster, keys = cluster.keys): Promise<Host> {
+async function restoreBeside(cluster: SimulatedCluster, keys: readonly string[]): Promise<Host> {
   const file = await cluster.run(takeBackup(cluster.host('n1')))
   const host = cluster.addHost()
   host.nodeConfig = { ...host.nodeConfig, join: [], expect: 1 }
@@ -24,12 +24,16 @@ async function restoreBeside(cluster: SimulatedCluster, keys = cluster.keys): Pr
   return host
 }
 
-test('a shop and its restored copy see each other, until one of them stops', { tags: 'scale' }, async () => {
-  const cluster = await stockedCluster(3)
+test('two restores of one backup see each other, until one of them stops', { tags: 'scale' }, async () => {
+  const original = await stockedCluster(1)
+  const file = await original.run(takeBackup(original.host('n1')))
+  const cluster = await restoredCluster(file)
   const originals = [...cluster.hosts]
-  const copy = await restoreBeside(cluster)
+  const copy = cluster.addHost()
+  restoreHost(copy, file, { random: cluster.random })
   // n3 learns of the sibling from the other members' heartbeats.
   cluster.cut(copy, cluster.host('n3'))
+  copy.start()
   await cluster.waitFor('all nodes see the other shop', () => cluster.hosts.every(seesSibling))
   expect(sentence(cluster.host('n3'))).toBe(
     'A second shop with the same origin is running: n4 at http://n4.test.',
@@ -40,7 +44,7 @@ test('a shop and its restored copy see each other, until one of them stops', { t
   )
 })
 
-test('a restored copy with another secret recognizes a former member by its identity', async () => {
+test('a restored shop with another secret recognizes a former member by its identity', async () => {
   const cluster = await stockedCluster(1)
   const copy = await restoreBeside(cluster, ['another'])
   await cluster.waitFor('the copy sees the original', () => seesSibling(copy))
@@ -52,7 +56,7 @@ test('two survivors that were recovered separately see each other', async () => 
   for (const host of cluster.hosts) host.kill()
   const survivors = cluster.hosts.slice(0, 2)
   for (const host of survivors) {
-    recoverHost(cluster, host)
+    await recoverHost(cluster, host)
     host.start()
   }
   expect(await cluster.until(() => survivors.every(seesSibling))).toBe(true)
@@ -65,7 +69,7 @@ test(
     const cluster = await stockedCluster(3)
     const [survivor, former] = cluster.hosts as [Host, Host]
     for (const host of cluster.hosts) host.kill()
-    recoverHost(cluster, survivor)
+    await recoverHost(cluster, survivor)
     survivor.start()
     former.start()
     expect(await cluster.until(() => seesSibling(survivor), 20_000)).toBe(false)
@@ -73,10 +77,11 @@ test(
   },
 )
 
-test('shops without a route between them see each other in a shared backup directory; an unrelated shop sees nothing', async () => {
+test('shops with different secrets and no route see each other in a shared backup directory; an unrelated shop sees nothing', async () => {
   const schedules = [{ everyMs: 3_600_000, keep: 1, storage: new BackupDisk() }]
   const original = await startCluster({ nodes: 1, schedules })
   const file = await original.run(takeBackup(original.host('n1')))
+  original.host('n1').changeKeys(['another'])
   const restored = await restoredCluster(file, { nodes: 1, seed: 2, schedules })
   const shops = [original, restored, await startCluster({ nodes: 1, seed: 3, schedules })]
   const run = async (running: readonly SimulatedCluster[]): Promise<boolean[]> => {

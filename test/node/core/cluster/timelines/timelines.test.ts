@@ -10,7 +10,7 @@ import { stockedCluster, type SimulatedCluster } from '../../../../fixtures/simu
 import { checkTimelines, recordTimelines } from '../../../../sim/checkers/timelines.ts'
 import { probeCluster, sellLamp } from '../../../../sim/faults/second-restore.ts'
 import type { Host } from '../../../../sim/machines/host.ts'
-import { recoverHost } from '../incarnations/recovered-host.ts'
+import { recoverHost } from '../../../../fixtures/recovered-host.ts'
 
 const first = (cluster: SimulatedCluster): Host => cluster.up[0] as Host
 const backUp = (cluster: SimulatedCluster): Promise<Buffer> => cluster.run(takeBackup(first(cluster)))
@@ -20,7 +20,7 @@ const read = (cluster: SimulatedCluster, after: number) =>
 
 async function recover(cluster: SimulatedCluster, survivor: Host, images?: SerializedStores): Promise<void> {
   for (const host of cluster.up) host.kill()
-  recoverHost(cluster, survivor, images)
+  await recoverHost(cluster, survivor, images && { disk: images })
   survivor.start()
   await cluster.waitFor('the survivor is primary', () => cluster.primary === survivor)
 }
@@ -92,7 +92,7 @@ test('an order that only the partitioned primary has does not keep a number that
   await cluster.waitFor('the others have a primary', () => others.includes(cluster.primary as Host))
   expect(await sellLamp(cluster)).toBe('S-000001')
   for (const host of others) host.kill()
-  recoverHost(cluster, survivor)
+  await recoverHost(cluster, survivor)
   expect(survivor.start().stores.shop.orders.get(order.id)?.number).toMatch(/^S-\d{12}$/)
 })
 

@@ -1,11 +1,14 @@
 // @module-tag gate
 
-/** After `souk recover`, returning members of the old cluster are fenced, so only one shop runs. */
+/** After a takeover, returning members of the old cluster are fenced, so only one shop runs. */
 
 import { expect, test } from 'vitest'
+import type { ClusterId } from '../../../../../node/util/ids.ts'
+import { BackupDisk, restoredCluster, restoreHost, takeBackup } from '../../../../fixtures/backups.ts'
 import { changeCatalog, startCluster, type SimulatedCluster } from '../../../../fixtures/simulated-cluster.ts'
 import type { Host } from '../../../../sim/machines/host.ts'
-import { recoverHost } from './recovered-host.ts'
+import { SimKeyring } from '../../../../sim/machines/network.ts'
+import { recoverHost } from '../../../../fixtures/recovered-host.ts'
 
 const getClusterId = (host: Host): string | null => host.stores.log.identity().clusterId
 const isFenced = (cluster: SimulatedCluster, host: Host): boolean =>
@@ -21,7 +24,7 @@ async function recovered(
   await cluster.run(changeCatalog(cluster.primary as Host))
   await cluster.runFor(1_000)
   for (const host of cluster.hosts) host.kill()
-  recoverHost(cluster, survivor)
+  await recoverHost(cluster, survivor)
   if (p2p !== undefined) survivor.nodeConfig = { ...survivor.nodeConfig, p2p }
   survivor.start()
   await cluster.waitFor('the survivor is primary', () => cluster.primary === survivor)
@@ -39,7 +42,7 @@ test('a returning majority of old members stops permanently and logs the remedy'
   await waitUntilFenced(cluster, others)
   expect(cluster.violations).toEqual([])
   const [first] = others as [Host]
-  expect(() => first.start()).toThrow(`as cluster ${getClusterId(survivor)}, which replaces it; empty this`)
+  expect(() => first.start()).toThrow(`cluster ${getClusterId(survivor)} has taken over`)
   for (const host of others) {
     host.wipe([survivor.nodeConfig.p2p])
     host.start()
@@ -61,14 +64,14 @@ test('a member that joined later fences old members when the survivor is dead', 
   const later = cluster.addHost()
   later.nodeConfig = { ...later.nodeConfig, join: [survivor.nodeConfig.p2p] }
   later.start()
-  await cluster.waitFor('it knows', () => later.incarnation?.stores.log.recoveryRecords().length === 1)
+  await cluster.waitFor('it knows', () => later.parts.fence.createRecord() !== null)
   survivor.kill({ dark: true })
   for (const host of others) host.start()
   await waitUntilFenced(cluster, others)
   expect(cluster.violations).toEqual([])
 })
 
-test('old members pass the recovery record to each other', async () => {
+test('old members pass the fencing record to each other', async () => {
   const cluster = await startCluster({ nodes: 5 })
   const { survivor, others } = await recovered(cluster)
   const [near, ...far] = others as [Host, ...Host[]]
@@ -88,19 +91,34 @@ test('old members pass the recovery record to each other', async () => {
   expect(cluster.violations).toEqual([])
 })
 
-test('a forged recovery record is ignored', async () => {
-  const cluster = await startCluster({ nodes: 3 })
-  await cluster.waitFor('three voters', () => cluster.voters().length === 3)
-  const [liar, ...others] = cluster.hosts as [Host, ...Host[]]
-  const from = getClusterId(liar) as never
-  const claim = { from, to: 'f'.repeat(32) as never, addresses: [] }
-  liar.stores.log.setRecoveryRecords([
-    { ...claim, by: others[0]?.id as never, signature: 'made up' },
-    { ...claim, by: 'stranger' as never, signature: 'by itself' },
-  ])
-  liar.kill()
-  liar.start()
-  await cluster.waitFor('all are in touch', () => liar.parts.failureDetector.alive(others[0]?.id as never))
-  await cluster.runFor(5_000)
-  expect(cluster.tally['stale data directories detected']).toBeUndefined()
+test('a fencing record is ignored unless its signature covers it', async () => {
+  const cluster = await startCluster({ nodes: 1 })
+  const host = cluster.host('n1')
+  const [own, other] = [getClusterId(host), 'f'.repeat(32)] as [ClusterId, ClusterId]
+  const sign = (replaces: ClusterId[]) => [...new SimKeyring().sign('fencing', JSON.stringify([other, replaces]))]
+  for (const signatures of [[], ['made up'], sign([])])
+    host.parts.fence.observe({ cluster: other, replaces: [own], signatures })
+  expect(await cluster.run(host.parts.fence.permit())).toBeNull()
+  host.parts.fence.observe({ cluster: other, replaces: [own], signatures: sign([own]) })
+  await waitUntilFenced(cluster, [host])
+})
+
+test.each(['the network', 'the backup directory'])('a restore from a file stops the old host through %s', async (way) => {
+  const storage = new BackupDisk()
+  const schedules = way === 'the network' ? [] : [{ everyMs: 3_600_000, keep: 1, storage }]
+  const cluster = await startCluster({ nodes: 1, schedules })
+  const old = cluster.host('n1')
+  const file = await cluster.run(takeBackup(old))
+  old.kill()
+  if (way === 'the network') {
+    const host = cluster.addHost()
+    host.nodeConfig = { ...host.nodeConfig, join: [], expect: 1 }
+    restoreHost(host, file, { random: cluster.random })
+    host.start()
+  } else {
+    const restored = await restoredCluster(file, { nodes: 1, schedules })
+    await restored.waitFor('it has left its record', () => storage.beacons.size > 0)
+  }
+  old.start()
+  await waitUntilFenced(cluster, [old])
 })

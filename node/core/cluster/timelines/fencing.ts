@@ -1,0 +1,116 @@
+import { Emitter } from '../../../util/emitter.ts'
+import { SoukError } from '../../../util/errors.ts'
+import type { ClusterId } from '../../../util/ids.ts'
+import { every, withTimeout } from '../../../util/timing.ts'
+import type { FencingRecord } from '../../network/handshake.ts'
+import type { Dependencies } from '../dependencies.ts'
+
+/** How long a check that found no fencing record permits output. */
+const checkLifetimeMs = 10_000
+/** How long output waits for a check. */
+const checkTimeoutMs = 5_000
+/** How often the primary checks although it has nothing to send. Storage providers charge per request. */
+const pollIntervalMs = 30_000
+
+/** The part of the keyring that signs fencing records. */
+export type FencingSigner = {
+  sign(label: 'fencing', payload: string): readonly string[]
+  verify(label: 'fencing', payload: string, signatures: readonly string[]): boolean
+}
+
+/** Why a cluster may cause no effect outside itself. */
+export type OutputRefusal = 'copy' | 'replaced'
+
+type FenceOptions = Dependencies<'primaryTracker' | 'stores'> & { readonly signer: FencingSigner }
+
+function toSignedText({ cluster, replaces }: Omit<FencingRecord, 'signatures'>): string {
+  return JSON.stringify([cluster, replaces])
+}
+
+/**
+ * Decides whether this cluster may act on the outside world. A copy never may. Any other cluster may until it
+ * sees a fencing record that names it and is signed with its secret.
+ */
+export class TimelineFence {
+  readonly #options: FenceOptions
+  #check: Promise<void> | null = null
+  #checkedUntilMs = -Infinity
+  #isReplaced = false
+  /** Emitted once, with the proof for the other members. The node must stop for good. */
+  readonly replaced = new Emitter<[reason: string, record: FencingRecord]>()
+  /** Reads the storage that this cluster shares with its successors, and passes each record to `observe`. */
+  checkStorage: (() => Promise<void>) | null = null
+
+  constructor(options: FenceOptions) {
+    this.#options = options
+  }
+
+  start(): void {
+    const { clock, primaryTracker, selfId } = this.#options
+    void this.permit()
+    every(clock, pollIntervalMs, () => {
+      if ((primaryTracker.primary()?.id ?? selfId) === selfId) void this.permit()
+    })
+  }
+
+  /** Returns whether this cluster was restored or recovered as a copy. */
+  isCopy(): boolean {
+    return this.#options.stores.shop.timelines.current()?.isCopy === true
+  }
+
+  /** Returns the record that stops the clusters which this one has replaced, or null if there are none. */
+  createRecord(): FencingRecord | null {
+    const { stores, signer } = this.#options
+    const timeline = stores.shop.timelines.current()
+    if (timeline === null || this.isCopy()) return null
+    const record = { cluster: timeline.id, replaces: Object.keys(timeline.replaces ?? {}) as ClusterId[] }
+    return { ...record, signatures: [...signer.sign('fencing', toSignedText(record))] }
+  }
+
+  /** Returns whether a holder of this cluster's secret has signed a record. */
+  isAuthentic(record: FencingRecord): boolean {
+    return this.#options.signer.verify('fencing', toSignedText(record), record.signatures)
+  }
+
+  /** Emits `replaced` if the record is authentic and names this cluster. It may come from anywhere. */
+  observe(record: FencingRecord): void {
+    const own = this.#options.stores.log.identity().clusterId
+    if (this.#isReplaced || own === null || !record.replaces.includes(own) || !this.isAuthentic(record)) return
+    this.#isReplaced = true
+    this.replaced.emit(
+      `cluster ${own} was replaced: cluster ${record.cluster} has taken over, by a restore or a recovery. ` +
+        'Keep this directory until you have compared it with that cluster (docs/operating.md, ' +
+        '“An old host comes back”)',
+      record,
+    )
+  }
+
+  /**
+   * Returns null if this node may cause an effect outside the cluster now, such as sending a message. First
+   * checks the storage for a fencing record, unless it has just done so. Storage that fails or hangs permits
+   * the effect, after five seconds at most. Never rejects.
+   */
+  async permit(): Promise<OutputRefusal | null> {
+    if (this.isCopy()) return 'copy'
+    if (this.checkStorage !== null && this.#options.clock.monotonicMs() >= this.#checkedUntilMs)
+      await (this.#check ??= this.#runCheck(this.checkStorage).finally(() => (this.#check = null)))
+    return this.#isReplaced ? 'replaced' : null
+  }
+
+  async #runCheck(checkStorage: () => Promise<void>): Promise<void> {
+    const { clock, logger } = this.#options
+    const startMs = clock.monotonicMs()
+    try {
+      const createError = () => new SoukError('too-slow', 'the storage did not respond in time')
+      await withTimeout(clock, checkStorage(), checkTimeoutMs, createError)
+      this.#checkedUntilMs = startMs + checkLifetimeMs
+    } catch (error) {
+      // A failure counts for as long as it took. So a host whose network comes up checks before its first
+      // message, and storage that hangs halves the output at worst.
+      const nowMs = clock.monotonicMs()
+      this.#checkedUntilMs = nowMs + Math.min(nowMs - startMs, checkTimeoutMs)
+      // Whoever owns the storage reports its failures.
+      logger.debug({ reason: String(error) }, 'could not check whether this cluster was replaced')
+    }
+  }
+}

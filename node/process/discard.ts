@@ -1,0 +1,80 @@
+/** `souk backup discard`: deletes the backups of another cluster from the bucket. */
+
+import { listObjects, listBucket, type StoredTimeline } from '../shop/backup/bucket/keys.ts'
+import { forEachConcurrently, type Bucket } from '../shop/backup/bucket/port.ts'
+import { BucketReader } from '../shop/backup/bucket/reader.ts'
+import { findSpan, listCompleteBackups } from '../shop/backup/bucket/retention.ts'
+import { replayTimeline, type ReplayPorts } from '../shop/bucket-replay.ts'
+import { listLostOrders, listUnreplayed } from '../shop/bucket-restore.ts'
+import { SoukError } from '../util/errors.ts'
+import { formatCount } from '../util/format-count.ts'
+import { parseBucketUrl } from './backup-flags.ts'
+import { openBucket, type BackupSource } from './backup-target.ts'
+import { UsageError } from './command-line.ts'
+import { RestoreWorkspace } from './restore-workspace.ts'
+
+/** Describes the orders that `timeline` has and `live` lacks, one statement per line. */
+async function describeLoss(
+  bucket: Bucket,
+  [timeline, live]: readonly [StoredTimeline, StoredTimeline],
+  { identity }: Pick<ReplayPorts, 'identity'>,
+): Promise<string[]> {
+  using workspace = new RestoreWorkspace(null)
+  using opened = new DisposableStack()
+  const reader = new BucketReader(bucket)
+  const notes: string[] = []
+  const replay = async (which: StoredTimeline, directory: string) => {
+    const onDamage = (damage: string): void => void notes.push(`the list may be wrong: ${damage}`)
+    const ports = { identity, createFile: workspace.createFile }
+    const { stores } = await replayTimeline({ reader, timeline: which, toMs: Infinity, directory, onDamage }, ports)
+    return opened.adopt(stores, () => stores.close(false))
+  }
+  const kept = await replay(live, workspace.directory)
+  const given = listCompleteBackups(timeline).length > 0 ? await replay(timeline, workspace.headDirectory) : null
+  const orders = [
+    ...(given === null ? [] : listLostOrders(given, kept)),
+    ...(await listUnreplayed(reader, timeline, given?.shop.applied().index ?? 0)),
+  ]
+  return [
+    `cluster ${timeline.cluster} has ${formatCount(orders.length, 'order')} that cluster ${live.cluster} lacks, ` +
+      'and may have other changes, such as payments and shipments',
+    ...orders.map((line) => `  ${line}`),
+    ...notes,
+  ]
+}
+
+/**
+ * Lists the orders that only the cluster whose id starts with `cluster` has, and with `yes` deletes its backups.
+ * Returns the report's lines.
+ * @throws `needs-confirmation` without `yes`, `not-found`, or `conflict` for a shop's only backup.
+ */
+export async function discardTimeline(
+  cluster: string,
+  flags: BackupSource & { readonly yes: boolean },
+  ports: Pick<ReplayPorts, 'identity'>,
+): Promise<string[]> {
+  const address = parseBucketUrl(flags.backupTo ?? '')
+  if (address === null) throw new UsageError('--backup-to names no bucket; with sudo, it is this host’s')
+  if (!/^[0-9a-f]{8,32}$/.test(cluster)) throw new UsageError('give at least 8 digits of a cluster id')
+  const bucket = openBucket(address, flags)
+  const { timelines } = await listBucket(bucket)
+  const timeline = timelines.find((one) => one.cluster.startsWith(cluster))
+  if (timeline === undefined) throw new SoukError('not-found', `${bucket.url} holds no cluster ${cluster}`)
+  const live = timelines
+    .filter((one) => one !== timeline && one.origin === timeline.origin && listCompleteBackups(one).length > 0)
+    .toSorted((one, other) => findSpan(one).endMs - findSpan(other).endMs)
+    .at(-1)
+  if (live === undefined) throw new SoukError('conflict', `cluster ${timeline.cluster} has the shop’s only backup`)
+  const facts = await describeLoss(bucket, [timeline, live], ports)
+  if (findSpan(timeline).endMs > findSpan(live).endMs)
+    facts.push('IT WROTE TO THE BUCKET LAST. Make sure that it is not the live shop, and stop it')
+  if (!flags.yes)
+    throw new SoukError(
+      'needs-confirmation',
+      `${facts.join('\n')}\nNothing was changed. To delete its backups for good, repeat with --yes`,
+    )
+  // Manifests go first, so that an interruption leaves no backup that lacks a part.
+  for (const objects of [timeline.full, listObjects({ ...timeline, full: [] })])
+    await forEachConcurrently(objects, ({ key }) => bucket.delete(key))
+  return [...facts, 'its backups are deleted; the status notices that within ten minutes']
+}

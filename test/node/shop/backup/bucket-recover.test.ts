@@ -1,0 +1,133 @@
+/** `souk recover` compares a survivor with the bucket, and a restore follows the takeovers in it. */
+
+import { expect, test } from 'vitest'
+import { recoverHost } from '../../../fixtures/recovered-host.ts'
+import { changeCatalog, type SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
+import type { Host } from '../../../sim/machines/host.ts'
+import {
+  addPoster,
+  bootFromBucket,
+  listKeys,
+  restore,
+  sell,
+  sellAndCopy,
+  startShop,
+  waitForCopy,
+} from './bucket-shop.ts'
+
+/** Starts a shop with one order, and kills a secondary. */
+async function loseSecondary() {
+  const { cluster, bucket } = await startShop(3)
+  await sellAndCopy(cluster)
+  const survivor = cluster.hosts.find((host) => host !== cluster.primary) as Host
+  await cluster.waitFor('it has the order', () => survivor.stores.shop.orders.state().count === 1)
+  survivor.kill()
+  return { cluster, bucket, survivor }
+}
+
+function killAll({ hosts }: SimulatedCluster): void {
+  for (const host of hosts) host.kill()
+}
+
+async function startAlone(cluster: SimulatedCluster, survivor: Host): Promise<void> {
+  survivor.start()
+  await cluster.waitFor('it is the primary', () => cluster.primary === survivor)
+  await waitForCopy(cluster)
+}
+
+test('a survivor gets the later orders with their numbers, and the images, even after its removal', async () => {
+  const { cluster, bucket, survivor } = await loseSecondary()
+  const image = await addPoster(cluster)
+  await cluster.run(cluster.primary!.api.cluster.removeMember(survivor.name, true))
+  const { id, number } = await sellAndCopy(cluster)
+  await cluster.poll('the image is copied', () => listKeys(bucket, 'images').length === 1)
+  killAll(cluster)
+  expect(await recoverHost(cluster, survivor, { bucket })).toMatch(/with 2 orders.+the bucket has more/s)
+  await startAlone(cluster, survivor)
+  expect(survivor.stores.shop.orders.get(id)?.number).toBe(number)
+  expect(await cluster.run(survivor.api.images.file(image))).not.toBeNull()
+  expect(survivor.parts.bucketProgress.listAbandoned()).toEqual([])
+})
+
+test('entries that an isolated primary never committed give way to those of the bucket', async () => {
+  const { cluster, bucket } = await startShop(3)
+  const survivor = cluster.primary!
+  const lastIndex = survivor.stores.log.lastIndex()
+  cluster.network.partition([[survivor.id], cluster.hosts.flatMap((host) => (host === survivor ? [] : host.id))])
+  changeCatalog(survivor).catch(() => null)
+  await cluster.waitFor('it has appended an entry', () => survivor.stores.log.lastIndex() > lastIndex)
+  survivor.kill()
+  const { id } = await sellAndCopy(cluster)
+  killAll(cluster)
+  cluster.network.heal()
+  expect(await recoverHost(cluster, survivor, { bucket })).not.toContain('not known to be committed')
+  await startAlone(cluster, survivor)
+  expect(survivor.stores.shop.orders.get(id)).not.toBeNull()
+  expect([...survivor.stores.shop.products.texts()]).toHaveLength(2)
+})
+
+test('a bucket that has more beyond a gap, or is damaged or down, needs its own confirmation', async () => {
+  const { cluster, bucket, survivor } = await loseSecondary()
+  await sellAndCopy(cluster)
+  const segment = listKeys(bucket, 'log').at(-1)!
+  await sellAndCopy(cluster)
+  killAll(cluster)
+  const recover = (more = {}) => recoverHost(cluster, survivor, { bucket, ...more })
+  bucket.objects.set(segment, bucket.objects.get(segment)!.toReversed())
+  await expect(recover()).rejects.toThrow(`${segment} fails its checksum`)
+  bucket.objects.delete(segment)
+  await expect(recover()).rejects.toThrow(/THE BACKUP HAS CHANGES.+--confirm \w+-without-backup$/s)
+  const failing = {
+    list() {
+      throw new Error('it is down')
+    },
+  }
+  await expect(recover({ bucket: failing })).rejects.toThrow(/CAN'T BE READ.+it is down.+-without-backup$/s)
+  expect(await recover({ withoutBackup: true })).toContain('with 1 order:')
+})
+
+test('a takeover by mistake is undone by recovering the shop, and neither side’s orders are deleted', async () => {
+  const { cluster, bucket } = await startShop(1)
+  const host = cluster.host('n1')
+  const mistake = await bootFromBucket({ bucket }, cluster.nowMs + 1_000)
+  const stray = await sellAndCopy(mistake)
+  const strayCluster = mistake.primary!.stores.shop.clusterId()
+  await cluster.waitFor('the shop stops', () => !host.isUp)
+  await expect(recoverHost(cluster, host, { bucket })).rejects.toThrow(
+    new RegExp(`cluster ${strayCluster} has taken over.+LACKS: cluster ${strayCluster}`, 's'),
+  )
+  await recoverHost(cluster, host, { bucket, withoutBackup: true })
+  await startAlone(cluster, host)
+  await mistake.waitFor('the other one stops', () => mistake.up.length === 0)
+  expect(host.parts.bucketProgress.listAbandoned()).toEqual([strayCluster])
+  expect((await restore(bucket, { cluster: strayCluster })).shop.orders.get(stray.id)).not.toBeNull()
+})
+
+test('a restore follows the successor of a cluster that sold until it was stopped, and says what it lacks', async () => {
+  const { cluster, bucket } = await startShop(1)
+  const old = cluster.primary!.stores.shop.clusterId()
+  const successor = await bootFromBucket({ bucket }, cluster.nowMs + 1_000)
+  // The old cluster misses the record for a while, as if it had just checked.
+  bucket.findFault = (_node, key) => (key.includes('/fencing/') ? 'down' : null)
+  await cluster.runFor(20_000)
+  await sellAndCopy(cluster)
+  await expect(restore(bucket)).rejects.toThrow(`${old}, written from`)
+  await successor.runFor(40_000)
+  const { id } = await sellAndCopy(successor)
+  const { shop, notes } = await restore(bucket)
+  expect(shop.orders.get(id)).not.toBeNull()
+  expect(notes).toContain(`not in it: changes of cluster ${old}, which stay in the bucket`)
+})
+
+test('a recovered copy stays a copy, and a directory that is recovered as one stops nobody', async () => {
+  const { cluster, bucket, survivor } = await loseSecondary()
+  for (const copy of [true, false]) {
+    await recoverHost(cluster, survivor, { bucket, copy })
+    survivor.start()
+    await cluster.runFor(10_000)
+    expect([survivor.api.isCopy(), cluster.up.length]).toEqual([true, 3])
+    expect(cluster.hosts.flatMap(({ parts }) => parts.siblings.nodes())).toEqual([])
+    survivor.kill()
+  }
+  await sell(cluster)
+})

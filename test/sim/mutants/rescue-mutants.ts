@@ -1,0 +1,79 @@
+/** Mutants in which a disaster procedure does new harm. */
+
+import { TimelineFence } from '../../../node/core/cluster/timelines/fencing.ts'
+import * as retention from '../../../node/shop/backup/bucket/retention.ts'
+import * as catchUp from '../../../node/shop/bucket-catch-up.ts'
+import { rescues, type Rescue } from '../faults/rescues.ts'
+import { mutate } from './mutations.ts'
+import type { Mutant, Scenario } from './simulation.ts'
+
+/** A rescue brings its own clusters. */
+function toScenario(rescue: Rescue): Scenario {
+  return {
+    cluster: { nodes: 1, eligible: 1 },
+    async run({ cluster }) {
+      for (const text of await rescue(cluster.options.seed)) cluster.violation(text)
+    },
+  }
+}
+
+const fence = TimelineFence.prototype
+
+/** Mutants that break P28. */
+export const rescueMutants: readonly Mutant[] = [
+  {
+    name: 'output does not wait for the check of the bucket',
+    scenario: toScenario(rescues.oldHostsReturn),
+    violation: /P28: a replaced cluster has caused/,
+    apply: () => mutate(fence, 'permit', async (permit) => (void permit(), null)),
+  },
+  {
+    name: 'a cluster that takes over leaves no fencing record',
+    scenario: toScenario(rescues.oldHostsReturn),
+    violation: /P28: a replaced cluster has caused/,
+    apply: () => mutate(fence, 'createRecord', () => null),
+  },
+  {
+    name: 'a copy acts like the live shop',
+    scenario: toScenario(rescues.rehearsal),
+    violation: /P28: a copy has caused/,
+    apply: () => mutate(fence, 'isCopy', () => false),
+  },
+  {
+    name: 'a fencing record needs no signature',
+    scenario: toScenario(rescues.burglary),
+    violation: /P28: the live shop has stopped/,
+    apply: () => mutate(fence, 'isAuthentic', () => true),
+  },
+  {
+    name: 'output needs a bucket that responds',
+    scenario: toScenario(rescues.outage),
+    violation: /P28: the live shop sends nothing/,
+    apply: () =>
+      mutate(fence, 'permit', async function (permit) {
+        return await (this as TimelineFence).checkStorage!().then(permit, () => 'replaced' as const)
+      }),
+  },
+  {
+    name: 'a recovery ignores the bucket',
+    scenario: toScenario(rescues.laggingSurvivor),
+    violation: /P28: a recovery lacks an order/,
+    apply: () =>
+      mutate(catchUp, 'compareWithBucket', async () => ({
+        reachIndex: 0,
+        clusters: {},
+        lacks: [],
+        catchUp: async () => undefined,
+      })),
+  },
+  {
+    name: 'retention deletes every older timeline',
+    scenario: toScenario(rescues.blindRecovery),
+    violation: /P28: the last copy of an order was deleted/,
+    apply: () =>
+      mutate(retention, 'findExpired', (find, input) => {
+        const replaces = Object.fromEntries(input.others.map(({ cluster }) => [cluster, Infinity]))
+        return find({ ...input, replaces })
+      }),
+  },
+]

@@ -9,6 +9,7 @@ x-node: &node
     SOUK_EXPECT: 3
     # Optional, from your shell or from .env: the SMTP server for the shop's e-mails.
     SOUK_SMTP_URL: ${SOUK_SMTP_URL:-}
+    SOUK_HEARTBEAT_URL: ${SOUK_HEARTBEAT_URL:-}
     # Links in e-mails begin with it.
     SOUK_PUBLIC_URL: ${SOUK_PUBLIC_URL:-http://localhost:8080}
     # Only the balancer reaches the nodes.

@@ -190,7 +190,7 @@ export class ClusterClient {
     return await this.#get(path, options)
   }
 
-  /** Sends a GET request and parses the JSON response. @throws CliError */
+  /** Sends a request, by default a GET, and parses the JSON response. @throws CliError */
   async getJson<T>(path: string, options: RequestOptions = {}): Promise<T> {
     return (await (await this.#request(path, options)).json()) as T
   }

@@ -59,6 +59,15 @@ function loadSmtpClient({ smtpUrl, smtpUrlFile }: NodeFlags): SendMail | null {
   return url === '' ? null : createSmtpClient(parseSmtpUrl(url, flag))
 }
 
+function readHeartbeatUrl({ heartbeatUrl, heartbeatUrlFile }: NodeFlags): string | null {
+  const flag = heartbeatUrlFile === null ? 'heartbeat-url' : 'heartbeat-url-file'
+  const text = (heartbeatUrlFile === null ? (heartbeatUrl ?? '') : readFile(heartbeatUrlFile, flag)).trim()
+  if (text === '') return null
+  if (!/^https?:\/\/\S+$/.test(text) || !URL.canParse(text))
+    throw new UsageError(`--${flag}: a URL such as https://monitor.example/ping/TOKEN`)
+  return text
+}
+
 function readStripeSecrets({
   stripeKeyFile,
   stripeWebhookSecretFile: webhookFile,
@@ -77,6 +86,7 @@ export function readReloadableConfig(flags: NodeFlags) {
     logLevel: flags.logLevelFile === null ? flags.logLevel : readLogLevel(flags.logLevelFile),
     certificate: readOwnCertificate(flags.https, readFile),
     smtp: loadSmtpClient(flags),
+    heartbeatUrl: readHeartbeatUrl(flags),
     theme: flags.themeDirectory === null ? null : loadTheme(flags.themeDirectory),
   }
 }

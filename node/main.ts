@@ -111,17 +111,20 @@ class NodeProcess {
   readonly #skipStopDelay = Promise.withResolvers<void>()
   readonly #watchdog = new Watchdog()
   #smtp: SendMail | null
+  #heartbeatUrl: string | null
   #certificate: Certificate | null
   #stopping = false
 
   constructor(flags: NodeFlags, variables: Variables) {
-    const { keyring, adminToken, logLevel, theme, smtp, stripe, certificate } = readReloadableConfig(flags)
+    const { keyring, adminToken, logLevel, theme, smtp, stripe, certificate, heartbeatUrl } =
+      readReloadableConfig(flags)
     this.#certificate = certificate
     this.#stripe = stripe && new SdkGateway(stripe, toServerConfig(flags.stripeApiUrl))
     this.#backupTarget = openBackupTarget(flags)
     this.#flags = flags
     this.#keyring = keyring
     this.#smtp = smtp
+    this.#heartbeatUrl = heartbeatUrl
     this.#passwordLinks = new PasswordLinks(keyring, flags.shopUrl, () => this.#readCalendarMs())
     this.#logger = systemLogger({ level: logLevel, base: { node: flags.nodeConfig.node } })
     const clock = systemClock()
@@ -201,6 +204,9 @@ class NodeProcess {
       smtp: () => this.#smtp,
       mailedEvents: featureParts.mailedEvents,
       composeMail: (event, audience) => this.#httpApp.composeMail(event, audience),
+      alertAfterMs: flags.alertAfter,
+      heartbeatUrl: () => this.#heartbeatUrl,
+      readShopProfile: () => this.#httpApp.readShopProfile(),
       https: flags.https && createHttpsPorts(flags.https, keyring, this.#dns, () => this.#certificate),
       signer: keyring,
       currentTrace,
@@ -289,21 +295,21 @@ class NodeProcess {
 
   #reload(): void {
     try {
-      const { keyring, adminToken, logLevel, theme, smtp, stripe, certificate } = readReloadableConfig(
-        this.#flags,
-      )
+      const { keyring, adminToken, logLevel, theme, smtp, stripe, certificate, heartbeatUrl } =
+        readReloadableConfig(this.#flags)
       this.#backupTarget.reload?.()
       this.#certificate = certificate
       this.#node.api.certificates.retry()
       if (stripe !== null) this.#stripe?.replaceSecrets(stripe)
       this.#keyring.replaceKeys(keyring)
       this.#smtp = smtp
+      this.#heartbeatUrl = heartbeatUrl
       this.#httpApp.setAdminToken(adminToken)
       if (theme !== null) this.#httpApp.setTheme(theme)
       this.#logger.level = logLevel
       this.#logger.info(
         { keys: keyring.ids, logLevel },
-        'SIGHUP: reloaded the secret, the administrator token, the SMTP URL, the Stripe and S3 keys, the certificate, the log level and the theme',
+        'SIGHUP: reloaded the secret, the administrator token, the SMTP and heartbeat URLs, the Stripe and S3 keys, the certificate, the log level and the theme',
       )
     } catch (error) {
       if (!(error instanceof UsageError) && !isSoukError(error)) throw error
@@ -379,6 +385,7 @@ export function createRestorePorts() {
 export { readReloadableConfig }
 export { requestEnrollment } from './core/network/enrollment.ts'
 export { findDirectoryRefusal, peekClusterId } from './core/state/storage.ts'
+export { readBackupDate } from './process/backup-age.ts'
 export { checkBucket } from './process/backup-target.ts'
 export { discardTimeline } from './process/discard.ts'
 export { restoreFile, restoreFrom, verifyRestorable } from './process/restore.ts'

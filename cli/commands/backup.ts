@@ -1,28 +1,56 @@
 import { backupFlags, restoreFlags, s3Flags } from '../../node/process/backup-flags.ts'
 import { UsageError, type FlagValues } from '../../node/process/command-line.ts'
-import { ClusterClient, clusterFlags } from '../client.ts'
+import { hourMs } from '../../node/util/durations.ts'
+import { ClusterClient, clusterFlags, timeFlag } from '../client.ts'
 import { defineCommand, type CommandResult } from '../command.ts'
 import { CliError } from '../errors.ts'
 import { saveFile } from '../files.ts'
+import { findStaleness } from '../stale-backup.ts'
 
 /** The timeout for downloading a backup: enough for 100 GB at 10 Mbit/s. */
 const timeoutMs = 24 * 3_600_000
 
-const verifyFlags = {
+const flagTable = {
+  ...clusterFlags,
   'backup-to': { ...backupFlags['backup-to'], help: 'what `verify` checks if it is given nothing else' },
+  'backup-every': {
+    ...backupFlags['backup-every'],
+    help: 'the nodes’ interval of full backups (default 1h)',
+  },
+  'max-age': timeFlag(
+    '`verify` fails if the newest state is older (default: twice --backup-every; none for a file, or for a bucket that a node confirms)',
+  ),
   cluster: restoreFlags.cluster,
   ...s3Flags,
+  yes: { help: 'let `discard` delete', typed: true },
 } as const
 
-async function verify(source: string | null, flags: FlagValues<typeof verifyFlags>): Promise<CommandResult> {
+async function verify(source: string | null, flags: FlagValues<typeof flagTable>): Promise<CommandResult> {
   if (source === null)
     throw new UsageError(
       'FILE_OR_URL is missing (or SOUK_BACKUP_TO); with sudo, it is this host’s --backup-to',
     )
-  const { createRestorePorts, verifyRestorable } = await import('../../node/main.ts')
-  const facts = await verifyRestorable(source, flags, createRestorePorts())
-  const exitCode = Number(facts.some((fact) => fact.startsWith('incomplete:')))
-  return { json: { file: source, facts }, text: [...facts, `${source} can be restored`].join('\n'), exitCode }
+  const { createRestorePorts, readBackupDate, verifyRestorable } = await import('../../node/main.ts')
+  // First, so that whatever the node reports as uploaded must be in the listing.
+  const view = source.startsWith('s3:') ? await ClusterClient.fromFlags(flags).tryFetchStatus() : null
+  const ports = createRestorePorts()
+  const facts = await verifyRestorable(source, flags, ports)
+  const stale = findStaleness(await readBackupDate(source, flags), {
+    nowMs: ports.nowMs,
+    everyMs: flags.backupEvery ?? hourMs,
+    ageMsMax: flags.maxAge,
+    status: view?.backup ?? null,
+  })
+  const flaws = [
+    ...(facts.some((fact) => fact.startsWith('incomplete:')) ? ['is incomplete'] : []),
+    ...(stale === null ? [] : [`is stale: ${stale}`]),
+  ]
+  const verdict = `${source} can be restored${flaws.length === 0 ? '' : `, but ${flaws.join(' and ')}`}`
+  return {
+    json: { file: source, facts, stale },
+    text: [...facts, verdict].join('\n'),
+    exitCode: Number(flaws.length > 0),
+  }
 }
 
 /** `souk backup`: downloads an online backup, or with `verify` proves that one can be restored. */
@@ -32,10 +60,11 @@ export const command = defineCommand({
     'FILE contains the catalog, images, orders, accounts and carts, so store it securely. It is verified and written atomically.\n' +
     '`souk restore FILE` lists its contents.\n' +
     '`souk backup verify [FILE_OR_URL]` checks every byte of a backup, and restores it into a temporary directory. It needs no running node.\n' +
+    'It exits with 1 if the backup is damaged, incomplete or stale.\n' +
     '`souk backup discard CLUSTER` lists the orders that only another cluster’s backups have, and with --yes deletes those backups.',
   examples: ['souk backup shop.backup', 'souk backup verify', 'souk backup verify s3://bucket/shop'],
   operands: ['FILE', '[FILE_OR_URL]'],
-  flags: { ...clusterFlags, ...verifyFlags, yes: { help: 'let `discard` delete', typed: true } },
+  flags: flagTable,
   async run({ flags, operands: [path = '', source] }) {
     if (path === 'verify') return await verify(source ?? flags.backupTo, flags)
     if (path === 'discard') {

@@ -26,6 +26,8 @@ export const command = defineCommand({
     const { createRestorePorts, restoreFrom } = await import('../../node/main.ts')
     const facts = await restoreFrom(source, flags, createRestorePorts())
     if (flags.data !== null) inheritOwner(flags.data)
-    return { json: { file: source, facts }, text: facts.join('\n') }
+    // A restore that was asked for has succeeded, whatever it lacks. An inspection has found a fault.
+    const isFaulty = flags.data === null && facts.some((fact) => fact.startsWith('incomplete:'))
+    return { json: { file: source, facts }, text: facts.join('\n'), exitCode: Number(isFaulty) }
   },
 })

@@ -57,9 +57,10 @@ function formatUpgrade({ upgrade }: Partial<ClusterView>): string {
   return upgrade?.sentence ? `\n${upgrade.sentence}` : ''
 }
 
-/** Leaves out what is past, such as a skipped entry. It must not hold up the upgrade that fixes its cause. */
+/** Leaves out what is past. A skipped entry, for example, must not hold up the upgrade that fixes its cause. */
 function listOngoing({ condition }: ClusterView): ClusterView['condition']['troubles'] {
-  return condition.troubles.filter(({ kind }) => kind !== 'skipped-entry' && kind !== 'abandoned-backup')
+  const past = ['skipped-entry', 'backup-repaired', 'abandoned-backup']
+  return condition.troubles.filter(({ kind }) => !past.includes(kind))
 }
 
 function hasOnlyUnavailableData(view: ClusterView): boolean {
@@ -98,7 +99,8 @@ async function explainStop(): Promise<void> {
 /** `souk status`: prints the cluster's health and members. */
 export const command = defineCommand({
   summary: 'show the cluster’s health and members',
-  details: 'Use --wait between the nodes of a rolling restart.',
+  details:
+    'It exits with 1 unless the cluster is healthy. Use --wait between the nodes of a rolling restart.',
   examples: ['souk status', 'souk status --wait 5m'],
   operands: [],
   flags: {
@@ -115,6 +117,6 @@ export const command = defineCommand({
       throw error
     })
     const text = [formatStatus, formatCopy, formatUpgrade, formatCertificate, formatBackup].map((format) => format(view)).join('')
-    return { json: view, text }
+    return { json: view, text, exitCode: Number(flags.wait === null && view.condition.state !== 'well') }
   },
 })

@@ -116,6 +116,9 @@ function listWarnings({ machine, settings }: Host, { condition, members }: Clust
     ...troubles.map(({ sentence, remedy }) => `${sentence} ${remedy ?? ''}`.trim()),
     ...(members.length === 2 ? ['With two hosts, orders wait when either is down. Join a third.'] : []),
     ...(settings['SOUK_BACKUP_TO'] ? [] : ['This host makes no backups. See `souk help configure`.']),
+    ...(Object.keys(settings).some((name) => /^SOUK_(SMTP|HEARTBEAT)_URL/.test(name))
+      ? []
+      : ['This host can tell nobody of a failure. See `souk help alerts`.']),
     ...(machine.isClockSynchronized()
       ? []
       : ['No time server sets this clock. Run `sudo timedatectl set-ntp true`.']),

@@ -64,6 +64,8 @@ export function readCommandDefaults(): Variables {
   const text = readIfPresent(`${configDirectory}/${settingsFileName}`, ['ENOENT', 'EACCES'])
   if (text === null) return {}
   const settings = parseSettings(text)
-  const backups = Object.entries(settings).filter(([name]) => /^SOUK_(BACKUP_TO$|S3_)/.test(name))
+  const backups = Object.entries(settings).filter(([name]) =>
+    /^SOUK_(BACKUP_TO$|BACKUP_EVERY$|S3_)/.test(name),
+  )
   return { ...Object.fromEntries(backups), SOUK_URL: toLocalUrl(settings) }
 }

@@ -78,6 +78,8 @@ spec:
             - { name: SOUK_JOIN, value: souk-peers:9080 }
             # For e-mail, add the key smtp-url to the secret, and this line:
             # - { name: SOUK_SMTP_URL_FILE, value: /etc/souk/smtp-url }
+            # For a heartbeat to your monitor, add the key heartbeat-url, and this line:
+            # - { name: SOUK_HEARTBEAT_URL_FILE, value: /etc/souk/heartbeat-url }
             # Must be a majority of the nodes, to prevent split brain.
             - { name: SOUK_EXPECT, value: '3' }
             - { name: SOUK_PUBLIC_URL, value: https://shop.example }

@@ -24,6 +24,8 @@ spec:
             - name: verify
               image: example.com/souk:1.0.0-rc.1
               args: [backup, verify]
+              # An idle shop uploads nothing, so only its nodes can tell an old copy from a stale one.
+              env: [{ name: SOUK_URL, value: 'http://souk' }]
               envFrom: [{ secretRef: { name: souk-backup } }]
               resources:
                 requests: { cpu: 500m, memory: 1Gi }

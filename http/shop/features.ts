@@ -1,6 +1,7 @@
 import { combineFeatures } from '../core/feature.ts'
 import { accountsFeature } from './accounts/feature.ts'
 import { addressesFeature } from './addresses/feature.ts'
+import { alertsFeature } from './alerts/feature.ts'
 import { auditFeature } from './audit/feature.ts'
 import { cartsFeature } from './carts/feature.ts'
 import { catalogFeature } from './catalog/feature.ts'
@@ -66,6 +67,7 @@ export const features = [
   auditFeature,
   dashboardFeature,
   clusterFeature,
+  alertsFeature,
 ]
 
 /** The parts of all features. A mistake in them stops the node at its start. */

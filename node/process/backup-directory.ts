@@ -5,8 +5,9 @@ import { ownerOnly } from '../core/sqlite/open.ts'
 import { createFlushCounter } from '../core/state/large-files.ts'
 import { ownerOnlyDirectory } from '../core/state/storage.ts'
 import { beaconSchema, type Beacon } from '../shop/backup/beacons.ts'
+import { selectDaily } from '../shop/backup/daily.ts'
 import { joinPieces } from '../shop/backup/file.ts'
-import type { BackupLabel, BackupStorage } from '../shop/backup/schedule.ts'
+import type { BackupLabel, BackupStorage, FileRetention } from '../shop/backup/schedule.ts'
 import { orderIdSchema, userIdSchema } from '../util/id-schemas.ts'
 import type { ClusterId, NodeName, OrderId, UserId } from '../util/ids.ts'
 import { FileProcess } from './file-process.ts'
@@ -15,6 +16,8 @@ import { FileProcess } from './file-process.ts'
 const defaultTimeoutMs = 60_000
 /** Pieces of a backup are collected to this size, because each write opens the file, which is slow on a network mount. */
 const writeSizeBytesMin = 1024 * 1024
+/** Hashing a piece of this size takes about 5 ms. */
+const readSizeBytes = 1024 * 1024
 
 const filePattern = /^shop-(\d{6,})-(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)Z(?:-([0-9a-f]{8})(?:-([0-9a-f]{8})-(\d+))?)?\.backup$/
 const beaconPattern = /^beacon-[0-9a-f]{32}\.json$/
@@ -76,6 +79,11 @@ export function findAbandonedFiles(directory: string, origin: ClusterId, covered
   return compareFiles(sortBackups(readdirSync(directory)), origin, covered).abandoned
 }
 
+/** Returns the date of the backup that was written to a directory last, or 0. */
+export function findNewestBackupAtMs(directory: string): number {
+  return sortBackups(readdirSync(directory))[0]?.atMs ?? 0
+}
+
 /**
  * The `--backup-to` directory, which nodes may share. It holds scheduled backups, lists of erased accounts, and beacons
  * (heartbeat files by which clusters restored from the same data detect each other). Only a child process touches it, so
@@ -92,9 +100,18 @@ export class BackupDirectory implements BackupStorage {
     this.#files = new FileProcess(timeoutMs)
   }
 
-  async newestAtMs(): Promise<number> {
+  async findNewest(): Promise<BackupFile | null> {
     await this.#create()
-    return (await this.#list())[0]?.atMs ?? 0
+    return (await this.#list())[0] ?? null
+  }
+
+  async *read(name: string): AsyncGenerator<Uint8Array> {
+    for (let position = 0; ;) {
+      const piece = await this.#files.run('read', join(this.#path, name), position, readSizeBytes)
+      if (piece.byteLength === 0) return
+      position += piece.byteLength
+      yield piece
+    }
   }
 
   async write(atMs: number, pieces: AsyncIterable<Uint8Array>, getLabel: () => BackupLabel): Promise<number> {
@@ -130,10 +147,12 @@ export class BackupDirectory implements BackupStorage {
     }
   }
 
-  async prune(keep: number, origin: ClusterId, covered: ClusterIndexes): Promise<string[]> {
+  async prune({ origin, covered, damaged, keep, keepDays, nowMs }: FileRetention): Promise<string[]> {
     const { within, abandoned } = compareFiles(await this.#list(), origin, covered)
-    for (const { name } of within.slice(keep))
-      await this.#files.run('rm', join(this.#path, name), { force: true })
+    const intact = within.filter(({ name }) => name !== damaged)
+    const kept = new Set([...intact.slice(0, keep), ...selectDaily(intact.toReversed(), keepDays, nowMs)])
+    for (const file of within)
+      if (!kept.has(file)) await this.#files.run('rm', join(this.#path, file.name), { force: true })
     return abandoned
   }
 

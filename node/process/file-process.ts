@@ -12,20 +12,26 @@ const script = `
     await using file = await fs.open(path, 'r')
     await file.sync()
   }
+  const read = async (path, position, length) => {
+    await using file = await fs.open(path, 'r')
+    const { buffer, bytesRead } = await file.read(Buffer.alloc(length), { position })
+    return buffer.subarray(0, bytesRead)
+  }
   process.on('disconnect', () => process.kill(process.pid, 'SIGKILL'))
   for (const signal of ['SIGHUP', 'SIGINT', 'SIGTERM']) process.on(signal, () => undefined)
   process.on('message', ({ id, method, args }) =>
-    (method === 'fsync' ? fsync : fs[method])(...args).then(
+    ({ fsync, read }[method] ?? fs[method])(...args).then(
       (value) => process.send({ id, value }),
       ({ message, code }) => process.send({ id, error: { message, code } }),
     ))`
 
 type WriteOptions = { readonly mode: number; readonly flag?: 'a' | 'wx'; readonly flush?: boolean }
 
-/** The operations of the child: those of `node:fs/promises` that take paths, and `fsync` of a file or directory. */
+/** The operations of the child: those of `node:fs/promises` that take paths, and `fsync` and `read` by path. */
 type Operations = {
   fsync(path: string): void
   mkdir(path: string, options: { readonly recursive: true; readonly mode: number }): unknown
+  read(path: string, position: number, sizeBytes: number): Uint8Array
   readFile(path: string, encoding: 'utf8'): string
   readdir(path: string): string[]
   rename(from: string, to: string): void

@@ -85,6 +85,22 @@ export const nodeFlags = {
     help: 'file with the --smtp-url, or empty for none; SIGHUP reloads it',
     optional: true,
   },
+  'heartbeat-url': {
+    value: 'URL',
+    help: 'URL of a monitor, which one node requests every minute; other users can see a command line, so prefer the variable or the file',
+    optional: true,
+  },
+  'heartbeat-url-file': {
+    value: 'FILE',
+    help: 'file with the --heartbeat-url, or empty for none; SIGHUP reloads it',
+    optional: true,
+  },
+  'alert-after': {
+    value: 'TIME',
+    help: 'how long a trouble must last until the owners get an e-mail',
+    schema: duration.refine((ms) => ms >= 1_000 && ms <= 3_600_000, 'from 1s to 1h'),
+    fallback: '5m',
+  },
   'stripe-key-file': {
     value: 'FILE',
     help: 'Stripe’s secret key, the same on all nodes; enables payments through Stripe Checkout',
@@ -264,6 +280,8 @@ export function checkFlags(given: ParsedFlags, hostName = hostname()) {
     throw new UsageError('--payment-url: give --public-url too, for the return link')
   if (given.smtpUrl !== null && given.smtpUrlFile !== null)
     throw new UsageError('--smtp-url and --smtp-url-file: give only one')
+  if (given.heartbeatUrl !== null && given.heartbeatUrlFile !== null)
+    throw new UsageError('--heartbeat-url and --heartbeat-url-file: give only one')
   checkStripeFlags(given)
   return {
     ...given,

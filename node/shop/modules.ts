@@ -2,6 +2,7 @@ import { defineApplication } from '../core/application.ts'
 import type { StoresOf } from '../core/state/databases.ts'
 import { featureLevel } from '../util/feature-level.ts'
 import { accountsModule } from './accounts/module.ts'
+import { alertsModule } from './alerts/module.ts'
 import { auditModule } from './audit/module.ts'
 import { backupModule } from './backup/module.ts'
 import { cartsModule } from './carts/module.ts'
@@ -66,6 +67,7 @@ export const application = defineApplication({
     backupModule,
     monitoringModule,
     restartsModule,
+    alertsModule,
   ],
 })
 

@@ -31,6 +31,7 @@ export const errorCodes = [
   'no-primary',
   'no-home',
   'behind',
+  'unhealthy',
   'overloaded',
   'disk-full',
   'storage-failed',

@@ -78,7 +78,7 @@ test('primary transfers the role to the named node', async () => {
   }
 })
 
-test('status --wait and backup fail fast if an image is unavailable', { tags: 'scale' }, async () => {
+test('status, backup and restore fail fast if an image is unavailable', { tags: 'scale' }, async () => {
   const { app, cluster } = await startShop({ nodes: 1 })
   const there = ['--url', `http://127.0.0.1:${(await app.app.listen('127.0.0.1', 0)).port}`]
   const images = [{ src: `/pictures/${'0'.repeat(32)}/320x320.webp`, alt: '' }]
@@ -89,9 +89,11 @@ test('status --wait and backup fail fast if an image is unavailable', { tags: 's
     () => expect(cluster.host('n1').api.cluster.view().condition.state).toBe('troubled'),
     waitTimeoutMs,
   )
+  expect((await souk('status', ...there)).exitCode).toBe(1)
   await expect(souk('status', '--wait', '1h', ...there)).rejects.toThrow('on no live member (images: 1)')
   await expect(souk('backup', file('partial.backup'), ...there)).rejects.toThrow('but is incomplete')
   expect(existsSync(file('partial.backup'))).toBe(true)
+  expect((await souk('restore', file('partial.backup'))).exitCode).toBe(1)
 })
 
 test('remove and drain wait until every other member has the images', async () => {

@@ -90,6 +90,7 @@ test('the replicated modules use Unicode tables only where another version of th
       'node/shop/content/content-page.ts',
     ],
     'the result is compared only with the ASCII names of HTML': ['node/shop/catalog/image-urls.ts'],
+    'the text of an alert goes into an e-mail, and never into the log': ['node/shop/alerts/text.ts'],
     'the names of nodes and flags are ASCII': [
       'node/shop/monitoring/health.ts',
       'node/shop/monitoring/stats-history.ts',

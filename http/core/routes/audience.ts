@@ -18,7 +18,7 @@ type Port = { readonly publicAccess: PublicAccess | null }
  * ways.
  */
 const forOperators = /^\/(metrics|cluster|admin|api\/cluster|api\/admin)(\/|$)/
-const forProbes = /^\/(healthz|readyz)$/
+const forProbes = /^\/(healthz|readyz|statusz)$/
 
 /** Returns whether a route is for staff or operators, and so is not served on a port for shoppers only. */
 export function isForOperators(path: string): boolean {

@@ -214,6 +214,13 @@ export const problemKinds = {
     remedy: 'Try again after Retry-After, or at another server.',
     retryAfterSeconds: 1,
   },
+  unhealthy: {
+    status: 503,
+    title: 'Unhealthy',
+    meaning: 'The shop has a trouble that its operator should look at. It may well be selling as usual.',
+    remedy: 'The operator runs `souk status`, or opens /cluster.',
+    retryAfterSeconds: 60,
+  },
   overloaded: {
     status: 503,
     title: 'Overloaded',

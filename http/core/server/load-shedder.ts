@@ -19,7 +19,7 @@ export const requestsInFlightMax = 2_000
 
 /** The paths that load shedding never rejects, because operators need them during an overload. */
 const exemptPaths =
-  /^\/(healthz|readyz|metrics|cluster|api\/cluster(\/events|\/history)?|(api\/)?admin\/(cluster\/[^?]*|log-level|login|log-on))(\?|$)/
+  /^\/(healthz|readyz|statusz|metrics|cluster|api\/cluster(\/events|\/history)?|(api\/)?admin\/(cluster\/[^?]*|log-level|login|log-on))(\?|$)/
 
 const overloaded = new StaticError(
   new SoukError('overloaded', 'this server is overloaded; nothing was changed'),

@@ -28,6 +28,7 @@ export const stepIds = [
   'payment',
   'email',
   'legal',
+  'alerts',
 ] as const
 /** A step of the checklist. */
 export type StepId = (typeof stepIds)[number]
@@ -144,6 +145,12 @@ function checkLegal({ node }: AppContext): string | null {
   return missing.length === 0 ? null : t('Missing: {pages}.', { pages: formatList(missing) })
 }
 
+function checkAlerts({ node }: AppContext): string | null {
+  const { testedAt, recipients } = node.alerts.status()
+  if (testedAt !== null && recipients.length > 0 && node.mail.isConfigured()) return null
+  return t('Make sure that you hear of it when a server or a backup fails.')
+}
+
 type Check = (shop: AppContext, sample: SampleCounts) => string | null
 
 const definitions: { readonly [id in StepId]: readonly [title: string, path: string, check: Check] } = {
@@ -156,11 +163,15 @@ const definitions: { readonly [id in StepId]: readonly [title: string, path: str
   payment: [msg('Choose how you get paid'), '/admin/payments', checkPayment],
   email: [msg('Set up email'), '/admin/mail', checkEmail],
   legal: [msg('Add your legal pages'), '/admin/legal', checkLegal],
+  alerts: [msg('Send a test alert'), '/admin/alerts', checkAlerts],
 }
 
-/** Returns whether a step can be skipped. A merchant who charges no tax says why, because invoices must. */
+/**
+ * Returns whether a step can be skipped. A merchant who charges no tax says why, because invoices must. Without alerts,
+ * failover hides the first failure until the second.
+ */
 export function isSkippable(id: StepId): boolean {
-  return id !== 'tax'
+  return id !== 'tax' && id !== 'alerts'
 }
 
 /** Returns the checklist. It needs no primary. */
@@ -180,7 +191,12 @@ export async function readChecklist(shop: AppContext): Promise<Checklist> {
 /** Skips a step, or takes the skip back. @throws `invalid-request`, and like a setting's write */
 export async function setSkipped({ node }: AppContext, id: StepId, isSkipped: boolean): Promise<void> {
   if (isSkipped && !isSkippable(id))
-    throw invalidField('step', t('tax can’t be skipped; add a rate of 0% with the reason for no tax'))
+    throw invalidField(
+      'step',
+      id === 'tax'
+        ? t('tax can’t be skipped; add a rate of 0% with the reason for no tax')
+        : t('the test alert can’t be skipped'),
+    )
   await node.settings.update(skippedSetting, (ids) => [
     ...ids.filter((other) => other !== id),
     ...(isSkipped ? [id] : []),

@@ -37,7 +37,7 @@ type Rows = PaymentRows & NoteRows & ClusterRows & RedirectRows
 type Describe<Body = never> = (rows: Rows, body: Body) => (result: unknown) => Audited[]
 
 /** The settings that a node changes by itself, even in the course of a request. */
-const unauditedSettings = new Set([apiKeyUsesName, 'acme', 'mail-run'])
+const unauditedSettings = new Set([apiKeyUsesName, 'acme', 'mail-run', 'alert-test'])
 /** The fields whose values are recorded, by setting. Of any other setting, only the names of fields are: it may have secrets. */
 const shownFields = new Map([
   ...[

@@ -6,7 +6,7 @@
  * The order is carts, the snapshot of `shop.db`, images, summary. The last part is the SHA-256 of all preceding bytes.
  */
 
-import { createHash } from 'node:crypto'
+import { createHash, type Hash } from 'node:crypto'
 import { zstdCompressSync, zstdDecompressSync } from 'node:zlib'
 import { z } from 'zod'
 import { formerMemberSchema } from '../../core/cluster/timelines/timelines-table.ts'
@@ -19,6 +19,7 @@ const magic = Buffer.from('soukbak')
 const fileHeader = Buffer.of(...magic, formatVersion)
 const kinds = ['digest', 'carts', 'shop', 'summary', 'image'] as const
 const headerSizeBytes = 5
+const digestSizeBytes = 32
 /**
  * Maximum size of one section of a backup file. Valid sections are much smaller. The limit keeps a corrupt length field
  * from exhausting memory.
@@ -76,6 +77,11 @@ function encodeHeader({ kind, bytes }: Part): Buffer {
   return head
 }
 
+function encodeDigestPart(digest: Hash): Buffer {
+  const end: Part = { kind: 'digest', bytes: digest.digest() }
+  return Buffer.concat([encodeHeader(end), end.bytes])
+}
+
 /** Yields the bytes of a backup file: its header, the given parts, and the checksum. */
 export async function* encodeBackup(parts: AsyncIterable<Part>): AsyncGenerator<Uint8Array> {
   const digest = createHash('sha256').update(fileHeader)
@@ -86,8 +92,7 @@ export async function* encodeBackup(parts: AsyncIterable<Part>): AsyncGenerator<
     yield head
     yield part.bytes
   }
-  const end: Part = { kind: 'digest', bytes: digest.digest() }
-  yield Buffer.concat([encodeHeader(end), end.bytes])
+  yield encodeDigestPart(digest)
 }
 
 /** Yields the pieces joined into blocks of at least `sizeBytesMin`, and the rest. */
@@ -105,6 +110,22 @@ export async function* joinPieces(
     sizeBytes = 0
   }
   yield Buffer.concat(block)
+}
+
+/** Reads a backup file of any release, and returns whether it ends with the checksum of its other bytes. */
+export async function matchesDigest(
+  pieces: AsyncIterable<Uint8Array>,
+): Promise<{ readonly isIntact: boolean; readonly sizeBytes: number }> {
+  const digest = createHash('sha256')
+  let tail = Buffer.alloc(0)
+  let sizeBytes = 0
+  for await (const piece of pieces) {
+    const bytes = Buffer.concat([tail, piece])
+    tail = bytes.subarray(-headerSizeBytes - digestSizeBytes)
+    digest.update(bytes.subarray(0, bytes.byteLength - tail.byteLength))
+    sizeBytes += piece.byteLength
+  }
+  return { isIntact: tail.equals(encodeDigestPart(digest)), sizeBytes }
 }
 
 function corruptBackup(reason: string): SoukError {

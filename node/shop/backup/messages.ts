@@ -83,3 +83,17 @@ export type BucketReport = z.infer<typeof bucketReportSchema>
 
 /** The report of a member whose `--backup-to` is a bucket. */
 export const bucketHeartbeat = fields(heartbeatSchema, { bucket: bucketReportSchema.optional() })
+
+const damageSchema = z.object({
+  reason: text().max(300),
+  /** The key of the damaged object or the name of the damaged file, or null if something is missing. */
+  name: text().max(300).nullable(),
+  foundAtMs: index,
+  /** When the newest state could be restored again, or null until then. */
+  repairedAtMs: index.nullable(),
+})
+/** Damage that a member has found in `--backup-to`. Its times are those of the calendar. */
+export type Damage = z.infer<typeof damageSchema>
+
+/** The latest damage that a member knows of. */
+export const damageHeartbeat = fields(heartbeatSchema, { backupDamage: damageSchema.optional() })

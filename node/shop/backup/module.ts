@@ -10,7 +10,14 @@ import { guardBucket, watchBucket } from './bucket/fencing.ts'
 import type { BucketSettings } from './bucket/port.ts'
 import { BucketProgress } from './bucket/progress.ts'
 import { BucketWriter } from './bucket/writer.ts'
-import { backupCartsRpc, backupHeartbeat, backupOpenRpc, bucketHeartbeat } from './messages.ts'
+import { BackupDamage } from './damage.ts'
+import {
+  backupCartsRpc,
+  backupHeartbeat,
+  backupOpenRpc,
+  bucketHeartbeat,
+  damageHeartbeat,
+} from './messages.ts'
 import { BackupScheduler, type ScheduleSettings } from './schedule.ts'
 
 /** Where this node backs up to: a directory (`schedule`), a bucket (`continuous`), or neither. */
@@ -23,7 +30,7 @@ export type BackupPorts = {
 export const backupModule = defineModule({
   name: 'backup',
   needs: [catalogModule, imagesModule, accountsModule, ordersModule, eventsModule],
-  fields: [backupHeartbeat, bucketHeartbeat],
+  fields: [backupHeartbeat, bucketHeartbeat, damageHeartbeat],
   rpcs: [backupOpenRpc, backupCartsRpc],
   digest: null,
   snapshotStats: {
@@ -34,13 +41,22 @@ export const backupModule = defineModule({
   counters: {
     backup_uploaded_bytes_total: 'Bytes that this node uploaded to the backup bucket.',
     backup_errors_total: 'Attempts of this node to use the backup bucket that failed.',
+    backup_verified_bytes_total: 'Bytes of backups that this node read again to verify them.',
+    backup_damages_total: 'Times that this node found the backup damaged, or objects missing.',
     backups_taken_total: 'Scheduled backups (--backup-every) that this node took.',
     backups_failed_total: 'Scheduled backups that failed.',
     backups_incomplete_total: 'Backups that lack images, or the carts of an unresponsive member.',
   },
   create: (core, services, { schedule = null, continuous = null }: BackupPorts) => {
     const backups = new BackupService({ ...core, ...services })
-    const backupScheduler = new BackupScheduler({ ...core, backups, schedule, erased: services.users.erased })
+    const backupDamage = new BackupDamage(core, schedule !== null || continuous !== null)
+    const backupScheduler = new BackupScheduler({
+      ...core,
+      backups,
+      backupDamage,
+      schedule,
+      erased: services.users.erased,
+    })
     core.metrics.collect(({ gauge }) => {
       const age = backupScheduler.age()
       if (age === null) return
@@ -65,7 +81,7 @@ export const backupModule = defineModule({
     if (continuous !== null) watchBucket(core, continuous.bucket)
     const guarded = continuous && { ...continuous, bucket: guardBucket(core, continuous.bucket) }
     const bucketWriter =
-      guarded === null ? {} : new BucketWriter({ ...core, ...services, ...guarded, backups, progress })
-    return { backups, backupScheduler, beacons, bucketProgress: progress, bucketWriter }
+      guarded === null ? {} : new BucketWriter({ ...core, ...services, ...guarded, backups, backupDamage, progress })
+    return { backups, backupDamage, backupScheduler, beacons, bucketProgress: progress, bucketWriter }
   },
 })

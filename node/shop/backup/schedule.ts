@@ -7,6 +7,8 @@ import type { ClusterId, LogIndex, MemberId, OrderId, UserId } from '../../util/
 import { every, pause } from '../../util/timing.ts'
 import type { BackupService } from './backups.ts'
 import type { BeaconStore } from './beacons.ts'
+import type { BackupDamage } from './damage.ts'
+import { FileVerifier, type BackupFiles } from './file-verifier.ts'
 import { abandonedMax, backupHeartbeat } from './messages.ts'
 import {
   shouldTakeBackup,
@@ -31,20 +33,24 @@ const recordRetryDelayMs = 30_000
 /** What a backup file holds: the log of `cluster`, of the shop `origin`, through `index`. */
 export type BackupLabel = { readonly origin: ClusterId; readonly cluster: ClusterId; readonly index: LogIndex }
 
+/** Which files stay. Only those of the shop `origin` that end within `covered` are ever deleted. */
+export type FileRetention = Required<Pick<ScheduleSettings, 'keep' | 'keepDays'>> & {
+  readonly origin: ClusterId
+  readonly covered: ClusterIndexes
+  /** The name of a file that must take the place of no intact one. */
+  readonly damaged: string | null
+  readonly nowMs: number
+}
+
 /** Stores backup files in the order in which they were written, whatever their dates. Every call ends, if only by a timeout. */
-export interface BackupStorage extends BeaconStore {
-  /** Returns the date of the backup that was written last, or 0 if there is none. */
-  newestAtMs(): Promise<number>
+export interface BackupStorage extends BeaconStore, BackupFiles {
   /**
    * Writes a backup atomically and returns its size in bytes. Calls `getLabel` after the last piece. Leaves no
    * file behind on failure.
    */
   write(atMs: number, pieces: AsyncIterable<Uint8Array>, getLabel: () => BackupLabel): Promise<number>
-  /**
-   * Deletes the backups of the shop `origin` that end within `covered`, except the `keep` that were written
-   * last. Returns the name of the newest file of each cluster of the shop that goes beyond `covered`.
-   */
-  prune(keep: number, origin: ClusterId, covered: ClusterIndexes): Promise<string[]>
+  /** Deletes old backups. Returns the name of the newest file of each cluster that goes beyond `covered`. */
+  prune(retention: FileRetention): Promise<string[]>
   /** Durably records the erasure of users and orders, so that restoring an older backup erases them again. */
   noteErased(ids: readonly (UserId | OrderId)[]): Promise<void>
 }
@@ -53,11 +59,14 @@ export interface BackupStorage extends BeaconStore {
 export type ScheduleSettings = {
   readonly everyMs: number
   readonly keep: number
+  /** For how many days the first backup of each day is kept too. The default is 0. */
+  readonly keepDays?: number
   readonly storage: BackupStorage
 }
 
 type ScheduleContext = Core & {
   readonly backups: Pick<BackupService, 'take' | 'isTaking'>
+  readonly backupDamage: BackupDamage
   /** Null if this node takes no scheduled backups. */
   readonly schedule: ScheduleSettings | null
   /** Emitted when a user or an order is erased. */
@@ -95,11 +104,12 @@ export class BackupScheduler {
   start(): void {
     const { schedule, clock } = this.#context
     if (schedule === null) return
+    const verifier = new FileVerifier(this.#context, schedule)
     schedule.storage
-      .newestAtMs()
-      .then((newestAtMs) => (this.#newestAtMs = newestAtMs))
+      .findNewest()
+      .then((newest) => (this.#newestAtMs = newest?.atMs ?? 0))
       .catch((error: unknown) => this.#logError(error, 'could not list the backups in --backup-to'))
-      .finally(() => every(clock, pollIntervalMs, () => this.#poll(schedule)))
+      .finally(() => every(clock, pollIntervalMs, () => this.#poll(schedule, verifier)))
   }
 
   /** Returns the age of the cluster's newest backup and the interval, or null if this node takes no scheduled backups. */
@@ -171,15 +181,21 @@ export class BackupScheduler {
     return candidates.toSorted((one, other) => Number(one.id === primary) - Number(other.id === primary))
   }
 
-  #poll(schedule: ScheduleSettings): void {
-    const { selfId, failureDetector, clock, fence } = this.#context
+  #poll(schedule: ScheduleSettings, verifier: FileVerifier): void {
+    const { selfId, failureDetector, clock, backupDamage, fence } = this.#context
     // Until every member has sent a heartbeat, this node may not know of the newest backup.
     if (this.#isTaking || fence.isCopy() || !failureDetector.isWarmedUp()) return
     const nowMs = clock.monotonicMs()
-    const isDue = this.#ageMs() >= schedule.everyMs
+    const candidates = this.#candidates()
+    // Members need not share the directory, so the one that has the newest backup verifies it.
+    const live = candidates.filter(({ isAlive }) => isAlive)
+    const newestAtMs = newestBackupAtMs(live)
+    if (newestAtMs > 0 && live.find((one) => one.newestAtMs === newestAtMs)?.id === selfId)
+      verifier.poll(newestAtMs)
+    const isDue = this.#ageMs() >= schedule.everyMs || backupDamage.unrepaired() !== null
     this.#dueSinceMs = isDue ? (this.#dueSinceMs ?? nowMs) : null
     if (this.#dueSinceMs === null) return
-    if (!shouldTakeBackup(selfId, this.#candidates(), nowMs - this.#dueSinceMs, schedule.everyMs)) return
+    if (!shouldTakeBackup(selfId, candidates, nowMs - this.#dueSinceMs, schedule.everyMs)) return
     this.#isTaking = true
     this.#take(schedule)
       .catch((error: unknown) => {
@@ -196,9 +212,10 @@ export class BackupScheduler {
       })
   }
 
-  async #take({ storage, keep }: ScheduleSettings): Promise<void> {
-    const { backups, clusterTime, clock, metrics, logger, stores, fence } = this.#context
+  async #take({ storage, keep, keepDays = 0 }: ScheduleSettings): Promise<void> {
+    const { backups, backupDamage, clusterTime, clock, metrics, logger, stores, fence } = this.#context
     if ((await fence.permit()) !== null) return
+    const damage = backupDamage.unrepaired()
     const beganMs = clock.monotonicMs()
     const atMs = getTrustedMs(clusterTime)
     let index = 0
@@ -208,11 +225,19 @@ export class BackupScheduler {
     const cluster = stores.shop.clusterId()!
     const sizeBytes = await storage.write(atMs, pieces, () => ({ origin: timelines.origin()!, cluster, index }))
     this.#newestAtMs = atMs
+    if (damage !== null) backupDamage.markRepaired(damage)
     metrics.add('backups_taken_total')
     logger.info({ sizeBytes, tookMs: Math.round(clock.monotonicMs() - beganMs) }, 'took a backup')
     try {
-      const covered = { ...timelines.current()?.replaces, [cluster]: Infinity }
-      this.#abandonedFiles = (await storage.prune(keep, timelines.origin()!, covered)).slice(0, abandonedMax)
+      const abandoned = await storage.prune({
+        origin: timelines.origin()!,
+        covered: { ...timelines.current()?.replaces, [cluster]: Infinity },
+        damaged: backupDamage.latest()?.name ?? null,
+        keep,
+        keepDays,
+        nowMs: atMs,
+      })
+      this.#abandonedFiles = abandoned.slice(0, abandonedMax)
     } catch (error) {
       this.#logError(error, 'could not delete an old backup')
     }

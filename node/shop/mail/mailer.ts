@@ -5,6 +5,7 @@ import type { Run } from '../events/delivery/delivery.ts'
 import { Dispatcher, tickIntervalMs } from '../events/delivery/dispatcher.ts'
 import { collectReports, mergeDeliveries } from '../events/delivery/history.ts'
 import { MailChannel, mailRunSetting, type MailContext } from './channel.ts'
+import { outcomes } from './classify.ts'
 import { audiences, mailSetting, type Audience, type Mail } from './mail.ts'
 import { mailReportRpc, resendMailRpc } from './messages.ts'
 import type { SendMail } from './port.ts'
@@ -61,6 +62,20 @@ export class MailService {
     return this.isOn() && this.#context.settings.read(mailSetting).value.senderAddress !== null
   }
 
+  /** Returns true if this node has an SMTP server and a sender address. Unlike `isOn`, that takes no log entry. */
+  canSend(): boolean {
+    const { smtp, settings } = this.#context
+    return smtp() !== null && settings.read(mailSetting).value.senderAddress !== null
+  }
+
+  /** On the primary, returns why and for how long all e-mails have been waiting. Otherwise null. */
+  findOutage(): { readonly problem: MailProblem; readonly forMs: number } | null {
+    const { failingMs } = this.counts()
+    const problem = failingMs > 0 ? this.#findProblem(this.#report()) : null
+    if (problem === null || outcomes[problem] !== 'unavailable') return null
+    return { problem, forMs: Math.round(failingMs) }
+  }
+
   /** Asks all members about e-mail. */
   async status(): Promise<MailStatus> {
     const reports = [this.#report(), ...(await collectReports(this.#context, mailReportRpc, {}))]
@@ -89,6 +104,11 @@ export class MailService {
     const { problem, answer } = await this.#channel.sendOnce(mail)
     if (problem !== null) this.#context.logger.warn({ reason: answer }, 'failed to send an e-mail to staff')
     return problem === null
+  }
+
+  /** Like `sendOnce`, but returns the problem instead of logging it. Attempts with one `key` share a Message-ID. */
+  async sendDirectly(mail: Mail, key: string): Promise<Pick<MailDelivery, 'problem' | 'answer'>> {
+    return await this.#channel.sendOnce(mail, key)
   }
 
   /**

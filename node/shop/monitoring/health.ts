@@ -4,6 +4,7 @@ import { targetVoterCount } from '../../core/cluster/voters.ts'
 import { quorumSize } from '../../core/raft/quorum.ts'
 import { formatDuration } from '../../util/durations.ts'
 import type { BucketStatus } from '../backup/bucket/progress.ts'
+import type { Damage } from '../backup/messages.ts'
 import type { CertificateStatus } from '../certificates/certificates.ts'
 import type { SelfReport } from './event.ts'
 import { findLagIssues, findReplicationIssues } from './replication-issues.ts'
@@ -35,6 +36,11 @@ export type HealthIssue = {
     | 'wrong-clock'
     | 'backup-behind'
     | 'backup-overdue'
+    | 'backup-damaged'
+    | 'backup-repaired'
+    | 'mail-failing'
+    | 'alerts-failing'
+    | 'heartbeat-failing'
     | 'few-voters'
     | 'unavailable'
     | 'replicating'
@@ -103,6 +109,9 @@ export type HealthInput = {
   readonly failingBackups?: readonly string[]
   /** The clusters in the bucket, and the files in the backup directory, with changes that this shop lacks. */
   readonly abandoned?: { readonly clusters: readonly string[]; readonly files: readonly string[] }
+  readonly backupDamage?: Damage | null
+  /** The issues that other modules have found. */
+  readonly added?: readonly HealthIssue[]
   /** This node's TLS certificate, if it serves HTTPS. */
   readonly certificate?: CertificateStatus | null
   /** Pairs of live members that can't reach each other directly. */
@@ -130,12 +139,15 @@ export function computeHealth(input: HealthInput): Health {
     ...groupMemberIssues(input),
     ...describeCutLinks(input),
     findVoterShortage(input),
+    findBackupDamage(input),
     findBackupLag(input),
     findOverdueBackup(input),
     findAbandonedBackup(input),
     ...findReplicationIssues(collectReports(input.members)),
     findCertificateIssue(input),
+    ...(input.added ?? []),
     findSkippedEntry(input),
+    findBackupRepair(input),
   ].filter((trouble) => trouble !== null)
   const [worst] = troubles
   const state = blocking !== null ? 'waiting' : worst === undefined ? 'well' : 'troubled'
@@ -314,6 +326,8 @@ function findClockJump({ doubtedDates: dates }: HealthInput): HealthIssue | null
   }
 }
 
+const damageGuide = 'docs/operating.md, “A damaged backup”'
+
 function findBackupLag({ bucket }: HealthInput): HealthIssue | null {
   if (bucket?.isBehind !== true) return null
   const { ageMs, error } = bucket
@@ -324,6 +338,26 @@ function findBackupLag({ bucket }: HealthInput): HealthIssue | null {
     nodes: [],
     sentence: `The backup to the bucket is ${error === null ? 'behind' : 'failing'}: ${copy}.`,
     remedy: `${error === null ? 'An upload is slow' : `Cause: ${error}`}. The nodes keep trying, and the shop is not affected.`,
+  }
+}
+
+function findBackupDamage({ backupDamage: damage }: HealthInput): HealthIssue | null {
+  if (damage?.repairedAtMs !== null) return null
+  return {
+    kind: 'backup-damaged',
+    nodes: [],
+    sentence: `The backup is damaged: ${damage.reason}.`,
+    remedy: `The nodes are replacing it. Meanwhile, save a copy with souk backup FILE (${damageGuide}).`,
+  }
+}
+
+function findBackupRepair({ backupDamage: damage = null }: HealthInput): HealthIssue | null {
+  if (damage === null || damage.repairedAtMs === null) return null
+  return {
+    kind: 'backup-repaired',
+    nodes: [],
+    sentence: `The backup was damaged within the last hour: ${damage.reason}.`,
+    remedy: `The newest state can be restored again, but earlier ones may be lost. Find out what changed --backup-to (${damageGuide}).`,
   }
 }
 

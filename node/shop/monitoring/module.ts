@@ -17,6 +17,8 @@ import { StatusReporter } from './status.ts'
 function createClusterApi(status: StatusReporter, { control, failedEntries, upgrades }: Core) {
   return {
     view: () => status.view(),
+    health: () => status.health(),
+    addHealthCheck: status.addCheck.bind(status),
     ready: () => status.ready(),
     confirmClocks: control.confirmClocks.bind(control),
     /** Finalizes the upgrade, and returns where it stands. */
@@ -45,9 +47,15 @@ export const monitoringModule = defineModule({
   rpcs: [clusterEventsRpc],
   digest: null,
   counters: { terms_won_total: 'Times that this node became primary.' },
-  create: (core, { backupScheduler, bucketProgress, certificates }) => {
+  create: (core, { backupDamage, backupScheduler, bucketProgress, certificates }) => {
     provideSelfReport(core)
-    const status = new StatusReporter({ ...core, backupScheduler, bucketProgress, certificates })
+    const status = new StatusReporter({
+      ...core,
+      backupDamage,
+      backupScheduler,
+      bucketProgress,
+      certificates,
+    })
     core.metrics.collect(statusCollector(status))
     const clusterEvents = new ClusterEvents(core)
     const statsHistory = new StatsHistory(core)

@@ -7,6 +7,7 @@ import type { Core } from '../../core/wiring.ts'
 import { SoukError } from '../../util/errors.ts'
 import type { MemberId, NodeName } from '../../util/ids.ts'
 import type { BucketProgress } from '../backup/bucket/progress.ts'
+import type { BackupDamage } from '../backup/damage.ts'
 import type { BackupScheduler } from '../backup/schedule.ts'
 import { cartsHeartbeat } from '../carts/messages.ts'
 import type { CertificateService } from '../certificates/certificates.ts'
@@ -17,6 +18,7 @@ import {
   type HealthInput,
   findMemberIssues,
   type Health,
+  type HealthIssue,
   type MemberState,
 } from './health.ts'
 import { readSelfReport } from './self-report.ts'
@@ -32,6 +34,7 @@ export type ClusterView = ReturnType<StatusReporter['view']>
 
 type StatusReporterOptions = Core<{ readonly orders: OrderTable }> & {
   readonly backupScheduler: Pick<BackupScheduler, 'listFailing' | 'listAbandoned'>
+  readonly backupDamage: Pick<BackupDamage, 'latest'>
   readonly certificates: CertificateService
   readonly bucketProgress: Pick<BucketProgress, 'status' | 'listAbandoned'>
 }
@@ -39,9 +42,15 @@ type StatusReporterOptions = Core<{ readonly orders: OrderTable }> & {
 /** Builds the responses of `/api/cluster` and `/readyz` from local state and heartbeats. */
 export class StatusReporter {
   readonly #options: StatusReporterOptions
+  readonly #checks: (() => readonly HealthIssue[])[] = []
 
   constructor(options: StatusReporterOptions) {
     this.#options = options
+  }
+
+  /** Adds a source of health issues, for a module that itself needs this one. It must be cheap. */
+  addCheck(check: () => readonly HealthIssue[]): void {
+    this.#checks.push(check)
   }
 
   /** Returns the response of `/api/cluster`. The OpenAPI document describes its fields. */
@@ -158,6 +167,8 @@ export class StatusReporter {
         clusters: this.#options.bucketProgress.listAbandoned(),
         files: this.#options.backupScheduler.listAbandoned(),
       },
+      backupDamage: this.#options.backupDamage.latest(),
+      added: this.#checks.flatMap((check) => check()),
       doubtedDates: this.#findDoubtedDates(),
     })
   }

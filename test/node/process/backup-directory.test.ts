@@ -6,6 +6,7 @@ import { readdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { BackupDirectory, readErasedIds } from '../../../node/process/backup-directory.ts'
+import type { FileRetention } from '../../../node/shop/backup/schedule.ts'
 import { dayMs } from '../../../node/util/durations.ts'
 import { createAccountId, type ClusterId, type NodeName } from '../../../node/util/ids.ts'
 import { temporaryDirectory } from '../../fixtures/stores.ts'
@@ -15,6 +16,10 @@ const origin = 'a'.repeat(32) as ClusterId
 
 function label(shop: ClusterId, cluster = shop, index = 7) {
   return () => ({ origin: shop, cluster, index })
+}
+
+function retain(keep: number, more: Partial<FileRetention> = {}): FileRetention {
+  return { origin, covered: { [origin]: Infinity }, damaged: null, keep, keepDays: 0, nowMs: noon, ...more }
 }
 
 function open(path: string, node: string, timeoutMs?: number): BackupDirectory {
@@ -33,7 +38,7 @@ async function* pieces(...texts: (string | Error)[]): AsyncGenerator<Uint8Array>
 test('a backup is written atomically and is owner-only', async () => {
   const path = join(temporaryDirectory(), 'shared', 'back-ups')
   const [one, other] = ['n1', 'n2'].map((node) => open(path, node)) as [BackupDirectory, BackupDirectory]
-  expect(await one.newestAtMs()).toBe(0)
+  expect(await one.findNewest()).toBeNull()
   expect(await one.write(noon, pieces('ab', 'c'), label(origin))).toBe(3)
   const names: string[] = []
   const looking = async function* (): AsyncGenerator<Uint8Array> {
@@ -50,9 +55,22 @@ test('a backup is written atomically and is owner-only', async () => {
   await expect(one.write(noon + 2_000, pieces('e', new Error('no space')), label(origin))).rejects.toThrow(
     'no space',
   )
-  expect(await one.newestAtMs()).toBe(noon + 1_000)
-  await one.prune(1, origin, { [origin]: Infinity })
+  expect((await one.findNewest())?.atMs).toBe(noon + 1_000)
+  await one.prune(retain(1))
   expect(readdirSync(path)).toEqual(['notes.txt', 'shop-000002-20260131T120001Z-aaaaaaaa-aaaaaaaa-7.backup'])
+})
+
+test('a backup is read back in pieces, and a damaged one is deleted instead of an intact one', async () => {
+  const path = temporaryDirectory()
+  const directory = open(path, 'n1')
+  const texts = ['old', '0123456789'.repeat(250_000), 'new']
+  for (const text of texts) await directory.write(noon, pieces(text), label(origin))
+  const [old, damaged, newest] = readdirSync(path).toSorted()
+  const read = await Array.fromAsync(directory.read(damaged!))
+  expect(read).toHaveLength(3)
+  expect(Buffer.concat(read).toString()).toBe(texts[1])
+  await directory.prune(retain(2, { damaged: damaged! }))
+  expect(readdirSync(path).toSorted()).toEqual([old, newest])
 })
 
 test('a backup that a wrong clock has dated keeps its position in the listing, and is deleted in its turn', async () => {
@@ -65,7 +83,7 @@ test('a backup that a wrong clock has dated keeps its position in the listing, a
   for (const [text, days] of Object.entries({ future: 400, right: 0, past: -400 }))
     await directory.write(noon + days * dayMs, pieces(text), label(origin))
   expect(read()).toEqual(['future', 'right', 'past'])
-  await directory.prune(2, origin, { [origin]: Infinity })
+  await directory.prune(retain(2))
   expect(read()).toEqual(['right', 'past'])
 })
 
@@ -75,7 +93,7 @@ test('a shop deletes neither the backups of another shop nor those of 1.0.0-rc.1
   writeFileSync(join(path, 'shop-000007-20260101T000000Z.backup'), 'x')
   for (const shop of ['b'.repeat(32) as ClusterId, origin, origin])
     await directory.write(noon, pieces('x'), label(shop))
-  await directory.prune(1, origin, { [origin]: Infinity })
+  await directory.prune(retain(1))
   expect(readdirSync(path).toSorted()).toEqual([
     'shop-000007-20260101T000000Z.backup',
     'shop-000008-20260131T120000Z-bbbbbbbb-bbbbbbbb-7.backup',
@@ -89,7 +107,7 @@ test('the files of a replaced cluster are deleted only as far as its successor h
   const successor = 'c'.repeat(32) as ClusterId
   for (const index of [5, 7, 9]) await directory.write(noon, pieces('x'), label(origin, origin, index))
   await directory.write(noon, pieces('x'), label(origin, successor, 100))
-  const abandoned = await directory.prune(1, origin, { [origin]: 5, [successor]: Infinity })
+  const abandoned = await directory.prune(retain(1, { covered: { [origin]: 5, [successor]: Infinity } }))
   expect(abandoned).toEqual(['shop-000003-20260131T120000Z-aaaaaaaa-aaaaaaaa-9.backup'])
   expect(readdirSync(path).map((name) => /(\d+)\.backup/.exec(name)?.[1])).toEqual(['7', '9', '100'])
 })

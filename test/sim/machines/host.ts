@@ -124,6 +124,15 @@ export class Host {
   schedule: ScheduleSettings | null = null
   /** Renders its e-mails. A test node replaces it with its HTTP app's. */
   composeMail = composePlainMail
+  /** Names the shop and its owners in alerts. A test node replaces it with its HTTP app's. */
+  readShopProfile: NodeOptions['readShopProfile'] = () => ({
+    name: 'Shop',
+    url: 'https://shop.test',
+    owners: [],
+  })
+  /** `--alert-after`, from the next start on. */
+  alertAfterMs = 300_000
+  heartbeatUrl: string | null = null
   /** The ports for payments and for HTTPS, from the next start on. */
   ports: Pick<NodeOptions, 'stripeGateway' | 'hasPaymentPage' | 'https'> = { stripeGateway: null }
   /** The version that it reports, from the next start on. */
@@ -245,6 +254,9 @@ export class Host {
       smtp: () => (network.hasSmtp(this.name) ? sendMail : null),
       mailedEvents: featureParts.mailedEvents,
       composeMail: (event, audience) => this.composeMail(event, audience),
+      alertAfterMs: this.alertAfterMs,
+      heartbeatUrl: () => this.heartbeatUrl,
+      readShopProfile: () => this.readShopProfile(),
       signer: this.#keyring,
       currentTrace,
       currentActor,

@@ -138,6 +138,7 @@ export const clusterResponse = responseObject('Cluster', {
     .describe('Members that are still fetching data that may have only one replica'),
   backup: z
     .object({
+      location: z.string().describe('A hash of the bucket’s URL'),
       copiedAt: z.string().nullable().describe('The time of the newest copy, or null if none is known'),
       ageMs: z
         .int()

@@ -55,6 +55,16 @@ export const systemRoutes = [
       return { status: 'ready' }
     },
   }),
+  anybody.get('/statusz', {
+    summary: 'Probe for an uptime monitor: no live node sees any trouble. It never says which',
+    cost: 'free',
+    responses: { 200: z.object({ status: z.literal('ok') }) },
+    problems: ['unhealthy'],
+    handler: ({ shop }) => {
+      if (shop.node.alerts.hasTrouble()) throw new SoukError('unhealthy', 'the shop needs attention')
+      return { status: 'ok' }
+    },
+  }),
   anybody.get('/metrics', {
     summary: 'Get metrics in the Prometheus text format',
     cost: { budget: 'system', ms: 5 },

@@ -6,6 +6,7 @@ import type { AccountRows } from '../../accounts/accounts-table.ts'
 import type { ImageService } from '../../images/images.ts'
 import type { ImageInventory } from '../../images/inventory.ts'
 import type { BackupService } from '../backups.ts'
+import type { BackupDamage } from '../damage.ts'
 import { createKey, type TimelineId } from './keys.ts'
 import type { BucketSettings } from './port.ts'
 import type { BucketProgress } from './progress.ts'
@@ -18,6 +19,7 @@ export type BucketContext = Core<AccountRows> &
   BucketSettings & {
     readonly progress: BucketProgress
     readonly backups: Pick<BackupService, 'catchUp' | 'takeBase'>
+    readonly backupDamage: BackupDamage
     readonly images: Pick<ImageService, 'file'>
     readonly imageInventory: ImageInventory
   }

@@ -16,10 +16,12 @@ const compactionDelayMsMax = 20_000
 const waitingMax = 1_000
 
 /** The tasks of a writer, each of which runs and fails on its own. */
-export type Task = 'log' | 'images' | 'listing' | 'full' | 'retention'
+export type Task = 'log' | 'images' | 'listing' | 'full' | 'retention' | 'verification'
 
 /** The state of continuous backup, as `/api/cluster` shows it. */
 export type BucketStatus = {
+  /** Tells buckets apart, without naming them. See `hashBucketUrl`. */
+  readonly location: string
   /** The time of the newest state that can be restored, or null if none is known. */
   readonly copiedAt: string | null
   readonly ageMs: number | null
@@ -28,6 +30,11 @@ export type BucketStatus = {
   /** Why the last attempt failed, if no voter can use the bucket. */
   readonly error: string | null
   readonly isBehind: boolean
+}
+
+/** Returns the `location` of the bucket with this `s3://` URL. */
+export function hashBucketUrl(url: string): string {
+  return hash('sha256', url).slice(0, 8)
 }
 
 type Mark = { readonly index: LogIndex; readonly sinceMs: number }
@@ -56,7 +63,7 @@ export class BucketProgress {
 
   constructor(core: Core, bucket: Bucket | null) {
     this.#core = core
-    this.#urlHash = bucket && hash('sha256', bucket.url).slice(0, 8)
+    this.#urlHash = bucket && hashBucketUrl(bucket.url)
     if (bucket === null) return
     core.fields.provide(bucketHeartbeat, () => (this.#location === null ? {} : { bucket: this.#report() }))
     core.logReaders.add(() => {
@@ -150,7 +157,8 @@ export class BucketProgress {
     if (report === undefined) {
       const error = 'no live voter has this --backup-to'
       const isBehind = this.#core.failureDetector.isWarmedUp()
-      return this.#location === null ? null : { copiedAt: null, ageMs: null, lagMs: 0, error, isBehind }
+      const location = this.#location
+      return location === null ? null : { location, copiedAt: null, ageMs: null, lagMs: 0, error, isBehind }
     }
     const { copied, error, failingMs } = report
     // A report is up to two seconds old. A lag of 0 must still mean that this node has nothing newer.
@@ -159,6 +167,7 @@ export class BucketProgress {
       Number(this.#core.stores.shop.lastChange().index > (copied?.index ?? 0)),
     )
     return {
+      location: report.location,
       copiedAt: copied && formatInstant(copied.atMs),
       ageMs: copied && Math.round(Math.max(lagMs, getTrustedMs(this.#core.clusterTime) - copied.atMs)),
       lagMs,
@@ -200,7 +209,8 @@ export class BucketProgress {
       lagMs: Math.max(this.#elapsedMs(this.#waiting[0]?.sinceMs), this.#elapsedMs(this.imagesSinceMs)),
       isSlow: this.#elapsedMs(this.shippingSinceMs) > slowAfterMs,
       canWrite:
-        this.#core.raftDriver.halted === null && this.#failures.keys().every((task) => task === 'retention'),
+        this.#core.raftDriver.halted === null &&
+        this.#failures.keys().every((task) => task === 'retention' || task === 'verification'),
       error: (failure?.reason ?? this.#core.raftDriver.halted)?.slice(0, 300) ?? null,
       failingMs: this.#elapsedMs(failure?.sinceMs),
       abandoned: this.abandoned.slice(0, abandonedMax),

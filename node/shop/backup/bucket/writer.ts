@@ -18,6 +18,7 @@ import { computeEntryCrc } from './objects.ts'
 import { forEachConcurrently } from './port.ts'
 import type { Task } from './progress.ts'
 import { findExpired, findExpiredImages, findReach, isAbandoned, listCompleteBackups, segmentsMax } from './retention.ts'
+import { BucketVerifier } from './verifier.ts'
 
 const tickMs = 1_000
 /** Providers charge per request, so segments begin at every second tick at most. */
@@ -32,6 +33,7 @@ const retryDelaysMsMax: Record<Task, number> = {
   images: 5_000,
   full: 60_000,
   retention: 60_000,
+  verification: 60_000,
 }
 
 /** This shop's objects. */
@@ -46,6 +48,7 @@ export class BucketWriter {
   readonly #context: BucketContext
   readonly #log: LogShipper
   readonly #images: ImageShipper
+  readonly #verifier: BucketVerifier
   /** `nextMs` is the monotonic time before which a task does not start, and Infinity while it runs. */
   readonly #runs = new Map<Task, { nextMs: number; failures: number }>()
   /** What the last listing showed. `base` is the newest full backup, or null if a new one is needed at once. */
@@ -59,6 +62,7 @@ export class BucketWriter {
     this.#context = context
     this.#log = new LogShipper(context)
     this.#images = new ImageShipper(context)
+    this.#verifier = new BucketVerifier(context)
   }
 
   start(): void {
@@ -108,6 +112,9 @@ export class BucketWriter {
     // A snapshot is expensive, so none is made for a bucket that refuses even a segment.
     this.#run('full', isListed && !progress.isFailing('log'), () => this.#takeIfDue())
     this.#run('listing', isListingDue, () => this.#list())
+    this.#run('verification', isListed && this.#verifier.isDue, async () => {
+      if (await this.#verifier.verify()) this.#outdatedAtMs = clock.monotonicMs()
+    })
   }
 
   #run(task: Task, isDue: boolean, work: () => Promise<void>): void {
@@ -154,7 +161,7 @@ export class BucketWriter {
     const atMs = clock.monotonicMs()
     // A listing may miss segments that arrive while it runs.
     let expectedIndex = progress.shippedIndex
-    const listing = await this.#listShop()
+    const listing = await this.#verifier.inspect(() => this.#listShop())
     const { own, others } = listing
     const { replaces } = stores.shop.timelines.current() ?? {}
     progress.abandoned = others.filter((other) => isAbandoned(other, replaces)).map(({ cluster }) => cluster)

@@ -15,7 +15,7 @@ const untaxedElsewhere = taxRate('*', '0', { exemption: { reason: 'not-registere
 const product = { title: 'Sample', variants: [{ price: lamp.variants[0]!.price }] }
 
 async function openAdmin() {
-  const { app } = await startShop()
+  const { app, cluster } = await startShop()
   const send = async (method: string, path: string, json?: object) => {
     const response = await fetchFrom(app, `/api/admin/${path}`, {
       method,
@@ -28,7 +28,7 @@ async function openAdmin() {
   const read = async () => (await send('GET', 'setup')) as unknown as Checklist
   const listOpen = async () =>
     (await read()).steps.filter(({ status }) => status === 'open').map(({ id }) => id)
-  return { app, send, read, listOpen, clerk: await AdminClient.at(app) }
+  return { app, cluster, send, read, listOpen, clerk: await AdminClient.at(app) }
 }
 
 /** Opens a shop with the launcher's sample, but with three products. */
@@ -56,7 +56,7 @@ async function openSample() {
   return shop
 }
 
-const steps = ['storefront', 'products', 'seller', 'shipping', 'tax', 'payment', 'email', 'legal']
+const steps = ['storefront', 'products', 'seller', 'shipping', 'tax', 'payment', 'email', 'legal', 'alerts']
 
 test('the sample completes no step, and one click removes all of it but the rates', async () => {
   const { app, clerk, read, listOpen } = await openSample()
@@ -113,7 +113,7 @@ test('removing the sample keeps what the merchant added or edited', async () => 
     onDelivery: { enabled: false, instructions: '' },
   })
   expect(quotes.settings().value.seller).toEqual({ name: 'Ada', address: '1 Main St', taxId: '', note: '' })
-  expect(await listOpen()).toEqual(['storefront', 'shipping', 'tax', 'email', 'legal'])
+  expect(await listOpen()).toEqual(['storefront', 'shipping', 'tax', 'email', 'legal', 'alerts'])
 })
 
 test('sample rates count once they are kept, or deleted and entered again', async () => {
@@ -135,11 +135,12 @@ test('sample rates count once they are kept, or deleted and entered again', asyn
     'payment',
     'email',
     'legal',
+    'alerts',
   ])
 })
 
 test('the dashboard shows the checklist until every step is done or skipped', async () => {
-  const { app, clerk, send, read, listOpen } = await openAdmin()
+  const { app, cluster, clerk, send, read, listOpen } = await openAdmin()
   const isShown = async () => (await clerk.get('/admin')).text.includes('Get ready to sell')
   expect(await listOpen()).toEqual(steps)
   for (const { path } of (await read()).steps)
@@ -153,16 +154,25 @@ test('the dashboard shows the checklist until every step is done or skipped', as
   expect(await listOpen()).toContain('tax')
   await app.node.quotes.update((now) => ({ ...now, taxRates: [...now.taxRates.slice(1), untaxedElsewhere] }))
   await app.node.settings.update(contentPagesSetting, () => [{ name: 'law', title: 'Law', text: 'Text' }])
-  const pages = Object.fromEntries(legalPageKinds.map((kind) => [kind, 'law']))
-  await app.node.settings.update(legalSetting, (legal) => ({ ...legal, pages }))
-  expect([await listOpen(), await isShown()]).toEqual([['email'], true])
+  cluster.network.hasSmtp = () => true
+  await send('PUT', 'mail/settings', {
+    senderAddress: 'a@shop.test',
+    merchantAddress: 'b@shop.test',
+    revision: 0,
+  })
+  await send('POST', 'alerts/test')
+  await expect.poll(listOpen).toEqual(['legal'])
+  expect(await isShown()).toBe(true)
 
   expect((await clerk.post('/admin/setup/skip', { step: 'nothing' })).status).toBe(400)
-  await clerk.post('/admin/setup/skip', { step: 'email' })
+  await clerk.post('/admin/setup/skip', { step: 'legal' })
   expect([(await read()).ready, await isShown()]).toEqual([true, false])
-  expect((await clerk.get('/admin/setup')).text).toContain('Undo: Set up email')
-  await clerk.post('/admin/setup/unskip', { step: 'email' })
+  expect((await clerk.get('/admin/setup')).text).toContain('Undo: Add your legal pages')
+  await clerk.post('/admin/setup/unskip', { step: 'legal' })
   expect(await isShown()).toBe(true)
+  const pages = Object.fromEntries(legalPageKinds.map((kind) => [kind, 'law']))
+  await app.node.settings.update(legalSetting, (legal) => ({ ...legal, pages }))
+  expect(await isShown()).toBe(false)
 })
 
 test('an empty list of orders to ship points to those that await payment', async () => {

@@ -1,0 +1,77 @@
+import { UsageError } from '../../node/process/command-line.ts'
+import type { AlertStatus, AlertTest } from '../../node/shop/alerts/status.ts'
+import { formatDuration } from '../../node/util/durations.ts'
+import { ClusterClient, clusterFlags } from '../client.ts'
+import { defineCommand, type CommandResult } from '../command.ts'
+
+/** Each recipient may take the SMTP server a minute. */
+const testTimeoutMs = 10 * 60_000
+const noRecipient = 'Nobody gets alerts. Create an owner’s account, or add an address at /admin/alerts.'
+const noMail =
+  'No node can send e-mail. Give each --smtp-url-file, and enter a sender address at /admin/mail.'
+const noHeartbeat = 'No heartbeat is sent, so the loss of all hosts goes unnoticed. See --heartbeat-url-file.'
+
+function showStatus(status: AlertStatus): CommandResult {
+  const { afterMs, recipients, mailNodes, heartbeatNodes, testedAt, open, lastNotice } = status
+  const gaps = [
+    ...(mailNodes.length === 0 ? [noMail] : []),
+    ...(recipients.length === 0 ? [noRecipient] : []),
+  ]
+  const delivery = lastNotice?.isSent === true ? `sent at ${lastNotice.at}` : 'not sent'
+  const lines = [
+    ...(gaps.length > 0
+      ? gaps
+      : [`A trouble that lasts ${formatDuration(afterMs)} is e-mailed to ${recipients.join(', ')}.`]),
+    heartbeatNodes.length === 0 ? noHeartbeat : `--heartbeat-url is set at ${heartbeatNodes.join(', ')}.`,
+    testedAt === null ? 'No test alert has gone out: souk alerts test.' : `The last test was at ${testedAt}.`,
+    open.length === 0 ? 'No alert is open.' : `Open alerts (${delivery}):`,
+    ...new Set(open.map(({ sentence }) => `  ${sentence}`)),
+  ]
+  return { json: status, text: lines.join('\n'), exitCode: Number(gaps.length + open.length > 0) }
+}
+
+function showTest(test: AlertTest): CommandResult {
+  const { node, mails, heartbeat, isRecorded } = test
+  const isSent = mails.length > 0 && mails.every(({ problem }) => problem === null)
+  const lines = [
+    ...(mails.length === 0 ? [noRecipient] : []),
+    ...mails.map(({ to, problem, answer }) =>
+      problem === null ? `${node} sent a test alert to ${to}.` : `${node} could not send to ${to}: ${answer}`,
+    ),
+    ...(mails.some(({ problem }) => problem === 'no-smtp' || problem === 'no-sender')
+      ? ['Give each node --smtp-url-file, and enter a sender address at /admin/mail.']
+      : []),
+    heartbeat === null
+      ? noHeartbeat
+      : heartbeat.error === null
+        ? 'The monitor accepted a heartbeat.'
+        : `The heartbeat failed: ${heartbeat.error}`,
+    ...(isSent ? ['Check that the e-mail arrives, and not in the spam folder.'] : []),
+    ...(isSent && !isRecorded ? ['The checklist stays open, because the test could not be recorded.'] : []),
+  ]
+  return { json: test, text: lines.join('\n'), exitCode: Number(!isRecorded || Boolean(heartbeat?.error)) }
+}
+
+/** `souk alerts`: shows who is told of troubles, or sends a test alert. */
+export const command = defineCommand({
+  summary: 'show who is told of troubles, or send a test alert',
+  details:
+    'The owners get an e-mail when a trouble lasts. That takes --smtp-url-file on the nodes, and a sender address at /admin/mail.\n' +
+    'With --heartbeat-url-file, a monitor elsewhere notices the loss of all hosts.\n' +
+    '`status` exits with 1 if an alert is open, or if none could be e-mailed.\n' +
+    '`test` sends an e-mail to every recipient, and a heartbeat. It exits with 1 if one of them fails.',
+  examples: ['souk alerts status', 'souk alerts test'],
+  operands: ['status|test'],
+  flags: clusterFlags,
+  async run({ flags, operands: [action] }) {
+    if (action !== 'status' && action !== 'test') throw new UsageError(`${action} is neither status nor test`)
+    const client = ClusterClient.fromFlags(flags)
+    // Checks that the server is a Souk node before sending it the token.
+    await client.fetchStatus()
+    const headers = client.adminHeaders()
+    if (action === 'status') return showStatus(await client.getJson('/api/admin/alerts', { headers }))
+    // Not `write`, which gives up without a quorum, and repeats a request that takes long.
+    const options = { method: 'POST', headers, timeoutMs: testTimeoutMs }
+    return showTest(await client.getJson('/api/admin/alerts/test', options))
+  },
+})

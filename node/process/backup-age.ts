@@ -1,0 +1,37 @@
+/** Finds out how old a backup is, for `souk backup verify`. */
+
+import { closeSync, openSync, statSync } from 'node:fs'
+import { createFileReader } from '../core/state/snapshots/jobs.ts'
+import { listBucket } from '../shop/backup/bucket/keys.ts'
+import { hashBucketUrl } from '../shop/backup/bucket/progress.ts'
+import { verifyBackup } from '../shop/backup/file.ts'
+import { findNewestBackupAtMs } from './backup-directory.ts'
+import { parseBucketUrl, type S3Flags } from './backup-flags.ts'
+import { openBucket } from './backup-target.ts'
+
+/** The time of the newest state in a backup. A bucket has the `location` that the status of its shop shows. */
+export type BackupDate =
+  | { readonly kind: 'file' | 'directory'; readonly atMs: number }
+  | { readonly kind: 'bucket'; readonly atMs: number; readonly location: string }
+
+/** Returns the date of a backup that can be restored. @throws As `souk restore` does. */
+export async function readBackupDate(
+  source: string,
+  flags: S3Flags & { readonly cluster: string | null },
+): Promise<BackupDate> {
+  const address = parseBucketUrl(source)
+  if (address === null) {
+    if (statSync(source).isDirectory()) return { kind: 'directory', atMs: findNewestBackupAtMs(source) }
+    using files = new DisposableStack()
+    const { summary } = verifyBackup(() => createFileReader(files.adopt(openSync(source, 'r'), closeSync)))
+    return { kind: 'file', atMs: summary.atMs }
+  }
+  const { timelines } = await listBucket(openBucket(address, flags))
+  let atMs = 0
+  for (const { cluster, full, log } of timelines) {
+    if (!cluster.startsWith(flags.cluster ?? '')) continue
+    for (const backup of full) atMs = Math.max(atMs, backup.atMs, backup.changedAtMs)
+    for (const segment of log) atMs = Math.max(atMs, segment.atMs)
+  }
+  return { kind: 'bucket', atMs, location: hashBucketUrl(address.url) }
+}

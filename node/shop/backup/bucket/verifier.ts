@@ -1,0 +1,173 @@
+import { hourMs } from '../../../util/durations.ts'
+import type { LogIndex } from '../../../util/ids.ts'
+import { TimeSlice } from '../../../util/timing.ts'
+import { getCheckIntervalMs } from '../damage.ts'
+import type { BucketContext } from './context.ts'
+import { matchesKey, type StoredImage, type StoredObject, type StoredTimeline } from './keys.ts'
+import { findReach, listCompleteBackups } from './retention.ts'
+
+const mebibyte = 1024 * 1024
+const objectsPerTurn = 2_000
+
+/**
+ * What one round may download of each group of objects, because providers charge for bytes and for requests. An
+ * object is read again after `recheckIntervals` times `--backup-every`, which counts as an hour at most.
+ */
+const budgets = {
+  newest: { sizeBytes: 8 * mebibyte, objects: 400, recheckIntervals: 1 },
+  images: { sizeBytes: 4 * mebibyte, objects: 100, recheckIntervals: 24 },
+  older: { sizeBytes: 4 * mebibyte, objects: 100, recheckIntervals: 24 },
+}
+type Budget = (typeof budgets)[keyof typeof budgets]
+
+type Listing = { readonly own: StoredTimeline; readonly images: readonly StoredImage[] }
+
+/** Returns whether a restore of the newest state succeeds, and reaches a log index. */
+function isRestorable(own: StoredTimeline, index: LogIndex): boolean {
+  const newest = listCompleteBackups(own).at(-1)
+  if (newest === undefined) return index === 0
+  return newest.upload === own.full.at(-1)?.upload && findReach(own, newest).index >= index
+}
+
+/**
+ * Finds objects that have left the bucket, or fail their checksum. It changes nothing in the bucket: listings show a
+ * damaged object as not whole, so the writer replaces it like a missing one.
+ */
+export class BucketVerifier {
+  readonly #context: BucketContext
+  #damagedKeys = new Set<string>()
+  /** The monotonic time at which each object was last read. */
+  #checkedAtMs = new Map<string, number>()
+  /** The listing for the next round, once that is due. */
+  #due: Listing | null = null
+  #roundAtMs: number
+
+  constructor(context: BucketContext) {
+    this.#context = context
+    this.#roundAtMs = context.clock.monotonicMs()
+  }
+
+  /** Whether `verify` has work. */
+  get isDue(): boolean {
+    return this.#due !== null
+  }
+
+  /** Returns the result of `list` with the known damage marked, and records whether something is lost or repaired. */
+  async inspect<Own extends Listing>(list: () => Promise<Own>): Promise<Own> {
+    const { backupDamage, bucket, clock, everyMs, progress } = this.#context
+    const { copiedIndex } = progress
+    const beganMs = clock.monotonicMs()
+    const damage = backupDamage.unrepaired()
+    let listing = this.#mark(await list())
+    if (damage !== null) {
+      if (isRestorable(listing.own, Math.max(1, copiedIndex)) && !this.#lacksImage(listing, damage.name))
+        backupDamage.markRepaired(damage)
+    } else if (!isRestorable(listing.own, copiedIndex)) {
+      // A listing is not atomic. It can miss both a backup that another writer adds, and the one that it deletes.
+      listing = this.#mark(await list())
+      if (!isRestorable(listing.own, copiedIndex) && backupDamage.unrepaired() === null)
+        backupDamage.report(`objects are missing from ${bucket.url}`, null)
+    }
+    if (beganMs - this.#roundAtMs >= getCheckIntervalMs(everyMs)) {
+      this.#roundAtMs = beganMs
+      this.#due = listing
+    }
+    return listing
+  }
+
+  /** Downloads the objects of one round, one at a time. Returns whether it found damage. @throws `storage-failed` */
+  async verify(): Promise<boolean> {
+    const listing = this.#due
+    if (listing === null) return false
+    const groups = await this.#group(listing)
+    let isDamaged = false
+    // The newest backup comes last, so that its damage is the one that the status names.
+    for (const name of ['older', 'images', 'newest'] as const)
+      if (await this.#verifyGroup(groups[name], budgets[name])) isDamaged = true
+    if (this.#due === listing) this.#due = null
+    return isDamaged
+  }
+
+  #mark<Own extends Listing>(listing: Own): Own {
+    const name = this.#context.backupDamage.latest()?.name ?? null
+    if (name !== null) this.#damagedKeys.add(name)
+    if (this.#damagedKeys.size === 0) return listing
+    const listed = new Set<string>()
+    const mark = <Item extends StoredObject>(objects: readonly Item[]): Item[] =>
+      objects.map((object) => {
+        if (!this.#damagedKeys.has(object.key)) return object
+        listed.add(object.key)
+        return { ...object, isWhole: false }
+      })
+    const { full, part, log, erased } = listing.own
+    const own = { ...listing.own, full: mark(full), part: mark(part), log: mark(log), erased: mark(erased) }
+    const images = mark(listing.images)
+    this.#damagedKeys = listed
+    return { ...listing, own, images }
+  }
+
+  /** Returns whether `key` is the only copy of an image that the shop still has. */
+  #lacksImage({ images }: Listing, key: string | null): boolean {
+    const name = images.find((image) => image.key === key)?.name
+    if (name === undefined || !this.#context.imageInventory.has(name)) return false
+    return !images.some((image) => image.name === name && image.isWhole)
+  }
+
+  /** Returns the objects that are due in each group, and forgets those that have left the bucket. */
+  async #group({ own, images }: Listing): Promise<Record<keyof typeof budgets, string[]>> {
+    const { clock, everyMs } = this.#context
+    const groups = { newest: [] as string[], images: [] as string[], older: [] as string[] }
+    const checkedAtMs = new Map<string, number>()
+    const slice = new TimeSlice(clock, objectsPerTurn)
+    const add = async <Item extends StoredObject>(
+      objects: readonly Item[],
+      toGroup: (object: Item) => keyof typeof budgets,
+    ): Promise<void> => {
+      for (const object of objects) {
+        await slice.step()
+        const [group, atMs] = [toGroup(object), this.#checkedAtMs.get(object.key)]
+        const recheckMs = budgets[group].recheckIntervals * Math.min(everyMs, hourMs)
+        if (atMs !== undefined && clock.monotonicMs() - atMs < recheckMs) checkedAtMs.set(object.key, atMs)
+        else if (object.isWhole && !this.#damagedKeys.has(object.key)) groups[group].push(object.key)
+      }
+    }
+    const newest = listCompleteBackups(own).at(-1)
+    await add([...own.full, ...own.part], ({ upload }) => (upload === newest?.upload ? 'newest' : 'older'))
+    await add([...own.log, ...own.erased], ({ through }) =>
+      through > (newest?.index ?? 0) ? 'newest' : 'older',
+    )
+    await add(images, () => 'images')
+    this.#checkedAtMs = checkedAtMs
+    return groups
+  }
+
+  async #verifyGroup(keys: string[], budget: Budget): Promise<boolean> {
+    const { backupDamage, bucket, clock, metrics, random } = this.#context
+    let isDamaged = false
+    let sizeBytes = 0
+    for (
+      let count = 0;
+      keys.length > 0 && count < budget.objects && sizeBytes < budget.sizeBytes;
+      count += 1
+    ) {
+      // At random, so that no object is left out for good, however often the writer changes.
+      const key = keys.splice(Math.floor(random.next() * keys.length), 1)[0]!
+      const isIntact = async (): Promise<boolean> => {
+        const bytes = await bucket.get(key)
+        sizeBytes += bytes?.byteLength ?? 0
+        metrics.add('backup_verified_bytes_total', bytes?.byteLength ?? 0)
+        // Retention may have deleted it. Otherwise the next listing shows the loss.
+        return bytes === null || matchesKey(key, bytes)
+      }
+      // The first download may itself have been damaged.
+      if ((await isIntact()) || (await isIntact())) {
+        this.#checkedAtMs.set(key, clock.monotonicMs())
+        continue
+      }
+      isDamaged = true
+      this.#damagedKeys.add(key)
+      backupDamage.report(`${key} fails its checksum`, key)
+    }
+    return isDamaged
+  }
+}

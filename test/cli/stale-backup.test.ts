@@ -1,0 +1,36 @@
+import { expect, test } from 'vitest'
+import { findStaleness, type Expectation } from '../../cli/stale-backup.ts'
+import type { BackupDate } from '../../node/process/backup-age.ts'
+import { hourMs } from '../../node/util/durations.ts'
+
+const bucket = { kind: 'bucket', atMs: 0, location: 'own' } as const
+const idle = {
+  location: 'own',
+  copiedAt: '1970-01-01T00:00:00Z',
+  ageMs: 0,
+  lagMs: 0,
+  error: null,
+  isBehind: false,
+}
+
+test.each<[string, BackupDate, Partial<Expectation>, RegExp | null]>([
+  ['an old file', { kind: 'file', atMs: 0 }, {}, null],
+  ['a file beyond --max-age', { kind: 'file', atMs: 0 }, { ageMsMax: hourMs }, /20 h old.*--max-age/],
+  ['an old directory', { kind: 'directory', atMs: 0 }, {}, /twice --backup-every/],
+  ['a directory with daily backups', { kind: 'directory', atMs: 0 }, { everyMs: 24 * hourMs }, null],
+  ['a directory within --max-age', { kind: 'directory', atMs: 0 }, { ageMsMax: 21 * hourMs }, null],
+  ['the bucket of an idle shop', bucket, { status: idle }, null],
+  ['an old bucket without a node', bucket, {}, /no node at --url confirms/],
+  ['an old bucket, and a node of another', bucket, { status: { ...idle, location: 'other' } }, /no node/],
+  ['a recent bucket without a node', bucket, { nowMs: hourMs }, null],
+  [
+    'failing uploads',
+    bucket,
+    { nowMs: 0, status: { ...idle, isBehind: true, error: '403' } },
+    /failing: 403/,
+  ],
+  ['deleted segments', bucket, { status: { ...idle, copiedAt: '1970-01-01T00:00:01Z' } }, /has uploaded/],
+])('whether %s is stale', (_name, date, more, reason) => {
+  const expectation = { nowMs: 20 * hourMs, everyMs: hourMs, ageMsMax: null, status: null, ...more }
+  expect(findStaleness(date, expectation)).toEqual(reason && expect.stringMatching(reason))
+})

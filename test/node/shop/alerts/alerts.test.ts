@@ -1,0 +1,203 @@
+/** Who sends alerts and heartbeats while hosts, links and the SMTP server fail. */
+
+import { expect, test } from 'vitest'
+import { mailSetting } from '../../../../node/shop/mail/mail.ts'
+import { dayMs } from '../../../../node/util/durations.ts'
+import { stockedCluster } from '../../../fixtures/simulated-cluster.ts'
+import type { Host } from '../../../sim/machines/host.ts'
+import { sell } from '../backup/bucket-shop.ts'
+
+const afterMs = 10_000
+/** Long enough for any e-mail that a change causes, or that must not come. */
+const settleMs = 3 * afterMs
+const monitor = 'https://monitor.test/ping/secret'
+
+async function begin(nodes = 3, owners = ['ada@example.test']) {
+  const cluster = await stockedCluster(nodes, { alertAfterMs: afterMs })
+  const { network } = cluster
+  const pings: number[] = []
+  network.hasSmtp = () => true
+  network.receivers.set(monitor, () => (pings.push(cluster.nowMs), { status: 200, text: 'OK' }))
+  for (const host of cluster.hosts) {
+    host.readShopProfile = () => ({ name: 'Kiln', url: 'https://shop.test', owners })
+    host.heartbeatUrl = monitor
+  }
+  cluster.mayLog = /Orders are waiting/
+  const [n1, n2, n3] = cluster.hosts as [Host, Host, Host]
+  await cluster.run(
+    n1.api.settings.update(mailSetting, (now) => ({ ...now, senderAddress: 'shop@shop.test' })),
+  )
+  await cluster.runFor(afterMs)
+  const smtp = network.mailServer
+  let seen = 0
+  /** Runs the cluster, and returns the subjects of the e-mails that are new. */
+  const settle = async (durationMs = settleMs): Promise<string[]> => {
+    await cluster.runFor(durationMs)
+    const mails = smtp.mails.slice(seen)
+    seen = smtp.mails.length
+    return mails.map(({ subject }) => subject.replace('[Kiln] ', ''))
+  }
+  const countPings = (): number => pings.filter((atMs) => atMs > cluster.nowMs - 1.5 * afterMs).length
+  return { cluster, smtp, pings, countPings, settle, n1, n2, n3 }
+}
+
+const listKinds = ({ api }: Host): string[] => api.cluster.health().troubles.map(({ kind }) => kind)
+
+test('a dead host gets one e-mail, across restarts and changes of the sender, and one when it is back', async () => {
+  const { cluster, smtp, settle, n1, n2, n3 } = await begin()
+  n3.kill()
+  expect(await settle(afterMs - 1_000)).toEqual([])
+  expect(await settle()).toEqual(['Alert: n3 is dead'])
+  expect(smtp.mails[0]).toMatchObject({ to: 'ada@example.test', from: 'shop@shop.test' })
+  expect(smtp.mails[0]!.text).toContain('What to do: Start n3.')
+  for (const host of [n1, n2]) host.kill()
+  for (const host of [n1, n2]) host.start()
+  expect(await settle()).toEqual([])
+  cluster.network.hasSmtp = (node) => node !== 'n1'
+  n3.start()
+  expect(await settle()).toEqual(['Resolved: n3 is dead'])
+})
+
+test('the survivor of a lost quorum tells the owner, and again a day later', async () => {
+  const { cluster, smtp, settle, n1, n2 } = await begin()
+  for (const host of [n1, n2]) host.kill()
+  expect(await settle()).toEqual(['Alert: Orders are waiting: 1 of 3 voters is alive (and 1 more)'])
+  expect(smtp.mails[0]!.text).toMatch(/Start n1 or n2[^]*souk recover[^]*If n3 is only cut off/)
+  cluster.setClusterTime(dayMs)
+  expect(await settle()).toEqual([expect.stringMatching(/^Reminder: Orders are waiting/)])
+})
+
+test('a rolling restart sends no e-mail, and one node at a time sends the heartbeat', async () => {
+  const { cluster, pings, settle } = await begin()
+  for (const host of cluster.hosts) {
+    await cluster.run(host.stop())
+    await cluster.runFor(afterMs / 2)
+    await cluster.bringBack(host)
+    await cluster.runFor(afterMs / 2)
+  }
+  expect(await settle()).toEqual([])
+  const gapsMs = pings.slice(1).map((atMs, position) => atMs - pings[position]!)
+  expect(Math.max(...gapsMs)).toBeLessThan(2 * afterMs)
+  expect(gapsMs.at(-1)).toBeGreaterThanOrEqual(afterMs - 100)
+})
+
+test.each([1, 3])(
+  'each side of a partition tells its view, and the end is told once (n%i)',
+  async (number) => {
+    const { cluster, settle } = await begin()
+    cluster.isolate(cluster.host(`n${number}`))
+    expect((await settle()).toSorted()).toEqual([
+      expect.stringMatching(/^Alert: Orders are waiting/),
+      `Alert: n${number} is unresponsive`,
+    ])
+    cluster.heal()
+    expect(await settle(2 * settleMs)).toEqual([expect.stringMatching(/^Resolved: /)])
+  },
+)
+
+test('a host that had no network does not send its old alerts when it is back', async () => {
+  const { cluster, smtp, settle, n1 } = await begin()
+  const down = { failedAt: 'connection', status: null, text: 'no route' } as const
+  smtp.refuse = ({ text }) => (text.includes('as n1 sees') ? down : null)
+  cluster.isolate(n1)
+  expect(await settle()).toEqual(['Alert: n1 is unresponsive'])
+  cluster.heal()
+  await cluster.poll('n1 is back', () => listKinds(n1).every((kind) => kind === 'alerts-failing'))
+  await cluster.runFor(3_000)
+  smtp.refuse = () => null
+  expect(await settle()).toEqual(['Resolved: n1 is unresponsive'])
+})
+
+test('while the SMTP server fails, the status says so and the heartbeat stops; then the alert is sent', async () => {
+  const { smtp, countPings, settle, n1, n3 } = await begin()
+  smtp.isDown = true
+  n3.kill()
+  expect(await settle(2 * settleMs)).toEqual([])
+  expect(listKinds(n1)).toEqual(['dead', 'alerts-failing'])
+  expect(countPings()).toBe(0)
+  // Two nodes, each at most twice within `afterMs`.
+  expect(smtp.attempts).toBeLessThanOrEqual(20)
+  smtp.isDown = false
+  expect(await settle()).toEqual(['Alert: n3 is dead'])
+  expect(listKinds(n1)).toEqual(['dead'])
+  expect(countPings()).toBeGreaterThan(0)
+})
+
+test('a trouble that came and went during an outage of the SMTP server is told as resolved', async () => {
+  const { smtp, settle, n3 } = await begin()
+  smtp.isDown = true
+  n3.kill()
+  await settle()
+  n3.start()
+  await settle()
+  smtp.isDown = false
+  expect(await settle()).toEqual(['Resolved: n3 is dead'])
+})
+
+test('an owner whose mailbox fails delays no other, and is retried under one Message-ID', async () => {
+  const { smtp, settle, n3 } = await begin(3, ['full@example.test', 'gone@example.test', 'ada@example.test'])
+  const attempts: { to: string; messageId: string }[] = []
+  let isFull = true
+  smtp.refuse = ({ to, messageId }) => {
+    attempts.push({ to, messageId })
+    if (to.startsWith('gone')) return { failedAt: 'recipient', status: 550, text: '550 5.1.1 unknown' }
+    return to.startsWith('full') && isFull ? { failedAt: 'recipient', status: 450, text: '450 full' } : null
+  }
+  n3.kill()
+  await settle()
+  isFull = false
+  await settle()
+  expect(smtp.mails.map(({ to }) => to)).toEqual(['ada@example.test', 'full@example.test'])
+  expect(attempts.filter(({ to }) => to.startsWith('gone'))).toHaveLength(1)
+  expect(attempts.length).toBeGreaterThan(4)
+  expect(new Set(attempts.map(({ messageId }) => messageId)).size).toBe(3)
+})
+
+test('without e-mail, a lasting trouble is logged and stops the heartbeat', async () => {
+  const { cluster, countPings, settle, n3 } = await begin()
+  cluster.network.hasSmtp = () => false
+  n3.kill()
+  await settle()
+  expect(countPings()).toBe(0)
+  expect(cluster.events.filter((line) => line.includes('nobody is told'))).toHaveLength(1)
+  n3.start()
+  await settle()
+  expect(countPings()).toBeGreaterThan(0)
+})
+
+test('a trouble that only one node sees is told once, and fails the probe of every node', async () => {
+  const { settle, n1, n3 } = await begin()
+  let isPresent = true
+  const issue = {
+    kind: 'certificate',
+    nodes: ['n3'],
+    sentence: 'It expired.',
+    remedy: 'Replace it.',
+  } as const
+  n3.api.cluster.addHealthCheck(() => (isPresent ? [issue] : []))
+  expect(await settle(2 * settleMs)).toEqual(['Alert: It expired'])
+  expect(n1.api.alerts.hasTrouble()).toBe(true)
+  isPresent = false
+  expect(await settle()).toEqual(['Resolved: It expired'])
+  expect(n1.api.alerts.hasTrouble()).toBe(false)
+})
+
+test('a heartbeat that fails is a trouble, which shows no part of its URL', async () => {
+  const { cluster, smtp, settle, n1 } = await begin()
+  cluster.network.receivers.set(monitor, () => ({
+    status: null,
+    text: `ENOTFOUND monitor.test for ${monitor}`,
+  }))
+  expect(await settle()).toEqual([expect.stringMatching(/^Alert: The heartbeat to your monitor fails/)])
+  const shown = JSON.stringify([smtp.mails, n1.api.cluster.view(), n1.api.alerts.status(), cluster.events])
+  expect(shown).not.toMatch(/monitor\.test|ping\/secret/)
+})
+
+test('an SMTP server that stops the shop’s e-mails is a trouble, which the monitor learns of', async () => {
+  const { cluster, smtp, countPings, n1 } = await begin(1)
+  smtp.isDown = true
+  await sell(cluster)
+  await cluster.runFor(11 * 60_000)
+  expect(listKinds(n1)).toEqual(['mail-failing', 'alerts-failing'])
+  expect(countPings()).toBe(0)
+})

@@ -41,14 +41,14 @@ async function wrapTransferErrors<T>(work: () => Promise<T>): Promise<T> {
 export async function saveFile(
   path: string,
   chunks: AsyncIterable<Uint8Array>,
-  check: (partial: string) => void = () => undefined,
+  check: (partial: string) => Promise<void> = async () => undefined,
 ): Promise<void> {
   const partial = `${path}.part`
   await wrapTransferErrors(async () => {
     await rm(partial, { force: true })
     try {
       await writeFile(partial, withProgress(chunks, formatSize), { flag: 'wx', mode: ownerOnly, flush: true })
-      check(partial)
+      await check(partial)
       await rename(partial, path)
     } catch (error) {
       await rm(partial, { force: true })

@@ -3,6 +3,7 @@
 import { readFileSync } from 'node:fs'
 import { isSessionToken } from '../http/core/auth/tokens.ts'
 import { readTheme, type ThemeDirectory } from '../http/core/ui/theme/directory.ts'
+import { readBackupKey } from './process/backup-key.ts'
 import { UsageError } from './process/command-line.ts'
 import type { NodeFlags } from './process/flags.ts'
 import { readOwnCertificate } from './process/https.ts'
@@ -79,6 +80,8 @@ function readStripeSecrets({
 
 /** Reads the configuration that is in files, at startup and on SIGHUP. Throws if any file is unreadable or invalid. */
 export function readReloadableConfig(flags: NodeFlags) {
+  // A new key takes effect at a restart, which it must not fail.
+  readBackupKey(flags.backupKeyFile)
   return {
     keyring: new Keyring(readFile(flags.secretFile, 'secret-file')),
     adminToken: readAdminToken(flags.adminTokenFile),

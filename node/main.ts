@@ -33,6 +33,7 @@ import { createIdleCollector, processHeap } from './process/idle-gc.ts'
 import { ImageDirectory, createImageWriter, getImageDirectory } from './process/image-directory.ts'
 import type { Keyring } from './process/keyring.ts'
 import { runRecovery, type RecoveryChoice } from './process/recover.ts'
+import { readRecoveryCode } from './process/recovery-file.ts'
 import { StorageGuard } from './process/storage-guard.ts'
 import { SdkGateway, toServerConfig } from './process/stripe.ts'
 import {
@@ -233,6 +234,7 @@ class NodeProcess {
       shopUrl: this.#flags.shopUrl,
       passwordLinks: this.#passwordLinks,
       paymentUrl,
+      readRecoveryCode: () => readRecoveryCode(this.#flags.recoveryFile),
       trustedProxies,
       shoppersPerAddress,
       ...(this.#flags.disableBudgets ? { budgets: {} } : {}),

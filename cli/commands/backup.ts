@@ -1,5 +1,7 @@
 import { backupFlags, restoreFlags, s3Flags } from '../../node/process/backup-flags.ts'
+import { readBackupKey } from '../../node/process/backup-key.ts'
 import { UsageError, type FlagValues } from '../../node/process/command-line.ts'
+import { isRecoveryFile } from '../../node/process/recovery-file.ts'
 import { hourMs } from '../../node/util/durations.ts'
 import { ClusterClient, clusterFlags, timeFlag } from '../client.ts'
 import { defineCommand, type CommandResult } from '../command.ts'
@@ -32,7 +34,8 @@ async function verify(source: string | null, flags: FlagValues<typeof flagTable>
     )
   const { createRestorePorts, readBackupDate, verifyRestorable } = await import('../../node/main.ts')
   // First, so that whatever the node reports as uploaded must be in the listing.
-  const view = source.startsWith('s3:') ? await ClusterClient.fromFlags(flags).tryFetchStatus() : null
+  const isBucket = source.startsWith('s3:') || isRecoveryFile(source)
+  const view = isBucket ? await ClusterClient.fromFlags(flags).tryFetchStatus() : null
   const ports = createRestorePorts()
   const facts = await verifyRestorable(source, flags, ports)
   const stale = findStaleness(await readBackupDate(source, flags), {
@@ -75,13 +78,15 @@ export const command = defineCommand({
     if (source !== undefined) throw new UsageError(`unexpected argument: ${source}`)
     if (path.startsWith('s3:'))
       throw new UsageError('only nodes write to a bucket; start them with --backup-to')
+    const key = readBackupKey(flags.backupKeyFile)
     const client = ClusterClient.fromFlags(flags)
     const { pieces } = await client.download('/api/admin/backup', timeoutMs)
     const { createRestorePorts, restoreFile } = await import('../../node/main.ts')
     let facts: string[] = []
-    await saveFile(path, pieces, (partial) => {
-      facts = restoreFile(partial, null, createRestorePorts())
+    await saveFile(path, key?.encrypt(pieces) ?? pieces, async (partial) => {
+      facts = await restoreFile(partial, null, createRestorePorts(), key)
     })
+    if (key !== null) facts.push('it is encrypted: a restore on another host needs the recovery file too')
     const gap = facts.find((fact) => fact.startsWith('incomplete:'))
     if (gap !== undefined)
       throw new CliError(`${path} was written and can be restored, but is ${gap}; see souk status`)

@@ -25,14 +25,20 @@ export const command = defineCommand({
     'Getting a certificate accepts the terms of the certificate authority. Repeating the command keeps the shop.',
   examples: [
     'sudo souk init --domain shop.example --currency EUR',
-    'sudo souk init --domain shop.example --restore shop.backup --take-over',
+    'sudo souk init --domain shop.example --restore recovery-file --take-over',
   ],
   operands: [],
   flags: {
     domain: { value: 'NAME', help: 'the shop’s name in DNS', schema: domain, typed: true },
     restore: {
       value: 'FILE_OR_URL',
-      help: 'backup file or s3:// URL to start from',
+      help: 'recovery file, backup file or s3:// URL to start from',
+      optional: true,
+      typed: true,
+    },
+    'recovery-file': {
+      value: 'FILE',
+      help: 'the recovery file with the key and the settings, if --restore names a backup',
       optional: true,
       typed: true,
     },

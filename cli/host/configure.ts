@@ -1,9 +1,11 @@
+import { readBackupKey } from '../../node/process/backup-key.ts'
 import { UsageError, type Variables } from '../../node/process/command-line.ts'
 import { splitHostPort } from '../../node/process/flag-values.ts'
 import { Keyring } from '../../node/process/keyring.ts'
+import { readRecoveryCode } from '../../node/process/recovery-file.ts'
 import { isSoukError } from '../../node/util/errors.ts'
 import type { CommandResult } from '../command.ts'
-import { CliError } from '../errors.ts'
+import { CliError, ConfirmationRequiredError } from '../errors.ts'
 import type { HostCall } from './flags.ts'
 import { toChanges, Host } from './host.ts'
 import type { Machine } from './machine.ts'
@@ -39,6 +41,13 @@ export async function reconfigure(host: Host, { flags, variables }: HostCall): P
     throw new UsageError(
       '--currency, --name, --capacity and --not-eligible apply only to a new shop or member',
     )
+  const key = changes['SOUK_BACKUP_KEY_FILE']
+  const oldKey = readBackupKey(stored['SOUK_BACKUP_KEY_FILE'] ?? null)
+  if (oldKey !== null && key?.includes(oldKey.identity) === false && !flags.yes)
+    throw new ConfirmationRequiredError(
+      'the existing backups can be read only with the current key. Keep the current recovery file, give the ' +
+        'new key a new --backup-to, and add --yes',
+    )
   {
     using preview = host.preview(changes)
     await using preflight = new Preflight(host.machine, preview.settings, flags.skipChecks)
@@ -51,7 +60,7 @@ export async function reconfigure(host: Host, { flags, variables }: HostCall): P
     // An outage of a service that is not being changed must not block the command.
     if (isChanged(/^SOUK_PUBLIC_URL$/)) await preflight.checkDomain()
     if (isChanged(/^SOUK_(ACME_URL|TLS_)/)) await preflight.checkAcme(preview.flags)
-    if (isChanged(/^SOUK_(BACKUP_TO|S3_)/)) await preflight.checkBackups(preview.flags, { isNewShop: false })
+    if (isChanged(/^SOUK_(BACKUP_TO|BACKUP_KEY|S3_)/)) await preflight.checkBackups(preview.flags, { isNewShop: false })
     preflight.finish()
   }
   await host.save(changes)
@@ -63,8 +72,11 @@ export async function configure(machine: Machine, call: HostCall): Promise<Comma
   const host = new Host(machine)
   if (host.readClusterId() === null)
     throw new CliError('this host has no shop; run `souk init` or `souk join` first')
+  const readCode = (): string | null => readRecoveryCode(host.stored['SOUK_RECOVERY_FILE'] ?? null)
+  const code = readCode()
   const outcome = await reconfigure(host, call)
+  const text = readCode() === code ? '' : `The recovery file has changed. Store ${host.stored['SOUK_RECOVERY_FILE']} elsewhere again.`
   const { node, members } = outcome.view
   const others = members.length > 1 ? ' Each host has its own, so give the others the same.' : ''
-  return toResult(outcome, `${node} runs with these settings.${others}`)
+  return toResult(outcome, `${node} runs with these settings.${others}`, { text })
 }

@@ -33,6 +33,6 @@ export type HostCall<Flags = unknown> = {
 /** The flags of a node, all optional, except those that the host commands decide. They are read from `variables`. */
 export const settingFlags: object = Object.fromEntries(
   Object.entries(nodeFlags)
-    .filter(([name]) => !['data', 'expect', 'shop'].includes(name))
+    .filter(([name]) => !['data', 'expect', 'shop', 'recovery-file'].includes(name))
     .map(([name, flag]) => [name, { ...flag, optional: true }]),
 )

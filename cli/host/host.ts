@@ -15,7 +15,8 @@ import { readReloadableConfig, peekClusterId } from '../../node/main.ts'
 import { writeAtomically } from '../../node/process/atomic-write.ts'
 import { UsageError, type Variables } from '../../node/process/command-line.ts'
 import { parseFlags, type NodeFlags } from '../../node/process/flags.ts'
-import { filterVariables, mapFiles, toFileName } from '../../node/process/host-settings.ts'
+import { filterVariables, isShared, mapFiles, toFileName } from '../../node/process/host-settings.ts'
+import { formatRecoveryFile } from '../../node/process/recovery-file.ts'
 import { getErrorMessage } from '../errors.ts'
 import type { Machine } from './machine.ts'
 import { editSettings, parseSettings, readIfPresent, settingsFileName, toLocalUrl } from './settings-file.ts'
@@ -131,7 +132,8 @@ export class Host {
       return join(configDirectory, name)
     })
     for (const [name, content] of files) await this.writeFile(name, content)
-    await this.writeFile(settingsFileName, editSettings(this.readFile(settingsFileName), saved))
+    const text = editSettings(this.readFile(settingsFileName), saved)
+    await this.writeFile(settingsFileName, editSettings(text, await this.#saveRecoveryFile(parseSettings(text))))
     const { settings } = this
     for (const variable of Object.keys(filterVariables(changes, (name) => !(name in settings)))) {
       const name = toFileName(variable)
@@ -141,6 +143,15 @@ export class Host {
       mkdirSync(backupDirectory, { recursive: true, mode: 0o700 })
       chownSync(backupDirectory, this.machine.owner.uid, this.machine.owner.gid)
     }
+  }
+
+  /** Writes the recovery file for these settings, if they have a backup key. Returns the setting that names it. */
+  async #saveRecoveryFile(stored: Variables): Promise<Variables> {
+    if (stored['SOUK_BACKUP_KEY_FILE'] === undefined) return { SOUK_RECOVERY_FILE: '' }
+    const shared = filterVariables(this.#withDefaults(stored), isShared)
+    const name = toFileName('SOUK_RECOVERY_FILE')!
+    await this.writeFile(name, formatRecoveryFile(mapFiles(shared, (path) => readFileSync(path, 'utf8'))))
+    return { SOUK_RECOVERY_FILE: join(this.machine.configDirectory, name) }
   }
 
   /** Writes a file in /etc/souk atomically. The service can read it, and only root can change it. */
@@ -169,6 +180,11 @@ export class Host {
     for (const name of list(target)) if (!names.includes(name)) rmSync(join(target, name))
     for (const name of names) await this.writeFile(join('theme', name), readFileSync(join(source, name)))
     return target
+  }
+
+  /** Returns the changes that remove all shared settings, so that those of another shop can replace them. */
+  clearShared(): Changes {
+    return Object.fromEntries(Object.keys(filterVariables(this.stored, isShared)).map((name) => [name, '']))
   }
 
   #withDefaults(stored: Variables): Variables {

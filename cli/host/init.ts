@@ -4,9 +4,11 @@ import { isIPv4 } from 'node:net'
 import { join, resolve } from 'node:path'
 import { createRestorePorts, restoreFrom } from '../../node/main.ts'
 import { chooseCopy, type restoreFlags, type S3Flags } from '../../node/process/backup-flags.ts'
+import { createBackupKey } from '../../node/process/backup-key.ts'
 import { UsageError, type FlagValues } from '../../node/process/command-line.ts'
 import { canConnect } from '../../node/process/enrollment.ts'
-import { filterVariables } from '../../node/process/host-settings.ts'
+import { filterVariables, isShared } from '../../node/process/host-settings.ts'
+import { isRecoveryFile, readRecoveryFile } from '../../node/process/recovery-file.ts'
 import { ClusterClient } from '../client.ts'
 import type { CommandResult } from '../command.ts'
 import { CliError } from '../errors.ts'
@@ -23,9 +25,13 @@ type InitCall = HostCall<
   {
     readonly domain: string
     readonly restore: string | null
+    readonly recoveryFile: string | null
   } & FlagValues<typeof restoreFlags>
 >
 
+const withoutRecoveryFile =
+  'Warning: without a recovery file, the shop gets a new secret. Links in earlier e-mails no longer work, and old ' +
+  'hosts don’t stop by themselves. E-mail and Stripe are off, unless you give their flags.'
 const joinTokenTtlMs = 3_600_000
 /** The file in /etc/souk by which a repeated `init --restore` recognizes its own work. */
 const restoreRecordName = 'restored-from'
@@ -35,8 +41,15 @@ function describeRestore(host: Host, { restore, to, copy }: InitCall['flags']): 
   return `${JSON.stringify({ source, to, copy, cluster: host.readClusterId() })}\n`
 }
 
-/** Returns the settings of a first host. What is stored stays, so that no repetition replaces a secret. */
-function planSettings(host: Host, { flags, variables }: InitCall): Changes {
+function findRecoveryFile({ restore, recoveryFile }: InitCall['flags']): string | null {
+  return recoveryFile ?? (restore !== null && isRecoveryFile(restore) ? restore : null)
+}
+
+/**
+ * Returns the settings of a first host. What is stored stays, so that no repetition replaces a secret. A
+ * takeover gets the settings of its recovery file instead, and a copy none of them.
+ */
+async function planSettings(host: Host, { flags, variables }: InitCall): Promise<Changes> {
   const createSecret = (encoding: BufferEncoding): string => randomBytes(32).toString(encoding)
   const defaults = {
     // A member keeps its name when the host gets another.
@@ -46,10 +59,15 @@ function planSettings(host: Host, { flags, variables }: InitCall): Changes {
     SOUK_HTTP: '127.0.0.1:8080',
     SOUK_SECRET_FILE: host.readFile('cluster-secret') ?? `k1:${createSecret('base64')}\n`,
     SOUK_ADMIN_TOKEN_FILE: host.readFile('admin-token') ?? `${createSecret('base64url')}\n`,
+    SOUK_BACKUP_KEY_FILE: flags.copy ? '' : (host.readFile('backup-key') ?? (await createBackupKey())),
   }
   const { stored } = host
+  const missing = filterVariables(defaults, (name) => !(name in stored))
+  const recoveryFile = flags.takeOver ? findRecoveryFile(flags) : null
   return {
-    ...filterVariables(defaults, (name) => !(name in stored)),
+    ...(recoveryFile === null
+      ? missing
+      : { ...filterVariables(missing, (name) => !isShared(name)), ...host.clearShared(), ...readRecoveryFile(recoveryFile) }),
     SOUK_PUBLIC_URL: `https://${flags.domain}`,
     ...toChanges(variables),
     SOUK_JOIN: '',
@@ -101,7 +119,7 @@ async function restoreShop(host: Host, flags: InitCall['flags'], source: string,
       rmSync(join(dataDirectory, name))
   machine.report(`Restoring ${source}.`)
   const facts = await restoreFrom(source, { ...flags, ...s3, data: dataDirectory }, createRestorePorts())
-  for (const fact of facts.filter((line) => !line.startsWith('start this node'))) machine.report(`  ${fact}`)
+  for (const fact of facts.filter((line) => !/^(start this node|old hosts)/.test(line))) machine.report(`  ${fact}`)
   await host.writeFile(restoreRecordName, describeRestore(host, flags))
 }
 
@@ -113,12 +131,17 @@ async function createShop(host: Host, call: InitCall, hasData: boolean): Promise
     throw new CliError(
       `this host had a shop, and ${host.dataDirectory} has none. Add --restore, or run \`souk join\`. For an empty shop, first delete ${machine.configDirectory}/souk.env`,
     )
-  const changes = planSettings(host, call)
+  const changes = await planSettings(host, call)
   using preview = host.preview(changes)
   const address = await checkHost(host, preview, flags)
   await machine.control('stop')
   if (flags.restore !== null) {
-    if (!hasData) await restoreShop(host, flags, flags.restore, preview.flags)
+    // A key that was just created reads no backup.
+    const hasKey = [call.variables, stored].some((settings) => 'SOUK_BACKUP_KEY_FILE' in settings)
+    const backupKeyFile = findRecoveryFile(flags) ?? (hasKey ? preview.flags.backupKeyFile : null)
+    if (!hasData) await restoreShop(host, flags, flags.restore, { ...preview.flags, backupKeyFile })
+    const hasSecret = [call.variables, stored].some((settings) => 'SOUK_SECRET_FILE' in settings)
+    if (flags.takeOver && findRecoveryFile(flags) === null && !hasSecret) machine.report(withoutRecoveryFile)
     changeOwner(host.dataDirectory, machine.owner)
   }
   await host.save({ ...changes, SOUK_P2P_PUBLIC: address })
@@ -128,8 +151,8 @@ async function createShop(host: Host, call: InitCall, hasData: boolean): Promise
 async function setUp(host: Host, call: InitCall): Promise<Outcome> {
   const { flags, variables } = call
   if (flags.restore !== null) chooseCopy(flags)
-  else if (flags.to !== null || flags.takeOver || flags.copy)
-    throw new UsageError('--to, --take-over and --copy have no effect without --restore')
+  else if (flags.to !== null || flags.takeOver || flags.copy || flags.recoveryFile !== null)
+    throw new UsageError('--to, --take-over, --copy and --recovery-file have no effect without --restore')
   if (flags.restore !== null && variables['SOUK_CURRENCY'])
     throw new UsageError('--currency: a restored shop keeps its currency')
   if (host.readClusterId() === null) return await createShop(host, call, false)
@@ -156,6 +179,7 @@ export async function init(machine: Machine, call: InitCall): Promise<CommandRes
     SOUK_PUBLIC_URL: shopUrl,
     SOUK_ADMIN_TOKEN_FILE: adminTokenFile = '',
     SOUK_SECRET_FILE: secretFile = '',
+    SOUK_RECOVERY_FILE: recoveryFile = null,
   } = host.settings
   const { token } = await createJoinToken(
     new ClusterClient(host.url, adminTokenFile),
@@ -165,11 +189,14 @@ export async function init(machine: Machine, call: InitCall): Promise<CommandRes
   const text = [
     `Admin: ${shopUrl}/admin`,
     `Log in with the key that \`sudo cat ${adminTokenFile}\` prints.`,
+    ...(recoveryFile === null
+      ? []
+      : ['', `Store ${recoveryFile} elsewhere, as in a password manager. No backup can be read without it.`]),
     '',
     'On each other host, run this within an hour:',
     '',
     `sudo souk join ${token}`,
   ].join('\n')
-  const json = { adminUrl: `${shopUrl}/admin`, adminTokenFile, joinToken: token }
+  const json = { adminUrl: `${shopUrl}/admin`, adminTokenFile, recoveryFile, joinToken: token }
   return toResult(outcome, `${outcome.view.node} runs the shop at ${shopUrl}.`, { text, json })
 }

@@ -41,11 +41,8 @@ function planSettings(host: Host, { node, settings, members }: Enrollment): Chan
     throw new CliError(
       `${node} has settings that this version lacks (${unknown.join(', ')}); install its version`,
     )
-  const removed = Object.keys(host.stored)
-    .filter(isShared)
-    .map((name) => [name, ''] as const)
   return {
-    ...Object.fromEntries(removed),
+    ...host.clearShared(),
     ...settings,
     SOUK_EXPECT: '',
     SOUK_JOIN: members.map(({ p2p }) => p2p).join(','),

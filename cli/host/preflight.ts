@@ -159,10 +159,13 @@ export class Preflight {
     if (!to.startsWith('s3:'))
       return this.fail('backup', `the service can't write to ${to}. Use an s3:// URL or ${backupDirectory}.`)
     try {
-      if ((await checkBucket(flags)).hasShop && isNewShop)
+      const { hasShop, canDelete } = await checkBucket(flags)
+      if (!canDelete)
+        this.#machine.report('The bucket’s key can’t delete. Give the bucket a rule that expires objects after 45 days.')
+      if (hasShop && isNewShop)
         this.fail(
           'backup',
-          `${to} holds a shop. Add --restore ${to} --take-over to bring it back, or choose another prefix.`,
+          `${to} holds a shop. To bring it back, add --restore with its recovery file, and --take-over, or choose another prefix.`,
         )
     } catch (error) {
       this.fail('backup', getErrorMessage(error))

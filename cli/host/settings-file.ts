@@ -65,7 +65,7 @@ export function readCommandDefaults(): Variables {
   if (text === null) return {}
   const settings = parseSettings(text)
   const backups = Object.entries(settings).filter(([name]) =>
-    /^SOUK_(BACKUP_TO$|BACKUP_EVERY$|S3_)/.test(name),
+    /^SOUK_(BACKUP_TO$|BACKUP_EVERY$|BACKUP_KEY_FILE$|S3_)/.test(name),
   )
   return { ...Object.fromEntries(backups), SOUK_URL: toLocalUrl(settings) }
 }

@@ -50,6 +50,8 @@ export type HttpOptions = {
   readonly passwordLinks: PasswordLinks
   /** The URL of the payment page, or null if there is none. Requires `publicUrl` for the return redirect. */
   readonly paymentUrl?: string | null
+  /** Returns the code of this host's recovery file, or null if it has none. */
+  readonly readRecoveryCode?: () => string | null
   /** Proxies whose X-Forwarded-For and X-Forwarded-Proto headers are trusted. */
   readonly trustedProxies: BlockList
   /** How many shoppers may share one IP address. The per-IP limits scale with it. */
@@ -178,6 +180,7 @@ export function createServices(
     /** The base of links that leave the shop. */
     shopUrl: options.shopUrl ?? publicUrl ?? node.self.url,
     paymentUrl,
+    readRecoveryCode: options.readRecoveryCode ?? (() => null),
     clientIps,
     cors: new Cors(options.corsOrigins, corsPaths),
     responses: new ResponseFactory(node),

@@ -1,13 +1,13 @@
 /** Finds out how old a backup is, for `souk backup verify`. */
 
-import { closeSync, openSync, statSync } from 'node:fs'
-import { createFileReader } from '../core/state/snapshots/jobs.ts'
+import { statSync } from 'node:fs'
 import { listBucket } from '../shop/backup/bucket/keys.ts'
 import { hashBucketUrl } from '../shop/backup/bucket/progress.ts'
 import { verifyBackup } from '../shop/backup/file.ts'
 import { findNewestBackupAtMs } from './backup-directory.ts'
-import { parseBucketUrl, type S3Flags } from './backup-flags.ts'
-import { openBucket } from './backup-target.ts'
+import type { S3Flags } from './backup-flags.ts'
+import { openBackupFile, openSource } from './backup-source.ts'
+import { RestoreWorkspace } from './restore-workspace.ts'
 
 /** The time of the newest state in a backup. A bucket has the `location` that the status of its shop shows. */
 export type BackupDate =
@@ -19,19 +19,20 @@ export async function readBackupDate(
   source: string,
   flags: S3Flags & { readonly cluster: string | null },
 ): Promise<BackupDate> {
-  const address = parseBucketUrl(source)
-  if (address === null) {
-    if (statSync(source).isDirectory()) return { kind: 'directory', atMs: findNewestBackupAtMs(source) }
+  const opened = openSource(source, flags)
+  if (opened.kind === 'path') {
+    const { path } = opened
+    if (statSync(path).isDirectory()) return { kind: 'directory', atMs: findNewestBackupAtMs(path) }
+    using workspace = new RestoreWorkspace(null)
     using files = new DisposableStack()
-    const { summary } = verifyBackup(() => createFileReader(files.adopt(openSync(source, 'r'), closeSync)))
-    return { kind: 'file', atMs: summary.atMs }
+    return { kind: 'file', atMs: verifyBackup(await openBackupFile(opened, workspace, files)).summary.atMs }
   }
-  const { timelines } = await listBucket(openBucket(address, flags))
+  const { timelines } = await listBucket(opened.current)
   let atMs = 0
   for (const { cluster, full, log } of timelines) {
     if (!cluster.startsWith(flags.cluster ?? '')) continue
     for (const backup of full) atMs = Math.max(atMs, backup.atMs, backup.changedAtMs)
     for (const segment of log) atMs = Math.max(atMs, segment.atMs)
   }
-  return { kind: 'bucket', atMs, location: hashBucketUrl(address.url) }
+  return { kind: 'bucket', atMs, location: hashBucketUrl(opened.current.url) }
 }

@@ -6,10 +6,12 @@ import { createFlushCounter } from '../core/state/large-files.ts'
 import { ownerOnlyDirectory } from '../core/state/storage.ts'
 import { beaconSchema, type Beacon } from '../shop/backup/beacons.ts'
 import { selectDaily } from '../shop/backup/daily.ts'
-import { joinPieces } from '../shop/backup/file.ts'
 import type { BackupLabel, BackupStorage, FileRetention } from '../shop/backup/schedule.ts'
+import { isSoukError } from '../util/errors.ts'
 import { orderIdSchema, userIdSchema } from '../util/id-schemas.ts'
 import type { ClusterId, NodeName, OrderId, UserId } from '../util/ids.ts'
+import { joinPieces } from '../util/join-pieces.ts'
+import type { BackupKey } from './backup-key.ts'
 import { FileProcess } from './file-process.ts'
 
 /** The longest wait for one file operation. Deleting a large backup can take many seconds. */
@@ -19,7 +21,7 @@ const writeSizeBytesMin = 1024 * 1024
 /** Hashing a piece of this size takes about 5 ms. */
 const readSizeBytes = 1024 * 1024
 
-const filePattern = /^shop-(\d{6,})-(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)Z(?:-([0-9a-f]{8})(?:-([0-9a-f]{8})-(\d+))?)?\.backup$/
+const filePattern = /^shop-(\d{6,})-(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)Z(?:-([0-9a-f]{8})(?:-([0-9a-f]{8})-(\d+))?)?\.backup(?:\.age)?$/
 const beaconPattern = /^beacon-[0-9a-f]{32}\.json$/
 const erasedPattern = /^erased-accounts-.+\.txt$/
 
@@ -93,8 +95,10 @@ export class BackupDirectory implements BackupStorage {
   readonly #path: string
   readonly #node: NodeName
   readonly #files: FileProcess
+  readonly #key: BackupKey | null
 
-  constructor(path: string, node: NodeName, timeoutMs = defaultTimeoutMs) {
+  constructor(path: string, node: NodeName, { key = null as BackupKey | null, timeoutMs = defaultTimeoutMs } = {}) {
+    this.#key = key
     this.#path = path
     this.#node = node
     this.#files = new FileProcess(timeoutMs)
@@ -105,7 +109,18 @@ export class BackupDirectory implements BackupStorage {
     return (await this.#list())[0] ?? null
   }
 
+  /** An encrypted file ends where it no longer decrypts, so that it fails its checksum. */
   async *read(name: string): AsyncGenerator<Uint8Array> {
+    if (!name.endsWith('.age')) return yield* this.#readStored(name)
+    if (this.#key === null) throw new Error(`${name} is encrypted, and this node has no --backup-key-file`)
+    try {
+      yield* this.#key.decrypt(this.#readStored(name))
+    } catch (error) {
+      if (!isSoukError(error) || error.code !== 'invalid-request') throw error
+    }
+  }
+
+  async *#readStored(name: string): AsyncGenerator<Uint8Array> {
     for (let position = 0; ;) {
       const piece = await this.#files.run('read', join(this.#path, name), position, readSizeBytes)
       if (piece.byteLength === 0) return
@@ -123,7 +138,8 @@ export class BackupDirectory implements BackupStorage {
     try {
       const isFlushDue = createFlushCounter()
       let sizeBytes = 0
-      for await (const block of joinPieces(pieces, writeSizeBytesMin)) {
+      const blocks = joinPieces(pieces, writeSizeBytesMin)
+      for await (const block of this.#key?.encrypt(blocks) ?? blocks) {
         const flush = isFlushDue(block.byteLength)
         await files.run('writeFile', part, block, {
           flag: sizeBytes === 0 ? 'wx' : 'a',
@@ -137,7 +153,8 @@ export class BackupDirectory implements BackupStorage {
       if ((await files.run('stat', part)).size !== sizeBytes)
         throw new Error(`${part} was changed while it was written`)
       const [newest] = await this.#list()
-      await files.run('rename', part, join(this.#path, toFileName((newest?.sequence ?? 0) + 1, atMs, getLabel())))
+      const name = toFileName((newest?.sequence ?? 0) + 1, atMs, getLabel())
+      await files.run('rename', part, join(this.#path, this.#key === null ? name : `${name}.age`))
       await files.run('fsync', this.#path)
       return sizeBytes
     } catch (error) {

@@ -6,8 +6,9 @@ import { UsageError, type FlagTable, type FlagValues } from './command-line.ts'
 import { duration, wholeNumber } from './flag-values.ts'
 
 const keepDefault = 24
+const keepDaysDefault = 30
 
-/** The flags that say how to reach a bucket. */
+/** The flags that say how to reach a bucket, and how to read a backup. */
 export const s3Flags = {
   's3-endpoint': {
     value: 'URL',
@@ -30,6 +31,11 @@ export const s3Flags = {
   's3-credentials-file': {
     value: 'FILE',
     help: 'file with aws_access_key_id and aws_secret_access_key; SIGHUP reloads it (default: AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY)',
+    optional: true,
+  },
+  'backup-key-file': {
+    value: 'FILE',
+    help: 'the key that encrypts backups: a file of age-keygen, or the shop’s recovery file',
     optional: true,
   },
 } as const satisfies FlagTable
@@ -55,7 +61,18 @@ export const backupFlags = {
     schema: wholeNumber(1, 100_000),
     optional: true,
   },
+  'backup-keep-days': {
+    value: 'N',
+    help: `days for which each day’s first full backup is retained too (default ${keepDaysDefault})`,
+    schema: wholeNumber(0, 3_650),
+    optional: true,
+  },
   ...s3Flags,
+  'recovery-file': {
+    value: 'FILE',
+    help: 'the recovery file that `souk init` wrote; the dashboard asks until the owner has stored it elsewhere',
+    optional: true,
+  },
 } as const satisfies FlagTable
 
 const timeHelp = 'a time with its zone, such as 2027-01-31T14:05:00Z or 2027-01-31T15:05+01:00'
@@ -111,14 +128,17 @@ export function parseBucketUrl(text: string): BucketAddress | null {
 }
 
 /** Returns where and how often this node backs up, or null if it does not. @throws UsageError */
-export function checkBackupFlags({ backupTo, backupEvery, backupKeep }: FlagValues<typeof backupFlags>) {
+export function checkBackupFlags(flags: FlagValues<typeof backupFlags>) {
+  const { backupTo, backupEvery, backupKeep, backupKeepDays } = flags
   if (backupTo !== null)
     return {
       to: parseBucketUrl(backupTo) ?? backupTo,
       everyMs: backupEvery ?? hourMs,
       keep: backupKeep ?? keepDefault,
+      keepDays: backupKeepDays ?? keepDaysDefault,
     }
   if (backupEvery !== null) throw new UsageError('--backup-every has no effect without --backup-to')
   if (backupKeep !== null) throw new UsageError('--backup-keep has no effect without --backup-to')
+  if (backupKeepDays !== null) throw new UsageError('--backup-keep-days has no effect without --backup-to')
   return null
 }

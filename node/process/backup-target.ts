@@ -1,21 +1,20 @@
 /** Opens what `--backup-to` names. */
 
 import { randomUUID } from 'node:crypto'
-import { listBucket } from '../shop/backup/bucket/keys.ts'
+import { checkEncryption, listBucket } from '../shop/backup/bucket/keys.ts'
+import { isRefused, type Bucket } from '../shop/backup/bucket/port.ts'
 import type { BackupPorts } from '../shop/backup/module.ts'
 import { compareWithBucket, type BackupComparison, type SurvivorPosition } from '../shop/bucket-catch-up.ts'
 import { SoukError } from '../util/errors.ts'
 import { BackupDirectory, findAbandonedFiles } from './backup-directory.ts'
-import { parseBucketUrl, type BucketAddress, type S3Flags } from './backup-flags.ts'
+import type { S3Flags } from './backup-flags.ts'
+import { readBackupKey } from './backup-key.ts'
+import { openSource } from './backup-source.ts'
 import { UsageError } from './command-line.ts'
+import { encryptBucket } from './encrypted-bucket.ts'
 import type { NodeFlags } from './flags.ts'
 import { S3Bucket } from './s3-bucket.ts'
 import { readS3Credentials } from './s3-credentials.ts'
-
-/** Returns a client of a bucket. @throws UsageError without credentials. */
-export function openBucket(address: BucketAddress, flags: S3Flags): S3Bucket {
-  return new S3Bucket(address, flags, readS3Credentials(flags.s3CredentialsFile))
-}
 
 /** The backup ports of a node. `reload` reads the credentials again, and throws UsageError if they are invalid. */
 export type BackupTarget = { readonly ports: BackupPorts; readonly reload?: () => void }
@@ -24,11 +23,14 @@ export type BackupTarget = { readonly ports: BackupPorts; readonly reload?: () =
 export function openBackupTarget(flags: NodeFlags): BackupTarget {
   if (flags.backups === null) return { ports: {} }
   const { to, ...settings } = flags.backups
-  if (typeof to === 'string')
-    return { ports: { schedule: { ...settings, storage: new BackupDirectory(to, flags.nodeConfig.node) } } }
-  const bucket = openBucket(to, flags)
+  const key = readBackupKey(flags.backupKeyFile)
+  if (typeof to === 'string') {
+    const storage = new BackupDirectory(to, flags.nodeConfig.node, { key })
+    return { ports: { schedule: { ...settings, storage } } }
+  }
+  const bucket = new S3Bucket(to, flags, readS3Credentials(flags.s3CredentialsFile))
   const reload = (): void => bucket.replaceCredentials(readS3Credentials(flags.s3CredentialsFile))
-  return { ports: { continuous: { ...settings, bucket } }, reload }
+  return { ports: { continuous: { ...settings, bucket: encryptBucket(bucket, key) } }, reload }
 }
 
 /** The flags by which a command finds the shop's backups. */
@@ -36,29 +38,40 @@ export type BackupSource = S3Flags & { readonly backupTo: string | null }
 
 /** Compares a survivor with the bucket or the directory that `--backup-to` names. */
 export async function compareWithBackup(flags: BackupSource, survivor: SurvivorPosition): Promise<BackupComparison> {
-  const address = parseBucketUrl(flags.backupTo!)
-  if (address !== null) return await compareWithBucket(openBucket(address, flags), survivor)
+  const source = openSource(flags.backupTo!, flags)
+  if (source.kind === 'bucket') return await compareWithBucket(source.versioned, survivor)
   const reachIndex = survivor.committedIndex ?? 0
   const covered = { ...survivor.replaces, [survivor.cluster]: reachIndex }
-  const lacks = findAbandonedFiles(flags.backupTo!, survivor.origin, covered)
+  const lacks = findAbandonedFiles(source.path, survivor.origin, covered)
   return { reachIndex, clusters: {}, lacks, catchUp: async () => undefined }
 }
 
+/** Returns the bucket of `--backup-to`. @throws UsageError if it names none. */
+export function openBucket(flags: BackupSource): Bucket {
+  const source = flags.backupTo === null ? null : openSource(flags.backupTo, flags)
+  if (source?.kind !== 'bucket') throw new UsageError('--backup-to names no bucket')
+  return source.current
+}
+
 /**
- * Checks that objects in `--backup-to` can be listed, written, read and deleted, and returns whether it holds a shop.
+ * Checks that objects in `--backup-to` can be listed, written and read. Returns whether it holds a shop, and
+ * whether the key may delete.
  * @throws UsageError, or a SoukError that says what to fix.
  */
-export async function checkBucket(
-  flags: BackupSource,
-): Promise<{ hasShop: boolean }> {
-  const address = parseBucketUrl(flags.backupTo ?? '')
-  if (address === null) throw new UsageError('--backup-to names no bucket')
-  const bucket = openBucket(address, flags)
-  const { timelines } = await listBucket(bucket)
+export async function checkBucket(flags: BackupSource): Promise<{ hasShop: boolean; canDelete: boolean }> {
+  const bucket = openBucket(flags)
+  const listing = await listBucket(bucket)
+  checkEncryption(listing.timelines, listing.images)
   const key = `check-${randomUUID()}`
+  let canDelete = true
+  const remove = (): Promise<void> =>
+    bucket.delete(key).catch((error: unknown) => {
+      if (!isRefused(error)) throw error
+      canDelete = false
+    })
   await bucket.put(key, Buffer.from(key))
-  const stored = await bucket.get(key).finally(() => bucket.delete(key))
-  if (stored?.toString() !== key)
+  const stored = await bucket.get(key).finally(remove)
+  if (Buffer.from(stored ?? []).toString() !== key)
     throw new SoukError('storage-failed', 'the bucket does not return what was written to it')
-  return { hasShop: timelines.length > 0 }
+  return { hasShop: listing.timelines.length > 0, canDelete }
 }

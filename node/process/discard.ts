@@ -6,9 +6,9 @@ import { BucketReader } from '../shop/backup/bucket/reader.ts'
 import { findSpan, listCompleteBackups } from '../shop/backup/bucket/retention.ts'
 import { replayTimeline, type ReplayPorts } from '../shop/bucket-replay.ts'
 import { listLostOrders, listUnreplayed } from '../shop/bucket-restore.ts'
-import { SoukError } from '../util/errors.ts'
+import type { RestoringStores } from '../shop/restore.ts'
+import { SoukError, isSoukError } from '../util/errors.ts'
 import { formatCount } from '../util/format-count.ts'
-import { parseBucketUrl } from './backup-flags.ts'
 import { openBucket, type BackupSource } from './backup-target.ts'
 import { UsageError } from './command-line.ts'
 import { RestoreWorkspace } from './restore-workspace.ts'
@@ -30,10 +30,16 @@ async function describeLoss(
     return opened.adopt(stores, () => stores.close(false))
   }
   const kept = await replay(live, workspace.directory)
-  const given = listCompleteBackups(timeline).length > 0 ? await replay(timeline, workspace.headDirectory) : null
+  let given: RestoringStores
+  try {
+    given = await replay(timeline, workspace.headDirectory)
+  } catch (error) {
+    if (!isSoukError(error) || error.code === 'storage-failed') throw error
+    return [`cluster ${timeline.cluster} may have orders that can't be listed: ${error.message}`]
+  }
   const orders = [
-    ...(given === null ? [] : listLostOrders(given, kept)),
-    ...(await listUnreplayed(reader, timeline, given?.shop.applied().index ?? 0)),
+    ...listLostOrders(given, kept),
+    ...(await listUnreplayed(reader, timeline, given.shop.applied().index)),
   ]
   return [
     `cluster ${timeline.cluster} has ${formatCount(orders.length, 'order')} that cluster ${live.cluster} lacks, ` +
@@ -53,10 +59,8 @@ export async function discardTimeline(
   flags: BackupSource & { readonly yes: boolean },
   ports: Pick<ReplayPorts, 'identity'>,
 ): Promise<string[]> {
-  const address = parseBucketUrl(flags.backupTo ?? '')
-  if (address === null) throw new UsageError('--backup-to names no bucket; with sudo, it is this host’s')
   if (!/^[0-9a-f]{8,32}$/.test(cluster)) throw new UsageError('give at least 8 digits of a cluster id')
-  const bucket = openBucket(address, flags)
+  const bucket = openBucket(flags)
   const { timelines } = await listBucket(bucket)
   const timeline = timelines.find((one) => one.cluster.startsWith(cluster))
   if (timeline === undefined) throw new SoukError('not-found', `${bucket.url} holds no cluster ${cluster}`)

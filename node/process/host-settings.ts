@@ -17,6 +17,7 @@ const ownFlags: readonly string[] = [
   'not-eligible',
   'theme',
   'log-level-file',
+  'recovery-file',
 ] satisfies (keyof typeof nodeFlags)[]
 
 const sharedVariables = new Set([
@@ -34,6 +35,7 @@ export function isShared(variable: string): boolean {
 /** Returns the name in /etc/souk of the file that a variable names, or null if its value is not a file. */
 export function toFileName(variable: string): string | null {
   if (variable === 'SOUK_SECRET_FILE') return 'cluster-secret'
+  if (variable === 'SOUK_RECOVERY_FILE') return 'recovery-file'
   if (variable === 'NODE_EXTRA_CA_CERTS') return 'extra-ca-certs'
   return /^SOUK_(\w+)_FILE$/.exec(variable)?.[1]?.toLowerCase().replaceAll('_', '-') ?? null
 }

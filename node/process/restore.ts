@@ -1,10 +1,9 @@
 /** `souk restore`: inspects a backup and starts a new cluster from it. */
 
-import { closeSync, openSync, statSync } from 'node:fs'
+import { statSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import { clockToleranceMs } from '../core/log/calendar.ts'
-import { createFileReader } from '../core/state/snapshots/jobs.ts'
 import { listBucket, type Listing } from '../shop/backup/bucket/keys.ts'
 import type { Bucket } from '../shop/backup/bucket/port.ts'
 import { verifyBackup, type Summary } from '../shop/backup/file.ts'
@@ -14,8 +13,9 @@ import { minuteMs } from '../util/durations.ts'
 import { SoukError, isSoukError } from '../util/errors.ts'
 import { formatCount } from '../util/format-count.ts'
 import { findNewestBackup, readErasedIds } from './backup-directory.ts'
-import { chooseCopy, parseBucketUrl, type restoreFlags, type S3Flags } from './backup-flags.ts'
-import { openBucket } from './backup-target.ts'
+import { chooseCopy, type restoreFlags, type S3Flags } from './backup-flags.ts'
+import type { BackupKey } from './backup-key.ts'
+import { openBackupFile, openSource } from './backup-source.ts'
 import { UsageError, type FlagValues } from './command-line.ts'
 import { getImageDirectory, createImageWriter } from './image-directory.ts'
 import { RestoreWorkspace } from './restore-workspace.ts'
@@ -67,15 +67,30 @@ export function describeBackup(summary: Summary, nowMs: number): string[] {
  * report's lines.
  * @throws A `SoukError` if the file is corrupt, `StorageError` if the directory is not empty.
  */
-export function restoreFile(path: string, directory: string | null, ports: ProcessPorts): string[] {
+export async function restoreFile(
+  path: string,
+  directory: string | null,
+  ports: ProcessPorts,
+  key: BackupKey | null = null,
+): Promise<string[]> {
+  using workspace = new RestoreWorkspace(directory)
   using files = new DisposableStack()
-  const backup = verifyBackup(() => createFileReader(files.adopt(openSync(path, 'r'), closeSync)))
+  const backup = verifyBackup(await openBackupFile({ path, key }, workspace, files))
   const facts = describeBackup(backup.summary, ports.nowMs)
   if (directory === null) return facts
   const erased = readErasedIds(dirname(path))
-  const storeImage = createImageWriter(getImageDirectory(directory))
-  const stores = restore(backup, directory, { ...ports, erased, storeImage })
-  return [...facts, ...closeRestored(stores, erased.length)]
+  const storeImage = createImageWriter(getImageDirectory(workspace.directory))
+  const stores = restore(backup, workspace.directory, { ...ports, erased, storeImage })
+  const nextSteps = closeRestored(stores, erased.length)
+  workspace.commit()
+  return [...facts, ...nextSteps]
+}
+
+/** Returns the path of a file, or of a directory's newest backup. */
+function findFile(path: string): string {
+  const found = statSync(path).isDirectory() ? findNewestBackup(path) : path
+  if (found === null) throw new SoukError('not-found', `${path} holds no backup`)
+  return found
 }
 
 /** Closes the databases of a restore, and returns what the operator must know and do next. */
@@ -156,7 +171,7 @@ async function restoreBucket(
 }
 
 /**
- * Runs `souk restore` for a file or a bucket, and returns the report's lines.
+ * Runs `souk restore` for a file, a directory, a bucket or a recovery file, and returns the report's lines.
  * @throws `needs-confirmation` for `--to` without `--yes`, or another SoukError that names a missing or damaged object.
  */
 export async function restoreFrom(
@@ -165,21 +180,19 @@ export async function restoreFrom(
   processPorts: ProcessPorts,
 ): Promise<string[]> {
   const ports = { ...processPorts, isCopy: flags.data === null || chooseCopy(flags) }
-  const address = parseBucketUrl(source)
-  if (address === null) {
+  const opened = openSource(source, flags)
+  if (opened.kind === 'path') {
     if (flags.to !== null || flags.cluster !== null || flags.allowIncomplete)
       throw new UsageError(
         '--to, --cluster and --allow-incomplete need an s3:// URL: a file holds one moment',
       )
-    return restoreFile(source, flags.data, ports)
+    return await restoreFile(findFile(opened.path), flags.data, ports, opened.key)
   }
   if (flags.to !== null && flags.to > ports.nowMs + clockToleranceMs)
     throw new UsageError('--to: that time is in the future')
-  return await restoreBucket(
-    openBucket(address, flags),
-    { ...flags, toMs: flags.to, checksAll: false },
-    ports,
-  )
+  const facts = await restoreBucket(opened.versioned, { ...flags, toMs: flags.to, checksAll: false }, ports)
+  const note = 'deleted objects were not looked for, because the key or the server does not list versions'
+  return opened.lacksVersions() ? facts.toSpliced(1, 0, note) : facts
 }
 
 /**
@@ -191,8 +204,8 @@ export async function verifyRestorable(
   flags: S3Flags & Pick<RestoreChoice, 'cluster'>,
   ports: ProcessPorts,
 ): Promise<string[]> {
-  const address = parseBucketUrl(source)
-  if (address !== null) {
+  const opened = openSource(source, flags)
+  if (opened.kind === 'bucket') {
     const choice = {
       cluster: flags.cluster,
       toMs: null,
@@ -201,11 +214,9 @@ export async function verifyRestorable(
       data: null,
       yes: false,
     }
-    return await restoreBucket(openBucket(address, flags), choice, ports)
+    return await restoreBucket(opened.current, choice, ports)
   }
-  const path = statSync(source).isDirectory() ? findNewestBackup(source) : source
-  if (path === null) throw new SoukError('not-found', `${source} holds no backup`)
   using workspace = new RestoreWorkspace(null)
-  restoreFile(path, workspace.directory, ports)
-  return restoreFile(path, null, ports)
+  const facts = await restoreFile(findFile(opened.path), workspace.directory, ports, opened.key)
+  return facts.slice(0, facts.findIndex((fact) => fact.startsWith('restored as')))
 }

@@ -20,7 +20,7 @@ const remedies: { readonly [code: string]: string } = {
   NoSuchBucket: 'create the bucket first',
   InvalidAccessKeyId: 'check the credentials and --s3-endpoint',
   SignatureDoesNotMatch: 'check the credentials and --s3-region',
-  AccessDenied: 'the key must be allowed to list, get, put and delete objects',
+  AccessDenied: 'the key must be allowed to list, get and put objects',
   RequestTimeTooSkewed: 'correct this host’s clock',
   AuthorizationHeaderMalformed: 'check --s3-region',
   PermanentRedirect: 'check --s3-region',
@@ -29,17 +29,27 @@ const remedies: { readonly [code: string]: string } = {
 type Method = 'GET' | 'PUT' | 'DELETE'
 type Reply = { readonly status: number; readonly headers: Headers; readonly body: Buffer }
 
-/** Returns the texts of an XML document's elements, by name. */
-function parseXml(body: Buffer): Map<string, string[]> {
-  const elements = new Map<string, string[]>()
-  let text = ''
+/** One version of an object in a bucket with versioning. */
+export type ObjectVersion = ListedObject & { readonly versionId: string; readonly isLatest: boolean }
+
+type Fields = { [name: string]: string | undefined }
+
+/** Returns the texts of a listing's own elements, and those of each element named `item`. */
+function parseListing(body: Buffer, item: string): { page: Fields; items: Fields[] } {
+  const open: { readonly fields: Fields; text: string }[] = [{ fields: {}, text: '' }]
+  const result = { page: {} as Fields, items: [] as Fields[] }
   const handlers = {
-    onopentagname: () => void (text = ''),
-    ontext: (more: string) => void (text += more),
-    onclosetag: (name: string) => void elements.getOrInsert(name, []).push(text),
+    onopentagname: () => void open.push({ fields: {}, text: '' }),
+    ontext: (more: string) => void (open.at(-1)!.text += more),
+    onclosetag(name: string) {
+      const { fields, text } = open.pop()!
+      if (open.length === 1) result.page = fields
+      else if (name === item) result.items.push(fields)
+      else open.at(-1)!.fields[name] = text
+    },
   }
   new Parser(handlers, { xmlMode: true }).end(body.toString())
-  return elements
+  return result
 }
 
 function readErrorCode({ body }: Reply): string {
@@ -47,8 +57,8 @@ function readErrorCode({ body }: Reply): string {
 }
 
 /** The status shows these errors, so they name neither the bucket nor the server's message, which may repeat the key's id. */
-function failure(reason: string): SoukError {
-  return new SoukError('storage-failed', `the bucket ${reason}`)
+function failure(reason: string, data = {}): SoukError {
+  return new SoukError('storage-failed', `the bucket ${reason}`, data)
 }
 
 /** Returns the URL of a bucket, without a trailing slash. Amazon's certificates don't cover host names with more dots. */
@@ -58,7 +68,7 @@ export function locateBucket(name: string, endpoint: string | null, region: stri
   return base.includes('{bucket}') ? base.replace('{bucket}', name) : `${base}/${name}`
 }
 
-/** A bucket at any S3-compatible service. It uses only PutObject, GetObject, DeleteObject and ListObjectsV2. */
+/** A bucket at any S3-compatible service. A node uses only PutObject, GetObject, DeleteObject and ListObjectsV2. */
 export class S3Bucket implements Bucket {
   readonly url: string
   readonly #base: string
@@ -70,7 +80,7 @@ export class S3Bucket implements Bucket {
 
   constructor(
     address: BucketAddress,
-    flags: Omit<S3Flags, 's3CredentialsFile'>,
+    flags: Pick<S3Flags, 's3Endpoint' | 's3Region'>,
     credentials: S3Credentials,
     timeoutMs = defaultTimeoutMs,
   ) {
@@ -90,8 +100,9 @@ export class S3Bucket implements Bucket {
     this.#check('an upload', await this.#send('PUT', `/${this.#prefix}${key}`, bytes))
   }
 
-  async get(key: string): Promise<Uint8Array | null> {
-    const reply = await this.#sendWithRetries('GET', `/${this.#prefix}${key}`)
+  async get(key: string, versionId?: string): Promise<Uint8Array | null> {
+    const query = versionId === undefined ? '' : `?versionId=${encodeURIComponent(versionId)}`
+    const reply = await this.#sendWithRetries('GET', `/${this.#prefix}${key}${query}`)
     return reply.status === 404 ? null : this.#check('a download', reply)
   }
 
@@ -101,21 +112,40 @@ export class S3Bucket implements Bucket {
   }
 
   async *list(prefix: string): AsyncGenerator<ListedObject> {
-    const query = `?list-type=2&prefix=${encodeURIComponent(this.#prefix + prefix)}`
+    const listing = { query: 'list-type=2', root: 'ListBucketResult', item: 'Contents' }
+    const markers = { 'continuation-token': 'NextContinuationToken' }
+    for await (const { key, sizeBytes } of this.#listPages(prefix, listing, markers)) yield { key, sizeBytes }
+  }
+
+  /** Yields the versions of the objects below `prefix`, those of one key newest first, without delete markers. */
+  async *listVersions(prefix: string): AsyncGenerator<ObjectVersion> {
+    const listing = { query: 'versions=', root: 'ListVersionsResult', item: 'Version' }
+    const markers = { 'key-marker': 'NextKeyMarker', 'version-id-marker': 'NextVersionIdMarker' }
+    for await (const { key, sizeBytes, fields } of this.#listPages(prefix, listing, markers))
+      yield { key, sizeBytes, versionId: fields['VersionId'] ?? '', isLatest: fields['IsLatest'] === 'true' }
+  }
+
+  /** `markers` maps each parameter that continues a listing to the element that has its value. */
+  async *#listPages(
+    prefix: string,
+    { query, root, item }: { readonly query: string; readonly root: string; readonly item: string },
+    markers: { readonly [parameter: string]: string },
+  ) {
+    const start = `?${query}&prefix=${encodeURIComponent(this.#prefix + prefix)}`
     let continuation = ''
     for (let pages = 0; pages < listingPagesMax; pages += 1) {
-      const body = this.#check('a listing', await this.#sendWithRetries('GET', query + continuation))
-      const page = parseXml(body)
-      const [keys = [], sizes = []] = [page.get('Key'), page.get('Size')]
+      const body = this.#check('a listing', await this.#sendWithRetries('GET', start + continuation))
+      const { page, items } = parseListing(body, item)
       // Amazon documents that a 200 may have invalid XML, and the parser accepts a document that is cut short.
-      if (!body.includes('</ListBucketResult>') || keys.length !== sizes.length)
-        throw failure('sent no valid listing; check --s3-endpoint')
-      for (const [position, key] of keys.entries())
-        yield { key: key.slice(this.#prefix.length), sizeBytes: Number(sizes[position]) }
-      if (page.get('IsTruncated')?.[0] !== 'true') return
-      const token = page.get('NextContinuationToken')?.[0]
-      if (!token) break
-      continuation = `&continuation-token=${encodeURIComponent(token)}`
+      if (!body.includes(`</${root}>`) || items.some(({ Key, Size }) => Key === undefined || Size === undefined))
+        throw failure('sent no valid listing; check --s3-endpoint', { isRefused: true })
+      for (const fields of items)
+        yield { key: fields['Key']!.slice(this.#prefix.length), sizeBytes: Number(fields['Size']), fields }
+      if (page['IsTruncated'] !== 'true') return
+      continuation = Object.entries(markers)
+        .map(([parameter, name]) => (page[name] ? `&${parameter}=${encodeURIComponent(page[name])}` : ''))
+        .join('')
+      if (continuation === '') break
     }
     throw failure('sent a listing that does not end')
   }
@@ -127,7 +157,8 @@ export class S3Bucket implements Bucket {
     const region = reply.headers.get('x-amz-bucket-region') ?? ''
     const hint =
       remedy.endsWith('--s3-region') && /^[\w-]{1,64}$/.test(region) ? `: the bucket is in ${region}` : ''
-    throw failure(`refused ${what} (${`${reply.status} ${code}`.trim()})${remedy}${hint}`)
+    const isRefused = [400, 403, 405, 501].includes(reply.status)
+    throw failure(`refused ${what} (${`${reply.status} ${code}`.trim()})${remedy}${hint}`, { isRefused })
   }
 
   async #sendWithRetries(method: Method, path: string): Promise<Reply> {

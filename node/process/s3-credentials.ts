@@ -11,15 +11,7 @@ export type S3Credentials = {
 type Variables = { readonly [name: string]: string | undefined }
 
 /** Returns the values of the profile `default`, or else of the only profile, with their names in upper case. */
-function readProfile(path: string): Variables {
-  let text: string
-  try {
-    text = readFileSync(path, 'utf8')
-  } catch (error) {
-    throw new UsageError(
-      `--s3-credentials-file: ${path} can't be read (${(error as NodeJS.ErrnoException).code})`,
-    )
-  }
+function readProfile(text: string): Variables {
   const profiles = new Map<string, Record<string, string>>()
   let profile = 'default'
   for (const line of text.split('\n').map((each) => each.trim())) {
@@ -32,11 +24,29 @@ function readProfile(path: string): Variables {
 
 /** Reads a file in the format of `~/.aws/credentials`, or without one the AWS_* variables. @throws UsageError without any value. */
 export function readS3Credentials(path: string | null, environment: Variables = process.env): S3Credentials {
+  if (path === null) return toCredentials(environment, null)
+  let text: string
+  try {
+    text = readFileSync(path, 'utf8')
+  } catch (error) {
+    throw new UsageError(
+      `--s3-credentials-file: ${path} can't be read (${(error as NodeJS.ErrnoException).code})`,
+    )
+  }
+  return parseS3Credentials(text, path)
+}
+
+/** Parses the text of a credentials file. `path` is for the message. Throws like `readS3Credentials`. */
+export function parseS3Credentials(text: string, path: string): S3Credentials {
+  return toCredentials(readProfile(text), path)
+}
+
+function toCredentials(variables: Variables, path: string | null): S3Credentials {
   const {
     AWS_ACCESS_KEY_ID: accessKeyId = '',
     AWS_SECRET_ACCESS_KEY: secretAccessKey = '',
     AWS_SESSION_TOKEN: sessionToken = '',
-  } = path === null ? environment : readProfile(path)
+  } = variables
   // The id and the token go into headers, and the error for an invalid header would repeat them.
   if (accessKeyId !== '' && secretAccessKey !== '' && /^[!-~]+$/.test(accessKeyId + sessionToken))
     return { accessKeyId, secretAccessKey, ...(sessionToken !== '' && { sessionToken }) }

@@ -159,7 +159,9 @@ async function replayLog(stores: RestoringStores, replay: Replay): Promise<void>
   if (resumesAt === Infinity || atMs >= toMs) return
   const name = reader.locate(formatStem(timeline, 'log', { from }))
   const gap = `the log has a gap from entry ${from} to ${resumesAt - 1}: ${name}-* is missing`
-  onDamage(damaged.find(({ through }) => through >= from)?.damage ?? gap, atMs)
+  const isExpired = toMs !== Infinity && timeline.log.every((segment) => segment.from > from)
+  const cause = isExpired ? `only full backups are kept of that time, because ${gap}` : gap
+  onDamage(damaged.find(({ through }) => through >= from)?.damage ?? cause, atMs)
 }
 
 /** Returns the images that products and settings refer to. */

@@ -8,10 +8,12 @@ import { tryParseJson } from '../util/json.ts'
 import type { EmailChangeId } from './accounts/email-changes-table.ts'
 import { listRecords, readFencingRecords } from './backup/bucket/fencing.ts'
 import {
+  describeEncryption,
   formatImageStem,
   formatStem,
   listObjects,
   type Listing,
+  type StoredObject,
   type StoredTimeline,
 } from './backup/bucket/keys.ts'
 import { decodeObject, erasureSchema, readErasures, type Erasure } from './backup/bucket/objects.ts'
@@ -282,17 +284,20 @@ class Restore {
         { isDamage: true },
       )
     }
-    await forEachConcurrently(related.flatMap(listObjects), async (object) => {
+    // What was written before encryption began waits only for its deletion.
+    const isReadable = ({ key }: StoredObject): boolean => describeEncryption(key) === null
+    await forEachConcurrently(related.flatMap(listObjects).filter(isReadable), async (object) => {
       const bytes = reader.checked.has(object.key) ? null : await reader.read([object])
       if (typeof bytes === 'string') refuse(bytes)
     })
     for (const each of related) {
       const complete = new Set(listCompleteBackups(each).map(({ upload }) => upload))
       for (const [position, backup] of each.full.entries()) {
+        if (!isReadable(backup)) continue
         if (!complete.has(backup.upload)) refuse(`${reader.locate(backup.key)} lacks a part`)
         // A long outage of the bucket leaves such a gap too, so it is no failure.
         const [{ index, atMs }, next] = [findReach(each, backup), each.full[position + 1]]
-        if (next !== undefined && index < next.changedIndex && (each.log.at(-1)?.from ?? 0) > index)
+        if (next !== undefined && index < next.changedIndex && (each.log.at(-1)?.from ?? 0) > index && each.log[0]!.from < next.changedIndex)
           this.#notes.push(
             `no time between ${formatInstant(atMs)} and ${formatInstant(next.changedAtMs)} can be restored: ${reader.locate(formatStem(each, 'log', { from: index + 1 }))}-* is missing`,
           )

@@ -12,6 +12,7 @@ export const flags = {
   's3-endpoint': { value: 'URL' },
   's3-region': { value: 'NAME' },
   's3-credentials-file': { value: 'FILE' },
+  'backup-key-file': { value: 'FILE' },
   fresh: {},
   'no-sample': {},
   yes: {},
@@ -20,7 +21,7 @@ export const flags = {
 } as const
 
 /** The options that `--copy-of` passes on to the restore. */
-const restoreOptions = ['to', 's3-endpoint', 's3-region', 's3-credentials-file'] as const
+const restoreOptions = ['to', 's3-endpoint', 's3-region', 's3-credentials-file', 'backup-key-file'] as const
 
 const nodeCommands = ['start', 'stop', 'kill', 'pause', 'resume', 'wipe', 'remove', 'logs'] as const
 const clusterCommands = ['status', 'add', 'down'] as const

@@ -13,6 +13,7 @@ import { attempt } from '../../core/ui/forms/submission.ts'
 import { linkTo, msg, t, tHtml } from '../../core/ui/i18n/admin.ts'
 import type { Html, View } from '../../core/ui/layouts/layout.ts'
 import { isSkippable, readChecklist, setSkipped, stepIds, type Checklist, type Step } from './checklist.ts'
+import { confirmRecoveryFile } from './recovery.ts'
 import { keepSample, partsExceptRates, removeSample } from './sample.ts'
 
 const path = '/admin/setup'
@@ -27,6 +28,7 @@ type Action = (visit: AdminVisit, form: FormValues) => Promise<void>
 const actions: { readonly [name: string]: readonly [done: string, run: Action] } = {
   skip: [msg('Step skipped.'), ({ shop }, form) => setSkipped(shop, readStep(form), true)],
   unskip: [msg('Step reopened.'), ({ shop }, form) => setSkipped(shop, readStep(form), false)],
+  'recovery-file': [msg('Recovery file confirmed.'), ({ shop }, { code = '' }) => confirmRecoveryFile(shop, code)],
   'remove-sample': [
     msg('Sample content removed.'),
     ({ shop, staff }) => removeSample(shop, partsExceptRates, staff.name),
@@ -57,6 +59,10 @@ function actionsHtml({ id, status, title }: Step, { sample }: Checklist, from: s
           button('delete-rates', t('Delete'), 'secondary', aboutRates),
         ]
       : []),
+    id === 'recovery'
+      ? html`<input name="code" size="10" required autocomplete="off" placeholder="0000-0000" aria-label="${t('Code')}" />
+          ${button('recovery-file', t('Confirm'), '')}`
+      : '',
     isSkippable(id) ? button('skip', t('Skip'), 'link') : '',
   ]
   return html`<form class="inline" method="post" action="${path}/skip">

@@ -4,6 +4,7 @@ import { administrator } from '../../core/routes/endpoint.ts'
 import { requestObject } from '../../core/routes/request-schemas.ts'
 import { responseObject } from '../../core/routes/response-schemas.ts'
 import { readChecklist, setSkipped, stepIds } from './checklist.ts'
+import { confirmRecoveryFile } from './recovery.ts'
 import {
   keepSample,
   markSample,
@@ -57,6 +58,12 @@ export const setupRoutes = [
     body: skipBody,
     responses,
     handler: ({ shop, body }) => respondAfter(shop, setSkipped(shop, body.step, body.skipped)),
+  }),
+  administrator('system').post('/api/admin/setup/recovery-file', {
+    summary: 'Confirm that the recovery file is stored elsewhere, by the code in its last line',
+    body: z.strictObject({ code: z.string().max(100) }),
+    responses,
+    handler: ({ shop, body }) => respondAfter(shop, confirmRecoveryFile(shop, body.code)),
   }),
   administrator('system').post('/api/admin/sample', {
     summary: 'Record items, as they are now, as sample content. The launcher does this',

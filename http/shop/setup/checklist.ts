@@ -8,6 +8,7 @@ import { getAdminLanguage, msg, t } from '../../core/ui/i18n/admin.ts'
 import { resolveBrand } from '../../core/ui/theme/brand.ts'
 import { legalPageLabels } from '../content/legal.ts'
 import { describeTaxGaps } from '../quotes/tax-gaps.ts'
+import { checkRecoveryFile } from './recovery.ts'
 import {
   countSample,
   countSampleItems,
@@ -29,6 +30,7 @@ export const stepIds = [
   'email',
   'legal',
   'alerts',
+  'recovery',
 ] as const
 /** A step of the checklist. */
 export type StepId = (typeof stepIds)[number]
@@ -147,6 +149,7 @@ function checkLegal({ node }: AppContext): string | null {
 
 function checkAlerts({ node }: AppContext): string | null {
   const { testedAt, recipients } = node.alerts.status()
+  if (node.isCopy()) return null
   if (testedAt !== null && recipients.length > 0 && node.mail.isConfigured()) return null
   return t('Make sure that you hear of it when a server or a backup fails.')
 }
@@ -164,6 +167,7 @@ const definitions: { readonly [id in StepId]: readonly [title: string, path: str
   email: [msg('Set up email'), '/admin/mail', checkEmail],
   legal: [msg('Add your legal pages'), '/admin/legal', checkLegal],
   alerts: [msg('Send a test alert'), '/admin/alerts', checkAlerts],
+  recovery: [msg('Store the recovery file'), '/admin/setup', checkRecoveryFile],
 }
 
 /**
@@ -171,7 +175,7 @@ const definitions: { readonly [id in StepId]: readonly [title: string, path: str
  * failover hides the first failure until the second.
  */
 export function isSkippable(id: StepId): boolean {
-  return id !== 'tax' && id !== 'alerts'
+  return id !== 'tax' && id !== 'alerts' && id !== 'recovery'
 }
 
 /** Returns the checklist. It needs no primary. */
@@ -179,7 +183,9 @@ export async function readChecklist(shop: AppContext): Promise<Checklist> {
   await shop.node.search.preparingLists()
   const sample = await countSample(shop)
   const skipped = shop.node.settings.read(skippedSetting).value
-  const steps = stepIds.map((id): Step => {
+  const hasRecoveryFile = shop.readRecoveryCode() !== null && !shop.node.isCopy()
+  const ids = stepIds.filter((id) => id !== 'recovery' || hasRecoveryFile)
+  const steps = ids.map((id): Step => {
     const [title, path, check] = definitions[id]
     const todo = check(shop, sample)
     const status = todo === null ? 'done' : skipped.includes(id) ? 'skipped' : 'open'
@@ -195,7 +201,7 @@ export async function setSkipped({ node }: AppContext, id: StepId, isSkipped: bo
       'step',
       id === 'tax'
         ? t('tax can’t be skipped; add a rate of 0% with the reason for no tax')
-        : t('the test alert can’t be skipped'),
+        : t('this step can’t be skipped'),
     )
   await node.settings.update(skippedSetting, (ids) => [
     ...ids.filter((other) => other !== id),

@@ -60,7 +60,7 @@ export class AlertService {
     const { clock, failureDetector, mail, members } = this.#context
     every(clock, this.#tickMs, () => {
       // Until every live member has sent a heartbeat, this node may not know of the last notice.
-      if (!members.selfIsMember() || !failureDetector.isWarmedUp()) return
+      if (!members.selfIsMember() || !failureDetector.isWarmedUp() || this.#context.fence.isCopy()) return
       const outage = mail.findOutage()
       this.#mailOutage = outage !== null && outage.forMs >= mailOutageMsMin ? outage : undefined
       this.#notifier.tick()

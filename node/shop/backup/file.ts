@@ -95,23 +95,6 @@ export async function* encodeBackup(parts: AsyncIterable<Part>): AsyncGenerator<
   yield encodeDigestPart(digest)
 }
 
-/** Yields the pieces joined into blocks of at least `sizeBytesMin`, and the rest. */
-export async function* joinPieces(
-  pieces: AsyncIterable<Uint8Array>,
-  sizeBytesMin: number,
-): AsyncGenerator<Uint8Array> {
-  const block: Uint8Array[] = []
-  let sizeBytes = 0
-  for await (const piece of pieces) {
-    block.push(piece)
-    sizeBytes += piece.byteLength
-    if (sizeBytes < sizeBytesMin) continue
-    yield Buffer.concat(block.splice(0))
-    sizeBytes = 0
-  }
-  yield Buffer.concat(block)
-}
-
 /** Reads a backup file of any release, and returns whether it ends with the checksum of its other bytes. */
 export async function matchesDigest(
   pieces: AsyncIterable<Uint8Array>,

@@ -23,7 +23,7 @@ function retain(keep: number, more: Partial<FileRetention> = {}): FileRetention 
 }
 
 function open(path: string, node: string, timeoutMs?: number): BackupDirectory {
-  const directory = new BackupDirectory(path, node as NodeName, timeoutMs)
+  const directory = new BackupDirectory(path, node as NodeName, timeoutMs === undefined ? {} : { timeoutMs })
   onTestFinished(() => directory.close())
   return directory
 }
@@ -99,6 +99,14 @@ test('a shop deletes neither the backups of another shop nor those of 1.0.0-rc.1
     'shop-000008-20260131T120000Z-bbbbbbbb-bbbbbbbb-7.backup',
     'shop-000010-20260131T120000Z-aaaaaaaa-aaaaaaaa-7.backup',
   ])
+})
+
+test('the first file of each recent day stays too', async () => {
+  const path = temporaryDirectory()
+  const directory = open(path, 'n1')
+  for (const days of [3.1, 2.1, 2, 1, 0.1, 0]) await directory.write(noon - days * dayMs, pieces('x'), label(origin))
+  await directory.prune(retain(1, { keepDays: 2 }))
+  expect(readdirSync(path).map((name) => Number(name.split('-')[1]))).toEqual([2, 4, 5, 6])
 })
 
 test('the files of a replaced cluster are deleted only as far as its successor has them', async () => {

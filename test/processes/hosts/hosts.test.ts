@@ -30,6 +30,7 @@ const flags = {
   allowIncomplete: false,
   takeOver: false,
   copy: false,
+  recoveryFile: null as string | null,
   skipChecks: null,
   wait: 90_000,
   yes: false,
@@ -202,9 +203,13 @@ test('init restores a backup once, and never over a shop', requirements, async (
 
   await expect(b.init({ restore: import.meta.filename, takeOver: true })).rejects.toThrow('backup')
   expect(existsSync(b.machine.configDirectory)).toBe(false)
-  await b.init({ restore, takeOver: true })
+  await expect(b.init({ restore, takeOver: true })).rejects.toThrow('is encrypted')
+  const recoveryFile = a.files.settings['SOUK_RECOVERY_FILE']!
+  await b.init({ restore, recoveryFile, takeOver: true })
+  for (const name of ['cluster-secret', 'admin-token', 'backup-key'])
+    expect(b.files.readFile(name)).toBe(a.files.readFile(name))
   await b.souk('key', 'after', '--role', 'reader')
-  const token = await b.init({ restore, takeOver: true })
+  const token = await b.init({ restore, recoveryFile, takeOver: true })
   await expect(a.join(token)).rejects.toThrow('the data of another shop')
   await a.loseDisk()
   // The empty node has the ports, so the check can't recognize the host by listening there.

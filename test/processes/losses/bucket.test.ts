@@ -6,8 +6,9 @@ import { join } from 'node:path'
 import sharp from 'sharp'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { parse } from 'yaml'
-import { checkBucket } from '../../../node/process/backup-target.ts'
-import { listBucket } from '../../../node/shop/backup/bucket/keys.ts'
+import { createBackupKey } from '../../../node/process/backup-key.ts'
+import { checkBucket, openBucket } from '../../../node/process/backup-target.ts'
+import { listBucket, type StoredTimeline } from '../../../node/shop/backup/bucket/keys.ts'
 import { forEachConcurrently } from '../../../node/shop/backup/bucket/port.ts'
 import type { ClusterView } from '../../../node/shop/monitoring/status.ts'
 import { ignoreExpected } from '../../../node/util/errors.ts'
@@ -114,6 +115,7 @@ for (const kind of s3Kinds)
     test('checkBucket leaves nothing behind, and names a missing bucket', async () => {
       expect(await checkBucket({ ...server.flags, backupTo: `${server.url}/new` })).toEqual({
         hasShop: false,
+        canDelete: true,
       })
       expect(await Array.fromAsync(server.open('new').list(''))).toEqual([])
       await expect(checkBucket({ ...server.flags, backupTo: 's3://absent' })).rejects.toThrow(
@@ -131,6 +133,7 @@ for (const kind of s3Kinds)
         await until('the first full backup exists', async () => (await readBackup(cluster)).copiedAt)
         expect(await checkBucket({ ...server.flags, backupTo: env.SOUK_BACKUP_TO })).toEqual({
           hasShop: true,
+          canDelete: true,
         })
         const image = await uploadImage(cluster)
         await api.putProduct('n1', 'lamp', 1_000)
@@ -156,6 +159,67 @@ for (const kind of s3Kinds)
         expect(await restore('--to', time, '--yes')).toMatchObject({ code: 0, stderr: '' })
         await cluster.command('up')
         expect(await listNumbers(cluster, api)).toEqual(numbers.slice(0, 1))
+      })
+    })
+
+    if (kind === 'seaweedfs')
+      test('a locked bucket restores after a burglar has deleted and overwritten its objects', async () => {
+        const headers = { 'x-amz-bucket-object-lock-enabled': 'true' }
+        expect((await server.request('/locked', { method: 'PUT', headers })).status).toBe(200)
+        const keyFile = join(temporaryDirectory(), 'key')
+        writeFileSync(keyFile, await createBackupKey())
+        const env = { ...toEnvironment(''), SOUK_BACKUP_TO: 's3://locked', SOUK_BACKUP_KEY_FILE: keyFile }
+        await withCluster({ nodes: 1, env }, async (cluster) => {
+          const api = new ApiClient(cluster, ['n1'])
+          await api.putProduct('n1', 'lamp', 1_000)
+          await until('the first full backup exists', async () => (await readBackup(cluster)).copiedAt)
+          for (let count = 0; count < 2; count += 1) await sell(cluster, api)
+        })
+        const bucket = openBucket({ ...server.flags, backupTo: env.SOUK_BACKUP_TO })
+        // The listing of versions has more than one page.
+        await forEachConcurrently(Array(1_100).keys(), (number) => bucket.put(`shops/0/${number}`, Buffer.of(1)))
+        const objects = (await Array.fromAsync(bucket.list('shops/'))).filter(({ key }) => !key.startsWith('shops/0/'))
+        for (const { key } of objects) {
+          expect(Buffer.from((await bucket.get(key))!).toString('latin1', 0, 18)).toBe('age-encryption.org')
+          if (key.includes('/log/')) await bucket.put(key, Buffer.from('overwritten'))
+          await bucket.delete(key)
+        }
+        const args = [env.SOUK_BACKUP_TO, ...server.args, '--backup-key-file', keyFile]
+        expect(await souk('backup', 'verify', ...args)).toMatchObject({ code: 1 })
+        expect(await souk('restore', ...args)).toMatchObject({ code: 0, stdout: expect.stringContaining('orders: 2,') })
+      })
+
+    test('the launcher starts a copy beside the shop, and backups with more orders go only by name', async () => {
+      const env = toEnvironment('copied')
+      await withCluster({ nodes: 1, env }, async (cluster) => {
+        const api = new ApiClient(cluster, ['n1'])
+        const [data, file] = [join(cluster.directory, 'n1'), join(temporaryDirectory(), 'shop.backup')]
+        await api.putProduct('n1', 'lamp', 1_000)
+        await until('the first full backup exists', async () => (await readBackup(cluster)).copiedAt)
+        const download = await fetch(cluster.url('n1', '/api/admin/backup'), { headers: cluster.adminHeaders() })
+        writeFileSync(file, await download.bytes())
+        const number = await sell(cluster, api)
+        await withCluster({ nodes: 1, env }, async (copy) => {
+          await copy.command('up', '3', '--fresh', '--copy-of', env.SOUK_BACKUP_TO)
+          expect(await listNumbers(copy, new ApiClient(copy, nodes))).toEqual([number])
+          for (const node of nodes) expect(await (await fetch(copy.url(node, '/'))).text()).toContain('copy-banner')
+        })
+        const [{ cluster: old }, ...others] = (await listBucket(server.open('copied'))).timelines as [StoredTimeline]
+        expect(others).toEqual([])
+
+        await cluster.crash('n1')
+        rmSync(data, { recursive: true })
+        expect(await souk('restore', file, '--data', data, '--take-over')).toMatchObject({ code: 0 })
+        await cluster.command('up', '1')
+        await until('the status names the old cluster', async () =>
+          (await cluster.views())[0]!.condition.sentence.includes(old),
+        )
+        await sell(cluster, api)
+        const discard = (...more: string[]) =>
+          souk('backup', 'discard', old, '--backup-to', env.SOUK_BACKUP_TO, ...server.args, ...more)
+        expect(await discard()).toMatchObject({ code: 3, stderr: expect.stringContaining(`  ${number}  `) })
+        expect(await discard('--yes')).toMatchObject({ code: 0 })
+        expect((await listBucket(server.open('copied'))).timelines.map((one) => one.cluster)).not.toContain(old)
       })
     })
 

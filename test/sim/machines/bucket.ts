@@ -25,6 +25,8 @@ export class SimBucket implements Bucket {
   readonly writes: string[] = []
   /** Decides the fate of each request of a node. */
   findFault: (node: string, key: string) => BucketFault | null = () => null
+  /** Whether the nodes' key may delete. */
+  canDelete = true
   /** Called before an upload takes effect. */
   onPut: (key: string, bytes: Uint8Array) => void = () => undefined
 
@@ -43,6 +45,7 @@ export class SimBucket implements Bucket {
   }
 
   async delete(key: string): Promise<void> {
+    if (!this.canDelete) throw new SoukError('storage-failed', 'the bucket refused a deletion', { isRefused: true })
     this.objects.delete(key)
     this.writes.push(`delete ${key}`)
   }
@@ -76,6 +79,7 @@ export class SimBucket implements Bucket {
       if (fault === 'late') void world.sleep(random.between(1_000, 30_000)).then(effect)
       if (fault === 'unanswered') await effect()
       const result = fault === null || fault === 'slow' ? effect() : null
+      result?.catch(() => undefined)
       await pause(clock, 1)
       if (result === null) throw new SoukError('storage-failed', `the bucket is ${fault}`)
       return await result

@@ -1,7 +1,7 @@
 import { getTrustedMs } from '../../../core/log/calendar.ts'
 import type { SnapshotMetadata } from '../../../core/state/snapshots/copy.ts'
 import { SoukError, ignoreExpected } from '../../../util/errors.ts'
-import { joinPieces } from '../file.ts'
+import { joinPieces } from '../../../util/join-pieces.ts'
 import { getTimelineId, upload, type BucketContext } from './context.ts'
 import type { ImageShipper } from './image-shipper.ts'
 import { formatStem } from './keys.ts'

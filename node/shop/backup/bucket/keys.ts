@@ -1,5 +1,5 @@
 /**
- * The keys of a bucket. A key holds all that writers and restores must know to choose objects, so one listing suffices.
+ * The keys of a bucket, without the suffix that encryption adds. A key holds all that writers and restores must know to choose objects, so one listing suffices.
  *
  *     shops/ORIGIN/CLUSTER/KIND/FIELD-…-SIZE-NONCE-CHECKSUM
  *     shops/ORIGIN/images/NAME-SIZE-NONCE-CHECKSUM
@@ -8,6 +8,7 @@
 
 import { createHash } from 'node:crypto'
 import type { Random } from '../../../util/clock.ts'
+import { SoukError } from '../../../util/errors.ts'
 import type { ClusterId } from '../../../util/ids.ts'
 import type { ImageName } from '../../images/image.ts'
 import type { Bucket } from './port.ts'
@@ -27,7 +28,7 @@ const fieldNames = {
 type Kind = keyof typeof fieldNames
 type Fields<K extends Kind> = Readonly<Record<(typeof fieldNames)[K][number], number>>
 
-/** An object of Souk's. It `isWhole` if it has the size in its key. */
+/** An object of Souk's. It `isWhole` if it has the size in its key, and the reader's encryption. */
 export type StoredObject = { readonly key: string; readonly isWhole: boolean }
 /** An object with the fields of its key. */
 export type Stored<K extends Kind> = StoredObject & Fields<K>
@@ -46,7 +47,10 @@ export type Listing = {
 const root = 'shops/'
 const checksumLength = 32
 const keyPattern =
-  /^shops\/([0-9a-f]{32})\/(?:images\/([0-9a-f]{32})|([0-9a-f]{32})\/(full|part|log|erased)\/(\d+(?:-\d+)*))-(\d+)-[0-9a-f]{12}-[0-9a-f]{32}$/
+  /^shops\/([0-9a-f]{32})\/(?:images\/([0-9a-f]{32})|([0-9a-f]{32})\/(full|part|log|erased)\/(\d+(?:-\d+)*))-(\d+)-[0-9a-f]{12}-[0-9a-f]{32}(?:\.plain|\.[0-9a-f]{8}\.age)?$/
+
+/** Marks an object that is not encrypted, in the listing of a reader with a backup key. */
+export const plainSuffix = '.plain'
 
 /** Returns the start of a key, up to the first field that is not given. */
 export function formatStem<K extends Kind>(id: TimelineId, kind: K, fields: Partial<Fields<K>>): string {
@@ -65,6 +69,30 @@ export function formatImageStem(origin: ClusterId, name: ImageName): string {
 /** Returns what the keys of a shop's fencing records start with. */
 export function formatFencingPrefix(origin: ClusterId): string {
   return `${root}${origin}/fencing/`
+}
+
+/** Returns whether a key is that of a fencing record. */
+export function isFencingKey(key: string): boolean {
+  return key.includes('/fencing/')
+}
+
+/** Returns why an object's encryption is not the reader's, or null if it is. */
+export function describeEncryption(key: string): string | null {
+  if (key.endsWith(plainSuffix)) return 'is not encrypted, so it is read only without --backup-key-file'
+  return key.endsWith('.age') ? 'is encrypted with a key that was not given; use the shop’s recovery file' : null
+}
+
+/**
+ * A writer replaces the objects that it can't read. It may do that to those that are not encrypted.
+ * @throws `conflict` if one has another key.
+ */
+export function checkEncryption(timelines: readonly StoredTimeline[], images: readonly StoredImage[]): void {
+  const lists = [...timelines.map(({ full }) => full), images]
+  if (!lists.some((objects) => objects.some(({ key }) => key.endsWith('.age')))) return
+  throw new SoukError(
+    'conflict',
+    '--backup-to is encrypted with a key that this host lacks; give it that --backup-key-file, or choose another prefix',
+  )
 }
 
 /** The checksum covers the key too, so that a renamed object is refused. */
@@ -99,9 +127,10 @@ export async function listBucket(bucket: Bucket): Promise<Listing> {
       string,
     ]
     // rclone lists an upload that is in progress, but does not serve it.
-    const storedBytes = sizeBytes === Number(size) ? sizeBytes : (await bucket.get(key))?.byteLength
+    const isReadable = describeEncryption(key) === null
+    const storedBytes = sizeBytes === Number(size) || !isReadable ? sizeBytes : (await bucket.get(key))?.byteLength
     if (storedBytes === undefined) continue
-    const object = { key, isWhole: storedBytes === Number(size) }
+    const object = { key, isWhole: isReadable && storedBytes === Number(size) }
     if (name !== undefined) {
       images.push({ ...object, origin, name })
       continue

@@ -1,9 +1,11 @@
+import { isSoukError } from '../../../util/errors.ts'
+
 /** An object in a listing. */
 export type ListedObject = { readonly key: string; readonly sizeBytes: number }
 
 /**
  * Object storage, with keys relative to the prefix of `--backup-to`. Every call ends, if only by a timeout, and fails with
- * `storage-failed`. A write that failed may still take effect, at any later time.
+ * `storage-failed`, with `isRefused` in its data if the key or the server does not allow it. A write that failed may still take effect, at any later time.
  */
 export interface Bucket {
   /** The `s3://` URL, without a trailing slash. */
@@ -18,7 +20,18 @@ export interface Bucket {
 }
 
 /** The configuration of continuous backup: the bucket, the interval of full backups, and how many of them to keep. */
-export type BucketSettings = { readonly bucket: Bucket; readonly everyMs: number; readonly keep: number }
+export type BucketSettings = {
+  readonly bucket: Bucket
+  readonly everyMs: number
+  readonly keep: number
+  /** For how many days the first full backup of each day is kept too. */
+  readonly keepDays: number
+}
+
+/** Returns whether the key or the server does not allow a request, so that a retry would not help. */
+export function isRefused(error: unknown): boolean {
+  return isSoukError(error) && error.data['isRefused'] === true
+}
 
 const concurrentRequestsMax = 8
 

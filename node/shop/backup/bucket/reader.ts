@@ -2,7 +2,7 @@ import type { ClusterIndexes } from '../../../core/cluster/timelines/timeline.ts
 import { formatInstant } from '../../../core/log/outcome.ts'
 import type { FencingRecord } from '../../../core/network/handshake.ts'
 import { SoukError } from '../../../util/errors.ts'
-import { matchesKey, type Listing, type StoredObject, type StoredTimeline } from './keys.ts'
+import { describeEncryption, matchesKey, type Listing, type StoredObject, type StoredTimeline } from './keys.ts'
 import type { Bucket } from './port.ts'
 import { findSpan } from './retention.ts'
 
@@ -25,6 +25,11 @@ export class BucketReader {
   async read(copies: readonly StoredObject[], stem = ''): Promise<Uint8Array | string> {
     let damage = `${this.locate(stem)}-* is missing`
     for (const { key, isWhole } of copies) {
+      const encryption = describeEncryption(key)
+      if (encryption !== null) {
+        damage = `${this.locate(key)} ${encryption}`
+        continue
+      }
       const bytes = await this.#bucket.get(key)
       this.checked.add(key)
       if (bytes !== null && matchesKey(key, bytes)) return bytes

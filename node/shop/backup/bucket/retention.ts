@@ -4,6 +4,7 @@ import type { ClusterIndexes } from '../../../core/cluster/timelines/timeline.ts
 import { dayMs } from '../../../util/durations.ts'
 import type { LogIndex } from '../../../util/ids.ts'
 import type { TimeSlice } from '../../../util/timing.ts'
+import { selectDaily } from '../daily.ts'
 import { listObjects, type Stored, type StoredImage, type StoredObject, type StoredTimeline } from './keys.ts'
 import type { BucketSettings } from './port.ts'
 
@@ -75,6 +76,7 @@ export function findExpired({
   replaces,
   nowMs,
   keep,
+  keepDays,
   everyMs,
 }: RetentionInput): Set<StoredObject> {
   const complete = listCompleteBackups(own)
@@ -84,14 +86,18 @@ export function findExpired({
   // A quiet shop takes few backups, so counting them would keep erased data for an unbounded time.
   const erasedIndex = complete.findLast(({ atMs }) => isOld(atMs))?.erasedIndex ?? 0
   const kept = complete.slice(-keep).filter(({ index }) => index >= erasedIndex)
+  const daily = selectDaily(complete, keepDays, nowMs)
+  // Segments are kept only since the oldest of the recent backups. Erasures are repeated for every backup.
   const oldest = kept[0] ?? newest
-  const uploads = new Set(kept.map(({ upload }) => upload))
+  const erasedThrough = Math.min(oldest.index, daily[0]?.index ?? Infinity)
+  const uploads = new Set([...kept, ...daily].map(({ upload }) => upload))
   const superseded = own.full.filter(({ key, upload }) => key < newest.key && !uploads.has(upload))
   const supersededUploads = new Set(superseded.map(({ upload }) => upload))
   const mayReplace = complete.length >= keep || isOld(complete[0]!.atMs)
   const replaced = others.filter((other) => {
     const { endMs } = findSpan(other)
-    return mayReplace && isOld(endMs) && endMs < newest.atMs && !isAbandoned(other, replaces)
+    const isPast = isOld(endMs) && nowMs - endMs >= keepDays * dayMs
+    return mayReplace && isPast && endMs < newest.atMs && !isAbandoned(other, replaces)
   })
   return new Set([
     ...superseded,
@@ -104,7 +110,7 @@ export function findExpired({
     ...own.log.filter(
       ({ through }, position) => through <= (own.log.length - position > segmentsMax ? newest : oldest).index,
     ),
-    ...own.erased.filter(({ through }) => others.length === 0 && through <= oldest.index),
+    ...own.erased.filter(({ through }) => others.length === 0 && through <= erasedThrough),
     ...replaced.flatMap(listObjects),
   ])
 }

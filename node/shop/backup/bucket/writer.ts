@@ -1,11 +1,13 @@
 import { clockToleranceMs, getTrustedMs } from '../../../core/log/calendar.ts'
 import { isDamaged } from '../../../core/log/checksums.ts'
+import { dayMs } from '../../../util/durations.ts'
 import { SoukError, isSoukError } from '../../../util/errors.ts'
 import { TimeSlice, backoffMs, every, withTimeout } from '../../../util/timing.ts'
 import { findEndIndex, getTimelineId, type BucketContext } from './context.ts'
 import { uploadFullBackup } from './full-backup.ts'
 import { ImageShipper } from './image-shipper.ts'
 import {
+  checkEncryption,
   createEmptyTimeline,
   listBucket,
   type Stored,
@@ -15,7 +17,7 @@ import {
 } from './keys.ts'
 import { LogShipper } from './log-shipper.ts'
 import { computeEntryCrc } from './objects.ts'
-import { forEachConcurrently } from './port.ts'
+import { forEachConcurrently, isRefused } from './port.ts'
 import type { Task } from './progress.ts'
 import { findExpired, findExpiredImages, findReach, isAbandoned, listCompleteBackups, segmentsMax } from './retention.ts'
 import { BucketVerifier } from './verifier.ts'
@@ -57,6 +59,7 @@ export class BucketWriter {
   /** A listing that began before this monotonic time is out of date. */
   #outdatedAtMs = -Infinity
   #shippedAtMs = -Infinity
+  #canDelete = true
 
   constructor(context: BucketContext) {
     this.#context = context
@@ -198,6 +201,8 @@ export class BucketWriter {
         'conflict',
         '--backup-to holds another shop; restore that one, or choose another prefix',
       )
+    const ownImages = images.filter(({ origin }) => origin === id.origin)
+    checkEncryption(related, ownImages)
     const own = related.find(({ cluster }) => cluster === id.cluster) ?? createEmptyTimeline(id)
     await backups.catchUp()
     const last = own.log.at(-1)
@@ -211,7 +216,7 @@ export class BucketWriter {
     return {
       own,
       others: related.filter((timeline) => timeline !== own),
-      images: images.filter(({ origin }) => origin === id.origin),
+      images: ownImages,
     }
   }
 
@@ -220,7 +225,9 @@ export class BucketWriter {
     const { base } = this.#listed!
     if (base !== null && base.index >= stores.shop.replayBarrier()) {
       const ageMs = getTrustedMs(clusterTime) - base.atMs
-      const hasChanged = stores.shop.lastChange().index > base.index || progress.cartsChangedAtMs > base.atMs
+      // If the key can't delete, a lifecycle rule does, which would also delete an idle shop's only backup.
+      const isExpiring = !this.#canDelete && ageMs >= dayMs
+      const hasChanged = isExpiring || stores.shop.lastChange().index > base.index || progress.cartsChangedAtMs > base.atMs
       // A backup that a wrong clock dated in the future must not delay the later ones.
       if (!hasChanged || (ageMs < everyMs && ageMs > -clockToleranceMs)) return
     }
@@ -230,12 +237,12 @@ export class BucketWriter {
   }
 
   async #prune(): Promise<void> {
-    const { bucket, clock, clusterTime, stores, keep, everyMs } = this.#context
+    const { bucket, clock, clusterTime, logger, stores, keep, keepDays, everyMs } = this.#context
     const listing = this.#unpruned
     if (listing === null) return
     const { own, others, images } = listing
     const { replaces } = stores.shop.timelines.current() ?? {}
-    const expired = findExpired({ own, others, replaces, keep, everyMs, nowMs: getTrustedMs(clusterTime) })
+    const expired = findExpired({ own, others, replaces, keep, keepDays, everyMs, nowMs: getTrustedMs(clusterTime) })
     const manifests = [own, ...others].flatMap(({ full }) => full)
     const { old = [], kept = [] } = Object.groupBy(manifests, (manifest) =>
       expired.delete(manifest) ? 'old' : 'kept',
@@ -243,8 +250,15 @@ export class BucketWriter {
     const unused = await this.#images.findUnused(old, kept)
     const expiredImages = await findExpiredImages(images, unused, new TimeSlice(clock))
     // Manifests go first, so that an interruption leaves no backup that lacks a part.
-    for (const objects of [old, expiredImages, expired])
-      await forEachConcurrently<StoredObject>(objects, ({ key }) => bucket.delete(key))
+    try {
+      for (const objects of [old, expiredImages, expired])
+        await forEachConcurrently<StoredObject>(objects, ({ key }) => bucket.delete(key))
+    } catch (error) {
+      if (!isRefused(error)) throw error
+      if (this.#canDelete)
+        logger.warn({}, 'the bucket’s key can’t delete, so old backups stay until its lifecycle rule expires them')
+      this.#canDelete = false
+    }
     if (this.#unpruned === listing) this.#unpruned = null
   }
 }

@@ -181,3 +181,19 @@ test('an empty list of orders to ship points to those that await payment', async
   expect((await clerk.get('/admin/orders?open=to-ship&sort=oldest')).text).toContain(hint)
   expect((await clerk.get('/admin/orders?open=to-ship&q=ada')).text).not.toContain(hint)
 })
+
+test('the dashboard asks for the recovery file until its code is entered, and again for a new one', async () => {
+  let current = 'ABCD-0123'
+  const { app } = await startShop({ http: { readRecoveryCode: () => current } })
+  const clerk = await AdminClient.at(app)
+  const readDashboard = async () => (await fetchFrom(app, '/admin', { headers: clerk.headers() })).text
+  const post = (path: string, json: object) => fetchFrom(app, `/api/admin/setup/${path}`, { headers: asAdmin, json })
+  expect((await post('skip', { step: 'recovery', skipped: true })).status).toBe(400)
+  expect((await post('recovery-file', { code: 'ABCD-0124' })).status).toBe(400)
+  expect(await readDashboard()).toContain('Without it, no backup can be restored')
+  expect(await readDashboard()).not.toContain(current)
+  expect((await post('recovery-file', { code: '# Code: abcd 0123' })).status).toBe(200)
+  expect(await readDashboard()).not.toContain('/etc/souk/recovery-file')
+  current = 'ABCD-4567'
+  expect(await readDashboard()).toContain('Copy /etc/souk/recovery-file again')
+})

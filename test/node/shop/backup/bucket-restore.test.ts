@@ -203,9 +203,9 @@ test('the newest restore is the shop, --to reaches each history, and the old one
   expect(await restore(bucket, { checksAll: true })).toMatchObject({ orders: 2, images: 1 })
 })
 
-test('if a rehearsal writes to the bucket beside the shop, the operator chooses', async () => {
+test('if a shop with another secret writes to the bucket beside the live one, the operator chooses', async () => {
   const { cluster, bucket } = await startShop(1)
-  await bootFromBucket({ bucket }, 20_000)
+  await bootFromBucket({ bucket }, 20_000, { keys: ['another'] })
   await cluster.runFor(40_000)
   await sellAndCopy(cluster)
   await expect(restore(bucket)).rejects.toThrow('choose one with --cluster')
@@ -219,9 +219,12 @@ test('the log of 1.0.0-rc.1 is refused with the steps, and the restored file can
   await addPoster(cluster)
   await sellAndCopy(cluster, email)
   const file = await cluster.run(takeBackup(cluster.primary!))
+  const oldEnd = listKeys(bucket, 'log').at(-1)!
   // A restore of the next timeline reads this erasure's list, and its retention reads the manifests.
   await cluster.run(cluster.primary!.api.erasures.erase(email))
   await waitForCopy(cluster)
+  // With the later segments, it would have changes that the file lacks, and would stay.
+  for (const key of listKeys(bucket, 'log')) if (key > oldEnd) await bucket.delete(key)
   const old = new SimBucket()
   for (const [key, bytes] of bucket.objects) {
     const object = /\/(log|full|erased)\//.test(key) ? bytes.with(0, oldestBackupVersion) : bytes

@@ -26,7 +26,7 @@ function createTimeline(...indexes: number[]): StoredTimeline {
 }
 
 function listExpired(own: StoredTimeline, more: Partial<Parameters<typeof findExpired>[0]> = {}): string[] {
-  const input = { own, others: [], replaces: {}, keep: 1, everyMs: hourMs, nowMs: 2 * hourMs, ...more }
+  const input = { own, others: [], replaces: {}, keep: 1, keepDays: 0, everyMs: hourMs, nowMs: 2 * hourMs, ...more }
   return Array.from(findExpired(input), ({ key }) => key)
 }
 
@@ -49,10 +49,31 @@ test('segments beyond the limit are deleted, but none after the newest full back
   expect(listExpired(own, { keep: 2 })).toEqual(['log 2', 'log 3'])
 })
 
+test('daily backups reach back 30 days and no more than 31, with the erasures since then', () => {
+  const own = createTimeline()
+  const hours = 40 * 24
+  for (let hour = 1; hour <= hours; hour += 1) {
+    const atMs = hour * hourMs
+    const { full, part } = createTimeline(atMs)
+    own.full.push({ ...full[0]!, key: `full ${String(hour).padStart(4, '0')}` })
+    own.part.push(...part)
+    own.erased.push({ key: `erased ${hour}`, isWhole: true, from: atMs, through: atMs })
+    const expired = findExpired({ own, others: [], replaces: {}, keep: 24, keepDays: 30, everyMs: hourMs, nowMs: atMs })
+    for (const kind of ['full', 'part', 'erased'] as const)
+      own[kind].splice(0, Infinity, ...(own[kind].filter((object) => !expired.has(object)) as never[]))
+    if (hour < 32 * 24) continue
+    const oldestMs = own.full[0]!.atMs
+    expect(Math.floor((atMs - oldestMs) / dayMs)).toBe(30)
+    expect(own.erased[0]!.from).toBe(oldestMs + hourMs)
+  }
+  expect(own.full.length).toBeLessThanOrEqual(24 + 31)
+})
+
 test('another timeline stays if it has more than was restored, or is newer, or this one has no backup', () => {
   const others = [createTimeline(2)]
   const through = (index: number) => ({ others, replaces: { [others[0]!.cluster]: index } })
   expect(listExpired(createTimeline(3), through(2))).toEqual(['full 2', 'part 2'])
+  expect(listExpired(createTimeline(3), { ...through(2), keepDays: 1 })).toEqual([])
   expect(listExpired(createTimeline(3), through(1))).toEqual([])
   expect(listExpired(createTimeline(1), through(2))).toEqual([])
   expect(listExpired(createTimeline(), through(2))).toEqual([])

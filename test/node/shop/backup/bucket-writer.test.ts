@@ -6,6 +6,7 @@ import { saveMailProgress } from '../../../../node/shop/mail/commands.ts'
 import { stockedCluster } from '../../../fixtures/simulated-cluster.ts'
 import { replace, variant } from '../../../fixtures/stores.ts'
 import { SimBucket } from '../../../sim/machines/bucket.ts'
+import { wallStartMs } from '../../../sim/machines/scheduler.ts'
 import type { Host } from '../../../sim/machines/host.ts'
 import {
   addPoster,
@@ -172,6 +173,34 @@ test('erased data leaves the bucket of a quiet shop within keep + 2 intervals', 
   await cluster.runFor(7 * 20_000)
   expect(findText(bucket, email)).toEqual([])
   expect((await restore(bucket, { checksAll: true })).orders).toBe(1)
+})
+
+test('a daily backup that is older than the log is restored with the later erasures', async () => {
+  const { cluster, bucket } = await startShop(1, { everyMs: 10_000, keep: 1, keepDays: 1 })
+  const { api } = cluster.primary!
+  const { id } = await sell(cluster, email)
+  await cluster.run(api.orders.change(id, { to: 'shipped' }))
+  await cluster.runFor(12_000)
+  // The day's first backup is then the one with the order.
+  for (const key of listKeys(bucket, 'full').slice(0, -1)) await bucket.delete(key)
+  const toMs = wallStartMs + cluster.nowMs + 5_000
+  await cluster.runFor(10_000)
+  await cluster.run(api.erasures.erase(email))
+  await cluster.runFor(25_000)
+  await sellAndCopy(cluster)
+  expect(findText(bucket, email)).toHaveLength(1)
+  const refusal = await restore(bucket, { toMs }).catch(String)
+  const time = /only full backups are kept.+--to (\S+)/.exec(refusal as string)![1]!
+  const { shop, orders } = await restore(bucket, { toMs: Date.parse(time) })
+  expect([orders, shop.orders.get(id)!.contact]).toEqual([1, undefined])
+})
+
+test('a key that can’t delete is no trouble', async () => {
+  const { cluster, bucket } = await startShop(1, { everyMs: 10_000, keep: 1 })
+  bucket.canDelete = false
+  await sellAndCopy(cluster)
+  await cluster.runFor(30_000)
+  expect([listKeys(bucket, 'full').length > 1, cluster.primary!.api.cluster.view().condition.state]).toEqual([true, 'well'])
 })
 
 test('retention keeps the newest backups with their log and images, and no foreign object is touched', async () => {

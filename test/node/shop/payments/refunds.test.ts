@@ -5,6 +5,8 @@
 import { expect, test } from 'vitest'
 import { getLedger } from '../../../../node/shop/orders/ledger.ts'
 import { requestRefund } from '../../../../node/shop/payments/commands.ts'
+import { ignoreExpected } from '../../../../node/util/errors.ts'
+import { restoredCluster } from '../../../fixtures/backups.ts'
 import { errorResponse } from '../../../fixtures/stripe/account.ts'
 import { StripeShop, page } from './stripe-shop.ts'
 
@@ -281,4 +283,16 @@ test('a Stripe payment that staff recorded first is still refunded at Stripe, an
   await shop.settle()
   expect(shop.account.refunds.map(({ amount }) => amount)).toEqual([100, 200])
   expect(getLedger(shop.order)).toMatchObject({ paid: 2_000, refunded: 300 })
+})
+
+test('a copy neither refunds at Stripe nor asks it anything', async () => {
+  const shop = await new StripeShop().start()
+  await shop.pay()
+  const file = await shop.backUp()
+  for (const host of shop.cluster.up) host.kill()
+  shop.cluster = await restoredCluster(file, { nodes: 1, stripe: shop.gateway, isCopy: true })
+  await shop.release()
+  await shop.refund('one').catch(ignoreExpected)
+  await shop.pass(90_000)
+  expect(shop.node.parts.metrics.value('stripe_requests_total')).toBe(0)
 })

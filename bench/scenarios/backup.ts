@@ -1,5 +1,8 @@
-/** Orders with and without continuous backup, in two clusters of this tree that take turns. */
+/** Orders without backup, with it, and with encrypted backup, in three clusters of this tree that take turns. */
 
+import { writeFileSync } from 'node:fs'
+import { dirname, join } from 'node:path'
+import { createBackupKey } from '../../node/process/backup-key.ts'
 import { until } from '../../test/fixtures/real-cluster.ts'
 import { startS3Server } from '../../test/fixtures/s3-server.ts'
 import { defineScenario } from '../scenario.ts'
@@ -18,22 +21,34 @@ export const backup = defineScenario({
     with: { name: 'orders with continuous backup', unit: '/s' },
     rate: { name: 'rate with / without', unit: '', value: { min: 0.9 } },
     cpu: { name: 'CPU time of one, with / without', unit: '' },
+    encryptedRate: { name: 'rate encrypted / not', unit: '', value: { min: 0.9 } },
+    encryptedCpu: { name: 'CPU time of one, encrypted / not', unit: '' },
   },
   async run(run) {
     await using cleanup = new AsyncDisposableStack()
     const server = cleanup.adopt(await startS3Server('seaweedfs'), ({ stop }) => stop())
-    const env = {
-      SOUK_BACKUP_TO: server.url,
-      SOUK_S3_ENDPOINT: server.endpoint,
-      SOUK_S3_CREDENTIALS_FILE: server.credentialsFile,
-    }
+    const keyFile = join(dirname(server.credentialsFile), 'backup-key')
+    writeFileSync(keyFile, await createBackupKey())
     const plain = run.clusters.head
-    const shipping = cleanup.use(await plain.prepareAnother({ nodes, env }))
-    await shipping.launch('up', String(nodes), '--no-sample')
-    await putLamp(shipping)
+    const start = async (prefix: string, more = {}) => {
+      const env = {
+        SOUK_BACKUP_TO: `${server.url}/${prefix}`,
+        SOUK_S3_ENDPOINT: server.endpoint,
+        SOUK_S3_CREDENTIALS_FILE: server.credentialsFile,
+        ...more,
+      }
+      const cluster = cleanup.use(await plain.prepareAnother({ nodes, env }))
+      await cluster.launch('up', String(nodes), '--no-sample')
+      await putLamp(cluster)
+      return cluster
+    }
+    const shipping = await start('plain')
+    const encrypting = await start('encrypted', { SOUK_BACKUP_KEY_FILE: keyFile })
     const waitForCopy = () =>
       until('the bucket has everything', async () =>
-        (await shipping.views()).every((view) => view.backup?.copiedAt && view.backup.lagMs === 0),
+        [...(await shipping.views()), ...(await encrypting.views())].every(
+          (view) => view.backup?.copiedAt && view.backup.lagMs === 0,
+        ),
       )
     await waitForCopy()
     const head = []
@@ -43,11 +58,15 @@ export const backup = defineScenario({
       const off = await measureOrders(run, plain, counts)
       const on = await measureOrders(run, shipping, counts)
       await waitForCopy()
+      const encrypted = await measureOrders(run, encrypting, counts)
+      await waitForCopy()
       head.push({
         without: off.perSecond,
         with: on.perSecond,
         rate: on.perSecond / off.perSecond,
         cpu: on.cpuMs / off.cpuMs,
+        encryptedRate: encrypted.perSecond / on.perSecond,
+        encryptedCpu: encrypted.cpuMs / on.cpuMs,
       })
     }
     return { base: [], head }

@@ -49,7 +49,7 @@ export class Host {
   async boot(): Promise<void> {
     const { name } = this
     await sh(`
-      mkdir -p ${name}.disk/upper ${name}.disk/work ${name}.root ${this.#cgroup}
+      mkdir -p ${name}.disk/upper ${name}.disk/work ${name}.root
       mount -t overlay overlay -o lowerdir=${readSetting('IMAGE')},upperdir=${name}.disk/upper,workdir=${name}.disk/work ${name}.root
       cd ${name}.root
       echo ${name} >etc/hostname
@@ -64,6 +64,13 @@ export class Host {
       chroot . useradd --create-home --shell /bin/bash admin
       cp -R ../trusted/. usr/local/share/ca-certificates
       TMPDIR=/tmp chroot . update-ca-certificates`)
+    await this.powerOn()
+  }
+
+  /** Boots from the disk that it has. */
+  async powerOn(): Promise<void> {
+    const { name } = this
+    await sh(`mkdir -p ${this.#cgroup}`)
     startDaemon(
       name,
       `echo $$ >${this.#cgroup}/cgroup.procs
@@ -92,15 +99,18 @@ export class Host {
     await sh(`ip link set ${this.name}-far ${isPlugged ? 'master internet' : 'nomaster'}`)
   }
 
-  /** Kills every process at once, and deletes the disk. */
-  async wipe(): Promise<void> {
+  /** Kills every process at once. */
+  async powerOff(): Promise<void> {
     writeFileSync(`${this.#cgroup}/cgroup.kill`, '1')
     await until(`${this.name} is off`, () =>
       readFileSync(`${this.#cgroup}/cgroup.events`, 'utf8').includes('populated 0'),
     )
-    await sh(`
-      find ${this.#cgroup} -depth -type d -delete
-      umount --lazy ${this.name}.root
-      rm -rf ${this.name}.disk`)
+    await sh(`find ${this.#cgroup} -depth -type d -delete`)
+  }
+
+  /** Powers it off, and deletes the disk. */
+  async wipe(): Promise<void> {
+    await this.powerOff()
+    await sh(`umount --lazy ${this.name}.root; rm -rf ${this.name}.disk`)
   }
 }

@@ -1,14 +1,18 @@
-/** What a merchant has before the guide begins: three empty hosts, a domain, a certificate authority and a bucket. */
+/** What a merchant has before the guide begins: three empty hosts, a domain, a certificate authority, a bucket and e-mail. */
 
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { startPebble } from '../fixtures/pebble.ts'
 import { startS3Server } from '../fixtures/s3-server.ts'
+import { TestSmtpServer } from '../fixtures/smtp-server.ts'
 import { Host, gateway } from './host.ts'
 import { directory, sh } from './shell.ts'
 
 /** The shop's domain. It has the addresses of all hosts. */
 export const domain = 'shop.example'
+
+/** The domain of the spare host. */
+export const copyDomain = 'copy.example'
 
 /** Starts all of it. It runs until the namespaces of `isolate` end. */
 export async function startInternet() {
@@ -42,5 +46,15 @@ export async function startInternet() {
   writeFileSync(join(directory, 'root.pem'), pebble.root)
   writeFileSync(join(directory, 'environment'), `SOUK_ACME_URL=${pebble.directoryUrl}\n`)
   await Promise.all(hosts.map((host) => host.connect().then(() => host.boot())))
-  return { hosts, s3, root: pebble.root, listFirst }
+  const smtp = await new TestSmtpServer().listen(gateway)
+  writeFileSync(join(directory, 'smtp-url'), `smtp://${gateway}:${smtp.port}?tls=off\n`)
+  /** Starts a fourth host, which has a domain of its own. */
+  const bootSpare = async (): Promise<Host> => {
+    const spare = new Host('d', hosts.length)
+    pebble.setAddresses(copyDomain, [spare.address])
+    await spare.connect()
+    await spare.boot()
+    return spare
+  }
+  return { hosts, s3, smtp, root: pebble.root, listFirst, bootSpare }
 }

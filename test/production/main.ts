@@ -6,16 +6,18 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { setDefaultCACertificates } from 'node:tls'
 import { formatTable } from '../../cli/terminal.ts'
+import { listBucket } from '../../node/shop/backup/bucket/keys.ts'
 import { until } from '../fixtures/real-cluster.ts'
 import { listUnreadHeadings, readBlocks } from './guide.ts'
 import type { Host } from './host.ts'
-import { domain, startInternet } from './internet.ts'
-import { sh } from './shell.ts'
+import { copyDomain, domain, startInternet } from './internet.ts'
+import { directory, sh } from './shell.ts'
 import {
   confirmedAtMs,
   launchTrustingBrowser,
   observe,
   orderDuring,
+  placeOrder,
   prepareArrival,
   prepareBrowsing,
   prepareOrder,
@@ -44,7 +46,7 @@ await sh(`
   dpkg-deb -Znone --build broken home
   rm -r broken`)
 const internet = await startInternet()
-const { hosts, s3 } = internet
+const { hosts, s3, smtp } = internet
 const [a, b, c] = hosts
 setDefaultCACertificates([internet.root])
 const browser = await launchTrustingBrowser()
@@ -98,10 +100,10 @@ const install = (host: Host, version: string) => follow(host, 'Install', { VERSI
 const saveCredentials = (host: Host) =>
   host.run(`echo '${readBlocks('Back up to S3', placeholders, 'ini')}' >s3-credentials`)
 
-async function joinOthers(outputOfInit: string): Promise<void> {
+async function joinOthers(outputOfInit: string, others = [b, c]): Promise<void> {
   const token = /sudo souk join (\S+)/.exec(outputOfInit)?.[1]
   assert(token !== undefined, 'init prints the command for the other hosts')
-  for (const host of [b, c]) await follow(host, 'Join the other hosts', { TOKEN: token })
+  for (const host of others) await follow(host, 'Join the other hosts', { TOKEN: token })
 }
 
 function waitForHttps({ name, address }: Host): Promise<unknown> {
@@ -117,8 +119,8 @@ async function readRunningVersion(host: Host): Promise<string | undefined> {
 }
 
 /** Returns the confirmed purchases that have no order. @throws If a purchase has two. */
-async function listLostPurchases(): Promise<string[]> {
-  const lines = await a.run('sudo souk export orders --format jsonl')
+async function listLostPurchases(host = a): Promise<string[]> {
+  const lines = await host.run('sudo souk export orders --format jsonl')
   const emails = lines.split('\n').flatMap((line) => /"email":"([^"]+)"/.exec(line)?.[1] ?? [])
   assert.equal(new Set(emails).size, emails.length, 'a purchase has two orders')
   return [...confirmedAtMs.keys()].filter((email) => !emails.includes(email))
@@ -129,6 +131,29 @@ async function uploadImage(host: Host): Promise<string> {
   const response = await host.run(`curl -fsS -H "Authorization: Bearer $(sudo cat /etc/souk/admin-token)" \
     -H 'Content-Type: image/png' --data-binary @storefront.png 127.0.0.1:8080/api/admin/images`)
   return (JSON.parse(response) as { src: string }).src
+}
+
+/** Sends a request to the admin API on a host. */
+function callApi(host: Host, method: string, path: string, body: object): Promise<string> {
+  return host.run(`curl -fsS -X ${method} -H "Authorization: Bearer $(sudo cat /etc/souk/admin-token)" \
+    -H 'Content-Type: application/json' -d '${JSON.stringify(body)}' 127.0.0.1:8080/api/admin/${path}`)
+}
+
+const countMails = (to: string): number => smtp.mails.filter((mail) => mail.to === to).length
+
+/** Places an order, and returns its e-mail address once the bucket has it. */
+async function orderAndBackUp(host: Host): Promise<string> {
+  const email = await placeOrder(shop)
+  confirmedAtMs.set(email, performance.now())
+  await until('the bucket has the order', async () => /no change is waiting/.test(await host.run('souk status || true')))
+  return email
+}
+
+/** Gives a host an empty disk with the package. */
+async function reinstall(host: Host): Promise<void> {
+  await host.boot()
+  await host.run('test ! -e /var/lib/souk; test ! -e /etc/souk; rm s3-credentials')
+  await install(host, versions[1])
 }
 
 await step('The guide gives a shop on three hosts', async () => {
@@ -237,7 +262,90 @@ await step('Three hosts that install a release that does not start go back in tu
   assert.deepEqual(await listLostPurchases(), [])
 })
 
-await step('All hosts are lost amid orders, and restored from the bucket', async () => {
+await step('The owner gets a test alert, and stores the recovery file', async () => {
+  for (const host of hosts) {
+    await sh(`cp smtp-url ${host.name}.root/home/admin`)
+    await host.run('sudo souk configure --smtp-url-file smtp-url')
+  }
+  const addresses = { senderAddress: `shop@${domain}`, merchantAddress: `owner@${domain}` }
+  await callApi(a, 'PUT', 'mail/settings', { ...addresses, unverifiedPerHourMax: 10_000 })
+  await a.run('sudo souk alerts test')
+  assert.equal(countMails(addresses.merchantAddress), 1)
+  await follow(b, 'Store the recovery file')
+  await sh('install -m 644 b.root/home/admin/recovery-file home')
+  const code = await b.run('tail -1 recovery-file')
+  assert.match(await callApi(c, 'POST', 'setup/recovery-file', { code }), /"id":"recovery"[^}]*"status":"done"/)
+  const { key } = (await Array.fromAsync(s3.open('shop').list('shops/'))).find((one) => one.key.includes('/part/'))!
+  writeFileSync(join(directory, 'part.age'), (await s3.open('shop').get(key))!)
+  assert.equal(await sh('age --decrypt --identity home/recovery-file part.age | head -c 7'), 'soukbak')
+})
+
+await step('A rehearsal beside the live shop sends nothing', async () => {
+  const email = await orderAndBackUp(a)
+  await until('the order is confirmed', () => countMails(email) > 0)
+  const spare = await internet.bootSpare()
+  await install(spare, versions[1])
+  await follow(spare, 'Rehearse a restore')
+  // Even with the live shop's settings.
+  await sh('cp smtp-url d.root/home/admin')
+  await spare.run(
+    `sudo souk configure --yes --smtp-url-file smtp-url --backup-to ${s3.url}/shop --s3-endpoint ${s3.endpoint} \
+      --s3-credentials-file s3-credentials --skip-checks backup`,
+  )
+  assert.deepEqual(await listLostPurchases(spare), [])
+  assert.match(await (await fetch(`https://${copyDomain}`)).text(), /noindex[^]*copy-banner/)
+  await callApi(spare, 'POST', 'review/finish', { issueDocuments: true, notify: true })
+  const tried = await placeOrder(`https://${copyDomain}`)
+  await until('the copy has refused its e-mail', async () =>
+    (await callApi(spare, 'GET', 'mail', {})).includes('"problem":"copy"'),
+  )
+  await spare.wipe()
+  assert.deepEqual([countMails(tried), countMails(email)], [0, 1])
+  assert.equal((await listBucket(s3.open('shop'))).timelines.length, 1)
+  await waitUntilHealthy()
+})
+
+await step('A host that died first is recovered with the orders that only the bucket has', async () => {
+  await c.powerOff()
+  internet.listFirst(a)
+  for (let count = 0; count < 5; count += 1) await orderAndBackUp(a)
+  await Promise.all([a.wipe(), b.wipe()])
+  await c.powerOn()
+  const confirmation = /--confirm (\w+)$/.exec(await follow(c, 'Recover from one host'))?.[1]
+  assert(confirmation !== undefined, 'the bucket has nothing that can’t be added')
+  await follow(c, 'Finish the recovery', { CONFIRMATION: confirmation })
+  assert.deepEqual(await listLostPurchases(c), [])
+})
+
+await step('An old host that comes back after a restore stops, and sends nothing', async () => {
+  internet.listFirst(c)
+  await waitForHttps(c)
+  smtp.isDown = true
+  const email = await orderAndBackUp(c)
+  await c.powerOff()
+  smtp.isDown = false
+  await Promise.all([a, b].map(reinstall))
+  const restored = await follow(a, 'Restore after a disaster')
+  await joinOthers(restored, [b])
+  // Only the bucket can tell the old host.
+  await sh(`ip -n c route add blackhole ${a.address}; ip -n c route add blackhole ${b.address}`)
+  const listKeys = async () => (await Array.fromAsync(s3.open('shop').list('shops/'))).map(({ key }) => key)
+  const old = /cluster (\w+)/.exec(restored)![1]
+  const before = (await listKeys()).filter((key) => key.includes(`/${old}/`))
+  await c.powerOn()
+  await until('the old host says why it has stopped', async () =>
+    /was replaced/.test(await c.run('sudo souk status || true')),
+  )
+  assert.equal(countMails(email), 0)
+  assert.deepEqual((await listKeys()).filter((key) => key.includes(`/${old}/`)), before)
+  await sh(`ip -n c route flush type blackhole`)
+  await c.run('sudo systemctl stop souk && sudo mv /var/lib/souk /var/lib/souk.old')
+  await joinOthers(await a.run('sudo souk token create'), [c])
+  await waitUntilHealthy()
+  assert.deepEqual(await listLostPurchases(), [])
+})
+
+await step('All hosts are lost amid orders, and restored with only the recovery file', async () => {
   const startMs = performance.now()
   await orderDuring(async () => {
     const hasOrdered = () => Math.max(...confirmedAtMs.values()) > startMs + 1.5 * lostOrdersMsMax
@@ -248,11 +356,8 @@ await step('All hosts are lost amid orders, and restored from the bucket', async
   await onAll((host) => host.wipe())
   await onAll(async (host) => {
     await host.setPlugged(true)
-    await host.boot()
-    await host.run('test ! -e /var/lib/souk; test ! -e /etc/souk; rm s3-credentials')
-    await install(host, versions[1])
+    await reinstall(host)
   })
-  await saveCredentials(a)
   await joinOthers(await follow(a, 'Restore after a disaster'))
   await follow(c, 'Check the shop')
   const lost = await listLostPurchases()
@@ -265,6 +370,7 @@ await step('All hosts are lost amid orders, and restored from the bucket', async
   await sh(`curl -fsS -o /dev/null --cacert root.pem ${shop}${image}`)
   assert.equal((await observe(await prepareOrder(browser, c))).problem, null)
   assert.deepEqual(await listLostPurchases(), lost)
+  await until('e-mail is still on', () => countMails([...confirmedAtMs.keys()].at(-1)!) > 0)
 })
 
 await step('Removing the package keeps the shop', async () => {

@@ -103,7 +103,7 @@ export async function observe({ page, act }: Shopper): Promise<{ waitMs: number;
 }
 
 /** Sends a write, and retries it as docs/http.md says. */
-async function post(path: string, token: string | null, body: object | null, signal: AbortSignal) {
+async function post(url: string, token: string | null, body: object | null, signal: AbortSignal) {
   const headers = {
     'idempotency-key': randomUUID(),
     ...(body && { 'content-type': 'application/json' }),
@@ -111,12 +111,21 @@ async function post(path: string, token: string | null, body: object | null, sig
   }
   for (; ; await sleep(orderPauseMs, null, { signal })) {
     const request = { method: 'POST', headers, body: body && JSON.stringify(body), signal }
-    const response = await fetch(`${shop}/api/${path}`, request).catch(() => null)
+    const response = await fetch(url, request).catch(() => null)
     const text = await response?.text().catch(() => undefined)
     if (response === null || text === undefined || response.status === 202 || response.status >= 500) continue
-    assert(response.ok, `${path}: ${text}`)
+    assert(response.ok, `${url}: ${text}`)
     return JSON.parse(text) as { token: string; hash: string }
   }
+}
+
+/** Places an order through the API of the shop at `base`, and returns its e-mail address. */
+export async function placeOrder(base: string, signal = AbortSignal.timeout(patienceMs)): Promise<string> {
+  const email = createEmail()
+  const { token } = await post(`${base}/api/guests`, null, null, signal)
+  const { hash } = await post(`${base}/api/cart/items`, token, { sku: 'LMP-TBL-COP-S', quantity: 1 }, signal)
+  await post(`${base}/api/orders`, token, { hash, contact: { ...ada, email } }, signal)
+  return email
 }
 
 /** Places one order after the other through the API while `task` runs. Returns the longest time without an order. */
@@ -126,10 +135,7 @@ export async function orderDuring(task: () => Promise<unknown>): Promise<number>
   let [lastMs, gapMs] = [performance.now(), 0]
   const order = async (): Promise<never> => {
     for (; ; await sleep(orderPauseMs, null, { signal })) {
-      const email = createEmail()
-      const { token } = await post('guests', null, null, signal)
-      const { hash } = await post('cart/items', token, { sku: 'LMP-TBL-COP-S', quantity: 1 }, signal)
-      await post('orders', token, { hash, contact: { ...ada, email } }, signal)
+      const email = await placeOrder(shop, signal)
       gapMs = Math.max(gapMs, performance.now() - lastMs)
       confirmedAtMs.set(email, (lastMs = performance.now()))
     }

@@ -13,6 +13,7 @@ import { CartStream } from '../../../node/shop/carts/replication/stream.ts'
 import { Takeover } from '../../../node/shop/carts/replication/takeover.ts'
 import { SoldEntries } from '../../../node/shop/carts/sold-entries.ts'
 import { dayMs } from '../../../node/util/durations.ts'
+import { SoukError } from '../../../node/util/errors.ts'
 import { checkCarts, checkTakeover } from '../checkers/client-checks.ts'
 import { findCartDivergence } from '../checkers/convergence.ts'
 import type { Host } from '../machines/host.ts'
@@ -120,6 +121,12 @@ const takeoverAfterSetChange: Scenario = {
   async run(simulation) {
     const { cluster } = simulation
     const { home, holder } = await loseHomeAfterChange(simulation)
+    // Otherwise the hand-off could deliver the change before the takeover.
+    mutate(holder.parts.rpc, 'request', (request, to, rpc, ...rest) =>
+      ['cart-copy', 'cart-push'].includes(rpc.kind)
+        ? Promise.reject(new SoukError('internal', 'the hand-off is held back', { notSent: true }))
+        : request(to, rpc, ...rest),
+    )
     await simulation.finish(holder.api.cluster.patchMember(holder.name, { capacity: 0 }))
     await simulation.poll('all nodes know the new server set', () =>
       cluster

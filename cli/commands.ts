@@ -20,6 +20,7 @@ export const commandGroups = {
   'Cluster commands (run against any node)': {
     status: () => import('./commands/status.ts'),
     alerts: () => import('./commands/alerts.ts'),
+    certificate: () => import('./commands/certificate.ts'),
     backup: () => import('./commands/backup.ts'),
     events: () => import('./commands/events.ts'),
     drain: () => import('./commands/drain.ts'),

@@ -1,21 +1,8 @@
-import { domainToASCII } from 'node:url'
-import { z } from 'zod'
 import { restoreFlags } from '../../node/process/backup-flags.ts'
+import { domainName } from '../../node/process/https-flags.ts'
 import { defineCommand } from '../command.ts'
 import { hostFlags, settingFlags } from '../host/flags.ts'
 import { openMachine } from '../host/machine.ts'
-
-const expected = 'a name such as shop.example, without https:// or a port'
-const domain = z
-  .string()
-  .regex(/^[^/:?#\\]+$/, expected)
-  .transform((text) => domainToASCII(text.replace(/\.$/, '')))
-  .pipe(
-    z
-      .string()
-      .max(253, expected)
-      .regex(/^([a-z0-9-]{1,63}\.)+[a-z][a-z0-9-]{0,62}$/, expected),
-  )
 
 /** `souk init`: sets up the first host of a shop. */
 export const command = defineCommand({
@@ -29,7 +16,7 @@ export const command = defineCommand({
   ],
   operands: [],
   flags: {
-    domain: { value: 'NAME', help: 'the shop’s name in DNS', schema: domain, typed: true },
+    domain: { value: 'NAME', help: 'the shop’s name in DNS', schema: domainName, typed: true },
     restore: {
       value: 'FILE_OR_URL',
       help: 'recovery file, backup file or s3:// URL to start from',

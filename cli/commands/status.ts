@@ -34,7 +34,11 @@ function formatStatus({ node, condition, members }: ClusterView): string {
   )
 }
 
-function formatCertificate({ certificate }: ClusterView): string {
+function formatCertificates({ certificate, aliases }: ClusterView): string {
+  return [certificate, ...aliases].map(formatCertificate).join('')
+}
+
+function formatCertificate(certificate: ClusterView['certificate']): string {
   if (certificate?.state !== 'valid') return ''
   const { names, expiresAt, renewsAt, source } = certificate
   const renewal =
@@ -57,9 +61,9 @@ function formatUpgrade({ upgrade }: Partial<ClusterView>): string {
   return upgrade?.sentence ? `\n${upgrade.sentence}` : ''
 }
 
-/** Leaves out what is past. A skipped entry, for example, must not hold up the upgrade that fixes its cause. */
+/** Leaves out what no restart affects. A skipped entry, for example, must not hold up the upgrade that fixes its cause. */
 function listOngoing({ condition }: ClusterView): ClusterView['condition']['troubles'] {
-  const past = ['skipped-entry', 'backup-repaired', 'abandoned-backup']
+  const past = ['skipped-entry', 'backup-repaired', 'backup-abandoned', 'alias']
   return condition.troubles.filter(({ kind }) => !past.includes(kind))
 }
 
@@ -116,7 +120,7 @@ export const command = defineCommand({
       await explainStop()
       throw error
     })
-    const text = [formatStatus, formatCopy, formatUpgrade, formatCertificate, formatBackup].map((format) => format(view)).join('')
+    const text = [formatStatus, formatCopy, formatUpgrade, formatCertificates, formatBackup].map((format) => format(view)).join('')
     return { json: view, text, exitCode: Number(flags.wait === null && view.condition.state !== 'well') }
   },
 })

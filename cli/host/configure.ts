@@ -9,7 +9,7 @@ import { CliError, ConfirmationRequiredError } from '../errors.ts'
 import type { HostCall } from './flags.ts'
 import { toChanges, Host } from './host.ts'
 import type { Machine } from './machine.ts'
-import { Preflight, withPortOf } from './preflight.ts'
+import { Preflight, findDomain, withPortOf } from './preflight.ts'
 import { applySettings, toResult, type Outcome } from './service.ts'
 import { readIfPresent } from './settings-file.ts'
 
@@ -31,10 +31,20 @@ function followPort({ SOUK_P2P = '', SOUK_P2P_PUBLIC }: Variables, p2p: string |
   return port === splitHostPort(SOUK_P2P).port ? { SOUK_P2P_PUBLIC: withPortOf(host, p2p || ':9080') } : {}
 }
 
+/** Returns the aliases with the former domain, so that old links keep working after a change of `--public-url`. */
+function keepFormerDomain(settings: Variables, { SOUK_PUBLIC_URL = '' }: Variables): Variables {
+  const [former, next] = [findDomain(settings), URL.parse(SOUK_PUBLIC_URL)?.hostname]
+  // The operator's own certificate may not cover it.
+  if (former === null || next === undefined || next === former || settings['SOUK_TLS_CERT_FILE']) return {}
+  const aliases = new Set([...(settings['SOUK_ALIAS']?.split(',') ?? []), former])
+  aliases.delete(next)
+  return { SOUK_ALIAS: [...aliases].join(',') }
+}
+
 /** Checks, saves and applies the given settings on a host that has a shop. @throws CliError or UsageError */
 export async function reconfigure(host: Host, { flags, variables }: HostCall): Promise<Outcome> {
   const { stored } = host
-  const changes = { ...followPort(host.settings, variables['SOUK_P2P']), ...toChanges(variables) }
+  const changes = { ...followPort(host.settings, variables['SOUK_P2P']), ...keepFormerDomain(host.settings, variables), ...toChanges(variables) }
   const isChanged = (pattern: RegExp): boolean =>
     Object.entries(changes).some(([name, value]) => pattern.test(name) && value !== (stored[name] ?? ''))
   if (isChanged(/^SOUK_(CURRENCY|NAME|CAPACITY|NOT_ELIGIBLE)$/))

@@ -7,6 +7,7 @@ import { chooseCopy, type restoreFlags, type S3Flags } from '../../node/process/
 import { createBackupKey } from '../../node/process/backup-key.ts'
 import { UsageError, type FlagValues } from '../../node/process/command-line.ts'
 import { canConnect } from '../../node/process/enrollment.ts'
+import type { NodeFlags } from '../../node/process/flags.ts'
 import { filterVariables, isShared } from '../../node/process/host-settings.ts'
 import { isRecoveryFile, readRecoveryFile } from '../../node/process/recovery-file.ts'
 import { ClusterClient } from '../client.ts'
@@ -123,6 +124,14 @@ async function restoreShop(host: Host, flags: InitCall['flags'], source: string,
   await host.writeFile(restoreRecordName, describeRestore(host, flags))
 }
 
+/** Returns the domain's name with or without www as an alias, if all its addresses are the domain's. */
+async function findAlias(machine: Machine, { domain }: InitCall['flags'], { https }: NodeFlags): Promise<Changes> {
+  if (https === null || https.files !== null || https.aliases.length > 0) return {}
+  const alias = domain.startsWith('www.') ? domain.slice('www.'.length) : `www.${domain}`
+  const [own, others] = await Promise.all([machine.resolve(domain), machine.resolve(alias)])
+  return others.length > 0 && others.every((address) => own.includes(address)) ? { SOUK_ALIAS: alias } : {}
+}
+
 /** Sets up a host without settings or without data, or finishes that after an interruption. */
 async function createShop(host: Host, call: InitCall, hasData: boolean): Promise<Outcome> {
   const { flags } = call
@@ -144,7 +153,7 @@ async function createShop(host: Host, call: InitCall, hasData: boolean): Promise
     if (flags.takeOver && findRecoveryFile(flags) === null && !hasSecret) machine.report(withoutRecoveryFile)
     changeOwner(host.dataDirectory, machine.owner)
   }
-  await host.save({ ...changes, SOUK_P2P_PUBLIC: address })
+  await host.save({ ...(await findAlias(machine, flags, preview.flags)), ...changes, SOUK_P2P_PUBLIC: address })
   return await applySettings(host, flags)
 }
 

@@ -111,7 +111,7 @@ export async function applySettings(host: Host, { wait, yes }: HostCall['flags']
 }
 
 function listWarnings({ machine, settings }: Host, { condition, members }: ClusterView): string[] {
-  const troubles = condition.troubles.filter(({ kind }) => kind !== 'certificate')
+  const troubles = condition.troubles.filter(({ kind }) => kind !== 'certificate' && kind !== 'alias')
   return [
     ...troubles.map(({ sentence, remedy }) => `${sentence} ${remedy ?? ''}`.trim()),
     ...(members.length === 2 ? ['With two hosts, orders wait when either is down. Join a third.'] : []),

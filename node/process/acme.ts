@@ -144,12 +144,12 @@ class OrderRun {
 }
 
 /** Returns an ACME client. A process may run one order at a time, because the library's transport is global. */
-export function createAcmeClient(options: AcmeOptions): AcmeClient {
+export function createAcmeClient(options: Omit<AcmeOptions, 'name'>): AcmeClient {
   return {
     directoryUrl: options.directoryUrl,
     createAccountKey: generateKey,
-    order: async (accountKey) => {
-      const order = new OrderRun(options)
+    order: async (accountKey, name) => {
+      const order = new OrderRun({ ...options, name })
       const issued = withDeadline(options.timeoutMs ?? orderTimeoutMs, (signal) =>
         order.run(accountKey, signal),
       )

@@ -1,11 +1,27 @@
 import { isIP } from 'node:net'
+import { domainToASCII } from 'node:url'
 import { z } from 'zod'
+import { aliasesMax } from '../shop/certificates/state.ts'
 import { UsageError, type FlagTable, type FlagValues } from './command-line.ts'
 import { hostPort, splitHostPort } from './flag-values.ts'
 
 const letsEncryptUrl = 'https://acme-v02.api.letsencrypt.org/directory'
 
 const fixedPort = hostPort.refine((text) => splitHostPort(text).port !== 0, 'a port other than 0')
+
+const expectedName = 'a name such as shop.example, without https:// or a port'
+
+/** Parses a name in DNS into ASCII. */
+export const domainName = z
+  .string()
+  .regex(/^[^/:?#\\]+$/, expectedName)
+  .transform((text) => domainToASCII(text.replace(/\.$/, '')))
+  .pipe(
+    z
+      .string()
+      .max(253, expectedName)
+      .regex(/^([a-z0-9-]{1,63}\.)+[a-z][a-z0-9-]{0,62}$/, expectedName),
+  )
 
 /** The flags with which a node serves the Internet without a proxy. */
 export const httpsFlags = {
@@ -19,6 +35,15 @@ export const httpsFlags = {
     value: 'HOST:PORT',
     help: 'public HTTP address, usually [::]:80, which answers ACME challenges and redirects to --public-url',
     schema: fixedPort,
+    optional: true,
+  },
+  alias: {
+    value: 'NAME[,…]',
+    help: 'other names of the shop, such as that with www, which get certificates and redirect to --public-url',
+    schema: z
+      .string()
+      .transform((text) => text.split(',').map((name) => name.trim()))
+      .pipe(z.array(domainName).max(aliasesMax, `at most ${aliasesMax} names`)),
     optional: true,
   },
   'acme-url': {
@@ -66,12 +91,12 @@ type Given = FlagValues<typeof httpsFlags> & { readonly publicUrl: string | null
 
 /** Returns the HTTPS configuration, or null without `--https`. @throws UsageError */
 export function checkHttpsFlags(given: Given) {
-  const { https, httpRedirect, acmeUrl, acmeEmail, tlsCertFile, tlsKeyFile, publicPaths } = given
+  const { https, httpRedirect, acmeUrl, acmeEmail, tlsCertFile, tlsKeyFile, publicPaths, alias } = given
   if (https === null) {
-    if ((httpRedirect ?? acmeUrl ?? acmeEmail ?? tlsCertFile ?? tlsKeyFile ?? publicPaths) === null)
+    if ((httpRedirect ?? acmeUrl ?? acmeEmail ?? tlsCertFile ?? tlsKeyFile ?? publicPaths ?? alias) === null)
       return null
     throw new UsageError(
-      '--http-redirect, --acme-*, --tls-* and --public-paths have no effect without --https',
+      '--http-redirect, --alias, --acme-*, --tls-* and --public-paths have no effect without --https',
     )
   }
   const url = URL.parse(given.publicUrl ?? '')
@@ -81,6 +106,7 @@ export function checkHttpsFlags(given: Given) {
   const name = url.hostname.replace(/^\[|[\].]$/g, '')
   return {
     name,
+    aliases: [...new Set(alias)].filter((other) => other !== name),
     origin: url.origin,
     address: splitHostPort(https),
     redirect: httpRedirect === null ? null : splitHostPort(httpRedirect),

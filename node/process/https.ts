@@ -29,12 +29,13 @@ export function readOwnCertificate(
   readFile: (path: string, flag: string) => string,
 ): Certificate | null {
   if (config === null || config.files === null) return null
-  const { files, name } = config
+  const { files, name, aliases } = config
   const refuse = (why: string) =>
     new UsageError(`--tls-cert-file ${files.chain}, --tls-key-file ${files.key}: ${why}`)
   const [chain, key] = [readFile(files.chain, 'tls-cert-file'), readFile(files.key, 'tls-key-file')]
   try {
     const certificate = parseCertificate(chain, key, name)
+    for (const alias of aliases) parseCertificate(chain, key, alias)
     const { notBeforeMs, notAfterMs } = certificate
     if (notAfterMs <= Date.now())
       throw refuse(`the certificate expired at ${new Date(notAfterMs).toISOString()}`)
@@ -76,26 +77,27 @@ export function createHttpsPorts(
   dns: DnsResolver,
   own: () => Certificate | null,
 ): HttpsPorts {
-  const { name, files, redirect } = config
+  const { name, aliases, files, redirect } = config
   const url = new URL(config.origin)
   const headers = { Host: url.host }
   // If the shop is at the standard port, so is the redirect, whichever local ports they are forwarded to.
   const [port, challengePort] = url.port === '' ? [443, 80] : [Number(url.port), redirect?.port]
   // This host need not trust the shop's CA. The probe sends no secret, and its result matters only to a node that is impaired.
   const tls = { servername: isIP(name) === 0 ? name : '', rejectUnauthorized: false }
-  let addresses: readonly string[] = []
+  const addresses = new Map<string, readonly string[]>()
   return {
     name,
+    aliases,
     source:
       files === null
         ? { acme: createAcmeClient(config), cipher: createCipher(keyring) }
         : { own: () => own()! },
-    resolve: async () => {
-      const lookup = dns.resolve(name).then((found) => {
-        addresses = found.filter((address) => address !== ownHostAddress).slice(0, addressesMax)
+    resolve: async (which) => {
+      const lookup = dns.resolve(which).then((found) => {
+        addresses.set(which, found.filter((address) => address !== ownHostAddress).slice(0, addressesMax))
       })
       await Promise.race([lookup, sleep(probeTimeoutMs, null, { ref: false })])
-      return addresses
+      return addresses.get(which) ?? []
     },
     fetchChallenge: (host, token) => {
       const path = `/.well-known/acme-challenge/${token}`

@@ -3,12 +3,16 @@ import type { Logger } from '../../../node/util/clock.ts'
 import { ThrottledLog } from '../../../node/util/throttled-log.ts'
 import { throttledLogIntervalMs, type Timeouts } from '../limits.ts'
 import type { ClientIpResolver } from './client-ip.ts'
-import { ConcurrencyLimiter } from './concurrency-limiter.ts'
 
 /** The limit of open HTTP connections per node. Each takes about 10 kB of memory. */
-const connectionsMax = 10_000
+export const connectionsMax = 10_000
+/** Connections from this machine that are never closed to make room, and that proxies can't take. */
+const operatorConnectionsMax = 100
+const loopbackAddresses = ['127.0.0.1', '::ffff:127.0.0.1', '::1']
 
 type SendProgress = { sentBytes: number; sinceMs: number }
+/** The connections of one IP address: how many it has, and those that may be closed to make room, oldest first. */
+type Holder = { count: number; readonly closable: Set<Socket> }
 type Traffic = { readonly receivedBytes: number; readonly sentBytes: number }
 
 /** Returns the bytes that the socket has passed to the kernel. `bytesWritten` alone includes those still buffered. */
@@ -20,12 +24,18 @@ function addTraffic({ receivedBytes, sentBytes }: Traffic, socket: Socket): Traf
   return { receivedBytes: receivedBytes + socket.bytesRead, sentBytes: sentBytes + countSentBytes(socket) }
 }
 
-/** Limits open connections per IP address and per node, and closes connections whose client stops reading. */
+/**
+ * Limits open connections per IP address and per node, and closes connections whose client stops reading. A full
+ * node makes room at the cost of the address that holds the most.
+ */
 export class ConnectionLimiter {
   readonly #clientIps: ClientIpResolver
-  readonly #slots: ConcurrencyLimiter
+  readonly #perAddressMax: number
   readonly #timeouts: Timeouts
   readonly #open = new Set<Socket>()
+  /** By address. All trusted proxies are one holder, under the empty key. */
+  readonly #holders = new Map<string, Holder>()
+  readonly #ofOperator = new Set<Socket>()
   readonly #output = new Map<Socket, SendProgress>()
   #closedTraffic: Traffic = { receivedBytes: 0, sentBytes: 0 }
   readonly #log: ThrottledLog
@@ -36,7 +46,7 @@ export class ConnectionLimiter {
     timeouts: Timeouts,
   ) {
     this.#clientIps = clientIps
-    this.#slots = new ConcurrencyLimiter(perAddressMax)
+    this.#perAddressMax = perAddressMax
     this.#timeouts = timeouts
     this.#log = new ThrottledLog(logger, throttledLogIntervalMs, () => performance.now())
   }
@@ -50,27 +60,50 @@ export class ConnectionLimiter {
     return [...this.#open].reduce(addTraffic, this.#closedTraffic)
   }
 
-  /** Tracks a new connection, or destroys it at the per-node or per-IP limit. Trusted proxies have no per-IP limit. */
+  /** Tracks a new connection, or destroys it if its IP address, or all trusted proxies together, are at their limit. */
   add(socket: Socket): void {
-    if (this.#open.size >= connectionsMax) {
-      socket.destroy()
-      return
-    }
-    const { remoteAddress } = socket
+    const { remoteAddress = '' } = socket
     const address = this.#clientIps.resolve({ headers: {}, socket: { remoteAddress } })
     const isProxy = this.#clientIps.isProxy(remoteAddress)
-    if (!isProxy && !this.#slots.tryAcquire(address)) {
-      this.#log.log('warn', { address }, 'rejected connections: their IP address is at its limit')
+    const key = isProxy ? '' : address
+    const holder = this.#holders.get(key) ?? { count: 0, closable: new Set() }
+    if (holder.count >= (isProxy ? connectionsMax - operatorConnectionsMax : this.#perAddressMax)) {
+      const whose = isProxy ? 'the trusted proxies are at their' : 'their IP address is at its'
+      this.#log.log('warn', { address }, `rejected connections: ${whose} limit`)
       socket.destroy()
       return
     }
+    this.#holders.set(key, holder)
+    holder.count += 1
+    const isOperator = loopbackAddresses.includes(remoteAddress) && this.#ofOperator.size < operatorConnectionsMax
+    // A proxy's connection carries the requests of many shoppers.
+    if (!isProxy) (isOperator ? this.#ofOperator : holder.closable).add(socket)
     this.#open.add(socket)
     this.watchOutput(socket)
-    socket.once('close', () => {
-      this.#open.delete(socket)
-      this.#closedTraffic = addTraffic(this.#closedTraffic, socket)
-      if (!isProxy) this.#slots.release(address)
-    })
+    socket.once('close', () => this.#forget(socket, key))
+    if (this.#open.size > connectionsMax) this.#makeRoom()
+  }
+
+  /** Closes the oldest connection of the address that has the most. Proxies and the operator never have all. */
+  #makeRoom(): void {
+    let largest = { address: '', count: 0 }
+    for (const [address, { closable }] of this.#holders)
+      if (closable.size > largest.count) largest = { address, count: closable.size }
+    const [oldest] = this.#holders.get(largest.address)!.closable
+    this.#log.log('warn', largest, 'closed connections to make room: the node is at its limit')
+    // The event `close` comes later, when more connections may have been accepted.
+    this.#forget(oldest!, largest.address)
+    oldest!.destroy()
+  }
+
+  #forget(socket: Socket, key: string): void {
+    if (!this.#open.delete(socket)) return
+    this.#closedTraffic = addTraffic(this.#closedTraffic, socket)
+    this.#ofOperator.delete(socket)
+    const holder = this.#holders.get(key)!
+    holder.closable.delete(socket)
+    holder.count -= 1
+    if (holder.count === 0) this.#holders.delete(key)
   }
 
   /** Includes a socket in `sweep`. A TLS socket needs this call, because its output does not show in the connection below it. */

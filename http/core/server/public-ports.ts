@@ -5,24 +5,27 @@ import { once } from 'node:events'
 import type { RequestListener } from 'node:http'
 import { createServer as createHttpsServer, type Server as HttpsServer } from 'node:https'
 import { createServer as createListener, type Socket } from 'node:net'
-import type { SecureContextOptions } from 'node:tls'
+import { createSecureContext, type SecureContext, type SecureContextOptions } from 'node:tls'
 import { ThrottledLog } from '../../../node/util/throttled-log.ts'
 import type { AppContext } from '../context.ts'
 import { throttledLogIntervalMs } from '../limits.ts'
 import type { PublicAccess } from '../routes/audience.ts'
-import { createHttpServer, rejectAll, type Fence } from './server.ts'
+import { createHttpServer, createRequestListener, rejectAll, type Fence } from './server.ts'
 import type { Address } from './shared-port.ts'
 
 /** The configuration of the public ports. */
 export type PublicPortOptions = PublicAccess & {
   readonly address: Address
   readonly redirect: Address | null
+  /** The other names of the shop, in ASCII. */
+  readonly aliases?: readonly string[]
 }
 
 type PublicAddresses = {
   readonly https: readonly Address[]
   readonly redirect: readonly Address[]
   readonly origin: string
+  readonly aliases: readonly string[]
 }
 
 type Served = ReturnType<typeof createHttpServer>
@@ -44,9 +47,41 @@ function limitHandshakes({ clientIps, limiter }: AppContext, log: ThrottledLog, 
   socket.destroy()
 }
 
-function createTlsServer(shop: AppContext, log: ThrottledLog, certificate: KeyPair): Served {
-  const tls = { ...toTlsOptions(certificate), handshakeTimeout: shop.timeouts.headersMs }
+/** Returns the name in a Host header or a TLS handshake, as `--alias` has it. */
+function toName(host: string): string {
+  return host.toLowerCase().replace(/\.?(:\d+)?$/, '')
+}
+
+/** Returns what chooses an alias's certificate during a handshake. Any other name gets the domain's. */
+function createContextChooser({ node }: AppContext, aliases: readonly string[]) {
+  const contexts = new Map<string, { readonly chain: string; readonly context: SecureContext }>()
+  return (servername: string, choose: (error: null, context?: SecureContext) => void): void => {
+    const name = toName(servername)
+    const certificate = aliases.includes(name) ? node.certificates.current(name) : null
+    if (certificate === null) return choose(null)
+    const { chain } = certificate
+    if (contexts.get(name)?.chain !== chain)
+      contexts.set(name, { chain, context: createSecureContext(toTlsOptions(certificate)) })
+    choose(null, contexts.get(name)!.context)
+  }
+}
+
+function createTlsServer(
+  shop: AppContext,
+  log: ThrottledLog,
+  certificate: KeyPair,
+  { aliases, origin }: PublicAddresses,
+): Served {
+  const tls = {
+    ...toTlsOptions(certificate),
+    ...(aliases.length > 0 && { SNICallback: createContextChooser(shop, aliases) }),
+    handshakeTimeout: shop.timeouts.headersMs,
+  }
+  const [serve, redirect] = [createRequestListener(shop), createRedirector(shop, origin)]
+  const handle: RequestListener = (request, response) =>
+    (aliases.includes(toName(request.headers.host ?? '')) ? redirect : serve)(request, response)
   return createHttpServer(shop, {
+    handle: aliases.length > 0 ? handle : serve,
     create: (options) =>
       createHttpsServer({ ...options, ...tls })
         .on('connection', (socket) => limitHandshakes(shop, log, socket as Socket))
@@ -56,7 +91,7 @@ function createTlsServer(shop: AppContext, log: ThrottledLog, certificate: KeyPa
   })
 }
 
-/** Returns the handler of port 80. It ignores the Host header, so it can't be made to redirect elsewhere. */
+/** Returns the handler of port 80 and of the aliases. It ignores the Host header, so it can't be made to redirect elsewhere. */
 function createRedirector({ node }: AppContext, origin: string): RequestListener {
   return ({ url = '' }, response) => {
     const send = (status: number, headers: object, body = ''): void => {
@@ -136,7 +171,7 @@ export class PublicPorts {
       else this.#release(address)
     for (const address of https)
       if (isOpen && certificate !== null)
-        this.#bind(address, () => createTlsServer(shop, this.#log, certificate))
+        this.#bind(address, () => createTlsServer(shop, this.#log, certificate, this.#addresses))
       else this.#release(address)
   }
 

@@ -87,7 +87,8 @@ function createUploadTest({ routes }: AppContext): (request: IncomingMessage) =>
   return ({ method = '', url = '' }) => uploads.match(method, url.split('?', 1).join())[0].length > 0
 }
 
-function createRequestListener(shop: AppContext): RequestListener {
+/** Returns the handler that serves the app. */
+export function createRequestListener(shop: AppContext): RequestListener {
   const { loadShedder, bodies, cors } = shop
   const serve = getRequestListener(createFetchHandler(shop), {
     errorHandler: (error: unknown) => handleAdapterError(shop, error),

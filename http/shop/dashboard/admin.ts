@@ -184,7 +184,7 @@ function problemsHtml(shop: AppContext, dashboard: Dashboard): Html | '' {
   // The health line shows only the worst problem, and a host that is down would hide a failing renewal or backup.
   const lesser = condition.troubles
     .slice(1)
-    .filter(({ kind }) => kind === 'certificate' || kind.startsWith('backup-'))
+    .filter(({ kind }) => kind === 'certificate' || kind === 'alias' || kind.startsWith('backup-'))
   // A node that catches up needs nobody.
   const needsNobody = condition.troubles.every(({ kind }) => kind === 'replicating')
   const problems = [

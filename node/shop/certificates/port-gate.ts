@@ -92,7 +92,7 @@ export class PortGate {
       )
     )
       return true
-    const addresses = await https.resolve()
+    const addresses = await https.resolve(https.name)
     // The fault that cut this node off may also have taken its DNS.
     const hosts = addresses.length > 0 ? addresses : peers.map(({ p2p }) => p2p.replace(/^\[|\]?:\d+$/g, ''))
     const orders = kind === 'no-primary'

@@ -29,25 +29,27 @@ export type OrderFailure = {
 /** The time limit of one order. */
 export const orderTimeoutMs = 90_000
 
-/** A client of one ACME server (RFC 8555) for the shop's domain. */
+/** A client of one ACME server (RFC 8555). */
 export type AcmeClient = {
   readonly directoryUrl: string
   /** Generates an account key. Returns it as PEM, with its JWK thumbprint (RFC 7638). */
   createAccountKey(): { readonly key: string; readonly thumbprint: string }
-  /** Orders a certificate with a new key by HTTP-01. Resolves within `orderTimeoutMs`, and never rejects. */
-  order(accountKey: string): Promise<Certificate | OrderFailure>
+  /** Orders a certificate with a new key by HTTP-01, one at a time. Resolves within `orderTimeoutMs`. Never rejects. */
+  order(accountKey: string, name: string): Promise<Certificate | OrderFailure>
 }
 
 /** What the process provides to a node with `--https`. The network calls end within seconds, and never reject. */
 export type HttpsPorts = {
   /** The shop's domain, in ASCII. */
   readonly name: string
+  /** The shop's other names, which redirect to it. */
+  readonly aliases: readonly string[]
   /** Where the certificate comes from: a CA, or the operator's files. */
   readonly source:
     | { readonly acme: AcmeClient; readonly cipher: Cipher }
     | { readonly own: () => Certificate }
-  /** Returns the domain's IP addresses, or none if it does not resolve. */
-  resolve(): Promise<readonly string[]>
+  /** Returns the IP addresses of the domain or an alias, or none if it does not resolve. */
+  resolve(name: string): Promise<readonly string[]>
   /** Requests an HTTP-01 challenge from one address. Returns the body, or null on failure. */
   fetchChallenge(address: string, token: string): Promise<string | null>
   /** Returns the name of the node that passes `/readyz` over HTTPS at `host`, or null. `orders` is that of `/readyz?orders`. */

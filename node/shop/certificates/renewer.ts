@@ -1,6 +1,7 @@
 import type { Core } from '../../core/wiring.ts'
 import { formatDuration } from '../../util/durations.ts'
 import { isSoukError } from '../../util/errors.ts'
+import type { Semaphore } from '../../util/semaphore.ts'
 import { repeatingTask } from '../../util/timing.ts'
 import type { SettingsService } from '../settings/settings.ts'
 import { PrivateKeys } from './keys.ts'
@@ -36,12 +37,16 @@ type RenewerOptions = Core & {
   readonly https: HttpsPorts
   readonly acme: AcmeClient
   readonly cipher: Cipher
+  /** The domain or an alias. */
+  readonly name: string
+  /** Shared by a node's renewers, so that it places one order at a time. */
+  readonly orders: Semaphore
 }
 
 type SelfCheck = { readonly reach: Reach; readonly problem: string | null }
 
 /**
- * Obtains and renews the cluster's certificate. It runs on every node. A node records its attempt by compare-and-set before it
+ * Obtains and renews the certificate of one name. It runs on every node. A node records its attempt by compare-and-set before it
  * contacts the CA, so one node orders at a time, and the backoff survives restarts and changes of primary.
  */
 export class Renewer {
@@ -77,7 +82,7 @@ export class Renewer {
   current(): Certificate | null {
     const state = this.#read()
     const usable = [this.#entry(state), ...state.entries].flatMap((entry) =>
-      entry.name === this.#options.https.name ? (this.#decrypt(entry) ?? []) : [],
+      entry.name === this.#options.name ? (this.#decrypt(entry) ?? []) : [],
     )
     return usable.find(({ notAfterMs }) => notAfterMs > this.#nowMs()) ?? usable[0] ?? null
   }
@@ -110,7 +115,7 @@ export class Renewer {
   }
 
   #entry(state: AcmeState): Entry {
-    return findEntry(state, this.#options.https.name, this.#options.acme.directoryUrl)
+    return findEntry(state, this.#options.name, this.#options.acme.directoryUrl)
   }
 
   #decrypt({ certificate }: Entry): Certificate | null {
@@ -162,15 +167,18 @@ export class Renewer {
       return
     if (this.#pollsToYield-- > 0) return
     const attempt = this.#createAttempt(entry.attempt, reach)
-    await write(withEntry(state, { ...entry, attempt }))
-    this.#isRequested = false
-    await this.#order(accountKey, attempt)
+    // After a wait for another name's order, the revision is stale, and the next poll starts over.
+    await this.#options.orders.run(async () => {
+      await write(withEntry(state, { ...entry, attempt }))
+      this.#isRequested = false
+      await this.#order(accountKey, attempt)
+    })
   }
 
   /** Requests a challenge from every address. Returns null if the result is incomplete and has just changed, as while a host starts. */
   async #measureReach(thumbprint: string): Promise<Reach | null> {
-    const { https, members, draining, clock } = this.#options
-    const addresses = await https.resolve()
+    const { https, name, members, draining, clock } = this.#options
+    const addresses = await https.resolve(name)
     const bodies = await Promise.all(
       addresses.map((address) => https.fetchChallenge(address, selfCheckToken)),
     )
@@ -178,7 +186,7 @@ export class Renewer {
     const silent = addresses.filter((_, index) => bodies[index] !== `${selfCheckToken}.${thumbprint}`)
     const unanswered = `No node answers on port 80 at ${silent.toSorted().join(', ')}.`
     const problem =
-      addresses.length === 0 ? `${https.name} does not resolve.` : silent.length > 0 ? unanswered : null
+      addresses.length === 0 ? `${name} does not resolve.` : silent.length > 0 ? unanswered : null
     const inService = members.list().filter(({ id }) => draining.acceptsUsers(id)).length
     const reach = {
       count: Math.max(addresses.length - silent.length, inService),
@@ -210,11 +218,11 @@ export class Renewer {
   }
 
   async #order(accountKey: string, attempt: Attempt): Promise<void> {
-    const { acme, https, logger, metrics, clock } = this.#options
-    const about = { name: https.name, attempt: attempt.number }
+    const { acme, name, logger, metrics, clock } = this.#options
+    const about = { name, attempt: attempt.number }
     logger.info(about, 'ordering a certificate')
     metrics.add('certificate_orders_total')
-    const outcome = await acme.order(accountKey)
+    const outcome = await acme.order(accountKey, name)
     if (clock.isStopped) return
     if ('error' in outcome) {
       this.#pollsToYield = pollsToYield

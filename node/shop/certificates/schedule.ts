@@ -20,9 +20,10 @@ function remainingMs(sinceMs: number, delayMs: number, nowMs: number): number {
   return delayMs === 0 || sinceMs > nowMs + skewMsMax ? 0 : Math.max(0, sinceMs + delayMs - nowMs)
 }
 
-/** Returns when a certificate is due for renewal: after two thirds of its lifetime. */
+/** Returns when a certificate is due for renewal: after two thirds of its lifetime, or on request. */
 export function getRenewalMs(certificate: NonNullable<Entry['certificate']>, nowMs: number): number {
-  const { notBeforeMs, notAfterMs, obtainedAtMs } = certificate
+  const { notBeforeMs, notAfterMs, obtainedAtMs, withdrawnAtMs } = certificate
+  if (withdrawnAtMs !== undefined) return Math.min(withdrawnAtMs, nowMs)
   const thirdMs = (notAfterMs - notBeforeMs) / 3
   // With clocks that are far ahead, every new certificate would otherwise be due at once.
   const earliestMs = obtainedAtMs > nowMs + skewMsMax ? 0 : obtainedAtMs + thirdMs

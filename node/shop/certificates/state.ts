@@ -2,8 +2,10 @@ import { z } from 'zod'
 import { memberIdSchema, text } from '../../util/id-schemas.ts'
 import type { Setting } from '../settings/setting.ts'
 
-/** Nodes disagree about the domain or the CA during a rolling restart, so the most recent few are all retained. */
-const entriesMax = 4
+/** The most names besides the domain. */
+export const aliasesMax = 4
+/** Nodes disagree about the names or the CA during a rolling restart, so each name may have two entries. */
+const entriesMax = 2 * (1 + aliasesMax)
 
 const ciphertexts = z.record(text(), text())
 
@@ -39,6 +41,8 @@ const entrySchema = z.object({
       notBeforeMs: z.number(),
       notAfterMs: z.number(),
       obtainedAtMs: z.number(),
+      /** When an operator asked to replace it. */
+      withdrawnAtMs: z.number().optional(),
     })
     .nullable(),
   attempt: attemptSchema.nullable(),

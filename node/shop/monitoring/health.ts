@@ -31,7 +31,7 @@ export type HealthIssue = {
   readonly kind:
     | (typeof blockingKinds | typeof memberIssueKinds)[number]
     | 'second-shop'
-    | 'abandoned-backup'
+    | 'backup-abandoned'
     | 'skipped-entry'
     | 'wrong-clock'
     | 'backup-behind'
@@ -46,6 +46,7 @@ export type HealthIssue = {
     | 'replicating'
     | 'cut-link'
     | 'certificate'
+    | 'alias'
   /** The affected nodes, or the nodes that must be started. */
   readonly nodes: readonly string[]
   readonly sentence: string
@@ -114,6 +115,8 @@ export type HealthInput = {
   readonly added?: readonly HealthIssue[]
   /** This node's TLS certificate, if it serves HTTPS. */
   readonly certificate?: CertificateStatus | null
+  /** The certificates of its aliases. */
+  readonly aliases?: readonly CertificateStatus[]
   /** Pairs of live members that can't reach each other directly. */
   readonly cutLinks: readonly (readonly [string, string])[]
 }
@@ -145,6 +148,7 @@ export function computeHealth(input: HealthInput): Health {
     findAbandonedBackup(input),
     ...findReplicationIssues(collectReports(input.members)),
     findCertificateIssue(input),
+    findAliasIssue(input),
     ...(input.added ?? []),
     findSkippedEntry(input),
     findBackupRepair(input),
@@ -389,6 +393,18 @@ function findCertificateIssue({ certificate = null, self }: HealthInput): Health
   return { kind: 'certificate', nodes: isOwn ? [self] : [], sentence, remedy }
 }
 
+function findAliasIssue({ aliases = [] }: HealthInput): HealthIssue | null {
+  const failing = aliases.filter(({ error }) => error !== null)
+  if (failing.length === 0) return null
+  const names = formatList(failing.flatMap((alias) => alias.names), 'and')
+  return {
+    kind: 'alias',
+    nodes: [],
+    sentence: `The certificate for the alias ${names} can’t be ordered.`,
+    remedy: `${failing[0]!.error} If you no longer use that name, remove it from --alias.`,
+  }
+}
+
 function findSplitBrain({ siblings }: HealthInput): HealthIssue | null {
   if (siblings.length === 0) return null
   return {
@@ -406,7 +422,7 @@ function findAbandonedBackup({ abandoned }: HealthInput): HealthIssue | null {
   if (names.length === 0) return null
   const inspect = clusters.length > 0 ? `souk backup discard ${clusters[0]}` : `souk restore ${files[0]}`
   return {
-    kind: 'abandoned-backup',
+    kind: 'backup-abandoned',
     nodes: [],
     sentence: `The backups of ${formatList(names, 'and')} have changes that this shop lacks.`,
     remedy:

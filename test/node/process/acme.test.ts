@@ -16,8 +16,8 @@ async function order(handle: RequestListener, timeoutMs = 60_000) {
       .end(JSON.stringify({ newNonce: directoryUrl, newAccount: directoryUrl }))
   })
   const directoryUrl: string = `http://127.0.0.1:${port}/`
-  const client = createAcmeClient({ directoryUrl, name: 'shop.test', email: null, timeoutMs })
-  return await client.order(client.createAccountKey().key)
+  const client = createAcmeClient({ directoryUrl, email: null, timeoutMs })
+  return await client.order(client.createAccountKey().key, 'shop.test')
 }
 
 test.each([

@@ -212,7 +212,7 @@ for (const kind of s3Kinds)
         expect(await souk('restore', file, '--data', data, '--take-over')).toMatchObject({ code: 0 })
         await cluster.command('up', '1')
         await until('the status names the old cluster', async () =>
-          (await cluster.views())[0]!.condition.sentence.includes(old),
+          (await (await fetch(cluster.url('n1', '/api/cluster'))).text()).includes(`backups of cluster ${old}`),
         )
         await sell(cluster, api)
         const discard = (...more: string[]) =>

@@ -153,7 +153,7 @@ const blindRecovery: Rescue = async (seed) => {
   const kept = await restore(bucket, { cluster: old }).catch(() => null)
   if (!kept?.shop.orders.get(id)) return ['P28: the last copy of an order was deleted']
   const { troubles } = survivor.api.cluster.view().condition
-  return troubles.some(({ kind }) => kind === 'abandoned-backup') ? [] : ['P28: nobody is told of a lost order']
+  return troubles.some(({ kind }) => kind === 'backup-abandoned') ? [] : ['P28: nobody is told of a lost order']
 }
 
 /** Every rescue, by name. */

@@ -86,6 +86,12 @@ export const clusterRoutes = [
     problems: ['not-found', ...writeProblems],
     handler: ({ shop, body }) => shop.node.cluster.handOver(body.node ?? null),
   }),
+  administrator('system').post('/api/admin/cluster/certificate-replacement', {
+    summary: 'Order new certificates, with new keys and a new account, before they are due',
+    responses: { 200: z.object({ requestedAt: z.iso.datetime().describe('Each `renewsAt` passes it when done') }) },
+    problems: ['conflict', 'no-primary', 'outcome-unknown'],
+    handler: async ({ shop }) => ({ requestedAt: new Date(await shop.node.certificates.replace()).toISOString() }),
+  }),
   administrator('system').post('/api/admin/cluster/clock-confirmation', {
     summary:
       'Confirm that the members’ clocks are right after a long downtime or a jump, and issue the held invoices',

@@ -190,3 +190,32 @@ test.each([
   await waitForCertificate(cluster, old)
   expect(domain.orders).toHaveLength(2)
 })
+
+test('each alias gets a certificate, and one that points elsewhere stops no other renewal', async () => {
+  const aliases = ['www.shop.test', 'old.test']
+  const { cluster, domain } = await start({ nodes: 1 }, Object.assign(new SimulatedDomain(), { aliases, addresses: ['n1'] }))
+  const { api } = cluster.host('n1')
+  const listChains = () => ['shop.test', ...aliases].map((name) => api.certificates.current(name)?.chain)
+  await cluster.poll('all names have one', () => !listChains().includes(undefined))
+  const before = listChains()
+  expect(before.map((chain) => chain!.split(' ')[0])).toEqual(['shop.test', ...aliases])
+  domain.moved.add('old.test')
+  cluster.setClusterTime(61 * dayMs)
+  await cluster.runFor(30_000)
+  expect(listChains().map((chain, index) => chain === before[index])).toEqual([false, false, true])
+  expect(api.cluster.view().condition.troubles).toMatchObject([
+    { kind: 'alias', sentence: expect.stringContaining('old.test') },
+  ])
+})
+
+test('an early replacement gives every node a new certificate from a new account, once', async () => {
+  const { cluster, domain } = await start()
+  const old = await waitForCertificate(cluster)
+  const { certificates } = cluster.host('n2').api
+  const answer = certificates.answerChallenge('token')
+  await cluster.run(certificates.replace())
+  expect(getChain(cluster.host('n2'))).toBe(old)
+  await waitForCertificate(cluster, old)
+  await cluster.runFor(10_000)
+  expect([domain.orders.length, certificates.answerChallenge('token') === answer]).toEqual([2, false])
+})

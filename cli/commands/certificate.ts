@@ -1,0 +1,39 @@
+import { UsageError } from '../../node/process/command-line.ts'
+import type { CertificateStatus } from '../../node/shop/certificates/certificates.ts'
+import { ClusterClient, clusterFlags } from '../client.ts'
+import { defineCommand } from '../command.ts'
+import { CliError } from '../errors.ts'
+import { waitWithProgress } from '../wait.ts'
+
+/** An order takes seconds, and a node places one at a time. */
+const timeoutMs = 180_000
+
+/** `souk certificate replace`: orders new certificates before they are due. */
+export const command = defineCommand({
+  summary: 'replace the shop’s certificates before they are due',
+  details:
+    'Use it if a private key may have leaked, or the certificate authority has revoked a certificate. Each name\n' +
+    'gets a new key, and the cluster a new account. The old certificates are served until then.',
+  examples: ['souk certificate replace'],
+  operands: ['replace'],
+  flags: clusterFlags,
+  async run({ flags, operands: [action] }) {
+    if (action !== 'replace') throw new UsageError(`${action} is not replace`)
+    const client = ClusterClient.fromFlags(flags)
+    const response = await client.write('/api/admin/cluster/certificate-replacement', { method: 'POST' })
+    const { requestedAt } = (await response.json()) as { requestedAt: string }
+    let replaced: CertificateStatus[] = []
+    const blocker = await waitWithProgress(async () => {
+      const view = await client.tryFetchStatus()
+      if (!view?.certificate) return 'the node does not respond'
+      replaced = [view.certificate, ...view.aliases]
+      const waiting = replaced.find(({ renewsAt }) => (renewsAt ?? '') <= requestedAt)
+      return waiting === undefined ? null : `${waiting.names.join()}: ${waiting.error ?? 'ordering'}`
+    }, timeoutMs)
+    if (blocker !== null) throw new CliError(`the cluster keeps trying to replace the certificate of ${blocker}`)
+    const lines = replaced.map(
+      ({ names, expiresAt }) => `The new certificate for ${names.join()} is valid until ${expiresAt?.slice(0, 10)}.`,
+    )
+    return { json: { certificates: replaced }, text: lines.join('\n') }
+  },
+})

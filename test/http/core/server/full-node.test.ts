@@ -1,0 +1,50 @@
+/** A node whose connections are all taken still serves shoppers and its operator. */
+
+import { EventEmitter } from 'node:events'
+import { BlockList, type Socket } from 'node:net'
+import { expect, test } from 'vitest'
+import { defaultTimeouts } from '../../../../http/core/limits.ts'
+import { ClientIpResolver } from '../../../../http/core/server/client-ip.ts'
+import { ConnectionLimiter, connectionsMax } from '../../../../http/core/server/connection-limiter.ts'
+import { silent } from '../../../fixtures/shop.ts'
+
+const proxy = '10.0.0.1'
+
+function createNode() {
+  const warnings: object[] = []
+  const logger = { ...silent, warn: (data: object) => void warnings.push(data) }
+  const trustedProxies = new BlockList()
+  trustedProxies.addAddress(proxy)
+  const clientIps = new ClientIpResolver({ trustedProxies, isPublicUrlSecure: false }, logger)
+  const limiter = new ConnectionLimiter({ clientIps, logger }, 1_000, defaultTimeouts)
+  /** Opens connections, and returns a function that counts those that are still open. */
+  const connect = (remoteAddress: string, count: number): (() => number) => {
+    let closed = 0
+    for (let index = 0; index < count; index += 1) {
+      const socket = { remoteAddress, bytesRead: 0, bytesWritten: 0, writableLength: 0, destroy: () => (closed += 1) }
+      limiter.add(Object.assign(new EventEmitter(), socket) as unknown as Socket)
+    }
+    return () => count - closed
+  }
+  return { limiter, connect, warnings }
+}
+
+test('ten addresses with 1,000 connections each make room for everybody else, and the log names them', () => {
+  const { limiter, connect, warnings } = createNode()
+  const early = connect('198.51.100.1', 6)
+  const fill = () => Array.from({ length: 10 }, (_, index) => connect(`192.0.2.${index}`, 1_000))
+  fill()
+  const shoppers = Array.from({ length: 10 }, (_, index) => connect(`203.0.113.${index}`, 6))
+  fill()
+  expect([early, ...shoppers].map((countOpen) => countOpen())).toEqual(Array(11).fill(6))
+  expect(limiter.size).toBe(connectionsMax)
+  expect(warnings[0]).toMatchObject({ address: expect.stringMatching(/^192\.0\.2\./) })
+})
+
+test.each(['127.0.0.1', '::1'])('the operator at %s keeps its connections beside a full proxy and a crowd', (own) => {
+  const { limiter, connect } = createNode()
+  const ofProxy = connect(proxy, connectionsMax)
+  const operator = connect(own, 6)
+  for (let index = 0; index < 250; index += 1) connect(`192.0.2.${index}`, 1)
+  expect([operator(), ofProxy(), limiter.size]).toEqual([6, connectionsMax - 100, connectionsMax])
+})

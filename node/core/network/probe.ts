@@ -51,7 +51,9 @@ function attempt({ host, port }: Address, timeoutMs: number): Promise<Attempt> {
       socket.destroy()
       resolve(result)
     }
-    const timeout = setTimeout(() => done(accepted ? 'unresponsive' : 'unknown'), timeoutMs)
+    // After this process stalled, timers run before I/O, so give the socket's events one more turn.
+    const giveUp = (): void => done(accepted ? 'unresponsive' : 'unknown')
+    const timeout = setTimeout(() => setImmediate(giveUp), timeoutMs)
     socket.on('connect', () => {
       accepted = true
       socket.write(greeting)

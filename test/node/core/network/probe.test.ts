@@ -27,6 +27,15 @@ async function listening(onConnection: (socket: Socket, server: Server) => void)
   return `127.0.0.1:${(server.address() as AddressInfo).port}`
 }
 
+test('a stall of this process does not make a running peer look absent', async () => {
+  const address = await listening(() => undefined)
+  const probing = probe(address, names)
+  // From here the event loop runs its timers before it polls the socket.
+  const stall = (): unknown => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 520)
+  setImmediate(stall)
+  expect(await probing).toBe('unresponsive')
+})
+
 test('a port that responds to the greeting is open', async () => {
   expect(await probe(await listening((socket) => socket.write('nonce')), names)).toBe('open')
 })

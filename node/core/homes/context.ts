@@ -17,7 +17,15 @@ export type HomeLocal = ClusterLocal & {
 
 /** The lower layers of the core, as home servers use them. */
 export type HomeContext = Dependencies<
-  'clusterTime' | 'draining' | 'failureDetector' | 'incarnations' | 'log' | 'members' | 'readiness' | 'rpc'
+  | 'clusterTime'
+  | 'draining'
+  | 'failureDetector'
+  | 'incarnations'
+  | 'log'
+  | 'members'
+  | 'readiness'
+  | 'rpc'
+  | 'transport'
 > & {
   readonly stores: { readonly shop: ClusterRows; readonly local: HomeLocal }
   readonly catalogHooks: CatalogHooks

@@ -7,6 +7,7 @@ import type { HomeContext } from './context.ts'
 import type { LoadTracker } from './load.ts'
 import type { HomeRequest } from './messages.ts'
 import { notHome, retryableError } from './retry-policy.ts'
+import type { StartupBarrier } from './startup-barrier.ts'
 import type { UserData } from './user-data.ts'
 
 /** The maximum number of forwarded requests in flight, about half a second of work. More get `overloaded`. */
@@ -16,6 +17,7 @@ type Homes = {
   readonly assignments: AssignmentStore
   readonly data: UserData
   readonly loads: LoadTracker
+  readonly startup: StartupBarrier
   isHome(user: UserId): boolean
 }
 
@@ -84,7 +86,7 @@ export class HomeService {
   ): Promise<Response> {
     const { user } = request
     const homes = this.#homes
-    await this.#context.incarnations.verified()
+    await homes.startup.pending
     if (homes.isHome(user)) await homes.data.activate(user)
     // Check again: loading the user's data from other members may have revealed a newer home server.
     if (!homes.isHome(user) || this.#context.members.refusal() !== null)

@@ -22,6 +22,7 @@ import { serverSet } from './placement.ts'
 import { noHome } from './retry-policy.ts'
 import { isHigher } from './selection.ts'
 import { StallRecovery } from './stalls.ts'
+import { StartupBarrier } from './startup-barrier.ts'
 import { noUserData, type UserData } from './user-data.ts'
 
 /** How often a node updates its progress in moving users' data to new server sets, if no module does so. */
@@ -55,6 +56,7 @@ export class Homes {
   readonly hints: HomeHints
   readonly loads: LoadTracker
   readonly stalls: StallRecovery
+  readonly startup: StartupBarrier
   readonly #appointments: Appointments
   readonly #client: HomeClient
   data = noUserData
@@ -77,6 +79,7 @@ export class Homes {
     this.hints = new HomeHints(context, this)
     this.loads = new LoadTracker(context)
     this.stalls = new StallRecovery(context, this)
+    this.startup = new StartupBarrier(context)
     this.#appointments = new Appointments(context, this)
     context.rpc.handle(pingRpc, async () => ({}))
   }
@@ -106,6 +109,7 @@ export class Homes {
       this.setsChanged.emit()
     })
     this.stalls.start()
+    this.startup.start()
     if (this.data !== noUserData) return
     every(this.#context.clock, handOffIntervalMs, () => {
       this.handOff.scanned(this.#context.members.version())
@@ -224,6 +228,7 @@ export class Homes {
    * @throws `no-home`
    */
   async create(createId: () => UserId): Promise<{ user: UserId; location: HomeLocation }> {
+    if (this.startup.pending !== null) await this.startup.pending
     const created = await this.#appointments.create(createId)
     const user = created?.user ?? this.#drawServable(createId)
     return {
@@ -268,6 +273,7 @@ export class Homes {
    * @throws `no-home` if no member of the server set can serve.
    */
   async find(user: UserId, options: FindOptions = {}): Promise<HomeAssignment> {
+    if (this.startup.pending !== null) await this.startup.pending
     const cached = this.findCached(user, options)
     if (cached !== null) return cached
     // Serve no user while the other members reject this node: it could not replicate the changes that it accepted.

@@ -218,7 +218,7 @@ export class SimTransport implements Transport {
         reject(new SoukError('internal', `${p2p}: ${reason}`, { notSent: true, self: reason === itself }))
       if (this.#isRejected(p2p)) return fail('connection refused')
       if (this.#cutOff(p2p) || network.isDark(p2p)) return
-      network.scheduler.after(network.delayMs(), () => {
+      network.scheduler.after(network.delayMs() + network.dialDelayMs(this.id, expected), () => {
         const target = network.nodeAt(p2p)
         if (target === undefined) return this.clock.run(() => fail('connection refused'))
         target.clock.run(() => {

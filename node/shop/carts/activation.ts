@@ -80,10 +80,15 @@ export class CartActivation {
       const active = this.#active.get(user)
       if (active !== undefined && homes.mayHaveMovedSince(user, active.atMs)) this.deactivate(user)
       else if (active !== undefined && active.epoch === this.#epoch(user)) return
-      const pull = (): Promise<void> => this.#pull(user).finally(() => this.#activating.delete(user))
-      await this.#activating.getOrInsertComputed(user, pull)
+      await this.refresh(user)
       if (!homes.isHome(user)) return
     }
+  }
+
+  /** Reads the cart from a quorum, even if it is active. Concurrent calls share one read. */
+  refresh(user: UserId): Promise<void> {
+    const pull = (): Promise<void> => this.#pull(user).finally(() => this.#activating.delete(user))
+    return this.#activating.getOrInsertComputed(user, pull)
   }
 
   async #pull(user: UserId): Promise<void> {

@@ -247,6 +247,14 @@ export class CartService {
     return await this.#store.lock(user)
   }
 
+  /**
+   * Reads the cart from a quorum again, which also reveals a newer home server. Call it without the cart's lock, before
+   * a decision that a missing change would make wrong for good.
+   */
+  refresh(user: UserId): Promise<void> {
+    return this.#activation.refresh(user)
+  }
+
   /** Returns the locked cart's document, or an empty one. @throws `no-home` unless this node is the home server */
   read(user: UserId): CartDocument {
     this.#checkIsHome(user)

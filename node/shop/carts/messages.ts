@@ -139,9 +139,13 @@ export const cartCopyRpc = rpc('cart-copy', {
   openTo: 'removed-members',
 })
 
-/** Returns a member's replica of a cart. */
+/** Returns a member's replica of a cart. The caller's `assignment` fences the previous home server. */
 export const cartPullRpc = rpc('cart-pull', {
-  request: z.object({ user: userIdSchema, membersVersion: index }),
+  request: z.object({
+    user: userIdSchema,
+    membersVersion: index,
+    assignment: homeAssignmentSchema.nullable(),
+  }),
   response: z.object({
     assignment: homeAssignmentSchema.nullable(),
     bytes: base64.nullable(),

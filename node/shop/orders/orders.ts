@@ -182,9 +182,12 @@ export class OrderService {
     return { order, cart: await this.#carts.viewAtHome(user) }
   }
 
-  /** Turns the cart into an order. Returns it as `pending` if it does not commit within `--order-wait`. */
-  async #checkOut(user: UserId, request: RoutedOrderRequest): Promise<OrderRecord> {
-    const { clock, clusterTime, nodeConfig, stores } = this.#context
+  /**
+   * Turns the cart into an order. Returns it as `pending` if it does not commit within `--order-wait`. `isRefreshed`
+   * says that the cart was read from a quorum for this request.
+   */
+  async #checkOut(user: UserId, request: RoutedOrderRequest, isRefreshed = false): Promise<OrderRecord> {
+    const { clock, nodeConfig } = this.#context
     const id = computeOrderId(user, request.key)
     const deadlineMs = clock.monotonicMs() + nodeConfig.orderWaitMs
     const tracked = this.#outbox.getIntents(id)
@@ -200,11 +203,7 @@ export class OrderService {
     }
 
     // 2. Compare the cart with what the shopper agreed to.
-    const currency = stores.shop.currency.code() ?? initialCurrency(nodeConfig.currency).code
-    const complete = this.#carts.isComplete(user)
-    const nowMs = clusterTime.calendarMs()
-    const input = { user, id, request, complete, catalog: stores.shop, currency, nowMs }
-    const proposal = createIntent(document, input)
+    const proposal = createIntent(document, this.#toCheckoutInput(user, id, request))
     // A failover causes retries, so a read must wait for the next primary as long as an order does.
     const readTimeoutMs = Math.max(nodeConfig.orderWaitMs, refusalTimeoutMs)
     const isRetry = document.getOutcome(id) !== null || document.hasSoldTo(id)
@@ -215,6 +214,11 @@ export class OrderService {
       if (committed !== null) return committed
       if (proposal === null)
         throw noHome('not all of the cart is known at this node yet; nothing was ordered')
+      // A refusal is final, and another member may have taken over the cart without reaching this node.
+      if (proposal.isRefusal && !isRefreshed) {
+        await this.#carts.refresh(user)
+        return await this.#checkOut(user, request, true)
+      }
       return (await proposeOrder(this.#context, proposal.intent, refusalTimeoutMs, proposal.evidence)).order
     }
     const { intent, evidence } = proposal
@@ -240,6 +244,13 @@ export class OrderService {
     lock.release()
     if (change !== null) await this.#carts.replicate(user, change)
     return withIntentData(result.order, result.tags, intent)
+  }
+
+  #toCheckoutInput(user: UserId, id: OrderId, request: RoutedOrderRequest) {
+    const { clusterTime, nodeConfig, stores } = this.#context
+    const currency = stores.shop.currency.code() ?? initialCurrency(nodeConfig.currency).code
+    const complete = this.#carts.isComplete(user)
+    return { user, id, request, complete, catalog: stores.shop, currency, nowMs: clusterTime.calendarMs() }
   }
 
   /**

@@ -219,14 +219,20 @@ export class CartReplicator {
   /** Returns the local replica, but only to the user's home server or a member of the server set. */
   async #handlePull(
     from: MemberId,
-    { user, membersVersion }: RequestOf<typeof cartPullRpc>,
+    { user, membersVersion, assignment }: RequestOf<typeof cartPullRpc>,
   ): Promise<ResponseOf<typeof cartPullRpc>> {
-    const { homes, members } = this.#context
+    const { homes, logger, members } = this.#context
     const isAllowed = (): boolean =>
       homes.serverSet(user).includes(from) || homes.assignment(user)?.home === from
     if (!isAllowed()) await members.learn(membersVersion, from)
     const own = { membersVersion: members.version() }
     if (!isAllowed()) throw new SoukError('conflict', 'the caller is not in the user’s server set', own)
+    // Stop serving before the caller starts to. The response need not wait for the disk: after a restart, this node
+    // reads a quorum anyway.
+    if (homes.isHome(user))
+      this.#adopt(user, assignment).catch((error: unknown) => {
+        logger.warn({ reason: String(error) }, 'failed to store a home assignment')
+      })
     const stored = this.#store.readFullState(user)
     return {
       assignment: homes.assignment(user),
@@ -238,9 +244,9 @@ export class CartReplicator {
 
   /** Fetches and merges a member's replica. Returns whether the response counts toward the read quorum. */
   async pullFrom(user: UserId, member: MemberId, timeoutMs: number): Promise<boolean> {
-    const { members, rpc } = this.#context
+    const { homes, members, rpc } = this.#context
     try {
-      const request = { user, membersVersion: members.version() }
+      const request = { user, membersVersion: members.version(), assignment: homes.assignment(user) }
       const response = await rpc.request(member, cartPullRpc, request, { timeoutMs })
       const { assignment, bytes, hash, membersVersion } = response
       // If the responder has a newer member list, fetch it: the cart's server set may have changed, and its new members may

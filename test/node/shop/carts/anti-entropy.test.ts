@@ -279,7 +279,11 @@ describe('members', () => {
     const response = await cluster.run(push)
     expect(response).toEqual({ acks: [], assignments: [], membersVersion })
     expect(holders(user)).not.toContain('n4')
-    const pull = cluster.request(cluster.host('n5'), node, cartPullRpc, { user, membersVersion })
+    const pull = cluster.request(cluster.host('n5'), node, cartPullRpc, {
+      user,
+      membersVersion,
+      assignment: null,
+    })
     await expect(cluster.run(pull)).rejects.toMatchObject({ code: 'conflict' })
   })
 

@@ -245,6 +245,30 @@ describe('a voter that survived', () => {
     after.close()
   })
 
+  test.for([
+    { known: 'committed', term: 4 },
+    { known: 'possibly uncommitted', term: 3 },
+  ])('skips and reports a $known entry that fails, and renumbers the orders after it', ({ term }) => {
+    const directory = survivorDirectory()
+    const before = openStores(directory, options())
+    const applied = before.shop.applied()
+    const voters = [before.log.identity().memberId, 'idn2', 'idn3'] as MemberId[]
+    before.shop.transaction(() => before.shop.setApplied({ ...applied, config: { voters, learners: [] } }))
+    const order = before.log.entries(6, 6, Infinity)[0]!
+    const body = { kind: 'catalog.write', changes: 'malformed', by: 'test' }
+    const data = JSON.stringify({ v: 1, id: 'bad', atMs: 1_005, clusterTimeMs: 1_005, body })
+    const append = [
+      { ...order, term, data },
+      { ...order, term, index: 7 },
+    ]
+    before.log.persist({ hardState: null, truncateFrom: 6, append })
+    before.close()
+    const said = attempt(directory, confirmation)
+    expect(said.includes('are not known to be committed')).toBe(term === 3)
+    expect(said).toContain('Log entry 6 (catalog.write) fails, and was skipped. Its change is lost.')
+    expect(readState(directory).orders).toEqual(whole.orders)
+  })
+
   test('starts its log after every index it has seen, and reports what is certainly missing', () => {
     const directory = survivorDirectory({ heardIndex: 40 })
     const said = attempt(directory, confirmation)

@@ -60,7 +60,7 @@ function wireLog(options: Options) {
   const clusterTime = new ClusterClock({ ...options, shop })
   const base = { ...options, incarnationId: log.incarnation().id, shop, clusterTime }
   const snapshotStore = new SnapshotStore(base)
-  const applier = new Applier({ ...base, log, local })
+  const applier = new Applier({ ...base, log, local, starts: log.incarnation().starts })
   /** Each returns the index after which it still needs the log, or null. Compaction waits for them, within its limits. */
   const logReaders = new Set([() => snapshotStore.pinnedIndex()])
   const oldestRead = () => {

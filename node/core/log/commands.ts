@@ -129,6 +129,8 @@ export type EntryFailure = {
   readonly kind: string
   /** True if the process ended while applying it, which a lack of memory can cause too. */
   readonly isCrash: boolean
+  /** True if an earlier process may have applied it, and told a client so, before its rows were lost. */
+  readonly isReplay: boolean
 }
 
 /** The replicated state machine. It applies each committed entry exactly once, in log order. */

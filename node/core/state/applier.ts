@@ -34,8 +34,10 @@ type ApplierOptions = Pick<Environment, 'logger' | 'metrics'> & {
   commands: CommandTable
   log: Pick<LogStore, 'damageFound' | 'damagedIndex' | 'snapshotIndex' | 'lastIndex' | 'entries'>
   shop: LogRows
-  /** Lets a node find the entry that ends its process at every start. An offline replay needs none. */
-  local?: Pick<LocalDatabase, 'applyAttempt' | 'setApplyAttempt'>
+  /** Tells a node what its previous process did with an entry. An offline replay needs none. */
+  local?: Pick<LocalDatabase, 'applyAttempt' | 'setApplyAttempt' | 'unappliedEntry' | 'setUnappliedEntry'>
+  /** The number of this run of the node. It goes with `local`. */
+  starts?: number
 }
 
 /** Applies committed log entries to `shop.db`, in order and exactly once. */
@@ -54,12 +56,15 @@ export class Applier implements StateMachine {
   #isolatedThrough: LogIndex = 0
   /** The entry that the previous process was applying by itself when it ended. */
   #crashIndex: LogIndex = 0
+  /** The end of the log when this process started. An earlier one may have applied the entries through it. */
+  readonly #inheritedThrough: LogIndex
   #hasApplied = false
 
   constructor(options: ApplierOptions) {
     this.#options = options
     this.#applied = options.shop.applied()
     this.#halted = options.shop.diverged()
+    this.#inheritedThrough = options.log.lastIndex()
     const attempt = options.local?.applyAttempt() ?? null
     if (attempt !== null) this.#isolatedThrough = attempt.index + applyEntriesMax - 1
     if (attempt?.isAlone === true) this.#crashIndex = attempt.index
@@ -216,12 +221,32 @@ export class Applier implements StateMachine {
       logger.error({ index }, this.#halted)
       return []
     }
-    this.#failure = { index, term, kind, isCrash: index === this.#crashIndex }
+    const isReplay = this.#mayHaveApplied(index)
+    if (!isReplay) this.#recordUnapplied(index)
+    this.#failure = { index, term, kind, isCrash: index === this.#crashIndex, isReplay }
     const details =
       error instanceof Error ? { reason: error.message, stack: error.stack } : { reason: typeof error }
-    logger.error({ index, kind, ...details }, 'a log entry can’t be applied')
+    logger.error({ index, kind, isReplay, ...details }, 'a log entry can’t be applied')
     this.failed.emit()
     return []
+  }
+
+  /**
+   * Returns whether an earlier process may have applied the entry. `shop.db` can't tell, because a power failure or a
+   * rebuild sets it back. Only the previous process can rule it out: one after it may have run another release.
+   */
+  #mayHaveApplied(index: LogIndex): boolean {
+    const { local, starts = 0 } = this.#options
+    const unapplied = local?.unappliedEntry()
+    const isRuledOut = unapplied?.index === index && unapplied.starts === starts - 1
+    return index <= this.#inheritedThrough && !isRuledOut
+  }
+
+  #recordUnapplied(index: LogIndex): void {
+    const { local, logger, starts = 0 } = this.#options
+    ignoreDiskFull(logger, 'after a restart, only an operator can skip the failed entry', () =>
+      local?.setUnappliedEntry({ index, starts }),
+    )
   }
 
   /** The skip is fsynced, because the other voters may not be there to agree to it again. */

@@ -34,7 +34,10 @@ export const coreStorage: StorageDefinition = {
     state_digests: { scope: 'voters', backup: false, scrub: false },
     diverged: { scope: 'voters', scrub: false },
   },
-  local: { tables: ['home_assignments', 'counts', 'erased_users'], meta: ['cluster_id', 'apply_attempt'] },
+  local: {
+    tables: ['home_assignments', 'counts', 'erased_users'],
+    meta: ['cluster_id', 'apply_attempt', 'unapplied_entry'],
+  },
   migrations: {
     shop: [
       `${createMeta}

@@ -14,14 +14,16 @@ const pollDelayMs = { min: 10, max: 1_000 }
 /** A node that has no verdict after this time gives up the primary role, so that writes fail or wait at once. */
 const blockAfterMs = 2_000
 
+const failureStates: ReadonlySet<EntryState> = new Set(['failed', 'failed-replay', 'crashed'])
+
 /** `repair` means to pass the entry by a snapshot from a voter that has applied it. */
 type Verdict = 'skip' | 'repair' | 'wait'
 
 /**
  * Decides what becomes of an entry that has failed on this node, from its state on every voter. Any voter may tell
  * a client that an entry succeeded. So the entry is skipped only if a majority has failed, and no other voter can
- * have applied it: `absent` stands for one that never got it. A crash may be no fault of the entry, so only an
- * operator skips such an entry.
+ * have applied it: `absent` stands for one that never got it. Only an operator skips an entry after a crash, which
+ * may be no fault of the entry, or after a failed replay, because that voter may have applied it earlier.
  */
 export function judgeFailure(states: readonly (EntryState | 'absent')[]): Verdict {
   if (states.includes('skipped')) return 'skip'
@@ -66,7 +68,7 @@ export class FailedEntries {
     if (states.includes('skipped')) return
     if (states.includes('applied'))
       throw new SoukError('conflict', `a voter has applied log entry ${index}, so it can't be skipped`)
-    if (!states.includes('failed') && !states.includes('crashed'))
+    if (!states.some((state) => failureStates.has(state)))
       throw new SoukError('not-found', `log entry ${index} has failed on no voter that responds`)
     if (states.includes('behind'))
       throw new SoukError('conflict', `a voter has yet to reach log entry ${index}; wait for it, or stop it`)
@@ -79,7 +81,8 @@ export class FailedEntries {
     const { failure } = applier
     if (failure?.index === index) {
       if (shouldSkip) this.#skip(failure)
-      return failure.isCrash ? 'crashed' : 'failed'
+      if (failure.isCrash) return 'crashed'
+      return failure.isReplay ? 'failed-replay' : 'failed'
     }
     if (shop.skippedEntries().some((entry) => entry.index === index)) return 'skipped'
     if (applier.applied.index >= index) return 'applied'

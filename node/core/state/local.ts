@@ -8,6 +8,9 @@ import { addRows } from './rows.ts'
 /** Says that the process was about to apply the log from entry `index` on, either in a batch or alone. */
 export type ApplyAttempt = { readonly index: LogIndex; readonly isAlone: boolean }
 
+/** Says that entry `index` failed in the node's run number `starts`, and that no run until then had applied it. */
+type UnappliedEntry = { readonly index: LogIndex; readonly starts: number }
+
 /** `local.db`: the node's data that is not derived from the log. */
 export class LocalDatabase {
   readonly #connection: Connection
@@ -54,6 +57,16 @@ export class LocalDatabase {
   /** Records an attempt, or its end. It needs no fsync, because it has to outlast only the process. */
   setApplyAttempt(attempt: ApplyAttempt | null): void {
     this.transaction(() => this.#meta.set('apply_attempt', attempt), { isFlushed: false })
+  }
+
+  /** Returns the last entry that failed without ever having been applied, or null. */
+  unappliedEntry(): UnappliedEntry | null {
+    return this.#meta.get<UnappliedEntry | null>('unapplied_entry', null)
+  }
+
+  /** Records such an entry. It needs no fsync, because without the record the entry only waits for an operator. */
+  setUnappliedEntry(entry: UnappliedEntry): void {
+    this.transaction(() => this.#meta.set('unapplied_entry', entry), { isFlushed: false })
   }
 
   /** Deletes a user's home assignment and the user's data in all modules, and writes a permanent tombstone. */

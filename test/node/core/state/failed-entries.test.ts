@@ -62,6 +62,7 @@ test.for([
   { states: ['failed', 'failed', 'applied'], verdict: 'repair' },
   { states: ['crashed', 'skipped', 'applied'], verdict: 'skip' },
   { states: ['crashed'], verdict: 'wait' },
+  { states: ['failed', 'failed', 'failed-replay'], verdict: 'wait' },
   { states: [], verdict: 'wait' },
 ] as const)('the verdict on $states is $verdict', ({ states, verdict }) => {
   expect(judgeFailure(states)).toBe(verdict)
@@ -219,7 +220,41 @@ test('a voter that returns without knowing that the entry is committed lets the 
   await expectSales(cluster)
 })
 
-test('an operator skips such an entry', async () => {
+test('an acknowledged entry that fails when it is replayed after a power failure waits for an operator', async () => {
+  const cluster = await stockedCluster(1)
+  const host = cluster.primary!
+  let isFaulty = false
+  injectFault(cluster, () => isFaulty)
+  await cluster.run(writeBad(cluster))
+  isFaulty = true
+  // The second start must not take the failure in the first one as proof that the entry was never applied.
+  for (const dark of [true, false]) {
+    host.kill({ dark })
+    host.start()
+    await expectBlocked(cluster)
+  }
+  await cluster.run(host.api.cluster.skipEntry(host.parts.failedEntries.blocking()!.index))
+  await expectSales(cluster)
+})
+
+test('so does one that failed at first, and was then applied by another release', async () => {
+  const cluster = await stockedCluster(1)
+  const host = cluster.primary!
+  let isFaulty = true
+  injectFault(cluster, () => isFaulty)
+  writeBad(cluster).catch(() => undefined)
+  await cluster.waitFor('it fails', () => host.parts.applier.failure !== null)
+  isFaulty = false
+  host.kill()
+  host.start()
+  await cluster.waitFor('it is applied', () => hasBad(host))
+  isFaulty = true
+  host.kill({ dark: true })
+  host.start()
+  await expectBlocked(cluster)
+})
+
+test('an operator skips an entry whose only witness is down', async () => {
   const { cluster } = await loseOnlyWitness()
   const index = await expectBlocked(cluster)
   const { cluster: control } = cluster.up[0]!.api

@@ -72,7 +72,9 @@ export const command = defineCommand({
     if (path === 'verify') return await verify(source ?? flags.backupTo, flags)
     if (path === 'discard') {
       const { createRestorePorts, discardTimeline } = await import('../../node/main.ts')
-      const facts = await discardTimeline(source ?? '', flags, createRestorePorts())
+      const view = await ClusterClient.fromFlags(flags).tryFetchStatus()
+      const health = view?.condition.troubles.map(({ sentence }) => sentence).join(' ') ?? null
+      const facts = await discardTimeline(source ?? '', { ...flags, health }, createRestorePorts())
       return { json: { facts }, text: facts.join('\n') }
     }
     if (source !== undefined) throw new UsageError(`unexpected argument: ${source}`)

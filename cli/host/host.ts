@@ -14,6 +14,7 @@ import { join } from 'node:path'
 import { readReloadableConfig, peekClusterId } from '../../node/main.ts'
 import { writeAtomically } from '../../node/process/atomic-write.ts'
 import { UsageError, type Variables } from '../../node/process/command-line.ts'
+import { trustAuthorities } from '../../node/process/extra-ca.ts'
 import { parseFlags, type NodeFlags } from '../../node/process/flags.ts'
 import { filterVariables, isShared, mapFiles, toFileName } from '../../node/process/host-settings.ts'
 import { formatRecoveryFile } from '../../node/process/recovery-file.ts'
@@ -111,6 +112,7 @@ export class Host {
       // The checks may have yet to find the host's address, so the name that would stand in for it is arbitrary.
       const flags = parseFlags([], settings, 'host')
       readReloadableConfig(flags)
+      trustAuthorities(readIfPresent(settings['NODE_EXTRA_CA_CERTS'] ?? '') ?? '')
       if (changes['SOUK_HTTP'] === '' && flags.https !== null)
         throw new Error(
           '--http: the default is public and unencrypted; give an address, such as 127.0.0.1:8080',

@@ -151,6 +151,8 @@ async function createShop(host: Host, call: InitCall, hasData: boolean): Promise
     if (!hasData) await restoreShop(host, flags, flags.restore, { ...preview.flags, backupKeyFile })
     const hasSecret = [call.variables, stored].some((settings) => 'SOUK_SECRET_FILE' in settings)
     if (flags.takeOver && findRecoveryFile(flags) === null && !hasSecret) machine.report(withoutRecoveryFile)
+    else if (flags.takeOver && 'SOUK_BACKUP_TO' in call.variables)
+      machine.report('Old hosts stop by themselves only if this --backup-to is theirs.')
     changeOwner(host.dataDirectory, machine.owner)
   }
   await host.save({ ...(await findAlias(machine, flags, preview.flags)), ...changes, SOUK_P2P_PUBLIC: address })

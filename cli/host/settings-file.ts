@@ -3,6 +3,7 @@
 import { readFileSync } from 'node:fs'
 import { parseEnv } from 'node:util'
 import { UsageError, type Variables } from '../../node/process/command-line.ts'
+import { trustAuthorities } from '../../node/process/extra-ca.ts'
 import { deriveNodeUrl } from '../../node/process/reachable.ts'
 import { getErrorCode } from '../errors.ts'
 
@@ -59,11 +60,15 @@ export function readDataDirectory(): string {
   return settings['SOUK_DATA'] ?? defaultDataDirectory
 }
 
-/** Returns what other commands take from the service's settings: its URL and its backups. Only root can read them. */
+/**
+ * Returns what other commands take from the service's settings: its URL and its backups. It also trusts
+ * the service's certificate authorities. Only root and the service can read them.
+ */
 export function readCommandDefaults(): Variables {
   const text = readIfPresent(`${configDirectory}/${settingsFileName}`, ['ENOENT', 'EACCES'])
   if (text === null) return {}
   const settings = parseSettings(text)
+  trustAuthorities(readIfPresent(settings['NODE_EXTRA_CA_CERTS'] ?? '', ['ENOENT', 'EACCES']) ?? '')
   const backups = Object.entries(settings).filter(([name]) =>
     /^SOUK_(BACKUP_TO$|BACKUP_EVERY$|BACKUP_KEY_FILE$|S3_)/.test(name),
   )

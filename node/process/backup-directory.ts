@@ -11,6 +11,7 @@ import { isSoukError } from '../util/errors.ts'
 import { orderIdSchema, userIdSchema } from '../util/id-schemas.ts'
 import type { ClusterId, NodeName, OrderId, UserId } from '../util/ids.ts'
 import { joinPieces } from '../util/join-pieces.ts'
+import { tryParseJson } from '../util/json.ts'
 import type { BackupKey } from './backup-key.ts'
 import { FileProcess } from './file-process.ts'
 
@@ -211,6 +212,14 @@ export class BackupDirectory implements BackupStorage {
   async #create(): Promise<void> {
     await this.#files.run('mkdir', this.#path, { recursive: true, mode: ownerOnlyDirectory })
   }
+}
+
+/** Returns the clusters of the shop `origin` that have left a beacon in a directory, with nothing given up. */
+export function listBeaconClusters(directory: string, origin: ClusterId): ClusterIndexes {
+  const beacons = readdirSync(directory)
+    .filter((name) => beaconPattern.test(name))
+    .flatMap((name) => beaconSchema.safeParse(tryParseJson(readFileSync(join(directory, name), 'utf8'))).data ?? [])
+  return Object.fromEntries(beacons.flatMap((beacon) => (beacon.origin === origin ? [[beacon.cluster, 0]] : [])))
 }
 
 /** Returns the ids of erased users and orders recorded in a backup directory. Skips lines truncated by a crash. */

@@ -9,6 +9,7 @@ import { parseBucketUrl, type S3Flags } from './backup-flags.ts'
 import { ageMagic, readBackupKey, type BackupKey } from './backup-key.ts'
 import { UsageError } from './command-line.ts'
 import { encryptBucket } from './encrypted-bucket.ts'
+import { trustAuthorities } from './extra-ca.ts'
 import { isRecoveryFile, readRecoveryFile } from './recovery-file.ts'
 import type { RestoreWorkspace } from './restore-workspace.ts'
 import { S3Bucket } from './s3-bucket.ts'
@@ -35,6 +36,7 @@ export function openSource(source: string, flags: S3Flags): BucketSource | PathS
   const location = isRecovery ? settings['SOUK_BACKUP_TO'] : source
   if (location === undefined)
     throw new UsageError(`${source} was written before the shop had --backup-to; name the backup, too`)
+  trustAuthorities(settings['NODE_EXTRA_CA_CERTS'])
   const key = readBackupKey(isRecovery ? source : flags.backupKeyFile)
   const address = parseBucketUrl(location)
   if (address === null) return { kind: 'path', path: location, key }

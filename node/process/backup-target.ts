@@ -4,9 +4,9 @@ import { randomUUID } from 'node:crypto'
 import { checkEncryption, listBucket } from '../shop/backup/bucket/keys.ts'
 import { isRefused, type Bucket } from '../shop/backup/bucket/port.ts'
 import type { BackupPorts } from '../shop/backup/module.ts'
-import { compareWithBucket, type BackupComparison, type SurvivorPosition } from '../shop/bucket-catch-up.ts'
+import { compareWithBucket, toCovered, type BackupComparison, type SurvivorPosition } from '../shop/bucket-catch-up.ts'
 import { SoukError } from '../util/errors.ts'
-import { BackupDirectory, findAbandonedFiles } from './backup-directory.ts'
+import { BackupDirectory, findAbandonedFiles, listBeaconClusters } from './backup-directory.ts'
 import type { S3Flags } from './backup-flags.ts'
 import { readBackupKey } from './backup-key.ts'
 import { openSource } from './backup-source.ts'
@@ -41,9 +41,10 @@ export async function compareWithBackup(flags: BackupSource, survivor: SurvivorP
   const source = openSource(flags.backupTo!, flags)
   if (source.kind === 'bucket') return await compareWithBucket(source.versioned, survivor)
   const reachIndex = survivor.committedIndex ?? 0
-  const covered = { ...survivor.replaces, [survivor.cluster]: reachIndex }
+  const covered = toCovered(survivor, reachIndex)
   const lacks = findAbandonedFiles(source.path, survivor.origin, covered)
-  return { reachIndex, clusters: {}, lacks, catchUp: async () => undefined }
+  const clusters = listBeaconClusters(source.path, survivor.origin)
+  return { reachIndex, clusters, lacks, catchUp: async () => null }
 }
 
 /** Returns the bucket of `--backup-to`. @throws UsageError if it names none. */

@@ -1,7 +1,7 @@
 /** `souk backup discard`: deletes the backups of another cluster from the bucket. */
 
 import { listObjects, listBucket, type StoredTimeline } from '../shop/backup/bucket/keys.ts'
-import { forEachConcurrently, type Bucket } from '../shop/backup/bucket/port.ts'
+import { forEachConcurrently, isRefused, type Bucket } from '../shop/backup/bucket/port.ts'
 import { BucketReader } from '../shop/backup/bucket/reader.ts'
 import { findSpan, listCompleteBackups } from '../shop/backup/bucket/retention.ts'
 import { replayTimeline, type ReplayPorts } from '../shop/bucket-replay.ts'
@@ -51,12 +51,12 @@ async function describeLoss(
 
 /**
  * Lists the orders that only the cluster whose id starts with `cluster` has, and with `yes` deletes its backups.
- * Returns the report's lines.
- * @throws `needs-confirmation` without `yes`, `not-found`, or `conflict` for a shop's only backup.
+ * `health` is what a running node says of its troubles, or null if none responds. Returns the report's lines.
+ * @throws `needs-confirmation` without `yes`, `not-found`, or `conflict` if it may be the live shop.
  */
 export async function discardTimeline(
   cluster: string,
-  flags: BackupSource & { readonly yes: boolean },
+  flags: BackupSource & { readonly yes: boolean; readonly health: string | null },
   ports: Pick<ReplayPorts, 'identity'>,
 ): Promise<string[]> {
   if (!/^[0-9a-f]{8,32}$/.test(cluster)) throw new UsageError('give at least 8 digits of a cluster id')
@@ -69,9 +69,14 @@ export async function discardTimeline(
     .toSorted((one, other) => findSpan(one).endMs - findSpan(other).endMs)
     .at(-1)
   if (live === undefined) throw new SoukError('conflict', `cluster ${timeline.cluster} has the shop’s only backup`)
+  const mayBeLive =
+    flags.health === null ? findSpan(timeline).endMs > findSpan(live).endMs : !flags.health.includes(timeline.cluster)
+  if (mayBeLive)
+    throw new SoukError(
+      'conflict',
+      `cluster ${timeline.cluster} may be the live shop; run this on a host whose \`souk status\` names it`,
+    )
   const facts = await describeLoss(bucket, [timeline, live], ports)
-  if (findSpan(timeline).endMs > findSpan(live).endMs)
-    facts.push('IT WROTE TO THE BUCKET LAST. Make sure that it is not the live shop, and stop it')
   if (!flags.yes)
     throw new SoukError(
       'needs-confirmation',
@@ -79,6 +84,9 @@ export async function discardTimeline(
     )
   // Manifests go first, so that an interruption leaves no backup that lacks a part.
   for (const objects of [timeline.full, listObjects({ ...timeline, full: [] })])
-    await forEachConcurrently(objects, ({ key }) => bucket.delete(key))
+    await forEachConcurrently(objects, ({ key }) => bucket.delete(key)).catch((error: unknown) => {
+      if (!isRefused(error)) throw error
+      throw new UsageError('this key can’t delete; repeat with the --s3-credentials-file of one that can')
+    })
   return [...facts, 'its backups are deleted; the status notices that within ten minutes']
 }

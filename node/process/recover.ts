@@ -190,7 +190,7 @@ async function compare(
   { clusterId: cluster, hasOrders, committedIndex }: Survivor,
   ports: RecoveryPorts,
 ): Promise<BackupComparison & { readonly facts: readonly string[] }> {
-  const none = { reachIndex: 0, clusters: {}, lacks: [], catchUp: async () => undefined }
+  const none = { reachIndex: 0, clusters: {}, lacks: [], catchUp: async () => null }
   if (ports.compare === null)
     return { ...none, facts: ['no backup was compared; if the shop has one, add --backup-to, because it may have more'] }
   try {
@@ -302,7 +302,8 @@ export async function runRecovery(
     .map((line) => `  ${line}\n`)
     .join('')
   const expected = confirmationFor(survivor, (backup?.lacks.length ?? 0) > 0)
-  if (confirm !== expected && !(unfinished !== null && confirm === confirmationFor(survivor, true)))
+  const isWithoutBackup = confirm === confirmationFor(survivor, true)
+  if (confirm !== expected && !isWithoutBackup)
     throw new SoukError(
       'needs-confirmation',
       `${confirm === null ? 'it needs a confirmation' : `${confirm} is not the confirmation`}; nothing was changed.\n${facts}` +
@@ -311,11 +312,17 @@ export async function runRecovery(
           : `Only when the others are lost permanently: stop whatever is left of them, then repeat with --confirm ${expected}`),
     )
   try {
-    await backup?.catchUp(stores.log, ports.images)
+    const damage = (await backup?.catchUp(stores.log, ports.images)) ?? null
+    const shortfall = damage && `${damage.description}, so the bucket's entries after ${damage.reachIndex} are not added`
+    if (shortfall !== null && !isWithoutBackup)
+      throw new SoukError(
+        'needs-confirmation',
+        `${shortfall}. Put that object back, or repeat with --confirm ${confirmationFor(survivor, true)}`,
+      )
     const { clusterId: from, member, hasOrders } = survivor
     // The bucket may have replaced entries that this node took for committed.
     const committedIndex = Math.min(
-      Math.max(survivor.committedIndex, backup?.reachIndex ?? 0),
+      Math.max(survivor.committedIndex, (damage ?? backup)?.reachIndex ?? 0),
       inspectSurvivor(stores).lastIndex,
     )
     const marker = unfinished ?? {
@@ -336,6 +343,7 @@ export async function runRecovery(
     const orders = formatCount(countRows(stores, 'shop', 'orders'), 'order')
     return (
       `recovered as cluster ${marker.to}, with ${orders}:\n${facts}${skipped.join('')}` +
+      (shortfall === null ? '' : `${shortfall}.\n`) +
       listRenumbered(stores).join('') +
       listNextSteps(stores, marker)
     )

@@ -12,7 +12,8 @@ import { restore, type RestorePorts, type RestoringStores } from '../shop/restor
 import { minuteMs } from '../util/durations.ts'
 import { SoukError, isSoukError } from '../util/errors.ts'
 import { formatCount } from '../util/format-count.ts'
-import { findNewestBackup, readErasedIds } from './backup-directory.ts'
+import type { ClusterId } from '../util/ids.ts'
+import { findNewestBackup, listBeaconClusters, readErasedIds } from './backup-directory.ts'
 import { chooseCopy, type restoreFlags, type S3Flags } from './backup-flags.ts'
 import type { BackupKey } from './backup-key.ts'
 import { openBackupFile, openSource } from './backup-source.ts'
@@ -79,8 +80,9 @@ export async function restoreFile(
   const facts = describeBackup(backup.summary, ports.nowMs)
   if (directory === null) return facts
   const erased = readErasedIds(dirname(path))
+  const listReplaced = (origin: ClusterId) => listBeaconClusters(dirname(path), origin)
   const storeImage = createImageWriter(getImageDirectory(workspace.directory))
-  const stores = restore(backup, workspace.directory, { ...ports, erased, storeImage })
+  const stores = restore(backup, workspace.directory, { ...ports, erased, storeImage, listReplaced })
   const nextSteps = closeRestored(stores, erased.length)
   workspace.commit()
   return [...facts, ...nextSteps]

@@ -3,7 +3,6 @@
 import type { ClusterIndexes } from '../core/cluster/timelines/timeline.ts'
 import type { LogStore } from '../core/log/store.ts'
 import type { LogEntry } from '../core/raft/types.ts'
-import { SoukError } from '../util/errors.ts'
 import type { LogIndex } from '../util/ids.ts'
 import { listRecords, readFencingRecords } from './backup/bucket/fencing.ts'
 import { listBucket, type TimelineId } from './backup/bucket/keys.ts'
@@ -34,10 +33,18 @@ export type BackupComparison = {
   readonly reachIndex: LogIndex
   /** The other clusters of the shop that the backup knows. */
   readonly clusters: ClusterIndexes
-  /** One line for each history that the survivor will still lack. */
+  /** One line for each history that goes beyond the survivor's: its own cluster's, or a later one's. */
   readonly lacks: readonly string[]
-  /** Appends the entries through `reachIndex`, and stores the missing images. @throws SoukError on damage */
-  catchUp(log: LogStore, images: ImageTarget): Promise<void>
+  /** Appends the entries through `reachIndex`, and stores the missing images. Returns damage that ends it early. */
+  catchUp(log: LogStore, images: ImageTarget): Promise<LogDamage | null>
+}
+
+/** An object that can't be read, and the last committed entry before it. */
+export type LogDamage = { readonly description: string; readonly reachIndex: LogIndex }
+
+/** Returns what a backup may have without being a reason to restore it instead. Earlier clusters are none. */
+export function toCovered({ cluster, replaces = {} }: SurvivorPosition, reachIndex: LogIndex): ClusterIndexes {
+  return { ...Object.fromEntries(Object.keys(replaces).map((one) => [one, Infinity])), [cluster]: reachIndex }
 }
 
 /** Stores committed entries as a follower does: they replace any that conflict (Raft, section 5.3). */
@@ -64,9 +71,9 @@ export async function compareWithBucket(bucket: Bucket, survivor: SurvivorPositi
     own === undefined || committedIndex === null
       ? (committedIndex ?? 0)
       : findReach(own, { index: committedIndex, atMs: 0 }).index
-  const covered = { ...survivor.replaces, [cluster]: reachIndex }
+  const covered = toCovered(survivor, reachIndex)
   const reader = new BucketReader(bucket)
-  const catchUpLog = async (log: LogStore): Promise<void> => {
+  const catchUpLog = async (log: LogStore): Promise<LogDamage | null> => {
     // What the survivor only infers to be committed is compared too.
     let index = appliedIndex
     const needed = (own?.log ?? []).filter(({ from, through }) => through > index && from <= reachIndex)
@@ -78,12 +85,8 @@ export async function compareWithBucket(bucket: Bucket, survivor: SurvivorPositi
         index = through
       }
     }
-    if (Math.max(index, committedIndex!) < reachIndex)
-      throw new SoukError(
-        'invalid-request',
-        `${damage}. This node's log now ends at entry ${log.lastIndex()}. Put that object back, or delete it, ` +
-          'and repeat the command',
-      )
+    const reached = Math.max(index, committedIndex!)
+    return reached < reachIndex ? { description: damage, reachIndex: reached } : null
   }
   return {
     reachIndex,
@@ -92,7 +95,6 @@ export async function compareWithBucket(bucket: Bucket, survivor: SurvivorPositi
       .filter((timeline) => isAbandoned(timeline, covered))
       .map((timeline) => describeTimeline(timeline, records)),
     async catchUp(log, images) {
-      if (committedIndex !== null) await catchUpLog(log)
       const missing = listing.images.filter((image) => image.origin === origin && !images.has(image.name))
       await forEachConcurrently(
         Map.groupBy(missing, ({ name }) => name),
@@ -102,6 +104,7 @@ export async function compareWithBucket(bucket: Bucket, survivor: SurvivorPositi
           if (typeof file !== 'string') images.store(name, file)
         },
       )
+      return committedIndex === null ? null : await catchUpLog(log)
     },
   }
 }

@@ -5,7 +5,7 @@ import type { LogEntry } from '../core/raft/types.ts'
 import { Applier } from '../core/state/applier.ts'
 import { digestMismatch } from '../core/state/state-digest.ts'
 import { Emitter } from '../util/emitter.ts'
-import { SoukError } from '../util/errors.ts'
+import { SoukError, isSoukError } from '../util/errors.ts'
 import type { LogIndex } from '../util/ids.ts'
 import { Metrics } from '../util/metrics.ts'
 import { formatStem, type Stored, type StoredTimeline } from './backup/bucket/keys.ts'
@@ -58,10 +58,13 @@ async function download(
     if (typeof bytes === 'string') return bytes
     file.append(bytes)
   }
-  return {
-    backup: verifyBackup(file.open),
-    images: [...decodeObject(manifest, imageNameSchema)],
-    cartsIndex: own[0]!.index,
+  try {
+    const images = [...decodeObject(manifest, imageNameSchema)]
+    return { backup: verifyBackup(file.open), images, cartsIndex: own[0]!.index }
+  } catch (error) {
+    if (isSoukError(error) && error.code === 'conflict') throw error
+    // Its checksums are right, so somebody has planted it. It must not hide the older backups.
+    return `${reader.locate(manifests[0]!.key)} is no backup (${(error as Error).message})`
   }
 }
 

@@ -3,7 +3,7 @@
 import { mergeIndexes } from '../core/cluster/timelines/timeline.ts'
 import { formatInstant } from '../core/log/outcome.ts'
 import { SoukError, isSoukError } from '../util/errors.ts'
-import type { LogIndex, OrderId } from '../util/ids.ts'
+import type { ClusterId, LogIndex, OrderId } from '../util/ids.ts'
 import { tryParseJson } from '../util/json.ts'
 import type { EmailChangeId } from './accounts/email-changes-table.ts'
 import { listRecords, readFencingRecords } from './backup/bucket/fencing.ts'
@@ -12,6 +12,7 @@ import {
   formatImageStem,
   formatStem,
   listObjects,
+  plainSuffix,
   type Listing,
   type StoredObject,
   type StoredTimeline,
@@ -175,8 +176,8 @@ class Restore {
         ...head.shop.timelines.current()?.replaces,
         [newest.cluster]: head.shop.applied().index,
       }
-      const replaces = mergeIndexes(ports.replaces, givenUp ?? {})
-      finishRestore(stores, { ...backup, summary }, { ...ports, erased, replaces }, cartsIndex)
+      const listReplaced = (origin: ClusterId) => mergeIndexes(ports.listReplaced?.(origin), givenUp ?? {})
+      finishRestore(stores, { ...backup, summary }, { ...ports, erased, listReplaced }, cartsIndex)
       if (head !== null) eraseLikeHead(head, stores)
       const notes = [
         `carts are those of the full backup of ${formatInstant(backup.summary.atMs)}`,
@@ -235,7 +236,12 @@ class Restore {
     const lists = this.#listing.timelines.flatMap((timeline) =>
       timeline.origin === origin ? timeline.erased : [],
     )
-    const needed = lists.filter(({ through }) => !isApplied(through))
+    const { needed = [], plain = [] } = Object.groupBy(
+      lists.filter(({ through }) => !isApplied(through)),
+      ({ key }) => (key.endsWith(plainSuffix) ? 'plain' : 'needed'),
+    )
+    if (plain.length > 0)
+      this.#notes.push('erasures from before encryption was turned on are repeated only if this history has them')
     await forEachConcurrently(
       Map.groupBy(needed, ({ from, through }) => `${from}-${through}`).values(),
       async (copies) => {
@@ -263,13 +269,16 @@ class Restore {
     const names = new Set([...listed, ...copies.keys(), ...used.difference(absent)])
     const { size } = used.difference(names)
     if (size > 0) this.#notes.push(`images that are in use, and that the shop itself lacked: ${size}`)
+    const [listedNames, unusable] = [new Set(listed), [] as ImageName[]]
     let count = 0
     await forEachConcurrently(names, async (name) => {
       const file = await this.#reader.read(copies.get(name) ?? [], formatImageStem(origin, name))
-      if (typeof file === 'string') return this.#onDamage(file)
+      if (typeof file === 'string')
+        return used.has(name) || listedNames.has(name) ? this.#onDamage(file) : void unusable.push(name)
       this.#ports.storeImage(name, file)
       count += 1
     })
+    if (unusable.length > 0) this.#notes.push(`images that are not in use, and can't be read: ${unusable.length}`)
     return count
   }
 
@@ -327,9 +336,9 @@ export async function restoreFromBucket(
   const offer = (other: StoredTimeline): string =>
     `also in the bucket, for --cluster: ${describeTimeline(other, records)}`
   const related = others.filter(({ origin }) => origin === target.origin)
-  const replaces = listClusters(related, listRecords(stored[[...origins].indexOf(target.origin)]!))
+  const listReplaced = () => listClusters(related, listRecords(stored[[...origins].indexOf(target.origin)]!))
   try {
-    const restored = await new Restore(bucket, listing, choice, { ...ports, replaces }).run(target, head)
+    const restored = await new Restore(bucket, listing, choice, { ...ports, listReplaced }).run(target, head)
     const covered = restored.stores.shop.timelines.current()!.replaces
     const warnings = [target, ...related]
       .filter((timeline) => isAbandoned(timeline, covered))

@@ -28,8 +28,8 @@ export type RestorePorts = {
   readonly identity: Pick<Identity, 'memberId' | 'privateKey'>
   /** Whether the new cluster is a copy. Otherwise it takes over. */
   readonly isCopy: boolean
-  /** The clusters that it replaces besides its ancestors, and how much of their logs is given up. */
-  readonly replaces?: ClusterIndexes
+  /** Returns the shop's clusters that it replaces besides its ancestors, and how much of their logs is given up. */
+  readonly listReplaced?: (origin: ClusterId) => ClusterIndexes
   /** Accounts, guests and orders that were erased after the backup was taken. */
   readonly erased: readonly (UserId | OrderId)[]
   /** Writes an image to the new node's disk, synchronously. */
@@ -166,7 +166,7 @@ function mergeCartRows(one: CartRow, other: CartRow, random: Random): CartRow {
 function startNewTimeline(
   stores: RestoringStores,
   summary: Summary,
-  { random, nowMs, erased, isCopy, replaces }: RestorePorts,
+  { random, nowMs, erased, isCopy, listReplaced }: RestorePorts,
 ): void {
   const { shop, local } = stores
   const id = Buffer.from(random.bytes(16)).toString('hex') as ClusterId
@@ -178,7 +178,7 @@ function startNewTimeline(
     tables.setClusterTimeMs(Math.max(tables.clusterTimeMs(), nowMs))
     tables.setCalendar(initialCalendar)
     const { cluster: parent, index, members } = summary
-    const replaced = mergeIndexes(replaces, { [parent]: index })
+    const replaced = mergeIndexes(listReplaced?.(tables.timelines.all()[0]?.parent ?? parent), { [parent]: index })
     forkTimeline(tables, { id, parent, members, isCopy, isRecovery: false, replaces: replaced })
     tables.versions.skipTo(skipAhead(tables.versions.current().version, id))
     eraseRestored(tables, { users, orders }, beginning)

@@ -5,7 +5,7 @@ import { readFileSync, readdirSync, rmSync, statSync, writeFileSync } from 'node
 import { readdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
-import { BackupDirectory, readErasedIds } from '../../../node/process/backup-directory.ts'
+import { BackupDirectory, listBeaconClusters, readErasedIds } from '../../../node/process/backup-directory.ts'
 import type { FileRetention } from '../../../node/shop/backup/schedule.ts'
 import { dayMs } from '../../../node/util/durations.ts'
 import { createAccountId, type ClusterId, type NodeName } from '../../../node/util/ids.ts'
@@ -118,6 +118,15 @@ test('the files of a replaced cluster are deleted only as far as its successor h
   const abandoned = await directory.prune(retain(1, { covered: { [origin]: 5, [successor]: Infinity } }))
   expect(abandoned).toEqual(['shop-000003-20260131T120000Z-aaaaaaaa-aaaaaaaa-9.backup'])
   expect(readdirSync(path).map((name) => /(\d+)\.backup/.exec(name)?.[1])).toEqual(['7', '9', '100'])
+})
+
+test('a takeover learns from the beacons which other clusters of the shop have run', async () => {
+  const path = temporaryDirectory()
+  const [sibling, other] = ['c', 'd'].map((digit) => digit.repeat(32)) as [ClusterId, ClusterId]
+  const directory = open(path, 'n1')
+  await directory.writeBeacon({ cluster: sibling, origin, description: '', nonce: '' })
+  await directory.writeBeacon({ cluster: other, origin: other, description: '', nonce: '' })
+  expect(listBeaconClusters(path, origin)).toEqual({ [sibling]: 0 })
 })
 
 test('erased accounts are read from the lists of all nodes, also after a line that was cut short', async () => {

@@ -215,8 +215,10 @@ for (const kind of s3Kinds)
           (await (await fetch(cluster.url('n1', '/api/cluster'))).text()).includes(`backups of cluster ${old}`),
         )
         await sell(cluster, api)
-        const discard = (...more: string[]) =>
-          souk('backup', 'discard', old, '--backup-to', env.SOUK_BACKUP_TO, ...server.args, ...more)
+        const args = ['--backup-to', env.SOUK_BACKUP_TO, '--url', cluster.url('n1', ''), ...server.args]
+        const discard = (...more: string[]) => souk('backup', 'discard', old, ...args, ...more)
+        const live = (await listBucket(server.open('copied'))).timelines.find((one) => one.cluster !== old)!
+        expect(await souk('backup', 'discard', live.cluster, ...args, '--yes')).toMatchObject({ code: 1 })
         expect(await discard()).toMatchObject({ code: 3, stderr: expect.stringContaining(`  ${number}  `) })
         expect(await discard('--yes')).toMatchObject({ code: 0 })
         expect((await listBucket(server.open('copied'))).timelines.map((one) => one.cluster)).not.toContain(old)

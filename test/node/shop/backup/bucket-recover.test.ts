@@ -72,9 +72,11 @@ test('a bucket that has more beyond a gap, or is damaged or down, needs its own 
   const segment = listKeys(bucket, 'log').at(-1)!
   await sellAndCopy(cluster)
   killAll(cluster)
-  const recover = (more = {}) => recoverHost(cluster, survivor, { bucket, ...more })
+  const disk = survivor.image()
+  const recover = (more = {}) => recoverHost(cluster, survivor, { bucket, disk, ...more })
   bucket.objects.set(segment, bucket.objects.get(segment)!.toReversed())
-  await expect(recover()).rejects.toThrow(`${segment} fails its checksum`)
+  await expect(recover()).rejects.toThrow(new RegExp(`${segment} fails its checksum.+-without-backup$`))
+  expect(await recover({ withoutBackup: true })).toMatch(/with 1 order:.+are not added/s)
   bucket.objects.delete(segment)
   await expect(recover()).rejects.toThrow(/THE BACKUP HAS CHANGES.+--confirm \w+-without-backup$/s)
   const failing = {
@@ -101,6 +103,9 @@ test('a takeover by mistake is undone by recovering the shop, and neither sideâ€
   await mistake.waitFor('the other one stops', () => mistake.up.length === 0)
   expect(host.parts.bucketProgress.listAbandoned()).toEqual([strayCluster])
   expect((await restore(bucket, { cluster: strayCluster })).shop.orders.get(stray.id)).not.toBeNull()
+  // What an earlier cluster has is no reason to prefer the bucket.
+  host.kill()
+  expect(await recoverHost(cluster, host, { bucket })).not.toContain('LACKS')
 })
 
 test('a restore follows the successor of a cluster that sold until it was stopped, and says what it lacks', async () => {

@@ -5,7 +5,7 @@
 import { expect, onTestFinished, test } from 'vitest'
 import type { LogEntry } from '../../../../node/core/raft/types.ts'
 import { oldestBackupVersion } from '../../../../node/core/sqlite/format.ts'
-import { createKey } from '../../../../node/shop/backup/bucket/keys.ts'
+import { createKey, listBucket } from '../../../../node/shop/backup/bucket/keys.ts'
 import {
   decodeObject,
   encodeBlock,
@@ -246,4 +246,19 @@ test('the log of 1.0.0-rc.1 is refused with the steps, and the restored file can
   await moved.runFor(100_000)
   expect(listKeys(old, 'log')).not.toContain(oldSegments.at(-1))
   expect(await restore(old, { checksAll: true })).toMatchObject({ orders: 2, images: 1 })
+})
+
+test('neither a planted backup nor a damaged image that is not in use blocks a restore', async () => {
+  const { cluster, bucket } = await startShop(1)
+  await sellAndCopy(cluster)
+  const { origin, cluster: id } = (await listBucket(bucket)).timelines[0]!
+  const bytes = Buffer.from('planted')
+  const plant = (stem: string) => bucket.put(createKey(`shops/${origin}/${stem}`, bytes, cluster.random), bytes)
+  const image = createKey(`shops/${origin}/images/${'a'.repeat(32)}`, bytes, cluster.random)
+  await bucket.put(image, bytes.toReversed())
+  expect((await restore(bucket)).notes).toContain("images that are not in use, and can't be read: 1")
+  await plant(`${id}/part/900000000000000-0-7-0`)
+  await plant(`${id}/full/900000000000000-0-7-1-0-0-0`)
+  await expect(restore(bucket)).rejects.toThrow('is no backup')
+  expect((await restore(bucket, { allowIncomplete: true })).orders).toBe(1)
 })

@@ -88,6 +88,7 @@ const adminPaths = [
   '/admin/withdrawals',
   '/admin/pages/imprint',
   '/admin/mail',
+  '/admin/alerts',
   '/admin/webhooks',
   '/admin/webhooks/books',
   '/admin/keys',

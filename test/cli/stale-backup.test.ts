@@ -32,5 +32,5 @@ test.each<[string, BackupDate, Partial<Expectation>, RegExp | null]>([
   ['deleted segments', bucket, { status: { ...idle, copiedAt: '1970-01-01T00:00:01Z' } }, /has uploaded/],
 ])('whether %s is stale', (_name, date, more, reason) => {
   const expectation = { nowMs: 20 * hourMs, everyMs: hourMs, ageMsMax: null, status: null, ...more }
-  expect(findStaleness(date, expectation)).toEqual(reason && expect.stringMatching(reason))
+  expect(findStaleness(date, expectation) ?? 'current').toMatch(reason ?? /^current$/)
 })

@@ -38,6 +38,7 @@ describe('problems', () => {
       'no-primary',
       'no-home',
       'behind',
+      'unhealthy',
       'overloaded',
       'disk-full',
       'storage-failed',

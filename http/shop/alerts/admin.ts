@@ -8,7 +8,7 @@ import { adminPage, type AdminVisit } from '../../core/routes/admin-page.ts'
 import { seeOther } from '../../core/routes/page.ts'
 import { emailField } from '../../core/routes/request-schemas.ts'
 import { relativeTime } from '../../core/ui/admin-components.ts'
-import { alert, factList, itemList } from '../../core/ui/components.ts'
+import { alert, descriptionList, itemList } from '../../core/ui/components.ts'
 import { Editor } from '../../core/ui/forms/editor.ts'
 import { section, type Content } from '../../core/ui/forms/fields.ts'
 import { buttonForm, type FormPage } from '../../core/ui/forms/form-page.ts'
@@ -30,11 +30,11 @@ function statusHtml({ shop }: AdminVisit, status: AlertStatus): Html {
     ...(recipients.length > 0 ? [] : [t(noRecipient)]),
   ]
   return html`${warnings.map((warning) => html`<p class="notice warning">${warning}</p>`)}
-  ${factList('', [
-    recipients.length > 0 && [t('Recipients'), html`<span class="breakable">${recipients.join(', ')}</span>`],
-    [t('Heartbeat'), heartbeatNodes.length > 0 ? t('on') : t('off')],
-    [t('Last test'), testedAt === null ? t('never') : relativeTime(shop, testedAt)],
-  ])}
+  ${descriptionList({
+    [t('Recipients')]: html`<span class="breakable">${recipients.join(', ') || '–'}</span>`,
+    [t('Heartbeat')]: heartbeatNodes.length > 0 ? t('on') : t('off'),
+    [t('Last test')]: testedAt === null ? t('never') : relativeTime(shop, testedAt),
+  })}
   ${buttonForm(`${path}/test`, t('Send test alert'), testedAt === null ? '' : 'secondary')}`
 }
 
@@ -44,7 +44,8 @@ function openHtml({ shop }: AdminVisit, { open }: AlertStatus): Html | '' {
     return html`<div lang="en"><strong>${sentence}</strong> ${remedy}</div>
       <small>${relativeTime(shop, since)}</small>`
   })
-  return items.length === 0 ? '' : section(t('Open alerts'), itemList(items))
+  const intro = t('An alert stays open for a while after its trouble is gone, in case that returns.')
+  return items.length === 0 ? '' : section(t('Open alerts'), itemList(items), intro)
 }
 
 function pageHtml(visit: AdminVisit, form: Html, message: Content): Html {

@@ -7,10 +7,10 @@ import { SoukError } from '../../util/errors.ts'
  * The format of a data directory, of a backup and of its log. It is frozen from 1.0.0-rc.2 on: a later
  * change is a migration.
  */
-export const formatVersion = 110
+export const formatVersion = 111
 /** The format of 1.0.0-rc.1. Every release restores its backups, and none reads its directories or its log. */
 export const oldestBackupVersion = 109
-/** The last commit that reads each format from before that release. */
+/** The last commit that reads each format that no release had. */
 const lastCommits: { readonly [version: number]: string } = {
   100: 'c9a528cd',
   101: '2f8c3a0c',
@@ -21,6 +21,7 @@ const lastCommits: { readonly [version: number]: string } = {
   106: 'c17a4673',
   107: 'fc4b9283',
   108: '37a8f531',
+  110: 'd3f1fa34',
 }
 const lastCommitBefore100 = 'c16ba47a'
 /** Older formats also used all numbers above this one. */

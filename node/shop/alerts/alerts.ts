@@ -144,7 +144,8 @@ export class AlertService {
     for (const to of this.#listRecipients()) {
       const previous = mails.at(-1)
       // A server that is unusable would make each further address wait for its timeout too.
-      const isFutile = previous?.problem != null && outcomes[previous.problem] === 'unavailable'
+      const isFutile =
+        previous !== undefined && previous.problem !== null && outcomes[previous.problem] === 'unavailable'
       const { problem, answer } = isFutile
         ? previous
         : await mail.sendDirectly({ ...content, to }, `${id} ${to}`)

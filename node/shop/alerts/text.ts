@@ -9,7 +9,7 @@ import { waitingKey } from './troubles.ts'
 
 /** An e-mail without its recipient. */
 export type AlertMail = Omit<Mail, 'to'>
-/** A paragraph. Its first line is bold in HTML if it has several. */
+/** A paragraph. In HTML, the first of several lines is bold, and a URL that ends a single one is a link. */
 type Paragraph = readonly string[]
 
 const subjectLengthMax = 150
@@ -25,8 +25,9 @@ function escapeHtml(text: string): string {
 }
 
 function toHtml([first = '', ...rest]: Paragraph): string {
-  const lines = rest.length === 0 ? [escapeHtml(first)] : [`<strong>${escapeHtml(first)}</strong>`]
-  return `<p>${[...lines, ...rest.map(escapeHtml)].join('<br>')}</p>`
+  if (rest.length === 0)
+    return `<p>${escapeHtml(first).replace(/https?:\/\/\S+$/, '<a href="$&">$&</a>')}</p>`
+  return `<p><strong>${escapeHtml(first)}</strong><br>${rest.map(escapeHtml).join('<br>')}</p>`
 }
 
 function render({ name }: ShopProfile, subject: string, paragraphs: readonly Paragraph[]): AlertMail {

@@ -58,16 +58,22 @@ export class FileVerifier {
       .finally(() => (this.#checkAtMs = clock.monotonicMs() + this.#intervalMs))
   }
 
-  async #check(expectedAtMs: number): Promise<void> {
-    const { backupDamage, clock, metrics } = this.#context
+  /** Returns the name of the newest file. If it is older than `expectedAtMs`, reports that, and returns null. */
+  async findExpected(expectedAtMs: number): Promise<string | null> {
     const file = await this.#storage.findNewest()
     // A file's date has whole seconds.
-    if (file === null || file.atMs <= expectedAtMs - 1_000)
-      return backupDamage.report('the newest file is missing from --backup-to', null)
-    if (clock.monotonicMs() < this.#readAtMs) return
-    const { isIntact, sizeBytes } = await matchesDigest(this.#storage.read(file.name))
+    if (file !== null && file.atMs > expectedAtMs - 1_000) return file.name
+    this.#context.backupDamage.report('the newest file is missing from --backup-to', null)
+    return null
+  }
+
+  async #check(expectedAtMs: number): Promise<void> {
+    const { backupDamage, clock, metrics } = this.#context
+    const name = await this.findExpected(expectedAtMs)
+    if (name === null || clock.monotonicMs() < this.#readAtMs) return
+    const { isIntact, sizeBytes } = await matchesDigest(this.#storage.read(name))
     metrics.add('backup_verified_bytes_total', sizeBytes)
     this.#readAtMs = clock.monotonicMs() + sizeBytes / readBytesPerMs
-    if (!isIntact) backupDamage.report(`${file.name} fails its checksum`, file.name)
+    if (!isIntact) backupDamage.report(`${name} fails its checksum`, name)
   }
 }

@@ -197,7 +197,7 @@ export class BackupScheduler {
     if (this.#dueSinceMs === null) return
     if (!shouldTakeBackup(selfId, candidates, nowMs - this.#dueSinceMs, schedule.everyMs)) return
     this.#isTaking = true
-    this.#take(schedule)
+    this.#take(schedule, verifier)
       .catch((error: unknown) => {
         // A missing primary is reported elsewhere and is no failure of this node, so retry without backoff.
         if (isSoukError(error) && error.code === 'no-primary') return
@@ -212,14 +212,17 @@ export class BackupScheduler {
       })
   }
 
-  async #take({ storage, keep, keepDays = 0 }: ScheduleSettings): Promise<void> {
+  async #take({ storage, keep, keepDays = 0 }: ScheduleSettings, verifier: FileVerifier): Promise<void> {
     const { backups, backupDamage, clusterTime, clock, metrics, logger, stores, fence } = this.#context
     if ((await fence.permit()) !== null) return
-    const damage = backupDamage.unrepaired()
     const beganMs = clock.monotonicMs()
     const atMs = getTrustedMs(clusterTime)
     let index = 0
     const pieces = await backups.take((last) => (index = last))
+    // The new file would hide that the directory was emptied.
+    if (this.#newestAtMs > 0 && this.#isPast(this.#newestAtMs) && backupDamage.unrepaired() === null)
+      await verifier.findExpected(this.#newestAtMs)
+    const damage = backupDamage.unrepaired()
     const { timelines } = stores.shop
     // Only a member takes backups, and a member knows its cluster.
     const cluster = stores.shop.clusterId()!

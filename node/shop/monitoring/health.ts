@@ -350,7 +350,7 @@ function findBackupDamage({ backupDamage: damage }: HealthInput): HealthIssue | 
   return {
     kind: 'backup-damaged',
     nodes: [],
-    sentence: `The backup is damaged: ${damage.reason}.`,
+    sentence: `The backup is damaged. Cause: ${damage.reason}.`,
     remedy: `The nodes are replacing it. Meanwhile, save a copy with souk backup FILE (${damageGuide}).`,
   }
 }
@@ -360,8 +360,8 @@ function findBackupRepair({ backupDamage: damage = null }: HealthInput): HealthI
   return {
     kind: 'backup-repaired',
     nodes: [],
-    sentence: `The backup was damaged within the last hour: ${damage.reason}.`,
-    remedy: `The newest state can be restored again, but earlier ones may be lost. Find out what changed --backup-to (${damageGuide}).`,
+    sentence: `The backup was damaged, and has been repaired. Cause: ${damage.reason}.`,
+    remedy: `The newest state can be restored again, but earlier ones may be lost. Find out what changed --backup-to (${damageGuide}). This is shown for an hour.`,
   }
 }
 

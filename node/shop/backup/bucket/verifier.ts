@@ -3,7 +3,7 @@ import type { LogIndex } from '../../../util/ids.ts'
 import { TimeSlice } from '../../../util/timing.ts'
 import { getCheckIntervalMs } from '../damage.ts'
 import type { BucketContext } from './context.ts'
-import { matchesKey, type StoredImage, type StoredObject, type StoredTimeline } from './keys.ts'
+import { matchesKey, type Stored, type StoredImage, type StoredObject, type StoredTimeline } from './keys.ts'
 import { findReach, listCompleteBackups } from './retention.ts'
 
 const mebibyte = 1024 * 1024
@@ -41,6 +41,8 @@ export class BucketVerifier {
   /** The listing for the next round, once that is due. */
   #due: Listing | null = null
   #roundAtMs: number
+  /** The newest full backup of the last listing. */
+  #lastBackup: Stored<'full'> | null = null
 
   constructor(context: BucketContext) {
     this.#context = context
@@ -57,17 +59,21 @@ export class BucketVerifier {
     const { backupDamage, bucket, clock, everyMs, progress } = this.#context
     const { copiedIndex } = progress
     const beganMs = clock.monotonicMs()
-    const damage = backupDamage.unrepaired()
+    let damage = backupDamage.unrepaired()
     let listing = this.#mark(await list())
-    if (damage !== null) {
-      if (isRestorable(listing.own, Math.max(1, copiedIndex)) && !this.#lacksImage(listing, damage.name))
-        backupDamage.markRepaired(damage)
-    } else if (!isRestorable(listing.own, copiedIndex)) {
+    const isLost = (): boolean => !isRestorable(listing.own, copiedIndex) || this.#lacksBackup(listing.own)
+    if (damage === null && isLost()) {
       // A listing is not atomic. It can miss both a backup that another writer adds, and the one that it deletes.
       listing = this.#mark(await list())
-      if (!isRestorable(listing.own, copiedIndex) && backupDamage.unrepaired() === null)
+      if (isLost() && backupDamage.unrepaired() === null) {
         backupDamage.report(`objects are missing from ${bucket.url}`, null)
+        damage = backupDamage.unrepaired()
+      }
     }
+    const isIntact = isRestorable(listing.own, Math.max(1, copiedIndex))
+    if (damage !== null && isIntact && !this.#lacksImage(listing, damage.name))
+      backupDamage.markRepaired(damage)
+    this.#lastBackup = listCompleteBackups(listing.own).at(-1) ?? null
     if (beganMs - this.#roundAtMs >= getCheckIntervalMs(everyMs)) {
       this.#roundAtMs = beganMs
       this.#due = listing
@@ -104,6 +110,21 @@ export class BucketVerifier {
     const images = mark(listing.images)
     this.#damagedKeys = listed
     return { ...listing, own, images }
+  }
+
+  /**
+   * Returns whether the backup that was the newest is gone before its time. The newest state alone does not show that
+   * the bucket was emptied, if a full backup has followed.
+   */
+  #lacksBackup({ full }: StoredTimeline): boolean {
+    const { backupDamage, keep } = this.#context
+    const last = this.#lastBackup
+    // Retention deletes a damaged backup early, and one with erased data.
+    if (last === null || backupDamage.latest() !== null) return false
+    const isAccountedFor = full.some(
+      ({ upload, erasedIndex }) => upload === last.upload || erasedIndex > last.index,
+    )
+    return !isAccountedFor && full.filter(({ key }) => key > last.key).length < keep
   }
 
   /** Returns whether `key` is the only copy of an image that the shop still has. */

@@ -101,7 +101,7 @@ describe('routes', () => {
       )
         served.push(route)
     }
-    expect(served).toEqual(['GET /healthz', 'GET /readyz'])
+    expect(served).toEqual(['GET /healthz', 'GET /readyz', 'GET /statusz'])
     expectLimited(await fetchFrom(app, '/healthz', { from, headers: { 'souk-catalog-version': '99' } }))
     expect((await fetchFrom(app, '/api/cluster', { from, headers: asAdmin })).status).toBe(200)
     expect((await fetchFrom(app, '/cart', { from: '203.0.113.2' })).status).toBe(200)

@@ -2,7 +2,7 @@
 
 import { expect, test } from 'vitest'
 import type { Notice } from '../../../../node/shop/alerts/messages.ts'
-import { createNotice, isNoticeDue } from '../../../../node/shop/alerts/notice.ts'
+import { createNotice, isNoticeDue, type Situation } from '../../../../node/shop/alerts/notice.ts'
 import { renderNotice } from '../../../../node/shop/alerts/text.ts'
 import { toTroubles, TroubleTracker } from '../../../../node/shop/alerts/troubles.ts'
 import type { HealthIssue } from '../../../../node/shop/monitoring/health.ts'
@@ -25,7 +25,7 @@ function play(minutes: number, script: (minute: number) => (HealthIssue | false)
     const issues = script(nowMs / minuteMs).filter((each) => each !== false)
     const troubles = new Map(toTroubles(issues, false, 'n1').map((trouble) => [trouble.key, trouble]))
     tracker.observe(new Set(troubles.keys()), last?.open.map(({ key }) => key) ?? [], tickMs)
-    const situation = { last, tracker, nowMs, afterMs }
+    const situation: Situation = { last, tracker, nowMs, afterMs }
     if (!isNoticeDue(situation)) continue
     last = { ...createNotice(situation, troubles, { id: '', owed: [] })!, isTold: true }
     const { subject, ...content } = renderNotice(last, shop)
@@ -99,4 +99,13 @@ test('damage that is repaired at once is still told', () => {
     minute < 60 && issue(minute < 1 ? 'backup-damaged' : 'backup-repaired'),
   ])
   expect(lines).toEqual(['5 Alert: backup-repaired', '65 Resolved: backup-repaired'])
+})
+
+test('a trouble that the other side’s notice lacks is not news again when a partition heals', () => {
+  const tracker = new TroubleTracker(afterMs)
+  const present = new Set(['down n3'])
+  for (const open of [[], [], ['down n3']]) tracker.observe(present, open, afterMs)
+  expect(tracker.listLasting()).toEqual(['down n3'])
+  tracker.observe(present, ['waiting'], tickMs)
+  expect(tracker.listLasting()).toEqual([])
 })

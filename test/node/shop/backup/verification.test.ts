@@ -20,7 +20,15 @@ const listKinds = (cluster: SimulatedCluster): string[] => [
 ]
 
 function waitForKind(cluster: SimulatedCluster, kind: string): Promise<void> {
-  return cluster.poll(`the only trouble is ${kind}`, () => listKinds(cluster).join() === kind)
+  return cluster.poll(`the only trouble on every node is ${kind}`, () =>
+    cluster.up.every(
+      ({ api }) =>
+        api.cluster
+          .health()
+          .troubles.map((trouble) => trouble.kind)
+          .join() === kind,
+    ),
+  )
 }
 
 test('an emptied bucket is a trouble until it is filled again, and is shown for an hour after', async () => {
@@ -32,7 +40,7 @@ test('an emptied bucket is a trouble until it is filled again, and is shown for 
   await cluster.poll('the loss is found', () => listKinds(cluster).includes('backup-damaged'))
   await cluster.runFor(everyMs)
   expect(cluster.host('n2').api.cluster.health().sentence).toBe(
-    'The backup is damaged: objects are missing from s3://bucket/shop.',
+    'The backup is damaged. Cause: objects are missing from s3://bucket/shop.',
   )
   bucket.findFault = () => null
   await waitForKind(cluster, 'backup-repaired')
@@ -154,4 +162,18 @@ test('the checksum of a file covers its first and last byte and its length, howe
     for (const bytes of [flip(file, 0), flip(file, file.length - 1), file.subarray(0, -1), Buffer.of()])
       expect(await check(bytes, cut)).toBe(false)
   }
+})
+
+test('an emptied bucket or directory is found although the next full backup comes first', async () => {
+  const { cluster, bucket } = await startShop(1, { everyMs })
+  await sellAndCopy(cluster)
+  bucket.onPut = (key) => key.includes('/part/') && bucket.objects.clear()
+  await waitForKind(cluster, 'backup-repaired')
+
+  const other = await startWithDirectory()
+  await other.cluster.runFor(99_000)
+  other.storage.files = []
+  await waitForKind(other.cluster, 'backup-repaired')
+  for (const { primary } of [cluster, other.cluster])
+    expect(primary!.api.cluster.health().sentence).toContain('missing')
 })

@@ -21,7 +21,12 @@ import { checkpointThreadFailed } from './core/sqlite/checkpoints.ts'
 import { openStores, type OpenedStores } from './core/state/databases.ts'
 import { openForRecovery } from './core/state/recovery.ts'
 import { SoukNode } from './node.ts'
-import { compareWithBackup, openBackupTarget, type BackupSource, type BackupTarget } from './process/backup-target.ts'
+import {
+  compareWithBackup,
+  openBackupTarget,
+  type BackupSource,
+  type BackupTarget,
+} from './process/backup-target.ts'
 import { CacheDirectory } from './process/cache-directory.ts'
 import { UsageError, type Variables } from './process/command-line.ts'
 import { createDownloader } from './process/downloader.ts'
@@ -362,7 +367,9 @@ export async function runNode(flags: NodeFlags, variables: Variables): Promise<v
 }
 
 /** Recovers a cluster that lost its quorum from a stopped node's data directory. Returns a report for the operator. */
-export async function recoverNode(flags: RecoveryChoice & BackupSource & { readonly data: string }): Promise<string> {
+export async function recoverNode(
+  flags: RecoveryChoice & BackupSource & { readonly data: string },
+): Promise<string> {
   using stores = closing(openForRecovery(application, flags.data))
   const directory = getImageDirectory(flags.data)
   return await runRecovery(stores, flags, {

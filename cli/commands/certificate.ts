@@ -30,9 +30,11 @@ export const command = defineCommand({
       const waiting = replaced.find(({ renewsAt }) => (renewsAt ?? '') <= requestedAt)
       return waiting === undefined ? null : `${waiting.names.join()}: ${waiting.error ?? 'ordering'}`
     }, timeoutMs)
-    if (blocker !== null) throw new CliError(`the cluster keeps trying to replace the certificate of ${blocker}`)
+    if (blocker !== null)
+      throw new CliError(`the cluster keeps trying to replace the certificate of ${blocker}`)
     const lines = replaced.map(
-      ({ names, expiresAt }) => `The new certificate for ${names.join()} is valid until ${expiresAt?.slice(0, 10)}.`,
+      ({ names, expiresAt }) =>
+        `The new certificate for ${names.join()} is valid until ${expiresAt?.slice(0, 10)}.`,
     )
     return { json: { certificates: replaced }, text: lines.join('\n') }
   },

@@ -54,7 +54,9 @@ function formatBackup({ backup }: ClusterView): string {
 }
 
 function formatCopy({ isCopy }: Partial<ClusterView>): string {
-  return isCopy === true ? '\nThis shop is a copy: it sends nothing, takes no online payments and writes no backups.' : ''
+  return isCopy === true
+    ? '\nThis shop is a copy: it sends nothing, takes no online payments and writes no backups.'
+    : ''
 }
 
 function formatUpgrade({ upgrade }: Partial<ClusterView>): string {
@@ -120,7 +122,9 @@ export const command = defineCommand({
       await explainStop()
       throw error
     })
-    const text = [formatStatus, formatCopy, formatUpgrade, formatCertificates, formatBackup].map((format) => format(view)).join('')
+    const text = [formatStatus, formatCopy, formatUpgrade, formatCertificates, formatBackup]
+      .map((format) => format(view))
+      .join('')
     return { json: view, text, exitCode: Number(flags.wait === null && view.condition.state !== 'well') }
   },
 })

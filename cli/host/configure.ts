@@ -44,7 +44,11 @@ function keepFormerDomain(settings: Variables, { SOUK_PUBLIC_URL = '' }: Variabl
 /** Checks, saves and applies the given settings on a host that has a shop. @throws CliError or UsageError */
 export async function reconfigure(host: Host, { flags, variables }: HostCall): Promise<Outcome> {
   const { stored } = host
-  const changes = { ...followPort(host.settings, variables['SOUK_P2P']), ...keepFormerDomain(host.settings, variables), ...toChanges(variables) }
+  const changes = {
+    ...followPort(host.settings, variables['SOUK_P2P']),
+    ...keepFormerDomain(host.settings, variables),
+    ...toChanges(variables),
+  }
   const isChanged = (pattern: RegExp): boolean =>
     Object.entries(changes).some(([name, value]) => pattern.test(name) && value !== (stored[name] ?? ''))
   if (isChanged(/^SOUK_(CURRENCY|NAME|CAPACITY|NOT_ELIGIBLE)$/))
@@ -70,7 +74,8 @@ export async function reconfigure(host: Host, { flags, variables }: HostCall): P
     // An outage of a service that is not being changed must not block the command.
     if (isChanged(/^SOUK_PUBLIC_URL$/)) await preflight.checkDomain()
     if (isChanged(/^SOUK_(ACME_URL|TLS_)/)) await preflight.checkAcme(preview.flags)
-    if (isChanged(/^SOUK_(BACKUP_TO|BACKUP_KEY|S3_)/)) await preflight.checkBackups(preview.flags, { isNewShop: false })
+    if (isChanged(/^SOUK_(BACKUP_TO|BACKUP_KEY|S3_)/))
+      await preflight.checkBackups(preview.flags, { isNewShop: false })
     preflight.finish()
   }
   await host.save(changes)
@@ -85,7 +90,10 @@ export async function configure(machine: Machine, call: HostCall): Promise<Comma
   const readCode = (): string | null => readRecoveryCode(host.stored['SOUK_RECOVERY_FILE'] ?? null)
   const code = readCode()
   const outcome = await reconfigure(host, call)
-  const text = readCode() === code ? '' : `The recovery file has changed. Store ${host.stored['SOUK_RECOVERY_FILE']} elsewhere again.`
+  const text =
+    readCode() === code
+      ? ''
+      : `The recovery file has changed. Store ${host.stored['SOUK_RECOVERY_FILE']} elsewhere again.`
   const { node, members } = outcome.view
   const others = members.length > 1 ? ' Each host has its own, so give the others the same.' : ''
   return toResult(outcome, `${node} runs with these settings.${others}`, { text })

@@ -135,7 +135,10 @@ export class Host {
     })
     for (const [name, content] of files) await this.writeFile(name, content)
     const text = editSettings(this.readFile(settingsFileName), saved)
-    await this.writeFile(settingsFileName, editSettings(text, await this.#saveRecoveryFile(parseSettings(text))))
+    await this.writeFile(
+      settingsFileName,
+      editSettings(text, await this.#saveRecoveryFile(parseSettings(text))),
+    )
     const { settings } = this
     for (const variable of Object.keys(filterVariables(changes, (name) => !(name in settings)))) {
       const name = toFileName(variable)

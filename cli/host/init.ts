@@ -68,7 +68,11 @@ async function planSettings(host: Host, { flags, variables }: InitCall): Promise
   return {
     ...(recoveryFile === null
       ? missing
-      : { ...filterVariables(missing, (name) => !isShared(name)), ...host.clearShared(), ...readRecoveryFile(recoveryFile) }),
+      : {
+          ...filterVariables(missing, (name) => !isShared(name)),
+          ...host.clearShared(),
+          ...readRecoveryFile(recoveryFile),
+        }),
     SOUK_PUBLIC_URL: `https://${flags.domain}`,
     ...toChanges(variables),
     SOUK_JOIN: '',
@@ -120,12 +124,17 @@ async function restoreShop(host: Host, flags: InitCall['flags'], source: string,
       rmSync(join(dataDirectory, name))
   machine.report(`Restoring ${source}.`)
   const facts = await restoreFrom(source, { ...flags, ...s3, data: dataDirectory }, createRestorePorts())
-  for (const fact of facts.filter((line) => !/^(start this node|old hosts)/.test(line))) machine.report(`  ${fact}`)
+  for (const fact of facts.filter((line) => !/^(start this node|old hosts)/.test(line)))
+    machine.report(`  ${fact}`)
   await host.writeFile(restoreRecordName, describeRestore(host, flags))
 }
 
 /** Returns the domain's name with or without www as an alias, if all its addresses are the domain's. */
-async function findAlias(machine: Machine, { domain }: InitCall['flags'], { https }: NodeFlags): Promise<Changes> {
+async function findAlias(
+  machine: Machine,
+  { domain }: InitCall['flags'],
+  { https }: NodeFlags,
+): Promise<Changes> {
   if (https === null || https.files !== null || https.aliases.length > 0) return {}
   const alias = domain.startsWith('www.') ? domain.slice('www.'.length) : `www.${domain}`
   const [own, others] = await Promise.all([machine.resolve(domain), machine.resolve(alias)])
@@ -155,7 +164,11 @@ async function createShop(host: Host, call: InitCall, hasData: boolean): Promise
       machine.report('Old hosts stop by themselves only if this --backup-to is theirs.')
     changeOwner(host.dataDirectory, machine.owner)
   }
-  await host.save({ ...(await findAlias(machine, flags, preview.flags)), ...changes, SOUK_P2P_PUBLIC: address })
+  await host.save({
+    ...(await findAlias(machine, flags, preview.flags)),
+    ...changes,
+    SOUK_P2P_PUBLIC: address,
+  })
   return await applySettings(host, flags)
 }
 

@@ -161,7 +161,9 @@ export class Preflight {
     try {
       const { hasShop, canDelete } = await checkBucket(flags)
       if (!canDelete)
-        this.#machine.report('The bucket’s key can’t delete. Give the bucket a rule that expires objects after 45 days.')
+        this.#machine.report(
+          'The bucket’s key can’t delete. Give the bucket a rule that expires objects after 45 days.',
+        )
       if (hasShop && isNewShop)
         this.fail(
           'backup',

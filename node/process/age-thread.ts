@@ -31,7 +31,8 @@ async function transform({ operation, input }: AgeRequest): Promise<ReadableStre
 async function respond(request: AgeRequest): Promise<void> {
   const writer = request.output.getWriter()
   try {
-    for await (const piece of joinPieces(await transform(request), pieceSizeBytesMin)) await writer.write(piece)
+    for await (const piece of joinPieces(await transform(request), pieceSizeBytesMin))
+      await writer.write(piece)
     await writer.close()
   } catch {
     // The library's message may quote the key.

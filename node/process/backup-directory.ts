@@ -22,7 +22,8 @@ const writeSizeBytesMin = 1024 * 1024
 /** Hashing a piece of this size takes about 5 ms. */
 const readSizeBytes = 1024 * 1024
 
-const filePattern = /^shop-(\d{6,})-(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)Z(?:-([0-9a-f]{8})(?:-([0-9a-f]{8})-(\d+))?)?\.backup(?:\.age)?$/
+const filePattern =
+  /^shop-(\d{6,})-(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)Z(?:-([0-9a-f]{8})(?:-([0-9a-f]{8})-(\d+))?)?\.backup(?:\.age)?$/
 const beaconPattern = /^beacon-[0-9a-f]{32}\.json$/
 const erasedPattern = /^erased-accounts-.+\.txt$/
 
@@ -51,7 +52,14 @@ function parseFileName(name: string): BackupFile | null {
   const parts = match.slice(1, -3).map(Number)
   const [sequence, year, month, ...rest] = parts as [number, number, number, number, number, number, number]
   const [shop, cluster, index] = match.slice(-3)
-  return { name, sequence, atMs: Date.UTC(year, month - 1, ...rest), shop, cluster, index: Number(index ?? 0) }
+  return {
+    name,
+    sequence,
+    atMs: Date.UTC(year, month - 1, ...rest),
+    shop,
+    cluster,
+    index: Number(index ?? 0),
+  }
 }
 
 /** Splits a shop's files into those that end within `covered`, and the newest of each cluster that does not. */
@@ -61,7 +69,9 @@ function compareFiles(files: readonly BackupFile[], origin: ClusterId, covered: 
     files.filter(({ shop }) => shop === toTag(origin)),
     ({ cluster = '', index }) => (index <= (indexes.get(cluster) ?? 0) ? 'within' : 'beyond'),
   )
-  const abandoned = [...Map.groupBy(beyond, ({ cluster }) => cluster).values()].map(([newest]) => newest!.name)
+  const abandoned = [...Map.groupBy(beyond, ({ cluster }) => cluster).values()].map(
+    ([newest]) => newest!.name,
+  )
   return { within, abandoned }
 }
 
@@ -98,7 +108,11 @@ export class BackupDirectory implements BackupStorage {
   readonly #files: FileProcess
   readonly #key: BackupKey | null
 
-  constructor(path: string, node: NodeName, { key = null as BackupKey | null, timeoutMs = defaultTimeoutMs } = {}) {
+  constructor(
+    path: string,
+    node: NodeName,
+    { key = null as BackupKey | null, timeoutMs = defaultTimeoutMs } = {},
+  ) {
     this.#key = key
     this.#path = path
     this.#node = node
@@ -218,8 +232,12 @@ export class BackupDirectory implements BackupStorage {
 export function listBeaconClusters(directory: string, origin: ClusterId): ClusterIndexes {
   const beacons = readdirSync(directory)
     .filter((name) => beaconPattern.test(name))
-    .flatMap((name) => beaconSchema.safeParse(tryParseJson(readFileSync(join(directory, name), 'utf8'))).data ?? [])
-  return Object.fromEntries(beacons.flatMap((beacon) => (beacon.origin === origin ? [[beacon.cluster, 0]] : [])))
+    .flatMap(
+      (name) => beaconSchema.safeParse(tryParseJson(readFileSync(join(directory, name), 'utf8'))).data ?? [],
+    )
+  return Object.fromEntries(
+    beacons.flatMap((beacon) => (beacon.origin === origin ? [[beacon.cluster, 0]] : [])),
+  )
 }
 
 /** Returns the ids of erased users and orders recorded in a backup directory. Skips lines truncated by a crash. */

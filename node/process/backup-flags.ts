@@ -105,7 +105,10 @@ export const restoreFlags = {
 } as const satisfies FlagTable
 
 /** Returns whether a restore creates a copy. @throws UsageError unless the operator has chosen. */
-export function chooseCopy({ takeOver, copy }: Pick<FlagValues<typeof restoreFlags>, 'takeOver' | 'copy'>): boolean {
+export function chooseCopy({
+  takeOver,
+  copy,
+}: Pick<FlagValues<typeof restoreFlags>, 'takeOver' | 'copy'>): boolean {
   if (takeOver !== copy) return copy
   throw new UsageError(
     'add either --take-over, to make this the live shop and stop the old one, or --copy, for a rehearsal or a ' +

@@ -71,7 +71,10 @@ export async function openBackupFile(
   readSync(open(), start)
   if (!start.equals(ageMagic)) return () => createFileReader(open())
   if (key === null)
-    throw new SoukError('invalid-request', `${path} is encrypted; add --backup-key-file with the recovery file`)
+    throw new SoukError(
+      'invalid-request',
+      `${path} is encrypted; add --backup-key-file with the recovery file`,
+    )
   const plain = workspace.createFile()
   for await (const piece of key.decrypt(createReadStream(path, { highWaterMark: readSizeBytes })))
     plain.append(piece)

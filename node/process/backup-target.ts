@@ -4,7 +4,12 @@ import { randomUUID } from 'node:crypto'
 import { checkEncryption, listBucket } from '../shop/backup/bucket/keys.ts'
 import { isRefused, type Bucket } from '../shop/backup/bucket/port.ts'
 import type { BackupPorts } from '../shop/backup/module.ts'
-import { compareWithBucket, toCovered, type BackupComparison, type SurvivorPosition } from '../shop/bucket-catch-up.ts'
+import {
+  compareWithBucket,
+  toCovered,
+  type BackupComparison,
+  type SurvivorPosition,
+} from '../shop/bucket-catch-up.ts'
 import { SoukError } from '../util/errors.ts'
 import { BackupDirectory, findAbandonedFiles, listBeaconClusters } from './backup-directory.ts'
 import type { S3Flags } from './backup-flags.ts'
@@ -37,7 +42,10 @@ export function openBackupTarget(flags: NodeFlags): BackupTarget {
 export type BackupSource = S3Flags & { readonly backupTo: string | null }
 
 /** Compares a survivor with the bucket or the directory that `--backup-to` names. */
-export async function compareWithBackup(flags: BackupSource, survivor: SurvivorPosition): Promise<BackupComparison> {
+export async function compareWithBackup(
+  flags: BackupSource,
+  survivor: SurvivorPosition,
+): Promise<BackupComparison> {
   const source = openSource(flags.backupTo!, flags)
   if (source.kind === 'bucket') return await compareWithBucket(source.versioned, survivor)
   const reachIndex = survivor.committedIndex ?? 0

@@ -26,7 +26,10 @@ async function describeLoss(
   const replay = async (which: StoredTimeline, directory: string) => {
     const onDamage = (damage: string): void => void notes.push(`the list may be wrong: ${damage}`)
     const ports = { identity, createFile: workspace.createFile }
-    const { stores } = await replayTimeline({ reader, timeline: which, toMs: Infinity, directory, onDamage }, ports)
+    const { stores } = await replayTimeline(
+      { reader, timeline: which, toMs: Infinity, directory, onDamage },
+      ports,
+    )
     return opened.adopt(stores, () => stores.close(false))
   }
   const kept = await replay(live, workspace.directory)
@@ -65,12 +68,17 @@ export async function discardTimeline(
   const timeline = timelines.find((one) => one.cluster.startsWith(cluster))
   if (timeline === undefined) throw new SoukError('not-found', `${bucket.url} holds no cluster ${cluster}`)
   const live = timelines
-    .filter((one) => one !== timeline && one.origin === timeline.origin && listCompleteBackups(one).length > 0)
+    .filter(
+      (one) => one !== timeline && one.origin === timeline.origin && listCompleteBackups(one).length > 0,
+    )
     .toSorted((one, other) => findSpan(one).endMs - findSpan(other).endMs)
     .at(-1)
-  if (live === undefined) throw new SoukError('conflict', `cluster ${timeline.cluster} has the shop’s only backup`)
+  if (live === undefined)
+    throw new SoukError('conflict', `cluster ${timeline.cluster} has the shop’s only backup`)
   const mayBeLive =
-    flags.health === null ? findSpan(timeline).endMs > findSpan(live).endMs : !flags.health.includes(timeline.cluster)
+    flags.health === null
+      ? findSpan(timeline).endMs > findSpan(live).endMs
+      : !flags.health.includes(timeline.cluster)
   if (mayBeLive)
     throw new SoukError(
       'conflict',

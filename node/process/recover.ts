@@ -192,7 +192,10 @@ async function compare(
 ): Promise<BackupComparison & { readonly facts: readonly string[] }> {
   const none = { reachIndex: 0, clusters: {}, lacks: [], catchUp: async () => null }
   if (ports.compare === null)
-    return { ...none, facts: ['no backup was compared; if the shop has one, add --backup-to, because it may have more'] }
+    return {
+      ...none,
+      facts: ['no backup was compared; if the shop has one, add --backup-to, because it may have more'],
+    }
   try {
     const comparison = await ports.compare({
       origin: shop.timelines.origin()!,
@@ -202,7 +205,8 @@ async function compare(
       replaces: shop.timelines.current()?.replaces,
     })
     const facts = comparison.lacks.map((history) => `THE BACKUP HAS CHANGES THAT THIS NODE LACKS: ${history}`)
-    if (facts.length > 0) facts.push('`souk restore` shows what the backup has; restore it instead, unless this node has more')
+    if (facts.length > 0)
+      facts.push('`souk restore` shows what the backup has; restore it instead, unless this node has more')
     return { ...comparison, facts }
   } catch (error) {
     if (!(error instanceof Error)) throw error
@@ -242,7 +246,14 @@ function forkOnce({ shop, connections }: RecoveryStores, marker: RecoveryMarker)
   if (shop.timelines.current()?.id === to) return
   shop.transaction((tables) => {
     if (!hasOrders) recoverStock(connections.shop)
-    forkTimeline(tables, { id: to, parent: from, members: shop.members.all(), isCopy, isRecovery: true, replaces })
+    forkTimeline(tables, {
+      id: to,
+      parent: from,
+      members: shop.members.all(),
+      isCopy,
+      isRecovery: true,
+      replaces,
+    })
   })
 }
 
@@ -313,7 +324,8 @@ export async function runRecovery(
     )
   try {
     const damage = (await backup?.catchUp(stores.log, ports.images)) ?? null
-    const shortfall = damage && `${damage.description}, so the bucket's entries after ${damage.reachIndex} are not added`
+    const shortfall =
+      damage && `${damage.description}, so the bucket's entries after ${damage.reachIndex} are not added`
     if (shortfall !== null && !isWithoutBackup)
       throw new SoukError(
         'needs-confirmation',

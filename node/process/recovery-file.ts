@@ -60,7 +60,10 @@ export function isRecoveryFile(path: string): boolean {
 export function readRecoveryFile(path: string): Variables {
   if (!isRecoveryFile(path)) throw new UsageError(`${path} is not a recovery file`)
   const text = readFileSync(path, 'utf8').replaceAll('\r', '')
-  const entries = [...text.matchAll(/^# ([A-Z\d_]+)=(".*")$/gm)].map(([, name, json]) => [name, tryParseJson(json!)])
+  const entries = [...text.matchAll(/^# ([A-Z\d_]+)=(".*")$/gm)].map(([, name, json]) => [
+    name,
+    tryParseJson(json!),
+  ])
   const settings = {
     ...Object.fromEntries(entries.filter(([, value]) => typeof value === 'string')),
     SOUK_BACKUP_KEY_FILE: `${new BackupKey(text).identity}\n`,

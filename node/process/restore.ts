@@ -220,5 +220,8 @@ export async function verifyRestorable(
   }
   using workspace = new RestoreWorkspace(null)
   const facts = await restoreFile(findFile(opened.path), workspace.directory, ports, opened.key)
-  return facts.slice(0, facts.findIndex((fact) => fact.startsWith('restored as')))
+  return facts.slice(
+    0,
+    facts.findIndex((fact) => fact.startsWith('restored as')),
+  )
 }

@@ -137,7 +137,10 @@ export class S3Bucket implements Bucket {
       const body = this.#check('a listing', await this.#sendWithRetries('GET', start + continuation))
       const { page, items } = parseListing(body, item)
       // Amazon documents that a 200 may have invalid XML, and the parser accepts a document that is cut short.
-      if (!body.includes(`</${root}>`) || items.some(({ Key, Size }) => Key === undefined || Size === undefined))
+      if (
+        !body.includes(`</${root}>`) ||
+        items.some(({ Key, Size }) => Key === undefined || Size === undefined)
+      )
         throw failure('sent no valid listing; check --s3-endpoint', { isRefused: true })
       for (const fields of items)
         yield { key: fields['Key']!.slice(this.#prefix.length), sizeBytes: Number(fields['Size']), fields }

@@ -43,7 +43,10 @@ export type BackupComparison = {
 export type LogDamage = { readonly description: string; readonly reachIndex: LogIndex }
 
 /** Returns what a backup may have without being a reason to restore it instead. Earlier clusters are none. */
-export function toCovered({ cluster, replaces = {} }: SurvivorPosition, reachIndex: LogIndex): ClusterIndexes {
+export function toCovered(
+  { cluster, replaces = {} }: SurvivorPosition,
+  reachIndex: LogIndex,
+): ClusterIndexes {
   return { ...Object.fromEntries(Object.keys(replaces).map((one) => [one, Infinity])), [cluster]: reachIndex }
 }
 
@@ -61,7 +64,10 @@ function appendCommitted(log: LogStore, entries: readonly LogEntry[]): void {
 }
 
 /** Compares a survivor with the bucket. It changes neither. @throws `storage-failed` */
-export async function compareWithBucket(bucket: Bucket, survivor: SurvivorPosition): Promise<BackupComparison> {
+export async function compareWithBucket(
+  bucket: Bucket,
+  survivor: SurvivorPosition,
+): Promise<BackupComparison> {
   const { origin, cluster, appliedIndex, committedIndex } = survivor
   const listing = await listBucket(bucket)
   const records = listRecords(await readFencingRecords(bucket, origin))

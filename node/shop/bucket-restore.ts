@@ -241,7 +241,9 @@ class Restore {
       ({ key }) => (key.endsWith(plainSuffix) ? 'plain' : 'needed'),
     )
     if (plain.length > 0)
-      this.#notes.push('erasures from before encryption was turned on are repeated only if this history has them')
+      this.#notes.push(
+        'erasures from before encryption was turned on are repeated only if this history has them',
+      )
     await forEachConcurrently(
       Map.groupBy(needed, ({ from, through }) => `${from}-${through}`).values(),
       async (copies) => {
@@ -278,7 +280,8 @@ class Restore {
       this.#ports.storeImage(name, file)
       count += 1
     })
-    if (unusable.length > 0) this.#notes.push(`images that are not in use, and can't be read: ${unusable.length}`)
+    if (unusable.length > 0)
+      this.#notes.push(`images that are not in use, and can't be read: ${unusable.length}`)
     return count
   }
 
@@ -306,7 +309,12 @@ class Restore {
         if (!complete.has(backup.upload)) refuse(`${reader.locate(backup.key)} lacks a part`)
         // A long outage of the bucket leaves such a gap too, so it is no failure.
         const [{ index, atMs }, next] = [findReach(each, backup), each.full[position + 1]]
-        if (next !== undefined && index < next.changedIndex && (each.log.at(-1)?.from ?? 0) > index && each.log[0]!.from < next.changedIndex)
+        if (
+          next !== undefined &&
+          index < next.changedIndex &&
+          (each.log.at(-1)?.from ?? 0) > index &&
+          each.log[0]!.from < next.changedIndex
+        )
           this.#notes.push(
             `no time between ${formatInstant(atMs)} and ${formatInstant(next.changedAtMs)} can be restored: ${reader.locate(formatStem(each, 'log', { from: index + 1 }))}-* is missing`,
           )

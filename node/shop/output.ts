@@ -21,7 +21,9 @@ export function guardOutput({ smtp, post }: OutputPorts, getFence: () => Timelin
     (send: SendMail): SendMail =>
     async (mail) => {
       const refusal = await getFence().permit()
-      return refusal === null ? await send(mail) : { failedAt: 'connection', status: null, text: refusals[refusal] }
+      return refusal === null
+        ? await send(mail)
+        : { failedAt: 'connection', status: null, text: refusals[refusal] }
     }
   return {
     smtp() {

@@ -178,7 +178,9 @@ function startNewTimeline(
     tables.setClusterTimeMs(Math.max(tables.clusterTimeMs(), nowMs))
     tables.setCalendar(initialCalendar)
     const { cluster: parent, index, members } = summary
-    const replaced = mergeIndexes(listReplaced?.(tables.timelines.all()[0]?.parent ?? parent), { [parent]: index })
+    const replaced = mergeIndexes(listReplaced?.(tables.timelines.all()[0]?.parent ?? parent), {
+      [parent]: index,
+    })
     forkTimeline(tables, { id, parent, members, isCopy, isRecovery: false, replaces: replaced })
     tables.versions.skipTo(skipAhead(tables.versions.current().version, id))
     eraseRestored(tables, { users, orders }, beginning)

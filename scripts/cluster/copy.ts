@@ -3,14 +3,7 @@
 import { CliError } from '../../cli/errors.ts'
 import { restoreFlags, s3Flags } from '../../node/process/backup-flags.ts'
 import { parseCommandLine } from '../../node/process/command-line.ts'
-import {
-  ensureSecrets,
-  getNode,
-  newRecord,
-  readRecord,
-  withMoreNodes,
-  writeRecord,
-} from './directory.ts'
+import { ensureSecrets, getNode, newRecord, readRecord, withMoreNodes, writeRecord } from './directory.ts'
 import type { Options } from './options.ts'
 import { progress } from './progress.ts'
 

@@ -58,7 +58,8 @@ export function parseOptions(args: readonly string[], env: NodeJS.ProcessEnv = {
   if (copyOf !== null && (command.kind !== 'up' || values.currency !== undefined))
     throw new UsageError('--copy-of is only valid with up, and a copy keeps its currency')
   const passedOn = restoreOptions.filter((name) => values[name] !== undefined)
-  if (copyOf === null && passedOn.length > 0) throw new UsageError(`--${passedOn[0]} is only valid with --copy-of`)
+  if (copyOf === null && passedOn.length > 0)
+    throw new UsageError(`--${passedOn[0]} is only valid with --copy-of`)
   if (data === '') throw new UsageError('--data needs a directory')
   return {
     command,

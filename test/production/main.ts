@@ -145,7 +145,9 @@ const countMails = (to: string): number => smtp.mails.filter((mail) => mail.to =
 async function orderAndBackUp(host: Host): Promise<string> {
   const email = await placeOrder(shop)
   confirmedAtMs.set(email, performance.now())
-  await until('the bucket has the order', async () => /no change is waiting/.test(await host.run('souk status || true')))
+  await until('the bucket has the order', async () =>
+    /no change is waiting/.test(await host.run('souk status || true')),
+  )
   return email
 }
 
@@ -274,8 +276,13 @@ await step('The owner gets a test alert, and stores the recovery file', async ()
   await follow(b, 'Store the recovery file')
   await sh('install -m 644 b.root/home/admin/recovery-file home')
   const code = await b.run('tail -1 recovery-file')
-  assert.match(await callApi(c, 'POST', 'setup/recovery-file', { code }), /"id":"recovery"[^}]*"status":"done"/)
-  const { key } = (await Array.fromAsync(s3.open('shop').list('shops/'))).find((one) => one.key.includes('/part/'))!
+  assert.match(
+    await callApi(c, 'POST', 'setup/recovery-file', { code }),
+    /"id":"recovery"[^}]*"status":"done"/,
+  )
+  const { key } = (await Array.fromAsync(s3.open('shop').list('shops/'))).find((one) =>
+    one.key.includes('/part/'),
+  )!
   writeFileSync(join(directory, 'part.age'), (await s3.open('shop').get(key))!)
   assert.equal(await sh('age --decrypt --identity home/recovery-file part.age | head -c 7'), 'soukbak')
 })
@@ -337,7 +344,10 @@ await step('An old host that comes back after a restore stops, and sends nothing
     /was replaced/.test(await c.run('sudo souk status || true')),
   )
   assert.equal(countMails(email), 0)
-  assert.deepEqual((await listKeys()).filter((key) => key.includes(`/${old}/`)), before)
+  assert.deepEqual(
+    (await listKeys()).filter((key) => key.includes(`/${old}/`)),
+    before,
+  )
   await sh(`ip -n c route flush type blackhole`)
   await c.run('sudo systemctl stop souk && sudo mv /var/lib/souk /var/lib/souk.old')
   await joinOthers(await a.run('sudo souk token create'), [c])

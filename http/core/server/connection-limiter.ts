@@ -75,7 +75,8 @@ export class ConnectionLimiter {
     }
     this.#holders.set(key, holder)
     holder.count += 1
-    const isOperator = loopbackAddresses.includes(remoteAddress) && this.#ofOperator.size < operatorConnectionsMax
+    const isOperator =
+      loopbackAddresses.includes(remoteAddress) && this.#ofOperator.size < operatorConnectionsMax
     // A proxy's connection carries the requests of many shoppers.
     if (!isProxy) (isOperator ? this.#ofOperator : holder.closable).add(socket)
     this.#open.add(socket)

@@ -28,7 +28,10 @@ type Action = (visit: AdminVisit, form: FormValues) => Promise<void>
 const actions: { readonly [name: string]: readonly [done: string, run: Action] } = {
   skip: [msg('Step skipped.'), ({ shop }, form) => setSkipped(shop, readStep(form), true)],
   unskip: [msg('Step reopened.'), ({ shop }, form) => setSkipped(shop, readStep(form), false)],
-  'recovery-file': [msg('Recovery file confirmed.'), ({ shop }, { code = '' }) => confirmRecoveryFile(shop, code)],
+  'recovery-file': [
+    msg('Recovery file confirmed.'),
+    ({ shop }, { code = '' }) => confirmRecoveryFile(shop, code),
+  ],
   'remove-sample': [
     msg('Sample content removed.'),
     ({ shop, staff }) => removeSample(shop, partsExceptRates, staff.name),
@@ -60,7 +63,14 @@ function actionsHtml({ id, status, title }: Step, { sample }: Checklist, from: s
         ]
       : []),
     id === 'recovery'
-      ? html`<input name="code" size="10" required autocomplete="off" placeholder="0000-0000" aria-label="${t('Code')}" />
+      ? html`<input
+            name="code"
+            size="10"
+            required
+            autocomplete="off"
+            placeholder="0000-0000"
+            aria-label="${t('Code')}"
+          />
           ${button('recovery-file', t('Confirm'), '')}`
       : '',
     isSkippable(id) ? button('skip', t('Skip'), 'link') : '',

@@ -26,7 +26,10 @@ export function checkRecoveryFile({ node, readRecoveryCode }: AppContext): strin
 }
 
 /** Records that the file with this code is stored. @throws `invalid-request`, and like a setting's write */
-export async function confirmRecoveryFile({ node, readRecoveryCode }: AppContext, typed: string): Promise<void> {
+export async function confirmRecoveryFile(
+  { node, readRecoveryCode }: AppContext,
+  typed: string,
+): Promise<void> {
   const code = readRecoveryCode()
   const normalize = (text: string): string => text.toUpperCase().replace(/^.*:/, '').replaceAll(/\W/g, '')
   if (code === null || normalize(typed) !== normalize(code))

@@ -81,7 +81,9 @@ export const backupModule = defineModule({
     if (continuous !== null) watchBucket(core, continuous.bucket)
     const guarded = continuous && { ...continuous, bucket: guardBucket(core, continuous.bucket) }
     const bucketWriter =
-      guarded === null ? {} : new BucketWriter({ ...core, ...services, ...guarded, backups, backupDamage, progress })
+      guarded === null
+        ? {}
+        : new BucketWriter({ ...core, ...services, ...guarded, backups, backupDamage, progress })
     return { backups, backupDamage, backupScheduler, beacons, bucketProgress: progress, bucketWriter }
   },
 })

@@ -31,7 +31,11 @@ const unrecordedMessage =
 const recordRetryDelayMs = 30_000
 
 /** What a backup file holds: the log of `cluster`, of the shop `origin`, through `index`. */
-export type BackupLabel = { readonly origin: ClusterId; readonly cluster: ClusterId; readonly index: LogIndex }
+export type BackupLabel = {
+  readonly origin: ClusterId
+  readonly cluster: ClusterId
+  readonly index: LogIndex
+}
 
 /** Which files stay. Only those of the shop `origin` that end within `covered` are ever deleted. */
 export type FileRetention = Required<Pick<ScheduleSettings, 'keep' | 'keepDays'>> & {
@@ -130,7 +134,9 @@ export class BackupScheduler {
   listAbandoned(): string[] {
     const { members, failureDetector } = this.#context
     const reports = members.list().map(({ id }) => backupHeartbeat.read(failureDetector.get(id) ?? {}))
-    const newest = reports.toSorted((one, other) => (one.backups?.newestAtMs ?? 0) - (other.backups?.newestAtMs ?? 0))
+    const newest = reports.toSorted(
+      (one, other) => (one.backups?.newestAtMs ?? 0) - (other.backups?.newestAtMs ?? 0),
+    )
     return newest.at(-1)?.abandonedFiles ?? []
   }
 
@@ -226,7 +232,11 @@ export class BackupScheduler {
     const { timelines } = stores.shop
     // Only a member takes backups, and a member knows its cluster.
     const cluster = stores.shop.clusterId()!
-    const sizeBytes = await storage.write(atMs, pieces, () => ({ origin: timelines.origin()!, cluster, index }))
+    const sizeBytes = await storage.write(atMs, pieces, () => ({
+      origin: timelines.origin()!,
+      cluster,
+      index,
+    }))
     this.#newestAtMs = atMs
     if (damage !== null) backupDamage.markRepaired(damage)
     metrics.add('backups_taken_total')

@@ -64,7 +64,10 @@ export class CertificateService {
   async replace(): Promise<number> {
     const { settings, clusterTime } = this.#options
     if (this.#renewers.size === 0)
-      throw new SoukError('conflict', 'this node orders no certificates; replace --tls-cert-file, or your proxy’s')
+      throw new SoukError(
+        'conflict',
+        'this node orders no certificates; replace --tls-cert-file, or your proxy’s',
+      )
     const withdrawnAtMs = clusterTime.calendarMs()
     await settings.update(acmeSetting, ({ entries }) => ({
       account: null,
@@ -80,7 +83,9 @@ export class CertificateService {
   /** Returns the certificate to serve for a name, even if it has expired, or null if there is none. */
   current(name = this.#options.https?.name ?? ''): Certificate | null {
     const source = this.#options.https?.source
-    return source !== undefined && 'own' in source ? source.own() : (this.#renewers.get(name)?.current() ?? null)
+    return source !== undefined && 'own' in source
+      ? source.own()
+      : (this.#renewers.get(name)?.current() ?? null)
   }
 
   /** Returns the key authorization for an HTTP-01 token (RFC 8555, section 8.1), or null. It needs no knowledge of the order. */

@@ -42,7 +42,8 @@ function isBadRecipient(status: number, text: string): boolean {
 
 /** Returns why an SMTP transaction failed, or null if it succeeded. */
 export function classifyResponse({ failedAt, status, text }: SmtpResponse): MailProblem | null {
-  if (failedAt === null || failedAt === 'copy' || failedAt === 'connection' || failedAt === 'tls') return failedAt
+  if (failedAt === null || failedAt === 'copy' || failedAt === 'connection' || failedAt === 'tls')
+    return failedAt
   // RFC 3207 and RFC 4954: the server wants TLS first, whatever the password is.
   if (status === 538 || (status === 530 && /STARTTLS/i.test(text))) return 'tls'
   const sessionProblem = sessionProblems[status ?? 0]

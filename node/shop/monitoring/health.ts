@@ -396,7 +396,10 @@ function findCertificateIssue({ certificate = null, self }: HealthInput): Health
 function findAliasIssue({ aliases = [] }: HealthInput): HealthIssue | null {
   const failing = aliases.filter(({ error }) => error !== null)
   if (failing.length === 0) return null
-  const names = formatList(failing.flatMap((alias) => alias.names), 'and')
+  const names = formatList(
+    failing.flatMap((alias) => alias.names),
+    'and',
+  )
   return {
     kind: 'alias',
     nodes: [],

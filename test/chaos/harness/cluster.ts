@@ -121,7 +121,12 @@ export class ChaosCluster {
     // With the members' secret, a restore on it would stop them.
     const secretFile = `${this.#secretFile}-${this.#nextIndex}`
     writeFileSync(secretFile, `k1:${randomBytes(secretBytes).toString('base64')}\n`)
-    return await this.#newHost({ add: () => undefined, nowMs: () => 0 }, this.outsiders, environment, secretFile)
+    return await this.#newHost(
+      { add: () => undefined, nowMs: () => 0 },
+      this.outsiders,
+      environment,
+      secretFile,
+    )
   }
 
   /** Starts `count` nodes, and waits until the cluster is healthy. Only members get `environment`. */

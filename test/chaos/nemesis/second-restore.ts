@@ -53,7 +53,14 @@ function probeHost({ name, url }: Host, token: string): TimelineProbe {
 }
 
 async function restoreAndStart(host: Host, file: string): Promise<void> {
-  await promisify(execFile)(process.execPath, [findEntry(), 'restore', file, '--data', host.dataDirectory, '--take-over'])
+  await promisify(execFile)(process.execPath, [
+    findEntry(),
+    'restore',
+    file,
+    '--data',
+    host.dataDirectory,
+    '--take-over',
+  ])
   await host.launch([host.p2p])
   await host.ready()
 }

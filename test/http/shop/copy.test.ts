@@ -10,12 +10,16 @@ import { AdminClient } from '../admin-client.ts'
 test('a copy has a banner and no sitemap, is not indexed, runs no snippet, and offers no online payment', async () => {
   const http = { publicUrl: 'https://shop.example', paymentUrl: 'https://pay.example/' }
   const { app } = await stockedShop({ http })
-  await putSnippets(app, [{ html: '<script src="https://a.example/t.js"></script>', origins: ['https://a.example'] }])
+  await putSnippets(app, [
+    { html: '<script src="https://a.example/t.js"></script>', origins: ['https://a.example'] },
+  ])
   const headers = (await AdminClient.at(app)).headers()
   const look = async () => {
     const { text } = await fetchFrom(app, '/products/lamp')
     return {
-      hasBanner: [text, (await fetchFrom(app, '/admin', { headers })).text].map((page) => page.includes('copy-banner')),
+      hasBanner: [text, (await fetchFrom(app, '/admin', { headers })).text].map((page) =>
+        page.includes('copy-banner'),
+      ),
       isIndexed: !text.includes('noindex'),
       hasSitemap: (await fetchFrom(app, '/robots.txt')).text.includes('Sitemap'),
       hasSnippet: text.includes('a.example/t.js'),
@@ -26,7 +30,9 @@ test('a copy has a banner and no sitemap, is not indexed, runs no snippet, and o
   expect(await look()).toEqual({ ...live, hasBanner: [false, false], methods: ['online'] })
   // A member that joins a copy learns that after its start, when it may have cached pages.
   const [id, parent] = ['7', '1'].map((digit) => digit.repeat(32)) as [ClusterId, ClusterId]
-  app.host.stores.shop.transaction((tables) => forkTimeline(tables, { id, parent, members: [], isCopy: true }))
+  app.host.stores.shop.transaction((tables) =>
+    forkTimeline(tables, { id, parent, members: [], isCopy: true }),
+  )
   const copy = { isIndexed: false, hasSitemap: false, hasSnippet: false }
   expect(await look()).toEqual({ ...copy, hasBanner: [true, true], methods: [] })
 })

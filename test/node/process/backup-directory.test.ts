@@ -47,8 +47,12 @@ test('a backup is written atomically and is owner-only', async () => {
   }
   await other.write(noon + 1_000, looking(), label(origin))
   expect(names).toEqual(['shop-000001-20260131T120000Z-aaaaaaaa-aaaaaaaa-7.backup', 'unfinished-n2.part'])
-  expect(readFileSync(join(path, 'shop-000001-20260131T120000Z-aaaaaaaa-aaaaaaaa-7.backup'), 'utf8')).toBe('abc')
-  expect(statSync(join(path, 'shop-000001-20260131T120000Z-aaaaaaaa-aaaaaaaa-7.backup')).mode & 0o777).toBe(0o600)
+  expect(readFileSync(join(path, 'shop-000001-20260131T120000Z-aaaaaaaa-aaaaaaaa-7.backup'), 'utf8')).toBe(
+    'abc',
+  )
+  expect(statSync(join(path, 'shop-000001-20260131T120000Z-aaaaaaaa-aaaaaaaa-7.backup')).mode & 0o777).toBe(
+    0o600,
+  )
   // A file left by a crash does no harm, and other files are not touched.
   writeFileSync(join(path, 'unfinished-n1.part'), 'x')
   writeFileSync(join(path, 'notes.txt'), 'x')
@@ -104,7 +108,8 @@ test('a shop deletes neither the backups of another shop nor those of 1.0.0-rc.1
 test('the first file of each recent day stays too', async () => {
   const path = temporaryDirectory()
   const directory = open(path, 'n1')
-  for (const days of [3.1, 2.1, 2, 1, 0.1, 0]) await directory.write(noon - days * dayMs, pieces('x'), label(origin))
+  for (const days of [3.1, 2.1, 2, 1, 0.1, 0])
+    await directory.write(noon - days * dayMs, pieces('x'), label(origin))
   await directory.prune(retain(1, { keepDays: 2 }))
   expect(readdirSync(path).map((name) => Number(name.split('-')[1]))).toEqual([2, 4, 5, 6])
 })

@@ -11,7 +11,11 @@ import { expect, onTestFinished, test } from 'vitest'
 import { BackupDirectory } from '../../../node/process/backup-directory.ts'
 import { BackupKey, createBackupKey, toPlainSize } from '../../../node/process/backup-key.ts'
 import { encryptBucket } from '../../../node/process/encrypted-bucket.ts'
-import { formatRecoveryFile, readRecoveryCode, readRecoveryFile } from '../../../node/process/recovery-file.ts'
+import {
+  formatRecoveryFile,
+  readRecoveryCode,
+  readRecoveryFile,
+} from '../../../node/process/recovery-file.ts'
 import { checkEncryption, listBucket, listObjects } from '../../../node/shop/backup/bucket/keys.ts'
 import { listCompleteBackups } from '../../../node/shop/backup/bucket/retention.ts'
 import { SoukError } from '../../../node/util/errors.ts'
@@ -36,17 +40,22 @@ function save(text: string): string {
   return path
 }
 
-test('age and Souk read each other’s files, with the recovery file as the identity', needs(program('age')), async () => {
-  const identity = ['--identity', save(formatRecoveryFile(settings))]
-  for (const sizeBytes of [0, 1, 65_536, 65_537, 1_200_000]) {
-    const plain = randomBytes(sizeBytes)
-    const own = await buffer(key.encrypt([plain]))
-    expect(toPlainSize(own.byteLength)).toBe(sizeBytes)
-    const run = (flag: string, input: Buffer) => execFileSync('age', [flag, ...identity], { input, maxBuffer: 2e6 })
-    expect(run('--decrypt', own).equals(plain)).toBe(true)
-    expect((await buffer(key.decrypt([run('--encrypt', plain)]))).equals(plain)).toBe(true)
-  }
-})
+test(
+  'age and Souk read each other’s files, with the recovery file as the identity',
+  needs(program('age')),
+  async () => {
+    const identity = ['--identity', save(formatRecoveryFile(settings))]
+    for (const sizeBytes of [0, 1, 65_536, 65_537, 1_200_000]) {
+      const plain = randomBytes(sizeBytes)
+      const own = await buffer(key.encrypt([plain]))
+      expect(toPlainSize(own.byteLength)).toBe(sizeBytes)
+      const run = (flag: string, input: Buffer) =>
+        execFileSync('age', [flag, ...identity], { input, maxBuffer: 2e6 })
+      expect(run('--decrypt', own).equals(plain)).toBe(true)
+      expect((await buffer(key.decrypt([run('--encrypt', plain)]))).equals(plain)).toBe(true)
+    }
+  },
+)
 
 test('damage and another key are refused, and an error of the input stays what it is', async () => {
   const file = await buffer(key.encrypt([randomBytes(100_000)]))
@@ -99,7 +108,9 @@ test('a bucket restores only with its key, and with a key nothing that somebody 
 test('a recovery file survives an editor, but no change, and has a new code for a new secret', () => {
   const text = formatRecoveryFile(settings)
   expect(readRecoveryFile(save(`\uFEFF\n${text.replaceAll('\n', '\r\n')}`))).toEqual(settings)
-  expect(() => readRecoveryFile(save(text.replace(/^# SOUK_SECRET.*\n/m, '')))).toThrow('changed or cut short')
+  expect(() => readRecoveryFile(save(text.replace(/^# SOUK_SECRET.*\n/m, '')))).toThrow(
+    'changed or cut short',
+  )
   const readCode = (more: object) => readRecoveryCode(save(formatRecoveryFile({ ...settings, ...more })))
   expect(readCode({ SOUK_LOG_LEVEL: 'debug' })).toBe(readCode({}))
   for (const name of ['SOUK_SMTP_URL_FILE', 'SOUK_S3_ENDPOINT', 'SOUK_BACKUP_TO'])

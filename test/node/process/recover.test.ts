@@ -302,7 +302,11 @@ describe('an interrupted recovery', () => {
     // The resumed recovery must keep the cluster id of the first attempt.
     const bytes = (size: number): Uint8Array => new Uint8Array(size).fill(9)
     const stores = openForRecovery(application, directory)
-    const said = await runRecovery(stores, { confirm: confirmation, copy: false }, { ...ports, random: { bytes } as unknown as Random })
+    const said = await runRecovery(
+      stores,
+      { confirm: confirmation, copy: false },
+      { ...ports, random: { bytes } as unknown as Random },
+    )
     stores.close()
     expect(said).toContain(recovered)
     expect(said.match(/^Order .*/gm)).toEqual([`Order S-000002 is now ${newNumber}.`])
@@ -324,9 +328,9 @@ describe('a non-voter that survived', () => {
     const said = await attempt(directory, confirmation)
     expect(said).toContain('THIS NODE WAS NOT A VOTER')
     expect(said).toContain(`repeat with --confirm ${confirmation}-without-orders`)
-    expect(await attempt(directory, `${confirmation}-without-orders`, crashAt('rebindShop', 'after'))).toContain(
-      'killed',
-    )
+    expect(
+      await attempt(directory, `${confirmation}-without-orders`, crashAt('rebindShop', 'after')),
+    ).toContain('killed')
     expect(await attempt(directory, `${confirmation}-without-orders`)).toContain('recovered')
     const state = readState(directory)
     expect([state.orders, state.catalog, state.applied]).toEqual([

@@ -173,19 +173,34 @@ test(
   },
 )
 
-test('an alias has a certificate and redirects, and a command replaces all certificates', withPebble, async () => {
-  const site = await createAcmeSite('shop.test')
-  const [host] = site.hosts
-  const alias = 'www.shop.test'
-  site.env['TEST_ADDRESSES'] = host.address
-  for (const name of [site.name, alias]) site.pebble.setAddresses(name, [host.address])
-  host.start('--expect=1', `--alias=${alias}`)
-  await until('the alias has a certificate', async () => (await host.status())?.aliases[0]?.expiresAt)
-  await site.waitForPort(host)
-  const getAlias = () => site.get(host.address, { servername: alias, path: '/a?b=1', headers: { host: `WWW.shop.test:${site.port}` } })
-  const listSerials = async () => [(await site.get(host.address)).serial, (await getAlias()).serial]
-  expect(await getAlias()).toMatchObject({ status: 308, headers: { location: `https://shop.test:${site.port}/a?b=1` } })
-  const before = await listSerials()
-  expect(await site.souk('certificate', 'replace')).toMatchObject({ code: 0, stdout: expect.stringContaining(alias) })
-  expect(new Set([...before, ...(await listSerials())]).size).toBe(4)
-})
+test(
+  'an alias has a certificate and redirects, and a command replaces all certificates',
+  withPebble,
+  async () => {
+    const site = await createAcmeSite('shop.test')
+    const [host] = site.hosts
+    const alias = 'www.shop.test'
+    site.env['TEST_ADDRESSES'] = host.address
+    for (const name of [site.name, alias]) site.pebble.setAddresses(name, [host.address])
+    host.start('--expect=1', `--alias=${alias}`)
+    await until('the alias has a certificate', async () => (await host.status())?.aliases[0]?.expiresAt)
+    await site.waitForPort(host)
+    const getAlias = () =>
+      site.get(host.address, {
+        servername: alias,
+        path: '/a?b=1',
+        headers: { host: `WWW.shop.test:${site.port}` },
+      })
+    const listSerials = async () => [(await site.get(host.address)).serial, (await getAlias()).serial]
+    expect(await getAlias()).toMatchObject({
+      status: 308,
+      headers: { location: `https://shop.test:${site.port}/a?b=1` },
+    })
+    const before = await listSerials()
+    expect(await site.souk('certificate', 'replace')).toMatchObject({
+      code: 0,
+      stdout: expect.stringContaining(alias),
+    })
+    expect(new Set([...before, ...(await listSerials())]).size).toBe(4)
+  },
+)

@@ -177,8 +177,12 @@ for (const kind of s3Kinds)
         })
         const bucket = openBucket({ ...server.flags, backupTo: env.SOUK_BACKUP_TO })
         // The listing of versions has more than one page.
-        await forEachConcurrently(Array(1_100).keys(), (number) => bucket.put(`shops/0/${number}`, Buffer.of(1)))
-        const objects = (await Array.fromAsync(bucket.list('shops/'))).filter(({ key }) => !key.startsWith('shops/0/'))
+        await forEachConcurrently(Array(1_100).keys(), (number) =>
+          bucket.put(`shops/0/${number}`, Buffer.of(1)),
+        )
+        const objects = (await Array.fromAsync(bucket.list('shops/'))).filter(
+          ({ key }) => !key.startsWith('shops/0/'),
+        )
         for (const { key } of objects) {
           expect(Buffer.from((await bucket.get(key))!).toString('latin1', 0, 18)).toBe('age-encryption.org')
           if (key.includes('/log/')) await bucket.put(key, Buffer.from('overwritten'))
@@ -186,7 +190,10 @@ for (const kind of s3Kinds)
         }
         const args = [env.SOUK_BACKUP_TO, ...server.args, '--backup-key-file', keyFile]
         expect(await souk('backup', 'verify', ...args)).toMatchObject({ code: 1 })
-        expect(await souk('restore', ...args)).toMatchObject({ code: 0, stdout: expect.stringContaining('orders: 2,') })
+        expect(await souk('restore', ...args)).toMatchObject({
+          code: 0,
+          stdout: expect.stringContaining('orders: 2,'),
+        })
       })
 
     test('the launcher starts a copy beside the shop, and backups with more orders go only by name', async () => {
@@ -196,15 +203,20 @@ for (const kind of s3Kinds)
         const [data, file] = [join(cluster.directory, 'n1'), join(temporaryDirectory(), 'shop.backup')]
         await api.putProduct('n1', 'lamp', 1_000)
         await until('the first full backup exists', async () => (await readBackup(cluster)).copiedAt)
-        const download = await fetch(cluster.url('n1', '/api/admin/backup'), { headers: cluster.adminHeaders() })
+        const download = await fetch(cluster.url('n1', '/api/admin/backup'), {
+          headers: cluster.adminHeaders(),
+        })
         writeFileSync(file, await download.bytes())
         const number = await sell(cluster, api)
         await withCluster({ nodes: 1, env }, async (copy) => {
           await copy.command('up', '3', '--fresh', '--copy-of', env.SOUK_BACKUP_TO)
           expect(await listNumbers(copy, new ApiClient(copy, nodes))).toEqual([number])
-          for (const node of nodes) expect(await (await fetch(copy.url(node, '/'))).text()).toContain('copy-banner')
+          for (const node of nodes)
+            expect(await (await fetch(copy.url(node, '/'))).text()).toContain('copy-banner')
         })
-        const [{ cluster: old }, ...others] = (await listBucket(server.open('copied'))).timelines as [StoredTimeline]
+        const [{ cluster: old }, ...others] = (await listBucket(server.open('copied'))).timelines as [
+          StoredTimeline,
+        ]
         expect(others).toEqual([])
 
         await cluster.crash('n1')
@@ -212,7 +224,9 @@ for (const kind of s3Kinds)
         expect(await souk('restore', file, '--data', data, '--take-over')).toMatchObject({ code: 0 })
         await cluster.command('up', '1')
         await until('the status names the old cluster', async () =>
-          (await (await fetch(cluster.url('n1', '/api/cluster'))).text()).includes(`backups of cluster ${old}`),
+          (await (await fetch(cluster.url('n1', '/api/cluster'))).text()).includes(
+            `backups of cluster ${old}`,
+          ),
         )
         await sell(cluster, api)
         const args = ['--backup-to', env.SOUK_BACKUP_TO, '--url', cluster.url('n1', ''), ...server.args]
@@ -221,7 +235,9 @@ for (const kind of s3Kinds)
         expect(await souk('backup', 'discard', live.cluster, ...args, '--yes')).toMatchObject({ code: 1 })
         expect(await discard()).toMatchObject({ code: 3, stderr: expect.stringContaining(`  ${number}  `) })
         expect(await discard('--yes')).toMatchObject({ code: 0 })
-        expect((await listBucket(server.open('copied'))).timelines.map((one) => one.cluster)).not.toContain(old)
+        expect((await listBucket(server.open('copied'))).timelines.map((one) => one.cluster)).not.toContain(
+          old,
+        )
       })
     })
 

@@ -29,7 +29,13 @@ test.for(frozenReleases)('the data directory of $version is read', needs(history
     const directory = join(cluster.directory, 'n1')
     await cluster.crash('n1')
     rmSync(directory, { recursive: true })
-    const restored = await runProgram(join(old, 'scripts/souk'), ['restore', path, '--data', directory, '--take-over'])
+    const restored = await runProgram(join(old, 'scripts/souk'), [
+      'restore',
+      path,
+      '--data',
+      directory,
+      '--take-over',
+    ])
     expect(restored).toMatchObject({ code: 0 })
     await cluster.command('up', '1')
     const write = { route: 'POST /api/admin/redirects', json: { path: '/newest', target: '/' } }

@@ -59,7 +59,9 @@ async function checkLive(cluster: SimulatedCluster, bucket: SimBucket, after: st
   await cluster.runFor(observationMs)
   if (cluster.up.length < cluster.hosts.length) return [`P28: the live shop has stopped after ${after}`]
   await sell(cluster)
-  const hasSent = await cluster.until(() => ['an e-mail', 'a webhook'].every((one) => listOutput().includes(one)))
+  const hasSent = await cluster.until(() =>
+    ['an e-mail', 'a webhook'].every((one) => listOutput().includes(one)),
+  )
   return hasSent ? [] : [`P28: the live shop sends nothing after ${after}`]
 }
 
@@ -153,7 +155,9 @@ const blindRecovery: Rescue = async (seed) => {
   const kept = await restore(bucket, { cluster: old }).catch(() => null)
   if (!kept?.shop.orders.get(id)) return ['P28: the last copy of an order was deleted']
   const { troubles } = survivor.api.cluster.view().condition
-  return troubles.some(({ kind }) => kind === 'backup-abandoned') ? [] : ['P28: nobody is told of a lost order']
+  return troubles.some(({ kind }) => kind === 'backup-abandoned')
+    ? []
+    : ['P28: nobody is told of a lost order']
 }
 
 /** Every rescue, by name. */

@@ -45,7 +45,8 @@ export class SimBucket implements Bucket {
   }
 
   async delete(key: string): Promise<void> {
-    if (!this.canDelete) throw new SoukError('storage-failed', 'the bucket refused a deletion', { isRefused: true })
+    if (!this.canDelete)
+      throw new SoukError('storage-failed', 'the bucket refused a deletion', { isRefused: true })
     this.objects.delete(key)
     this.writes.push(`delete ${key}`)
   }

@@ -88,9 +88,13 @@ export const clusterRoutes = [
   }),
   administrator('system').post('/api/admin/cluster/certificate-replacement', {
     summary: 'Order new certificates, with new keys and a new account, before they are due',
-    responses: { 200: z.object({ requestedAt: z.iso.datetime().describe('Each `renewsAt` passes it when done') }) },
+    responses: {
+      200: z.object({ requestedAt: z.iso.datetime().describe('Each `renewsAt` passes it when done') }),
+    },
     problems: ['conflict', 'no-primary', 'outcome-unknown'],
-    handler: async ({ shop }) => ({ requestedAt: new Date(await shop.node.certificates.replace()).toISOString() }),
+    handler: async ({ shop }) => ({
+      requestedAt: new Date(await shop.node.certificates.replace()).toISOString(),
+    }),
   }),
   administrator('system').post('/api/admin/cluster/clock-confirmation', {
     summary:

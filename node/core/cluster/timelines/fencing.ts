@@ -75,7 +75,8 @@ export class TimelineFence {
   /** Emits `replaced` if the record is authentic and names this cluster. It may come from anywhere. */
   observe(record: FencingRecord): void {
     const own = this.#options.stores.log.identity().clusterId
-    if (this.#isReplaced || own === null || !record.replaces.includes(own) || !this.isAuthentic(record)) return
+    if (this.#isReplaced || own === null || !record.replaces.includes(own) || !this.isAuthentic(record))
+      return
     this.#isReplaced = true
     this.replaced.emit(
       `cluster ${own} was replaced: cluster ${record.cluster} has taken over, by a restore or a recovery. ` +

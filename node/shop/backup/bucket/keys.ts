@@ -79,7 +79,9 @@ export function isFencingKey(key: string): boolean {
 /** Returns why an object's encryption is not the reader's, or null if it is. */
 export function describeEncryption(key: string): string | null {
   if (key.endsWith(plainSuffix)) return 'is not encrypted, so it is read only without --backup-key-file'
-  return key.endsWith('.age') ? 'is encrypted with a key that was not given; use the shop’s recovery file' : null
+  return key.endsWith('.age')
+    ? 'is encrypted with a key that was not given; use the shop’s recovery file'
+    : null
 }
 
 /**
@@ -128,7 +130,8 @@ export async function listBucket(bucket: Bucket): Promise<Listing> {
     ]
     // rclone lists an upload that is in progress, but does not serve it.
     const isReadable = describeEncryption(key) === null
-    const storedBytes = sizeBytes === Number(size) || !isReadable ? sizeBytes : (await bucket.get(key))?.byteLength
+    const storedBytes =
+      sizeBytes === Number(size) || !isReadable ? sizeBytes : (await bucket.get(key))?.byteLength
     if (storedBytes === undefined) continue
     const object = { key, isWhole: isReadable && storedBytes === Number(size) }
     if (name !== undefined) {

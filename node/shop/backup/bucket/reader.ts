@@ -2,7 +2,13 @@ import type { ClusterIndexes } from '../../../core/cluster/timelines/timeline.ts
 import { formatInstant } from '../../../core/log/outcome.ts'
 import type { FencingRecord } from '../../../core/network/handshake.ts'
 import { SoukError } from '../../../util/errors.ts'
-import { describeEncryption, matchesKey, type Listing, type StoredObject, type StoredTimeline } from './keys.ts'
+import {
+  describeEncryption,
+  matchesKey,
+  type Listing,
+  type StoredObject,
+  type StoredTimeline,
+} from './keys.ts'
 import type { Bucket } from './port.ts'
 import { findSpan } from './retention.ts'
 

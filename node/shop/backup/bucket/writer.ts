@@ -19,7 +19,14 @@ import { LogShipper } from './log-shipper.ts'
 import { computeEntryCrc } from './objects.ts'
 import { forEachConcurrently, isRefused } from './port.ts'
 import type { Task } from './progress.ts'
-import { findExpired, findExpiredImages, findReach, isAbandoned, listCompleteBackups, segmentsMax } from './retention.ts'
+import {
+  findExpired,
+  findExpiredImages,
+  findReach,
+  isAbandoned,
+  listCompleteBackups,
+  segmentsMax,
+} from './retention.ts'
 import { BucketVerifier } from './verifier.ts'
 
 const tickMs = 1_000
@@ -227,7 +234,8 @@ export class BucketWriter {
       const ageMs = getTrustedMs(clusterTime) - base.atMs
       // If the key can't delete, a lifecycle rule does, which would also delete an idle shop's only backup.
       const isExpiring = !this.#canDelete && ageMs >= dayMs
-      const hasChanged = isExpiring || stores.shop.lastChange().index > base.index || progress.cartsChangedAtMs > base.atMs
+      const hasChanged =
+        isExpiring || stores.shop.lastChange().index > base.index || progress.cartsChangedAtMs > base.atMs
       // A backup that a wrong clock dated in the future must not delay the later ones.
       if (!hasChanged || (ageMs < everyMs && ageMs > -clockToleranceMs)) return
     }
@@ -242,7 +250,15 @@ export class BucketWriter {
     if (listing === null) return
     const { own, others, images } = listing
     const { replaces } = stores.shop.timelines.current() ?? {}
-    const expired = findExpired({ own, others, replaces, keep, keepDays, everyMs, nowMs: getTrustedMs(clusterTime) })
+    const expired = findExpired({
+      own,
+      others,
+      replaces,
+      keep,
+      keepDays,
+      everyMs,
+      nowMs: getTrustedMs(clusterTime),
+    })
     const manifests = [own, ...others].flatMap(({ full }) => full)
     const { old = [], kept = [] } = Object.groupBy(manifests, (manifest) =>
       expired.delete(manifest) ? 'old' : 'kept',
@@ -256,7 +272,10 @@ export class BucketWriter {
     } catch (error) {
       if (!isRefused(error)) throw error
       if (this.#canDelete)
-        logger.warn({}, 'the bucket’s key can’t delete, so old backups stay until its lifecycle rule expires them')
+        logger.warn(
+          {},
+          'the bucket’s key can’t delete, so old backups stay until its lifecycle rule expires them',
+        )
       this.#canDelete = false
     }
     if (this.#unpruned === listing) this.#unpruned = null

@@ -21,7 +21,13 @@ function createNode() {
   const connect = (remoteAddress: string, count: number): (() => number) => {
     let closed = 0
     for (let index = 0; index < count; index += 1) {
-      const socket = { remoteAddress, bytesRead: 0, bytesWritten: 0, writableLength: 0, destroy: () => (closed += 1) }
+      const socket = {
+        remoteAddress,
+        bytesRead: 0,
+        bytesWritten: 0,
+        writableLength: 0,
+        destroy: () => (closed += 1),
+      }
       limiter.add(Object.assign(new EventEmitter(), socket) as unknown as Socket)
     }
     return () => count - closed
@@ -41,10 +47,13 @@ test('ten addresses with 1,000 connections each make room for everybody else, an
   expect(warnings[0]).toMatchObject({ address: expect.stringMatching(/^192\.0\.2\./) })
 })
 
-test.each(['127.0.0.1', '::1'])('the operator at %s keeps its connections beside a full proxy and a crowd', (own) => {
-  const { limiter, connect } = createNode()
-  const ofProxy = connect(proxy, connectionsMax)
-  const operator = connect(own, 6)
-  for (let index = 0; index < 250; index += 1) connect(`192.0.2.${index}`, 1)
-  expect([operator(), ofProxy(), limiter.size]).toEqual([6, connectionsMax - 100, connectionsMax])
-})
+test.each(['127.0.0.1', '::1'])(
+  'the operator at %s keeps its connections beside a full proxy and a crowd',
+  (own) => {
+    const { limiter, connect } = createNode()
+    const ofProxy = connect(proxy, connectionsMax)
+    const operator = connect(own, 6)
+    for (let index = 0; index < 250; index += 1) connect(`192.0.2.${index}`, 1)
+    expect([operator(), ofProxy(), limiter.size]).toEqual([6, connectionsMax - 100, connectionsMax])
+  },
+)

@@ -187,7 +187,8 @@ test('the dashboard asks for the recovery file until its code is entered, and ag
   const { app } = await startShop({ http: { readRecoveryCode: () => current } })
   const clerk = await AdminClient.at(app)
   const readDashboard = async () => (await fetchFrom(app, '/admin', { headers: clerk.headers() })).text
-  const post = (path: string, json: object) => fetchFrom(app, `/api/admin/setup/${path}`, { headers: asAdmin, json })
+  const post = (path: string, json: object) =>
+    fetchFrom(app, `/api/admin/setup/${path}`, { headers: asAdmin, json })
   expect((await post('skip', { step: 'recovery', skipped: true })).status).toBe(400)
   expect((await post('recovery-file', { code: 'ABCD-0124' })).status).toBe(400)
   expect(await readDashboard()).toContain('Without it, no backup can be restored')

@@ -53,7 +53,10 @@ test('entries that an isolated primary never committed give way to those of the 
   const { cluster, bucket } = await startShop(3)
   const survivor = cluster.primary!
   const lastIndex = survivor.stores.log.lastIndex()
-  cluster.network.partition([[survivor.id], cluster.hosts.flatMap((host) => (host === survivor ? [] : host.id))])
+  cluster.network.partition([
+    [survivor.id],
+    cluster.hosts.flatMap((host) => (host === survivor ? [] : host.id)),
+  ])
   changeCatalog(survivor).catch(() => null)
   await cluster.waitFor('it has appended an entry', () => survivor.stores.log.lastIndex() > lastIndex)
   survivor.kill()

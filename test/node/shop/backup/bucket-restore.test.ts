@@ -253,7 +253,8 @@ test('neither a planted backup nor a damaged image that is not in use blocks a r
   await sellAndCopy(cluster)
   const { origin, cluster: id } = (await listBucket(bucket)).timelines[0]!
   const bytes = Buffer.from('planted')
-  const plant = (stem: string) => bucket.put(createKey(`shops/${origin}/${stem}`, bytes, cluster.random), bytes)
+  const plant = (stem: string) =>
+    bucket.put(createKey(`shops/${origin}/${stem}`, bytes, cluster.random), bytes)
   const image = createKey(`shops/${origin}/images/${'a'.repeat(32)}`, bytes, cluster.random)
   await bucket.put(image, bytes.toReversed())
   expect((await restore(bucket)).notes).toContain("images that are not in use, and can't be read: 1")

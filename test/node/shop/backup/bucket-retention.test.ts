@@ -26,7 +26,16 @@ function createTimeline(...indexes: number[]): StoredTimeline {
 }
 
 function listExpired(own: StoredTimeline, more: Partial<Parameters<typeof findExpired>[0]> = {}): string[] {
-  const input = { own, others: [], replaces: {}, keep: 1, keepDays: 0, everyMs: hourMs, nowMs: 2 * hourMs, ...more }
+  const input = {
+    own,
+    others: [],
+    replaces: {},
+    keep: 1,
+    keepDays: 0,
+    everyMs: hourMs,
+    nowMs: 2 * hourMs,
+    ...more,
+  }
   return Array.from(findExpired(input), ({ key }) => key)
 }
 
@@ -58,7 +67,15 @@ test('daily backups reach back 30 days and no more than 31, with the erasures si
     own.full.push({ ...full[0]!, key: `full ${String(hour).padStart(4, '0')}` })
     own.part.push(...part)
     own.erased.push({ key: `erased ${hour}`, isWhole: true, from: atMs, through: atMs })
-    const expired = findExpired({ own, others: [], replaces: {}, keep: 24, keepDays: 30, everyMs: hourMs, nowMs: atMs })
+    const expired = findExpired({
+      own,
+      others: [],
+      replaces: {},
+      keep: 24,
+      keepDays: 30,
+      everyMs: hourMs,
+      nowMs: atMs,
+    })
     for (const kind of ['full', 'part', 'erased'] as const)
       own[kind].splice(0, Infinity, ...(own[kind].filter((object) => !expired.has(object)) as never[]))
     if (hour < 32 * 24) continue

@@ -6,8 +6,8 @@ import { saveMailProgress } from '../../../../node/shop/mail/commands.ts'
 import { stockedCluster } from '../../../fixtures/simulated-cluster.ts'
 import { replace, variant } from '../../../fixtures/stores.ts'
 import { SimBucket } from '../../../sim/machines/bucket.ts'
-import { wallStartMs } from '../../../sim/machines/scheduler.ts'
 import type { Host } from '../../../sim/machines/host.ts'
+import { wallStartMs } from '../../../sim/machines/scheduler.ts'
 import {
   addPoster,
   findText,
@@ -200,7 +200,10 @@ test('a key that can’t delete is no trouble', async () => {
   bucket.canDelete = false
   await sellAndCopy(cluster)
   await cluster.runFor(30_000)
-  expect([listKeys(bucket, 'full').length > 1, cluster.primary!.api.cluster.view().condition.state]).toEqual([true, 'well'])
+  expect([listKeys(bucket, 'full').length > 1, cluster.primary!.api.cluster.view().condition.state]).toEqual([
+    true,
+    'well',
+  ])
 })
 
 test('retention keeps the newest backups with their log and images, and no foreign object is touched', async () => {

@@ -193,7 +193,10 @@ test.each([
 
 test('each alias gets a certificate, and one that points elsewhere stops no other renewal', async () => {
   const aliases = ['www.shop.test', 'old.test']
-  const { cluster, domain } = await start({ nodes: 1 }, Object.assign(new SimulatedDomain(), { aliases, addresses: ['n1'] }))
+  const { cluster, domain } = await start(
+    { nodes: 1 },
+    Object.assign(new SimulatedDomain(), { aliases, addresses: ['n1'] }),
+  )
   const { api } = cluster.host('n1')
   const listChains = () => ['shop.test', ...aliases].map((name) => api.certificates.current(name)?.chain)
   await cluster.poll('all names have one', () => !listChains().includes(undefined))

@@ -4,8 +4,8 @@ import { expect, test } from 'vitest'
 import { toDay } from '../../../../http/core/ui/i18n/days.ts'
 import type { OrderId } from '../../../../node/util/ids.ts'
 import { restoredCluster, takeBackup } from '../../../fixtures/backups.ts'
-import { stockedCluster, type SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
 import { recoverHost } from '../../../fixtures/recovered-host.ts'
+import { stockedCluster, type SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
 import { listInvoices, place, sell, setInvoicing } from './sales.ts'
 
 async function listNumbers(cluster: SimulatedCluster): Promise<string[]> {

@@ -5,8 +5,8 @@ import type { OrderChange } from '../../../../node/shop/orders/order-change.ts'
 import { hourMs } from '../../../../node/util/durations.ts'
 import type { OrderId } from '../../../../node/util/ids.ts'
 import { restoredCluster, takeBackup } from '../../../fixtures/backups.ts'
-import { stockedCluster, type SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
 import { recoverHost } from '../../../fixtures/recovered-host.ts'
+import { stockedCluster, type SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
 import { listInvoices, place, sell, setInvoicing } from '../invoices/sales.ts'
 
 const quietly = { issueDocuments: false, notify: false }

@@ -16,8 +16,9 @@ test('the checkout offers the enabled methods, and a transfer needs instructions
   await enable('Account 1')
   expect(payments.listMethods()).toEqual(['bank-transfer', 'on-delivery'])
   expect(payments.listMethods({ requiresShipping: false })).toEqual(['bank-transfer'])
-  expect(new PaymentMethodService(settings, { hasProvider: () => true, canCharge: () => true }).listMethods({ requiresShipping: false })).toEqual([
-    'online',
-    'bank-transfer',
-  ])
+  expect(
+    new PaymentMethodService(settings, { hasProvider: () => true, canCharge: () => true }).listMethods({
+      requiresShipping: false,
+    }),
+  ).toEqual(['online', 'bank-transfer'])
 })

@@ -7,10 +7,10 @@ import { hourMs } from '../../../../node/util/durations.ts'
 import { isSoukError } from '../../../../node/util/errors.ts'
 import type { CommandId } from '../../../../node/util/ids.ts'
 import { restoredCluster, takeBackup } from '../../../fixtures/backups.ts'
+import { recoverHost } from '../../../fixtures/recovered-host.ts'
 import { stockedCluster, type SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
 import { merge, remove, replace, variant, variantId } from '../../../fixtures/stores.ts'
 import type { Host } from '../../../sim/machines/host.ts'
-import { recoverHost } from '../../../fixtures/recovered-host.ts'
 import { Customer, newCustomer } from '../orders/customer.ts'
 
 const lamp = variantId('LAMP')

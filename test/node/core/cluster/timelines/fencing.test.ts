@@ -5,10 +5,10 @@
 import { expect, test } from 'vitest'
 import type { ClusterId } from '../../../../../node/util/ids.ts'
 import { BackupDisk, restoredCluster, restoreHost, takeBackup } from '../../../../fixtures/backups.ts'
+import { recoverHost } from '../../../../fixtures/recovered-host.ts'
 import { changeCatalog, startCluster, type SimulatedCluster } from '../../../../fixtures/simulated-cluster.ts'
 import type { Host } from '../../../../sim/machines/host.ts'
 import { SimKeyring } from '../../../../sim/machines/network.ts'
-import { recoverHost } from '../../../../fixtures/recovered-host.ts'
 
 const getClusterId = (host: Host): string | null => host.stores.log.identity().clusterId
 const isFenced = (cluster: SimulatedCluster, host: Host): boolean =>
@@ -95,7 +95,9 @@ test('a fencing record is ignored unless its signature covers it', async () => {
   const cluster = await startCluster({ nodes: 1 })
   const host = cluster.host('n1')
   const [own, other] = [getClusterId(host), 'f'.repeat(32)] as [ClusterId, ClusterId]
-  const sign = (replaces: ClusterId[]) => [...new SimKeyring().sign('fencing', JSON.stringify([other, replaces]))]
+  const sign = (replaces: ClusterId[]) => [
+    ...new SimKeyring().sign('fencing', JSON.stringify([other, replaces])),
+  ]
   for (const signatures of [[], ['made up'], sign([])])
     host.parts.fence.observe({ cluster: other, replaces: [own], signatures })
   expect(await cluster.run(host.parts.fence.permit())).toBeNull()
@@ -103,22 +105,25 @@ test('a fencing record is ignored unless its signature covers it', async () => {
   await waitUntilFenced(cluster, [host])
 })
 
-test.each(['the network', 'the backup directory'])('a restore from a file stops the old host through %s', async (way) => {
-  const storage = new BackupDisk()
-  const schedules = way === 'the network' ? [] : [{ everyMs: 3_600_000, keep: 1, storage }]
-  const cluster = await startCluster({ nodes: 1, schedules })
-  const old = cluster.host('n1')
-  const file = await cluster.run(takeBackup(old))
-  old.kill()
-  if (way === 'the network') {
-    const host = cluster.addHost()
-    host.nodeConfig = { ...host.nodeConfig, join: [], expect: 1 }
-    restoreHost(host, file, { random: cluster.random })
-    host.start()
-  } else {
-    const restored = await restoredCluster(file, { nodes: 1, schedules })
-    await restored.waitFor('it has left its record', () => storage.beacons.size > 0)
-  }
-  old.start()
-  await waitUntilFenced(cluster, [old])
-})
+test.each(['the network', 'the backup directory'])(
+  'a restore from a file stops the old host through %s',
+  async (way) => {
+    const storage = new BackupDisk()
+    const schedules = way === 'the network' ? [] : [{ everyMs: 3_600_000, keep: 1, storage }]
+    const cluster = await startCluster({ nodes: 1, schedules })
+    const old = cluster.host('n1')
+    const file = await cluster.run(takeBackup(old))
+    old.kill()
+    if (way === 'the network') {
+      const host = cluster.addHost()
+      host.nodeConfig = { ...host.nodeConfig, join: [], expect: 1 }
+      restoreHost(host, file, { random: cluster.random })
+      host.start()
+    } else {
+      const restored = await restoredCluster(file, { nodes: 1, schedules })
+      await restored.waitFor('it has left its record', () => storage.beacons.size > 0)
+    }
+    old.start()
+    await waitUntilFenced(cluster, [old])
+  },
+)

@@ -2,13 +2,13 @@
 
 import { expect, test } from 'vitest'
 import { BackupDisk, restoredCluster, restoreHost, takeBackup } from '../../../../fixtures/backups.ts'
+import { recoverHost } from '../../../../fixtures/recovered-host.ts'
 import {
   startCluster,
   stockedCluster,
   type SimulatedCluster,
 } from '../../../../fixtures/simulated-cluster.ts'
 import type { Host } from '../../../../sim/machines/host.ts'
-import { recoverHost } from '../../../../fixtures/recovered-host.ts'
 
 const sentence = (host: Host): string => host.api.cluster.view().condition.sentence
 const seesSibling = (host: Host): boolean => sentence(host).startsWith('A second shop')

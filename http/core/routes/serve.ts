@@ -26,8 +26,8 @@ const versionWaitCost: Cost = { budget: 'shop', ms: 10 }
 /** Registers routes, and enforces their facts. A literal segment of a path takes precedence over a parameter. */
 export function serveRoutes(shop: AppContext, routes: readonly Route[]): void {
   // `~` sorts after every character of a literal segment.
-  const rank = ({ path }: Route): string => toRouterPath(path).replace(/:\w+/g, '~')
-  for (const route of routes.toSorted((one, other) => (rank(one) < rank(other) ? -1 : 1))) serve(shop, route)
+  const ranked = routes.map((route) => ({ route, rank: toRouterPath(route.path).replace(/:\w+/g, '~') }))
+  for (const { route } of ranked.sort((one, other) => (one.rank < other.rank ? -1 : 1))) serve(shop, route)
 }
 
 function serve(shop: AppContext, spec: Route): void {

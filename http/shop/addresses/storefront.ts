@@ -64,7 +64,10 @@ const form = shopperForm({
   },
 })
 
-/** The pages that add, edit and delete a saved address. `?order=` fills in a new one from that order, if the account has placed it. */
+/**
+ * The pages that add, edit and delete a saved address. `?order=` fills in a new one from that order, if the
+ * account has placed it.
+ */
 export const addressPages = [
   customers().get(`${addressBookPath}/new`, { cost: costs.remote }, async (visit) => {
     const id = visit.context.req.query('order')

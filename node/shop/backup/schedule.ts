@@ -96,8 +96,9 @@ export class BackupScheduler {
   /** Returns the members whose backups fail, if that leaves a backup overdue. */
   listFailing(): MemberId[] {
     const { schedule } = this.#context
+    if (schedule === null) return []
     const failing = this.#candidates().filter(({ isAlive, state }) => isAlive && state === 'failed')
-    const isOverdue = failing.length > 0 && schedule !== null && this.#ageMs() >= schedule.everyMs
+    const isOverdue = failing.length > 0 && this.#ageMs() >= schedule.everyMs
     return isOverdue ? failing.map(({ id }) => id) : []
   }
 
@@ -130,9 +131,11 @@ export class BackupScheduler {
 
   /** Returns the members that may take the next backup, in join order, with the primary last because it is the busiest. */
   #candidates(): BackupCandidate[] {
-    const { members, failureDetector, log } = this.#context
+    const { members, failureDetector, log, selfId, schedule } = this.#context
+    // The failure detector would compute all fields of this node's heartbeat.
+    const own = schedule === null ? undefined : this.#status()
     const candidates = members.list().flatMap(({ id }) => {
-      const status = backupHeartbeat.read(failureDetector.get(id) ?? {}).backups
+      const status = id === selfId ? own : backupHeartbeat.read(failureDetector.get(id) ?? {}).backups
       return status === undefined
         ? []
         : [

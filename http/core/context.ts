@@ -58,6 +58,8 @@ export type HttpOptions = {
   readonly corsOrigins: readonly string[]
   /** Overrides the timeouts for slow clients, in tests. */
   readonly timeouts?: Timeouts
+  /** Overrides the clock of the timeouts for bodies and responses, in tests. */
+  readonly monotonicMs?: () => number
   /** Overrides the rate limits that are computed from `shoppersPerAddress`. A limit that is left out is not enforced. */
   readonly budgets?: Partial<Budgets>
 }
@@ -157,7 +159,7 @@ export function createServices(
   assets: readonly AssetSource[],
 ) {
   const { node, signer, logger, version, publicUrl, trustedProxies } = options
-  const { timeouts = defaultTimeouts, paymentUrl = null } = options
+  const { timeouts = defaultTimeouts, monotonicMs = () => performance.now(), paymentUrl = null } = options
   const metrics = new RequestMetrics(node)
   node.cluster.logLevelRequested.on((level) => (logger.level = level))
   const isPublicUrlSecure = publicUrl?.startsWith('https:') === true
@@ -185,8 +187,8 @@ export function createServices(
     passwordLinks: options.passwordLinks,
     streams: new StreamRegistry(limits),
     channels: new ChannelRegistry(() => performance.now()),
-    connections: new ConnectionLimiter({ clientIps, logger }, limits.connections, timeouts),
-    bodies: new BodyBuffer({ node, metrics, clientIps, logger }, limits.bodies, timeouts),
+    connections: new ConnectionLimiter({ clientIps, logger }, limits.connections, timeouts, monotonicMs),
+    bodies: new BodyBuffer({ node, metrics, clientIps, logger }, limits.bodies, timeouts, monotonicMs),
     attempts: new AttemptLimiter(limits),
     limiter,
     cache: new ResponseCache({ node, clientIps, limiter }),

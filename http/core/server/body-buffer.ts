@@ -58,14 +58,16 @@ export class BodyBuffer {
   readonly #context: Dependencies
   readonly #slots: ConcurrencyLimiter
   readonly #timeouts: Timeouts
+  readonly #monotonicMs: () => number
   readonly #log: ThrottledLog
   readonly #pending = new Set<PendingBody>()
 
-  constructor(context: Dependencies, perAddressMax: number, timeouts: Timeouts) {
+  constructor(context: Dependencies, perAddressMax: number, timeouts: Timeouts, monotonicMs: () => number) {
     this.#context = context
     this.#slots = new ConcurrencyLimiter(perAddressMax)
     this.#timeouts = timeouts
-    this.#log = new ThrottledLog(context.logger, throttledLogIntervalMs, () => performance.now())
+    this.#monotonicMs = monotonicMs
+    this.#log = new ThrottledLog(context.logger, throttledLogIntervalMs, monotonicMs)
   }
 
   get size(): number {
@@ -86,7 +88,7 @@ export class BodyBuffer {
     if (!this.#slots.tryAcquire(address)) return this.#reject(request, response, tooMany)
     const isUpload = receiver.isUpload(request)
     const { bytesRead } = request.socket
-    const times = { sinceMs: performance.now(), bytesRead }
+    const times = { sinceMs: this.#monotonicMs(), bytesRead }
     const body: PendingBody = { request, response, address, isUpload, isDispatched: false, ...times }
     const onReadable = (): void => {
       if (!isComplete(request) && !isFull(request)) return
@@ -106,7 +108,7 @@ export class BodyBuffer {
 
   /** Aborts requests whose body arrives too slowly. Call it periodically. */
   sweep(): void {
-    const nowMs = performance.now()
+    const nowMs = this.#monotonicMs()
     for (const body of this.#pending) {
       if (body.request.complete) this.#end(body)
       else if (this.#isTooSlow(body, nowMs)) this.#abort(body)

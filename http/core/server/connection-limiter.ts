@@ -25,6 +25,7 @@ export class ConnectionLimiter {
   readonly #clientIps: ClientIpResolver
   readonly #slots: ConcurrencyLimiter
   readonly #timeouts: Timeouts
+  readonly #monotonicMs: () => number
   readonly #open = new Set<Socket>()
   readonly #output = new Map<Socket, SendProgress>()
   #closedTraffic: Traffic = { receivedBytes: 0, sentBytes: 0 }
@@ -34,11 +35,13 @@ export class ConnectionLimiter {
     { clientIps, logger }: { clientIps: ClientIpResolver; logger: Logger },
     perAddressMax: number,
     timeouts: Timeouts,
+    monotonicMs: () => number,
   ) {
     this.#clientIps = clientIps
     this.#slots = new ConcurrencyLimiter(perAddressMax)
     this.#timeouts = timeouts
-    this.#log = new ThrottledLog(logger, throttledLogIntervalMs, () => performance.now())
+    this.#monotonicMs = monotonicMs
+    this.#log = new ThrottledLog(logger, throttledLogIntervalMs, monotonicMs)
   }
 
   get size(): number {
@@ -75,13 +78,13 @@ export class ConnectionLimiter {
 
   /** Includes a socket in `sweep`. A TLS socket needs this call, because its output does not show in the connection below it. */
   watchOutput(socket: Socket): void {
-    this.#output.set(socket, { sentBytes: 0, sinceMs: performance.now() })
+    this.#output.set(socket, { sentBytes: 0, sinceMs: this.#monotonicMs() })
     socket.once('close', () => this.#output.delete(socket))
   }
 
   /** Closes connections whose pending output has made no progress for too long. Call it periodically. */
   sweep(): void {
-    const nowMs = performance.now()
+    const nowMs = this.#monotonicMs()
     for (const [socket, sending] of this.#output) {
       const { writableLength } = socket
       const sentBytes = countSentBytes(socket)

@@ -10,7 +10,7 @@ const idleIterationMs = 0.05
 /** How long shutdown waits for the TCP accept queue to empty. On a busy node, the queue may never be empty. */
 const acceptQueueWaitMs = 200
 /** During shutdown, idle keep-alive connections are closed after this delay, which lets requests in transit arrive. */
-const idleAfterMs = 250
+export const idleAfterMs = 250
 const pollIntervalMs = 25
 
 /** Stops listening once the accept queue is empty, as the kernel would reset queued connections. Closes no others. */

@@ -4,6 +4,7 @@ import { once } from 'node:events'
 import { Agent, request, type IncomingMessage } from 'node:http'
 import { json } from 'node:stream/consumers'
 import { expect, test } from 'vitest'
+import { idleAfterMs } from '../../../http/core/server/graceful-shutdown.ts'
 import { until, withCluster } from '../../fixtures/real-cluster.ts'
 import { linux, needs } from '../../harness/requirements.ts'
 
@@ -12,9 +13,12 @@ type RequestRecord = {
   readonly what: string
   readonly node: string
   readonly outcome: string
+  /** If a reused connection broke: the node that served it, and the time since the previous request began. */
+  readonly broken?: { readonly node: string; readonly afterMs: number }
 }
 
 const clientsCount = 6
+const connectTimeoutMs = 300_000
 
 /** A guest that browses and buys continuously, on a keep-alive connection like a browser. */
 class Client {
@@ -45,15 +49,20 @@ class Client {
   async #request(method: string, path: string, body = ''): Promise<{ readonly [name: string]: unknown }> {
     const record = { atMs: performance.now(), what: `${method} ${path}` }
     const options = { method, agent: this.#agent, headers: this.#headers }
+    const outgoing = request(`${this.#shop}${path}`, options).end(body)
     try {
-      const outgoing = request(`${this.#shop}${path}`, options).end(body)
       const [response] = (await once(outgoing, 'response')) as [IncomingMessage]
       const document = (await json(response)) as { readonly [name: string]: unknown }
       const node = String(response.headers['souk-node'])
       this.requests.push({ ...record, node, outcome: String(response.statusCode) })
       return document
     } catch (error) {
-      this.requests.push({ ...record, node: '', outcome: String((error as NodeJS.ErrnoException).code) })
+      const outcome = String((error as NodeJS.ErrnoException).code)
+      const previous = outgoing.reusedSocket ? this.requests.at(-1) : undefined
+      const broken = previous && {
+        broken: { node: previous.node, afterMs: performance.now() - previous.atMs },
+      }
+      this.requests.push({ ...record, node: '', outcome, ...broken })
       return {}
     }
   }
@@ -82,23 +91,37 @@ test(
           clients.every(({ requests }, index) => requests.length >= (before[index] as number) + 50),
         )
       }
+      /** Adds clients until one is connected to the node. The kernel chooses, once the node listens. */
+      const connectTo = async (node: string): Promise<void> => {
+        await until(
+          `${node} has a client`,
+          async () => {
+            await goOn()
+            if (clients.some(({ requests }) => requests.at(-1)?.node === node)) return true
+            clients.push(new Client(cluster.shop))
+            return false
+          },
+          connectTimeoutMs,
+        )
+      }
       try {
-        await goOn()
         for (const node of ['n1', 'n2']) {
+          await connectTo(node)
           await cluster.command('stop', node)
           await goOn()
           await cluster.command('start', node)
         }
-        expect(failed(0)).toEqual([])
+        await connectTo('n3')
+        // A stopping node closes idle connections. On a busy machine, a client's pause can be that long.
+        expect(failed(0).filter(({ broken }) => (broken?.afterMs ?? 0) < idleAfterMs)).toEqual([])
         await cluster.crash('n3')
         const goneAtMs = performance.now()
         await goOn()
-        expect(failed(goneAtMs)).toEqual([])
+        // A client may not have noticed yet that its connection to n3 is closed.
+        expect(failed(goneAtMs).filter(({ broken }) => broken?.node !== 'n3')).toEqual([])
       } finally {
         await Promise.all(clients.map(async (client) => await client.stop()))
       }
-      const nodes = all().map(({ node }) => node)
-      expect(nodes).toEqual(expect.arrayContaining(['n1', 'n2', 'n3']))
     })
   },
 )

@@ -12,7 +12,9 @@ test('the write timeout counts from when the connection opened, also if the firs
     { trustedProxies: new BlockList(), isPublicUrlSecure: false },
     logger,
   )
-  const connections = new ConnectionLimiter({ clientIps, logger }, 1, defaultTimeouts)
+  const connections = new ConnectionLimiter({ clientIps, logger }, 1, defaultTimeouts, () =>
+    performance.now(),
+  )
   const destroy = vi.fn<() => void>()
   const waiting = { remoteAddress: '192.0.2.1', bytesWritten: 1_000, writableLength: 1_000, destroy }
   const clock = vi.spyOn(performance, 'now').mockReturnValue(3_600_000)

@@ -27,7 +27,9 @@ async function setUp(handler: (response: ServerResponse) => void): Promise<Setup
     { trustedProxies: trustedProxies.parse('192.0.2.1'), isPublicUrlSecure: false },
     logger,
   )
-  const connections = new ConnectionLimiter({ clientIps, logger }, 100, defaultTimeouts)
+  const connections = new ConnectionLimiter({ clientIps, logger }, 100, defaultTimeouts, () =>
+    performance.now(),
+  )
   const closing = new GracefulShutdown()
   const server = createServer({ ServerResponse: createResponseClass(closing) }, (_request, response) =>
     handler(response),

@@ -1,5 +1,3 @@
-// @module-tag deadlines
-
 import { once } from 'node:events'
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { connect, createServer, type Socket } from 'node:net'
@@ -11,7 +9,7 @@ import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import type { HttpOptions } from '../../../../http/core/context.ts'
 import { defaultTimeouts } from '../../../../http/core/limits.ts'
 import type { Audience } from '../../../../http/core/routes/audience.ts'
-import { dayMs } from '../../../../node/util/durations.ts'
+import { dayMs, hourMs } from '../../../../node/util/durations.ts'
 import { SoukError } from '../../../../node/util/errors.ts'
 import { makeCertificate } from '../../../fixtures/certificate.ts'
 import { claimBasePort } from '../../../fixtures/ports.ts'
@@ -31,6 +29,8 @@ const groups = {
 }
 const restricted = Object.values(groups).flat()
 const form = { 'content-type': 'application/x-www-form-urlencoded' }
+/** A slow handshake must not time out, except in the test of that timeout. */
+const patient = { ...defaultTimeouts, headersMs: hourMs }
 
 type Options = Partial<HttpOptions> & { nodes?: number; publicPaths?: string[]; audience?: Audience }
 
@@ -44,7 +44,7 @@ async function start({ nodes = 1, publicPaths = [], audience = 'everybody', ...h
   const shop = await stockedShop({
     nodes,
     https: () => withOwnCertificate({ chain, key }),
-    http: { publicUrl: origin, ...http },
+    http: { publicUrl: origin, timeouts: patient, monotonicMs: () => 0, ...http },
   })
   const ports = { origin, publicPaths, address: { host, port }, redirect: { host, port: port + 1 } }
   const listen = () => shop.app.app.listenPublic(ports, audience, async (one) => [one])
@@ -179,17 +179,17 @@ describe('connections at --https', needs(program('openssl')), () => {
   })
 
   test('a client that reads no responses is disconnected', async () => {
-    const timeouts = {
-      ...defaultTimeouts,
-      responseMs: 200,
-      responseBytesPerSecondMin: 1e9,
-      checkIntervalMs: 50,
-    }
-    const { open, logged } = await start({ timeouts, publicPaths: ['/docs'] })
+    let nowMs = 0
+    const { open, logged } = await start({
+      timeouts: { ...patient, checkIntervalMs: 50 },
+      monotonicMs: () => nowMs,
+      publicPaths: ['/docs'],
+    })
     open(true).write('GET /openapi.json HTTP/1.1\r\nHost: shop.test\r\n\r\n'.repeat(60))
-    const line = await until('it is closed', () =>
-      logged.find(({ message }) => message.includes('did not read')),
-    )
+    const line = await until('it is closed', () => {
+      nowMs += hourMs
+      return logged.find(({ message }) => message.includes('did not read'))
+    })
     expect(line.data).toMatchObject({ address: host })
   })
 
@@ -211,9 +211,12 @@ describe('connections at --https', needs(program('openssl')), () => {
 
   test('a stopping node closes both ports at once, and finishes its requests', async () => {
     const { app, open, port } = await start({ nodes: 3 })
+    await until('another node is in service', () => app.node.portGate.hasPeerInService())
     const socket = open(true)
-    await once(socket, 'secureConnect')
-    socket.write('GET /healthz HTTP/1.1\r\n')
+    // The response to the first request shows that the node has read the beginning of the second.
+    socket.write('HEAD /healthz HTTP/1.1\r\nHost: shop.test\r\n\r\nGET /healthz HTTP/1.1\r\n')
+    await once(socket, 'readable')
+    expect(String(socket.read())).toMatch(/200 OK.*Connection: keep-alive/s)
     app.app.leave()
     await until('both are closed', async () => !(await isListening(port)) && !(await isListening(port + 1)))
     socket.write('Host: shop.test\r\n\r\n')

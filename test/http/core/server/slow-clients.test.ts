@@ -1,16 +1,15 @@
-// @module-tag deadlines
-
 /** Deliberately slow clients (Slowloris) over real sockets must not affect other clients. */
 
 import { once } from 'node:events'
 import { connect, type Socket } from 'node:net'
 import { buffer, text } from 'node:stream/consumers'
-import { setTimeout as sleep } from 'node:timers/promises'
-import { afterEach, expect, test, vi } from 'vitest'
+import { afterEach, expect, onTestFinished, test, vi } from 'vitest'
 import type { HttpOptions } from '../../../../http/core/context.ts'
 import { defaultTimeouts } from '../../../../http/core/limits.ts'
+import { ConnectionLimiter } from '../../../../http/core/server/connection-limiter.ts'
 import type { HttpServer } from '../../../../http/core/server/server.ts'
 import { trustedProxies } from '../../../../node/process/flag-values.ts'
+import { hourMs } from '../../../../node/util/durations.ts'
 import {
   adminToken,
   asAdmin,
@@ -22,19 +21,19 @@ import {
 } from '../../../fixtures/shop.ts'
 
 /**
- * A test shortens only the timeout that it is about. The clients share the server's event loop, so one long garbage
- * collection would otherwise end a connection for another reason.
+ * Bodies and responses time out by `nowMs`, which only the tests advance. Node.js times the headers itself, so
+ * that timeout is out of reach, except in its own test.
  */
-const quick = { ...defaultTimeouts, lingerMs: 100, checkIntervalMs: 50 }
-const shortMs = 500
+const timeouts = { ...defaultTimeouts, headersMs: hourMs, lingerMs: 100, checkIntervalMs: 10 }
 
+let nowMs = 0
 let shop: TestShop
 let server: HttpServer
 const sockets: Socket[] = []
 const app = (): TestNode => shop.app
 
 async function open(http: Partial<HttpOptions>): Promise<void> {
-  shop = await stockedShop({ http })
+  shop = await stockedShop({ http: { timeouts, monotonicMs: () => nowMs, ...http } })
   server = await app().app.listen('127.0.0.1', 0)
 }
 afterEach(async () => {
@@ -71,7 +70,7 @@ async function metric(name: string): Promise<number> {
   return Number(new RegExp(`^souk_http_${name} (\\d+)$`, 'm').exec(metrics)?.[1])
 }
 async function untilMetric(name: string, wanted: number): Promise<void> {
-  await vi.waitFor(async () => expect([name, await metric(name)]).toEqual([name, wanted]), 10_000)
+  await expect.poll(async () => [name, await metric(name)]).toEqual([name, wanted])
 }
 
 /** Creates a product whose description has 100,000 characters. */
@@ -82,20 +81,34 @@ async function putLarge(number: number, character = 'x'): Promise<void> {
   expect((await fetchFrom(app(), path, { method: 'PUT', headers: asAdmin, json })).status).toBe(200)
 }
 
-/** Sends one byte of the body every 20 ms. */
-function trickle(socket: Socket): void {
-  const timer = setInterval(() => socket.write(' '), 20)
-  socket.once('close', () => clearInterval(timer))
+/** Advances the time, and waits until the server has checked its timeouts. */
+async function advance(durationMs: number): Promise<void> {
+  const sweep = vi.spyOn(ConnectionLimiter.prototype, 'sweep')
+  onTestFinished(() => sweep.mockRestore())
+  sweep.mockClear()
+  nowMs += durationMs
+  await expect.poll(() => sweep.mock.calls.length, { interval: timeouts.checkIntervalMs }).toBeGreaterThan(0)
+}
+
+/** Sends a chunk on each connection, and waits until the server has read all that was sent. */
+async function deliver(clients: readonly { socket: Socket }[], chunk: string): Promise<void> {
+  for (const { socket } of clients) socket.write(chunk)
+  const sentBytes = sockets.reduce((sum, { bytesWritten }) => sum + bytesWritten, 0)
+  await untilMetric('received_bytes_total', sentBytes)
 }
 
 test('a trickling body does not count as a request in flight, and times out', async () => {
-  const times = { ...quick, bodyMs: 60_000 }
-  await open({ timeouts: times })
+  await open({})
   const slow = Array.from({ length: 100 }, () => send(`${head('/api/session', 60_000)}{`))
-  for (const { socket } of slow) trickle(socket)
   await untilMetric('bodies_coming', slow.length)
   expect([await metric('requests_in_flight'), await becomeGuest()]).toEqual([0, 201])
-  times.bodyMs = shortMs
+  for (let count = 0; count < 4; count += 1) {
+    await advance(timeouts.bodyMs / 4)
+    await deliver(slow, ' ')
+  }
+  expect(await metric('bodies_coming')).toBe(slow.length)
+  await advance(1)
+  expect(await metric('bodies_coming')).toBe(0)
   const responses = await Promise.all(slow.map(({ response }) => response))
   for (const response of responses) {
     expect(response).toMatch(/^HTTP\/1\.1 408 Request Timeout\r\n/)
@@ -107,7 +120,7 @@ test('a trickling body does not count as a request in flight, and times out', as
 })
 
 test('an unfinished body of the maximum size does not count as a request in flight either', async () => {
-  await open({ timeouts: { ...quick, bodyMs: 60_000 } })
+  await open({})
   const sizeBytes = 64 * 1024
   const chunked = head('/api/session', 0).replace('Content-Length: 0', 'Transfer-Encoding: chunked')
   const request = `${chunked}${sizeBytes.toString(16)}\r\n${' '.repeat(sizeBytes)}\r\n`
@@ -129,7 +142,7 @@ test('a body that arrives in two parts is read whole', async () => {
 
 test('pending bodies are limited per IP address, and a body that arrives with its headers needs no slot', async () => {
   // The limit is half the number of shoppers.
-  await open({ shoppersPerAddress: 4, timeouts: { ...quick, bodyMs: 60_000 } })
+  await open({ shoppersPerAddress: 4 })
   const slow = [send(head('/api/session', 9)), send(head('/api/session', 9))]
   await untilMetric('bodies_coming', 2)
   expect(await send(head('/api/session', 9)).response).toMatch(/^HTTP\/1\.1 429 [\s\S]*too-many-requests/)
@@ -143,7 +156,7 @@ test('pending bodies are limited per IP address, and a body that arrives with it
 })
 
 test('a large body is streamed to the app, and an aborted body logs no error', async () => {
-  await open({ timeouts: quick })
+  await open({})
   const lines = Array.from({ length: 3_000 }, (_, index) =>
     JSON.stringify({ handle: `p-${index}`, title: 'x'.repeat(60) }),
   )
@@ -162,7 +175,7 @@ test('a large body is streamed to the app, and an aborted body logs no error', a
 })
 
 test('an import may exceed the body timeout while it keeps the minimum throughput', async () => {
-  await open({ timeouts: { ...quick, bodyMs: shortMs, importWindowMs: shortMs } })
+  await open({ timeouts: { ...timeouts, importWindowMs: timeouts.bodyMs } })
   const path = '/api/admin/import?dryRun=true'
   const importHead = (sizeBytes: number): string =>
     head(path, sizeBytes, `Authorization: Bearer ${adminToken}`, 'Connection: close').replace(
@@ -170,21 +183,25 @@ test('an import may exceed the body timeout while it keeps the minimum throughpu
       'application/jsonl',
     )
   const slow = send(importHead(100_000))
-  trickle(slow.socket)
+  await untilMetric('bodies_coming', 1)
+  await deliver([slow], ' ')
+  await advance(timeouts.bodyMs)
   expect(await slow.response).toMatch(/^HTTP\/1\.1 408 /)
-  // Each chunk satisfies a whole window, so it may be late. Together they span several windows.
-  const chunk = `${' '.repeat(defaultTimeouts.importBytesPerSecondMin - 1)}\n`
-  const chunks = 20
+  // Each chunk is the minimum for one window.
+  const chunk = `${' '.repeat((timeouts.importBytesPerSecondMin * timeouts.bodyMs) / 1_000 - 1)}\n`
+  const chunks = 5
   const steady = send(importHead(chunk.length * chunks))
-  for (let count = 0; count < chunks; count += 1) {
-    await sleep(shortMs / 5)
-    steady.socket.write(chunk)
+  await untilMetric('bodies_coming', 1)
+  for (let count = 1; count < chunks; count += 1) {
+    await deliver([steady], chunk)
+    await advance(timeouts.bodyMs)
   }
+  steady.socket.write(chunk)
   expect(await steady.response).toMatch(/^HTTP\/1\.1 200 /)
 })
 
 test('incomplete headers time out', async () => {
-  await open({ timeouts: { ...quick, headersMs: shortMs } })
+  await open({ timeouts: { ...timeouts, headersMs: 100 } })
   const { socket, response } = send('GET / HTTP/1.1\r\nHost: shop.exa')
   expect(await response).toBe('')
   expect(socket.destroyed).toBe(true)
@@ -192,25 +209,29 @@ test('incomplete headers time out', async () => {
 })
 
 test('a client that never reads its responses is disconnected', async () => {
-  await open({ timeouts: { ...quick, responseMs: shortMs, responseBytesPerSecondMin: 1_000_000 } })
+  await open({})
   await putLarge(0)
   // Without a `data` listener, the socket reads nothing.
   const socket = connect(server.port, '127.0.0.1')
   sockets.push(socket)
   socket.write('GET /api/products/large-0 HTTP/1.1\r\nHost: shop.example\r\n\r\n'.repeat(120))
-  await vi.waitFor(() => expect(shop.logged.at(-1)?.message).toContain('did not read the responses'), 10_000)
+  const readLog = async (): Promise<string | undefined> => {
+    await advance(hourMs)
+    return shop.logged.at(-1)?.message
+  }
+  await expect.poll(readLog).toContain('did not read the responses')
 })
 
 test('a slow reader gets the whole response, even if it is a single write', async () => {
-  // Allows 10 s for 10 MB, and 0.1 s for a small response.
-  await open({ timeouts: { ...quick, responseMs: 100, responseBytesPerSecondMin: 1_000_000 } })
+  await open({})
   // More than the kernel's socket buffers hold. A page is limited in characters, so each takes three bytes.
   for (let number = 0; number < 34; number += 1) await putLarge(number, '€')
   const socket = connect(server.port, '127.0.0.1')
   sockets.push(socket)
   socket.write('GET /api/products?limit=200 HTTP/1.1\r\nHost: shop.example\r\nConnection: close\r\n\r\n')
   await once(socket, 'readable')
-  await sleep(4 * quick.checkIntervalMs + 100)
+  // The first check may still see progress.
+  for (let count = 0; count < 3; count += 1) await advance(2 * timeouts.responseMs)
   expect((await buffer(socket)).length).toBeGreaterThan(10_000_000)
 })
 

@@ -23,7 +23,7 @@ export default defineConfig({
       reporter: ['text-summary', 'html'],
     },
     projects: selectProjects(tier).map(
-      ({ name, files, group, workers, isIsolated, usesBundle, timeoutMs }) => ({
+      ({ name, files, group, workers, isIsolated, canMock, usesBundle, timeoutMs }) => ({
         test: {
           name,
           include: files,
@@ -31,7 +31,7 @@ export default defineConfig({
           ...(usesBundle ? withBundle : {}),
           tags,
           isolate: isIsolated,
-          server: { deps: { external: isIsolated ? [] : external } },
+          server: { deps: { external: canMock ? [] : external } },
           maxWorkers: workers,
           sequence: { groupOrder: group },
           testTimeout: timeoutMs,

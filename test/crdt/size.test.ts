@@ -6,6 +6,7 @@ import { CartDocument, cartEntriesMax, requestKey, writerId } from '../../crdt/c
 import type { CartEdit } from '../../crdt/types.ts'
 import { isSoukError } from '../../node/util/errors.ts'
 import type { OrderId, VariantId, UserId } from '../../node/util/ids.ts'
+import { cases } from '../harness/settings.ts'
 
 const user = `a${'3'.repeat(32)}` as UserId
 const atRestSizeBytesMax = 32_000
@@ -76,8 +77,10 @@ function order(doc: CartDocument, id: OrderId): void {
   doc.recordOutcome(id, { status: 'placed', tags })
 }
 
-test('10,000 edits, 1,000 reloads and 100 orders end below 32 kB', { tags: 'scale', timeout: 60_000 }, () => {
-  const { doc, rebases, peakSizeBytes } = simulateEdits(10_000, 1_000, 100)
+const reloads = cases(1_000, 300)
+
+test(`${10 * reloads} edits, ${reloads} reloads and 100 orders end below 32 kB`, { tags: 'scale' }, () => {
+  const { doc, rebases, peakSizeBytes } = simulateEdits(10 * reloads, reloads, 100)
   const rested = doc.compact({ clientId: 1, lineage: 'at-rest-0000', hour: 100 })
   const figures = `at rest ${rested.sizeBytes()}, peak ${peakSizeBytes}, rebases ${rebases}`
   assert.ok(rested.sizeBytes() < atRestSizeBytesMax, figures)

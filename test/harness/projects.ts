@@ -18,6 +18,8 @@ export type Project = {
   readonly workers: number
   /** Whether each file gets a new process. Otherwise a worker loads the product once for all its files. */
   readonly isIsolated: boolean
+  /** Whether its files can mock modules. Vite then loads the product, which is slower than Node.js. */
+  readonly canMock: boolean
   /** Whether its nodes start from the bundle, which the run then builds once. */
   readonly usesBundle: boolean
   /** The timeout of each test and hook. */
@@ -25,14 +27,21 @@ export type Project = {
 }
 
 /** The timeout only ends a test that hangs. It is far above what a busy machine needs. */
-const defaults = { folders: [], workers: 2, isIsolated: false, usesBundle: false, timeoutMs: 600_000 }
+const defaults = {
+  folders: [],
+  workers: 2,
+  isIsolated: false,
+  canMock: false,
+  usesBundle: false,
+  timeoutMs: 600_000,
+}
 const inProcess = { ...defaults, group: 0 }
 const bundled = { ...defaults, usesBundle: true }
 
 const projects: readonly Project[] = [
   { ...inProcess, name: 'modules', folders: ['', 'chaos/checkers/'] },
   // For files that mock module exports or measure their whole process.
-  { ...inProcess, name: 'isolated', isIsolated: true },
+  { ...inProcess, name: 'isolated', isIsolated: true, canMock: true },
   // The simulator starts one process per core.
   { ...defaults, name: 'simulator', group: 1, workers: 1, isIsolated: true, timeoutMs: 3_600_000 },
   // For files that test how a checkout starts its nodes.

@@ -58,7 +58,7 @@ test(
     const [first, ...others] = cluster.hosts as [Host, Host, Host]
     for (const host of cluster.hosts) host.kill()
     first.start()
-    await cluster.runFor(6 * 60_000)
+    await cluster.fastForward(6 * 60_000)
     for (const host of others) host.setClock(3 * dayMs)
     for (const host of others) host.start()
     await cluster.runFor(15_000)

@@ -1,5 +1,3 @@
-// @module-tag deadlines
-
 /** Guards against ReDoS and other superlinear parsing: all input, valid or not, is processed in linear time. */
 
 import { html } from 'hono/html'

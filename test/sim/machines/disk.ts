@@ -205,9 +205,9 @@ export class FaultyDisk {
             Reflect.set(real, name, next)
           },
         })
-    for (const [name, { value }] of listMethods(real))
-      if (typeof value === 'function')
-        wrapped[name] = this.#wrapMethod(store, real, name, value.bind(real) as Method)
+    const prototype = Object.getPrototypeOf(real) as { readonly [name: string]: Method }
+    for (const [name, kind] of listMembers(prototype))
+      if (kind === 'method') wrapped[name] = this.#wrapMethod(store, real, name, prototype[name]!.bind(real))
       else Object.defineProperty(wrapped, name, { get: (): unknown => Reflect.get(real, name, real) })
     return wrapped as T
   }
@@ -218,11 +218,11 @@ export class FaultyDisk {
     if (real instanceof VersionTable && name === 'after')
       return (after, sizeBytesMax) =>
         this.#isRetained(real, (after as CatalogVersion) + 1) ? method(after, sizeBytesMax) : null
+    const isAssignment = real instanceof AssignmentTable && name === 'put'
     return (...values) => {
       const result = method(...values)
-      if (real instanceof AssignmentTable && name === 'put')
-        this.#hooks.sessionWritten(values[0] as AssignmentRow)
-      this.#afterMethod(store, name, values)
+      if (isAssignment) this.#hooks.sessionWritten(values[0] as AssignmentRow)
+      if (this.#dirty.size > 0) this.#afterMethod(store, name, values[0])
       return result
     }
   }
@@ -359,10 +359,10 @@ export class FaultyDisk {
   }
 
   /** Runs after each store method: reports its writes to the hooks, then fires a pending fault. */
-  #afterMethod(store: StoreName, name: string, values: unknown[]): void {
+  #afterMethod(store: StoreName, name: string, argument: unknown): void {
     if (!this.#dirty.delete(store)) return
-    if (name === 'persist') this.#hooks.logWritten(values[0] as LogWrite, !this.#flushed.has(store))
-    else if (name === 'resetTo') this.#hooks.logReset(values[0] as number)
+    if (name === 'persist') this.#hooks.logWritten(argument as LogWrite, !this.#flushed.has(store))
+    else if (name === 'resetTo') this.#hooks.logReset(argument as number)
     else if (name === 'compact') this.#hooks.logCut()
     if (store === 'shop') this.#hooks.shopWritten()
     if (this.#due !== store || this.#depth > 0) return
@@ -377,15 +377,19 @@ function isTable(value: unknown): value is object {
   return typeof value === 'object' && value !== null && value.constructor !== Object && !isOther
 }
 
-/** Yields the methods and accessors of an object's class and its superclasses. */
-function* listMethods(real: object): Iterable<[name: string, property: PropertyDescriptor]> {
-  const seen = new Set(['constructor'])
-  let level = Object.getPrototypeOf(real) as object
-  for (; level !== Object.prototype; level = Object.getPrototypeOf(level) as object)
-    for (const [name, property] of Object.entries(Object.getOwnPropertyDescriptors(level))) {
-      if (!seen.has(name)) yield [name, property]
-      seen.add(name)
-    }
+/** It holds no functions, because tests replace methods of prototypes with spies. */
+const membersByPrototype = new WeakMap<object, ReadonlyMap<string, 'method' | 'accessor'>>()
+
+/** Returns the methods and accessors of a class and its superclasses. */
+function listMembers(prototype: object): ReadonlyMap<string, 'method' | 'accessor'> {
+  return membersByPrototype.getOrInsertComputed(prototype, () => {
+    const members = new Map<string, 'method' | 'accessor'>()
+    for (let level = prototype; level !== Object.prototype; level = Object.getPrototypeOf(level) as object)
+      for (const [name, { value }] of Object.entries(Object.getOwnPropertyDescriptors(level)))
+        if (name !== 'constructor')
+          members.getOrInsert(name, typeof value === 'function' ? 'method' : 'accessor')
+    return members
+  })
 }
 
 function refuseAtOnce(): never {

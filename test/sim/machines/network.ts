@@ -82,6 +82,9 @@ export class SimKeyring implements ProofSigner {
   }
 }
 
+/** One step of FNV-1a, over the low 32 bits of `value`. */
+const mix = (hash: number, value: number): number => Math.imul(hash ^ value, 0x01000193)
+
 /** What a firewall does with the packets of a cut link: it drops them, or responds with a reset. */
 export type CutMode = 'drop' | 'reject'
 
@@ -265,10 +268,9 @@ export class SimNetwork {
   /** Adds a delivery to the trace hash (FNV-1a over time, endpoints, kind and size). */
   note(from: MemberId, to: MemberId, what: string, sizeBytes: number): void {
     this.delivered += 1
-    let hash = this.trace
-    const text = `${this.scheduler.nowMs.toFixed(6)} ${from} ${to} ${what} ${sizeBytes}`
-    for (let index = 0; index < text.length; index += 1)
-      hash = Math.imul(hash ^ text.charCodeAt(index), 0x01000193)
+    let hash = mix(mix(this.trace, this.scheduler.nowMs * 1e6), sizeBytes)
+    for (const text of [from, to, what])
+      for (let index = 0; index < text.length; index += 1) hash = mix(hash, text.charCodeAt(index))
     this.trace = hash >>> 0
   }
 

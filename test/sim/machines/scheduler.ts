@@ -69,6 +69,12 @@ function before(one: Event, other: Event): boolean {
  */
 const eventsPerLoop = 32
 
+/**
+ * The most real time that virtual time makes up for in one step. Without a limit, each step on a busy machine
+ * would take longer than the one before.
+ */
+const catchUpMaxMs = 25
+
 /** The event queue and clock of a simulation. */
 export class Scheduler {
   readonly #queue = new EventQueue()
@@ -115,7 +121,7 @@ export class Scheduler {
     await this.#pump(() => {
       const next = this.#nextAtMs()
       if (next !== null && next <= untilMs) return this.#runNext() ? 'more' : 'done'
-      this.#nowMs = untilMs
+      this.#advanceTo(untilMs)
       return 'done'
     })
   }
@@ -129,18 +135,27 @@ export class Scheduler {
       if (holds) return 'done'
       const next = this.#nextAtMs()
       if (next !== null && next <= untilMs) return this.#runNext() ? 'more' : 'done'
-      this.#nowMs = untilMs
+      this.#advanceTo(untilMs)
       holds = condition()
       return 'done'
     })
     return holds
   }
 
+  /** Advances virtual time without running an event, as if all machines were suspended. Due events run late. */
+  jump(durationMs: number): void {
+    this.#nowMs += durationMs
+  }
+
+  #advanceTo(atMs: number): void {
+    this.#nowMs = Math.max(this.#nowMs, atMs)
+  }
+
   /** Runs the next event. The caller must let microtasks drain before it runs another. */
   #runNext(): boolean {
     if (this.#nextAtMs() === null) return false
     const event = this.#queue.pop() as Event
-    this.#nowMs = event.atMs
+    this.#advanceTo(event.atMs)
     this.#processed += 1
     event.run?.()
     return true
@@ -189,14 +204,14 @@ export class Scheduler {
     return promise
   }
 
-  /** Advances virtual time at `speed` times real time, for real clients. Returns a function that stops it. */
+  /** Advances virtual time at up to `speed` times real time, for real clients. Returns a function that stops it. */
   runInRealTime(speed: number): () => Promise<void> {
     let isOver = false
     const going = async (): Promise<void> => {
       for (let beganMs = realMs(); !isOver; await sleep(1)) {
         const passedMs = realMs() - beganMs
         beganMs += passedMs
-        await this.runFor(passedMs * speed)
+        await this.runFor(Math.min(passedMs, catchUpMaxMs) * speed)
       }
     }
     const gone = going()

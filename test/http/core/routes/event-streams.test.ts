@@ -1,5 +1,3 @@
-// @module-tag deadlines
-
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import {
   heartbeatMs,

@@ -90,9 +90,9 @@ test('rejects non-images, oversized images and SVG, with a reason', { tags: 'sca
   expect((await upload(app, Buffer.alloc(0))).status).toBe(400)
   const cut = (await photo(600, 600).jpeg().toBuffer()).subarray(0, 2_000)
   expect((await upload(app, cut)).status).toBe(400)
-  // A decompression bomb: 100 megapixels of one color take a few kB as PNG, but 400 MB decoded.
-  const bomb = await sharp({ create: { width: 10_000, height: 10_000, channels: 3, background: 'red' } })
-    .png({ compressionLevel: 9 })
+  // A decompression bomb: 50.4 megapixels of one color take little space as PNG, but 200 MB decoded.
+  const bomb = await sharp({ create: { width: 7_100, height: 7_100, channels: 3, background: 'red' } })
+    .png({ compressionLevel: 1 })
     .toBuffer()
   expect(await upload(app, bomb, 'image/png')).toMatchObject({
     status: 413,

@@ -113,7 +113,7 @@ test('a node two relays away from the primary goes out of service until it has a
   cutLinks(cluster, 'n5-n1 n5-n2 n5-n3 n4-n1')
   await cluster.waitFor('n5 is not ready', () => !far.api.cluster.ready().ready)
   expect(far.api.cluster.ready().reason).toContain('no route to the primary')
-  await cluster.waitFor('the primary says so', () =>
+  await cluster.poll('the primary says so', () =>
     sentences(cluster.host('n1')).includes('n5 has no route to the primary, and is out of service.'),
   )
   await expectOrderPlaced(cluster, 'n4', 'n5')

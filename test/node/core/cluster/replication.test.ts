@@ -78,7 +78,7 @@ test('a voter that cannot store the log reports a log backlog, and every kind of
     ]),
   )
   voter.running.disk.fill([])
-  await cluster.waitFor('all is well', () => primary.api.cluster.view().condition.state === 'well')
+  await cluster.poll('all is well', () => primary.api.cluster.view().condition.state === 'well')
 })
 
 test('a removed member is settled only when the others have its carts', { tags: 'scale' }, async () => {

@@ -7,9 +7,11 @@ import type { HomeAssignment } from '../../../../node/core/homes/messages.ts'
 import { maxAssignment } from '../../../../node/core/homes/selection.ts'
 import type { MemberId, UserId } from '../../../../node/util/ids.ts'
 import { stockedCluster, type SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
+import { cases } from '../../../harness/settings.ts'
 import type { Host } from '../../../sim/machines/host.ts'
 
-const guests = 5_000
+const guests = cases(5_000, 1_500)
+const activeGuests = 500
 /** Concurrent requests per batch. With the pause, about 500 requests per second. */
 const togetherMax = 50
 const pauseMs = 100
@@ -59,10 +61,10 @@ function differences(users: readonly UserId[]): Record<string, number> {
   )
 }
 
-function expectEven(users: readonly UserId[], when: string): void {
+function expectEven(users: readonly UserId[], when: string, limit = differenceMax): void {
   const found = differences(users)
   const worst = Math.max(...Object.values(found).map(Math.abs))
-  expect(worst, `${when}: ${JSON.stringify(found)}`).toBeLessThan(differenceMax)
+  expect(worst, `${when}: ${JSON.stringify(found)}`).toBeLessThan(limit)
 }
 
 describe.each([
@@ -71,18 +73,19 @@ describe.each([
 ])('with %s capacities', (_name, capacities) => {
   test(
     `${guests} guests come through random nodes; a node is killed and replaced`,
-    { tags: 'scale', timeout: 300_000 },
+    { tags: 'scale' },
     async () => {
       cluster = await stockedCluster(5, { capacities })
       const users = Array.from({ length: guests }, () => cluster.guest())
       await forEach(users, (user) => anyNode().parts.homes.assign(user))
-      expectEven(users, 'after they came')
+      // The sampling error is larger with fewer guests.
+      expectEven(users, 'after they came', differenceMax * Math.sqrt(5_000 / guests))
       const moves: Move[] = []
       for (const host of cluster.up) recordMoves(host, moves)
       const joined = await cluster.replace(cluster.host('n3'))
       recordMoves(joined, moves)
       // Only active users count, so some keep making requests.
-      const active = users.slice(0, guests / 10)
+      const active = users.slice(0, activeGuests)
       for (let round = 0; round < 9; round += 1) {
         await forEach(active, request)
         await cluster.runFor(4_000)

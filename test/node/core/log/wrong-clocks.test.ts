@@ -117,7 +117,7 @@ test(
     await cluster.runFor(30_000)
     const before = kept()
     const checks = (cluster.hosts[0] as Host).running.replica.parts.raftDriver.appliedIndex
-    await cluster.runFor(2 * clusterTimePersistIntervalMs)
+    await cluster.fastForward(2 * clusterTimePersistIntervalMs)
     for (const [index, timeMs] of kept().entries())
       expect(timeMs - (before[index] ?? 0)).toBeGreaterThan(clusterTimePersistIntervalMs / 2)
     expect(

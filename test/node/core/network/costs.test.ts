@@ -1,5 +1,5 @@
 // @module-tag gate
-// @module-tag deadlines
+// @module-tag isolated
 
 /** Bounds the per-message overhead between two nodes, which dominates the log's network cost. */
 

@@ -71,10 +71,11 @@ describe('consistency checks', () => {
       const view = (): string | null => victim.api.cluster.view().halted
       const changed = cluster.run(changeCatalog(primary))
       await changed
-      await cluster.waitFor('it halts', () => view()?.includes('differs from the majority') === true)
+      await cluster.waitFor('it halts', () => victim.parts.raftDriver.halted !== null)
+      expect(view()).toContain('differs from the majority')
       expect(victim.api.cluster.ready().ready).toBe(false)
       expect(cluster.violations).toHaveLength(1)
-      await cluster.waitFor('it is repaired', () => view() === null)
+      await cluster.poll('it is repaired', () => view() === null)
       expect(accountsDigest(victim)).toBe(emptyDigest)
       expect([primary, other].map((host) => counter(host, 'state_divergences_total'))).toEqual([0, 0])
       expect(cluster.primary).toBe(primary)
@@ -135,14 +136,14 @@ describe('consistency checks', () => {
       for (const isRepaired of [true, false]) {
         damage(victim, wrongDigest)
         await cluster.run(changeCatalog(primary))
-        await cluster.waitFor('it halts', halted)
+        await cluster.waitFor('it halts', () => victim.parts.raftDriver.halted !== null && halted())
         await cluster.runFor(10_000)
         expect(halted()).toBe(!isRepaired)
       }
       victim.kill()
       victim.start()
       expect(halted()).toBe(true)
-      await cluster.waitFor('it is repaired', () => !halted() && accountsDigest(victim) === emptyDigest)
+      await cluster.poll('it is repaired', () => !halted() && accountsDigest(victim) === emptyDigest)
       await cluster.run(changeCatalog(primary))
     },
   )

@@ -347,10 +347,11 @@ describe('logout', () => {
     const { cluster, users } = await begin()
     await cluster.run(users.revoke('token', wallStartMs + 1_000))
     cluster.setClusterTime(6 * dayMs)
-    await cluster.runFor(1_300_000)
+    await cluster.fastForward(1_300_000)
     expect(isRevoked(users, 'token')).toBe(true)
     cluster.setClusterTime(8 * dayMs)
-    expect(await cluster.until(() => !isRevoked(users, 'token'), 1_300_000)).toBe(true)
+    await cluster.fastForward(1_300_000)
+    expect(isRevoked(users, 'token')).toBe(false)
   })
 })
 

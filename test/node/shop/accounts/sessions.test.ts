@@ -5,13 +5,15 @@ import { dayMs } from '../../../../node/util/durations.ts'
 import { createGuestId, type LogIndex, type UserId } from '../../../../node/util/ids.ts'
 import { startCluster, type SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
 import { TestStateMachine, memoryStores } from '../../../fixtures/stores.ts'
+import { cases } from '../../../harness/settings.ts'
 import type { Host } from '../../../sim/machines/host.ts'
 
 const email = 'ada@example.test'
 const password = 'correct horse'
 /** Connected nodes reject a revoked session within a second. */
 const refusedWithinMs = 1_000
-const guestsLoggedOut = 25_000
+/** Even the smaller number exceeds a page of revocations, which has 5,000. */
+const guestsLoggedOut = cases(25_000, 5_500)
 
 type Session = { readonly id: string; readonly user: UserId; readonly since: LogIndex }
 

@@ -90,7 +90,7 @@ test('an idle shop writes nothing and stays healthy, across elections and restar
   await cluster.runFor(30_000)
   for (const host of cluster.hosts) host.kill()
   for (const host of cluster.hosts) host.start()
-  await cluster.runFor(660_000)
+  await cluster.fastForward(660_000)
   expect(bucket.writes).toEqual(writes)
   const { condition, backup, appliedIndex } = cluster.host('n2').api.cluster.view()
   expect([condition.state, backup?.lagMs, backup!.ageMs! > 600_000, appliedIndex > index]).toEqual([
@@ -205,7 +205,7 @@ test.each(['log', 'part', 'full', 'images'])(
     await sellAndCopy(cluster)
     await cluster.runFor(2_000)
     for (const key of listKeys(bucket, kind)) await bucket.delete(key)
-    await cluster.runFor(610_000)
+    await cluster.fastForward(610_000)
     expect(await restore(bucket, { checksAll: true })).toMatchObject({ orders: 1, images: 1 })
   },
 )

@@ -60,7 +60,7 @@ test(
     expect(getHealth()).toBe('The cluster is healthy.')
     for (const disk of disks) disk.isFull = true
     const before = disks.map(({ files }) => [...files])
-    await cluster.runFor(12 * 60_000)
+    await cluster.fastForward(12 * 60_000)
     expect(disks.map(({ files }) => files)).toEqual(before)
     // The third member had not tried before.
     expect(countAttempts(disks)).toBeLessThanOrEqual(3 + 2 * 3)
@@ -68,7 +68,7 @@ test(
       expect(parts.backupScheduler.age()?.ageMs).toBeGreaterThan(11 * 60_000)
     expect(getHealth()).toMatch(/^A backup is overdue: it failed at /)
     for (const disk of disks) disk.isFull = false
-    await cluster.runFor(11 * 60_000)
+    await cluster.fastForward(11 * 60_000)
     expect(disks.flatMap(({ files }) => files).length).toBeGreaterThan(before.flat().length)
     expect(getHealth()).toBe('The cluster is healthy.')
   },

@@ -150,7 +150,7 @@ describe('sync', () => {
     await cluster.add(user, node)
     await cluster.runFor(20_000)
     cluster.sent.length = 0
-    await cluster.runFor(600_000)
+    await cluster.fastForward(600_000)
     expect(cluster.sent.filter(({ request }) => request.kind.startsWith('cart-')).length).toBeLessThan(5)
     expect(node.parts.carts.counts().undelivered).toBe(1)
   })

@@ -1,5 +1,3 @@
-// @module-tag deadlines
-
 /** Applying a product takes time linear in its size, so no input can stall the voters. */
 
 import { describe, expect, test } from 'vitest'

@@ -14,6 +14,7 @@ import { every } from '../../../../node/util/timing.ts'
 import { takeBackup } from '../../../fixtures/backups.ts'
 import { stockedCluster, type SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
 import { replace, variant } from '../../../fixtures/stores.ts'
+import { tier } from '../../../harness/settings.ts'
 import { slowDownImages } from '../../../sim/faults/losses.ts'
 import type { Host } from '../../../sim/machines/host.ts'
 import { MemoryImageStorage } from '../../../sim/machines/memory-image-storage.ts'
@@ -36,7 +37,7 @@ async function refer(cluster: SimulatedCluster, names: readonly ImageName[]): Pr
 const readStatus = (host: Host): string => host.api.cluster.view().condition.sentence
 
 async function waitUntilHealthy(cluster: SimulatedCluster): Promise<void> {
-  await cluster.waitFor('all is well', () =>
+  await cluster.poll('all is well', () =>
     cluster.up.every((host) => readStatus(host) === 'The cluster is healthy.'),
   )
 }
@@ -70,9 +71,10 @@ test(
     for (const leaving of old) {
       const added = await addSlowNode(cluster, 100)
       const startedAtMs = cluster.nowMs
-      await cluster.waitFor('some node says that all is well', () =>
-        cluster.up.some((host) => readStatus(host) === 'The cluster is healthy.'),
-      )
+      const isHealthy = (): boolean =>
+        cluster.up.some((host) => readStatus(host) === 'The cluster is healthy.')
+      // The full run checks after every event.
+      await cluster.poll('some node says that all is well', isHealthy, tier === 'all' ? 0 : 20)
       expect(added.images.files.size).toBe(300)
       // Sequential transfers would take 30 seconds.
       expect(cluster.nowMs - startedAtMs).toBeLessThan(8_000)
@@ -180,7 +182,7 @@ test('a single node is healthy again once its lost image is uploaded again', asy
   const { name } = await cluster.run(first.api.images.add(sizes))
   await refer(cluster, [name])
   first.images.files.clear()
-  await cluster.waitFor('it shows', () => readStatus(first) === 'Some data is on no live member (images: 1).')
+  await cluster.poll('it shows', () => readStatus(first) === 'Some data is on no live member (images: 1).')
   await cluster.run(first.api.images.add(sizes))
   expect(await cluster.until(() => readStatus(first) === 'The cluster is healthy.')).toBe(true)
 })
@@ -229,7 +231,7 @@ test(
     await cluster.run(control.removeMember(second.name))
     first.kill()
     for (const { images } of cluster.up) images.files.delete(names[0] as ImageName)
-    await cluster.waitFor('it is missed', () =>
+    await cluster.poll('it is missed', () =>
       control.view().condition.troubles.some(({ kind }) => kind === 'unavailable'),
     )
     const refusal = { code: 'needs-confirmation', data: { confirm: 'data-loss' } }
@@ -248,7 +250,7 @@ test('an image that no member has shows in status and backups until its product 
   const [first, second] = cluster.hosts as Three
   await upload(cluster, first, 2)
   await refer(cluster, ['0'.repeat(32) as ImageName])
-  await cluster.waitFor('it shows', () => readStatus(first) === 'Some data is on no live member (images: 1).')
+  await cluster.poll('it shows', () => readStatus(first) === 'Some data is on no live member (images: 1).')
   expect(cluster.events.join('\n')).toMatch(/referenced images are missing from all members.*lamp/)
   const file = await cluster.run(takeBackup(second))
   const { summary } = verifyBackup(() => createChunkReader([file]))

@@ -52,13 +52,12 @@ async function waitForStatus(
   cluster: SimulatedCluster,
   isMet = ({ state }: CopyStatus): boolean => state === 'idle',
 ): Promise<CopyStatus> {
-  for (
-    const endMs = cluster.nowMs + 4 * 3_600_000;
-    cluster.nowMs < endMs;
-    await cluster.until(() => false, 1_000)
-  ) {
+  const startMs = cluster.nowMs
+  while (cluster.nowMs < startMs + 4 * 3_600_000) {
     const status = await cluster.run((cluster.up.at(-1) as Host).api.remoteImages.status())
     if (isMet(status) && new Set(cluster.up.map(({ api }) => api.catalog.version())).size === 1) return status
+    // Only long backoffs take more than a minute.
+    await cluster.fastForward(cluster.nowMs < startMs + 60_000 ? 1_000 : 300_000)
   }
   throw new Error('copying did not reach the expected status')
 }

@@ -36,7 +36,7 @@ test('the lease outlasts a release that never gets ready, and the way back', asy
   const cluster = await startHealthy(3)
   const [holder, other] = cluster.hosts as [Host, Host]
   expect(await cluster.run(acquire(holder))).toBe('granted')
-  await cluster.runFor(200_000)
+  await cluster.fastForward(200_000)
   expect(await cluster.run(acquire(other))).toBe('n1 is restarting.')
 })
 
@@ -45,7 +45,7 @@ test('the lease expires, but a holder that stays down holds up the others', asyn
   const [holder, other] = cluster.hosts as [Host, Host]
   expect(await cluster.run(acquire(holder))).toBe('granted')
   holder.kill()
-  await cluster.runFor(310_000)
+  await cluster.fastForward(310_000)
   expect(await cluster.run(acquire(other))).toBe('n1 is dead.')
   await cluster.bringBack(holder)
   await waitUntilHealthy(cluster)

@@ -158,7 +158,7 @@ test(
     for (const shop of [cluster, restored]) {
       const isKnown = ({ api }: Host) =>
         api.stock.isSoldOut(lamp) && variants.every(({ id }) => api.stock.isSoldOut(id))
-      await shop.waitFor('all know', () => shop.up.every(isKnown))
+      await shop.poll('all know', () => shop.up.every(isKnown))
       expect(await countLamps(shop)).toBe(-2)
     }
     await setLamps(restored, 1)

@@ -150,7 +150,7 @@ test(
     const placed: OrderId[] = []
     for (let index = 0; index < 30; index += 1) placed.push(await order(shop, `${index}`))
     await cluster.waitFor('the other has all', () => other.received.size === placed.length)
-    await cluster.runFor(900_000)
+    await cluster.fastForward(900_000)
     expect((await find(shop))?.state).toMatchObject({ failingSince: expect.any(String) })
     const { metrics } = (cluster.up[0] as Host).parts
     // Each event has its first attempt.

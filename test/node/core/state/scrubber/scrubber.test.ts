@@ -125,7 +125,7 @@ test('without a majority no node is repaired, and an error is logged', async () 
   await cluster.waitFor('both have finished a pass', () => cluster.up.every((host) => countPasses(host) > 0))
   expect(cluster.violations).toHaveLength(2)
   expect([primary, others[0]].map(isHalted)).toEqual([false, false])
-  await cluster.waitFor('the status names both', () =>
+  await cluster.poll('the status names both', () =>
     primary.api.cluster
       .view()
       .condition.troubles.some(({ kind, nodes }) => kind === 'damaged' && nodes.length === 2),
@@ -188,7 +188,7 @@ test('if each voter is outvoted in another table, one stays in service, and the 
   damage(others[1], "UPDATE order_contacts SET note = 'Ring twicd'")
   damage(primary, 'DELETE FROM sold')
   const readTroubles = (): string[] => primary.api.cluster.view().condition.troubles.map(({ kind }) => kind)
-  await cluster.waitFor('the status tells of it', () => readTroubles().includes('damaged'))
+  await cluster.poll('the status tells of it', () => readTroubles().includes('damaged'))
   // Each voter reaches its damaged table at another time.
   await cluster.waitFor('the others halt', () => others.every(isHalted))
   expect([primary, ...others].map(isHalted)).toEqual([false, true, true])

@@ -1,5 +1,5 @@
 // @module-tag gate
-// @module-tag isolated
+// @module-tag deadlines
 
 /** Bounds the per-message overhead between two nodes, which dominates the log's network cost. */
 
@@ -9,7 +9,6 @@ import { setImmediate as nextTurn } from 'node:timers/promises'
 import { YamuxStream } from '@libp2p/yamux/stream'
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
 import type { MessageOf } from '../../../../node/core/network/messages.ts'
-import { ping } from '../../../../node/core/network/patches/yamux.ts'
 import { systemClock } from '../../../../node/process/system.ts'
 import type { revocationsTopic } from '../../../../node/shop/accounts/messages.ts'
 import type { Clock } from '../../../../node/util/clock.ts'
@@ -18,7 +17,11 @@ import { Libp2pFixture, freePort } from './libp2p-fixture.ts'
 import { RawPeer, type RawLane } from './raw-peer.ts'
 import { largeGossip, mesh, type TestNode } from './transport-fixture.ts'
 
-vi.mock(import('../../../../node/core/network/patches/yamux.ts'), { spy: true })
+// The package does not export the class. A module mock would have Vite load the product, which is slow.
+const muxerUrl = new URL('muxer.js', import.meta.resolve('@libp2p/yamux'))
+const { YamuxMuxer } = (await import(muxerUrl.href)) as {
+  YamuxMuxer: { prototype: { ping(): Promise<number> } }
+}
 
 /** Yamux's initial receive window. */
 const windowSizeBytes = 256 * 1024
@@ -172,8 +175,7 @@ describe('a ping', () => {
   test('is sent only to an idle peer', async () => {
     const clock = createManualClock()
     const [one, other] = await two(clock)
-    const pings = vi.mocked(ping)
-    pings.mockClear()
+    const pings = vi.spyOn(YamuxMuxer.prototype, 'ping')
     for (let round = 0; round < 5; round += 1) {
       await one.transport.request(other.id, { kind: 'read-index' }, { timeoutMs: minuteMs })
       clock.passSeconds()

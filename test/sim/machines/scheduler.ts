@@ -142,7 +142,7 @@ export class Scheduler {
     return holds
   }
 
-  /** Advances virtual time without running an event, as if all machines were suspended. Due events run late. */
+  /** Advances virtual time as if all machines were suspended. Events that fall due run late. */
   jump(durationMs: number): void {
     this.#nowMs += durationMs
   }
@@ -204,7 +204,10 @@ export class Scheduler {
     return promise
   }
 
-  /** Advances virtual time at up to `speed` times real time, for real clients. Returns a function that stops it. */
+  /**
+   * Advances virtual time at up to `speed` times real time, for real clients. Returns a function that stops
+   * it.
+   */
   runInRealTime(speed: number): () => Promise<void> {
     let isOver = false
     const going = async (): Promise<void> => {

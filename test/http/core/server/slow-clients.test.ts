@@ -21,8 +21,8 @@ import {
 } from '../../../fixtures/shop.ts'
 
 /**
- * Bodies and responses time out by `nowMs`, which only the tests advance. Node.js times the headers itself, so
- * that timeout is out of reach, except in its own test.
+ * Bodies and responses time out by `nowMs`, which only the tests advance. Node.js times the headers itself,
+ * so that timeout is out of reach, except in its own test.
  */
 const timeouts = { ...defaultTimeouts, headersMs: hourMs, lingerMs: 100, checkIntervalMs: 10 }
 

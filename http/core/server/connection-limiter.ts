@@ -32,6 +32,7 @@ export class ConnectionLimiter {
   readonly #clientIps: ClientIpResolver
   readonly #perAddressMax: number
   readonly #timeouts: Timeouts
+  readonly #monotonicMs: () => number
   readonly #open = new Set<Socket>()
   /** By address. All trusted proxies are one holder, under the empty key. */
   readonly #holders = new Map<string, Holder>()
@@ -44,11 +45,13 @@ export class ConnectionLimiter {
     { clientIps, logger }: { clientIps: ClientIpResolver; logger: Logger },
     perAddressMax: number,
     timeouts: Timeouts,
+    monotonicMs: () => number,
   ) {
     this.#clientIps = clientIps
     this.#perAddressMax = perAddressMax
     this.#timeouts = timeouts
-    this.#log = new ThrottledLog(logger, throttledLogIntervalMs, () => performance.now())
+    this.#monotonicMs = monotonicMs
+    this.#log = new ThrottledLog(logger, throttledLogIntervalMs, monotonicMs)
   }
 
   get size(): number {
@@ -109,13 +112,13 @@ export class ConnectionLimiter {
 
   /** Includes a socket in `sweep`. A TLS socket needs this call, because its output does not show in the connection below it. */
   watchOutput(socket: Socket): void {
-    this.#output.set(socket, { sentBytes: 0, sinceMs: performance.now() })
+    this.#output.set(socket, { sentBytes: 0, sinceMs: this.#monotonicMs() })
     socket.once('close', () => this.#output.delete(socket))
   }
 
   /** Closes connections whose pending output has made no progress for too long. Call it periodically. */
   sweep(): void {
-    const nowMs = performance.now()
+    const nowMs = this.#monotonicMs()
     for (const [socket, sending] of this.#output) {
       const { writableLength } = socket
       const sentBytes = countSentBytes(socket)

@@ -284,6 +284,23 @@ function listRenumbered({ shop }: RecoveryStores): string[] {
   )
 }
 
+/** Records the decisions of a recovery, once the log has what the backup adds. */
+function createMarker(
+  stores: RecoveryStores,
+  { clusterId: from, member, hasOrders, committedIndex: ownIndex }: Survivor,
+  { isCopy, backup }: { readonly isCopy: boolean; readonly backup: BackupComparison | null },
+  { random }: RecoveryPorts,
+): RecoveryMarker {
+  // The bucket may have replaced entries that this node took for committed.
+  const committedIndex = Math.min(
+    Math.max(ownIndex, backup?.reachIndex ?? 0),
+    inspectSurvivor(stores).lastIndex,
+  )
+  const to = Buffer.from(random.bytes(16)).toString('hex') as ClusterId
+  const replaces = mergeIndexes(backup?.clusters, { [from]: hasOrders ? committedIndex : 0 })
+  return { from, to, member, hasOrders, committedIndex, isCopy, replaces }
+}
+
 /** Returns what the operator must know and do after a recovery. */
 function listNextSteps({ shop }: RecoveryStores, { isCopy }: RecoveryMarker): string {
   if (isCopy) return 'It is a copy: it sends nothing, takes no online payments and writes no backups.\n'
@@ -331,21 +348,9 @@ export async function runRecovery(
         'needs-confirmation',
         `${shortfall}. Put that object back, or repeat with --confirm ${confirmationFor(survivor, true)}`,
       )
-    const { clusterId: from, member, hasOrders } = survivor
-    // The bucket may have replaced entries that this node took for committed.
-    const committedIndex = Math.min(
-      Math.max(survivor.committedIndex, (damage ?? backup)?.reachIndex ?? 0),
-      inspectSurvivor(stores).lastIndex,
-    )
-    const marker = unfinished ?? {
-      from,
-      to: Buffer.from(ports.random.bytes(16)).toString('hex') as ClusterId,
-      member,
-      hasOrders,
-      committedIndex,
-      isCopy,
-      replaces: mergeIndexes(backup?.clusters, { [from]: hasOrders ? committedIndex : 0 }),
-    }
+    const marker =
+      unfinished ??
+      createMarker(stores, survivor, { isCopy, backup: backup && { ...backup, ...damage } }, ports)
     const appliedIndex = stores.shop.applied().index
     recover(stores, marker, ports)
     const skipped = stores.shop

@@ -11,8 +11,8 @@ const title = '# Souk recovery file'
 const essentialPattern = /_FILE$|^SOUK_(BACKUP_TO|S3_|SMTP_|PUBLIC_URL|PAYMENT_URL)/
 
 function computeCode(settings: Variables): string {
-  const essential = Object.entries(settings).filter(([name]) => essentialPattern.test(name))
-  const digits = hash('sha256', JSON.stringify(essential.toSorted())).toUpperCase()
+  const names = Object.keys(settings).filter((name) => essentialPattern.test(name))
+  const digits = hash('sha256', JSON.stringify(settings, names.toSorted())).toUpperCase()
   return `${digits.slice(0, 4)}-${digits.slice(4, 8)}`
 }
 

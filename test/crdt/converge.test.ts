@@ -30,18 +30,10 @@ function checkConvergence(replicasMin: number, replicasMax: number, stepsMax: nu
   fc.assert(property, { numRuns: cases(250) })
 }
 
-test(
-  'two or three replicas of an account and two of a guest agree with the model',
-  { timeout: 600_000 },
-  () => {
-    checkConvergence(2, 3, 80)
-  },
-)
+test('two or three replicas of an account and two of a guest agree with the model', () => {
+  checkConvergence(2, 3, 80)
+})
 
-test(
-  'four to seven replicas of an account and two of a guest agree with the model',
-  { timeout: 600_000 },
-  () => {
-    checkConvergence(4, 7, 140)
-  },
-)
+test('four to seven replicas of an account and two of a guest agree with the model', () => {
+  checkConvergence(4, 7, 140)
+})

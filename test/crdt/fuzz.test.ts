@@ -13,50 +13,46 @@ import { decodeFrames, generator, mutate, sampleCart } from './malformed.ts'
 const updates = cases(100_000)
 const user = `a${'2'.repeat(32)}` as UserId
 
-test(
-  `${updates} malformed updates change nothing that was recorded and never crash`,
-  { timeout: 120_000 },
-  () => {
-    const draw = generator(seed)
-    const { doc, next } = sampleCart(user)
-    const state = Buffer.from(doc.encode())
-    const hash = doc.contentHash()
-    const frames = decodeFrames(next)
-    const counts = { refused: 0, needFull: 0, unchanged: 0, taken: 0 }
-    // Reuse the document while updates leave it unchanged, so that hidden corruption shows up later.
-    let trial = CartDocument.load(state, { clientId: 8 })
-    for (let round = 0; round < updates; round += 1) {
-      const where = `round ${round}`
-      const bytes = mutate(frames[draw(frames.length)] as Frame, draw)
-      try {
-        const result = trial.merge(bytes)
-        if (result.kind === 'merged' && result.changed) {
-          counts.taken += 1
-          // An update that stayed valid (a flipped bit in a new quantity) may add operations, but never remove any.
-          const back = CartDocument.load(trial.encode(), { clientId: 9 })
-          assert.equal(back.contentHash(), trial.contentHash(), `poisoned, ${where}`)
-          assert.deepEqual(trial.intents()[0]?.tags, doc.intents()[0]?.tags, `intent, ${where}`)
-          const again = trial.merge(bytes)
-          assert.equal(again.kind === 'merged' && again.changed, false, `replayed and changed, ${where}`)
-          trial = CartDocument.load(state, { clientId: 8 })
-          continue
-        }
-        if (result.kind === 'need-full') counts.needFull += 1
-        else counts.unchanged += 1
-      } catch (error) {
-        assert.ok(isSoukError(error), `${String(error)}, ${where}`)
-        assert.ok(error.code === 'invalid-request' || error.code === 'too-large', where)
-        counts.refused += 1
+test(`${updates} malformed updates change nothing that was recorded and never crash`, () => {
+  const draw = generator(seed)
+  const { doc, next } = sampleCart(user)
+  const state = Buffer.from(doc.encode())
+  const hash = doc.contentHash()
+  const frames = decodeFrames(next)
+  const counts = { refused: 0, needFull: 0, unchanged: 0, taken: 0 }
+  // Reuse the document while updates leave it unchanged, so that hidden corruption shows up later.
+  let trial = CartDocument.load(state, { clientId: 8 })
+  for (let round = 0; round < updates; round += 1) {
+    const where = `round ${round}`
+    const bytes = mutate(frames[draw(frames.length)] as Frame, draw)
+    try {
+      const result = trial.merge(bytes)
+      if (result.kind === 'merged' && result.changed) {
+        counts.taken += 1
+        // An update that stayed valid (a flipped bit in a new quantity) may add operations, but never remove any.
+        const back = CartDocument.load(trial.encode(), { clientId: 9 })
+        assert.equal(back.contentHash(), trial.contentHash(), `poisoned, ${where}`)
+        assert.deepEqual(trial.intents()[0]?.tags, doc.intents()[0]?.tags, `intent, ${where}`)
+        const again = trial.merge(bytes)
+        assert.equal(again.kind === 'merged' && again.changed, false, `replayed and changed, ${where}`)
+        trial = CartDocument.load(state, { clientId: 8 })
+        continue
       }
-      assert.equal(trial.contentHash(), hash, `changed, ${where}`)
-      // Corruption of the encoding alone would persist, so checking every tenth round is enough.
-      if (round % 10 === 0) assert.ok(state.equals(trial.encode()), `the bytes changed, before ${where}`)
+      if (result.kind === 'need-full') counts.needFull += 1
+      else counts.unchanged += 1
+    } catch (error) {
+      assert.ok(isSoukError(error), `${String(error)}, ${where}`)
+      assert.ok(error.code === 'invalid-request' || error.code === 'too-large', where)
+      counts.refused += 1
     }
-    assert.ok(counts.refused > updates * 0.6, `most are refused: ${JSON.stringify(counts)}`)
-    for (const [kind, count] of Object.entries(counts))
-      assert.ok(count > updates / 200, `${kind} is reached: ${JSON.stringify(counts)}`)
-  },
-)
+    assert.equal(trial.contentHash(), hash, `changed, ${where}`)
+    // Corruption of the encoding alone would persist, so checking every tenth round is enough.
+    if (round % 10 === 0) assert.ok(state.equals(trial.encode()), `the bytes changed, before ${where}`)
+  }
+  assert.ok(counts.refused > updates * 0.6, `most are refused: ${JSON.stringify(counts)}`)
+  for (const [kind, count] of Object.entries(counts))
+    assert.ok(count > updates / 200, `${kind} is reached: ${JSON.stringify(counts)}`)
+})
 
 test('rejects eight bytes that claim 33 million structs, without allocating them', () => {
   const { doc } = sampleCart(user)

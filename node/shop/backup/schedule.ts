@@ -133,12 +133,13 @@ export class BackupScheduler {
 
   /** Returns the files with changes that are neither in this shop nor given up, as of the last backup. */
   listAbandoned(): string[] {
-    const { members, failureDetector } = this.#context
-    const reports = members.list().map(({ id }) => backupHeartbeat.read(failureDetector.get(id) ?? {}))
-    const newest = reports.toSorted(
-      (one, other) => (one.backups?.newestAtMs ?? 0) - (other.backups?.newestAtMs ?? 0),
-    )
-    return newest.at(-1)?.abandonedFiles ?? []
+    const { failureDetector, schedule, selfId } = this.#context
+    if (schedule === null) return []
+    const newest = this.#candidates()
+      .toSorted((one, other) => one.newestAtMs - other.newestAtMs)
+      .at(-1)
+    if (newest === undefined || newest.id === selfId) return this.#abandonedFiles
+    return backupHeartbeat.read(failureDetector.get(newest.id) ?? {}).abandonedFiles ?? []
   }
 
   async #recordErasures(storage: BackupStorage): Promise<void> {

@@ -4,7 +4,7 @@ import { randomBytes } from 'node:crypto'
 import { existsSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import sharp from 'sharp'
-import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { parse } from 'yaml'
 import { createBackupKey } from '../../../node/process/backup-key.ts'
 import { checkBucket, openBucket } from '../../../node/process/backup-target.ts'
@@ -162,40 +162,6 @@ for (const kind of s3Kinds)
       })
     })
 
-    if (kind === 'seaweedfs')
-      test('a locked bucket restores after a burglar has deleted and overwritten its objects', async () => {
-        const headers = { 'x-amz-bucket-object-lock-enabled': 'true' }
-        expect((await server.request('/locked', { method: 'PUT', headers })).status).toBe(200)
-        const keyFile = join(temporaryDirectory(), 'key')
-        writeFileSync(keyFile, await createBackupKey())
-        const env = { ...toEnvironment(''), SOUK_BACKUP_TO: 's3://locked', SOUK_BACKUP_KEY_FILE: keyFile }
-        await withCluster({ nodes: 1, env }, async (cluster) => {
-          const api = new ApiClient(cluster, ['n1'])
-          await api.putProduct('n1', 'lamp', 1_000)
-          await until('the first full backup exists', async () => (await readBackup(cluster)).copiedAt)
-          for (let count = 0; count < 2; count += 1) await sell(cluster, api)
-        })
-        const bucket = openBucket({ ...server.flags, backupTo: env.SOUK_BACKUP_TO })
-        // The listing of versions has more than one page.
-        await forEachConcurrently(Array(1_100).keys(), (number) =>
-          bucket.put(`shops/0/${number}`, Buffer.of(1)),
-        )
-        const objects = (await Array.fromAsync(bucket.list('shops/'))).filter(
-          ({ key }) => !key.startsWith('shops/0/'),
-        )
-        for (const { key } of objects) {
-          expect(Buffer.from((await bucket.get(key))!).toString('latin1', 0, 18)).toBe('age-encryption.org')
-          if (key.includes('/log/')) await bucket.put(key, Buffer.from('overwritten'))
-          await bucket.delete(key)
-        }
-        const args = [env.SOUK_BACKUP_TO, ...server.args, '--backup-key-file', keyFile]
-        expect(await souk('backup', 'verify', ...args)).toMatchObject({ code: 1 })
-        expect(await souk('restore', ...args)).toMatchObject({
-          code: 0,
-          stdout: expect.stringContaining('orders: 2,'),
-        })
-      })
-
     test('the launcher starts a copy beside the shop, and backups with more orders go only by name', async () => {
       const env = toEnvironment('copied')
       await withCluster({ nodes: 1, env }, async (cluster) => {
@@ -270,3 +236,45 @@ for (const kind of s3Kinds)
       expect(restored).toMatchObject({ code: 0, stdout: expect.stringMatching(/orders: 1,.*after the gap/s) })
     })
   })
+
+test(
+  'a locked bucket restores after a burglar has deleted and overwritten its objects',
+  needs(s3Program('seaweedfs')),
+  async () => {
+    const server = await startS3Server('seaweedfs')
+    onTestFinished(server.stop)
+    const headers = { 'x-amz-bucket-object-lock-enabled': 'true' }
+    expect((await server.request('/locked', { method: 'PUT', headers })).status).toBe(200)
+    const keyFile = join(temporaryDirectory(), 'key')
+    writeFileSync(keyFile, await createBackupKey())
+    const env = {
+      SOUK_S3_ENDPOINT: server.endpoint,
+      SOUK_S3_CREDENTIALS_FILE: server.credentialsFile,
+      SOUK_BACKUP_TO: 's3://locked',
+      SOUK_BACKUP_KEY_FILE: keyFile,
+    }
+    await withCluster({ nodes: 1, env }, async (cluster) => {
+      const api = new ApiClient(cluster, ['n1'])
+      await api.putProduct('n1', 'lamp', 1_000)
+      await until('the first full backup exists', async () => (await readBackup(cluster)).copiedAt)
+      for (let count = 0; count < 2; count += 1) await sell(cluster, api)
+    })
+    const bucket = openBucket({ ...server.flags, backupTo: env.SOUK_BACKUP_TO })
+    // The listing of versions has more than one page.
+    await forEachConcurrently(Array(1_100).keys(), (number) => bucket.put(`shops/0/${number}`, Buffer.of(1)))
+    const objects = (await Array.fromAsync(bucket.list('shops/'))).filter(
+      ({ key }) => !key.startsWith('shops/0/'),
+    )
+    for (const { key } of objects) {
+      expect(Buffer.from((await bucket.get(key))!).toString('latin1', 0, 18)).toBe('age-encryption.org')
+      if (key.includes('/log/')) await bucket.put(key, Buffer.from('overwritten'))
+      await bucket.delete(key)
+    }
+    const args = [env.SOUK_BACKUP_TO, ...server.args, '--backup-key-file', keyFile]
+    expect(await souk('backup', 'verify', ...args)).toMatchObject({ code: 1 })
+    expect(await souk('restore', ...args)).toMatchObject({
+      code: 0,
+      stdout: expect.stringContaining('orders: 2,'),
+    })
+  },
+)

@@ -69,7 +69,7 @@ test('a buyer with a VAT ID gets Factur-X, in which no name is markup', { tags: 
 /** A checkout of github.com/ConnectingEurope/eInvoicing-EN16931. See `node/shop/invoices/README.md`. */
 const rules = process.env['SOUK_CEN_RULES']
 
-test.runIf(rules)('100 random documents pass CEN’s rules', { timeout: 600_000 }, async () => {
+test.runIf(rules)('100 random documents pass CEN’s rules', async () => {
   const { app } = await startShop()
   const directory = process.env['SOUK_CEN_OUT'] ?? temporaryDirectory()
   const [xml, reports] = [join(directory, 'xml'), join(directory, 'reports')]

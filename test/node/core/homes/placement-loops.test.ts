@@ -40,7 +40,7 @@ const forwardedMax = 14
 
 test(
   'a request is served or refused in time despite conflicting assignments',
-  { tags: 'scale', timeout: 120_000 },
+  { tags: 'scale' },
   async () => {
     const ends = new Map<string, number>()
     for (let seed = firstSeed; seed < firstSeed + seeds; seed += 1) {
@@ -72,24 +72,20 @@ test(
   },
 )
 
-test(
-  'after the faults end, all nodes converge on one home server',
-  { tags: 'scale', timeout: 120_000 },
-  async () => {
-    for (let seed = firstSeed; seed < firstSeed + seeds; seed += 1) {
-      const cluster = await stockedCluster(5, { seed })
-      const user = await confuse(cluster, seed)
-      cluster.heal()
-      for (const { parts } of cluster.up) Reflect.deleteProperty(parts.failureDetector, 'alive')
-      for (const node of cluster.hosts) if (!node.isUp) await cluster.bringBack(node)
-      await cluster.add(user, cluster.host('n1'))
-      await cluster.runFor(5_000)
-      // A lookup from each node spreads any assignment that only that node holds.
-      for (const node of cluster.hosts) await cluster.findHome(user, node)
-      await cluster.runFor(2_000)
-      const homes = new Set<string>()
-      for (const node of cluster.hosts) homes.add((await cluster.findHome(user, node)).name)
-      expect([...homes], `seed ${seed}`).toHaveLength(1)
-    }
-  },
-)
+test('after the faults end, all nodes converge on one home server', { tags: 'scale' }, async () => {
+  for (let seed = firstSeed; seed < firstSeed + seeds; seed += 1) {
+    const cluster = await stockedCluster(5, { seed })
+    const user = await confuse(cluster, seed)
+    cluster.heal()
+    for (const { parts } of cluster.up) Reflect.deleteProperty(parts.failureDetector, 'alive')
+    for (const node of cluster.hosts) if (!node.isUp) await cluster.bringBack(node)
+    await cluster.add(user, cluster.host('n1'))
+    await cluster.runFor(5_000)
+    // A lookup from each node spreads any assignment that only that node holds.
+    for (const node of cluster.hosts) await cluster.findHome(user, node)
+    await cluster.runFor(2_000)
+    const homes = new Set<string>()
+    for (const node of cluster.hosts) homes.add((await cluster.findHome(user, node)).name)
+    expect([...homes], `seed ${seed}`).toHaveLength(1)
+  }
+})

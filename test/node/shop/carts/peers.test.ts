@@ -28,7 +28,7 @@ function createItem(
 const stored = (node: Host, user: UserId): Buffer =>
   Buffer.from(storedCart(node.stores.local, user)?.encode() ?? [])
 
-test(`${updates} malformed carts from members`, { timeout: 120_000 }, async () => {
+test(`${updates} malformed carts from members`, async () => {
   // Disable anti-entropy, which could change the cart or cause rejections during a round.
   cluster = await stockedCluster(3, { seed, nodeConfig: { cartSyncIntervalMs: 3_600_000 } })
   const draw = generator(seed)

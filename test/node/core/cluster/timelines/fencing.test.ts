@@ -125,5 +125,6 @@ test.each(['the network', 'the backup directory'])(
     }
     old.start()
     await waitUntilFenced(cluster, [old])
+    expect(() => old.start()).toThrow('was replaced')
   },
 )

@@ -16,7 +16,7 @@ function createNode() {
   const trustedProxies = new BlockList()
   trustedProxies.addAddress(proxy)
   const clientIps = new ClientIpResolver({ trustedProxies, isPublicUrlSecure: false }, logger)
-  const limiter = new ConnectionLimiter({ clientIps, logger }, 1_000, defaultTimeouts)
+  const limiter = new ConnectionLimiter({ clientIps, logger }, 1_000, defaultTimeouts, () => 0)
   /** Opens connections, and returns a function that counts those that are still open. */
   const connect = (remoteAddress: string, count: number): (() => number) => {
     let closed = 0

@@ -14,8 +14,8 @@ export type Expectation = {
 }
 
 /**
- * Returns why a backup is stale, or null. An idle shop uploads nothing, so only its nodes know whether an old copy in
- * the bucket is current. A single file is as old as its owner wants it to be.
+ * Returns why a backup is stale, or null. An idle shop uploads nothing, so only its nodes know whether an old
+ * copy in the bucket is current. A single file is as old as its owner wants it to be.
  */
 export function findStaleness(date: BackupDate, expected: Expectation): string | null {
   const { nowMs, everyMs, ageMsMax, status } = expected

@@ -28,7 +28,9 @@ export function createApi({ parts, services }: ClusterNode<typeof application.mo
     self: { node: nodeConfig.node, url: nodeConfig.nodeUrl },
     /** The clocks for everything that expires. They do not depend on this node's wall clock. */
     clusterTime: parts.clusterTime as ClusterTime,
-    /** Returns whether this shop is a copy, which sends nothing out and must not be taken for the live shop. */
+    /**
+     * Returns whether this shop is a copy, which sends nothing out and must not be taken for the live shop.
+     */
     isCopy: trackValue(() => parts.fence.isCopy()),
     /** Returns the event number at which the latest restore or recovery resumed the event feed, or 0 if there was none. */
     timelineOffset: () => stores.shop.timelines.current<ShopTimeline>()?.firstEvent ?? 0,

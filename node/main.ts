@@ -316,7 +316,8 @@ class NodeProcess {
       this.#logger.level = logLevel
       this.#logger.info(
         { keys: keyring.ids, logLevel },
-        'SIGHUP: reloaded the secret, the administrator token, the SMTP and heartbeat URLs, the Stripe and S3 keys, the certificate, the log level and the theme',
+        'SIGHUP: reloaded the secret, the administrator token, the SMTP and heartbeat URLs, the ' +
+          'Stripe and S3 keys, the certificate, the log level and the theme',
       )
     } catch (error) {
       if (!(error instanceof UsageError) && !isSoukError(error)) throw error
@@ -393,7 +394,7 @@ export function createRestorePorts() {
 
 export { readReloadableConfig }
 export { requestEnrollment } from './core/network/enrollment.ts'
-export { findDirectoryRefusal, peekClusterId } from './core/state/storage.ts'
+export { findDirectoryRefusal, peekClusterId, peekStaleReason } from './core/state/storage.ts'
 export { readBackupDate } from './process/backup-age.ts'
 export { checkBucket } from './process/backup-target.ts'
 export { discardTimeline } from './process/discard.ts'

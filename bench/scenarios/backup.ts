@@ -1,4 +1,6 @@
-/** Orders without backup, with it, and with encrypted backup, in three clusters of this tree that take turns. */
+/**
+ * Orders without backup, with it, and with encrypted backup, in three clusters of this tree that take turns.
+ */
 
 import { writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'

@@ -56,7 +56,8 @@ function showTest(test: AlertTest): CommandResult {
 export const command = defineCommand({
   summary: 'show who is told of troubles, or send a test alert',
   details:
-    'The owners get an e-mail when a trouble lasts. That takes --smtp-url-file on the nodes, and a sender address at /admin/mail.\n' +
+    'The owners get an e-mail when a trouble lasts. That takes --smtp-url-file on ' +
+    'the nodes, and a sender address at /admin/mail.\n' +
     'With --heartbeat-url-file, a monitor elsewhere notices the loss of all hosts.\n' +
     '`status` exits with 1 if an alert is open, or if none could be e-mailed.\n' +
     '`test` sends an e-mail to every recipient, and a heartbeat. It exits with 1 if one of them fails.',

@@ -20,7 +20,8 @@ const flagTable = {
     help: 'the nodes’ interval of full backups (default 1h)',
   },
   'max-age': timeFlag(
-    '`verify` fails if the newest state is older (default: twice --backup-every; none for a file, or for a bucket that a node confirms)',
+    '`verify` fails if the newest state is older (default: twice --backup-every; none ' +
+      'for a file, or for a bucket that a node confirms)',
   ),
   cluster: restoreFlags.cluster,
   ...s3Flags,
@@ -62,9 +63,11 @@ export const command = defineCommand({
   details:
     'FILE contains the catalog, images, orders, accounts and carts, so store it securely. It is verified and written atomically.\n' +
     '`souk restore FILE` lists its contents.\n' +
-    '`souk backup verify [FILE_OR_URL]` checks every byte of a backup, and restores it into a temporary directory. It needs no running node.\n' +
+    '`souk backup verify [FILE_OR_URL]` checks every byte of a backup, and restores it ' +
+    'into a temporary directory. It needs no running node.\n' +
     'It exits with 1 if the backup is damaged, incomplete or stale.\n' +
-    '`souk backup discard CLUSTER` lists the orders that only another cluster’s backups have, and with --yes deletes those backups.',
+    '`souk backup discard CLUSTER` lists the orders that only another cluster’s ' +
+    'backups have, and with --yes deletes those backups.',
   examples: ['souk backup shop.backup', 'souk backup verify', 'souk backup verify s3://bucket/shop'],
   operands: ['FILE', '[FILE_OR_URL]'],
   flags: flagTable,

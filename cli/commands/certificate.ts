@@ -12,7 +12,8 @@ const timeoutMs = 180_000
 export const command = defineCommand({
   summary: 'replace the shop’s certificates before they are due',
   details:
-    'Use it if a private key may have leaked, or the certificate authority has revoked a certificate. Each name\n' +
+    'Use it if a private key may have leaked, or the certificate authority ' +
+    'has revoked a certificate. Each name\n' +
     'gets a new key, and the cluster a new account. The old certificates are served until then.',
   examples: ['souk certificate replace'],
   operands: ['replace'],

@@ -6,7 +6,8 @@ import { inheritOwner } from '../host/ownership.ts'
 export const command = defineCommand({
   summary: 'inspect a backup, or restore it as a new cluster',
   details:
-    'With --data, it creates the first node of a new cluster: the live shop with --take-over, or else a --copy.\n' +
+    'With --data, it creates the first node of a new cluster: the live ' +
+    'shop with --take-over, or else a --copy.\n' +
     'Start that node as usual, and all others with empty data directories.\n' +
     'With --to, it lists the orders that would be lost, and changes nothing without --yes.',
   examples: [
@@ -23,11 +24,12 @@ export const command = defineCommand({
     json: { help: 'print JSON' },
   },
   async run({ flags, operands: [source = ''] }) {
-    const { createRestorePorts, restoreFrom } = await import('../../node/main.ts')
+    const { createRestorePorts, readCurrency, restoreFrom } = await import('../../node/main.ts')
     const facts = await restoreFrom(source, flags, createRestorePorts())
+    const currency = flags.data && readCurrency(flags.data)
     if (flags.data !== null) inheritOwner(flags.data)
     // A restore that was asked for has succeeded, whatever it lacks. An inspection has found a fault.
     const isFaulty = flags.data === null && facts.some((fact) => fact.startsWith('incomplete:'))
-    return { json: { file: source, facts }, text: facts.join('\n'), exitCode: Number(isFaulty) }
+    return { json: { file: source, facts, currency }, text: facts.join('\n'), exitCode: Number(isFaulty) }
   },
 })

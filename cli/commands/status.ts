@@ -63,7 +63,10 @@ function formatUpgrade({ upgrade }: Partial<ClusterView>): string {
   return upgrade?.sentence ? `\n${upgrade.sentence}` : ''
 }
 
-/** Leaves out what no restart affects. A skipped entry, for example, must not hold up the upgrade that fixes its cause. */
+/**
+ * Leaves out what no restart affects. A skipped entry, for example, must not hold up the upgrade that fixes
+ * its cause.
+ */
 function listOngoing({ condition }: ClusterView): ClusterView['condition']['troubles'] {
   const past = ['skipped-entry', 'backup-repaired', 'backup-abandoned', 'alias']
   return condition.troubles.filter(({ kind }) => !past.includes(kind))
@@ -97,7 +100,7 @@ async function waitUntilHealthy(client: ClusterClient, timeoutMs: number): Promi
 /** Throws why this host's node has stopped for good, if it has. Starting it would not help. */
 async function explainStop(): Promise<void> {
   if (process.getuid?.() !== 0) return
-  const { peekStaleReason } = await import('../../node/core/state/storage.ts')
+  const { peekStaleReason } = await import('../../node/main.ts')
   const reason = peekStaleReason(readDataDirectory())
   if (reason !== null) throw new CliError(`this host's node has stopped for good: ${reason}`)
 }

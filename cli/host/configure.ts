@@ -31,7 +31,10 @@ function followPort({ SOUK_P2P = '', SOUK_P2P_PUBLIC }: Variables, p2p: string |
   return port === splitHostPort(SOUK_P2P).port ? { SOUK_P2P_PUBLIC: withPortOf(host, p2p || ':9080') } : {}
 }
 
-/** Returns the aliases with the former domain, so that old links keep working after a change of `--public-url`. */
+/**
+ * Returns the aliases with the former domain, so that old links keep working after a change of
+ * `--public-url`.
+ */
 function keepFormerDomain(settings: Variables, { SOUK_PUBLIC_URL = '' }: Variables): Variables {
   const [former, next] = [findDomain(settings), URL.parse(SOUK_PUBLIC_URL)?.hostname]
   // The operator's own certificate may not cover it.
@@ -59,7 +62,8 @@ export async function reconfigure(host: Host, { flags, variables }: HostCall): P
   const oldKey = readBackupKey(stored['SOUK_BACKUP_KEY_FILE'] ?? null)
   if (oldKey !== null && key?.includes(oldKey.identity) === false && !flags.yes)
     throw new ConfirmationRequiredError(
-      'the existing backups can be read only with the current key. Keep the current recovery file, give the ' +
+      'the existing backups can be read only with the current key. ' +
+        'Keep the current recovery file, give the ' +
         'new key a new --backup-to, and add --yes',
     )
   {

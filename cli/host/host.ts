@@ -150,7 +150,10 @@ export class Host {
     }
   }
 
-  /** Writes the recovery file for these settings, if they have a backup key. Returns the setting that names it. */
+  /**
+   * Writes the recovery file for these settings, if they have a backup key. Returns the setting that names
+   * it.
+   */
   async #saveRecoveryFile(stored: Variables): Promise<Variables> {
     if (stored['SOUK_BACKUP_KEY_FILE'] === undefined) return { SOUK_RECOVERY_FILE: '' }
     const shared = filterVariables(this.#withDefaults(stored), isShared)

@@ -31,7 +31,8 @@ type InitCall = HostCall<
 >
 
 const withoutRecoveryFile =
-  'Warning: without a recovery file, the shop gets a new secret. Links in earlier e-mails no longer work, and old ' +
+  'Warning: without a recovery file, the shop gets a new secret. Links ' +
+  'in earlier e-mails no longer work, and old ' +
   'hosts don’t stop by themselves. E-mail and Stripe are off, unless you give their flags.'
 const joinTokenTtlMs = 3_600_000
 /** The file in /etc/souk by which a repeated `init --restore` recognizes its own work. */

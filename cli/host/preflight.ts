@@ -167,7 +167,8 @@ export class Preflight {
       if (hasShop && isNewShop)
         this.fail(
           'backup',
-          `${to} holds a shop. To bring it back, add --restore with its recovery file, and --take-over, or choose another prefix.`,
+          `${to} holds a shop. To bring it back, add --restore with its recovery ` +
+            'file, and --take-over, or choose another prefix.',
         )
     } catch (error) {
       this.fail('backup', getErrorMessage(error))

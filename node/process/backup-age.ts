@@ -9,7 +9,9 @@ import type { S3Flags } from './backup-flags.ts'
 import { openBackupFile, openSource } from './backup-source.ts'
 import { RestoreWorkspace } from './restore-workspace.ts'
 
-/** The time of the newest state in a backup. A bucket has the `location` that the status of its shop shows. */
+/**
+ * The time of the newest state in a backup. A bucket has the `location` that the status of its shop shows.
+ */
 export type BackupDate =
   | { readonly kind: 'file' | 'directory'; readonly atMs: number }
   | { readonly kind: 'bucket'; readonly atMs: number; readonly location: string }

@@ -62,7 +62,9 @@ function parseFileName(name: string): BackupFile | null {
   }
 }
 
-/** Splits a shop's files into those that end within `covered`, and the newest of each cluster that does not. */
+/**
+ * Splits a shop's files into those that end within `covered`, and the newest of each cluster that does not.
+ */
 function compareFiles(files: readonly BackupFile[], origin: ClusterId, covered: ClusterIndexes) {
   const indexes = new Map(Object.entries(covered).map(([cluster, index]) => [toTag(cluster), index]))
   const { within = [], beyond = [] } = Object.groupBy(
@@ -228,7 +230,9 @@ export class BackupDirectory implements BackupStorage {
   }
 }
 
-/** Returns the clusters of the shop `origin` that have left a beacon in a directory, with nothing given up. */
+/**
+ * Returns the clusters of the shop `origin` that have left a beacon in a directory, with nothing given up.
+ */
 export function listBeaconClusters(directory: string, origin: ClusterId): ClusterIndexes {
   const beacons = readdirSync(directory)
     .filter((name) => beaconPattern.test(name))

@@ -70,7 +70,9 @@ export const backupFlags = {
   ...s3Flags,
   'recovery-file': {
     value: 'FILE',
-    help: 'the recovery file that `souk init` wrote; the dashboard asks until the owner has stored it elsewhere',
+    help:
+      'the recovery file that `souk init` wrote; the dashboard asks ' +
+      'until the owner has stored it elsewhere',
     optional: true,
   },
 } as const satisfies FlagTable
@@ -111,7 +113,8 @@ export function chooseCopy({
 }: Pick<FlagValues<typeof restoreFlags>, 'takeOver' | 'copy'>): boolean {
   if (takeOver !== copy) return copy
   throw new UsageError(
-    'add either --take-over, to make this the live shop and stop the old one, or --copy, for a rehearsal or a ' +
+    'add either --take-over, to make this the live shop and stop the ' +
+      'old one, or --copy, for a rehearsal or a ' +
       'staging shop that sends nothing',
   )
 }

@@ -1,4 +1,6 @@
-/** Encrypts backups in the age format (https://age-encryption.org/v1), so that the `age` program opens them. */
+/**
+ * Encrypts backups in the age format (https://age-encryption.org/v1), so that the `age` program opens them.
+ */
 
 import { hash } from 'node:crypto'
 import { readFileSync } from 'node:fs'
@@ -68,7 +70,10 @@ export class BackupKey {
     return this.#transform('encrypt', pieces)
   }
 
-  /** Yields the content of an age file. @throws Also `invalid-request` if it is damaged or has another key. */
+  /**
+   * Yields the content of an age file.
+   * @throws Also `invalid-request` if it is damaged or has another key.
+   */
   decrypt(pieces: Pieces): AsyncGenerator<Uint8Array> {
     return this.#transform('decrypt', pieces)
   }

@@ -58,7 +58,8 @@ export function openSource(source: string, flags: S3Flags): BucketSource | PathS
 }
 
 /**
- * Returns a reader of a backup file, which `files` closes. An encrypted one is first decrypted into `workspace`.
+ * Returns a reader of a backup file, which `files` closes. An encrypted one is first decrypted into
+ * `workspace`.
  * @throws `invalid-request` without its key, or if it is damaged.
  */
 export async function openBackupFile(

@@ -45,7 +45,8 @@ async function describeLoss(
     ...(await listUnreplayed(reader, timeline, given.shop.applied().index)),
   ]
   return [
-    `cluster ${timeline.cluster} has ${formatCount(orders.length, 'order')} that cluster ${live.cluster} lacks, ` +
+    `cluster ${timeline.cluster} has ${formatCount(orders.length, 'order')} ` +
+      `that cluster ${live.cluster} lacks, ` +
       'and may have other changes, such as payments and shipments',
     ...orders.map((line) => `  ${line}`),
     ...notes,
@@ -53,8 +54,9 @@ async function describeLoss(
 }
 
 /**
- * Lists the orders that only the cluster whose id starts with `cluster` has, and with `yes` deletes its backups.
- * `health` is what a running node says of its troubles, or null if none responds. Returns the report's lines.
+ * Lists the orders that only the cluster whose id starts with `cluster` has, and with `yes` deletes its
+ * backups. `health` is what a running node says of its troubles, or null if none responds. Returns the
+ * report's lines.
  * @throws `needs-confirmation` without `yes`, `not-found`, or `conflict` if it may be the live shop.
  */
 export async function discardTimeline(

@@ -27,7 +27,9 @@ const script = `
 
 type WriteOptions = { readonly mode: number; readonly flag?: 'a' | 'wx'; readonly flush?: boolean }
 
-/** The operations of the child: those of `node:fs/promises` that take paths, and `fsync` and `read` by path. */
+/**
+ * The operations of the child: those of `node:fs/promises` that take paths, and `fsync` and `read` by path.
+ */
 type Operations = {
   fsync(path: string): void
   mkdir(path: string, options: { readonly recursive: true; readonly mode: number }): unknown

@@ -87,7 +87,9 @@ export const nodeFlags = {
   },
   'heartbeat-url': {
     value: 'URL',
-    help: 'URL of a monitor, which one node requests every minute; other users can see a command line, so prefer the variable or the file',
+    help:
+      'URL of a monitor, which one node requests every minute; other users can see ' +
+      'a command line, so prefer the variable or the file',
     optional: true,
   },
   'heartbeat-url-file': {

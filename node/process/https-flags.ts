@@ -39,7 +39,9 @@ export const httpsFlags = {
   },
   alias: {
     value: 'NAME[,…]',
-    help: 'other names of the shop, such as that with www, which get certificates and redirect to --public-url',
+    help:
+      'other names of the shop, such as that with www, which get ' +
+      'certificates and redirect to --public-url',
     schema: z
       .string()
       .transform((text) => text.split(',').map((name) => name.trim()))

@@ -24,7 +24,9 @@ const confirmationDigits = 8
 /** The databases of the surviving node, which `souk recover` turns into a new cluster. */
 export type RecoveryStores = CoreRecoveryStores & ShopStores
 
-/** The decisions of a recovery, from which an interrupted one resumes. It rewrites what they were based on. */
+/**
+ * The decisions of a recovery, from which an interrupted one resumes. It rewrites what they were based on.
+ */
 type RecoveryMarker = {
   readonly from: ClusterId
   readonly to: ClusterId
@@ -113,7 +115,9 @@ export function inspectSurvivor(stores: RecoveryStores) {
   }
 }
 
-/** Returns the required `--confirm` text: a prefix of the old cluster id, plus a suffix for each kind of loss. */
+/**
+ * Returns the required `--confirm` text: a prefix of the old cluster id, plus a suffix for each kind of loss.
+ */
 export function confirmationFor({ clusterId, hasOrders }: Survivor, lacksBackup = false): string {
   const losses = `${hasOrders ? '' : '-without-orders'}${lacksBackup ? '-without-backup' : ''}`
   return clusterId.slice(0, confirmationDigits) + losses
@@ -130,7 +134,8 @@ function describeSurvivor(survivor: Survivor, reachIndex: LogIndex): string[] {
   ]
   if (survivor.hasOrders) {
     lines.push(
-      `log through entry ${survivor.lastIndex} of term ${lastTerm}; ${formatCount(counts.orders, 'order')}, ${formatCount(counts.accounts, 'account')}`,
+      `log through entry ${survivor.lastIndex} of term ${lastTerm}; ` +
+        `${formatCount(counts.orders, 'order')}, ${formatCount(counts.accounts, 'account')}`,
     )
     if (reachIndex > survivor.lastIndex)
       lines.push(`the bucket has more: entries ${survivor.lastIndex + 1} to ${reachIndex} are added from it`)
@@ -305,9 +310,12 @@ function createMarker(
 function listNextSteps({ shop }: RecoveryStores, { isCopy }: RecoveryMarker): string {
   if (isCopy) return 'It is a copy: it sends nothing, takes no online payments and writes no backups.\n'
   return (
-    `New orders come after ${shop.orders.newestNumber()}. Compare recent payments with your payment provider.\n` +
-    'Older orders wait at /admin/orders/review until staff release them. E-mails that were waiting are not sent.\n' +
-    'Start this node as before. Every other node: set its directory aside, then run `souk join` with a new token, or\n' +
+    `New orders come after ${shop.orders.newestNumber()}. Compare recent ` +
+    'payments with your payment provider.\n' +
+    'Older orders wait at /admin/orders/review until staff release them. ' +
+    'E-mails that were waiting are not sent.\n' +
+    'Start this node as before. Every other node: set its directory aside, ' +
+    'then run `souk join` with a new token, or\n' +
     'start it with this node’s address in --join. An old member that comes back stops by itself.\n'
   )
 }
@@ -337,7 +345,8 @@ export async function runRecovery(
       `${confirm === null ? 'it needs a confirmation' : `${confirm} is not the confirmation`}; nothing was changed.\n${facts}` +
         (isCopy
           ? `To turn this directory into a copy, repeat with --confirm ${expected}`
-          : `Only when the others are lost permanently: stop whatever is left of them, then repeat with --confirm ${expected}`),
+          : 'Only when the others are lost permanently: stop whatever is left of ' +
+            `them, then repeat with --confirm ${expected}`),
     )
   try {
     const damage = (await backup?.catchUp(stores.log, ports.images)) ?? null

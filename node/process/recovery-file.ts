@@ -7,12 +7,14 @@ import { BackupKey } from './backup-key.ts'
 import { UsageError, type Variables } from './command-line.ts'
 
 const title = '# Souk recovery file'
-/** The settings without which a restored shop is not the same shop. A change of one gives the file a new code. */
+/**
+ * The settings without which a restored shop is not the same shop. A change of one gives the file a new code.
+ */
 const essentialPattern = /_FILE$|^SOUK_(BACKUP_TO|S3_|SMTP_|PUBLIC_URL|PAYMENT_URL)/
 
 function computeCode(settings: Variables): string {
   const names = Object.keys(settings).filter((name) => essentialPattern.test(name))
-  const digits = hash('sha256', JSON.stringify(settings, names.toSorted())).toUpperCase()
+  const digits = hash('sha256', JSON.stringify(settings, names.toSorted()))
   return `${digits.slice(0, 4)}-${digits.slice(4, 8)}`
 }
 
@@ -70,12 +72,15 @@ export function readRecoveryFile(path: string): Variables {
   } as Variables
   if (!text.includes(`# Code: ${computeCode(settings)}`))
     throw new UsageError(
-      `${path} was changed or cut short. It still serves as --backup-key-file, with the other settings as flags`,
+      `${path} was changed or cut short. It still serves as --backup-key-file, ` +
+        'with the other settings as flags',
     )
   return settings
 }
 
-/** Returns the code of a host's recovery file, or null if it has none. Its operator may have moved it away. */
+/**
+ * Returns the code of a host's recovery file, or null if it has none. Its operator may have moved it away.
+ */
 export function readRecoveryCode(path: string | null): string | null {
   if (path === null || !existsSync(path)) return null
   return /^# Code: (\S+)$/m.exec(readFileSync(path, 'utf8'))?.[1] ?? null

@@ -104,7 +104,8 @@ function closeRestored(stores: RestoringStores, erasedCount: number): string[] {
   const start = 'start this node as usual, and all others with empty directories'
   if (isCopy)
     return [
-      `restored as cluster ${clusterId}, a copy: it sends nothing, takes no online payments and writes no backups`,
+      `restored as cluster ${clusterId}, a copy: it sends nothing, takes ` +
+        'no online payments and writes no backups',
       'it holds personal data that no later erasure reaches, so delete it when you are done',
       start,
     ]

@@ -68,7 +68,10 @@ export function locateBucket(name: string, endpoint: string | null, region: stri
   return base.includes('{bucket}') ? base.replace('{bucket}', name) : `${base}/${name}`
 }
 
-/** A bucket at any S3-compatible service. A node uses only PutObject, GetObject, DeleteObject and ListObjectsV2. */
+/**
+ * A bucket at any S3-compatible service. A node uses only PutObject, GetObject, DeleteObject and
+ * ListObjectsV2.
+ */
 export class S3Bucket implements Bucket {
   readonly url: string
   readonly #base: string
@@ -117,7 +120,9 @@ export class S3Bucket implements Bucket {
     for await (const { key, sizeBytes } of this.#listPages(prefix, listing, markers)) yield { key, sizeBytes }
   }
 
-  /** Yields the versions of the objects below `prefix`, those of one key newest first, without delete markers. */
+  /**
+   * Yields the versions of the objects below `prefix`, those of one key newest first, without delete markers.
+   */
   async *listVersions(prefix: string): AsyncGenerator<ObjectVersion> {
     const listing = { query: 'versions=', root: 'ListVersionsResult', item: 'Version' }
     const markers = { 'key-marker': 'NextKeyMarker', 'version-id-marker': 'NextVersionIdMarker' }

@@ -2,8 +2,8 @@ import { isRefused, type Bucket, type ListedObject } from '../shop/backup/bucket
 import type { ObjectVersion, S3Bucket } from './s3-bucket.ts'
 
 /**
- * Reads a bucket as it was before objects were deleted or overwritten, as far as its versioning has kept them.
- * Souk never uses a key twice, so the oldest version of an object is the one that it wrote.
+ * Reads a bucket as it was before objects were deleted or overwritten, as far as its versioning has kept
+ * them. Souk never uses a key twice, so the oldest version of an object is the one that it wrote.
  */
 export class VersionedBucket implements Bucket {
   readonly url: string

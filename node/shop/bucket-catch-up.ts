@@ -35,7 +35,10 @@ export type BackupComparison = {
   readonly clusters: ClusterIndexes
   /** One line for each history that goes beyond the survivor's: its own cluster's, or a later one's. */
   readonly lacks: readonly string[]
-  /** Appends the entries through `reachIndex`, and stores the missing images. Returns damage that ends it early. */
+  /**
+   * Appends the entries through `reachIndex`, and stores the missing images. Returns damage that ends it
+   * early.
+   */
   catchUp(log: LogStore, images: ImageTarget): Promise<LogDamage | null>
 }
 

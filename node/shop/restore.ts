@@ -28,7 +28,10 @@ export type RestorePorts = {
   readonly identity: Pick<Identity, 'memberId' | 'privateKey'>
   /** Whether the new cluster is a copy. Otherwise it takes over. */
   readonly isCopy: boolean
-  /** Returns the shop's clusters that it replaces besides its ancestors, and how much of their logs is given up. */
+  /**
+   * Returns the shop's clusters that it replaces besides its ancestors, and how much of their logs is given
+   * up.
+   */
   readonly listReplaced?: (origin: ClusterId) => ClusterIndexes
   /** Accounts, guests and orders that were erased after the backup was taken. */
   readonly erased: readonly (UserId | OrderId)[]

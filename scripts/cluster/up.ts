@@ -67,7 +67,7 @@ async function startAll(directory: string, options: Options, count: number): Pro
   // `--fresh` preserves the base port.
   const basePort = options.basePort ?? readRecord(directory)?.basePort ?? null
   if (options.fresh) await deleteCluster(directory)
-  if (options.copyOf !== null) await createCopy(directory, { ...options, basePort }, options.copyOf)
+  if (options.copyOf !== null) createCopy(directory, { ...options, basePort }, options.copyOf)
   const stored = readRecord(directory) ?? newRecord({ ...options, basePort })
   checkCurrency(directory, stored.currency, options.currency)
   const before = applyOptions(directory, stored, options)

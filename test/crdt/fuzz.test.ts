@@ -29,7 +29,8 @@ test(`${updates} malformed updates change nothing that was recorded and never cr
       const result = trial.merge(bytes)
       if (result.kind === 'merged' && result.changed) {
         counts.taken += 1
-        // An update that stayed valid (a flipped bit in a new quantity) may add operations, but never remove any.
+        // An update that stayed valid (a flipped bit in a new quantity) may add operations, but never remove
+        // any.
         const back = CartDocument.load(trial.encode(), { clientId: 9 })
         assert.equal(back.contentHash(), trial.contentHash(), `poisoned, ${where}`)
         assert.deepEqual(trial.intents()[0]?.tags, doc.intents()[0]?.tags, `intent, ${where}`)

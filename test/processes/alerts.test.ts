@@ -1,4 +1,6 @@
-/** An operator is told of a dead host and a damaged backup: by e-mail, a probe, a heartbeat and exit codes. */
+/**
+ * An operator is told of a dead host and a damaged backup: by e-mail, a probe, a heartbeat and exit codes.
+ */
 
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'

@@ -1,4 +1,7 @@
-/** What a merchant has before the guide begins: three empty hosts, a domain, a certificate authority, a bucket and e-mail. */
+/**
+ * What a merchant has before the guide begins: three empty hosts, a domain, a certificate authority, a bucket
+ * and e-mail.
+ */
 
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'

@@ -29,7 +29,7 @@ const layers: readonly Layer[] = [
   ...httpFolders.map((folder): Layer => ({ path: `http/${folder}`, packages: httpPackages, usesNode: true })),
   {
     path: 'node/process/',
-    packages: /^(acme-client|aws4fetch|htmlparser2|nodemailer|pino|stripe|ipaddr\.js)$/,
+    packages: /^(acme-client|age-encryption|aws4fetch|htmlparser2|nodemailer|pino|stripe|ipaddr\.js)$/,
     usesNode: true,
   },
   { path: 'node/' },
@@ -103,6 +103,7 @@ const knownToCli = nodeFiles(
   'main',
   'util/.+',
   'process/(atomic-write|backup-flags|command-line|enrollment|flag-values|flags|host-settings|keyring|reachable)',
+  'process/(backup-key|extra-ca|https-flags|recovery-file)',
 )
 
 /** Files that combine their parts into one interface, which those parts refer back to. Every file in `scope` may import their types. */
@@ -136,7 +137,6 @@ const replaced: readonly { readonly files: RegExp; readonly usedBy: RegExp }[] =
 /** The pure files that no pattern covers. A test checks that each exists, so that a rename cannot exempt it. */
 export const pureFiles = [
   'core/cluster/capacity/overload',
-  'core/cluster/incarnations/recovery-record',
   'core/cluster/incarnations/rollback-detection',
   'core/cluster/joining/bootstrap',
   'core/cluster/timelines/timeline',

@@ -64,6 +64,8 @@ describe('the command line', () => {
     expect(parseOptions([])).toEqual({
       command: { kind: 'up', count: 3 },
       data: '.souk',
+      copyOf: null,
+      restoreArguments: [],
       basePort: null,
       eligible: null,
       currency: null,

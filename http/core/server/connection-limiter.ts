@@ -11,7 +11,10 @@ const operatorConnectionsMax = 100
 const loopbackAddresses = ['127.0.0.1', '::ffff:127.0.0.1', '::1']
 
 type SendProgress = { sentBytes: number; sinceMs: number }
-/** The connections of one IP address: how many it has, and those that may be closed to make room, oldest first. */
+/**
+ * The connections of one IP address: how many it has, and those that may be closed to make room, oldest
+ * first.
+ */
 type Holder = { count: number; readonly closable: Set<Socket> }
 type Traffic = { readonly receivedBytes: number; readonly sentBytes: number }
 
@@ -25,8 +28,8 @@ function addTraffic({ receivedBytes, sentBytes }: Traffic, socket: Socket): Traf
 }
 
 /**
- * Limits open connections per IP address and per node, and closes connections whose client stops reading. A full
- * node makes room at the cost of the address that holds the most.
+ * Limits open connections per IP address and per node, and closes connections whose client stops reading. A
+ * full node makes room at the cost of the address that holds the most.
  */
 export class ConnectionLimiter {
   readonly #clientIps: ClientIpResolver
@@ -63,7 +66,10 @@ export class ConnectionLimiter {
     return [...this.#open].reduce(addTraffic, this.#closedTraffic)
   }
 
-  /** Tracks a new connection, or destroys it if its IP address, or all trusted proxies together, are at their limit. */
+  /**
+   * Tracks a new connection, or destroys it if its IP address, or all trusted proxies together, are at their
+   * limit.
+   */
   add(socket: Socket): void {
     const { remoteAddress = '' } = socket
     const address = this.#clientIps.resolve({ headers: {}, socket: { remoteAddress } })
@@ -88,7 +94,9 @@ export class ConnectionLimiter {
     if (this.#open.size > connectionsMax) this.#makeRoom()
   }
 
-  /** Closes the oldest connection of the address that has the most. Proxies and the operator never have all. */
+  /**
+   * Closes the oldest connection of the address that has the most. Proxies and the operator never have all.
+   */
   #makeRoom(): void {
     let largest = { address: '', count: 0 }
     for (const [address, { closable }] of this.#holders)

@@ -91,7 +91,10 @@ function createTlsServer(
   })
 }
 
-/** Returns the handler of port 80 and of the aliases. It ignores the Host header, so it can't be made to redirect elsewhere. */
+/**
+ * Returns the handler of port 80 and of the aliases. It ignores the Host header, so it can't be made to
+ * redirect elsewhere.
+ */
 function createRedirector({ node }: AppContext, origin: string): RequestListener {
   return ({ url = '' }, response) => {
     const send = (status: number, headers: object, body = ''): void => {

@@ -171,8 +171,8 @@ const definitions: { readonly [id in StepId]: readonly [title: string, path: str
 }
 
 /**
- * Returns whether a step can be skipped. A merchant who charges no tax says why, because invoices must. Without alerts,
- * failover hides the first failure until the second.
+ * Returns whether a step can be skipped. A merchant who charges no tax says why, because invoices must.
+ * Without alerts, failover hides the first failure until the second.
  */
 export function isSkippable(id: StepId): boolean {
   return id !== 'tax' && id !== 'alerts' && id !== 'recovery'

@@ -10,11 +10,15 @@ import { t } from '../../core/ui/i18n/admin.ts'
 const codesMax = 3
 
 /** The codes of the recovery files that an owner has stored, oldest first. */
-const storedSetting: Setting<string[]> = { name: 'recovery-codes', schema: z.array(z.string()), initial: [] }
+export const recoveryCodesSetting: Setting<string[]> = {
+  name: 'recovery-codes',
+  schema: z.array(z.string()),
+  initial: [],
+}
 
 /** Returns what the owner must do with this host's recovery file, or null if it is stored. */
 export function checkRecoveryFile({ node, readRecoveryCode }: AppContext): string | null {
-  const stored = node.settings.read(storedSetting).value
+  const stored = node.settings.read(recoveryCodesSetting).value
   if (stored.includes(readRecoveryCode() ?? '')) return null
   return stored.length === 0
     ? t(
@@ -31,8 +35,8 @@ export async function confirmRecoveryFile(
   typed: string,
 ): Promise<void> {
   const code = readRecoveryCode()
-  const normalize = (text: string): string => text.toUpperCase().replace(/^.*:/, '').replaceAll(/\W/g, '')
+  const normalize = (text: string): string => text.toLowerCase().replace(/^.*:/, '').replaceAll(/\W/g, '')
   if (code === null || normalize(typed) !== normalize(code))
     throw invalidField('code', t('this is not the code of the current recovery file'))
-  await node.settings.update(storedSetting, (codes) => [...new Set([...codes, code])].slice(-codesMax))
+  await node.settings.update(recoveryCodesSetting, (codes) => [...new Set([...codes, code])].slice(-codesMax))
 }

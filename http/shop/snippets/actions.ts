@@ -10,7 +10,9 @@ import { type Snippet, snippetsSchema, snippetsSetting, type Snippets } from './
 /** The length limit of the HTML of all snippets, in characters. Every visitor downloads it with every page. */
 const totalLengthMax = 50_000
 
-/** Returns the snippets that are enabled. A copy runs none, because they report to the live shop's services. */
+/**
+ * Returns the snippets that are enabled. A copy runs none, because they report to the live shop's services.
+ */
 export function listEnabled({ node }: SharedContext): Snippet[] {
   if (node.isCopy()) return []
   return node.settings.read(snippetsSetting).value.snippets.filter(({ isEnabled }) => isEnabled)

@@ -6,9 +6,9 @@ import type { HomeContext } from './context.ts'
 export const startupWaitMaxMs = 5_000
 
 /**
- * Keeps a node that has just started from serving users and appointing home servers, until it is in contact with
- * every member that runs. Before that, each side takes the other for dead. Both would become home server of the same
- * user, and neither would see the other's writes.
+ * Keeps a node that has just started from serving users and appointing home servers, until it is in contact
+ * with every member that runs. Before that, each side takes the other for dead. Both would become home server
+ * of the same user, and neither would see the other's writes.
  */
 export class StartupBarrier {
   readonly #context: HomeContext
@@ -51,7 +51,9 @@ export class StartupBarrier {
     return this.#context.transport.connected().some(({ id }) => id === member)
   }
 
-  /** A member sends a heartbeat when it sees the connection, so from then on it knows that this node is alive. */
+  /**
+   * A member sends a heartbeat when it sees the connection, so from then on it knows that this node is alive.
+   */
   #check(member: MemberId): void {
     if (this.#isOpen) return
     if (this.#isConnected(member) && this.#context.failureDetector.get(member) !== null) this.#release(member)

@@ -17,7 +17,8 @@ export const logSchema: Schema = {
         snapshot_index INTEGER NOT NULL,
         snapshot_term INTEGER NOT NULL,
         snapshot_config TEXT NOT NULL,
-        stale_reason TEXT
+        stale_reason TEXT,
+        recovery_records TEXT NOT NULL
       );
       CREATE TABLE entries (
         "index" INTEGER PRIMARY KEY,
@@ -36,6 +37,7 @@ export const logSchema: Schema = {
         last_term INTEGER NOT NULL,
         last_index INTEGER NOT NULL
       ) WITHOUT ROWID;`,
+      'ALTER TABLE node DROP COLUMN recovery_records;',
     ],
   },
 }

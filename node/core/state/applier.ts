@@ -232,8 +232,9 @@ export class Applier implements StateMachine {
   }
 
   /**
-   * Returns whether an earlier process may have applied the entry. `shop.db` can't tell, because a power failure or a
-   * rebuild sets it back. Only the previous process can rule it out: one after it may have run another release.
+   * Returns whether an earlier process may have applied the entry. `shop.db` can't tell, because a power
+   * failure or a rebuild sets it back. Only the previous process can rule it out: one after it may have run
+   * another release.
    */
   #mayHaveApplied(index: LogIndex): boolean {
     const { local, starts = 0 } = this.#options

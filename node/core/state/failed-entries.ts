@@ -22,8 +22,9 @@ type Verdict = 'skip' | 'repair' | 'wait'
 /**
  * Decides what becomes of an entry that has failed on this node, from its state on every voter. Any voter may tell
  * a client that an entry succeeded. So the entry is skipped only if a majority has failed, and no other voter can
- * have applied it: `absent` stands for one that never got it. Only an operator skips an entry after a crash, which
- * may be no fault of the entry, or after a failed replay, because that voter may have applied it earlier.
+ * have applied it: `absent` stands for one that never got it. Only an operator skips an entry after a crash,
+ * which may be no fault of the entry, or after a failed replay, because that voter may have applied it
+ * earlier.
  */
 export function judgeFailure(states: readonly (EntryState | 'absent')[]): Verdict {
   if (states.includes('skipped')) return 'skip'

@@ -8,7 +8,10 @@ import { addRows } from './rows.ts'
 /** Says that the process was about to apply the log from entry `index` on, either in a batch or alone. */
 export type ApplyAttempt = { readonly index: LogIndex; readonly isAlone: boolean }
 
-/** Says that entry `index` failed in the node's run number `starts`, and that no run until then had applied it. */
+/**
+ * Says that entry `index` failed in the node's run number `starts`, and that no run until then had applied
+ * it.
+ */
 type UnappliedEntry = { readonly index: LogIndex; readonly starts: number }
 
 /** `local.db`: the node's data that is not derived from the log. */
@@ -64,7 +67,10 @@ export class LocalDatabase {
     return this.#meta.get<UnappliedEntry | null>('unapplied_entry', null)
   }
 
-  /** Records such an entry. It needs no fsync, because without the record the entry only waits for an operator. */
+  /**
+   * Records such an entry. It needs no fsync, because without the record the entry only waits for an
+   * operator.
+   */
   setUnappliedEntry(entry: UnappliedEntry): void {
     this.transaction(() => this.#meta.set('unapplied_entry', entry), { isFlushed: false })
   }

@@ -17,9 +17,9 @@ export const stateDigestRpc = rpc('state-digest', {
 })
 
 /**
- * What a voter has done with a log entry. `crashed`: applying it ended the process. `failed-replay`: it fails, but
- * the voter may have applied it before a restart. `behind`: the voter has yet to reach it. `unknown`: the voter has
- * halted before it, or does not respond.
+ * What a voter has done with a log entry. `crashed`: applying it ended the process. `failed-replay`: it
+ * fails, but the voter may have applied it before a restart. `behind`: the voter has yet to reach it.
+ * `unknown`: the voter has halted before it, or does not respond.
  */
 const entryStateSchema = z.enum([
   'applied',

@@ -148,7 +148,9 @@ export function peekClusterId(directory: string): string | null {
   return peekNode(directory, 'cluster_id')
 }
 
-/** Returns why no node may start in a data directory again, or null. It reads and throws like `peekClusterId`. */
+/**
+ * Returns why no node may start in a data directory again, or null. It reads and throws like `peekClusterId`.
+ */
 export function peekStaleReason(directory: string): string | null {
   return peekNode(directory, 'stale_reason')
 }
@@ -160,7 +162,8 @@ function peekNode(directory: string, column: 'cluster_id' | 'stale_reason'): str
   if (refusal !== null) throw new StorageError(directory, refusal)
   try {
     using log = closing(new Database(join(directory, 'log.db'), { readonly: true }))
-    return log.prepare(`SELECT ${column} FROM node`).pluck().get() as string | null
+    const row = log.prepare('SELECT cluster_id, stale_reason FROM node').get()
+    return (row as Record<typeof column, string | null>)[column]
   } catch (error) {
     throw new StorageError(directory, "log.db can't be read; move the directory aside", error)
   }

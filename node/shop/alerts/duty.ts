@@ -19,8 +19,8 @@ type DutyOptions = {
 }
 
 /**
- * A job that one member does for all, without an election: the first live one that is able to. While it fails, it
- * keeps retrying, and the next one tries too.
+ * A job that one member does for all, without an election: the first live one that is able to. While it
+ * fails, it keeps retrying, and the next one tries too.
  */
 export class Duty {
   readonly #core: Core
@@ -48,13 +48,17 @@ export class Duty {
     })
   }
 
-  /** Returns the error if every able member has failed at least `failuresMin` times in a row, or else null. */
+  /**
+   * Returns the error if every able member has failed at least `failuresMin` times in a row, or else null.
+   */
   findError(failuresMin: number): string | null {
     const reports = this.listReports()
     return reports.every(({ failures }) => failures >= failuresMin) ? (reports[0]?.error ?? null) : null
   }
 
-  /** Starts `work` if it `isNeeded`, and it is this node's turn. `work` resolves to an error text, or to null. */
+  /**
+   * Starts `work` if it `isNeeded`, and it is this node's turn. `work` resolves to an error text, or to null.
+   */
   poll(isNeeded: boolean, work: () => Promise<string | null>): void {
     const { clock, selfId } = this.#core
     if (this.#isRunning) return

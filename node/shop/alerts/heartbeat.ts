@@ -3,7 +3,10 @@ import { minuteMs } from '../../util/durations.ts'
 import { Duty } from './duty.ts'
 import type { AlertPorts } from './port.ts'
 
-/** Requests the operator's `--heartbeat-url` every minute, so that a monitor elsewhere notices when that stops. */
+/**
+ * Requests the operator's `--heartbeat-url` every minute, so that a monitor elsewhere notices when that
+ * stops.
+ */
 export class HeartbeatSender {
   readonly duty: Duty
   readonly #context: Core & AlertPorts

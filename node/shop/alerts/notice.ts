@@ -22,8 +22,8 @@ export function toVersion({ sequence, revision, id, isTold, owed }: Notice): Not
 }
 
 /**
- * Returns whether a notice supersedes another. What somebody was told outranks what a host that was cut off could not
- * send, however many notices that host has made.
+ * Returns whether a notice supersedes another. What somebody was told outranks what a host that was cut off
+ * could not send, however many notices that host has made.
  */
 export function isLater(one: NoticeVersion, other: NoticeVersion | null): boolean {
   if (other === null) return true
@@ -50,7 +50,10 @@ export function isNoticeDue({ last, tracker, nowMs, afterMs }: Situation): boole
   return states.includes('ended') || (states.includes('present') && ageMs >= reminderIntervalMs)
 }
 
-/** Returns whether the last notice should be sent now. Once its troubles are gone, only their end is worth an e-mail. */
+/**
+ * Returns whether the last notice should be sent now. Once its troubles are gone, only their end is worth an
+ * e-mail.
+ */
 export function isDeliveryDue({ last, tracker, nowMs }: Situation): boolean {
   if (last === null || last.owed.length === 0 || getAgeMs(last, nowMs) >= reminderIntervalMs) return false
   const states = last.open.map(({ key }) => tracker.getState(key))
@@ -58,8 +61,8 @@ export function isDeliveryDue({ last, tracker, nowMs }: Situation): boolean {
 }
 
 /**
- * Returns the notice that follows the last one, or null if it would have nothing to say. `troubles` has the latest
- * texts.
+ * Returns the notice that follows the last one, or null if it would have nothing to say. `troubles` has the
+ * latest texts.
  */
 export function createNotice(
   { last, tracker, nowMs }: Situation,

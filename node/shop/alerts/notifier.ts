@@ -19,7 +19,9 @@ import type { AlertPorts } from './port.ts'
 import { renderNotice } from './text.ts'
 import { toTroubles, TroubleTracker } from './troubles.ts'
 
-/** Members take turns to make a notice that is due. Each waits this many ticks longer than the previous one. */
+/**
+ * Members take turns to make a notice that is due. Each waits this many ticks longer than the previous one.
+ */
 const staggerTicks = 3
 
 /** The row of `local.db` with the last notice. */
@@ -34,12 +36,16 @@ export type NotifierContext = Core<unknown, { readonly alertNotice: NoticeRow }>
     readonly tickMs: number
   }
 
-/** Turns the troubles of all live members into notices, and sends each to the owners. It never uses the log. */
+/**
+ * Turns the troubles of all live members into notices, and sends each to the owners. It never uses the log.
+ */
 export class Notifier {
   readonly duty: Duty
   readonly #context: NotifierContext
   readonly #tracker: TroubleTracker
-  /** The latest text of each trouble that this node has seen, and that the tracker follows. Most severe first. */
+  /**
+   * The latest text of each trouble that this node has seen, and that the tracker follows. Most severe first.
+   */
   #texts = new Map<string, Trouble>()
   #ownKeys: string[] = []
   #notice: Notice | null
@@ -128,7 +134,10 @@ export class Notifier {
     return { last: this.#notice, tracker: this.#tracker, nowMs: getTrustedMs(clusterTime), afterMs }
   }
 
-  /** Adopts the latest notice of the live peers. If it is this node's turn and one is still due, makes the next. */
+  /**
+   * Adopts the latest notice of the live peers. If it is this node's turn and one is still due, makes the
+   * next.
+   */
   async #exchange(isTurn: boolean): Promise<void> {
     const { listRecipients, logger, random } = this.#context
     const details = await collectReports(this.#context, alertDetailsRpc, {})

@@ -13,7 +13,9 @@ export type AlertStatus = {
   /** When a test alert of this cluster last went out, or null. */
   readonly testedAt: string | null
   readonly open: readonly (Omit<Trouble, 'seenBy'> & { readonly since: string })[]
-  /** The last alert, reminder or resolution. It `isSent` once the SMTP server has accepted it for any address. */
+  /**
+   * The last alert, reminder or resolution. It `isSent` once the SMTP server has accepted it for any address.
+   */
   readonly lastNotice: { readonly at: string; readonly isSent: boolean } | null
 }
 
@@ -29,6 +31,9 @@ export type AlertTest = {
   }[]
   /** Null if the node has no `--heartbeat-url`. */
   readonly heartbeat: { readonly error: string | null } | null
-  /** Whether it has completed the checklist's step. That takes an accepted e-mail for every address, and a primary. */
+  /**
+   * Whether it has completed the checklist's step. That takes an accepted e-mail for every address, and a
+   * primary.
+   */
   readonly isRecorded: boolean
 }

@@ -14,7 +14,8 @@ type Paragraph = readonly string[]
 
 const subjectLengthMax = 150
 const partitionAdvice = (node: string): string =>
-  `If ${node} is only cut off from the other hosts, they are still selling. Check them before you recover anything.`
+  `If ${node} is only cut off from the other hosts, they are still ` +
+  'selling. Check them before you recover anything.'
 
 function formatTime(atMs: number): string {
   return `${formatInstant(atMs).slice(0, 16).replace('T', ' ')} UTC`
@@ -117,8 +118,10 @@ export function renderTest(shop: ShopProfile, node: string, afterMs: number): Al
   return render(shop, 'Test alert', [
     [`This is a test, sent by ${node}. You need to do nothing.`],
     [
-      `When ${shop.name} has had a trouble for ${formatDuration(afterMs)}, such as a dead host or a failing backup, ` +
-        'you get an e-mail like this one that says what to do. A reminder follows every day, and an e-mail when it is over.',
+      `When ${shop.name} has had a trouble for ${formatDuration(afterMs)}, ` +
+        'such as a dead host or a failing backup, ' +
+        'you get an e-mail like this one that says what to do. A reminder follows ' +
+        'every day, and an e-mail when it is over.',
     ],
     ['If this e-mail is in your spam folder, mark it as wanted.'],
     ...describeFooter(shop),

@@ -16,7 +16,10 @@ export const waitingKey = 'waiting'
 /** These need nobody unless they last much longer than others, because they are normal while a host joins. */
 const slowKeys = /^(replicating|few-voters)\b/
 const slowFactor = 6
-/** A trouble that has lasted this many times, with pauses below `flappingFactor`, ends only after such a pause. */
+/**
+ * A trouble that has lasted this many times, with pauses below `flappingFactor`, ends only after such a
+ * pause.
+ */
 const flappingCountMin = 3
 const flappingFactor = 12
 
@@ -29,8 +32,8 @@ function join(texts: readonly (string | null)[]): string {
 }
 
 /**
- * Returns a trouble for each node of each issue, so that the nodes of a rolling restart don't add up to one long
- * outage. `isWaiting` says that the first issue blocks orders.
+ * Returns a trouble for each node of each issue, so that the nodes of a rolling restart don't add up to one
+ * long outage. `isWaiting` says that the first issue blocks orders.
  */
 export function toTroubles(issues: readonly HealthIssue[], isWaiting: boolean, seenBy: string): Trouble[] {
   const keyed = issues.flatMap((issue, position) => {
@@ -71,11 +74,14 @@ export class TroubleTracker {
     this.#afterMs = afterMs
   }
 
-  /** Records which troubles were present during the last `elapsedMs`. An `open` alert is followed in any case. */
+  /**
+   * Records which troubles were present during the last `elapsedMs`. An `open` alert is followed in any case.
+   */
   observe(present: ReadonlySet<string>, open: readonly string[], elapsedMs: number): void {
     for (const [key, entry] of this.#entries) {
       const thresholdMs = this.#thresholdMs(key)
-      // After a partition, the other side's notice may lack it. It was told, so it must last again to be news.
+      // After a partition, the other side's notice may lack it. It was told, so it must last again to be
+      // news.
       if (entry.isOpen && !open.includes(key)) Object.assign(entry, { scoreMs: 0, hasLasted: false })
       entry.isOpen = open.includes(key)
       entry.ageMs = entry.scoreMs === 0 && !entry.hasLasted ? elapsedMs : entry.ageMs + elapsedMs
@@ -103,14 +109,18 @@ export class TroubleTracker {
     return [...this.#entries].flatMap(([key, { hasLasted }]) => (hasLasted ? key : []))
   }
 
-  /** Returns the troubles that are at least halfway to having lasted. They join an e-mail that is sent anyway. */
+  /**
+   * Returns the troubles that are at least halfway to having lasted. They join an e-mail that is sent anyway.
+   */
   listImminent(): string[] {
     return [...this.#entries].flatMap(([key, { scoreMs, quietMs }]) =>
       quietMs === 0 && scoreMs >= this.#thresholdMs(key) / 2 ? key : [],
     )
   }
 
-  /** Returns where a trouble stands. It is `ending` or `flapping` while it is absent, but may still return. */
+  /**
+   * Returns where a trouble stands. It is `ending` or `flapping` while it is absent, but may still return.
+   */
   getState(key: string): 'present' | 'ending' | 'flapping' | 'ended' {
     const { quietMs = 1, lastedCount = 0 } = this.#entries.get(key) ?? {}
     if (quietMs === 0) return 'present'

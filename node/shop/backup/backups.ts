@@ -68,7 +68,8 @@ export class BackupService {
   }
 
   /**
-   * Returns a backup file as a stream that is produced while it is read. `onIndex` gets the last log entry in it.
+   * Returns a backup file as a stream that is produced while it is read. `onIndex` gets the last log entry in
+   * it.
    * @throws `overloaded` if this node is already taking a backup, `no-primary` if no quorum confirms the applied index.
    */
   async take(onIndex?: (index: LogIndex) => void): Promise<AsyncIterable<Uint8Array>> {

@@ -35,8 +35,8 @@ type BeaconExchangeOptions = Core & { readonly store: BeaconStore | null }
 
 /**
  * Detects split brain through heartbeat files (beacons) in a shared `--backup-to` directory, which needs no common secret
- * or network route. A cluster that has taken over always writes its beacon. The original cluster writes one only when it
- * sees another live cluster that was created from its data.
+ * or network route. A cluster that has taken over always writes its beacon. The original cluster writes one
+ * only when it sees another live cluster that was created from its data.
  */
 export class BeaconExchange {
   readonly #options: BeaconExchangeOptions

@@ -4,7 +4,10 @@ import { hourMs } from '../../util/durations.ts'
 import { sanitizeResponse } from '../events/delivery/history.ts'
 import { damageHeartbeat, type Damage } from './messages.ts'
 
-/** How long repaired damage stays a health issue. A repair may take seconds, and the owners must still be told. */
+/**
+ * How long repaired damage stays a health issue. A repair may take seconds, and the owners must still be
+ * told.
+ */
 const repairedShownMs = hourMs
 const checkIntervalMsMax = 10 * 60_000
 

@@ -58,7 +58,9 @@ export class FileVerifier {
       .finally(() => (this.#checkAtMs = clock.monotonicMs() + this.#intervalMs))
   }
 
-  /** Returns the name of the newest file. If it is older than `expectedAtMs`, reports that, and returns null. */
+  /**
+   * Returns the name of the newest file. If it is older than `expectedAtMs`, reports that, and returns null.
+   */
   async findExpected(expectedAtMs: number): Promise<string | null> {
     const file = await this.#storage.findNewest()
     // A file's date has whole seconds.

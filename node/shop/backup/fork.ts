@@ -8,8 +8,8 @@ import type { ShopTimeline } from '../events/timeline.ts'
 import type { OrderRows } from '../orders/orders-table.ts'
 
 /**
- * Describes a restore or recovery: the new timeline, and the members of its parent. `replaces` need not repeat
- * what the parent has replaced.
+ * Describes a restore or recovery: the new timeline, and the members of its parent. `replaces` need not
+ * repeat what the parent has replaced.
  */
 export type Fork = Timeline & { readonly members: readonly FormerMember[] }
 

@@ -49,8 +49,8 @@ export type FileRetention = Required<Pick<ScheduleSettings, 'keep' | 'keepDays'>
 /** Stores backup files in the order in which they were written, whatever their dates. Every call ends, if only by a timeout. */
 export interface BackupStorage extends BeaconStore, BackupFiles {
   /**
-   * Writes a backup atomically and returns its size in bytes. Calls `getLabel` after the last piece. Leaves no
-   * file behind on failure.
+   * Writes a backup atomically and returns its size in bytes. Calls `getLabel` after the last piece. Leaves
+   * no file behind on failure.
    */
   write(atMs: number, pieces: AsyncIterable<Uint8Array>, getLabel: () => BackupLabel): Promise<number>
   /** Deletes old backups. Returns the name of the newest file of each cluster that goes beyond `covered`. */

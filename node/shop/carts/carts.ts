@@ -248,8 +248,8 @@ export class CartService {
   }
 
   /**
-   * Reads the cart from a quorum again, which also reveals a newer home server. Call it without the cart's lock, before
-   * a decision that a missing change would make wrong for good.
+   * Reads the cart from a quorum again, which also reveals a newer home server. Call it without the cart's
+   * lock, before a decision that a missing change would make wrong for good.
    */
   refresh(user: UserId): Promise<void> {
     return this.#activation.refresh(user)

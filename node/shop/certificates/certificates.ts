@@ -58,8 +58,8 @@ export class CertificateService {
   }
 
   /**
-   * Makes all certificates due, and gives up the account, whose key can pass this cluster's challenges. Returns
-   * the time of the request. @throws `conflict` without ACME, and like a setting's write
+   * Makes all certificates due, and gives up the account, whose key can pass this cluster's challenges.
+   * Returns the time of the request. @throws `conflict` without ACME, and like a setting's write
    */
   async replace(): Promise<number> {
     const { settings, clusterTime } = this.#options

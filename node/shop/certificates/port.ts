@@ -34,7 +34,10 @@ export type AcmeClient = {
   readonly directoryUrl: string
   /** Generates an account key. Returns it as PEM, with its JWK thumbprint (RFC 7638). */
   createAccountKey(): { readonly key: string; readonly thumbprint: string }
-  /** Orders a certificate with a new key by HTTP-01, one at a time. Resolves within `orderTimeoutMs`. Never rejects. */
+  /**
+   * Orders a certificate with a new key by HTTP-01, one at a time. Resolves within `orderTimeoutMs`. Never
+   * rejects.
+   */
   order(accountKey: string, name: string): Promise<Certificate | OrderFailure>
 }
 

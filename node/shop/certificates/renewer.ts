@@ -46,8 +46,9 @@ type RenewerOptions = Core & {
 type SelfCheck = { readonly reach: Reach; readonly problem: string | null }
 
 /**
- * Obtains and renews the certificate of one name. It runs on every node. A node records its attempt by compare-and-set before it
- * contacts the CA, so one node orders at a time, and the backoff survives restarts and changes of primary.
+ * Obtains and renews the certificate of one name. It runs on every node. A node records its attempt by
+ * compare-and-set before it contacts the CA, so one node orders at a time, and the backoff survives restarts
+ * and changes of primary.
  */
 export class Renewer {
   readonly #options: RenewerOptions

@@ -127,7 +127,9 @@ export class MailChannel implements Channel<Attempt> {
     )
   }
 
-  /** Makes one attempt to send an e-mail that belongs to no event. Without a `key`, its Message-ID is random. */
+  /**
+   * Makes one attempt to send an e-mail that belongs to no event. Without a `key`, its Message-ID is random.
+   */
   async sendOnce(mail: Mail, key?: string): Promise<Result> {
     return await this.#transmit(mail, key ?? Buffer.from(this.#context.random.bytes(16)).toString('hex'))
   }

@@ -62,7 +62,10 @@ export class MailService {
     return this.isOn() && this.#context.settings.read(mailSetting).value.senderAddress !== null
   }
 
-  /** Returns true if this node has an SMTP server and a sender address. Unlike `isOn`, that takes no log entry. */
+  /**
+   * Returns true if this node has an SMTP server and a sender address. Unlike `isOn`, that takes no log
+   * entry.
+   */
   canSend(): boolean {
     const { smtp, settings } = this.#context
     return smtp() !== null && settings.read(mailSetting).value.senderAddress !== null
@@ -106,7 +109,10 @@ export class MailService {
     return problem === null
   }
 
-  /** Like `sendOnce`, but returns the problem instead of logging it. Attempts with one `key` share a Message-ID. */
+  /**
+   * Like `sendOnce`, but returns the problem instead of logging it. Attempts with one `key` share a
+   * Message-ID.
+   */
   async sendDirectly(mail: Mail, key: string): Promise<Pick<MailDelivery, 'problem' | 'answer'>> {
     return await this.#channel.sendOnce(mail, key)
   }

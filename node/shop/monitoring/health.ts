@@ -361,7 +361,9 @@ function findBackupRepair({ backupDamage: damage = null }: HealthInput): HealthI
     kind: 'backup-repaired',
     nodes: [],
     sentence: `The backup was damaged, and has been repaired. Cause: ${damage.reason}.`,
-    remedy: `The newest state can be restored again, but earlier ones may be lost. Find out what changed --backup-to (${damageGuide}). This is shown for an hour.`,
+    remedy:
+      'The newest state can be restored again, but earlier ones may be lost. Find out what ' +
+      `changed --backup-to (${damageGuide}). This is shown for an hour.`,
   }
 }
 

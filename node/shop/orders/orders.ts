@@ -183,8 +183,8 @@ export class OrderService {
   }
 
   /**
-   * Turns the cart into an order. Returns it as `pending` if it does not commit within `--order-wait`. `isRefreshed`
-   * says that the cart was read from a quorum for this request.
+   * Turns the cart into an order. Returns it as `pending` if it does not commit within `--order-wait`.
+   * `isRefreshed` says that the cart was read from a quorum for this request.
    */
   async #checkOut(user: UserId, request: RoutedOrderRequest, isRefreshed = false): Promise<OrderRecord> {
     const { clock, nodeConfig } = this.#context

@@ -1,4 +1,7 @@
-/** The disaster procedures, performed with the mistakes that invite new harm. Each returns its violations of P28. */
+/**
+ * The disaster procedures, performed with the mistakes that invite new harm. Each returns its violations of
+ * P28.
+ */
 
 import { mailSetting } from '../../../node/shop/mail/mail.ts'
 import { minuteMs } from '../../../node/util/durations.ts'
@@ -20,7 +23,9 @@ import type { Host } from '../machines/host.ts'
 export type Rescue = (seed: number) => Promise<string[]>
 
 const webhookUrl = 'https://warehouse.test/orders'
-/** Longer than the interval at which a cluster checks its bucket, and than the first retries of a delivery. */
+/**
+ * Longer than the interval at which a cluster checks its bucket, and than the first retries of a delivery.
+ */
 const observationMs = 40_000
 /** Retention that deletes everything it may within a minute. */
 const shortRetention = { everyMs: 10_000, keep: 1 }
@@ -65,7 +70,9 @@ async function checkLive(cluster: SimulatedCluster, bucket: SimBucket, after: st
   return hasSent ? [] : [`P28: the live shop sends nothing after ${after}`]
 }
 
-/** All hosts are down during a restore. They come back before their network does, and share only the bucket. */
+/**
+ * All hosts are down during a restore. They come back before their network does, and share only the bucket.
+ */
 const oldHostsReturn: Rescue = async (seed) => {
   const { cluster, bucket } = await startBusyShop(3, seed)
   for (const host of cluster.hosts) host.kill()

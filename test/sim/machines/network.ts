@@ -97,7 +97,9 @@ export class SimNetwork {
   nodeConfig: NetworkSettings
   /** Called for every RPC request, so that tests can count them. */
   onRequest: (from: MemberId, to: MemberId, request: PeerRequest) => void = () => undefined
-  /** Returns the extra time that a dial takes, as on a busy machine. The port responds to probes meanwhile. */
+  /**
+   * Returns the extra time that a dial takes, as on a busy machine. The port responds to probes meanwhile.
+   */
   dialDelayMs: (from: MemberId, to: MemberId | null) => number = () => 0
   /** Webhook endpoints by URL. */
   readonly receivers = new Map<string, (request: OutgoingPost) => PostResponse>()

@@ -1,5 +1,6 @@
 /**
- * The keys of a bucket, without the suffix that encryption adds. A key holds all that writers and restores must know to choose objects, so one listing suffices.
+ * The keys of a bucket, without the suffix that encryption adds. A key holds all that writers and restores
+ * must know to choose objects, so one listing suffices.
  *
  *     shops/ORIGIN/CLUSTER/KIND/FIELD-…-SIZE-NONCE-CHECKSUM
  *     shops/ORIGIN/images/NAME-SIZE-NONCE-CHECKSUM
@@ -93,7 +94,8 @@ export function checkEncryption(timelines: readonly StoredTimeline[], images: re
   if (!lists.some((objects) => objects.some(({ key }) => key.endsWith('.age')))) return
   throw new SoukError(
     'conflict',
-    '--backup-to is encrypted with a key that this host lacks; give it that --backup-key-file, or choose another prefix',
+    '--backup-to is encrypted with a key that this host lacks; give it that ' +
+      '--backup-key-file, or choose another prefix',
   )
 }
 

@@ -5,7 +5,8 @@ export type ListedObject = { readonly key: string; readonly sizeBytes: number }
 
 /**
  * Object storage, with keys relative to the prefix of `--backup-to`. Every call ends, if only by a timeout, and fails with
- * `storage-failed`, with `isRefused` in its data if the key or the server does not allow it. A write that failed may still take effect, at any later time.
+ * `storage-failed`, with `isRefused` in its data if the key or the server does not allow it. A write that
+ * failed may still take effect, at any later time.
  */
 export interface Bucket {
   /** The `s3://` URL, without a trailing slash. */

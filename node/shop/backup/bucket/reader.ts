@@ -47,7 +47,9 @@ export class BucketReader {
 
 type DatedTimeline = StoredTimeline & ReturnType<typeof findSpan>
 
-/** Returns a timeline's cluster, the times of its backups, and the cluster that claims to have replaced it. */
+/**
+ * Returns a timeline's cluster, the times of its backups, and the cluster that claims to have replaced it.
+ */
 export function describeTimeline(timeline: StoredTimeline, records: readonly FencingRecord[]): string {
   const { startMs, endMs } = findSpan(timeline)
   const successor = records.find(({ replaces }) => replaces.includes(timeline.cluster))

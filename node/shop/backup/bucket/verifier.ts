@@ -10,8 +10,8 @@ const mebibyte = 1024 * 1024
 const objectsPerTurn = 2_000
 
 /**
- * What one round may download of each group of objects, because providers charge for bytes and for requests. An
- * object is read again after `recheckIntervals` times `--backup-every`, which counts as an hour at most.
+ * What one round may download of each group of objects, because providers charge for bytes and for requests.
+ * An object is read again after `recheckIntervals` times `--backup-every`, which counts as an hour at most.
  */
 const budgets = {
   newest: { sizeBytes: 8 * mebibyte, objects: 400, recheckIntervals: 1 },
@@ -30,8 +30,8 @@ function isRestorable(own: StoredTimeline, index: LogIndex): boolean {
 }
 
 /**
- * Finds objects that have left the bucket, or fail their checksum. It changes nothing in the bucket: listings show a
- * damaged object as not whole, so the writer replaces it like a missing one.
+ * Finds objects that have left the bucket, or fail their checksum. It changes nothing in the bucket: listings
+ * show a damaged object as not whole, so the writer replaces it like a missing one.
  */
 export class BucketVerifier {
   readonly #context: BucketContext
@@ -54,7 +54,10 @@ export class BucketVerifier {
     return this.#due !== null
   }
 
-  /** Returns the result of `list` with the known damage marked, and records whether something is lost or repaired. */
+  /**
+   * Returns the result of `list` with the known damage marked, and records whether something is lost or
+   * repaired.
+   */
   async inspect<Own extends Listing>(list: () => Promise<Own>): Promise<Own> {
     const { backupDamage, bucket, clock, everyMs, progress } = this.#context
     const { copiedIndex } = progress
@@ -63,7 +66,8 @@ export class BucketVerifier {
     let listing = this.#mark(await list())
     const isLost = (): boolean => !isRestorable(listing.own, copiedIndex) || this.#lacksBackup(listing.own)
     if (damage === null && isLost()) {
-      // A listing is not atomic. It can miss both a backup that another writer adds, and the one that it deletes.
+      // A listing is not atomic. It can miss both a backup that another writer adds, and the one that it
+      // deletes.
       listing = this.#mark(await list())
       if (isLost() && backupDamage.unrepaired() === null) {
         backupDamage.report(`objects are missing from ${bucket.url}`, null)
@@ -81,7 +85,10 @@ export class BucketVerifier {
     return listing
   }
 
-  /** Downloads the objects of one round, one at a time. Returns whether it found damage. @throws `storage-failed` */
+  /**
+   * Downloads the objects of one round, one at a time. Returns whether it found damage.
+   * @throws `storage-failed`
+   */
   async verify(): Promise<boolean> {
     const listing = this.#due
     if (listing === null) return false
@@ -113,8 +120,8 @@ export class BucketVerifier {
   }
 
   /**
-   * Returns whether the backup that was the newest is gone before its time. The newest state alone does not show that
-   * the bucket was emptied, if a full backup has followed.
+   * Returns whether the backup that was the newest is gone before its time. The newest state alone does not
+   * show that the bucket was emptied, if a full backup has followed.
    */
   #lacksBackup({ full }: StoredTimeline): boolean {
     const { backupDamage, keep } = this.#context

@@ -227,8 +227,8 @@ export class CartReplicator {
     if (!isAllowed()) await members.learn(membersVersion, from)
     const own = { membersVersion: members.version() }
     if (!isAllowed()) throw new SoukError('conflict', 'the caller is not in the user’s server set', own)
-    // Stop serving before the caller starts to. The response need not wait for the disk: after a restart, this node
-    // reads a quorum anyway.
+    // Stop serving before the caller starts to. The response need not wait for the disk: after a restart,
+    // this node reads a quorum anyway.
     if (homes.isHome(user))
       this.#adopt(user, assignment).catch((error: unknown) => {
         logger.warn({ reason: String(error) }, 'failed to store a home assignment')

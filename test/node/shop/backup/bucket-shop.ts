@@ -74,7 +74,10 @@ export async function restore(bucket: SimBucket, choice: Partial<RestoreChoice> 
   return { ...restored, ...restored.summary, shop: restored.stores.shop }
 }
 
-/** Starts a restored shop with the same bucket, `afterMs` after the start of the first one. `keys` is its secret. */
+/**
+ * Starts a restored shop with the same bucket, `afterMs` after the start of the first one. `keys` is its
+ * secret.
+ */
 export async function bootFromBucket(
   backup: BucketSpec,
   afterMs: number,

@@ -11,7 +11,8 @@ import { parseProduct } from '../../node/shop/catalog/canonical.ts'
 import { mailSetting } from '../../node/shop/mail/mail.ts'
 import { dayMs } from '../../node/util/durations.ts'
 import type { Digest, Sku } from '../../node/util/ids.ts'
-import { BackupDisk, restoreHost, takeBackup } from '../fixtures/backups.ts'
+import { every } from '../../node/util/timing.ts'
+import { BackupDisk } from '../fixtures/backups.ts'
 import { fetchFrom, guest, stockedShop, type TestShop } from '../fixtures/shop.ts'
 import { changeCatalog } from '../fixtures/simulated-cluster.ts'
 import { withOwnCertificate } from '../fixtures/simulated-domain.ts'
@@ -128,12 +129,8 @@ const causes: { readonly [alert: string]: (shop: TestShop) => unknown } = {
   SoukClockJumped: ({ cluster }) => {
     for (const host of cluster.hosts) host.setClock(400 * 86_400_000)
   },
-  SoukSecondShop: async ({ cluster }) => {
-    const file = await takeBackup(cluster.host('n2'))
-    const host = cluster.addHost()
-    host.nodeConfig = { ...host.nodeConfig, join: [], expect: 1 }
-    restoreHost(host, file, { random: cluster.random })
-    host.start()
+  SoukSecondShop: ({ app: { host } }) => {
+    every(host.running.clock, 1_000, () => host.parts.siblings.observe('other', 'n9 at http://n9.test'))
   },
   SoukOrdersUndecided: async (shop) => {
     const token = await leaveAlone(shop)

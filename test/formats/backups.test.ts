@@ -10,6 +10,14 @@ import { expect, test } from 'vitest'
 import { exchange, openShopAt, readRecording, restoredAtMs } from './backups/exchanges.ts'
 import { releases } from './releases.ts'
 
+/** Returns a recorded body with the changes that were made on purpose. */
+function addChanges({ route, body }: { readonly route: string; readonly body?: unknown }): unknown {
+  if (route !== 'GET /api/admin/setup') return body
+  const { steps } = body as { steps: { id: string }[] }
+  const added = steps.some(({ id }) => id === 'alerts') ? [] : [{ id: 'alerts', status: 'open' }]
+  return { ...(body as object), steps: [...steps, ...added] }
+}
+
 test.for(releases)('a backup file of $version restores with everything that it held', async ({ version }) => {
   const { path, exchanges } = readRecording(version)
   await using shop = await openShopAt(restoredAtMs, readFileSync(path))
@@ -17,7 +25,7 @@ test.for(releases)('a backup file of $version restores with everything that it h
     const { status, body } = await exchange(shop.fetch, recorded)
     // Where the release failed to read its own rows, this tree must succeed.
     const expected =
-      recorded.status === 500 ? { status: 200 } : { status: recorded.status, body: recorded.body }
+      recorded.status === 500 ? { status: 200 } : { status: recorded.status, body: addChanges(recorded) }
     // The API only grows, so a response may have more fields. A list must have the same items.
     expect.soft({ status, body }, recorded.route).toMatchObject(expected)
   }

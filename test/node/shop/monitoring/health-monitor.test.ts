@@ -52,7 +52,10 @@ test.each([
         () => findLogLines(cluster, host, 'info: Orders resumed').length === 1,
       )
       expect(host.api.cluster.view().condition.state).toBe('troubled')
-      expect(lastPrimaryLogLine(cluster, host)).toContain('is the primary')
+      // After a second election, the line waits until its cause is known.
+      await cluster.waitFor(`${host.name} names the primary`, () =>
+        lastPrimaryLogLine(cluster, host).includes('is the primary'),
+      )
     }
     await cluster.run(changeCatalog(member))
     lost[1]?.start()

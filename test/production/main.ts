@@ -135,7 +135,7 @@ async function uploadImage(host: Host): Promise<string> {
 
 /** Sends a request to the admin API on a host. */
 function callApi(host: Host, method: string, path: string, body: object): Promise<string> {
-  return host.run(`curl --fail-with-body -sS -X ${method} -H 'If-Match: *' \
+  return host.run(`curl --fail-with-body -sS -X ${method} ${method === 'PUT' ? "-H 'If-Match: *'" : ''} \
     -H "Authorization: Bearer $(sudo cat /etc/souk/admin-token)" \
     -H 'Content-Type: application/json' -d '${JSON.stringify(body)}' 127.0.0.1:8080/api/admin/${path}`)
 }

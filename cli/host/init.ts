@@ -223,5 +223,6 @@ export async function init(machine: Machine, call: InitCall): Promise<CommandRes
     `sudo souk join ${token}`,
   ].join('\n')
   const json = { adminUrl: `${shopUrl}/admin`, adminTokenFile, recoveryFile, joinToken: token }
-  return toResult(outcome, `${outcome.view.node} runs the shop at ${shopUrl}.`, { text, json })
+  const { node, isCopy } = outcome.view
+  return toResult(outcome, `${node} runs ${isCopy ? 'a copy of ' : ''}the shop at ${shopUrl}.`, { text, json })
 }

@@ -110,15 +110,22 @@ export async function applySettings(host: Host, { wait, yes }: HostCall['flags']
   return { view, failure, notes: [...notes, ...listWarnings(host, view)] }
 }
 
-function listWarnings({ machine, settings }: Host, { condition, members }: ClusterView): string[] {
-  const troubles = condition.troubles.filter(({ kind }) => kind !== 'certificate' && kind !== 'alias')
+/** Returns what keeps the shop from calling for help or from being restored. A copy does neither. */
+function listMissingSettings(settings: Variables): string[] {
   return [
-    ...troubles.map(({ sentence, remedy }) => `${sentence} ${remedy ?? ''}`.trim()),
-    ...(members.length === 2 ? ['With two hosts, orders wait when either is down. Join a third.'] : []),
     ...(settings['SOUK_BACKUP_TO'] ? [] : ['This host makes no backups. See `souk help configure`.']),
     ...(Object.keys(settings).some((name) => /^SOUK_(SMTP|HEARTBEAT)_URL/.test(name))
       ? []
       : ['This host can tell nobody of a failure. See `souk help alerts`.']),
+  ]
+}
+
+function listWarnings({ machine, settings }: Host, { condition, members, isCopy }: ClusterView): string[] {
+  const troubles = condition.troubles.filter(({ kind }) => kind !== 'certificate' && kind !== 'alias')
+  return [
+    ...troubles.map(({ sentence, remedy }) => `${sentence} ${remedy ?? ''}`.trim()),
+    ...(members.length === 2 ? ['With two hosts, orders wait when either is down. Join a third.'] : []),
+    ...(isCopy ? [] : listMissingSettings(settings)),
     ...(machine.isClockSynchronized()
       ? []
       : ['No time server sets this clock. Run `sudo timedatectl set-ntp true`.']),

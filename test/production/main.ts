@@ -134,10 +134,10 @@ async function uploadImage(host: Host): Promise<string> {
 }
 
 /** Sends a request to the admin API on a host. */
-function callApi(host: Host, method: string, path: string, body: object): Promise<string> {
+function callApi(host: Host, method: string, path: string, body?: object): Promise<string> {
+  const data = body === undefined ? '' : `-H 'Content-Type: application/json' -d '${JSON.stringify(body)}'`
   return host.run(`curl --fail-with-body -sS -X ${method} ${method === 'PUT' ? "-H 'If-Match: *'" : ''} \
-    -H "Authorization: Bearer $(sudo cat /etc/souk/admin-token)" \
-    -H 'Content-Type: application/json' -d '${JSON.stringify(body)}' 127.0.0.1:8080/api/admin/${path}`)
+    -H "Authorization: Bearer $(sudo cat /etc/souk/admin-token)" ${data} 127.0.0.1:8080/api/admin/${path}`)
 }
 
 const countMails = (to: string): number => smtp.mails.filter((mail) => mail.to === to).length
@@ -305,7 +305,7 @@ await step('A rehearsal beside the live shop sends nothing', async () => {
   await callApi(spare, 'POST', 'review/finish', { issueDocuments: true, notify: true })
   const tried = await placeOrder(`https://${copyDomain}`)
   await until('the copy has refused its e-mail', async () =>
-    (await callApi(spare, 'GET', 'mail', {})).includes('"problem":"copy"'),
+    (await callApi(spare, 'GET', 'mail')).includes('"problem":"copy"'),
   )
   await spare.wipe()
   assert.deepEqual([countMails(tried), countMails(email)], [0, 1])

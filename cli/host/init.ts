@@ -224,5 +224,8 @@ export async function init(machine: Machine, call: InitCall): Promise<CommandRes
   ].join('\n')
   const json = { adminUrl: `${shopUrl}/admin`, adminTokenFile, recoveryFile, joinToken: token }
   const { node, isCopy } = outcome.view
-  return toResult(outcome, `${node} runs ${isCopy ? 'a copy of ' : ''}the shop at ${shopUrl}.`, { text, json })
+  return toResult(outcome, `${node} runs ${isCopy ? 'a copy of ' : ''}the shop at ${shopUrl}.`, {
+    text,
+    json,
+  })
 }

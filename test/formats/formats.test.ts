@@ -11,6 +11,7 @@ import { z } from 'zod'
 import { apiKeysSetting, apiKeyUsesSetting } from '../../http/core/auth/api-keys.ts'
 import { staffSetting } from '../../http/core/auth/people.ts'
 import { skippedSetting } from '../../http/shop/setup/checklist.ts'
+import { recoveryCodesSetting } from '../../http/shop/setup/recovery.ts'
 import { sampleSetting } from '../../http/shop/setup/sample.ts'
 import { envelopeSchema } from '../../node/core/log/commands.ts'
 import { commandResultSchema } from '../../node/core/log/outcome.ts'
@@ -61,6 +62,7 @@ async function findSettings(): Promise<Setting<unknown>[]> {
   const settings = new Set<Setting<unknown>>([
     apiKeysSetting,
     apiKeyUsesSetting,
+    recoveryCodesSetting,
     staffSetting,
     skippedSetting,
     sampleSetting,

@@ -194,6 +194,7 @@ for (const kind of s3Kinds)
             `backups of cluster ${old}`,
           ),
         )
+        // A full backup is dated by the calendar, which is seconds behind after a restore.
         await until('the new cluster has a full backup', async () => (await readBackup(cluster)).copiedAt)
         await sell(cluster, api)
         const args = ['--backup-to', env.SOUK_BACKUP_TO, '--url', cluster.url('n1', ''), ...server.args]

@@ -7,11 +7,12 @@ import { dirname, join } from 'node:path'
 import { createBackupKey } from '../../node/process/backup-key.ts'
 import { until } from '../../test/fixtures/real-cluster.ts'
 import { startS3Server } from '../../test/fixtures/s3-server.ts'
+import type { Cluster, Load } from '../cluster.ts'
 import { defineScenario } from '../scenario.ts'
 import { putLamp } from '../shop.ts'
 import { measureOrders } from './writes.ts'
 
-const rounds = 3
+const rounds = 4
 const nodes = 3
 
 /** The cost of shipping the log to SeaweedFS, which shares the machine. */
@@ -58,10 +59,13 @@ export const backup = defineScenario({
     const counts = { warmUp: run.scale(500), count: run.scale(1_500) }
     for (let round = 0; round < run.scale(rounds); round += 1) {
       const off = await measureOrders(run, plain, counts)
-      const on = await measureOrders(run, shipping, counts)
-      await waitForCopy()
-      const encrypted = await measureOrders(run, encrypting, counts)
-      await waitForCopy()
+      const loads = new Map<Cluster, Load>()
+      // What a cluster does after its turn slows the next one down, so neither may always come last.
+      for (const cluster of round % 2 === 0 ? [shipping, encrypting] : [encrypting, shipping]) {
+        loads.set(cluster, await measureOrders(run, cluster, counts))
+        await waitForCopy()
+      }
+      const [on, encrypted] = [loads.get(shipping)!, loads.get(encrypting)!]
       head.push({
         without: off.perSecond,
         with: on.perSecond,

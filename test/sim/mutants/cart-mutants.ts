@@ -120,7 +120,7 @@ const takeoverAfterSetChange: Scenario = {
   cluster: { nodes: 4, nodeConfig: withoutAntiEntropy },
   async run(simulation) {
     const { cluster } = simulation
-    const { home, holder } = await loseHomeAfterChange(simulation)
+    const { holder } = await loseHomeAfterChange(simulation)
     // Otherwise the hand-off could deliver the change before the takeover.
     mutate(holder.parts.rpc, 'request', (request, to, rpc, ...rest) =>
       ['cart-copy', 'cart-push'].includes(rpc.kind)
@@ -133,7 +133,8 @@ const takeoverAfterSetChange: Scenario = {
         .incarnations()
         .every(({ host }) => !host.parts.homes.serverSet(simulation.user).includes(holder.id)),
     )
-    await checkTakeover(cluster, home.name, [simulation.shopper], stepLimitMs)
+    // The first read may be marked as incomplete, which promises nothing.
+    await checkCarts(cluster, [simulation.shopper], stepLimitMs)
   },
 }
 

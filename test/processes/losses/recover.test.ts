@@ -62,7 +62,10 @@ test('the survivor of three keeps its orders, catalog and carts, and two new nod
     // The lost nodes return with a majority of the old cluster, which must not cause split brain.
     const old = await Promise.all(['n1', 'n2'].map((node) => cluster.run('start', node)))
     for (const { code, stderr } of old)
-      expect([code, stderr]).toEqual([1, expect.stringContaining('has taken over, by a restore or a recovery')])
+      expect([code, stderr]).toEqual([
+        1,
+        expect.stringContaining('has taken over, by a restore or a recovery'),
+      ])
     expect((await cluster.run('start', 'n1')).stderr).toContain(
       'Keep this directory until you have compared it',
     )

@@ -48,9 +48,8 @@ test('by default, a node limits rates, is not wiped unasked, and notices deleted
     })
 
     rmSync(join(cluster.directory, 'n1', 'images'), { recursive: true })
-    await until(
-      'n1 reports the loss',
-      async () => outcome(await api.request('n1', '/readyz')) === '503 storage-failed',
-    )
+    // When it notices, the node cuts its open connections, so that it acknowledges nothing more.
+    const probe = () => api.request('n1', '/readyz').then(outcome, () => 'no response')
+    await until('n1 reports the loss', async () => (await probe()) === '503 storage-failed')
   })
 })

@@ -50,7 +50,10 @@ export type RequestOptions = Omit<RequestInit, 'headers'> & {
   readonly isStream?: boolean
 }
 
-/** Sends an HTTP request. Returns null on a network error or timeout, and throws any other error, such as an untrusted certificate. */
+/**
+ * Sends an HTTP request. Returns null on a network error or timeout.
+ * @throws Any other error, such as an untrusted certificate.
+ */
 export async function tryFetch(
   url: string,
   { timeoutMs = readTimeoutMs, isStream = false, ...init }: RequestOptions = {},

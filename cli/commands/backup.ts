@@ -61,7 +61,8 @@ async function verify(source: string | null, flags: FlagValues<typeof flagTable>
 export const command = defineCommand({
   summary: 'take an online backup of the whole shop, or verify one',
   details:
-    'FILE contains the catalog, images, orders, accounts and carts, so store it securely. It is verified and written atomically.\n' +
+    'FILE contains the catalog, images, orders, accounts and carts, so store it securely. ' +
+    'It is verified and written atomically.\n' +
     '`souk restore FILE` lists its contents.\n' +
     '`souk backup verify [FILE_OR_URL]` checks every byte of a backup, and restores it ' +
     'into a temporary directory. It needs no running node.\n' +

@@ -73,7 +73,8 @@ export async function reconfigure(host: Host, { flags, variables }: HostCall): P
     if (changes['SOUK_SECRET_FILE'] && dropsAllKeys(host, changes['SOUK_SECRET_FILE']))
       preflight.fail(
         'peers',
-        'the new cluster secret has none of the current keys, so this host would lose its peers and sessions. First give every host a file with both keys.',
+        'the new cluster secret has none of the current keys, so this host would lose ' +
+          'its peers and sessions. First give every host a file with both keys.',
       )
     // An outage of a service that is not being changed must not block the command.
     if (isChanged(/^SOUK_PUBLIC_URL$/)) await preflight.checkDomain()

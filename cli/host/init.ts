@@ -97,12 +97,15 @@ async function checkHost(
     if (isNode)
       preflight.fail(
         'peers',
-        `a node runs at ${address}, so ${domain} would have two shops. Stop it, or join it with the command that \`sudo souk token create\` prints there.`,
+        `a node runs at ${address}, so ${domain} would have two shops. ` +
+          `Stop it, or join it with the command that \`sudo souk token create\` prints there.`,
       )
     else if (web.includes(true))
       preflight.fail(
         'peers',
-        `${domain} also points at ${address}, where another server would get some shoppers. Stop it, or delete that DNS record. If it is this shop, open ${withPortOf(address, flags.p2p)} to this host, and run \`souk join\`.`,
+        `${domain} also points at ${address}, where another server would get some shoppers. ` +
+          'Stop it, or delete that DNS record. If it is this shop, ' +
+          `open ${withPortOf(address, flags.p2p)} to this host, and run \`souk join\`.`,
       )
   }
   await Promise.all([
@@ -148,7 +151,8 @@ async function createShop(host: Host, call: InitCall, hasData: boolean): Promise
   const { stored, machine } = host
   if (!hasData && flags.restore === null && 'SOUK_PUBLIC_URL' in stored && !('SOUK_EXPECT' in stored))
     throw new CliError(
-      `this host had a shop, and ${host.dataDirectory} has none. Add --restore, or run \`souk join\`. For an empty shop, first delete ${machine.configDirectory}/souk.env`,
+      `this host had a shop, and ${host.dataDirectory} has none. Add --restore, ` +
+        `or run \`souk join\`. For an empty shop, first delete ${machine.configDirectory}/souk.env`,
     )
   const changes = await planSettings(host, call)
   using preview = host.preview(changes)

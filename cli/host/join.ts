@@ -68,7 +68,8 @@ async function enroll(host: Host, token: JoinToken, { flags, variables }: HostCa
   if (namesake !== undefined)
     preflight.fail(
       'peers',
-      `${name} is a member already, at ${namesake.p2p}. If it has lost its disk, run \`sudo souk replace ${name}\` on another host; otherwise give another --name.`,
+      `${name} is a member already, at ${namesake.p2p}. If it has lost its disk, ` +
+        `run \`sudo souk replace ${name}\` on another host; otherwise give another --name.`,
     )
   // The member may lack the other IP version.
   const own = domain.own.filter((one) => isIPv6(one) === isIPv6(enrollment.observedHost))
@@ -99,7 +100,8 @@ async function setUp(host: Host, token: JoinToken, call: HostCall): Promise<Outc
   const { machine } = host
   if (cluster?.startsWith(token.cluster) === false)
     throw new CliError(
-      `this host has the data of another shop, or of this one before its restore or recovery. To give it up, first run ${host.moveDataCommand}`,
+      `this host has the data of another shop, or of this one before its restore or recovery. ` +
+        `To give it up, first run ${host.moveDataCommand}`,
     )
   if (cluster !== null) {
     machine.report('This host has joined already.')

@@ -1,5 +1,6 @@
 # Three nodes behind one address, for a trial on one machine: docker compose up
-# Checked: this file against the schema of Compose, the balancer's settings by HAProxy. Not checked: a start by Docker.
+# The shop is at http://localhost:8080. The admin, the console and the metrics are at http://localhost:8090.
+# `npm run test:containers` runs this file with Docker Compose on podman. Not checked: Docker's own engine.
 
 x-node: &node
   build: .
@@ -7,7 +8,10 @@ x-node: &node
   environment:
     SOUK_JOIN: n1:9080,n2:9080,n3:9080
     SOUK_EXPECT: 3
-    # Optional, from your shell or from .env: the SMTP server for the shop's e-mails.
+    # The routes for operators are served only here, so the command `souk` in a container needs this port too.
+    SOUK_ADMIN_HTTP: '[::]:8090'
+    SOUK_URL: http://127.0.0.1:8090
+    # Optional, from your shell or from .env: the SMTP server for e-mails and alerts, and a monitor's URL.
     SOUK_SMTP_URL: ${SOUK_SMTP_URL:-}
     SOUK_HEARTBEAT_URL: ${SOUK_HEARTBEAT_URL:-}
     # Links in e-mails begin with it.
@@ -49,8 +53,9 @@ services:
 
   # deploy/haproxy.cfg is for real shops: with TLS, and retries that do nothing twice.
   shop:
-    image: haproxy:lts
-    ports: ['8080:8080']
+    image: docker.io/library/haproxy:lts
+    # Metrics and the console need no login, so only this machine may reach their port.
+    ports: ['8080:8080', '127.0.0.1:8090:8090']
     configs: [{ source: haproxy, target: /usr/local/etc/haproxy/haproxy.cfg }]
     depends_on: [n1, n2, n3]
     restart: unless-stopped
@@ -65,18 +70,20 @@ configs:
         timeout server 30s
         retries 2
         option redispatch 1
-      resolvers docker
-        nameserver docker 127.0.0.11:53
+      # Docker and podman have their DNS servers at different addresses.
+      resolvers containers
+        parse-resolv-conf
       frontend shop
-        bind :8080
+        bind :8080,:8090
         option forwardfor
         default_backend nodes
       backend nodes
         balance roundrobin
         option httpchk GET /readyz
-        default-server check inter 1s fall 2 rise 1 resolvers docker init-addr none
-        server n1 n1:8080
-        server n2 n2:8080
-        server n3 n3:8080
+        default-server check port 8080 inter 1s fall 2 rise 1 resolvers containers init-addr none
+        # Without a port, a request goes to the port at which it arrived.
+        server n1 n1
+        server n2 n2
+        server n3 n3
 
 volumes: { n1: {}, n2: {}, n3: {}, secrets: {} }

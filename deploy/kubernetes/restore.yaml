@@ -1,5 +1,6 @@
 # Restores the shop from its bucket onto the volume of the first node, before souk.yaml is applied. See docs/operating.md.
-# Checked: the container's command, by a test. Not checked: in a real cluster.
+# `npm run test:containers` gives this file to a real API server, and runs its pod under podman.
+# Not checked: in a real cluster.
 
 # The StatefulSet adopts the claim by this name. A restore needs about twice the shop's size, and three times with --to.
 apiVersion: v1
@@ -31,6 +32,7 @@ spec:
         - name: restore
           image: example.com/souk:1.0.0-rc.1
           # To go back, add '--to=2027-01-31T14:05:00Z'. The job then lists the orders that would be lost, and fails without --yes.
+          # For a rehearsal, replace --take-over with --copy. A shop that was taken over stops for good.
           args: [restore, $(SOUK_BACKUP_TO), --data, /var/lib/souk, --take-over]
           envFrom: [{ secretRef: { name: souk-backup } }]
           resources:
@@ -41,9 +43,13 @@ spec:
             capabilities: { drop: [ALL] }
           volumeMounts:
             - { name: data, mountPath: /var/lib/souk }
+            - { name: backup-key, mountPath: /etc/souk, readOnly: true }
             - { name: temporary, mountPath: /tmp }
       volumes:
         - name: data
           persistentVolumeClaim: { claimName: data-souk-0 }
+        # Optional, because a backup that is not encrypted has no key.
+        - name: backup-key
+          secret: { secretName: souk, items: [{ key: backup-key, path: backup-key }], optional: true }
         - name: temporary
           emptyDir: {}

@@ -1,7 +1,9 @@
 # Three nodes of Souk on Kubernetes; docs/operating.md says how to start them.
-# Checked: against the schemas of Kubernetes 1.33, and the containers' commands by hand. Not checked: in a real cluster.
+# `npm run test:containers` gives this file to a real API server, and runs its pods under podman.
+# Not checked: in a real cluster.
 
-# The Service for your Ingress. It routes to ready nodes only.
+# The Service for your Ingress. It routes to ready nodes only. Let the Ingress block /metrics, /cluster and
+# /api/cluster for shoppers, because they need no login.
 apiVersion: v1
 kind: Service
 metadata:
@@ -69,14 +71,14 @@ spec:
       containers:
         - name: souk
           image: example.com/souk:1.0.0-rc.1
-          # The bucket for continuous backup, and its key. Without this secret, the shop has no backup.
+          # The settings of continuous backup. Without this secret, the shop has no backup.
           envFrom: [{ secretRef: { name: souk-backup, optional: true } }]
           env:
             - name: POD_NAME
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
             - { name: SOUK_P2P_PUBLIC, value: $(POD_NAME).souk-peers:9080 }
             - { name: SOUK_JOIN, value: souk-peers:9080 }
-            # For e-mail, add the key smtp-url to the secret, and this line:
+            # For e-mail, which alerts need too, add the key smtp-url to the secret, and this line:
             # - { name: SOUK_SMTP_URL_FILE, value: /etc/souk/smtp-url }
             # For a heartbeat to your monitor, add the key heartbeat-url, and this line:
             # - { name: SOUK_HEARTBEAT_URL_FILE, value: /etc/souk/heartbeat-url }

@@ -1,5 +1,6 @@
 # Proves every night that the bucket can be restored. Alert on failed jobs. See docs/operating.md.
-# Checked: the container's command, by a test. Not checked: in a real cluster.
+# `npm run test:containers` gives this file to a real API server, and runs its pod under podman.
+# Not checked: in a real cluster.
 apiVersion: batch/v1
 kind: CronJob
 metadata:
@@ -33,8 +34,13 @@ spec:
                 allowPrivilegeEscalation: false
                 readOnlyRootFilesystem: true
                 capabilities: { drop: [ALL] }
-              # Holds the restored databases.
-              volumeMounts: [{ name: temporary, mountPath: /tmp }]
+              volumeMounts:
+                - { name: backup-key, mountPath: /etc/souk, readOnly: true }
+                # Holds the restored databases.
+                - { name: temporary, mountPath: /tmp }
           volumes:
+            # Optional, because a backup that is not encrypted has no key.
+            - name: backup-key
+              secret: { secretName: souk, items: [{ key: backup-key, path: backup-key }], optional: true }
             - name: temporary
               emptyDir: {}

@@ -129,13 +129,13 @@ export async function placeOrder(base: string, signal = AbortSignal.timeout(pati
 }
 
 /** Places one order after the other through the API while `task` runs. Returns the longest time without an order. */
-export async function orderDuring(task: () => Promise<unknown>): Promise<number> {
+export async function orderDuring(task: () => Promise<unknown>, base = shop): Promise<number> {
   const controller = new AbortController()
   const { signal } = controller
   let [lastMs, gapMs] = [performance.now(), 0]
   const order = async (): Promise<never> => {
     for (; ; await sleep(orderPauseMs, null, { signal })) {
-      const email = await placeOrder(shop, signal)
+      const email = await placeOrder(base, signal)
       gapMs = Math.max(gapMs, performance.now() - lastMs)
       confirmedAtMs.set(email, (lastMs = performance.now()))
     }

@@ -1,3 +1,4 @@
+import type { IncomingMessage } from 'node:http'
 import type { Socket } from 'node:net'
 import type { Logger } from '../../../node/util/clock.ts'
 import { ThrottledLog } from '../../../node/util/throttled-log.ts'
@@ -76,31 +77,47 @@ export class ConnectionLimiter {
     const isProxy = this.#clientIps.isProxy(remoteAddress)
     const key = isProxy ? '' : address
     const holder = this.#holders.get(key) ?? { count: 0, closable: new Set() }
-    if (holder.count >= (isProxy ? connectionsMax - operatorConnectionsMax : this.#perAddressMax)) {
-      const whose = isProxy ? 'the trusted proxies are at their' : 'their IP address is at its'
-      this.#log.log('warn', { address }, `rejected connections: ${whose} limit`)
-      socket.destroy()
-      return
-    }
+    const isAtLimit =
+      holder.count >= (isProxy ? connectionsMax - operatorConnectionsMax : this.#perAddressMax)
+    // A proxy on this machine has the operator's address. Only a request tells them apart, in `admit`.
+    const isOperator =
+      loopbackAddresses.includes(remoteAddress) &&
+      this.#ofOperator.size < operatorConnectionsMax &&
+      (isProxy ? isAtLimit : !isAtLimit)
+    if (isAtLimit && !isOperator) return this.#reject(socket, address, isProxy)
     this.#holders.set(key, holder)
     holder.count += 1
-    const isOperator =
-      loopbackAddresses.includes(remoteAddress) && this.#ofOperator.size < operatorConnectionsMax
+    if (isOperator) this.#ofOperator.add(socket)
     // A proxy's connection carries the requests of many shoppers.
-    if (!isProxy) (isOperator ? this.#ofOperator : holder.closable).add(socket)
+    else if (!isProxy) holder.closable.add(socket)
     this.#open.add(socket)
     this.watchOutput(socket)
     socket.once('close', () => this.#forget(socket, key))
     if (this.#open.size > connectionsMax) this.#makeRoom()
   }
 
+  /** Returns whether to serve a request. If a proxy has sent it on a connection of the operator, closes that. */
+  admit({ socket, headers }: IncomingMessage): boolean {
+    if (!this.#ofOperator.has(socket) || headers['x-forwarded-for'] === undefined) return true
+    const { remoteAddress = '' } = socket
+    if (!this.#clientIps.isProxy(remoteAddress)) return true
+    this.#reject(socket, remoteAddress, true)
+    return false
+  }
+
+  #reject(socket: Socket, address: string, isProxy: boolean): void {
+    const whose = isProxy ? 'the trusted proxies are at their' : 'their IP address is at its'
+    this.#log.log('warn', { address }, `rejected connections: ${whose} limit`)
+    socket.destroy()
+  }
+
   /**
    * Closes the oldest connection of the address that has the most. Proxies and the operator never have all.
    */
   #makeRoom(): void {
-    let largest = { address: '', count: 0 }
+    let largest = { address: '', connections: 0 }
     for (const [address, { closable }] of this.#holders)
-      if (closable.size > largest.count) largest = { address, count: closable.size }
+      if (closable.size > largest.connections) largest = { address, connections: closable.size }
     const [oldest] = this.#holders.get(largest.address)!.closable
     this.#log.log('warn', largest, 'closed connections to make room: the node is at its limit')
     // The event `close` comes later, when more connections may have been accepted.

@@ -128,7 +128,9 @@ export function createHttpServer(
     ...socketOptions,
     requireHostHeader: false,
   }
-  const server = create(options).on('request', handle)
+  const server = create(options).on('request', (request, response) => {
+    if (connections.admit(request)) handle(request, response)
+  })
   server.on('connection', (socket: Socket) => {
     if (!socket.destroyed) connections.add(socket)
     shutdown.track(socket)

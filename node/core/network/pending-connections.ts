@@ -6,11 +6,14 @@ type PendingConnection = { readonly host: string; readonly abort: () => void }
  */
 export class PendingConnections {
   readonly #capacity: number
+  readonly #onEvict: (host: string) => void
   /** Keyed by remote socket address, oldest first. */
   readonly #connections = new Map<string, PendingConnection>()
 
-  constructor(capacity: number) {
+  /** `onEvict` gets the host of each evicted connection. */
+  constructor(capacity: number, onEvict: (host: string) => void) {
     this.#capacity = capacity
+    this.#onEvict = onEvict
   }
 
   get count(): number {
@@ -33,5 +36,6 @@ export class PendingConnections {
     if (oldest === undefined) return
     this.#connections.delete(oldest[0])
     oldest[1].abort()
+    this.#onEvict(oldest[1].host)
   }
 }

@@ -94,7 +94,9 @@ class Libp2pTransport implements Transport {
   readonly #traffic = new GossipTrafficCounter()
   readonly #resolver: DnsResolver
   readonly #connections: ConnectionTracker
-  readonly #pendingConnections = new PendingConnections(unauthenticatedConnectionsMax)
+  readonly #pendingConnections = new PendingConnections(unauthenticatedConnectionsMax, (address) =>
+    this.#table.throttled.log('warn', { address }, 'closed p2p connections: too many are unauthenticated'),
+  )
   readonly #gossipPeers = new GossipPeerFilter((connection) => this.#awaitHandshake(connection))
   /** In-flight dials to addresses whose peer id is unknown. */
   readonly #dials = new Map<string, Promise<PeerConnection>>()

@@ -1,6 +1,7 @@
 /** A node whose connections are all taken still serves shoppers and its operator. */
 
 import { EventEmitter } from 'node:events'
+import type { IncomingMessage } from 'node:http'
 import { BlockList, type Socket } from 'node:net'
 import { expect, test } from 'vitest'
 import { defaultTimeouts } from '../../../../http/core/limits.ts'
@@ -10,25 +11,29 @@ import { silent } from '../../../fixtures/shop.ts'
 
 const proxy = '10.0.0.1'
 
-function createNode() {
+function createNode(proxyAddress = proxy) {
   const warnings: object[] = []
   const logger = { ...silent, warn: (data: object) => void warnings.push(data) }
   const trustedProxies = new BlockList()
-  trustedProxies.addAddress(proxy)
+  trustedProxies.addAddress(proxyAddress)
   const clientIps = new ClientIpResolver({ trustedProxies, isPublicUrlSecure: false }, logger)
   const limiter = new ConnectionLimiter({ clientIps, logger }, 1_000, defaultTimeouts, () => 0)
-  /** Opens connections, and returns a function that counts those that are still open. */
-  const connect = (remoteAddress: string, count: number): (() => number) => {
+  /** Opens connections, which send a request if there are `headers`. Returns a function that counts the open ones. */
+  const connect = (remoteAddress: string, count: number, headers?: object): (() => number) => {
     let closed = 0
     for (let index = 0; index < count; index += 1) {
-      const socket = {
+      const socket = Object.assign(new EventEmitter(), {
         remoteAddress,
         bytesRead: 0,
         bytesWritten: 0,
         writableLength: 0,
-        destroy: () => (closed += 1),
-      }
-      limiter.add(Object.assign(new EventEmitter(), socket) as unknown as Socket)
+        destroy: () => {
+          closed += 1
+          socket.emit('close')
+        },
+      }) as unknown as Socket
+      limiter.add(socket)
+      if (headers !== undefined) limiter.admit({ socket, headers } as IncomingMessage)
     }
     return () => count - closed
   }
@@ -57,3 +62,10 @@ test.each(['127.0.0.1', '::1'])(
     expect([operator(), ofProxy(), limiter.size]).toEqual([6, connectionsMax - 100, connectionsMax])
   },
 )
+
+test('a proxy on this machine can’t take the connections of the operator, who has the same address', () => {
+  const { connect } = createNode('127.0.0.1')
+  const ofProxy = connect('127.0.0.1', connectionsMax + 100, { 'x-forwarded-for': '192.0.2.1' })
+  const operator = connect('127.0.0.1', 101, {})
+  expect([ofProxy(), operator()]).toEqual([connectionsMax - 100, 100])
+})

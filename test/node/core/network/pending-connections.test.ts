@@ -121,7 +121,8 @@ describe('unauthenticated connections', () => {
 
   test('the host with the most connections loses its oldest', () => {
     const aborted: string[] = []
-    const pending = new PendingConnections(3)
+    const reported: string[] = []
+    const pending = new PendingConnections(3, (host) => void reported.push(host))
     const come = (host: string, port: number): void => {
       const address = `${host}:${port}`
       pending.add(address, { host, abort: () => void aborted.push(address) })
@@ -132,6 +133,7 @@ describe('unauthenticated connections', () => {
     pending.remove('flood:3')
     come('other', 1)
     expect(aborted).toHaveLength(2)
+    expect(reported).toEqual(['flood', 'flood'])
     expect(pending.count).toBe(3)
   })
 })

@@ -69,7 +69,7 @@ export class RawPeer {
       traffic: new GossipTrafficCounter(),
       isRemoved: () => false,
       gossipPeers: new GossipPeerFilter(async () => undefined),
-      pendingConnections: new PendingConnections(10),
+      pendingConnections: new PendingConnections(10, () => undefined),
     })
     await node.start()
     return new RawPeer(identity.memberId, node, keyring)

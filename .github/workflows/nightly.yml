@@ -85,3 +85,18 @@ jobs:
           cache: npm
       - run: npm ci
       - run: sudo env "PATH=$PATH" "CONDA=$CONDA" SOUK_CHROMIUM=/usr/bin/google-chrome npm run test:production
+
+  containers:
+    name: The container files
+    runs-on: ubuntu-24.04
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v7
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@v7
+        with:
+          node-version: 26
+          cache: npm
+      - run: npm ci
+      - run: sudo env "PATH=$PATH" "CONDA=$CONDA" npm run test:containers

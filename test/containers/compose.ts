@@ -24,7 +24,8 @@ const compose = (command: string): Promise<string> =>
 async function checkPublishedPorts(): Promise<void> {
   const ports = [...(await compose('config')).matchAll(/published: "(\d+)"/g)].map(([, port]) => port)
   assert(ports.includes('8080'))
-  assert.equal(await fetchStatusCode(`http://${publicAddress}:8080/statusz`), 200)
+  const statusUrl = `http://${publicAddress}:8080/statusz`
+  await until('an uptime monitor sees no trouble', async () => (await fetchStatusCode(statusUrl)) === 200)
   for (const path of operatorPaths) {
     for (const url of ports.map((port) => `http://${publicAddress}:${port}${path}`)) {
       // Unlike fetch, curl can send a path as it is.

@@ -5,6 +5,7 @@ import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { until } from '../fixtures/real-cluster.ts'
 import { directory, sh, startDaemon } from '../production/shell.ts'
+import { publicAddress } from './shop.ts'
 
 type Volume = {
   name: string
@@ -43,7 +44,7 @@ export async function startControlPlane(): Promise<void> {
   startDaemon(
     'kube-apiserver',
     `exec kube-apiserver --etcd-servers http://127.0.0.1:2379 --cert-dir certificates \
-      --advertise-address 10.77.0.1 --service-cluster-ip-range 10.96.0.0/16 --token-auth-file tokens.csv \
+      --advertise-address ${publicAddress} --service-cluster-ip-range 10.96.0.0/16 --token-auth-file tokens.csv \
       --service-account-issuer test --service-account-key-file accounts.key \
       --service-account-signing-key-file accounts.key`,
   )
@@ -87,7 +88,7 @@ async function prepareVolume({ metadata, spec }: Pod, volume: Volume): Promise<s
 }
 
 /**
- * Runs the pod with a label in a container of the same name, with the DNS names of the Services.
+ * Runs the pod with a label in a container of the same name, with the DNS names of the headless Service.
  * @returns The output of a job, or the IP address of a node.
  * @throws If a job fails.
  */
@@ -99,7 +100,8 @@ export async function runPod(label: string): Promise<string> {
   const [{ args = [], env = [], envFrom, volumeMounts }] = containers
   // Kubernetes sets such variables for the Service `souk`.
   const variables: Record<string, string> = { SOUK_PORT: 'tcp://10.96.0.2:80', SOUK_SERVICE_PORT: '80' }
-  const expand = (text: string) => text.replaceAll(/\$\((\w+)\)/g, (all, key: string) => variables[key] ?? all)
+  const expand = (text: string) =>
+    text.replaceAll(/\$\((\w+)\)/g, (all, key: string) => variables[key] ?? all)
   for (const { secretRef } of envFrom) Object.assign(variables, await readSecret(secretRef.name))
   for (const { name: key, value = '', valueFrom } of env)
     variables[key] = valueFrom?.fieldRef.fieldPath === 'metadata.name' ? name : expand(value)

@@ -8,7 +8,7 @@ import { runProgram } from '../harness/run-program.ts'
 /** Returns a value that `isolate` has set. @throws Outside of it, where these files would change the machine's network. */
 export function readSetting(name: 'IMAGE' | 'DIRECTORY' | 'CGROUP' | 'PID'): string {
   const value = process.env[`HOSTS_${name}`]
-  if (value === undefined) throw new Error('run this with npm run test:production, or npm run hosts')
+  if (value === undefined) throw new Error('run this with npm run test:production, test:containers or hosts')
   return value
 }
 

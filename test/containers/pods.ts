@@ -44,9 +44,9 @@ export async function startControlPlane(): Promise<void> {
   startDaemon(
     'kube-apiserver',
     `exec kube-apiserver --etcd-servers http://127.0.0.1:2379 --cert-dir certificates \
-      --advertise-address ${publicAddress} --service-cluster-ip-range 10.96.0.0/16 --token-auth-file tokens.csv \
-      --service-account-issuer test --service-account-key-file accounts.key \
-      --service-account-signing-key-file accounts.key`,
+      --advertise-address ${publicAddress} --service-cluster-ip-range 10.96.0.0/16 \
+      --token-auth-file tokens.csv --service-account-issuer test \
+      --service-account-key-file accounts.key --service-account-signing-key-file accounts.key`,
   )
   await until('the API server is ready', () => sh('kubectl get --raw /readyz').catch(() => null), 120_000)
   startDaemon(

@@ -96,7 +96,7 @@ export class ConnectionLimiter {
     if (this.#open.size > connectionsMax) this.#makeRoom()
   }
 
-  /** Returns whether to serve a request. If a proxy has sent it on a connection of the operator, closes that. */
+  /** Returns whether to serve a request. Closes a connection of the operator that a proxy has taken. */
   admit({ socket, headers }: IncomingMessage): boolean {
     if (!this.#ofOperator.has(socket) || headers['x-forwarded-for'] === undefined) return true
     const { remoteAddress = '' } = socket

@@ -18,7 +18,7 @@ function createNode(proxyAddress = proxy) {
   trustedProxies.addAddress(proxyAddress)
   const clientIps = new ClientIpResolver({ trustedProxies, isPublicUrlSecure: false }, logger)
   const limiter = new ConnectionLimiter({ clientIps, logger }, 1_000, defaultTimeouts, () => 0)
-  /** Opens connections, which send a request if there are `headers`. Returns a function that counts the open ones. */
+  /** Opens connections, with a request if there are `headers`. Returns a counter of the open ones. */
   const connect = (remoteAddress: string, count: number, headers?: object): (() => number) => {
     let closed = 0
     for (let index = 0; index < count; index += 1) {

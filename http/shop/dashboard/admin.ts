@@ -179,6 +179,16 @@ function listDueRefunds({ sales, stripe }: Dashboard): Html[] {
   return count > 0 ? [html`<li>${text}</li>`] : []
 }
 
+function listUnresolved({ sales }: Dashboard): Html[] {
+  const count = sales?.summary.unresolved ?? 0
+  const link = html`<a href="/admin/orders?status=&open=unresolved">${formatOrders(count)}</a>`
+  const text = tHtml(
+    '{orders} {count, plural, one {is} other {are}} disputed, overshipped or refunded twice',
+    { orders: link, count },
+  )
+  return count > 0 ? [html`<li>${text}</li>`] : []
+}
+
 function problemsHtml(shop: AppContext, dashboard: Dashboard): Html | '' {
   const { condition } = shop.node.cluster.view()
   // The health line shows only the worst problem, and a host that is down would hide a failing renewal or backup.
@@ -202,6 +212,7 @@ function problemsHtml(shop: AppContext, dashboard: Dashboard): Html | '' {
       .toReversed()
       .map(({ sentence, remedy }) => problemItem('/cluster', sentence, ' ', remedy ?? '')),
     ...listDueRefunds(dashboard),
+    ...listUnresolved(dashboard),
     ...listStripeProblems(shop, dashboard.stripe),
     ...openWithdrawalItems(dashboard.withdrawals),
     ...listRefusals(shop, dashboard),

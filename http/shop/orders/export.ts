@@ -1,7 +1,8 @@
 import type { z } from '@hono/zod-openapi'
-import { countReturned, getQuote, listCredits } from '../../../node/shop/orders/ledger.ts'
+import { countReturned, getCashLedger, getQuote, listCredits } from '../../../node/shop/orders/ledger.ts'
 import { getStaffMetadata } from '../../../node/shop/orders/metadata.ts'
 import type { OrderPage, OrderRecord, OrderStep } from '../../../node/shop/orders/order.ts'
+import { isVoided } from '../../../node/shop/orders/references.ts'
 import {
   countShipped,
   findShippedAt,
@@ -19,7 +20,6 @@ import { formatPages } from '../../core/routes/responses.ts'
 import { toLocalTimestamp } from '../../core/ui/i18n/days.ts'
 import { formatPrice } from '../../core/ui/i18n/price.ts'
 import { formatHeader, formatRows, type Cell, type Columns } from '../imports/csv/report.ts'
-import { getCashLedger } from './cash.ts'
 import { toOrderQuery, type orderExportQuery } from './schemas.ts'
 import { serializeOrder } from './serializers.ts'
 
@@ -57,8 +57,11 @@ function amountColumn(read: (accounts: Accounts, line: number) => number) {
   return ({ accounts, index, price }: Row) => accounts && price(read(accounts, index))
 }
 
-function findSteps({ history }: OrderRecord, step: OrderStep): OrderRecord['history'] {
-  return history.filter(({ status, exchange }) => status === step && exchange === undefined)
+/** Returns the payments or refunds of an order, without offsets and those that were voided. */
+function findSteps(order: OrderRecord, step: OrderStep): OrderRecord['history'] {
+  return order.history.filter(
+    (entry, index) => entry.status === step && entry.exchange === undefined && !isVoided(order, index),
+  )
 }
 
 /**

@@ -58,7 +58,7 @@ export const orderFilterQuery = z.object({
   open: openOrdersSchema
     .optional()
     .describe(
-      'Only open orders. `paid` includes free ones, and `to-ship` also those paid on delivery. An order with `holds` is only in `on-hold` and `any`. `shipped-unpaid` has shipped orders with an amount due',
+      'Only open orders. `paid` includes free ones, and `to-ship` also those paid on delivery. An order with `holds` is only in `on-hold` and `any`. `shipped-unpaid` has shipped orders with an amount due, and `unresolved` the shipped, canceled and refunded ones that are disputed or overshipped, or have a repayment due',
     ),
   review: z.literal('true').optional().describe('Only the orders that await review after a restore'),
   user: idSchema(parseUserId).optional().openapi({ type: 'string' }),
@@ -202,6 +202,18 @@ export const itemsFields = {
 }
 const orderReferenceField = z.object({ order: z.string(), number: z.string() }).optional()
 
+const overshippedField = unitsResponse
+  .optional()
+  .describe('Further units in the shipment, which were credited or had shipped already')
+
+/** Records a parcel in any state of its order. */
+export const hasLeftField = z
+  .boolean()
+  .optional()
+  .describe(
+    'The parcel has left, so record it whatever the order’s state. A canceled order is reopened. Units that are not to ship become `overshipped`',
+  )
+
 /** The response schema of an order. */
 export const orderResponse = responseObject('Order', {
   id: z.string(),
@@ -224,6 +236,7 @@ export const orderResponse = responseObject('Order', {
         number: z.int(),
         at: timeField,
         lines: unitsResponse,
+        overshipped: overshippedField,
         isCancelled: z.boolean(),
         ...trackingResponse.shape,
       }),
@@ -256,18 +269,35 @@ export const orderResponse = responseObject('Order', {
     .optional()
     .describe('No line goes into a parcel. The order becomes `shipped` by itself once nothing is due'),
   ...totalsFields,
-  paid: moneyResponse.describe('With what came from the other order of an exchange; see `history`'),
-  refunded: moneyResponse.describe('With what went to the other order of an exchange'),
+  paid: moneyResponse.describe('Without voided payments, and with the offset of an exchange; see `history`'),
+  refunded: moneyResponse.describe('With chargebacks, and with the offsets of its exchanges'),
   refunding: moneyResponse
     .optional()
     .describe('Refunds that are pending at Stripe. They are still in `balance`; do not send them again'),
   credited: moneyResponse.describe('What cancellation, returns and goodwill have taken off the total'),
-  balance: moneyResponse.describe('total − credited − paid + refunded. Below 0, a refund is due'),
+  writtenOff: moneyResponse.optional().describe('What the shop has given up. Absent if nothing'),
+  balance: moneyResponse.describe(
+    'total − credited − paid + refunded − writtenOff. Below 0, a refund is due',
+  ),
   paymentMethod: z
     .enum(paymentMethodSchema.options)
     .optional()
     .describe('Absent if the order is free, or the shop offered none'),
   payBy: timeField.optional().describe('The order is canceled if no payment has arrived by then'),
+  confirmBy: timeField
+    .optional()
+    .describe(
+      'An order that is paid on delivery is canceled then, unless staff have confirmed or shipped it',
+    ),
+  packedAt: timeField
+    .optional()
+    .describe(
+      'When it was first on a pick list, a packing slip or a carrier’s file. Its shopper can then only ask to cancel it',
+    ),
+  isCancellationRequested: z
+    .literal(true)
+    .optional()
+    .describe('The shopper has asked to cancel it, and staff have yet to decide'),
   isPaymentProcessing: z
     .literal(true)
     .optional()
@@ -320,16 +350,25 @@ export const orderResponse = responseObject('Order', {
       reference: z.string().optional().describe('The payment or refund id. Staff only'),
       amount: moneyResponse
         .optional()
-        .describe('For `paid`, `refunded`, `refund-requested` and `refund-failed`'),
+        .describe(
+          'For `paid`, `refunded`, `refund-requested`, `refund-failed`, `payment-voided` and `written-off`',
+        ),
+      isChargeback: z.literal(true).optional().describe('A bank took the money back, or has reversed that'),
       credit: creditResponse.optional(),
       exchange: orderReferenceField.describe(
-        'The other order of an exchange. `amount` moved between the two, and no money did',
+        'The other order of an exchange. `amount` is offset between the two, and no money moved',
       ),
       previous: z
         .object(itemsFields)
         .optional()
         .describe(
-          'For `edited`: the order until then. Earlier entries refer to these lines, and their credits have ended',
+          'For `edited`: the order until then. Without `keepsLines`, the edit has replaced these lines',
+        ),
+      keepsLines: z
+        .literal(true)
+        .optional()
+        .describe(
+          'For `edited`: the lines and earlier credits stay. It added what came, and `credit` has what went',
         ),
       restock: z.boolean().optional().describe('If the change named it. Staff only'),
       isReturn: z
@@ -337,6 +376,7 @@ export const orderResponse = responseObject('Order', {
         .optional()
         .describe('The credited units came back while others had yet to ship'),
       lines: unitsResponse.optional().describe('The units in a shipment'),
+      overshipped: overshippedField,
       shipment: z
         .int()
         .optional()

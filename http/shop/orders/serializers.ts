@@ -1,5 +1,11 @@
 import { countUnshipped, isBackordered } from '../../../node/shop/orders/fulfillment.ts'
-import { countReturned, getLedger, getQuote } from '../../../node/shop/orders/ledger.ts'
+import { hasHold } from '../../../node/shop/orders/holds.ts'
+import {
+  countReturned,
+  getConfirmationDeadline,
+  getLedger,
+  getQuote,
+} from '../../../node/shop/orders/ledger.ts'
 import { getStaffMetadata } from '../../../node/shop/orders/metadata.ts'
 import type {
   OrderItems,
@@ -89,7 +95,7 @@ export function serializeOrder(order: OrderRecord, currency: Currency) {
   const shipment = listShipments(order)
     .flatMap(({ number }) => order.tracking?.[number] ?? [])
     .at(-1)
-  const { paid, refunded, refunding, credited, balance } = getLedger(order)
+  const { paid, refunded, refunding, credited, writtenOff, balance } = getLedger(order)
   return pickFields(orderResponse, {
     ...order,
     metadata: getStaffMetadata(order),
@@ -102,6 +108,9 @@ export function serializeOrder(order: OrderRecord, currency: Currency) {
     refunded: serializeMoney(refunded, currency),
     refunding: refunding === 0 ? undefined : serializeMoney(refunding, currency),
     credited: serializeMoney(credited, currency),
+    writtenOff: writtenOff === 0 ? undefined : serializeMoney(writtenOff, currency),
+    confirmBy: getConfirmationDeadline(order) ?? undefined,
+    isCancellationRequested: hasHold(order, 'cancellation-requested') || undefined,
     balance: serializeMoney(balance, currency),
     history: serializeHistory(order, currency),
   })
@@ -109,13 +118,14 @@ export function serializeOrder(order: OrderRecord, currency: Currency) {
 
 /** Serializes an order for its shopper, without staff's names and metadata, payment references, holds and the erasure flag. */
 export function serializeOrderForShopper(
-  { erasure: _erasure, holds: _holds, staffMetadata: _added, editedMetadata: _edited, ...order }: OrderRecord,
+  { erasure: _erasure, staffMetadata: _added, editedMetadata: _edited, ...order }: OrderRecord,
   currency: Currency,
 ): object {
   const history = order.history.map(
     ({ name: _name, reference: _reference, restock: _restock, ...entry }) => entry,
   )
-  return serializeOrder({ ...order, history }, currency)
+  const { holds: _holds, ...serialized } = serializeOrder({ ...order, history }, currency)
+  return serialized
 }
 
 /** Adds `paymentUrl` or `paymentInstructions` to a serialized order for which money is due. */

@@ -27,12 +27,14 @@ export function serializeShippingOption(option: ShippingOption, currency: Curren
 /** Serializes a quote as `totalsFields`. */
 export function serializeTotals(quote: Quote, currency: Currency) {
   const { pricesIncludeTax, shippingMethod, taxes, exemption, isHomeTaxDeducted } = quote
+  // An edit may have charged another method besides the one that it credited.
+  const price = sum(quote.shipping.map(({ amount }) => amount))
   return {
     pricesIncludeTax,
     subtotal: serializeMoney(quote.subtotal, currency),
     discount: serializeMoney(quote.discount, currency),
     discountCode: quote.discountCode?.code ?? null,
-    shipping: shippingMethod && serializeShippingOption(shippingMethod, currency),
+    shipping: shippingMethod && serializeShippingOption({ ...shippingMethod, price }, currency),
     taxes: serializeTaxes(taxes, currency),
     tax: serializeMoney(sum(taxes.map(({ tax }) => tax)), currency),
     ...(exemption && { exemption }),

@@ -1,5 +1,6 @@
 import { html } from 'hono/html'
 import type { Quote } from '../../../node/shop/quotes/quote.ts'
+import { sum } from '../../../node/shop/quotes/rounding.ts'
 import { listNamedTaxes } from '../../../node/shop/quotes/totals.ts'
 import { type Fact, factList } from '../../core/ui/components.ts'
 import type { I18n } from '../../core/ui/i18n/messages.ts'
@@ -34,9 +35,11 @@ export function listTotals(
     const withoutAmount = shippingMethod?.price === 0 ? 'totals.freeShipping' : 'totals.noEffect'
     const value = quote.discount === 0 ? i18n.t(withoutAmount) : `−${money(quote.discount)}`
     added.push({ label: i18n.t('totals.discount', { code: discountCode.code }), value })
-  }
+  } else if (quote.discount !== 0)
+    added.push({ label: i18n.t('sheet.reduction'), value: `−${money(quote.discount)}` })
   if (shippingMethod !== null) {
-    const { name, price } = shippingMethod
+    // An edit may have charged another method besides the one that it credited.
+    const [{ name }, price] = [shippingMethod, sum(quote.shipping.map(({ amount }) => amount))]
     const value = price === 0 ? i18n.t('totals.free') : money(price)
     added.push({ label: i18n.t('totals.shipping', { name }), value })
   }

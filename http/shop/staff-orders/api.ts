@@ -49,7 +49,7 @@ const lineFields = {
   unitPrice: moneyBody
     .optional()
     .describe(
-      'It includes tax only if prices do. Default: the price in the edited order, or else in the catalog',
+      'It includes tax only if prices do. Default: the price in the edited order, or what is left of that of another size or color which it replaces, or else the catalog’s',
     ),
 }
 const draftFields = {
@@ -80,9 +80,13 @@ const editBody = requestObject('OrderEdit', {
     .array(z.strictObject({ ...lineFields, line: lineIndex.optional() }))
     .max(orderLinesMax)
     .describe(
-      'All items of the order from now on. Each continues `line`, by default the first with its variant',
+      'All items of the order from now on, with those that have shipped. Each continues `line`, by default the first with its variant',
     ),
   discountCode: choiceFields.discountCode.nullable().describe('Default: the order’s code. Null removes it'),
+  ignorePacking: z
+    .boolean()
+    .optional()
+    .describe('Edit the order although it has `packedAt`, because its parcel has not left'),
 })
 const exchangeBody = requestObject('NewExchange', {
   returns: z
@@ -98,7 +102,7 @@ const previewResponse = responseObject('OrderPreview', {
   ...itemsFields,
   ...totalsFields,
   shippingOptions: z.array(shippingOptionResponse),
-  credited: moneyResponse.describe('The value of the returned items, or the goodwill that an edit keeps'),
+  credited: moneyResponse.describe('The value of the returned items, or all credits of the edited order'),
   balance: moneyResponse.describe('What the customer then owes in all. Below 0, a refund is due'),
 })
 
@@ -185,7 +189,7 @@ export const staffOrderRoutes = [
   }),
   administrator('orders:write').put('/api/admin/orders/{id}/lines', {
     ...draftSpec,
-    summary: 'Replace the items of an order that has not shipped, and its invoice. It requires If-Match',
+    summary: 'Change the items of an order that have not shipped, and its documents. It requires If-Match',
     headers: orderChangeSpec.headers,
     body: editBody,
     responses: { 200: z.union([orderResponse, previewResponse]) },

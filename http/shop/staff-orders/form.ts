@@ -7,9 +7,9 @@ import { discountCodeLengthMax, normalizeCode } from '../../../node/shop/discoun
 import { getRemainder } from '../../../node/shop/orders/ledger.ts'
 import type { OrderRecord } from '../../../node/shop/orders/order.ts'
 import { paymentMethodSchema } from '../../../node/shop/orders/payment-methods.ts'
-import { scale } from '../../../node/shop/quotes/rounding.ts'
 import { shippingMethodLengthMax } from '../../../node/shop/quotes/shipping.ts'
 import { lineQuantityMax, type Draft } from '../../../node/shop/staff-orders/draft.ts'
+import { countExchangeable } from '../../../node/shop/staff-orders/problems.ts'
 import { omitUndefined } from '../../../node/util/id-schemas.ts'
 import { parseVariantId, type VariantId } from '../../../node/util/ids.ts'
 import type { AppContext } from '../../core/context.ts'
@@ -92,30 +92,13 @@ export function createValues(shop: AppContext, { kind, order }: Task, contact: C
   ) as FormValues
 }
 
-/** Another size or color comes back for what was paid, unless the catalog has another price for it. */
-function prefillExchange(
-  shop: AppContext,
-  order: OrderRecord,
-  typed: FormValues,
-  variant: VariantId,
-  row: number,
-) {
-  const { catalog } = shop.node
-  const { quantities, values } = getRemainder(order)
-  const wanted = catalog.variant(variant)
-  const alike = [...order.lines.keys()].filter((line) => {
-    const old = catalog.variant(order.lines[line]!.variant)
-    return (
-      quantities[line]! > 0 && old !== null && old.handle === wanted?.handle && old.price === wanted.price
-    )
-  })
-  const isReturned = (line: number): boolean => Number(typed[`returned-${line}`]) > 0
-  const line = alike.find(isReturned) ?? alike[0]
-  if (line === undefined) return {}
-  return {
-    [`price-${row}`]: formatPriceField(shop, scale(values[line]!, 1, quantities[line]!)),
-    ...(!isReturned(line) && { [`returned-${line}`]: '1' }),
-  }
+/** Selects a unit of the same product as coming back, unless one is selected. The shop's rules then price the exchange. */
+function prefillExchange({ node }: AppContext, order: OrderRecord, typed: FormValues, variant: VariantId) {
+  const toHandle = (id: VariantId) => node.catalog.variant(id)?.handle
+  const alike = countExchangeable(order).flatMap((units, line) =>
+    units > 0 && toHandle(order.lines[line]!.variant) === toHandle(variant) ? `returned-${line}` : [],
+  )
+  return alike.length === 0 || alike.some((name) => Number(typed[name]) > 0) ? {} : { [alike[0]!]: '1' }
 }
 
 /** Returns the values after the button `add` or `remove`. Any other submission keeps them. */
@@ -128,7 +111,7 @@ export function applyButton(shop: AppContext, task: Task, { add, remove, ...type
   if (known !== undefined)
     return { ...typed, q: '', [`quantity-${known}`]: String((Number(typed[`quantity-${known}`]) || 0) + 1) }
   const row = Math.max(-1, ...rows) + 1
-  const prefilled = task.kind === 'exchange' ? prefillExchange(shop, task.order, typed, variant, row) : {}
+  const prefilled = task.kind === 'exchange' ? prefillExchange(shop, task.order, typed, variant) : {}
   return { ...typed, q: '', [`variant-${row}`]: variant, [`quantity-${row}`]: '1', ...prefilled }
 }
 
@@ -180,6 +163,7 @@ export function readDraftForm(shop: AppContext, { kind, order }: Task, typed: Fo
     }))
     .filter(({ quantity }) => quantity > 0)
   const exchange = { ...base, lines: returned, restock: typed['restock'] === 'true' }
-  const target = kind === 'edit' ? { edit: base } : { exchange }
+  const target =
+    kind === 'edit' ? { edit: base, ignorePacking: typed['ignorePacking'] === 'true' } : { exchange }
   return { draft: { ...draft, ...target }, rows, errors, customerErrors: {}, addressErrors: {} }
 }

@@ -3,6 +3,15 @@ import { opening, type MailRule } from '../../core/ui/mail/content.ts'
 import { nextSteps, orderSummary } from '../orders/mail/blocks.ts'
 import { forOrder, refundDue } from '../orders/mail/mails.ts'
 
+const askToPay = forOrder((shop, order, number) => {
+  const amount = getAmountDue(order)
+  if (amount === 0) return null
+  return {
+    ...opening(shop.i18n, 'due', { number, amount: shop.i18n.money(amount, order.currency) }),
+    blocks: [...nextSteps(shop, order), ...orderSummary(shop.i18n, order)],
+  }
+})
+
 /** The e-mails about an edit, and the request for a payment. */
 export const staffOrderMails: readonly MailRule[] = [
   {
@@ -13,12 +22,7 @@ export const staffOrderMails: readonly MailRule[] = [
       blocks: [...refundDue(shop.i18n, order), ...nextSteps(shop, order), ...orderSummary(shop.i18n, order)],
     })),
   },
-  {
-    on: 'order.payment-requested',
-    to: 'customer',
-    draft: forOrder((shop, order, number) => ({
-      ...opening(shop.i18n, 'due', { number, amount: shop.i18n.money(getAmountDue(order), order.currency) }),
-      blocks: [...nextSteps(shop, order), ...orderSummary(shop.i18n, order)],
-    })),
-  },
+  { on: 'order.payment-requested', to: 'customer', draft: askToPay },
+  // The customer was told that the money had arrived.
+  { on: 'order.payment-voided', to: 'customer', draft: askToPay },
 ]

@@ -1,6 +1,7 @@
 /** Renders the form with which staff create, edit or exchange an order. */
 
 import { html } from 'hono/html'
+import { hasParcel } from '../../../node/shop/orders/fulfillment.ts'
 import { getExpectedLedger } from '../../../node/shop/orders/ledger.ts'
 import type { OrderRecord } from '../../../node/shop/orders/order.ts'
 import type { Preview } from '../../../node/shop/staff-orders/draft.ts'
@@ -12,6 +13,7 @@ import { breadcrumb } from '../../core/ui/admin-components.ts'
 import { defineAsset } from '../../core/ui/assets/sources.ts'
 import { alert, factList, hidden, itemList } from '../../core/ui/components.ts'
 import {
+  checkable,
   disclosure,
   field,
   section,
@@ -24,6 +26,7 @@ import type { Html, View } from '../../core/ui/layouts/layout.ts'
 import { addressFields } from '../addresses/address.ts'
 import { billingInput } from '../addresses/billing.ts'
 import { formatOrderNumber, orderHref, restockCheckbox } from '../orders/admin/components.ts'
+import { packingNotice } from '../orders/admin/holds.ts'
 import { lineMetadataHtml } from '../orders/metadata.ts'
 import { totalsHtml } from '../quotes/totals.ts'
 import { createDraftInputs, formatPriceField, type Task } from './form.ts'
@@ -65,12 +68,21 @@ function returnsHtml({ shop, form }: DraftPage, order: OrderRecord): Html {
   )
 }
 
+/** Renders the warning about an order that is being packed, with the confirmation that its edit needs. */
+function packingHtml({ shop, form }: DraftPage, order: OrderRecord): Html | '' {
+  if (order.packedAt === undefined) return ''
+  const label = t('The parcel has not left, and I will pack it anew')
+  return html`<section class="box">
+    ${packingNotice(shop, order)}
+    ${checkable('checkbox', 'ignorePacking', ['true', label], form.typed['ignorePacking'] === 'true')}
+  </section>`
+}
+
 function linesHtml({ shop, task: { order }, form, rows, preview }: DraftPage): Html {
   const inputs = createDraftInputs(shop)
-  const items = preview.lines.map(({ variant, title, sku }, index) => {
+  const items = preview.lines.map(({ variant, title, sku, unitPrice }, index) => {
     const row = rows[index]!
-    const listed = shop.node.catalog.variant(variant)?.price
-    const price = inputs.price(listed === undefined ? '' : formatPriceField(shop, listed))
+    const price = inputs.price(formatPriceField(shop, unitPrice))
     const metadata = order && lineMetadataHtml(order, Number(form.typed[`line-${row}`]), 'staff')
     return html`<span>${title}<small>${sku}</small>${metadata}</span>
       ${hidden({ [`variant-${row}`]: variant, [`line-${row}`]: form.typed[`line-${row}`] })}
@@ -138,7 +150,10 @@ function shippingHtml({ shop, task, form, preview }: DraftPage): Content {
   if (names.length === 0)
     return createDraftInputs(shop).shippingMethod.definition.render(form, 'shippingMethod')
   const typed = { shippingMethod: quote.shippingMethod?.name ?? '' }
-  const choices = names.map((name): Choice => [name, name])
+  // An order that was placed without shipping rates stays without.
+  const none: Choice[] =
+    task.kind === 'edit' && placed === undefined && hasParcel(task.order) ? [['', t('None')]] : []
+  const choices = [...none, ...names.map((name): Choice => [name, name])]
   return field({ ...form, typed }, { name: 'shippingMethod', label: t('Shipping method'), choices })
 }
 
@@ -163,7 +178,7 @@ function balanceHtml({ shop, task, preview }: DraftPage): Html | '' {
   const rest = balance - quote.total + credited
   const isEdit = task.kind === 'edit'
   return html`${factList('totals', [
-      credited !== 0 && [isEdit ? t('Credited earlier') : t('Returned items'), money(-credited)],
+      credited !== 0 && [isEdit ? t('Credited') : t('Returned items'), money(-credited)],
       rest !== 0 && [isEdit ? t('Paid') : t('Open balance of the order'), money(rest)],
     ])}
     <p class="total" role="status">
@@ -181,9 +196,7 @@ function describeOutcome({ kind, order }: Task): { warning: string; action: stri
     }
   const warning =
     getExpectedLedger(order).paid > 0
-      ? t(
-          'This emails the customer, and replaces the invoice by a credit note and a new one. No money moves.',
-        )
+      ? t('This emails the customer, and corrects the invoice. No money moves.')
       : t('This emails the customer the changed order.')
   return { warning, action: t('Save changes') }
 }
@@ -226,6 +239,7 @@ export function draftView(page: DraftPage): View {
       <button class="visually-hidden" tabindex="-1" aria-hidden="true">${t('Update summary')}</button>
       <div class="columns">
         <div>
+          ${kind === 'edit' ? packingHtml(page, order) : ''}
           ${kind === 'exchange' ? priced(returnsHtml(page, order)) : ''}
           ${section(kind === 'exchange' ? t('New items') : t('Items'), [priced(linesHtml(page)), searchHtml(page)])}
           ${priced([order === null ? customerHtml(page) : '', termsHtml(page)])}

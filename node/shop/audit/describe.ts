@@ -191,11 +191,11 @@ function watchOrder(rows: Rows, id: OrderId, verb?: string): () => Audited[] {
   const read = () => {
     const order = rows.orders.get(id)
     if (order === null) return null
-    const { number, status, total, holds, history, lines } = order
+    const { number, status, total, holds, confirmBy, history, lines } = order
     const { paid, refunded, credited } = getLedger(order)
     const money = { total, paid: paid || null, refunded: refunded || null, credited: credited || null }
     const items = lines.map(({ title, quantity, unitPrice }) => ({ name: title, quantity, unitPrice }))
-    const facts = { status, ...money, holds, invoice: listDocuments(rows, order)[0], items }
+    const facts = { status, ...money, holds, confirmBy, invoice: listDocuments(rows, order)[0], items }
     const { contact, tracking, ...rest } = pickPersonalData(order)
     // These are compared as a whole, because the path of a field would have what the shopper wrote.
     const written = Object.entries(rest).map(([field, value]) => [field, JSON.stringify(value)] as const)
@@ -281,6 +281,8 @@ export const descriptions = new Map<string, Describe>([
   on(orders.invoiceOrder, (rows, { order }) => watchOrder(rows, order, 'invoiced')),
   on(orders.reissueOrderInvoice, (rows, { order }) => watchOrder(rows, order, 'invoiced')),
   on(orders.releaseOrder, (rows, { order }) => watchOrder(rows, order, 'released')),
+  on(orders.releaseHold, (rows, { order }) => watchOrder(rows, order, 'released')),
+  on(orders.confirmOrder, (rows, { order }) => watchOrder(rows, order, 'confirmed')),
   on(orders.endReview, () => named('review.ended')),
   on(requestRefund, (rows, { order }) => watchOrder(rows, order)),
   on(withdrawRefunds, (rows, { order }) => watchOrder(rows, order, 'refund-withdrawn')),

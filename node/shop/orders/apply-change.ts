@@ -1,37 +1,36 @@
 /** Applies the commands that change a placed order. */
 
-import { isSameContact, type Contact } from '../../../crdt/order-details.ts'
 import { getTrustedMs } from '../../core/log/calendar.ts'
 import type { EntryPosition } from '../../core/log/commands.ts'
 import { formatInstant, type ApplyOutcome } from '../../core/log/outcome.ts'
 import { failed, succeeded } from '../../core/module.ts'
-import { normalizeEmail } from '../../util/email.ts'
 import { omitUndefined } from '../../util/id-schemas.ts'
 import type { LogIndex, OrderId, UserId } from '../../util/ids.ts'
 import { insert, isErased, orderChanged } from './apply.ts'
-import { isDelivered, isReadyToComplete } from './fulfillment.ts'
+import { listExchanges, listRelated, planOffsets, sumHeld } from './exchanges.ts'
+import { isReadyToComplete } from './fulfillment.ts'
 import { isInReview, withHold } from './holds.ts'
 import { issueDocuments, listDocuments, listDueDocuments } from './invoicing.ts'
 import {
   countRestocked,
   findImpliedStatus,
-  getExpectedLedger,
+  canReopen,
   isAborted,
   isOpenStatus,
   isPaidOrShipped,
   isSale,
-  sumTransferred,
 } from './ledger.ts'
-import type { CorrectionBody, TransitionBody } from './order-change.ts'
-import { omitPersonalData, type HistoryEntry, type Hold, type OrderRecord } from './order.ts'
+import type { Plan, TransitionBody } from './order-change.ts'
+import { omitPersonalData, type HistoryEntry, type OrderRecord } from './order.ts'
 import type { OrderRows } from './orders-table.ts'
 import { findAccess } from './owner.ts'
 import { completeErasure } from './pending-erasure.ts'
-import { checkReopening, reopen } from './reopening.ts'
+import { findByReference } from './references.ts'
+import { reissueIfPaid } from './reissue.ts'
+import { checkReopening, reopen, restartDeadline } from './reopening.ts'
 import { isShipmentUnchanged, withTracking } from './shipment-rules.ts'
-import { hasShipment, isShipment } from './shipments.ts'
+import { countOvershipped, hasShipment, isShipment } from './shipments.ts'
 import {
-  changesMax,
   getOrderAtRevision,
   isRetryOf,
   planTransition,
@@ -40,17 +39,19 @@ import {
   type Rejection,
 } from './state-machine.ts'
 
-type Changed = ApplyOutcome<OrderRecord>
+/** The result of a command that changes an order. */
+export type Changed = ApplyOutcome<OrderRecord>
 
 /** Why a shopper can't cancel an order in review. */
 export const inReviewProblem = 'the shop is checking whether this order has shipped; contact it to cancel'
 
 /** Returns the order, without personal data, as a command's result. */
-function toOutcome(order: OrderRecord, changed: OrderRecord | null): Changed {
+export function toOutcome(order: OrderRecord, changed: OrderRecord | null): Changed {
   return succeeded(omitPersonalData(order), changed === null ? undefined : orderChanged(changed))
 }
 
-function reject(rejection: Rejection, { status }: OrderRecord): Changed {
+/** Returns a rejection as a command's result. */
+export function reject(rejection: Rejection, { status }: OrderRecord): Changed {
   return failed('conflict', rejection.problem, toErrorData(rejection, status))
 }
 
@@ -79,24 +80,30 @@ export function publishEntry(tables: OrderRows, before: OrderRecord['status'], o
   if (implied !== null) tables.orders.appendEvent(order, implied)
 }
 
-/** Adds a hold to an order or ends it, unless it is that way already. */
-export function setHold(tables: OrderRows, id: OrderId, hold: Hold, isHeld: boolean, index: LogIndex): void {
-  const before = tables.orders.get(id)!
-  const after = withHold(before, hold, isHeld)
-  if (after !== before) tables.orders.update(after, index, isHeld ? 'held' : 'released')
+/** Returns the order with the marks and holds that its latest entry starts or ends. */
+function withMarks(order: OrderRecord): OrderRecord {
+  const entry = order.history.at(-1)!
+  const { packedAt: _packedAt, ...unpacked } = order
+  const marked = isShipment(entry) ? unpacked : order
+  const isOvershipped = isShipment(entry) && entry.overshipped !== undefined
+  const isDecided = isShipment(entry) || !isOpenStatus(order.status)
+  const decided = isDecided ? withHold(marked, 'cancellation-requested', false) : marked
+  const isBack = entry.status === 'shipment-cancelled' && !countOvershipped(order).some((units) => units > 0)
+  return isOvershipped || isBack ? withHold(decided, 'overshipped', isOvershipped) : decided
 }
 
 /** Stores a changed order with its events, its stock and its documents, and returns it. It appends no further entry. */
-export function recordChange(
+function recordChange(
   tables: OrderRows,
   before: OrderRecord,
-  changed: OrderRecord,
+  given: OrderRecord,
   { index, atMs }: EntryPosition,
 ): OrderRecord {
+  const changed = withMarks(given)
   const { status, withheldDocuments: withheld = [] } = changed
   const { seller } = tables.pricing.settings().value
   const isBillable =
-    isShipment(changed.history.at(-1)!) ||
+    (isShipment(changed.history.at(-1)!) && hasShipment(changed)) ||
     (status !== before.status && (status === 'paid' || (status === 'shipped' && isPaidOrShipped(changed))))
   const due = listDueDocuments(tables, changed, isBillable && seller !== null)
   // A credit note needs the number of its invoice.
@@ -109,46 +116,57 @@ export function recordChange(
   return after
 }
 
-/** Stores a changed order with all that follows from the change, and completes a pending erasure if it closes the order. */
+/** Stores a changed order, completes it if nothing is left to do, and erases what was pending if that closes it. */
+export function storeChange(
+  tables: OrderRows,
+  before: OrderRecord,
+  changed: OrderRecord,
+  position: EntryPosition,
+): OrderRecord {
+  const kept = completeErasure(tables, recordChange(tables, before, changed, position), position.index)
+  completeIfReady(tables, kept, position)
+  return kept
+}
+
+/** Brings the offsets between an order and those that share its balance up to date. */
+export function settleExchanges(tables: OrderRows, order: OrderRecord, position: EntryPosition): void {
+  if (order.exchangeFor === undefined && listExchanges(order).length === 0) return
+  const read = (id: OrderId): OrderRecord => tables.orders.get(id)!
+  const append = (id: OrderId, amount: number, other: OrderId): void => {
+    const before = read(id)
+    const entry: HistoryEntry = {
+      status: amount > 0 ? 'paid' : 'refunded',
+      at: formatInstant(position.atMs),
+      by: 'system',
+      amount: Math.abs(amount),
+      exchange: { order: other, number: read(other).number! },
+    }
+    storeChange(tables, before, withHistory(before, [...before.history, entry]), position)
+  }
+  for (const { exchange, amount } of planOffsets(read, read(order.id))) {
+    const first = read(exchange).exchangeFor!.order
+    append(first, -amount, exchange)
+    append(exchange, amount, first)
+  }
+}
+
+/** Stores a changed order with all that follows from the change, also for the orders that share its balance. */
 export function update(
   tables: OrderRows,
   before: OrderRecord,
   changed: OrderRecord,
   position: EntryPosition,
 ): Changed {
-  const after = recordChange(tables, before, changed, position)
-  const kept = completeErasure(tables, after, position.index)
-  const settled = returnTransfer(tables, kept, position) ?? completeIfReady(tables, kept, position)
-  return toOutcome(settled ?? after, kept)
+  const stored = storeChange(tables, before, changed, position)
+  settleExchanges(tables, stored, position)
+  return toOutcome(tables.orders.get(stored.id)!, stored)
 }
 
-/**
- * Moves what the shop owes for an exchange back to the order that paid for it, where it can be refunded the way it came.
- * Returns the exchange then, and otherwise null.
- */
-function returnTransfer(tables: OrderRows, order: OrderRecord, position: EntryPosition): OrderRecord | null {
-  const { id, number, exchangeFor } = order
-  if (exchangeFor === undefined) return null
-  const amount = Math.min(-getExpectedLedger(order).balance, sumTransferred(order))
-  if (amount <= 0) return null
-  const entry = { at: formatInstant(position.atMs), by: 'system', amount } as const
-  appendEntry(tables, order, { ...entry, status: 'refunded', exchange: exchangeFor }, position)
-  const exchange = { order: id, number: number! }
-  appendEntry(tables, tables.orders.get(exchangeFor.order)!, { ...entry, status: 'paid', exchange }, position)
-  return tables.orders.get(id)
-}
-
-/** Records an order as `shipped` if it needs no further parcel, which closes it. Returns it then, and otherwise null. */
-export function completeIfReady(
-  tables: OrderRows,
-  order: OrderRecord,
-  position: EntryPosition,
-): OrderRecord | null {
-  if (!isReadyToComplete(order)) return null
+/** Records an order as `shipped` if it needs no further parcel, which closes it. */
+export function completeIfReady(tables: OrderRows, order: OrderRecord, position: EntryPosition): void {
+  if (!isReadyToComplete(order)) return
   const entry = { status: 'shipped', at: formatInstant(position.atMs), by: 'system' } as const
-  const completed = withHistory(order, [...order.history, entry])
-  update(tables, order, completed, position)
-  return completed
+  storeChange(tables, order, withHistory(order, [...order.history, entry]), position)
 }
 
 /** Appends an entry that the caller has planned to an order's history, and stores all that follows from it. */
@@ -186,7 +204,8 @@ function cancelBeforePlacement(
   return toOutcome(order, order)
 }
 
-function createEntry(
+/** Returns a history entry without its money and goods. */
+export function createEntry(
   status: HistoryEntry['status'],
   { user, by }: Pick<TransitionBody, 'user' | 'by'>,
   atMs: number,
@@ -195,114 +214,124 @@ function createEntry(
   return { status, at: formatInstant(atMs), by: actor, ...omitUndefined({ name: by }) } as const
 }
 
-/** Returns whether an entry has a change's target and reference. Another attempt of a refund may have requested it at Stripe. */
-function hasSameReference(entry: HistoryEntry, { to, reference }: TransitionBody): boolean {
-  const isShipping = entry.status === 'partially-shipped' || entry.status === 'changed'
-  const isRefund = entry.status === 'refund-requested' && entry.by === 'admin'
-  const target = isShipping ? 'shipped' : isRefund ? 'refunded' : entry.status
-  return target === to && reference !== undefined && entry.reference === reference
+/** Returns the result of a change that has been made before, or why it can't be made again. Null if it is new. */
+function findRepeat(change: TransitionBody, order: OrderRecord): Changed | null {
+  const { to, user, revision } = change
+  const { history, status } = order
+  const { index, isUndone } = findByReference(order, change)
+  // Only a current revision tells a new request from a late retry of the one that was undone.
+  if (isUndone && revision !== history.length)
+    return reject(
+      { problem: 'this reference was voided or recorded anew; send the revision', path: 'reference' },
+      order,
+    )
+  if (index >= 0 && !isUndone) {
+    const problem = 'this reference is already recorded with another amount or other items'
+    return isRetryOf(change, order, index)
+      ? toOutcome(getOrderAtRevision(order, index + 1), null)
+      : reject({ problem, path: 'reference' }, order)
+  }
+  const isDone =
+    (user !== undefined && status === 'cancelled') ||
+    isShipmentUnchanged(change, order) ||
+    (to === 'reopened' && isSale(status) && history.some((entry) => entry.status === to)) ||
+    (to === 'written-off' && order.payment === to)
+  return isDone ? toOutcome(order, null) : null
 }
 
-/** Applies a transition to an order. Idempotent per target and `reference`. */
-export function applyTransition(tables: OrderRows, change: TransitionBody, position: EntryPosition): Changed {
-  const { order: id, to, user, reference, revision, restock } = change
-  const before = tables.orders.get(id)
-  if (user !== undefined && to !== 'cancelled') return failed('forbidden', 'a shopper may only cancel')
-  if (before === null && user !== undefined) return cancelBeforePlacement(tables, id, user, position)
-  if (before === null || (user !== undefined && findAccess(tables, before, user) === null))
-    return failed('not-found', 'no such order')
-  const { history, status } = before
-  const known = history.findIndex((entry) => hasSameReference(entry, change))
-  if (known >= 0 && !isRetryOf(change, before, known))
-    return reject(
-      { problem: 'this reference is already recorded with another amount or other items', path: 'reference' },
-      before,
-    )
-  if (known >= 0) return toOutcome(getOrderAtRevision(before, known + 1), null)
-  if (user !== undefined && status === 'cancelled') return toOutcome(before, null)
-  if (isShipmentUnchanged(change, before)) return toOutcome(before, null)
-  if (user !== undefined && isInReview(before)) return reject({ problem: inReviewProblem }, before)
-  if (to === 'reopened' && isSale(status) && history.some((entry) => entry.status === to))
-    return toOutcome(before, null)
-  if (revision !== undefined && revision !== history.length)
-    return failed('precondition-failed', 'the order has changed since', { status })
-  const plan = planTransition(change, before)
-  if ('problem' in plan) return reject(plan, before)
+/** Holds an order that is being packed, because its parcel may have left. Staff then cancel it or ship it. */
+function requestCancellation(tables: OrderRows, before: OrderRecord, index: LogIndex): Changed {
+  const after = withHold(before, 'cancellation-requested', true)
+  if (after !== before) tables.orders.update(after, index, 'cancellation-requested')
+  return toOutcome(after, null)
+}
+
+/** Returns why money can't leave the orders that share a balance, or null. An offset may not have been paid yet. */
+function checkHeld(
+  tables: OrderRows,
+  order: OrderRecord,
+  { to }: TransitionBody,
+  { amount = 0 }: Plan,
+): Rejection | null {
+  if (to !== 'refunded' && to !== 'payment-voided') return null
+  const related = listRelated((id) => tables.orders.get(id)!, order)
+  const max = Math.max(0, sumHeld(related))
+  if (related.length === 1 || amount <= max) return null
+  return {
+    problem: `at most ${max} minor units can be refunded: what was paid and not yet refunded`,
+    path: 'amount',
+    max,
+  }
+}
+
+/** Returns an order with the entry that undoes its cancellation. */
+function toReopened(
+  { isDeleted: _isDeleted, ...order }: OrderRecord,
+  change: TransitionBody,
+  atMs: number,
+): OrderRecord {
+  return withHistory(order, [...order.history, createEntry('reopened', change, atMs)])
+}
+
+/** Returns whether a change records a parcel that has left for a canceled order, which it reopens. */
+function reopensToShip({ to, hasLeft }: TransitionBody, order: OrderRecord): boolean {
+  if (to !== 'shipped' || hasLeft !== true || !canReopen(order)) return false
+  return !('problem' in planTransition({ to: 'reopened', hasLeft }, order))
+}
+
+/** Appends the entry of a planned transition, and stores what belongs to its kind. */
+function commitTransition(
+  tables: OrderRows,
+  before: OrderRecord,
+  change: TransitionBody,
+  plan: Plan,
+  position: EntryPosition,
+): Changed {
+  const { to, reference, restock } = change
+  // A change that is named otherwise than its entry has that name in its plan.
+  const status = plan.status ?? (to as HistoryEntry['status'])
   const entry = {
-    ...createEntry(to, change, position.atMs),
+    ...createEntry(status, change, position.atMs),
     ...omitUndefined({ reference, restock }),
     ...plan,
   }
-  let after = withHistory(before, [...history, entry])
+  let after = withHistory(before, [...before.history, entry])
   // No tracking is stored for an erased account.
   if (to === 'shipped' && !isErased(tables, before.user)) {
     after = withTracking(after, entry, change.shipment)
     tables.orders.setTracking(after)
   }
-  if (to !== 'reopened') return update(tables, before, after, position)
-  const rejection = checkReopening(tables, before, after)
-  if (rejection !== null) return reject(rejection, before)
-  return update(tables, before, reopen(tables, after, position.atMs), position)
-}
-
-/** Returns why an order that was priced by its destination can't go to another address, or null. */
-function checkDestination({ pricing }: OrderRows, order: OrderRecord, contact: Contact): Rejection | null {
-  const { quote, lines, contact: before = {} } = order
-  const path = (['country', 'region', 'postalCode', 'city'] as const).find(
-    (name) => before[name] !== contact[name],
-  )
-  if (quote === undefined || path === undefined || quote.shippingMethod?.pickup !== undefined) return null
-  const advice = 'cancel the order, and place a new one'
-  if (path === 'country' && before.country !== undefined)
-    return { problem: `shipping and tax depend on the country; ${advice}`, path }
-  return pricing.isTaxedAlike(lines, quote, before, contact)
-    ? null
-    : { problem: `this address has another tax than the order was charged; ${advice}`, path }
-}
-
-/** Returns why the shipping method of a parcel that has yet to ship does not fit another address, or null. */
-function checkShipping({ pricing }: OrderRows, order: OrderRecord, contact: Contact): Rejection | null {
-  const { quote, lines, contact: before = {} } = order
-  if (!quote?.shippingMethod || !isOpenStatus(order.status) || !isDelivered(order)) return null
-  // The rates may have changed since the order, so the old address is priced again too.
-  const [was, price] = [before, contact].map((place) => pricing.findShippingPrice(lines, quote, place))
-  if (price === was || price === quote.shippingMethod.price) return null
-  const difference = price === null ? 'is not offered' : 'has another price'
-  return {
-    problem: `the shipping method “${quote.shippingMethod.name}” ${difference} for this address`,
-    path: 'ignoreShippingRates',
-  }
-}
-
-/** Replaces an order's contact, unless it is the same. The order keeps its quote, so the new address must have the same tax. */
-export function applyCorrection(
-  tables: OrderRows,
-  correction: CorrectionBody,
-  position: EntryPosition,
-): Changed {
-  const { contact, revision, ignoreShippingRates = false } = correction
-  const before = tables.orders.get(correction.order)
-  if (before === null) return failed('not-found', 'no such order')
-  const { status, history } = before
-  if (before.contact !== undefined && isSameContact(before.contact, contact)) return toOutcome(before, null)
-  if (revision !== undefined && revision !== history.length)
-    return failed('precondition-failed', 'the order has changed since', { status })
-  if (!isSale(status)) return reject({ problem: `an order that is ${status} can't be corrected` }, before)
-  if (before.contact === undefined) return reject({ problem: 'the order has no contact to correct' }, before)
-  if (history.length >= changesMax)
-    return reject({ problem: `an order has at most ${changesMax} changes` }, before)
-  const rejection =
-    checkDestination(tables, before, contact) ??
-    (ignoreShippingRates ? null : checkShipping(tables, before, contact))
-  if (rejection !== null) return reject(rejection, before)
-  const isSameEmail = normalizeEmail(contact.email ?? '') === normalizeEmail(before.contact.email ?? '')
-  const emailChange = isSameEmail ? {} : { emailChangeIndex: position.index }
-  const after = withHistory({ ...before, contact, ...emailChange }, [
-    ...history,
-    createEntry('changed', correction, position.atMs),
-  ])
-  tables.orders.setContact(after)
+  if (to === 'reopened') after = reopen(tables, after, position.atMs)
+  if (to === 'payment-voided')
+    after = reissueIfPaid(tables, restartDeadline(tables, after, position.atMs), position)
   return update(tables, before, after, position)
+}
+
+/** Applies a transition to an order. Idempotent per target and `reference`. */
+export function applyTransition(tables: OrderRows, change: TransitionBody, position: EntryPosition): Changed {
+  const { order: id, to, user, revision } = change
+  const before = tables.orders.get(id)
+  if (user !== undefined && to !== 'cancelled') return failed('forbidden', 'a shopper may only cancel')
+  if (before === null && user !== undefined) return cancelBeforePlacement(tables, id, user, position)
+  if (before === null || (user !== undefined && findAccess(tables, before, user) === null))
+    return failed('not-found', 'no such order')
+  const repeat = findRepeat(change, before)
+  if (repeat !== null) return repeat
+  if (user !== undefined && isInReview(before)) return reject({ problem: inReviewProblem }, before)
+  if (revision !== undefined && revision !== before.history.length)
+    return failed('precondition-failed', 'the order has changed since', { status: before.status })
+  const reopened = reopensToShip(change, before) ? toReopened(before, change, position.atMs) : null
+  const plan = planTransition(change, reopened ?? before)
+  if ('problem' in plan) return reject(plan, before)
+  if (user !== undefined && before.packedAt !== undefined)
+    return requestCancellation(tables, before, position.index)
+  const rejection =
+    to === 'reopened'
+      ? checkReopening(tables, before, toReopened(before, change, position.atMs), change.ignoreLimits)
+      : checkHeld(tables, before, change, plan)
+  if (rejection !== null) return reject(rejection, before)
+  const current = reopened && recordChange(tables, before, reopen(tables, reopened, position.atMs), position)
+  return commitTransition(tables, current ?? before, change, plan, position)
 }
 
 /** Cancels an order whose payment deadline has passed. Returns whether it did. */

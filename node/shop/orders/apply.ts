@@ -229,10 +229,7 @@ function baseRecord(tables: OrderRows, intent: OrderIntent) {
 }
 
 /** Returns the lines with the unit prices that their quote charges. */
-export function withQuotedPrices(
-  lines: OrderRecord['lines'],
-  quote: Quote | undefined,
-): OrderRecord['lines'] {
+function withQuotedPrices(lines: OrderRecord['lines'], quote: Quote | undefined): OrderRecord['lines'] {
   if (quote?.isHomeTaxDeducted !== true) return lines
   return lines.map((line, index) => ({ ...line, unitPrice: quote.lines[index]!.amount / line.quantity }))
 }
@@ -302,6 +299,12 @@ export function applyLateRefusal(
   return succeeded(null)
 }
 
+/** Stores that an order expires after `withinMs`, and returns when that is. */
+function putDeadline(tables: OrderRows, id: OrderId, withinMs: number, atMs: number): string {
+  tables.deadlines.put(id, Math.ceil(Math.max(atMs, tables.calendarMs()) + withinMs))
+  return formatInstant(atMs + withinMs)
+}
+
 /** Starts the time within which an order must be paid, unless it is paid on delivery or the shop has none for its method. Returns the order's `payBy`. */
 export function startDeadline(
   tables: OrderRows,
@@ -310,9 +313,18 @@ export function startDeadline(
   atMs: number,
 ): Pick<OrderRecord, 'payBy'> {
   const withinMs = getTimeToPayMs(tables.pricing.settings().value, terms.paymentMethod)
-  if (withinMs === null || total === 0) return {}
-  tables.deadlines.put(id, Math.ceil(Math.max(atMs, tables.calendarMs()) + withinMs))
-  return { payBy: formatInstant(atMs + withinMs) }
+  return withinMs === null || total === 0 ? {} : { payBy: putDeadline(tables, id, withinMs, atMs) }
+}
+
+/** Starts the time within which staff must confirm or ship an order that is paid on delivery: that of a transfer. */
+export function startConfirmation(
+  tables: OrderRows,
+  id: OrderId,
+  atMs: number,
+): Pick<OrderRecord, 'confirmBy'> {
+  const withinMs = getTimeToPayMs(tables.pricing.settings().value, 'bank-transfer')
+  if (withinMs === null) tables.deadlines.delete(id)
+  return withinMs === null ? {} : { confirmBy: putDeadline(tables, id, withinMs, atMs) }
 }
 
 /** Places or refuses a new order. Placing assigns its number, sells its cart entries, takes its stock and uses its code. */
@@ -327,6 +339,10 @@ export function applyOrderPlace(tables: OrderRows, intent: OrderIntent, position
   const { discount, ...amounts } = priced
   const base = baseRecord(tables, intent)
   const pending = { status: 'pending', at: base.createdAt, by: 'user' } as const
+  const unpaidItems = listUnpaidItems(tables, intent, discount)
+  // It costs its shopper nothing to keep such an order, and what it takes from everybody else.
+  const needsConfirmation =
+    intent.terms.paymentMethod === 'on-delivery' && priced.total > 0 && unpaidItems.length > 0
   const placed: OrderRecord = {
     ...base,
     ...planFulfillment(tables, withQuotedPrices(base.lines, amounts.quote)),
@@ -336,6 +352,7 @@ export function applyOrderPlace(tables: OrderRows, intent: OrderIntent, position
     placedAt: at,
     ...pickPaymentMethod(intent, priced.total),
     ...startDeadline(tables, intent, priced.total, atMs),
+    ...(needsConfirmation && startConfirmation(tables, intent.id, atMs)),
     history: [pending, { status: 'placed', at, by: 'system' }],
   }
   const order = withPersonal(tables, placed, intent, index)
@@ -346,6 +363,6 @@ export function applyOrderPlace(tables: OrderRows, intent: OrderIntent, position
   if (discount !== undefined)
     tables.discounts.use(discount, order.id, discount.isOncePerCustomer ? toCustomer(tables, order) : null)
   const { client } = intent.terms
-  if (client !== undefined) tables.unpaid.put(index, client, listUnpaidItems(tables, intent, discount))
+  if (client !== undefined) tables.unpaid.put(index, client, unpaidItems)
   return result
 }

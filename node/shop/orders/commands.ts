@@ -6,7 +6,6 @@ import { orderIdSchema, tagSchema, text } from '../../util/id-schemas.ts'
 import type { OrderId } from '../../util/ids.ts'
 import { invoiceNumberLengthMax } from '../invoices/invoice.ts'
 import {
-  applyCorrection,
   completeIfReady,
   applyExpiry,
   applyHeldInvoice,
@@ -16,9 +15,19 @@ import {
 import { applyMetadata } from './apply-metadata.ts'
 import { applyRelease, applyReviewEnd } from './apply-review.ts'
 import { applyLateRefusal, applyOrderPlace, applyOrderRefuse, findPlaceResult } from './apply.ts'
+import { applyCorrection } from './correction.ts'
 import { applyDeletion } from './deletion.ts'
 import { orderIntentSchema } from './intent.ts'
-import { correctionBody, deletionBody, metadataBody, releaseBody, transitionBody } from './order-change.ts'
+import { applyConfirmation, applyHoldRelease, applyPacking } from './marks.ts'
+import {
+  correctionBody,
+  deletionBody,
+  holdBody,
+  metadataBody,
+  packingBody,
+  releaseBody,
+  transitionBody,
+} from './order-change.ts'
 import { orderRecordSchema, type OrderRecord } from './order.ts'
 import type { OrderRows } from './orders-table.ts'
 import { applyReissue } from './reissue.ts'
@@ -79,7 +88,7 @@ export const resultByReference = {
   },
 }
 
-/** Pays, ships, cancels, credits, refunds or reopens an order. */
+/** Adds an entry to an order's ledger: a payment, a shipment, a credit, a refund, or what undoes one. */
 export const transitionOrder = command('order.transition', {
   level: 1,
   body: transitionBody,
@@ -104,6 +113,23 @@ export const updateOrderMetadata = command('order.update-metadata', {
 
 /** Deletes an order as spam. It is idempotent per order id, forever. */
 export const deleteOrder = command('order.delete', { level: 1, body: deletionBody, apply: applyDeletion })
+
+/** Marks orders as being packed. A shopper can then only ask to cancel them. */
+export const packOrders = command('order.pack', { level: 1, body: packingBody, apply: applyPacking })
+
+/** Confirms an order that is paid on delivery, so that it does not expire. */
+export const confirmOrder = command('order.confirm', {
+  level: 1,
+  body: z.object({ order: orderIdSchema }),
+  apply: applyConfirmation,
+})
+
+/** Ends a hold of an order. */
+export const releaseHold = command('order.release-hold', {
+  level: 1,
+  body: holdBody,
+  apply: applyHoldRelease,
+})
 
 /** Cancels an order if it is still unpaid after its deadline. */
 export const expireOrder = command('order.expire', {
@@ -154,6 +180,9 @@ export const orderCommands = [
   correctOrder,
   updateOrderMetadata,
   deleteOrder,
+  packOrders,
+  confirmOrder,
+  releaseHold,
   expireOrder,
   invoiceOrder,
   reissueOrderInvoice,

@@ -40,13 +40,14 @@ function toAmounts(order: OrderRecord, part: Credit): Amounts {
   }
 }
 
-/** Returns the order's contact as a buyer. After an erasure, a credit note takes over what its invoice retains. */
+/** Returns the buyer of a new invoice, or of a credit note for `invoice`, which names that of its invoice. */
 export function toBuyer(
   order: OrderRecord,
   invoice: Invoice | null,
 ): Pick<InvoiceDraft, 'buyer' | 'email' | 'erasure'> {
   const { contact } = order
   if (contact === undefined) return { buyer: invoice?.buyer ?? null, email: null, erasure: 'retained' }
+  if (invoice !== null) return { buyer: invoice.buyer, email: contact.email ?? null }
   const { email = null, phone: _phone, company, vatId, billingAddress, ...address } = contact
   const recipient = billingAddress !== undefined && isDelivered(order) ? address : undefined
   return { buyer: { ...(billingAddress ?? address), ...omitUndefined({ company, vatId, recipient }) }, email }

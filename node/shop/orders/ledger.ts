@@ -10,6 +10,7 @@ import {
 import type { Quote } from '../quotes/quote.ts'
 import { sum } from '../quotes/rounding.ts'
 import { computeTotals } from '../quotes/totals.ts'
+import { isInReview } from './holds.ts'
 import {
   orderStatusSchema,
   type HistoryEntry,
@@ -17,7 +18,14 @@ import {
   type OrderRecord,
   type OrderStatus,
 } from './order.ts'
-import { countShipped, hasShipment, isShipment, sumByLine } from './shipments.ts'
+import {
+  countOvershipped,
+  countShipped,
+  hasShipment,
+  isShipment,
+  isUnshipping,
+  sumByLine,
+} from './shipments.ts'
 
 /** The fields of an order from which its ledger follows. */
 export type LedgerOrder = Pick<OrderRecord, 'total' | 'lines' | 'quote' | 'history'>
@@ -25,20 +33,25 @@ export type LedgerOrder = Pick<OrderRecord, 'total' | 'lines' | 'quote' | 'histo
 /** An order's money, in minor units. */
 export type Ledger = {
   readonly status: OrderStatus
+  /** Without voided payments. Like `refunded`, it includes the offsets of exchanges; see `getCashLedger`. */
   readonly paid: number
   readonly refunded: number
   /** Refunds that were requested and have no outcome yet. They can't be refunded again, but are not in `balance`. */
   readonly refunding: number
   readonly credited: number
-  /** total − credited − paid + refunded. Above 0 the shopper owes money, and below 0 the shop does. */
+  /** What the shop has given up, as far as it is still owed. Money that arrives later takes its place. */
+  readonly writtenOff: number
+  /** total − credited − paid + refunded − writtenOff. Above 0 the shopper owes money, and below 0 the shop. */
   readonly balance: number
   /** The payments of 0 that are not refunded. Only a free order has them, and they are counted because no sum shows them. */
   readonly zeroPayments: number
 }
 
-/** A history entry, with the status before it and the ledger after it. */
+/** A history entry, with the status before it, and the ledger and the items after it. */
 type Step = Ledger & {
   readonly entry: HistoryEntry
+  readonly index: number
+  readonly items: Pick<OrderRecord, 'total' | 'lines'>
   readonly before: OrderStatus
 }
 
@@ -55,13 +68,17 @@ export function isByStaff({ history }: Pick<OrderRecord, 'history'>): boolean {
   return history[0]?.by === 'admin'
 }
 
-/** Returns the entries from an order's latest edit on, which are those that refer to its current lines. */
+/** Returns the entries that refer to an order's current lines. */
 export function listCurrentEntries({ history }: Pick<OrderRecord, 'history'>): HistoryEntry[] {
-  return history.slice(Math.max(0, findLatestEdit(history)))
+  return history.slice(findFirstCurrent(history))
 }
 
-function findLatestEdit(history: readonly HistoryEntry[]): number {
-  return history.findLastIndex(({ status }) => status === 'edited')
+function replacesLines({ status, keepsLines }: HistoryEntry): boolean {
+  return status === 'edited' && keepsLines !== true
+}
+
+function findFirstCurrent(history: readonly HistoryEntry[]): number {
+  return Math.max(0, history.findLastIndex(replacesLines))
 }
 
 /** Returns whether an order with this status has yet to ship. */
@@ -83,17 +100,6 @@ function countUnits(lines: readonly { readonly quantity: number }[]): number {
   return sum(lines.map(({ quantity }) => quantity))
 }
 
-/** Returns the status after a payment, credit or refund. A payment changes only the status `placed`. */
-function settleStatus(order: LedgerOrder, step: Omit<Step, 'status'>, isEmptied: boolean): OrderStatus {
-  const { entry, before, paid, refunded, credited, balance, zeroPayments } = step
-  const isAllCredited = credited === order.total
-  if (entry.status === 'refunded' && isAllCredited && paid === refunded && zeroPayments === 0)
-    return 'refunded'
-  if (isOpenStatus(before) && isAllCredited && isEmptied) return 'cancelled'
-  if (before === 'paid' && (entry.isChargeback ?? entry.exchange) && balance > 0) return 'placed'
-  return before === 'placed' && balance <= 0 && (order.total > 0 || entry.status === 'paid') ? 'paid' : before
-}
-
 const statuses = new Set<string>(orderStatusSchema.options)
 
 /** Returns whether a history entry is named after a status of the order. */
@@ -101,52 +107,70 @@ function isStatus(name: HistoryEntry['status']): name is OrderStatus {
   return statuses.has(name)
 }
 
-/** Returns whether an entry's credit or refund can cancel or settle an order. */
-function isSettling({ status, isChargeback }: HistoryEntry): boolean {
-  return isChargeback === true || ['credited', 'refunded', 'refund-requested', 'edited'].includes(status)
+/** Returns whether an entry's credit or refund can end an order. */
+function isCrediting({ status }: HistoryEntry): boolean {
+  return ['credited', 'refunded', 'refund-requested', 'edited'].includes(status)
+}
+
+/** Returns the status after a step. That of an open order follows from its balance alone. */
+function deriveStatus(order: LedgerOrder, step: Omit<Step, 'status'>, creditedUnits: number): OrderStatus {
+  const { entry, index, items, before, paid, refunded, credited, balance, zeroPayments } = step
+  const { status: name } = entry
+  const isAllCredited = credited === items.total
+  if (name === 'refunded' && isAllCredited && paid === refunded && zeroPayments === 0) return 'refunded'
+  if (name !== 'paid' && name !== 'refunded' && isStatus(name)) return name
+  if (!isOpenStatus(before) && !isUnshipping(entry)) return before
+  const isEmptied = isCrediting(entry) && isAllCredited && creditedUnits === countUnits(items.lines)
+  if (isEmptied && !hasShipment({ history: order.history.slice(0, index) })) return 'cancelled'
+  return balance <= 0 && items.total + zeroPayments + paid > 0 ? 'paid' : 'placed'
 }
 
 function replay(order: LedgerOrder): Step[] {
-  const { total } = order
-  const units = countUnits(order.lines)
-  let [paid, refunded, refunding, credited, zeroPayments, returnedUnits] = [0, 0, 0, 0, 0, 0]
+  const { history } = order
+  const versions = [...history.flatMap(({ previous }) => previous ?? []), order]
+  const reopened = history.findLastIndex(({ status }) => status === 'reopened')
+  let [paid, refunded, refunding, credited, givenUp, zeroPayments, creditedUnits] = [0, 0, 0, 0, 0, 0, 0]
   let status: OrderStatus = 'pending'
-  const reopened = order.history.findLastIndex((entry) => entry.status === 'reopened')
-  const edited = findLatestEdit(order.history)
-  return order.history.map((stored, index) => {
-    // Of the time before an edit, only the money counts.
-    const entry =
-      index < edited ? { ...stored, credit: undefined, amount: stored.amount || undefined } : stored
-    const { amount = 0, credit } = entry
-    // An expiry that was undone has no effect, so a payment after it counts like any other.
-    const name = entry.status === 'cancelled' && index < reopened ? 'changed' : entry.status
-    const before = status
+  return history.map((stored, index) => {
+    // A cancellation that was undone has no effect, so the money after it counts like any other.
+    const entry: HistoryEntry =
+      stored.status === 'cancelled' && index < reopened ? { ...stored, status: 'changed' } : stored
+    const { status: name, amount = 0, credit } = entry
+    if (name === 'edited') {
+      versions.shift()
+      zeroPayments = 0
+    }
+    if (replacesLines(entry)) [credited, creditedUnits] = [0, 0]
+    const items = versions[0]!
     if (name === 'paid') paid += amount
+    if (name === 'payment-voided') paid -= amount
     if (name === 'refunded') refunded += amount
     if (name === 'refund-requested') refunding += amount
+    if (name === 'written-off') givenUp += amount
     if (entry.wasPending === true) refunding -= amount
     else if (name === 'refund-failed') refunded -= amount
-    if (entry.amount === 0) zeroPayments += name === 'paid' ? 1 : -1
-    credited = name === 'cancelled' || name === 'refused' ? total : credited + (credit?.total ?? 0)
-    returnedUnits += countUnits(credit?.lines ?? [])
-    const balance = total - credited - paid + refunded
-    const step = { entry, before, paid, refunded, refunding, credited, balance, zeroPayments }
-    const isEmptied = returnedUnits === units && !hasShipment({ history: order.history.slice(0, index) })
-    if (index < edited) status = 'placed'
-    else if (name === 'paid' || isSettling(entry)) status = settleStatus(order, step, isEmptied)
-    else if (name === 'shipment-cancelled')
-      status = balance <= 0 && total + zeroPayments > 0 ? 'paid' : 'placed'
-    else if (isStatus(name)) status = name
-    return { ...step, status }
+    if (entry.amount === 0) zeroPayments += name === 'paid' || name === 'refund-failed' ? 1 : -1
+    credited = name === 'cancelled' || name === 'refused' ? items.total : credited + (credit?.total ?? 0)
+    creditedUnits += countUnits(credit?.lines ?? [])
+    const balance = items.total - credited - paid + refunded
+    const sums = { paid, refunded, refunding, credited, writtenOff: 0, balance, zeroPayments }
+    const step = { entry, index, items, before: status, ...sums }
+    status = deriveStatus(order, step, creditedUnits)
+    const writtenOff = isOpenStatus(status) ? 0 : Math.min(givenUp, Math.max(0, balance))
+    return { ...step, status, writtenOff, balance: balance - writtenOff }
   })
 }
 
-/** Returns the status that the latest credit, refund or reopening led to by canceling or settling the order, or else null. */
+/** Returns the steps that refer to an order's current lines. */
+function replayCurrent(order: LedgerOrder): Step[] {
+  return replay(order).slice(findFirstCurrent(order.history))
+}
+
+/** Returns the status that the latest entry led to by canceling or settling the order, if it is not named after it. */
 export function findImpliedStatus(order: LedgerOrder): 'cancelled' | 'paid' | null {
-  if (order.history.at(-1)?.status === 'reopened') return getLedger(order).status === 'paid' ? 'paid' : null
-  if (!order.history.slice(-1).some(isSettling)) return null
-  const { before, status } = replay(order).at(-1)!
-  return status !== before && (status === 'cancelled' || status === 'paid') ? status : null
+  const { entry, before, status } = replay(order).at(-1)!
+  const isNew = entry.status === 'reopened' || (isOpenStatus(before) && status !== before)
+  return isNew && status !== entry.status && (status === 'cancelled' || status === 'paid') ? status : null
 }
 
 /** Returns the sum of the credits that an order's history stores, which a cancellation's is not. */
@@ -156,7 +180,7 @@ export function sumCredits(order: Pick<OrderRecord, 'history'>): number {
 
 /** Returns what was paid, refunded and credited, and what is owed. */
 export function getLedger(order: LedgerOrder): Ledger {
-  const { entry: _entry, before: _before, ...ledger } = replay(order).at(-1)!
+  const { entry: _entry, index: _index, items: _items, before: _before, ...ledger } = replay(order).at(-1)!
   return ledger
 }
 
@@ -167,19 +191,33 @@ export function getExpectedLedger(order: LedgerOrder): Ledger {
   return { ...ledger, refunded: refunded + refunding, refunding: 0, balance: balance + refunding }
 }
 
+/**
+ * Returns a ledger as a bank statement has it. What is offset between the orders of an exchange is
+ * not in `paid` and `refunded`, but in `offset`, which is negative if the order gave more than it received.
+ */
+export function getCashLedger(order: LedgerOrder, ledger = getLedger(order)): Ledger & { offset: number } {
+  const sumOffsets = (name: HistoryEntry['status']): number =>
+    sum(order.history.map(({ status, exchange, amount = 0 }) => (exchange && status === name ? amount : 0)))
+  const [received, given] = [sumOffsets('paid'), sumOffsets('refunded')]
+  const { paid, refunded } = ledger
+  return { ...ledger, paid: paid - received, refunded: refunded - given, offset: received - given }
+}
+
 /** Returns the payment state that a ledger implies, or undefined if the shop holds no money and has refunded none. */
 export function toPaymentState(ledger: Ledger): OrderPayment | undefined {
-  const { status, paid, refunded, credited, balance, zeroPayments } = ledger
+  const { status, paid, refunded, credited, writtenOff, balance, zeroPayments } = ledger
   if (balance < 0 || zeroPayments > (isSale(status) ? 1 : 0)) return 'refund-due'
   if (zeroPayments > 0) return 'paid'
-  if (paid === refunded)
+  if (writtenOff > 0 && balance === 0) return 'written-off'
+  if (paid < refunded && !isSale(status)) return 'repayment-due'
+  if (paid <= refunded)
     return balance === 0 && (refunded > 0 || status === 'refunded') ? 'refunded' : undefined
   if (balance > 0) return 'partially-paid'
   return refunded > 0 && credited > 0 ? 'partially-refunded' : 'paid'
 }
 
-/** Returns what an exchange has of the payments for the order that it replaces, in minor units. */
-export function sumTransferred({ exchangeFor, history }: OrderRecord): number {
+/** Returns how much of an exchange the order that it replaces pays for, in minor units. */
+export function sumOffset({ exchangeFor, history }: OrderRecord): number {
   const entries = history.filter(
     ({ exchange }) => exchange !== undefined && exchange.order === exchangeFor?.order,
   )
@@ -208,10 +246,10 @@ export function isExpired({ status, history }: Pick<OrderRecord, 'status' | 'his
   return status === 'cancelled' && history.findLast((entry) => entry.status === status)?.by === 'system'
 }
 
-/** Returns whether an order has expired and is not deleted, and nothing of a late payment was refunded. */
-export function canReopen(order: OrderRecord): boolean {
-  if (order.isDeleted === true) return false
-  return isExpired(order) && order.history.findLast(({ status }) => status !== 'paid')?.status === 'cancelled'
+/** Returns whether an order that was placed has a cancellation or an expiry that can be undone. */
+export function canReopen({ number, history }: OrderRecord): boolean {
+  const last = history.findLast(({ status }) => status === 'cancelled' || status === 'reopened')
+  return number !== null && last?.status === 'cancelled'
 }
 
 /** Returns whether an open order has nothing left to ship, or will end once the money that is due is refunded. */
@@ -224,14 +262,20 @@ export function isFullyCredited(order: LedgerOrder): boolean {
   )
 }
 
-/** Returns whether an order can expire. Any payment or shipment ends that, even if it is refunded or canceled. */
+/** Returns whether an order can expire. A shipment ends that even if it is canceled, and a payment unless it is voided. */
 export function canExpire({ status, history }: OrderRecord): boolean {
-  return status === 'placed' && history.every((entry) => entry.status !== 'paid' && !isShipment(entry))
+  const count = (name: HistoryEntry['status']): number => history.filter((one) => one.status === name).length
+  return status === 'placed' && count('paid') === count('payment-voided') && !history.some(isShipment)
 }
 
-/** Returns the time at which an order expires, or null if it can't. */
+/** Returns the time at which an order expires without a payment, or null if it can't. */
 export function getDeadline(order: OrderRecord): string | null {
   return order.isPaymentProcessing !== true && canExpire(order) ? (order.payBy ?? null) : null
+}
+
+/** Returns the time at which an order that is paid on delivery expires unless staff confirm it, or null. */
+export function getConfirmationDeadline(order: OrderRecord): string | null {
+  return canExpire(order) && !isInReview(order) ? (order.confirmBy ?? null) : null
 }
 
 /** Returns a placed order's quote. For an order without rates and code, that is the sum of its lines. */
@@ -249,7 +293,7 @@ export function getQuote({ quote, lines }: Pick<OrderRecord, 'quote' | 'lines'>)
 export function listCredits(order: LedgerOrder): Credit[] {
   const quote = getQuote(order)
   const credits: Credit[] = []
-  for (const { entry, before, status } of replay(order)) {
+  for (const { entry, before, status } of replayCurrent(order)) {
     if (entry.credit !== undefined) credits.push(entry.credit)
     if (!isAborted(before, status)) continue
     const remainder = computeRemainder(quote, credits)
@@ -267,13 +311,14 @@ export function getRemainder(order: LedgerOrder): Remainder {
 /** Counts each line's units that were credited, those of them that were `removed` from an order that went on, and those restocked. */
 function countCredited(order: LedgerOrder) {
   const counts = order.lines.map(({ quantity }) => ({ quantity, credited: 0, removed: 0, restocked: 0 }))
-  for (const [index, { entry, before, status }] of replay(order).entries()) {
+  for (const { entry, index, items, before, status } of replayCurrent(order)) {
     const isEnd = isAborted(before, status)
     if (!isEnd && entry.credit === undefined) continue
     const shipped = countShipped({ ...order, history: order.history.slice(0, index) })
     for (const [line, named] of sumByLine(order, entry.credit?.lines ?? []).entries()) {
       const count = counts[line]!
-      const left = count.quantity - Math.max(count.credited, count.removed + shipped[line]!)
+      const left =
+        (items.lines[line]?.quantity ?? 0) - Math.max(count.credited, count.removed + shipped[line]!)
       const unshipped = isOpenStatus(before) ? left : 0
       const returned = entry.isReturn ? named : Math.max(0, named - unshipped)
       const dropped = isEnd ? unshipped : named - returned
@@ -290,9 +335,10 @@ export function countReturned(order: LedgerOrder): number[] {
   return countCredited(order).map(({ credited }) => credited)
 }
 
-/** Returns how many units of each line have gone back into stock. */
+/** Returns how many units of each line have gone back into stock, less those that were overshipped. */
 export function countRestocked(order: LedgerOrder): number[] {
-  return countCredited(order).map(({ restocked }) => restocked)
+  const overshipped = countOvershipped(order)
+  return countCredited(order).map(({ restocked }, line) => restocked - overshipped[line]!)
 }
 
 /** Returns how many units of each line have shipped, and were not returned. */

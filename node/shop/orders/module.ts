@@ -90,6 +90,9 @@ export const ordersModule = defineModule({
       CREATE TRIGGER discount_uses_erased AFTER DELETE ON order_contacts BEGIN
         DELETE FROM discount_uses WHERE "order" = (SELECT id FROM orders WHERE log_index = old.log_index);
       END;`,
+      `CREATE INDEX unresolved_orders ON orders (json_type(json, '$.number'))
+        WHERE status IN ('shipped', 'cancelled', 'refunded') AND (json_extract(json, '$.payment') = 'repayment-due'
+          OR instr(json_extract(json, '$.holds'), 'disputed') OR instr(json_extract(json, '$.holds'), 'overshipped'));`,
     ],
     local: [
       `CREATE TABLE outbox (
@@ -123,7 +126,8 @@ export const ordersModule = defineModule({
       if (order === null) return {}
       const personal = pickPersonalData(order)
       // It belongs to the current lines.
-      if (order.history.slice(subjectVersion).some(({ previous }) => previous)) delete personal.lineMetadata
+      if (order.history.slice(subjectVersion).some(({ previous, keepsLines }) => previous && !keepsLines))
+        delete personal.lineMetadata
       return { order: { ...getOrderAtRevision(order, subjectVersion), ...personal } }
     },
   },

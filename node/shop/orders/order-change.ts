@@ -5,7 +5,13 @@ import { contactSchema } from '../../../crdt/order-details.ts'
 import { orderIdSchema, text, userIdSchema } from '../../util/id-schemas.ts'
 import { metadataPatchSchema } from '../../util/metadata.ts'
 import { orderLinesMax } from '../carts/cart.ts'
-import { orderStepSchema, referenceLengthMax, trackingSchema, type HistoryEntry } from './order.ts'
+import {
+  orderStepSchema,
+  referenceLengthMax,
+  releasableHoldSchema,
+  trackingSchema,
+  type HistoryEntry,
+} from './order.ts'
 
 /** Longest name of a staff member or API key. */
 const staffNameLengthMax = 60
@@ -13,12 +19,24 @@ const staffNameLengthMax = 60
 /** Schema of the body of `order.transition`. Amounts are in minor units, and include tax. */
 export const transitionBody = z.object({
   order: orderIdSchema,
-  to: z.enum([...orderStepSchema.options, 'credited', 'reopened', 'shipment-cancelled']),
+  to: z.enum([
+    ...orderStepSchema.options,
+    'credited',
+    'reopened',
+    'shipment-cancelled',
+    'charged-back',
+    'payment-voided',
+    'refund-voided',
+    'written-off',
+  ]),
   /** Set if a shopper makes the request. Shoppers can only cancel, even an order that is not in the log yet. */
   user: userIdSchema.optional(),
   /** The name of the administrator or API key. */
   by: text().max(staffNameLengthMax).optional(),
-  /** The provider's payment or refund id, required for `paid` and `refunded`. Repeating an id has no effect. */
+  /**
+   * The provider's id of the money that moved, required for `paid`, `refunded` and `charged-back`. Repeating an id
+   * has no effect. For `payment-voided` and `refund-voided`, it names the entry to void.
+   */
   reference: text().max(referenceLengthMax).optional(),
   /** Precondition: the order's current revision (optimistic concurrency). */
   revision: z.int().min(0).optional(),
@@ -54,6 +72,13 @@ export const transitionBody = z.object({
   isReturn: z.boolean().optional(),
   /** For `shipped`: records the shipment although the order has a hold. */
   ignoreHolds: z.boolean().optional(),
+  /**
+   * For `shipped`: the parcel has left, so it is recorded in any state. A canceled order is reopened, and units
+   * that are not to ship are overshipped.
+   */
+  hasLeft: z.boolean().optional(),
+  /** For `reopened`: takes the stock and the code although too little of them is left. */
+  ignoreLimits: z.boolean().optional(),
 })
 /** The body of `order.transition`. */
 export type TransitionBody = z.infer<typeof transitionBody>
@@ -61,7 +86,10 @@ export type TransitionBody = z.infer<typeof transitionBody>
 export type OrderChange = Omit<TransitionBody, 'order' | 'user'>
 /** The money and the goods of a history entry, and its name if that is not the change's target. */
 export type Plan = Partial<
-  Pick<HistoryEntry, 'amount' | 'credit' | 'isReturn' | 'status' | 'lines' | 'shipment'>
+  Pick<
+    HistoryEntry,
+    'amount' | 'credit' | 'isReturn' | 'status' | 'lines' | 'overshipped' | 'shipment' | 'isChargeback'
+  >
 >
 /** Why a transition is not allowed. `path` names the field at fault, and `max` its limit, in units or minor units. */
 export type Rejection = { readonly problem: string; readonly path?: string; readonly max?: number }
@@ -96,3 +124,13 @@ export const releaseBody = transitionBody.pick({ order: true }).extend({
 })
 /** What the shop catches up on when it releases an order from review. */
 export type Release = Omit<z.infer<typeof releaseBody>, 'order'>
+
+/** The most orders in one `order.pack`. */
+export const packedOrdersMax = 200
+/** Schema of the body of `order.pack`. */
+export const packingBody = z.object({ orders: z.array(orderIdSchema).max(packedOrdersMax) })
+
+/** Schema of the body of `order.release-hold`. */
+export const holdBody = transitionBody.pick({ order: true }).extend({ hold: releasableHoldSchema })
+/** The body of `order.release-hold`. */
+export type HoldBody = z.infer<typeof holdBody>

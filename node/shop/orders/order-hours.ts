@@ -20,9 +20,9 @@ const upsert = `INSERT INTO order_hours (hour, placed, total, refused, unpaid, u
 export function addToHour(connection: Connection, order: OrderRecord, sign: 1 | -1): void {
   const { status, payment } = order
   const kept = order.total - sumCredits(order)
-  // The payment state spares most orders the ledger: without one the shop holds no money, and the others are settled.
-  const isUneven = payment === 'partially-paid' || payment === 'refund-due'
-  const balance = payment === undefined ? kept : isUneven ? getLedger(order).balance : 0
+  // Most orders have no money yet, or are settled, which spares them the ledger.
+  const isSettled = payment === 'paid' || payment === 'refunded' || payment === 'partially-refunded'
+  const balance = order.history.length <= 2 ? kept : isSettled ? 0 : getLedger(order).balance
   const count = (isCounted: boolean, amount: number) => (isCounted ? [sign, sign * amount] : [0, 0])
   connection.run(
     upsert,

@@ -104,7 +104,10 @@ export function toOrder(row: OrderRow): OrderRecord {
   return order
 }
 
-function toOpenFilter(open: Exclude<OpenOrders, 'shipped-unpaid'>, hasProvider: boolean): Filter {
+function toOpenFilter(
+  open: Exclude<OpenOrders, 'shipped-unpaid' | 'unresolved'>,
+  hasProvider: boolean,
+): Filter {
   const unpaid = [...paymentMethodSchema.options, 'none', 'no-parcel']
   const awaited = ['online', 'bank-transfer', 'no-parcel', ...(hasProvider ? ['none'] : [])]
   const keys = {
@@ -126,8 +129,21 @@ const shippedUnpaidFilter: Filter = {
   index: 'shipped_unpaid_orders',
   expression: `${isShippedUnpaid} AND status`,
   keys: ['shipped'],
-  check: `${isShippedUnpaid} AND orders.json ->> 'total' > (SELECT total(value ->> '$.credit.total') FROM json_each(orders.json, '$.history')
-    WHERE key >= (SELECT ifnull(max(key), 0) FROM json_each(orders.json, '$.history') WHERE value ->> 'status' = 'edited'))`,
+  check: `${isShippedUnpaid} AND (instr(orders.json, '"status":"refunded"') OR orders.json ->> 'total' >
+    (SELECT total(value ->> '$.credit.total') FROM json_each(orders.json, '$.history')
+    WHERE key >= (SELECT ifnull(max(key), 0) FROM json_each(orders.json, '$.history')
+      WHERE value ->> 'status' = 'edited' AND value ->> 'keepsLines' IS NULL)))`,
+  values: [],
+}
+
+const isUnresolved = `status IN ('shipped', 'cancelled', 'refunded') AND (json_extract(json, '$.payment') = 'repayment-due'
+  OR instr(json_extract(json, '$.holds'), 'disputed') OR instr(json_extract(json, '$.holds'), 'overshipped'))`
+/** All orders in the index have a number, so it lists them in log order. */
+const unresolvedFilter: Filter = {
+  index: 'unresolved_orders',
+  expression: `${isUnresolved} AND json_type(json, '$.number')`,
+  keys: ['text'],
+  check: isUnresolved,
   values: [],
 }
 
@@ -173,6 +189,7 @@ function toFilters(reader: Reader, query: FilterQuery): Filter[] {
   if (user !== undefined) filters.push(toUserFilter(reader, user, query))
   if (email !== undefined) filters.push(toEmailFilter(email))
   if (open === 'shipped-unpaid') filters.push(shippedUnpaidFilter)
+  else if (open === 'unresolved') filters.push(unresolvedFilter)
   else if (open !== undefined) filters.push(toOpenFilter(open, hasProvider))
   if (query.review === true) add('orders_in_review', `json_type(json, '$.publishedRevision')`, 'integer')
   if (payment !== undefined) add('orders_by_payment', `json_extract(json, '$.payment')`, payment)

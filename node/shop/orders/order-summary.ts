@@ -66,6 +66,7 @@ export const summaryReport: Report<SummaryQuery, OrderSummary> = {
     return {
       toShip: countOrders(reader, { open: 'to-ship', hasProvider }),
       onHold: countOrders(reader, { open: 'on-hold' }),
+      unresolved: countOrders(reader, { open: 'unresolved' }),
       awaitingPayment: countOrders(reader, { open: 'awaiting-payment', hasProvider }),
       refundDue: countOrders(reader, { payment: 'refund-due' }),
       hours: reader.all<OrderSummary['hours'][number]>(sql, from, hoursMax),

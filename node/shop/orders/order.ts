@@ -49,13 +49,18 @@ export type OrderStatus = z.infer<typeof orderStatusSchema>
 export const orderStepSchema = orderStatusSchema.extract(['paid', 'shipped', 'cancelled', 'refunded'])
 /** A transition of a placed order, named by its target status. */
 export type OrderStep = z.infer<typeof orderStepSchema>
-/** Schema of an order's payment state. `refund-due` means that the shop owes the shopper money. */
+/**
+ * Schema of an order's payment state. `refund-due` means that the shop owes the shopper money, and
+ * `repayment-due` that more has left for a canceled or refunded order than was paid for it.
+ */
 export const orderPaymentSchema = z.enum([
   'partially-paid',
   'paid',
   'refund-due',
   'partially-refunded',
   'refunded',
+  'repayment-due',
+  'written-off',
 ])
 /** The payment state of an order. */
 export type OrderPayment = z.infer<typeof orderPaymentSchema>
@@ -88,7 +93,8 @@ export type UnpaidLimit = z.infer<typeof unpaidLimitSchema>
 /**
  * Schema of the filter on open (placed or paid) orders. `on-hold` has those with a hold. `unpaid` and `paid` divide the others by
  * their balance. `awaiting-payment` has the unpaid ones that must be paid before they ship, and `to-ship` the rest.
- * `shipped-unpaid` has the orders that have shipped, and of which only the payment is open.
+ * `shipped-unpaid` has the orders that have shipped, and of which only the payment is open. `unresolved` has
+ * those that are no longer open, but are disputed or overshipped, or have a repayment due.
  */
 export const openOrdersSchema = z.enum([
   'any',
@@ -98,6 +104,7 @@ export const openOrdersSchema = z.enum([
   'to-ship',
   'on-hold',
   'shipped-unpaid',
+  'unresolved',
 ])
 /** A filter on open orders by whether they await payment. */
 export type OpenOrders = z.infer<typeof openOrdersSchema>
@@ -105,13 +112,23 @@ export type OpenOrders = z.infer<typeof openOrdersSchema>
 /**
  * Schema of the reasons why an order must not ship. `restored`: it is in review after a restore or recovery. `disputed`: a
  * dispute of its payment is open or lost. `withdrawn`: a withdrawal is open. `credited`: all its items are credited, or all
- * its money is to be refunded.
+ * its money is to be refunded. `cancellation-requested`: the shopper wants to cancel it while it is being packed.
+ * `overshipped`: a parcel has left with units that the order no longer had.
  */
-export const holdSchema = z.enum(['restored', 'disputed', 'withdrawn', 'credited'])
+export const holdSchema = z.enum([
+  'restored',
+  'disputed',
+  'withdrawn',
+  'credited',
+  'cancellation-requested',
+  'overshipped',
+])
+/** Schema of the holds that staff can end. The review has a release of its own, and `credited` is derived. */
+export const releasableHoldSchema = holdSchema.exclude(['restored', 'credited'])
 /** A reason why an order must not ship. */
 export type Hold = z.infer<typeof holdSchema>
 
-/** Schema of the part of an order that an edit replaces. */
+/** Schema of what an order charges for. An edit changes it. */
 export const itemsSchema = z.object({
   lines: z.array(
     z.object({
@@ -137,12 +154,15 @@ export type OrderItems = z.infer<typeof itemsSchema>
 
 const orderReferenceSchema = z.object({ order: orderIdSchema, number: text() })
 
+const unitsSchema = z.array(z.object({ line: z.int(), quantity: z.int() }))
+
 const historyEntrySchema = z.object({
   /**
    * The target of a transition, `credited` for a credit without a refund, or `changed` for a corrected contact. A refund at
    * Stripe is `refund-requested`, and then `refunded` or `refund-failed`. It can also fail after it was `refunded`. One that
-   * staff withdraw is `refund-failed` by `admin`. `reopened` undoes an expiry. A shipment is `shipped` if it leaves nothing to
-   * ship, and otherwise `partially-shipped`.
+   * staff withdraw or void is `refund-failed` by `admin`. `reopened` undoes a cancellation. A shipment is
+   * `shipped` if it leaves nothing to ship, `overshipped` if it has no unit that was to ship, and otherwise
+   * `partially-shipped`.
    */
   status: z.enum([
     ...orderStatusSchema.options,
@@ -154,13 +174,16 @@ const historyEntrySchema = z.object({
     'edited',
     'partially-shipped',
     'shipment-cancelled',
+    'overshipped',
+    'payment-voided',
+    'written-off',
   ]),
   at: text(),
   by: z.enum(['system', 'user', 'admin']),
   /** The name of the administrator or API key. */
   name: text().optional(),
   reference: text().optional(),
-  /** The money that was paid or refunded. Every payment and refund has it, and no other entry does. */
+  /** The money that was paid, refunded, voided or written off. */
   amount: z.int().optional(),
   /** What the entry takes off the amount owed. A cancellation has none, because it always credits all that remains. */
   credit: creditSchema.optional(),
@@ -169,16 +192,23 @@ const historyEntrySchema = z.object({
   /** Set if the credited units come back from a shipment. Otherwise those that have yet to ship are credited first. */
   isReturn: z.literal(true).optional(),
   /** The units in a shipment. No other entry has them. */
-  lines: z.array(z.object({ line: z.int(), quantity: z.int() })).optional(),
+  lines: unitsSchema.optional(),
+  /**
+   * The further units in a shipment, which were credited or had shipped already. A `shipment-cancelled` has them
+   * if its shipment had no others.
+   */
+  overshipped: unitsSchema.optional(),
   /** The number of the shipment that the entry cancels, or whose tracking it has `changed`. */
   shipment: z.int().optional(),
   /** Set if the entry is the outcome of a `refund-requested` entry. */
   wasPending: z.literal(true).optional(),
-  /** Set on the `refunded` of a lost dispute, which credits nothing, and on the `refund-failed` that reverses it. */
+  /** Set on money that a bank took back, which credits nothing, and on the `refund-failed` that reverses it. */
   isChargeback: z.literal(true).optional(),
-  /** For `edited`: what the order was until then. The lines of earlier entries refer to it, and their credits have ended. */
+  /** For `edited`: what the order was until then. */
   previous: itemsSchema.optional(),
-  /** The other order of an exchange. The entry's `amount` has moved between the two, and is no money that arrived or left. */
+  /** For `edited`: set if it only added to the lines and credits. Otherwise it replaced the lines, and ended all credits. */
+  keepsLines: z.literal(true).optional(),
+  /** The other order of an exchange. The entry's `amount` is offset between the two, and is no money that arrived or left. */
   exchange: orderReferenceSchema.optional(),
 })
 /** One change of an order. A cancellation by `system` is the expiry of an unpaid order. */
@@ -198,6 +228,10 @@ export const orderRecordSchema = z.object({
   paymentMethod: paymentMethodSchema.optional(),
   /** The order expires if no payment has arrived by then. */
   payBy: text().optional(),
+  /** An order that is paid on delivery expires then, unless staff have confirmed it or it has shipped. */
+  confirmBy: text().optional(),
+  /** When the units that are to ship were first on a pick list, a packing slip or a carrier's file. */
+  packedAt: text().optional(),
   /** Set while the provider processes a delayed payment, such as a direct debit. The order does not expire meanwhile. */
   isPaymentProcessing: z.literal(true).optional(),
   /** The log index of the last correction of the e-mail address. It voids the links that were issued before. */
@@ -255,17 +289,26 @@ export const orderRecordSchema = z.object({
 export type OrderRecord = z.infer<typeof orderRecordSchema>
 
 /** Returns why the shop must keep an order, or null. An invoice is another reason, which the order does not show. */
-export function findReasonToKeep({ payment, isPaymentProcessing, history }: OrderRecord) {
-  if (payment !== undefined || isPaymentProcessing === true) return 'it has a payment'
-  return history.some(({ status }) => status === 'shipped' || status === 'partially-shipped')
+export function findReasonToKeep({ isPaymentProcessing, history }: OrderRecord) {
+  if (isPaymentProcessing === true || history.some(({ status }) => status === 'paid'))
+    return 'it has a payment'
+  return history.some(({ status, lines }) => status === 'shipped' || lines !== undefined)
     ? 'it has shipped'
     : null
 }
 
-/** Returns whether the shop owes neither goods nor money for the order, so its contact data may be erased. */
-export function isClosed(order: { status: OrderStatus; payment?: OrderPayment | null | undefined }): boolean {
-  const { status, payment } = order
-  return status !== 'placed' && status !== 'paid' && payment !== 'refund-due'
+/**
+ * Returns whether the shop owes neither goods nor money for the order, and needs no evidence for a dispute or
+ * for goods that must come back. Its contact data may then be erased.
+ */
+export function isClosed(order: {
+  readonly status: OrderStatus
+  readonly payment?: OrderPayment | null | undefined
+  readonly holds?: readonly Hold[] | undefined
+}): boolean {
+  const { status, payment, holds = [] } = order
+  const isContested = holds.includes('disputed') || holds.includes('overshipped')
+  return status !== 'placed' && status !== 'paid' && payment !== 'refund-due' && !isContested
 }
 
 /** A checkout request. `key` is its idempotency key. */
@@ -340,9 +383,10 @@ export type SummaryQuery = z.infer<typeof summaryQuerySchema>
 const orderHourSchema = z.object({ hour: text(), placed: z.int(), refused: z.int(), total: z.int() })
 /** Schema of the sales summary on the admin dashboard. */
 export const orderSummarySchema = z.object({
-  /** The numbers of orders in the lists `to-ship`, `awaiting-payment`, `on-hold` and `refund-due`. */
+  /** The numbers of orders in the lists `to-ship`, `awaiting-payment`, `on-hold`, `unresolved` and `refund-due`. */
   toShip: z.int(),
   onHold: z.int(),
+  unresolved: z.int(),
   awaitingPayment: z.int(),
   refundDue: z.int(),
   hours: z.array(orderHourSchema),

@@ -50,10 +50,14 @@ export const orderEventTypes = [
   'order.payment-requested',
   'order.held',
   'order.released',
+  'order.cancellation-requested',
+  'order.overshipped',
+  'order.payment-voided',
+  'order.written-off',
 ] as const
 
 /** What an event of an order is named after. */
-type Step = HistoryEntry['status'] | 'held' | 'released' | 'payment-requested'
+type Step = HistoryEntry['status'] | 'held' | 'released' | 'payment-requested' | 'cancellation-requested'
 
 /** What this module's services depend on. */
 export type OrderContext = Core<OrderRows, { readonly sales: SalesTable; readonly outbox: OutboxTable }>
@@ -69,7 +73,7 @@ export type OrderRows = AccountRows &
   }
 
 /** An order's status without its lines. `index` is that of the log entry that created it. */
-export type OrderHead = Pick<OrderRecord, 'id' | 'number' | 'user' | 'status'> & {
+export type OrderHead = Pick<OrderRecord, 'id' | 'number' | 'user' | 'status' | 'holds'> & {
   readonly index: LogIndex
   readonly payment: OrderPayment | null
   /** 1 while its invoice waits for a trusted date, or for the review after a restore. */
@@ -77,10 +81,16 @@ export type OrderHead = Pick<OrderRecord, 'id' | 'number' | 'user' | 'status'> &
 }
 
 const selectHead = `SELECT log_index AS "index", id, user, status, json ->> '$.number' AS number,
-  json ->> '$.payment' AS payment,
+  json ->> '$.payment' AS payment, json -> '$.holds' AS holds,
   (EXISTS (SELECT 1 FROM held_invoices WHERE "order" = orders.id)
     OR json ->> '$.publishedRevision' IS NOT NULL AND json ->> '$.withheldDocuments[0]' IS 0) AS awaitsInvoice
   FROM orders`
+type HeadRow = Omit<OrderHead, 'holds'> & { readonly holds: string | null }
+
+function toHead({ holds, ...head }: HeadRow): OrderHead {
+  return holds === null ? head : { ...head, holds: JSON.parse(holds) as OrderRecord['holds'] }
+}
+
 const ofOrder = 'log_index = (SELECT log_index FROM orders WHERE id = ?)'
 
 type UpdateRow = Omit<OrderUpdate, 'tags'> & { tags: string }
@@ -265,14 +275,15 @@ export class OrderTable {
   }
 
   getHead(id: OrderId): OrderHead | null {
-    return this.#connection.one<OrderHead>(`${selectHead} WHERE id = ?`, id) ?? null
+    const row = this.#connection.one<HeadRow>(`${selectHead} WHERE id = ?`, id)
+    return row === undefined ? null : toHead(row)
   }
 
   /** Returns a page of the orders placed under exactly this user id (not as a guest before login), in log order. */
   headsAfter(user: UserId, afterIndex: LogIndex, limit: number): OrderHead[] {
     const sql = `${selectHead} INDEXED BY orders_by_user WHERE user = ? AND log_index > ?
       ORDER BY log_index LIMIT ?`
-    return this.#connection.all<OrderHead>(sql, user, afterIndex, limit)
+    return this.#connection.all<HeadRow>(sql, user, afterIndex, limit).map(toHead)
   }
 
   /**

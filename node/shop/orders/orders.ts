@@ -23,10 +23,13 @@ import {
   withIntentData,
 } from './checkout.ts'
 import {
+  confirmOrder,
   correctOrder,
   deleteOrder,
   invoiceOrder,
+  packOrders,
   reissueOrderInvoice,
+  releaseHold,
   transitionOrder,
   updateOrderMetadata,
 } from './commands.ts'
@@ -34,7 +37,13 @@ import { expireUnpaidOrders, issueHeldInvoices } from './expiry.ts'
 import { isInReview } from './holds.ts'
 import { findImpliedStatus, isOpenStatus } from './ledger.ts'
 import { orderPlaceRpc, type RoutedOrderRequest } from './messages.ts'
-import type { CorrectionBody, MetadataBody, OrderChange } from './order-change.ts'
+import {
+  packedOrdersMax,
+  type HoldBody,
+  type CorrectionBody,
+  type MetadataBody,
+  type OrderChange,
+} from './order-change.ts'
 import {
   orderEvent,
   type CommittedPage,
@@ -336,7 +345,8 @@ export class OrderService {
   }
 
   /**
-   * Cancels an order for its shopper, even a pending one.
+   * Cancels an order for its shopper, even a pending one. One that is being packed stays open, with the hold
+   * `cancellation-requested`.
    * @throws `not-found` if it is not theirs, `conflict` if shipped or in review
    */
   async cancel(user: UserId, id: OrderId): Promise<OrderRecord> {
@@ -349,8 +359,13 @@ export class OrderService {
     const reopenings = before.history.filter(
       ({ status }) => status === 'reopened' || status === 'shipment-cancelled',
     ).length
-    const command = `order-cancel:${id}:${user}:${reopenings}` as CommandId
-    const after = await this.#context.log.propose(transitionOrder, command, {
+    const { log } = this.#context
+    // Staff may have declined an earlier request.
+    const command =
+      before.packedAt === undefined
+        ? (`order-cancel:${id}:${user}:${reopenings}` as CommandId)
+        : log.freshCommandId()
+    const after = await log.propose(transitionOrder, command, {
       order: id,
       to: 'cancelled',
       user,
@@ -367,6 +382,33 @@ export class OrderService {
     const { log } = this.#context
     const body = { order: id, ...change }
     return await this.#addContact(await log.propose(transitionOrder, command ?? log.freshCommandId(), body))
+  }
+
+  /**
+   * Marks orders as being packed, before they are printed or exported. Returns those that are marked, and
+   * unchanged since they were read. The others must not be packed.
+   * @throws `no-primary`, `outcome-unknown`
+   */
+  async pack(orders: readonly OrderRecord[]): Promise<OrderRecord[]> {
+    const unmarked = orders.filter(({ packedAt }) => packedAt === undefined)
+    const changed = new Set<OrderRecord>()
+    for (let at = 0; at < unmarked.length; at += packedOrdersMax) {
+      const batch = unmarked.slice(at, at + packedOrdersMax)
+      const revisions = await this.#context.log.submit(packOrders, { orders: batch.map(({ id }) => id) })
+      for (const [index, order] of batch.entries())
+        if (revisions[index] !== order.history.length) changed.add(order)
+    }
+    return orders.filter((order) => !changed.has(order))
+  }
+
+  /** Keeps an order that is paid on delivery from expiring. Idempotent. @throws `conflict` unless it is open */
+  async confirm(id: OrderId): Promise<void> {
+    await this.#context.log.submit(confirmOrder, { order: id })
+  }
+
+  /** Ends a hold. Idempotent. @throws `not-found`, `no-primary` */
+  async releaseHold(id: OrderId, hold: HoldBody['hold']): Promise<void> {
+    await this.#context.log.submit(releaseHold, { order: id, hold })
   }
 
   /** Replaces an order's contact. Throws like `change`. */

@@ -62,6 +62,16 @@ export function reissueInvoice(
   return after
 }
 
+/** Issues an order's invoice anew if it counts a payment that the latest entry has voided. Returns the order. */
+export function reissueIfPaid(tables: OrderRows, order: OrderRecord, position: EntryPosition): OrderRecord {
+  const [number] = listDocuments(tables, order)
+  if (number === undefined || findReissueProblem(tables, order, number) !== null) return order
+  const { reference } = order.history.at(-1)!
+  const payment = order.history.findLast((entry) => entry.status === 'paid' && entry.reference === reference)!
+  const isCounted = payment.amount !== 0 && payment.at <= tables.invoices.get(number)!.issuedAt
+  return isCounted ? reissueInvoice(tables, order, position) : order
+}
+
 /** Replaces an order's invoice with this number, unless that has happened. Returns the number of its current invoice. */
 export function applyReissue(
   tables: OrderRows,

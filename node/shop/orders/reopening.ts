@@ -1,12 +1,12 @@
-/** Gives an expired order its stock, its code and a time to pay again. */
+/** Gives a canceled order its stock, its code and a time to pay again. */
 
 import { sumByVariant } from '../../../crdt/lines.ts'
 import { omitUndefined } from '../../util/id-schemas.ts'
 import { canSell } from '../stock/stock.ts'
-import { isErased, startDeadline, toCustomer } from './apply.ts'
+import { isErased, startConfirmation, startDeadline, toCustomer } from './apply.ts'
 import { withBackorders } from './fulfillment.ts'
 import { isInReview } from './holds.ts'
-import { canExpire, countRestocked, isByStaff } from './ledger.ts'
+import { canExpire, countRestocked, getLedger, isByStaff } from './ledger.ts'
 import type { OrderRecord } from './order.ts'
 import type { OrderRows } from './orders-table.ts'
 import type { Rejection } from './state-machine.ts'
@@ -18,17 +18,26 @@ function findDiscount({ discounts }: OrderRows, { quote }: OrderRecord) {
   return discount?.id === used?.id ? discount : null
 }
 
-/** Returns why an order can't take back what its expiry gave away, or null. `after` is the reopened order. */
-export function checkReopening(tables: OrderRows, before: OrderRecord, after: OrderRecord): Rejection | null {
+/** Returns why an order can't take back what its cancellation gave away, or null. `after` is the reopened order. */
+export function checkReopening(
+  tables: OrderRows,
+  before: OrderRecord,
+  after: OrderRecord,
+  ignoreLimits = false,
+): Rejection | null {
   if (isErased(tables, before.user) || before.erasure !== undefined)
     return { problem: 'the customer was erased' }
   // Nothing else is left of the erasure of a guest.
   if (before.contact === undefined) return { problem: 'the order has no contact, or it was erased' }
+  // The order would count as paid, and ship, while its money is on the way back.
+  if (getLedger(before).refunding > 0) return { problem: 'a refund of the order is still in progress' }
+  if (ignoreLimits) return null
+  const path = 'ignoreLimits'
   const [earlier, later] = [countRestocked(before), countRestocked(after)]
   const needed = before.lines.map((line, index) => ({ ...line, quantity: earlier[index]! - later[index]! }))
   for (const { variant, title, quantity: units } of sumByVariant(needed)) {
     if (units > 0 && (tables.variants.get(variant) === null || !canSell(tables.stock.get(variant), units)))
-      return { problem: `the order needs ${units} × ${title}, and fewer are in stock` }
+      return { problem: `the order needs ${units} × ${title}, and fewer are in stock`, path }
   }
   const discount = findDiscount(tables, before)
   if (discount === null) return null
@@ -38,24 +47,27 @@ export function checkReopening(tables: OrderRows, before: OrderRecord, after: Or
     (discount.usesMax !== null && discount.uses >= discount.usesMax) ||
     (discount.isOncePerCustomer &&
       (discounts.hasUsed(discount, customer.user) || discounts.hasEmailUsed(discount, customer)))
-  return isUsedUp ? { problem: `the code ${discount.code} was used up by other orders` } : null
+  return isUsedUp ? { problem: `the code ${discount.code} was used up by other orders`, path } : null
 }
 
-/** Gives an order that awaits its first payment a whole new time to pay, unless it is in review. */
+/** Gives an order that awaits its first payment a whole new time to pay or be confirmed, unless it is in review. */
 export function restartDeadline(
   tables: OrderRows,
-  { payBy: _payBy, ...order }: OrderRecord,
+  { payBy: _payBy, confirmBy, ...order }: OrderRecord,
   atMs: number,
 ): OrderRecord {
   const { id, paymentMethod, total, isPaymentProcessing } = order
   if (!canExpire(order)) return order
   // A link to pay that arrives by e-mail needs as much time as a transfer.
   const method = paymentMethod === 'online' && isByStaff(order) ? 'bank-transfer' : paymentMethod
-  const deadline = startDeadline(tables, { id, terms: omitUndefined({ paymentMethod: method }) }, total, atMs)
+  const deadline =
+    confirmBy === undefined
+      ? startDeadline(tables, { id, terms: omitUndefined({ paymentMethod: method }) }, total, atMs)
+      : startConfirmation(tables, id, atMs)
   if (isPaymentProcessing === true) tables.deadlines.hold(id, true)
   if (!isInReview(order)) return { ...order, ...deadline }
   tables.deadlines.suspend(id)
-  return order
+  return { ...order, ...omitUndefined({ confirmBy }) }
 }
 
 /**
@@ -64,7 +76,7 @@ export function restartDeadline(
  */
 export function reopen(
   tables: OrderRows,
-  { withheldDocuments: _withheld, ...order }: OrderRecord,
+  { withheldDocuments: _withheld, confirmBy: _confirmBy, ...order }: OrderRecord,
   atMs: number,
 ): OrderRecord {
   const discount = findDiscount(tables, order)

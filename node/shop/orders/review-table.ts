@@ -36,7 +36,7 @@ export class ReviewTable {
   listUnfinished(): OrderId[] {
     const sql = `SELECT id FROM orders INDEXED BY orders_by_status WHERE status IN ('placed', 'paid')
       UNION ALL SELECT id FROM orders INDEXED BY orders_by_payment
-        WHERE json_extract(json, '$.payment') IN ('refund-due', 'partially-paid')`
+        WHERE json_extract(json, '$.payment') IN ('refund-due', 'partially-paid', 'repayment-due')`
     return this.#connection.all<{ id: OrderId }>(sql).map(({ id }) => id)
   }
 

@@ -6,11 +6,14 @@ import { countReturnable, isOpenStatus, isSale } from './ledger.ts'
 import type { OrderChange, Plan, Rejection } from './order-change.ts'
 import type { HistoryEntry, OrderRecord, Tracking } from './order.ts'
 import {
+  countOvershipped,
+  countShipped,
   isShipment,
   listAllShipments,
   listShipments,
   listTrackingNumbers,
   sumByLine,
+  type LineUnits,
   type Shipment,
 } from './shipments.ts'
 
@@ -27,13 +30,34 @@ function findLive(order: OrderRecord, number: number | null | undefined): Shipme
   return listShipments(order).find((shipment) => shipment.number === number) ?? { problem }
 }
 
-function planNew({ lines: named, ignoreHolds }: OrderChange, order: OrderRecord): Plan | Rejection {
-  if (!isOpenStatus(order.status)) return { problem: `an order that is ${order.status} can't become shipped` }
+/** Returns the units that a shipment has by default: those to ship, or of a parcel that has left, all that never shipped. */
+export function countShippedByDefault(order: OrderRecord, hasLeft: boolean): number[] {
+  if (!hasLeft || isOpenStatus(order.status)) return countUnshipped(order)
+  const [shipped, overshipped] = [countShipped(order), countOvershipped(order)]
+  return order.lines.map(({ quantity, requiresShipping }, line) =>
+    requiresShipping === false ? 0 : Math.max(0, quantity - shipped[line]! - overshipped[line]!),
+  )
+}
+
+/** Returns the most units of each line in a new shipment. A parcel that has left may have all that were ordered. */
+export function countShippable(order: OrderRecord, hasLeft: boolean): number[] {
+  if (!hasLeft) return countUnshipped(order)
+  return order.lines.map(({ quantity, requiresShipping }) => (requiresShipping === false ? 0 : quantity))
+}
+
+function toLineUnits(counts: readonly number[]): LineUnits[] {
+  return counts.flatMap((quantity, line) => (quantity > 0 ? { line, quantity } : []))
+}
+
+function planNew(change: OrderChange, order: OrderRecord): Plan | Rejection {
+  const { lines: named, ignoreHolds = false, hasLeft = false } = change
+  if (!isOpenStatus(order.status) && !hasLeft)
+    return { problem: `an order that is ${order.status} can't become shipped`, path: 'hasLeft' }
   // In review, a shipment is the record of a parcel that has left already.
-  if (order.holds !== undefined && !isInReview(order) && ignoreHolds !== true)
+  if (order.holds !== undefined && !isInReview(order) && !ignoreHolds && !hasLeft)
     return { problem: `the order is on hold: ${order.holds.join(', ')}`, path: 'ignoreHolds' }
   const unshipped = countUnshipped(order)
-  const left = [...unshipped]
+  const left = countShippable(order, hasLeft)
   for (const [index, { line, quantity }] of (named ?? []).entries()) {
     const max = left[line]
     if (max === undefined)
@@ -46,18 +70,25 @@ function planNew({ lines: named, ignoreHolds }: OrderChange, order: OrderRecord)
       }
     left[line] = max - quantity
   }
-  const lines = (named === undefined ? unshipped : sumByLine(order, named))
-    .map((quantity, line) => ({ line, quantity }))
-    .filter(({ quantity }) => quantity > 0)
-  if (lines.length === 0)
-    return named === undefined ? {} : { problem: 'a shipment needs at least one unit', path: 'lines' }
-  const isLast = named === undefined || left.every((units) => units === 0)
-  return { status: isLast ? 'shipped' : 'partially-shipped', lines }
+  const units = named === undefined ? countShippedByDefault(order, hasLeft) : sumByLine(order, named)
+  const lines = toLineUnits(units.map((count, line) => Math.min(count, unshipped[line]!)))
+  const overshipped = toLineUnits(units.map((count, line) => count - unshipped[line]!))
+  if (lines.length + overshipped.length === 0)
+    return named === undefined && isOpenStatus(order.status)
+      ? {}
+      : { problem: 'a shipment needs at least one unit', path: 'lines' }
+  const isLast = units.every((count, line) => count >= unshipped[line]!)
+  const status = lines.length === 0 ? 'overshipped' : isLast ? 'shipped' : 'partially-shipped'
+  return { status, lines, ...(overshipped.length > 0 && { overshipped }) }
 }
 
 function planCancellation({ shipmentNumber }: OrderChange, order: OrderRecord): Plan | Rejection {
   const shipment = findLive(order, shipmentNumber)
   if ('problem' in shipment) return shipment
+  if (shipment.lines.length === 0)
+    return { shipment: shipment.number, overshipped: [...shipment.overshipped!] }
+  if (!isSale(order.status))
+    return { problem: `an order that is ${order.status} can't become shipment-cancelled` }
   // Shipping closes an order, which completes an erasure.
   if (order.status === 'shipped' && order.contact === undefined)
     return { problem: 'the order has no contact, or it was erased, so it could not ship again' }

@@ -12,6 +12,8 @@ export type Shipment = Tracking & {
   readonly number: number
   readonly at: string
   readonly lines: readonly LineUnits[]
+  /** The further units in it, which were credited or had shipped already. */
+  readonly overshipped?: readonly LineUnits[]
   readonly isCancelled: boolean
 }
 
@@ -20,14 +22,19 @@ export function isShipment({ lines }: HistoryEntry): boolean {
   return lines !== undefined
 }
 
+/** Returns whether a history entry cancels a shipment, and so leaves units to ship again. */
+export function isUnshipping({ status, overshipped }: HistoryEntry): boolean {
+  return status === 'shipment-cancelled' && overshipped === undefined
+}
+
 /** Returns all shipments of an order, oldest first. */
 export function listAllShipments({ history, tracking = {} }: Order): Shipment[] {
-  return history.filter(isShipment).map(({ at, lines = [] }, index) => {
+  return history.filter(isShipment).map(({ at, lines = [], overshipped }, index) => {
     const number = index + 1
     const isCancelled = history.some(
       (entry) => entry.status === 'shipment-cancelled' && entry.shipment === number,
     )
-    return { number, at, lines, isCancelled, ...tracking[number] }
+    return { number, at, lines, ...(overshipped && { overshipped }), isCancelled, ...tracking[number] }
   })
 }
 
@@ -36,9 +43,9 @@ export function listShipments(order: Order): Shipment[] {
   return listAllShipments(order).filter(({ isCancelled }) => !isCancelled)
 }
 
-/** Returns whether an order has a shipment that is not canceled. */
+/** Returns whether units that an order charges for are in a shipment that is not canceled. */
 export function hasShipment(order: Order): boolean {
-  return listShipments(order).length > 0
+  return listShipments(order).some(({ lines }) => lines.length > 0)
 }
 
 /** Sums units by the order's lines. */
@@ -56,9 +63,22 @@ export function countShipped(order: Pick<OrderRecord, 'lines' | 'history'>): num
   )
 }
 
+/** Returns how many units of each line are in shipments although they were not to ship. */
+export function countOvershipped(order: Pick<OrderRecord, 'lines' | 'history'>): number[] {
+  return sumByLine(
+    order,
+    listShipments(order).flatMap(({ overshipped = [] }) => overshipped),
+  )
+}
+
+/** Returns all units in a shipment, with those that were overshipped. */
+export function listContents({ lines, overshipped = [] }: Shipment): LineUnits[] {
+  return [...lines, ...overshipped]
+}
+
 /** Returns when the last of an order's goods left, or null while some have yet to. */
 export function findShippedAt(order: Order): string | null {
-  const last = order.history.findLast(({ status }) => status === 'shipped' || status === 'shipment-cancelled')
+  const last = order.history.findLast((entry) => entry.status === 'shipped' || isUnshipping(entry))
   return last?.status === 'shipped' ? (listShipments(order).at(-1) ?? last).at : null
 }
 

@@ -16,6 +16,7 @@ import { sumGross } from '../quotes/totals.ts'
 import { withHold } from './holds.ts'
 import {
   canReopen,
+  getCashLedger,
   getExpectedLedger,
   getLedger,
   getQuote,
@@ -29,6 +30,7 @@ import {
 } from './ledger.ts'
 import type { OrderChange, Plan, Rejection } from './order-change.ts'
 import { omitPersonalData, type OrderItems, type OrderRecord, type OrderStatus } from './order.ts'
+import { listVoidable } from './references.ts'
 import { checkReturn, planShipment } from './shipment-rules.ts'
 import { hasShipment } from './shipments.ts'
 
@@ -36,11 +38,10 @@ type History = OrderRecord['history']
 type Derived = Pick<OrderRecord, 'status' | 'payment'>
 export type { Rejection }
 
-/**
- * The most changes per order, which stops an API client that is stuck in a loop. A refund of a whole payment is exempt,
- * because it must always be possible.
- */
+/** The most changes per order, which stops an API client that is stuck in a loop. */
 export const changesMax = 100
+/** The limit for what has happened anyway, and for what ends an order. A refund of a whole payment has none. */
+const factsMax = 2 * changesMax
 /** The most that is recorded as paid for an order, in minor units. Even the largest order may be paid twice. */
 const paidMax = 2 * orderTotalMax
 
@@ -182,7 +183,7 @@ function planWholeRefund(order: OrderRecord, ledger: Ledger): Plan {
 export function planRefund(change: OrderChange, order: OrderRecord): Plan | Rejection {
   const ledger = getExpectedLedger(order)
   const { paid, refunded, balance, zeroPayments } = ledger
-  const max = paid - refunded
+  const max = Math.max(0, paid - refunded)
   const isWhole = change.amount === undefined && !namesGoods(change)
   if ((max === 0 && !(isWhole && zeroPayments > 0)) || (change.amount ?? 0) > max)
     return {
@@ -197,9 +198,58 @@ export function planRefund(change: OrderChange, order: OrderRecord): Plan | Reje
   const amount = change.amount ?? due
   if (amount <= 0)
     return { problem: 'no refund is due for these items; credit them without a refund', path: 'lines' }
-  // A refund must not leave a paid order unpaid. Returning a short payment, however, forgives nothing.
-  const goodwill = due < 0 ? 0 : Math.max(0, amount - due)
+  const goodwill = computeGoodwill(amount, due)
   return goodwill === 0 && !namesGoods(change) ? { amount } : { amount, credit: createCredit(goodwill) }
+}
+
+/** A refund must not leave a paid order unpaid. Returning a short payment, however, forgives nothing. */
+function computeGoodwill(refund: number, due: number): number {
+  return due < 0 ? 0 : Math.max(0, refund - due)
+}
+
+/** Plans a refund that a provider has made. It counts in full, even if that is more than the order holds. */
+export function planReportedRefund(amount: number, order: OrderRecord): Plan {
+  const goodwill = computeGoodwill(amount, -getExpectedLedger(order).balance)
+  const request = { quantities: [], shipping: null, amount: goodwill }
+  const credit = computeCredit(getQuote(order), getRemainder(order), request)
+  return credit.total === 0 ? { amount } : { amount, credit }
+}
+
+/** Plans money that a bank has taken back, by default all. Refunds don't limit it, because the bank ignores them. */
+function planChargeback({ amount }: OrderChange, order: OrderRecord): Plan | Rejection {
+  const taken = order.history.map(({ isChargeback, status, amount: part = 0 }) =>
+    isChargeback ? (status === 'refunded' ? part : -part) : 0,
+  )
+  const max = Math.max(0, getCashLedger(order).paid - sum(taken))
+  if (max > 0 && (amount ?? max) <= max)
+    return { status: 'refunded', amount: amount ?? max, isChargeback: true }
+  return { problem: `at most ${max} minor units can be charged back: what was paid`, path: 'amount', max }
+}
+
+function planVoid({ to, reference }: OrderChange, order: OrderRecord): Plan | Rejection {
+  const name = to === 'payment-voided' ? 'paid' : 'refunded'
+  const entry = listVoidable(order).find((one) => one.status === name && one.reference === reference)
+  if (entry === undefined)
+    return { problem: 'staff have recorded no such payment or refund for this order', path: 'reference' }
+  const { amount = 0, isChargeback } = entry
+  if (name === 'refunded') return { status: 'refund-failed', amount, ...omitUndefined({ isChargeback }) }
+  const { paid, refunded } = getCashLedger(order, getExpectedLedger(order))
+  const isKept = amount === 0 ? getLedger(order).zeroPayments > 0 : amount <= paid - refunded
+  return isKept
+    ? { amount }
+    : { problem: 'this payment was refunded; void the refund, or record a chargeback' }
+}
+
+/** Gives up what is owed for an order that is no longer open. Its documents and its tax stay. */
+function planWriteOff(order: OrderRecord): Plan | Rejection {
+  const { balance } = getLedger(order)
+  return balance > 0 ? { amount: balance } : { problem: 'nothing is due for the order' }
+}
+
+function planReopening(order: OrderRecord): Plan | Rejection {
+  const entry = { status: 'reopened', at: '', by: 'admin' } as const
+  const { status } = getLedger({ ...order, history: [...order.history, entry] })
+  return isOpenStatus(status) ? {} : { problem: 'all of the order was credited and refunded' }
 }
 
 function planPayment(change: OrderChange, order: OrderRecord): Plan | Rejection {
@@ -218,16 +268,27 @@ function isWholeRefund(change: OrderChange, order: OrderRecord): boolean {
   return change.amount === undefined ? !namesGoods(change) : change.amount === paid - refunded
 }
 
+function hasRoom(change: OrderChange, order: OrderRecord): boolean {
+  const isFact = ['paid', 'charged-back', 'payment-voided', 'cancelled', 'written-off'].includes(change.to)
+  const max = isFact || change.hasLeft === true ? factsMax : changesMax
+  return order.history.length < max || isWholeRefund(change, order)
+}
+
 /** Returns the amount and credit of a transition, or why it is not allowed. */
 export function planTransition(change: OrderChange, order: OrderRecord): Plan | Rejection {
   const { to, reference } = change
-  const { status, number, history } = order
+  const { status, number } = order
+  const isMoney = number !== null && reference !== undefined
   const isPossible = {
-    paid: number !== null && reference !== undefined,
-    shipped: isSale(status),
-    'shipment-cancelled': isSale(status),
+    paid: isMoney,
+    refunded: isMoney,
+    'charged-back': isMoney,
+    'payment-voided': isMoney,
+    'refund-voided': isMoney,
+    'written-off': number !== null && !isOpenStatus(status),
+    shipped: number !== null,
+    'shipment-cancelled': number !== null,
     cancelled: isOpenStatus(status),
-    refunded: number !== null && reference !== undefined,
     // The units of an order that was refunded as an amount may still come back.
     credited: isSale(status) || (status === 'refunded' && namesGoods(change)),
     reopened: canReopen(order),
@@ -235,11 +296,14 @@ export function planTransition(change: OrderChange, order: OrderRecord): Plan | 
   if (!isPossible) return { problem: `an order that is ${status} can't become ${to}` }
   if (to === 'cancelled' && hasShipment(order))
     return { problem: 'part of the order has shipped; credit the rest, or cancel its shipments first' }
-  if (history.length >= changesMax && !isWholeRefund(change, order))
-    return { problem: `an order has at most ${changesMax} changes` }
+  if (!hasRoom(change, order)) return { problem: `an order has at most ${changesMax} changes` }
+  if (to === 'cancelled') return {}
+  if (to === 'reopened') return planReopening(order)
   if (to === 'shipped' || to === 'shipment-cancelled') return planShipment(change, order)
   if (to === 'paid') return planPayment(change, order)
-  if (to !== 'credited' && to !== 'refunded') return {}
+  if (to === 'charged-back') return planChargeback(change, order)
+  if (to === 'payment-voided' || to === 'refund-voided') return planVoid(change, order)
+  if (to === 'written-off') return planWriteOff(order)
   const plan = to === 'credited' ? planCredit(change, order) : planRefund(change, order)
   return 'problem' in plan || !isReturn(change, order) ? plan : { ...plan, isReturn: true }
 }
@@ -256,6 +320,7 @@ export function isRetryOf(change: OrderChange, order: OrderRecord, index: number
   if (change.to !== 'credited' && !namesGoods(change))
     return change.amount === undefined || change.amount === entry.amount
   const plan = planTransition({ ...change, ignoreHolds: true }, getOrderAtRevision(order, index))
-  const describe = (one: Plan): string => JSON.stringify([one.amount, one.credit, one.lines, one.isReturn])
+  const describe = (one: Plan): string =>
+    JSON.stringify([one.amount, one.credit, one.lines, one.overshipped, one.isReturn])
   return !('problem' in plan) && describe(plan) === describe(entry)
 }

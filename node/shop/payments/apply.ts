@@ -8,12 +8,18 @@ import { omitUndefined } from '../../util/id-schemas.ts'
 import type { OrderId } from '../../util/ids.ts'
 import { appendEntry, applyTransition } from '../orders/apply-change.ts'
 import { orderChanged } from '../orders/apply.ts'
-import { reclaimTransfers } from '../orders/exchanges.ts'
 import { isInReview, toReviewed } from '../orders/holds.ts'
 import { getAmountDue } from '../orders/ledger.ts'
 import type { TransitionBody } from '../orders/order-change.ts'
 import { omitPersonalData, type HistoryEntry, type OrderRecord } from '../orders/order.ts'
-import { getOrderAtRevision, planRefund, planTransition, toErrorData } from '../orders/state-machine.ts'
+import { findByReference } from '../orders/references.ts'
+import {
+  getOrderAtRevision,
+  planRefund,
+  planReportedRefund,
+  planTransition,
+  toErrorData,
+} from '../orders/state-machine.ts'
 import { sum } from '../quotes/rounding.ts'
 import {
   canWithdraw,
@@ -33,11 +39,13 @@ export type RefundsBody = { order: OrderId; payment: string; refunds: RefundRepo
 /** The body of `stripe.refund`. */
 export type RefundRequest = Omit<
   TransitionBody,
-  'to' | 'user' | 'shipment' | 'shipmentNumber' | 'ignoreHolds'
+  'to' | 'user' | 'shipment' | 'shipmentNumber' | 'ignoreHolds' | 'hasLeft' | 'ignoreLimits'
 > & {
   reference: string
 }
 
+const disputedProblem =
+  'the payment is disputed, and the bank may return it; send no money until the dispute is decided'
 /** The most expired and failed sessions that an order keeps. */
 const endedSessionsMax = 5
 
@@ -128,9 +136,8 @@ export function applySession(
   const isProcessing = record.sessions.some(({ status }) => status === 'processing')
   const marked = isProcessing ? { ...order, isPaymentProcessing: true as const } : order
   // Staff may have recorded the payment by hand, under Stripe's id.
-  const isRecorded = order.history.some(
-    ({ status, reference }) => status === 'paid' && reference === session.payment,
-  )
+  const known = findByReference(order, { to: 'paid', reference: session.payment ?? undefined })
+  const isRecorded = known.index >= 0 && !known.isUndone
   if (session.status === 'paid' && !isRecorded)
     appendReport(tables, marked, byStripe('paid', session.amount, session.payment, position.atMs), position)
   else if (isProcessing !== wasProcessing) tables.orders.update(marked, position.index, 'changed')
@@ -174,9 +181,7 @@ function planEntry(order: OrderRecord, refund: Refund, atMs: number): HistoryEnt
   const restock =
     status === 'succeeded' && request !== null ? order.history[request.entry]?.restock : undefined
   if (recorded === 'pending') return { ...entry, wasPending: true, ...omitUndefined({ restock }) }
-  if (status === 'failed') return null
-  const plan = planRefund({ to: 'refunded', amount }, order)
-  return 'problem' in plan ? null : { ...entry, ...plan }
+  return status === 'failed' ? null : { ...entry, ...planReportedRefund(amount, order) }
 }
 
 /** Records the states of a payment's refunds, each change once. Returns whether anything changed. */
@@ -189,9 +194,7 @@ export function applyRefunds(
   if (record === null) return succeeded(false)
   const before = tables.orders.get(body.order)!
   const settle = (refund: Refund): Refund => {
-    // A refund in Stripe's dashboard may be of money that has paid for an exchange.
-    const isNew = refund.recorded === null && refund.status !== 'failed'
-    const order = reclaimTransfers(tables, body.order, isNew ? refund.amount : 0, position)
+    const order = tables.orders.get(body.order)!
     const entry = planEntry(order, refund, position.atMs)
     if (entry === null || refund.status === 'requested') return refund
     appendReport(tables, order, entry, position)
@@ -327,6 +330,8 @@ export function applyRefundRequest(
     return failed('precondition-failed', 'the order has changed since', { status })
   const plan = planTransition({ ...body, to: 'refunded' }, order)
   if ('problem' in plan) return failed('conflict', plan.problem, toErrorData(plan, status))
+  if (record.disputes.some((dispute) => dispute.status === 'open'))
+    return failed('conflict', disputedProblem, { status })
   const added = divideRefund(record, reference, { entry: history.length, total: plan.amount! })
   if (added.length === 0) {
     const problem =

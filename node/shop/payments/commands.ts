@@ -47,7 +47,15 @@ export const recordRefunds = command('stripe.refunds', {
 export const requestRefund = command('stripe.refund', {
   level: 1,
   body: transitionBody
-    .omit({ to: true, user: true, shipment: true, shipmentNumber: true, ignoreHolds: true })
+    .omit({
+      to: true,
+      user: true,
+      shipment: true,
+      shipmentNumber: true,
+      ignoreHolds: true,
+      hasLeft: true,
+      ignoreLimits: true,
+    })
     .extend({ reference: text().min(1).max(referenceLengthMax) }),
   apply: applyRefundRequest,
   ...resultByReference,

@@ -7,7 +7,7 @@ import type { CommandId, OrderId } from '../../util/ids.ts'
 import { LruMap } from '../../util/lru.ts'
 import { overloaded, pause } from '../../util/timing.ts'
 import { withContact } from '../orders/checkout.ts'
-import { getAmountDue, getDeadline, getLedger, sumTransferred } from '../orders/ledger.ts'
+import { getAmountDue, getDeadline, getLedger, sumOffset } from '../orders/ledger.ts'
 import type { OrderChange } from '../orders/order-change.ts'
 import { omitPersonalData, type OrderRecord } from '../orders/order.ts'
 import type { OrderService } from '../orders/orders.ts'
@@ -58,7 +58,9 @@ function readBacklog({ stripe, orders, unmatched }: PaymentRows): Backlog {
       const order = orders.get(id)!
       const { balance, refunding } = getLedger(order)
       const amount = status === 'pending' ? refunding : -balance - refunding
-      return amount > 0 ? [{ order: id, number: order.number!, amount }] : []
+      // The bank may return the money of a disputed payment itself.
+      const isDue = status === 'pending' || !stripe.get(id).disputes.some((one) => one.status === 'open')
+      return amount > 0 && isDue ? [{ order: id, number: order.number!, amount }] : []
     })
   const pendingRefunds = list('pending')
   const refundedSoon = pendingRefunds.filter(
@@ -237,6 +239,8 @@ export class StripeService {
       shipment: _shipment,
       shipmentNumber: _number,
       ignoreHolds: _ignoreHolds,
+      hasLeft: _hasLeft,
+      ignoreLimits: _ignoreLimits,
       reference = '',
       ...fields
     } = change
@@ -248,7 +252,7 @@ export class StripeService {
       current.history.some((entry) => entry.status === status && entry.reference === reference)
     if (has('refunded')) return await this.#orders.change(id, change, command)
     if (!state.record.sessions.some(({ status }) => status === 'paid')) {
-      if (isManual || sumTransferred(current) === 0) return await this.#orders.change(id, change, command)
+      if (isManual || sumOffset(current) <= 0) return await this.#orders.change(id, change, command)
       const problem = `order ${current.exchangeFor?.number} paid for this one; credit or cancel the items here and refund that order, or record a manual refund`
       throw new SoukError('conflict', problem, toErrorData({ problem, path: 'manual' }, current.status))
     }

@@ -1,4 +1,4 @@
-/** The arithmetic of credits. Each belongs to lines, to the shipping, or to nothing. `test/cases/totals.json` states the rules. */
+/** The arithmetic of credits and of later charges. A credit belongs to lines, to the shipping, or to nothing. `test/cases/totals.json` states the rules. */
 
 import { z } from 'zod'
 import { allocate, scale, sum } from './rounding.ts'
@@ -41,6 +41,8 @@ export type CreditRequest = {
   readonly quantities: readonly number[]
   readonly reductions?: readonly number[]
   readonly shipping: number | null
+  /** How `shipping` is divided. By default, like what is left of the shipping. */
+  readonly shippingShares?: readonly number[]
   /** Further money that names nothing. It includes tax. */
   readonly amount: number
   /** The restocking fee. The credit has less if the lines and shipping are worth less. */
@@ -52,8 +54,16 @@ export type CreditRequest = {
 /** For each rate of an order: each of its taxes, and then the net amount. */
 type Amounts = number[][]
 
-function toAmounts(taxes: readonly TaxLine[]): Amounts {
-  return taxes.map(({ net, tax, parts }) => [...(parts?.map((part) => part.tax) ?? [tax]), net])
+/** Returns the amounts at each of an order's rates. A credit lacks the rates that were charged after it. */
+function toAmounts(totals: Totals, taxes: readonly TaxLine[]): Amounts {
+  return totals.taxes.map(({ rate, parts: names }) => {
+    const {
+      net = 0,
+      tax = 0,
+      parts = names?.map(() => ({ tax: 0 })),
+    } = taxes.find((one) => one.rate === rate) ?? {}
+    return [...(parts?.map((part) => part.tax) ?? [tax]), net]
+  })
 }
 
 function toTaxLines({ taxes }: Totals, amounts: Amounts): TaxLine[] {
@@ -91,7 +101,7 @@ export function computeRemainder(totals: Totals, credits: readonly Credit[]): Re
   const quantities = totals.lines.map(({ quantity }) => quantity)
   const values = totals.lines.map(({ amount, discount }) => amount - discount)
   const shipping = totals.shipping.map(({ amount }) => amount)
-  let taxes = toAmounts(totals.taxes)
+  let taxes = toAmounts(totals, totals.taxes)
   let unassigned = subtract(taxes, taxes)
   for (const credit of credits) {
     for (const { line, quantity, amount } of credit.lines) {
@@ -99,8 +109,8 @@ export function computeRemainder(totals: Totals, credits: readonly Credit[]): Re
       values[line]! -= amount
     }
     for (const [index, share] of (credit.shippingShares ?? []).entries()) shipping[index]! -= share
-    taxes = subtract(taxes, toAmounts(credit.taxes))
-    if (credit.unassigned !== undefined) unassigned = add(unassigned, toAmounts(credit.unassigned))
+    taxes = subtract(taxes, toAmounts(totals, credit.taxes))
+    if (credit.unassigned !== undefined) unassigned = add(unassigned, toAmounts(totals, credit.unassigned))
   }
   const isUntouched = shipping.length > 0 && credits.every((credit) => credit.shipping === null)
   return {
@@ -113,24 +123,34 @@ export function computeRemainder(totals: Totals, credits: readonly Credit[]): Re
   }
 }
 
-/** Returns the value of each line once these units have come back. Earlier price reductions are spread evenly over the units. */
+/**
+ * Returns the value of each line once these units have come back. What earlier reductions and charges have changed
+ * of it is spread evenly over the units.
+ */
 export function valueKept(totals: Totals, remainder: Remainder, returned: readonly number[]): number[] {
   return totals.lines.map(({ amount, discount, quantity }, line) => {
     const [units, value] = [remainder.quantities[line]!, remainder.values[line]!]
     const kept = units - (returned[line] ?? 0)
     const price = (count: number): number => scale(amount - discount, count, quantity)
-    return Math.max(0, Math.min(value, price(kept) - scale(Math.max(0, price(units) - value), kept, units)))
+    const reduction = price(units) - value
+    const share = Math.sign(reduction) * scale(Math.abs(reduction), kept, units)
+    return Math.max(0, Math.min(value, price(kept) - share))
   })
 }
 
 /** Computes the taxes of an order whose lines and shipping have these values. */
 function computeAmounts(totals: Totals, values: readonly number[], shipping: readonly number[]): Amounts {
   const taxable = [
-    ...totals.lines.map(({ rate }, line) => ({ rate, amount: values[line]! })),
-    ...totals.shipping.map(({ rate }, index) => ({ rate, amount: shipping[index]! })),
+    // Named taxes are rounded in the sequence of their rates, which later lines must not change.
+    ...totals.taxes.map(({ rate }) => ({ rate, amount: 0 })),
+    ...totals.lines.map(({ rate }, line) => ({ rate, amount: values[line] ?? 0 })),
+    ...totals.shipping.map(({ rate }, index) => ({ rate, amount: shipping[index] ?? 0 })),
   ]
   const names = new Map(totals.taxes.map(({ rate, parts }) => [rate, parts]))
-  return toAmounts(computeTaxes(taxable, totals.pricesIncludeTax, names))
+  const amounts = toAmounts(totals, computeTaxes(taxable, totals.pricesIncludeTax, names))
+  const rounded = amounts[totals.taxes.findIndex(({ rate }) => rate === totals.taxRounding?.rate)]
+  if (rounded !== undefined && rounded.at(-1) !== 0) rounded[0]! += totals.taxRounding!.amount
+  return amounts
 }
 
 /** Takes a fee off `returned`, split over its rates. The fee keeps its share of the tax. */
@@ -154,7 +174,7 @@ function deductFee(returned: Amounts, feeMax: number, pricesIncludeTax: boolean)
 export function computeCredit(totals: Totals, remainder: Remainder, request: CreditRequest): Credit {
   const { quantities, reductions = [], shipping } = request
   const kept = valueKept(totals, remainder, quantities)
-  const shippingShares = allocate(shipping ?? 0, remainder.shipping)
+  const shippingShares = [...(request.shippingShares ?? allocate(shipping ?? 0, remainder.shipping))]
   const after = computeAmounts(
     totals,
     kept.map((value, line) => value - (reductions[line] ?? 0)),
@@ -162,9 +182,10 @@ export function computeCredit(totals: Totals, remainder: Remainder, request: Cre
   )
   const returned = subtract(computeAmounts(totals, remainder.values, remainder.shipping), after)
   const { fee, rest: itemized } = deductFee(returned, request.fee ?? 0, totals.pricesIncludeTax)
-  const earlier = request.alreadyCredited === true && takeLike(toAmounts(remainder.unassigned), itemized)
+  const earlier =
+    request.alreadyCredited === true && takeLike(toAmounts(totals, remainder.unassigned), itemized)
   const wanted = earlier ? subtract(itemized, earlier) : itemized
-  const amounts = takeLike(toAmounts(remainder.taxes), wanted, request.amount)
+  const amounts = takeLike(toAmounts(totals, remainder.taxes), wanted, request.amount)
   const unassigned = subtract(amounts, itemized)
   const lines = kept.flatMap((value, line) =>
     [
@@ -186,4 +207,81 @@ export function computeCredit(totals: Totals, remainder: Remainder, request: Cre
 /** Returns the request that credits all that remains, including the fees that were kept. */
 export function requestAll({ quantities, shipping, hasShipping, taxes }: Remainder): CreditRequest {
   return { quantities, shipping: hasShipping ? sum(shipping) : null, amount: sumGross(taxes) }
+}
+
+/** What to add to an order. */
+export type Charge = {
+  /** `line` is the index of the line that grows, or the number of lines so far for a new one. */
+  readonly lines: readonly (Totals['lines'][number] & { readonly line: number })[]
+  readonly shipping: Totals['shipping']
+  /** Has the named taxes of the rates that are new to the order. */
+  readonly taxes: readonly TaxLine[]
+}
+
+/** Returns totals with other lines, shipping and taxes, and the sums of those. */
+function withSums(totals: Totals, parts: Pick<Totals, 'lines' | 'shipping' | 'taxes'>): Totals {
+  const subtotal = sum(parts.lines.map(({ amount }) => amount))
+  const discount = sum(parts.lines.map((line) => line.discount))
+  return { ...totals, ...parts, subtotal, discount, total: sumGross(parts.taxes) }
+}
+
+/**
+ * Adds a charge to an order that has these credits. Like that of a credit, its tax is the difference between what
+ * is kept before and after it, so a charge and a credit of the same value cancel exactly.
+ */
+export function addCharge(totals: Totals, credits: readonly Credit[], charge: Charge): Totals {
+  const lines = [...totals.lines]
+  for (const { line, ...added } of charge.lines) {
+    const { quantity = 0, amount = 0, discount = 0 } = lines[line] ?? {}
+    lines[line] = {
+      quantity: quantity + added.quantity,
+      amount: amount + added.amount,
+      discount: discount + added.discount,
+      rate: added.rate,
+    }
+  }
+  const shipping = [...totals.shipping, ...charge.shipping]
+  const rates = new Set([...totals.taxes, ...lines, ...shipping].map(({ rate }) => rate))
+  const named = [...totals.taxes, ...charge.taxes]
+  const taxes = [...rates].map((rate) => named.find((one) => one.rate === rate) ?? { rate, net: 0, tax: 0 })
+  const grown = { ...totals, lines, shipping, taxes }
+  const [before, after] = [totals, grown].map((one) => {
+    const kept = computeRemainder(one, credits)
+    return computeAmounts(grown, kept.values, kept.shipping)
+  })
+  const amounts = add(toAmounts(grown, totals.taxes), subtract(after!, before!))
+  return withSums(totals, { lines, shipping, taxes: toTaxLines(grown, amounts) })
+}
+
+/** Returns the totals of an order that has only these lines and this shipping, which nothing was credited of. */
+export function restate(totals: Totals, { lines, shipping }: Pick<Totals, 'lines' | 'shipping'>): Totals {
+  const taxes = totals.taxes.filter(({ rate }) => [...lines, ...shipping].some((one) => one.rate === rate))
+  const kept = { ...totals, lines, shipping, taxes }
+  const values = lines.map(({ amount, discount }) => amount - discount)
+  const amounts = computeAmounts(
+    kept,
+    values,
+    shipping.map(({ amount }) => amount),
+  )
+  return withSums(totals, { lines, shipping, taxes: toTaxLines(kept, amounts) })
+}
+
+/** Returns the totals of an exchange, with the tax of `credit` if its lines have the same net value at each rate. */
+export function roundLike(totals: Totals, { taxes, unassigned = [] }: Credit): Totals {
+  const returned = subtract(
+    toAmounts({ ...totals, taxes }, taxes),
+    toAmounts({ ...totals, taxes }, unassigned),
+  )
+  const goods = restate(totals, { lines: totals.lines, shipping: [] }).taxes
+  const describe = (nets: readonly { rate: string; net: number }[]): string =>
+    nets
+      .flatMap(({ rate, net }) => (net === 0 ? [] : `${net} at ${rate}`))
+      .sort()
+      .join()
+  const isEven =
+    describe(goods) === describe(taxes.map(({ rate }, at) => ({ rate, net: returned[at]!.at(-1)! })))
+  const amount = sumAll(returned) - sumGross(goods)
+  if (totals.pricesIncludeTax || !isEven || amount === 0) return totals
+  const { rate } = goods.reduce((one, other) => (other.tax > one.tax ? other : one))
+  return restate({ ...totals, taxRounding: { rate, amount } }, totals)
 }

@@ -6,21 +6,22 @@ import { formatInstant, type ApplyOutcome } from '../../core/log/outcome.ts'
 import { command, failed, succeeded } from '../../core/module.ts'
 import { omitUndefined, orderIdSchema, text } from '../../util/id-schemas.ts'
 import { createGuestId, type LogIndex, type OrderId } from '../../util/ids.ts'
-import { appendEntry, completeIfReady, update } from '../orders/apply-change.ts'
+import { completeIfReady, settleExchanges, storeChange, update } from '../orders/apply-change.ts'
 import { insert, orderChanged, toCustomer } from '../orders/apply.ts'
 import { resultByReference } from '../orders/commands.ts'
-import { planFulfillment } from '../orders/fulfillment.ts'
+import { planOffsets } from '../orders/exchanges.ts'
+import { hasHold, withHold } from '../orders/holds.ts'
 import { listDocuments } from '../orders/invoicing.ts'
-import { getExpectedLedger, isOpenStatus } from '../orders/ledger.ts'
+import { isOpenStatus } from '../orders/ledger.ts'
 import { transitionBody } from '../orders/order-change.ts'
 import { omitPersonalData, type OrderItems, type OrderRecord } from '../orders/order.ts'
 import type { OrderRows } from '../orders/orders-table.ts'
 import { reissueInvoice } from '../orders/reissue.ts'
 import { restartDeadline } from '../orders/reopening.ts'
 import { getOrderAtRevision, toErrorData, withHistory, withItems } from '../orders/state-machine.ts'
-import { hasRates } from '../quotes/checkout-settings.ts'
 import { draftSchema, type Draft } from './draft.ts'
-import { planDraft, type DraftPlan, type Subject } from './plan.ts'
+import { planDraft, type DraftPlan } from './plan.ts'
+import { toStoredItems, type Subject } from './pricing.ts'
 import { findRequestProblem } from './problems.ts'
 
 /** `hash` identifies the request, so that a retry finds what its first attempt has done. */
@@ -54,36 +55,16 @@ function applyDraft(
   const plan = planDraft(tables, subject, formatInstant(atMs))
   if (plan.rejection !== null)
     return failed('conflict', plan.rejection.problem, toErrorData(plan.rejection, status))
-  if ((draft.total ?? plan.quote.total) !== plan.quote.total)
+  if ((draft.total ?? plan.items.total) !== plan.items.total)
     return failed('total-changed', 'the total has changed')
   return apply(subject, plan)
-}
-
-/** Returns the items of a plan. Call it before they take their stock. Units that the edited order has stay on backorder as they were. */
-function toItems(tables: OrderRows, { lines, quote, origins }: DraftPlan, edited?: OrderRecord): OrderItems {
-  const olds = origins.map((origin) => edited?.lines[origin])
-  const added = lines.map((line, index) => {
-    return { ...line, quantity: Math.max(0, line.quantity - (olds[index]?.quantity ?? 0)) }
-  })
-  const planned = planFulfillment(tables, added)
-  const isPlain = !hasRates(tables.pricing.settings().value) && !quote.discountCode && !quote.shippingMethod
-  return {
-    ...planned,
-    lines: planned.lines.map(({ backordered: late = 0, ...line }, index) => {
-      const [{ quantity }, old] = [lines[index]!, olds[index]]
-      const backordered = late + (old?.backordered ?? 0) - Math.max(0, (old?.quantity ?? 0) - quantity)
-      return { ...line, quantity, ...(backordered > 0 && { backordered }) }
-    }),
-    total: quote.total,
-    ...(!isPlain && { quote }),
-  }
 }
 
 /** Moves the stock of a plan, and counts its code instead of the one that the order has had. */
 function reserve(tables: OrderRows, order: OrderRecord, plan: DraftPlan, index: LogIndex): void {
   const { stock, discounts } = tables
   for (const [variant, units] of plan.units) if (units !== 0) stock.add(variant, -units, index)
-  const [held, code] = [order.quote?.discountCode, plan.quote.discountCode]
+  const [held, code] = [order.quote?.discountCode, plan.items.quote.discountCode]
   if (held?.id === code?.id) return
   if (held) discounts.release(held, order.id)
   if (code === null) return
@@ -96,12 +77,14 @@ function reserve(tables: OrderRows, order: OrderRecord, plan: DraftPlan, index: 
   discounts.confirm(order.id)
 }
 
-/** Returns the metadata of a draft's lines, or undefined if none has any. */
-function toLineMetadata({ draft, base }: Subject, { origins }: DraftPlan): OrderRecord['lineMetadata'] {
-  const list = draft.lines.map(({ variant, metadata }, index) => {
+/** Returns the metadata of the order's lines from now on, or undefined if none has any. */
+function toLineMetadata({ draft, base }: Subject, plan: DraftPlan): OrderRecord['lineMetadata'] {
+  const { items, moves, targets, keepsLines } = plan
+  const list = items.lines.map((_line, index) => (keepsLines && base!.lineMetadata?.[index]) || null)
+  for (const [index, { variant, metadata }] of draft.lines.entries()) {
     const returned = draft.exchange?.lines?.find(({ line }) => base?.lines[line]?.variant === variant)
-    return metadata ?? base?.lineMetadata?.[returned?.line ?? origins[index]!] ?? null
-  })
+    list[targets[index]!] = metadata ?? base?.lineMetadata?.[returned?.line ?? moves[index]!.origin] ?? null
+  }
   return list.some(Boolean) ? list : undefined
 }
 
@@ -139,21 +122,31 @@ function toNewOrder(
   }
 }
 
-/** Credits the returned items, and returns the exchange with as much of their money as it needs. */
+/** Credits the returned items, and returns the exchange with its offset. A withdrawal holds it like the first order. */
 function payByReturn(
   tables: OrderRows,
-  order: OrderRecord,
+  placed: OrderRecord,
   { draft, base }: Subject,
   { credit }: DraftPlan,
   position: EntryPosition,
 ): OrderRecord {
-  const amount = Math.min(order.total, credit!.total - getExpectedLedger(base!).balance)
+  const first = base!
+  const order = withHold(placed, 'withdrawn', hasHold(first, 'withdrawn'))
   const { status: _status, ...entry } = order.history.at(-1)!
+  const isReturn = isOpenStatus(first.status) || undefined
   const exchange = { order: order.id, number: order.number! }
-  const money = amount > 0 ? ({ status: 'refunded', amount } as const) : ({ status: 'credited' } as const)
-  const isReturn = isOpenStatus(base!.status) || undefined
-  const goods = { credit, ...omitUndefined({ restock: draft.exchange!.restock, isReturn }) }
-  appendEntry(tables, base!, { ...entry, ...money, ...goods, exchange }, position)
+  const goods = {
+    ...entry,
+    credit,
+    ...omitUndefined({ restock: draft.exchange!.restock, isReturn }),
+    exchange,
+  }
+  const credited = withHistory(first, [...first.history, { ...goods, status: 'credited' }])
+  const read = (id: OrderId): OrderRecord =>
+    [order, credited].find((one) => one.id === id) ?? tables.orders.get(id)!
+  const amount = planOffsets(read, credited).find((change) => change.exchange === order.id)?.amount ?? 0
+  const offset = withHistory(first, [...first.history, { ...goods, status: 'refunded', amount }])
+  storeChange(tables, first, amount > 0 ? offset : credited, position)
   if (amount <= 0) return order
   return withHistory(order, [
     ...order.history,
@@ -173,7 +166,7 @@ export const createOrder = command('order.create', {
     const draft = { ...body.draft, edit: undefined }
     return applyDraft(tables, loadSubject(tables, draft, body.id), position, (subject, plan) => {
       const items = {
-        ...toItems(tables, plan),
+        ...toStoredItems(tables, plan.items),
         ...omitUndefined({ lineMetadata: toLineMetadata(subject, plan) }),
       }
       const placed = toNewOrder(tables, body, subject, items, position.atMs)
@@ -182,8 +175,9 @@ export const createOrder = command('order.create', {
       // The confirmation must not ask for money that the return has paid.
       insert(tables, order, position.index, [])
       reserve(tables, { ...order, quote: undefined }, plan, position.index)
-      if (settled === placed) completeIfReady(tables, order, position)
-      else update(tables, placed, order, position)
+      if (order.history.length > placed.history.length) storeChange(tables, placed, order, position)
+      else completeIfReady(tables, order, position)
+      settleExchanges(tables, order, position)
       const stored = tables.orders.get(order.id)!
       return succeeded(omitPersonalData(stored), orderChanged(stored))
     })
@@ -195,19 +189,16 @@ function pickItems({ lines, requiresShipping, total, quote }: OrderRecord): Orde
   return { lines, total, ...omitUndefined({ requiresShipping, quote }) }
 }
 
-function isUnchanged(
-  before: OrderRecord,
-  { lines, quote, units }: DraftPlan,
-  lineMetadata: OrderRecord['lineMetadata'],
-): boolean {
-  const describe = (items: Pick<OrderRecord, 'lines' | 'total' | 'quote' | 'lineMetadata'>): string =>
+function hasOtherItems(before: OrderRecord, items: OrderItems): boolean {
+  const describe = ({ lines, total, quote }: OrderItems): string =>
     JSON.stringify([
-      items.lines.map(({ variant, quantity, unitPrice }) => [variant, quantity, unitPrice]),
-      [items.total, items.quote?.discountCode?.id, items.quote?.shippingMethod?.name, items.lineMetadata],
+      lines.map(({ variant, quantity, unitPrice }) => [variant, quantity, unitPrice]),
+      [total, quote?.discountCode?.id, quote?.shippingMethod?.name],
     ])
-  const isStockSame = units.values().every((count) => count === 0)
-  return isStockSame && describe(before) === describe({ lines, total: quote.total, quote, lineMetadata })
+  return describe(before) !== describe(items)
 }
+
+const packedProblem = 'the order is being packed; make sure that its parcel has not left, and confirm that'
 
 function applyEdit(
   tables: OrderRows,
@@ -216,31 +207,46 @@ function applyEdit(
   plan: DraftPlan,
   position: EntryPosition,
 ): Outcome {
-  const [before, lineMetadata] = [subject.base!, toLineMetadata(subject, plan)]
-  if (isUnchanged(before, plan, lineMetadata)) return succeeded(omitPersonalData(before))
+  const [before, lineMetadata, { credit }] = [subject.base!, toLineMetadata(subject, plan), plan]
+  const isRestated = hasOtherItems(before, plan.items)
+  if (
+    !isRestated &&
+    credit === undefined &&
+    JSON.stringify(lineMetadata) === JSON.stringify(before.lineMetadata)
+  )
+    return succeeded(omitPersonalData(before))
+  if (before.packedAt !== undefined && draft.ignorePacking !== true)
+    return failed(
+      'conflict',
+      packedProblem,
+      toErrorData({ problem: packedProblem, path: 'ignorePacking' }, before.status),
+    )
   const entry = { status: 'edited', at: formatInstant(position.atMs), by: 'admin', reference } as const
+  const keepsLines = plan.keepsLines || undefined
   const history = [
     ...before.history,
-    { ...entry, ...omitUndefined({ name, credit: plan.credit }), previous: pickItems(before) },
+    { ...entry, ...omitUndefined({ name, credit, keepsLines }), previous: pickItems(before) },
   ]
   const {
     payBy,
+    confirmBy,
     paymentMethod = draft.paymentMethod,
     ...rest
-  } = withItems(before, toItems(tables, plan, before))
+  } = withItems(before, toStoredItems(tables, plan.items))
   const terms = rest.total === 0 ? {} : omitUndefined({ payBy, paymentMethod })
   const edited = withHistory({ ...rest, ...terms, lineMetadata }, history)
   tables.orders.setMetadata(edited)
   reserve(tables, before, plan, position.index)
   // Staff have decided what the order takes, so it no longer counts toward its client's limits.
   tables.unpaid.delete(before.id)
-  if (edited.total === 0) tables.deadlines.delete(before.id)
-  const after = listDocuments(tables, before).length > 0 ? reissueInvoice(tables, edited, position) : edited
+  if (edited.total === 0 || confirmBy !== undefined) tables.deadlines.delete(before.id)
+  const isInvoiced = listDocuments(tables, before).length > 0
+  const after = isInvoiced && isRestated ? reissueInvoice(tables, edited, position) : edited
   // `reserve` has moved the stock, so only the status may differ.
   return update(tables, { ...after, status: before.status }, after, position)
 }
 
-/** Replaces the items of an order that has not shipped, and its invoice. It is idempotent per `hash`, forever. */
+/** Changes the items of an order that have not shipped, and its documents. It is idempotent per `hash`, forever. */
 export const editOrder = command('order.edit', {
   level: 1,
   body: editBody,

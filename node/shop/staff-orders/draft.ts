@@ -25,7 +25,7 @@ export const draftSchema = z.object({
       z.object({
         variant: variantIdSchema,
         quantity: z.int().min(1).max(lineQuantityMax),
-        /** By default that of the edited order's line, or else the catalog's. */
+        /** By default that of the edited order's line, or of the units that it replaces evenly, or else the catalog's. */
         unitPrice: priceAmountSchema.optional(),
         /** By default that of the edited line, or of a returned one with the variant. */
         metadata: metadataSchema.optional(),
@@ -44,6 +44,8 @@ export const draftSchema = z.object({
   ...orderDetailsSchema.shape,
   /** The order whose items these replace. */
   edit: baseSchema.optional(),
+  /** Edits an order although it is being packed. */
+  ignorePacking: z.boolean().optional(),
   /** The order of which `lines` come back for these items. */
   exchange: baseSchema.extend(transitionBody.pick({ lines: true, restock: true }).shape).optional(),
   /** Precondition: the total that staff saw. */
@@ -57,7 +59,7 @@ export const previewSchema = z.object({
   lines: itemsSchema.shape.lines,
   quote: quoteSchema,
   shippingOptions: z.array(shippingOptionSchema),
-  /** Of an exchange: the value of the returned items. Of an edit: the earlier goodwill, which stays. */
+  /** Of an exchange: the value of the returned items. Of an edit: all credits of the order from then on. */
   credited: z.int(),
   /** What the customer then owes in all. Below 0, the shop owes it. */
   balance: z.int(),

@@ -2,85 +2,71 @@
 
 import type { VariantId } from '../../util/ids.ts'
 import { orderTotalMax } from '../../util/money.ts'
-import { fullTitle } from '../catalog/product.ts'
+import { orderLinesMax } from '../carts/cart.ts'
 import { checkConditions, type AppliedDiscount, type DiscountRefusal } from '../discounts/discount.ts'
-import { isErased, toCustomer, withQuotedPrices } from '../orders/apply.ts'
+import { isErased, toCustomer } from '../orders/apply.ts'
+import { listRelated, relatedOrdersMax } from '../orders/exchanges.ts'
 import { listDocuments } from '../orders/invoicing.ts'
-import { countReturned, getExpectedLedger, getQuote, getRemainder } from '../orders/ledger.ts'
+import { countReturnable, getExpectedLedger, getRemainder } from '../orders/ledger.ts'
 import type { OrderRecord } from '../orders/order.ts'
 import type { OrderRows } from '../orders/orders-table.ts'
 import { findReissueProblem } from '../orders/reissue.ts'
 import { planTransition, type Rejection } from '../orders/state-machine.ts'
-import { computeCredit, computeRemainder, type Credit } from '../quotes/credits.ts'
-import type { PricedLine } from '../quotes/pricing-table.ts'
-import type { QuoteResult } from '../quotes/quote.ts'
+import { roundLike } from '../quotes/credits.ts'
 import { sum } from '../quotes/rounding.ts'
 import { canSell } from '../stock/stock.ts'
 import type { Draft, Preview } from './draft.ts'
+import { getEdited, priceDraft, type PricedDraft, type Subject } from './pricing.ts'
 import { findEditProblem, findExchangeProblem } from './problems.ts'
 
-/** A draft, with the order that it edits or exchanges, and its customer. */
-export type Subject = Pick<OrderRecord, 'user' | 'contact'> & {
-  readonly draft: Draft
-  readonly base: OrderRecord | null
-}
-
-/** A preview, with what the state machine needs to apply it. */
-export type DraftPlan = Omit<Preview, 'rejection'> & {
-  readonly rejection: Rejection | null
-  /** For each line, the index of the edited order's line that it continues, or -1. */
-  readonly origins: readonly number[]
-  /** The units of each variant to take from stock. Below 0, they go back. */
-  readonly units: ReadonlyMap<VariantId, number>
-  /** Of an exchange: the credit for the returned items. Of an edit: the goodwill that stays. */
-  readonly credit: Credit | undefined
-}
+/** A priced draft, with what the state machine needs to apply it. Of an exchange, `credit` is for the returned items. */
+export type DraftPlan = PricedDraft &
+  Pick<Preview, 'credited' | 'balance'> & {
+    readonly rejection: Rejection | null
+    /** The units of each variant to take from stock. Below 0, they go back. */
+    readonly units: ReadonlyMap<VariantId, number>
+  }
 
 const tooLarge = { problem: `the total of an order is at most ${orderTotalMax} minor units`, path: 'lines' }
-
-const getEdited = ({ draft, base }: Subject): OrderRecord | null => (draft.edit === undefined ? null : base)
 
 function checkBase(tables: OrderRows, subject: Subject): Rejection | null {
   const { base } = subject
   if (base === null) return null
   const [invoice] = listDocuments(tables, base)
+  const isFull = (): boolean => listRelated((id) => tables.orders.get(id)!, base).length >= relatedOrdersMax
   const problem =
     base.erasure !== undefined || isErased(tables, base.user)
       ? 'the customer was erased'
       : getEdited(subject) === null
-        ? findExchangeProblem(base)
+        ? (findExchangeProblem(base) ??
+          (isFull() ? `an order has at most ${relatedOrdersMax - 1} exchanges` : null))
         : (findEditProblem(base) ??
           (invoice === undefined ? null : findReissueProblem(tables, base, invoice)))
   return problem === null ? null : { problem }
 }
 
-/** Returns the index of the edited order's line that each line continues, or -1. */
-function findOrigins({ lines }: Draft, edited: OrderRecord | null): number[] {
-  const used = new Set(lines.map(({ line }) => line))
-  return lines.map(({ variant, line }) => {
-    const origin =
-      line ?? edited?.lines.findIndex((old, index) => old.variant === variant && !used.has(index))
-    used.add(origin)
-    return origin ?? -1
-  })
+/** Returns why a draft's lines don't fit the order that it edits, or null. */
+function checkOrigins(order: OrderRecord, { lines }: Draft, { going, items }: PricedDraft): Rejection | null {
+  for (const [index, { variant, line }] of lines.entries()) {
+    const isTwice = lines.findIndex((other) => other.line === line) < index
+    if (line !== undefined && (order.lines[line]?.variant !== variant || isTwice))
+      return { problem: `line ${line} has another variant, or is named twice`, path: `lines.${index}.line` }
+  }
+  const kept = getRemainder(order).quantities
+  for (const [line, shipped] of countReturnable(order).entries())
+    if (kept[line]! - going[line]! < shipped) {
+      const problem = `${shipped} × ${order.lines[line]!.title} has shipped; keep it here, and exchange or refund it`
+      return { problem, path: 'lines' }
+    }
+  const isFull = items.lines.length > orderLinesMax
+  return isFull ? { problem: `an order has at most ${orderLinesMax} lines`, path: 'lines' } : null
 }
 
-function checkLines(
-  tables: OrderRows,
-  subject: Subject,
-  plan: Pick<DraftPlan, 'lines' | 'origins' | 'units'>,
-) {
-  const { lines, origins, units } = plan
+function checkLines(tables: OrderRows, { lines, moves }: PricedDraft, units: DraftPlan['units']) {
   if (lines.length === 0) return { problem: 'an order needs at least one item', path: 'lines' }
   for (const [index, { variant, title }] of lines.entries()) {
-    const [path, origin, needed] = [`lines.${index}`, origins[index]!, units.get(variant)!]
-    if (
-      origin >= 0 &&
-      (getEdited(subject)?.lines[origin]?.variant !== variant || origins.indexOf(origin) < index)
-    )
-      return { problem: `line ${origin} has another variant, or is named twice`, path: `${path}.line` }
-    // Its tax class and its weight are unknown.
-    if (tables.variants.get(variant) === null)
+    const [path, needed] = [`lines.${index}`, units.get(variant)!]
+    if ((needed > 0 || moves[index]!.origin < 0) && tables.variants.get(variant) === null)
       return { problem: `${title} is not in the catalog`, path: `${path}.variant` }
     const level = tables.stock.get(variant)
     if (needed > 0 && !canSell(level, needed)) {
@@ -94,6 +80,10 @@ function checkLines(
   return null
 }
 
+function sumPrices({ lines }: PricedDraft): number {
+  return sum(lines.map(({ unitPrice, quantity }) => unitPrice * quantity))
+}
+
 const refusalMessages: Record<DiscountRefusal['reason'], string> = {
   unknown: 'there is no such discount code',
   'not-started': 'the code is not valid yet',
@@ -104,24 +94,20 @@ const refusalMessages: Record<DiscountRefusal['reason'], string> = {
   'email-required': 'the code needs the email address of the customer',
 }
 
-/** Returns the discount of a draft. A code that the edited order holds needs only its minimum subtotal. */
+/** Returns the discount of a draft. A code that the edited order holds stays as it was agreed. */
 function findDiscount(
   tables: OrderRows,
   subject: Subject,
-  subtotal: number,
   at: string,
 ): AppliedDiscount | DiscountRefusal | undefined {
   const { discounts } = tables
   const held = getEdited(subject)?.quote?.discountCode
   const { discountCode: code = held?.code ?? null } = subject.draft
   if (code === null) return undefined
+  if (code === held?.code) return held
   const discount = discounts.get(code)
-  if (code === held?.code)
-    return discount?.id === held.id && subtotal < (discount.subtotalMin ?? 0)
-      ? { reason: 'below-minimum' }
-      : held
   if (discount === null) return { reason: 'unknown' }
-  const refusal = checkConditions(discount, subtotal, at)
+  const refusal = checkConditions(discount, sumPrices(priceDraft(tables, subject, undefined)), at)
   if (refusal !== null || !discount.isOncePerCustomer) return refusal ?? discount
   const customer = toCustomer(tables, subject)
   if (customer.email === undefined) return { reason: 'email-required' }
@@ -129,65 +115,43 @@ function findDiscount(
   return isUsed ? { reason: 'already-used' } : discount
 }
 
-/** Prices lines with the draft's shipping. A price for which no method has a name is a `shippingProblem`. */
-function priceDraft(
-  { pricing }: OrderRows,
-  subject: Subject,
-  lines: readonly PricedLine[],
-  discount: AppliedDiscount | undefined,
-): QuoteResult {
-  const { draft, base, contact: destination } = subject
-  const placed = base?.quote?.shippingMethod ?? undefined
-  const { shippingMethod = placed?.name } = draft
-  const choices = { destination, discount, shippingMethod }
-  const rated = pricing.quote(lines, choices)
-  const isKept = base !== null && placed !== undefined && placed.name === shippingMethod
-  const price = draft.shippingPrice ?? (draft.exchange ? 0 : isKept ? sum(getRemainder(base).shipping) : null)
-  if (price === null) return rated
-  const own = shippingMethod === undefined ? null : { name: shippingMethod, deliveryDays: null }
-  const method = isKept ? placed : (rated.shippingProblem === null && rated.quote.shippingMethod) || own
-  if (method === null) return price === 0 ? rated : { ...rated, shippingProblem: 'no-rate' }
-  return pricing.quote(lines, { ...choices, ownShipping: { ...method, price } })
-}
+type Settlement = Omit<DraftPlan, 'units'>
 
-/** Returns what an order's credits have taken off besides whole units and shipping, with tax. */
-function sumGoodwill(order: OrderRecord): number {
-  const quote = getQuote(order)
-  const whole = computeRemainder(quote, [])
-  const shipping = sum(whole.shipping) - sum(getRemainder(order).shipping)
-  const goods = computeCredit(quote, whole, { quantities: countReturned(order), shipping, amount: 0 })
-  return Math.max(0, getExpectedLedger(order).credited - goods.total)
-}
-
-type Settlement = Pick<DraftPlan, 'credit' | 'balance' | 'rejection'>
-
-function settleEdit(order: OrderRecord, { quote }: QuoteResult): Settlement {
-  const { paid, refunded } = getExpectedLedger(order)
-  const amount = sumGoodwill(order)
-  const request = { quantities: [], shipping: null, amount }
+function settleEdit(order: OrderRecord, priced: PricedDraft): Settlement {
+  const { paid, refunded, credited: earlier } = getExpectedLedger(order)
+  const credited = earlier + (priced.credit?.total ?? 0)
+  const owed = priced.items.total - credited
   // The ledger ends an order of which nothing is owed and everything is refunded.
-  const isEmptied = quote.total <= amount && (amount > 0 || paid > refunded)
-  return {
-    credit: amount === 0 ? undefined : computeCredit(quote, computeRemainder(quote, []), request),
-    balance: quote.total - amount - paid + refunded,
-    rejection: isEmptied ? { problem: 'an order with a payment or a credit can’t become free' } : null,
-  }
+  const isEmptied = owed === 0 && (credited > 0 || paid > refunded)
+  const rejection = isEmptied ? { problem: 'an order with a payment or a credit can’t become free' } : null
+  return { ...priced, credited, balance: owed - paid + refunded, rejection }
 }
 
-function settleExchange(order: OrderRecord, { exchange }: Draft, { quote }: QuoteResult): Settlement {
+function settleExchange(order: OrderRecord, { exchange }: Draft, priced: PricedDraft): Settlement {
   const { lines = [] } = exchange!
   const plan = lines.some(({ quantity }) => quantity > 0)
     ? planTransition({ to: 'credited', lines, isReturn: true }, order)
     : { problem: 'select the items that come back', path: 'lines' }
-  const owed = quote.total + getExpectedLedger(order).balance
-  if (!('problem' in plan))
-    return { credit: plan.credit, balance: owed - plan.credit!.total, rejection: null }
-  const path = plan.path?.replace(/^lines/, 'returns') ?? 'returns'
-  return { credit: undefined, balance: owed, rejection: { ...plan, path } }
+  const { balance } = getExpectedLedger(order)
+  if ('problem' in plan) {
+    const rejection = { ...plan, path: plan.path?.replace(/^lines/, 'returns') ?? 'returns' }
+    return { ...priced, credited: 0, balance: balance + priced.items.total, rejection }
+  }
+  const credit = plan.credit!
+  const quote = { ...priced.items.quote, ...roundLike(priced.items.quote, credit) }
+  const items = { ...priced.items, quote, total: quote.total }
+  return {
+    ...priced,
+    items,
+    credit,
+    credited: credit.total,
+    balance: balance + quote.total - credit.total,
+    rejection: null,
+  }
 }
 
 /** Returns the units of each variant that lines need beyond those that the edited order has. */
-function countUnits(lines: readonly PricedLine[], edited: OrderRecord | null): Map<VariantId, number> {
+function countUnits({ lines }: Draft, edited: OrderRecord | null): Map<VariantId, number> {
   const kept = edited === null ? [] : getRemainder(edited).quantities
   const released = edited?.lines.map(({ variant }, line) => ({ variant, quantity: -kept[line]! })) ?? []
   const units = new Map<VariantId, number>()
@@ -200,55 +164,24 @@ function countUnits(lines: readonly PricedLine[], edited: OrderRecord | null): M
 export function planDraft(tables: OrderRows, subject: Subject, at: string): DraftPlan {
   const { draft, base } = subject
   const edited = getEdited(subject)
-  const origins = findOrigins(draft, edited)
-  const priced = draft.lines.map(({ variant, quantity, unitPrice: own }, index) => {
-    const [old, info] = [edited?.lines[origins[index]!], tables.variants.get(variant)]
-    const names = old ?? { sku: info?.sku ?? null, title: info === null ? variant : fullTitle(info) }
-    const agreed = own ?? old?.unitPrice
-    const line = {
-      variant,
-      sku: names.sku,
-      title: names.title,
-      quantity,
-      unitPrice: agreed ?? info?.price ?? 0,
-    }
-    return { ...line, isPriceFinal: agreed !== undefined }
-  })
-  const subtotal = sum(priced.map((line) => line.unitPrice * line.quantity))
-  const found = findDiscount(tables, subject, subtotal, at)
+  const found = findDiscount(tables, subject, at)
   const refusal = found !== undefined && 'reason' in found ? found.reason : null
-  const result = priceDraft(
-    tables,
-    subject,
-    priced,
-    found === undefined || 'reason' in found ? undefined : found,
-  )
-  const { quote, shippingOptions, shippingProblem } = result
-  const lines = withQuotedPrices(
-    priced.map(({ isPriceFinal: _isPriceFinal, ...line }) => line),
-    quote,
-  )
-  const units = countUnits(lines, edited)
-  const { credit, balance, ...settled }: Settlement =
+  const priced = priceDraft(tables, subject, found === undefined || 'reason' in found ? undefined : found)
+  const units = countUnits(draft, edited)
+  const settled: Settlement =
     base === null
-      ? { credit: undefined, balance: quote.total, rejection: null }
+      ? { ...priced, credited: 0, balance: priced.items.total, rejection: null }
       : edited === null
-        ? settleExchange(base, draft, result)
-        : settleEdit(base, result)
+        ? settleExchange(base, draft, priced)
+        : settleEdit(base, priced)
+  const { subtotal, total } = settled.items.quote
   const noRate = 'no shipping rate covers this order; enter a method and a price of your own'
   const rejection =
     checkBase(tables, subject) ??
-    (edited === null ? settled.rejection : null) ??
-    checkLines(tables, subject, { lines, origins, units }) ??
+    (edited === null ? settled.rejection : checkOrigins(edited, draft, priced)) ??
+    checkLines(tables, priced, units) ??
     (refusal && { problem: refusalMessages[refusal], path: 'discountCode' }) ??
-    (shippingProblem && { problem: noRate, path: 'shippingMethod' }) ??
-    (Math.max(subtotal, quote.total) > orderTotalMax ? tooLarge : settled.rejection)
-  const preview = {
-    lines,
-    quote,
-    shippingOptions: [...shippingOptions],
-    credited: credit?.total ?? 0,
-    balance,
-  }
-  return { ...preview, rejection, origins, units, credit }
+    (priced.shippingProblem && { problem: noRate, path: 'shippingMethod' }) ??
+    (Math.max(subtotal, total) > orderTotalMax ? tooLarge : settled.rejection)
+  return { ...settled, rejection, units }
 }

@@ -2,9 +2,8 @@
 
 import { isDelivered } from '../orders/fulfillment.ts'
 import { hasHold, isInReview } from '../orders/holds.ts'
-import { countReturnable, getLedger, getRemainder, isOpenStatus, isSale, isUnpaid } from '../orders/ledger.ts'
+import { countReturnable, getRemainder, isOpenStatus, isSale, isUnpaid } from '../orders/ledger.ts'
 import type { OrderRecord } from '../orders/order.ts'
-import { hasShipment } from '../orders/shipments.ts'
 import { changesMax } from '../orders/state-machine.ts'
 import { sum } from '../quotes/rounding.ts'
 
@@ -17,10 +16,7 @@ const historyLengthMax = 1_000_000
 export function findEditProblem(order: OrderRecord): string | null {
   const { status, history, holds } = order
   if (!isOpenStatus(status)) return `an order that is ${status} can't be edited`
-  if (hasShipment(order)) return 'part of the order has shipped; cancel its shipments first'
-  if (holds !== undefined) return `the order is on hold: ${holds.join(', ')}`
-  if (order.isPaymentProcessing === true || getLedger(order).refunding > 0)
-    return 'a payment or a refund of the order is still in progress'
+  if (isInReview(order) || hasHold(order, 'disputed')) return `the order is on hold: ${holds!.join(', ')}`
   if (history.length >= changesMax) return `an order has at most ${changesMax} changes`
   if (JSON.stringify(history).length > historyLengthMax) return 'the order is too large for another edit'
   const isFull = history.filter((entry) => entry.status === 'edited').length >= editsMax

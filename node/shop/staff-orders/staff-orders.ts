@@ -18,7 +18,11 @@ const previewQuery = query('order-preview', {
 })
 
 /** Hashes a draft in the order of its schema. The default payment method is left out, because it may change between retries. */
-function hashDraft({ paymentMethod: _paymentMethod, ...draft }: Draft): string {
+function hashDraft({
+  paymentMethod: _paymentMethod,
+  ignorePacking: _ignorePacking,
+  ...draft
+}: Draft): string {
   return hash('sha256', JSON.stringify(draftSchema.parse(draft))).slice(0, 32)
 }
 
@@ -32,8 +36,15 @@ export class StaffOrderService {
       const subject = loadSubject(stores.shop, draft)
       if (subject === null) return null
       const plan = planDraft(stores.shop, subject, formatInstant(clusterTime.calendarMs()))
-      const { origins: _origins, units: _units, credit: _credit, ...preview } = plan
-      return preview
+      const { lines, items, shippingOptions, credited, balance, rejection } = plan
+      return {
+        lines,
+        quote: items.quote,
+        shippingOptions: [...shippingOptions],
+        credited,
+        balance,
+        rejection,
+      }
     })
   }
 

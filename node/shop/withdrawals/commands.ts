@@ -4,8 +4,8 @@ import { failed, formatInstant, succeeded } from '../../core/log/outcome.ts'
 import { dayMs, hourMs } from '../../util/durations.ts'
 import { orderIdSchema, text, userIdSchema } from '../../util/id-schemas.ts'
 import type { LogIndex, OrderId } from '../../util/ids.ts'
-import { setHold } from '../orders/apply-change.ts'
 import { isPaidOrShipped } from '../orders/ledger.ts'
+import { updateHold } from '../orders/marks.ts'
 import { findShippedAt } from '../orders/shipments.ts'
 import { statementSchema, withdrawalIdSchema, type Withdrawal } from './withdrawal.ts'
 import type { WithdrawalRow, WithdrawalRows } from './withdrawals-table.ts'
@@ -49,11 +49,11 @@ function limitReceipt(
   return kind === 'full' || isBelow(null, hourMs, hourlyShortReceiptsMax) ? kind : 'none'
 }
 
-/** Holds an order for as long as it has an open withdrawal. */
-function updateHold(rows: WithdrawalRows, order: OrderId | null, index: LogIndex): void {
-  if (order === null) return
-  const { items } = rows.withdrawals.page({ order, status: 'open', limit: 1 })
-  setHold(rows, order, 'withdrawn', items.length > 0, index)
+/** Holds an order and its exchanges for as long as it has an open withdrawal. */
+function holdWithdrawn(rows: WithdrawalRows, id: OrderId | null, index: LogIndex): void {
+  const isWithdrawn = (order: OrderId): boolean =>
+    rows.withdrawals.page({ order, status: 'open', limit: 1 }).items.length > 0
+  if (id !== null) updateHold(rows, id, 'withdrawn', isWithdrawn, index)
 }
 
 /** Records a withdrawal once per id, and returns the time of receipt. It never fails. */
@@ -92,7 +92,7 @@ export const receiveWithdrawal = command('withdrawal.receive', {
       receipt: limitReceipt(rows, isVerified ? 'full' : 'short', emailKey, receivedAtMs),
       resolvedAtMs: null,
     })
-    updateHold(rows, link.order, index)
+    holdWithdrawn(rows, link.order, index)
     return succeeded({ receivedAt: formatInstant(receivedAtMs) })
   },
 })
@@ -118,7 +118,7 @@ export const updateWithdrawal = command('withdrawal.update', {
       after = { ...after, resolvedAtMs: isResolved ? Math.floor(atMs) : null }
     if (after !== before) rows.withdrawals.update(after)
     // Members page through changed orders by log index, and may skip one of two. A hold changes no cart, so that is harmless.
-    for (const linked of new Set([before.order, after.order])) updateHold(rows, linked, index)
+    for (const linked of new Set([before.order, after.order])) holdWithdrawn(rows, linked, index)
     return succeeded(null)
   },
 })

@@ -65,14 +65,14 @@ export class Cashier {
   async #change(order: OrderSeen): Promise<void> {
     const change = drawTransition(this.#options.random, order)
     const { to } = change
-    // The administrators cancel.
-    if (to === 'cancelled' || to === 'reopened') return
     const orderPath = `/api/admin/orders/${order.id}`
     if (to === 'shipment-cancelled') {
       const path = `${orderPath}/shipments/${change.shipmentNumber}/cancel`
       await this.#send('order.change', path, { method: 'POST' }, 'order')
       return
     }
+    // The administrators cancel.
+    if (to !== 'paid' && to !== 'refunded' && to !== 'credited' && to !== 'shipped') return
     const reference = `${to}-${this.restocks.size + 1}`
     this.restocks.set(reference, change.restock)
     const json = {

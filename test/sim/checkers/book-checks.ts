@@ -44,7 +44,7 @@ export function toBookedOrder({
     code: quote?.discountCode?.code ?? null,
     pricesIncludeTax: quote?.pricesIncludeTax ?? false,
     discount: quote?.discount ?? 0,
-    shipping: quote?.shippingMethod?.price ?? 0,
+    shipping: (quote?.shipping ?? []).reduce((sum, { amount }) => sum + amount, 0),
     taxes: quote?.taxes ?? [{ rate: '0', net: total, tax: 0 }],
     total,
     history,

@@ -15,6 +15,9 @@ export type BookedEntry = {
   readonly by?: string
   /** For `edited`: the order until then. */
   readonly previous?: { readonly lines: readonly BookedLine[]; readonly total: number } | undefined
+  readonly keepsLines?: true | undefined
+  readonly isChargeback?: true | undefined
+  readonly wasPending?: true | undefined
   /** The other order of an exchange, to or from which `amount` moves. */
   readonly exchange?: { readonly order: string } | undefined
   readonly amount?: number | undefined
@@ -22,6 +25,7 @@ export type BookedEntry = {
   readonly isReturn?: boolean | undefined
   /** The units in a shipment, and the number of the shipment that the entry cancels or corrects. */
   readonly lines?: readonly { readonly line: number; readonly quantity: number }[] | undefined
+  readonly overshipped?: readonly { readonly line: number; readonly quantity: number }[] | undefined
   readonly shipment?: number | undefined
   readonly credit?:
     | {
@@ -88,10 +92,11 @@ export type Finding = { readonly guarantee: string; readonly text: string }
 type Balance = {
   readonly order: BookedOrder
   readonly units: Units
-  /** Since the latest edit. */
+  /** Since the latest edit that replaced the lines. */
   credits: BookedTax[]
   paid: number
   refunded: number
+  /** Whether staff have refunded more than the order held. A bank or a provider may. */
   isOverRefunded: boolean
   /** Whether a refund has left nothing of the payments until then. More may arrive later. */
   wasAllRefunded: boolean
@@ -113,7 +118,7 @@ function formatTaxes(taxes: readonly BookedTax[]): string {
     ([rate, parts]) =>
       `${sum(parts.map(({ net }) => net))} + ${sum(parts.map(({ tax }) => tax))} at ${rate}%`,
   )
-  return sums.sort().join(', ')
+  return sums.filter((text) => !text.startsWith('0 + 0 ')).sort().join(', ')
 }
 
 function computeBalance(order: BookedOrder): Balance {
@@ -130,15 +135,21 @@ function computeBalance(order: BookedOrder): Balance {
     if (status === 'cancelled' && index < reopened) continue
     if (status === 'edited') {
       versions.shift()
-      units.edit(versions[0]!.lines)
-      balance.credits = []
+      if (entry.keepsLines) units.extend(versions[0]!.lines)
+      else {
+        units.edit(versions[0]!.lines)
+        balance.credits = []
+      }
       zeroPayments = 0
     }
-    if (entry.amount === 0) zeroPayments += status === 'paid' ? 1 : -1
+    if (entry.amount === 0) zeroPayments += status === 'paid' || status === 'refund-failed' ? 1 : -1
     units.record(entry)
     if (status === 'paid') balance.paid += amount
     if (status === 'refunded') balance.refunded += amount
-    balance.isOverRefunded ||= balance.refunded > balance.paid
+    if (status === 'payment-voided') balance.paid -= amount
+    if (status === 'refund-failed' && !entry.wasPending) balance.refunded -= amount
+    const isByStaff = status === 'refunded' && entry.by !== 'system' && !entry.exchange && !entry.isChargeback
+    balance.isOverRefunded ||= isByStaff && amount > 0 && balance.refunded > balance.paid
     balance.credits.push(...(credit?.taxes ?? []))
     const isAllCredited = sumGross(balance.credits) === versions[0]!.total
     const isAllRefunded = status === 'refunded' && balance.paid === balance.refunded && zeroPayments === 0
@@ -156,8 +167,10 @@ function* checkTotal(order: BookedOrder): Generator<string> {
   const parts = prices + (pricesIncludeTax ? 0 : sum(taxes.map(({ tax }) => tax)))
   if (total !== parts || total !== sumGross(taxes))
     yield `order ${id} costs ${total}, its parts ${parts}, and its rates ${formatTaxes(taxes)}`
+  // Each charge rounds its own tax, and an exchange takes over that of its return.
+  const roundings = 1 + order.history.filter(({ keepsLines }) => keepsLines).length + Number(!!order.exchangeFor)
   for (const { rate, net, tax } of taxes)
-    if (Math.abs(tax - (net * Number(rate)) / 100) > 1) yield `order ${id} has ${tax} as ${rate}% of ${net}`
+    if (Math.abs(tax - (net * Number(rate)) / 100) > roundings) yield `order ${id} has ${tax} as ${rate}% of ${net}`
 }
 
 function countTaken(balances: readonly Balance[], variant: string): number {
@@ -172,7 +185,7 @@ export function countUnpaidUnits({ orders, stock }: Books): number {
         status === 'placed' &&
         history[0]?.by !== 'admin' &&
         history.every(
-          (entry) => !['cancelled', 'edited'].includes(entry.status) && entry.lines === undefined,
+          (entry) => !['cancelled', 'edited', 'payment-voided'].includes(entry.status) && entry.lines === undefined,
         ),
     )
     .flatMap((order) => order.lines.filter((line) => stock.some(({ variant }) => variant === line.variant)))
@@ -238,7 +251,7 @@ function* checkExchanges({ orders }: Books, { id, exchangeFor, history }: Booked
   const returns = first?.history.filter(({ exchange, credit }) => exchange?.order === id && credit) ?? []
   if (returns.length !== 1) yield `the exchange ${id} has ${returns.length} returns`
   const [received, given] = [listTransfers(find(id)!, exchangeFor), first ? listTransfers(first, id) : []]
-  if (sum(received) < 0 || received.join() !== given.map((amount) => -amount).join())
+  if (received.join() !== given.map((amount) => -amount).join())
     yield `the exchange ${id} has the transfers ${received.join()}, and its first order ${given.join()}`
 }
 
@@ -343,6 +356,7 @@ export function countCoverage({ orders, stock, codes, documents }: Books) {
     'orders shipped in parts': countWith('partially-shipped'),
     'orders with a canceled shipment': countWith('shipment-cancelled'),
     'edited orders': countWith('edited'),
+    'edits after a credit or a shipment': orders.filter(({ history }) => history.some(({ keepsLines }) => keepsLines)).length,
     'exchanges paid by their return': orders.filter(
       (order) => listTransfers(order, order.exchangeFor ?? '').length > 0,
     ).length,

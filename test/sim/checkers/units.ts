@@ -12,6 +12,7 @@ type Entry = {
   readonly restock?: boolean | undefined
   readonly isReturn?: boolean | undefined
   readonly lines?: Lines | undefined
+  readonly overshipped?: Lines | undefined
   readonly shipment?: number | undefined
   readonly credit?: { readonly lines: Lines } | undefined
 }
@@ -28,7 +29,7 @@ export class Units {
   /** The units of lines before an edit that were credited without going back into stock. */
   readonly #writtenOff: BookedLine[] = []
   /** Null once canceled. */
-  readonly #shipments: (Lines | null)[] = []
+  readonly #shipments: ({ readonly lines: Lines; readonly overshipped: Lines } | null)[] = []
   readonly #problems: string[] = []
 
   constructor(lines: readonly BookedLine[]) {
@@ -44,6 +45,20 @@ export class Units {
     this.taken = lines.map(({ quantity }) => quantity)
     this.#waiting = [...this.taken]
     this.#sent = lines.map(() => 0)
+  }
+
+  /** Takes the units that `lines` have beyond the present ones, which all stay. */
+  extend(lines: readonly BookedLine[]): void {
+    if (this.isClosed) this.#problems.push('is edited after it has shipped')
+    if (this.#lines.some((old, line) => old.variant !== lines[line]?.variant || old.quantity > lines[line].quantity))
+      this.#problems.push('loses a line that a credit or a shipment may refer to')
+    for (const [line, { quantity }] of lines.entries()) {
+      const added = quantity - (this.#lines[line]?.quantity ?? 0)
+      this.taken[line] = (this.taken[line] ?? 0) + added
+      this.#waiting[line] = (this.#waiting[line] ?? 0) + added
+      this.#sent[line] ??= 0
+    }
+    this.#lines = lines
   }
 
   #listTaken(): BookedLine[] {
@@ -65,7 +80,7 @@ export class Units {
   }
 
   hasShipment(): boolean {
-    return this.#shipments.some((lines) => lines !== null)
+    return this.#shipments.some((shipment) => shipment !== null && shipment.lines.length > 0)
   }
 
   areAllRemoved(): boolean {
@@ -81,16 +96,23 @@ export class Units {
     }
   }
 
-  record({ status, lines, shipment = 0, credit, restock, isReturn }: Entry): void {
+  record({ status, lines, overshipped = [], shipment = 0, credit, restock, isReturn }: Entry): void {
     if (lines !== undefined) {
-      this.#shipments.push(lines)
+      this.#shipments.push({ lines, overshipped })
       this.#move(lines, this.#waiting, this.#sent, 'ships')
+      for (const { line, quantity } of overshipped) {
+        if (this.#waiting[line]! > 0) this.#problems.push(`overships line ${line}, of which units are to ship`)
+        this.taken[line]! += quantity
+      }
     }
     if (status === 'shipment-cancelled') {
-      this.#move(this.#shipments[shipment - 1] ?? [], this.#sent, this.#waiting, 'cancels the shipment of')
+      const cancelled = this.#shipments[shipment - 1] ?? { lines: [], overshipped: [] }
+      this.#move(cancelled.lines, this.#sent, this.#waiting, 'cancels the shipment of')
+      for (const { line, quantity } of cancelled.overshipped) this.taken[line]! -= quantity
       this.#shipments[shipment - 1] = null
+      if (cancelled.lines.length > 0) this.#setClosed(false)
     }
-    if (status === 'shipped' || status === 'shipment-cancelled') this.#setClosed(status === 'shipped')
+    if (status === 'shipped') this.#setClosed(true)
     if (status === 'shipped' && this.#waiting.some((units) => units > 0))
       this.#problems.push('is shipped with units left')
     for (const { line, quantity } of credit?.lines ?? []) {

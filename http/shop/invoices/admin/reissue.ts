@@ -18,7 +18,7 @@ async function isOutdated({ node }: AppContext, order: OrderRecord, number: stri
     return false
   const invoice = await node.invoices.get(number).catch(ignoreExpected)
   return (
-    invoice !== null && !isDeepStrictEqual(invoice.buyer, omitUndefined(toBuyer(order, invoice).buyer ?? {}))
+    invoice !== null && !isDeepStrictEqual(invoice.buyer, omitUndefined(toBuyer(order, null).buyer ?? {}))
   )
 }
 

@@ -15,6 +15,7 @@ import { billingInput } from '../../addresses/billing.ts'
 import { pathOrder } from '../schemas.ts'
 import { formatRevision } from '../serializers.ts'
 import { formatOrderNumber, orderHref, readRevision } from './components.ts'
+import { packingNotice } from './holds.ts'
 
 const addressHref = ({ id }: OrderRecord): string => `${orderHref(id)}/address`
 
@@ -62,12 +63,13 @@ const editor = new Editor({
       by: staff.name,
     })
   },
-  layout: ({ address, email, billing, ignoreShippingRates }, { stored: { order }, isRejected }) => ({
+  layout: ({ address, email, billing, ignoreShippingRates }, { shop, stored: { order }, isRejected }) => ({
     title: t('Edit address'),
     listLabel: t('Order {number}', { number: formatOrderNumber(order) }),
     isWide: true,
     formClass: 'box correction',
-    fields: html`<p>
+    fields: html`${packingNotice(shop, order)}
+      <p>
         ${t('Shipping and tax stay as they are, so the new address must have the same tax. If the order has an invoice, its page then offers a new one.')}
         ${toOptions(order).countries && t('For another country, cancel the order and place a new one.')}
       </p>

@@ -8,7 +8,7 @@ import { parseJson, check, checkQuery } from '../../../core/routes/input.ts'
 import { readForm } from '../../../core/routes/page.ts'
 import { breadcrumb } from '../../../core/ui/admin-components.ts'
 import { alert, hidden, table } from '../../../core/ui/components.ts'
-import { section, toChecked, type Content } from '../../../core/ui/forms/fields.ts'
+import { checkable, section, toChecked, type Content } from '../../../core/ui/forms/fields.ts'
 import { attempt, readFormWithFiles } from '../../../core/ui/forms/submission.ts'
 import { t } from '../../../core/ui/i18n/admin.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
@@ -57,6 +57,7 @@ function carrierView(message: Html | '' = '', carrier = ''): View {
       /></label>
       ${carrierField(carrier)} ${carrierList()}
     </div>
+    ${checkable('checkbox', 'hasLeft', ['true', t('These parcels have left. Also record those of orders that are unpaid, on hold or canceled.')], false)}
     <p><button>${t('Show preview')}</button></p>
   </form>`
   return toView(
@@ -79,19 +80,19 @@ function carrierView(message: Html | '' = '', carrier = ''): View {
   )
 }
 
-const isChange = ({ outcome }: TrackingResult): boolean => outcome === 'shipped' || outcome === 'added'
+const isChange = ({ outcome }: TrackingResult): boolean => ['shipped', 'recorded', 'added'].includes(outcome)
 
 function resultsTable(shop: AppContext, results: readonly TrackingResult[], isDone: boolean): Html {
   const rows = results.map((result) => {
     const { line, reference, tracking, carrier, order, outcome } = result
-    const done = outcome === 'shipped' ? t('Shipped') : t('Tracking number added')
+    const done = outcome === 'added' ? t('Tracking number added') : t('Shipped')
     const text = isDone && isChange(result) ? done : t(trackingOutcomes[outcome])
     return [
       line,
       order === null ? reference : html`${orderLink(order)}<small>${formatCustomer(order)}</small>`,
       html`<span class="breakable">${tracking}</span><small>${carrier}</small>`,
       html`<span class="${isChange(result) || outcome === 'unchanged' ? '' : 'error'}">${text}</span>
-        ${order !== null && outcome === 'not-ready' ? statusBadge(shop, order) : ''}`,
+        ${order !== null && (outcome === 'not-ready' || (outcome === 'recorded' && !isDone)) ? statusBadge(shop, order) : ''}`,
     ]
   })
   return table('list tracking-results', [t('file|Line'), t('Order'), t('Tracking number'), t('Result')], rows)
@@ -114,13 +115,14 @@ async function preview({ shop, context, staff }: AdminVisit): Promise<View> {
   if (file === undefined) return { ...carrierView(alert(t('Select a file.')), carrier), status: 400 }
   const run = async (): Promise<View> => {
     const rows = await readTrackingFile(Buffer.from(await file.arrayBuffer()), carrier)
-    const results = await importTracking(shop, rows, { by: staff.name, isDryRun: true })
+    const hasLeft = typed['hasLeft'] === 'true'
+    const results = await importTracking(shop, rows, { by: staff.name, isDryRun: true, hasLeft })
     const { count, warning } = summarize(results)
     const revisions = results
       .filter(isChange)
       .map(({ order }) => [`revision.${order!.id}`, formatRevision(shop, order!)])
     const form = html`<form method="post" action="${carrierPath}/confirm" class="tracking-import">
-      ${hidden({ rows: JSON.stringify(rows), ...Object.fromEntries(revisions) })}
+      ${hidden({ rows: JSON.stringify(rows), hasLeft: String(hasLeft), ...Object.fromEntries(revisions) })}
       <p>
         ${t('Each order ships with all that is left of it, and its customer gets an email. The emails can’t be taken back.')}
       </p>
@@ -142,6 +144,7 @@ async function confirm({ shop, context, staff }: AdminVisit): Promise<View> {
   const results = await importTracking(shop, rows, {
     by: staff.name,
     isDryRun: false,
+    hasLeft: form['hasLeft'] === 'true',
     revisions: ({ id }) => form[`revision.${id}`],
   })
   const { count, warning } = summarize(results)

@@ -13,6 +13,7 @@ import {
 import {
   countReturned,
   getAmountDue,
+  getConfirmationDeadline,
   getExpectedLedger,
   isExchanged,
   isExpired,
@@ -62,6 +63,8 @@ const holdLabels = {
   disputed: msg('Disputed'),
   withdrawn: msg('Withdrawn'),
   credited: msg('Fully credited'),
+  'cancellation-requested': msg('Cancellation requested'),
+  overshipped: msg('Overshipped'),
 } as const satisfies { [hold in Hold]: string }
 
 /** Returns why an order must not be packed now, or null if it may. An order that has shipped keeps its packing slip. */
@@ -98,6 +101,8 @@ export const paymentLabels = {
   'refund-due': msg('Refund due'),
   'partially-refunded': msg('Partially refunded'),
   refunded: msg('Refunded'),
+  'repayment-due': msg('Repayment due'),
+  'written-off': msg('Written off'),
 } as const satisfies { [payment in NonNullable<OrderRecord['payment']>]: string }
 
 function nameStatus(shop: AppContext, order: OrderRecord): string {
@@ -131,6 +136,8 @@ export function statusBadge(shop: AppContext, order: OrderRecord): Html {
     ${isPartiallyShipped(order) ? html`<span class="badge">${isPickup(order) ? t('Partially ready for pickup') : t('Partially shipped')}</span>` : ''}
     ${order.holds?.map((hold) => html`<span class="badge hold">${t(holdLabels[hold])}</span> `)}
     ${isPlain ? '' : html`<span class="badge ${payment}">${paymentLabel}</span>`}
+    ${isOpenStatus(status) && order.packedAt !== undefined ? html`<span class="badge">${t('Being packed')}</span>` : ''}
+    ${getConfirmationDeadline(order) === null ? '' : html`<span class="badge">${t('Unconfirmed')}</span>`}
     ${isBackordered(order) ? html`<span class="badge">${t('Backorder')}</span>` : ''}
     ${isDueOnDelivery ? html`<span class="badge">${t('Due on delivery')}</span>` : ''}
     ${order.erasure === undefined ? '' : html`<span class="badge">${t('Erasure pending')}</span>`}`
@@ -265,6 +272,7 @@ export function describeFailure(shop: AppContext, error: unknown): Failure {
   if (path === 'amount' && max !== undefined)
     return { status, errors: { amount: t('Enter at most {amount}.', { amount: formatMoney(shop, max) }) } }
   const message = describeOrderError(error)
+  if (path === 'ignoreLimits') return { status, message, errors: { [path]: message } }
   return path === 'reference' ? { status, errors: { reference: message } } : { status, message }
 }
 

@@ -1,7 +1,7 @@
-/** Marks the selected orders as paid, cancels or deletes them, after a confirmation. */
+/** Marks the selected orders as paid, or confirms, cancels or deletes them, after a confirmation. */
 
 import { html } from 'hono/html'
-import { getAmountDue, isOpenStatus } from '../../../../node/shop/orders/ledger.ts'
+import { getAmountDue, getConfirmationDeadline, isOpenStatus } from '../../../../node/shop/orders/ledger.ts'
 import { findReasonToKeep, type OrderRecord } from '../../../../node/shop/orders/order.ts'
 import { hasShipment } from '../../../../node/shop/orders/shipments.ts'
 import { sum } from '../../../../node/shop/quotes/rounding.ts'
@@ -29,7 +29,7 @@ type Action = {
   readonly permission: Permission
   readonly path: string
   /** The query parameter with which the list reports the count. */
-  readonly done: 'canceled' | 'deleted' | 'paid'
+  readonly done: 'canceled' | 'confirmed' | 'deleted' | 'paid'
   readonly title: string
   /** The message after a partial failure, with `count` and `total`. */
   readonly failure: string
@@ -58,7 +58,7 @@ const payment: Action = {
     const due = sum(orders.filter((order) => findPaymentObstacle(order) === null).map(getAmountDue))
     const amount = shop.i18n.money(due, shop.node.catalog.currency().code)
     return html`<p>
-      ${t('Compare each amount with your bank statement. Together they are {amount}. The customers are told, and invoices are issued. This can’t be undone. For another amount, open the order.', { amount })}
+      ${t('Compare each amount with your bank statement. Together they are {amount}. The customers are told, and invoices are issued. For another amount, open the order.', { amount })}
     </p>`
   },
   amount: { title: msg('Amount due'), read: getAmountDue },
@@ -85,9 +85,7 @@ const cancellation: Action = {
   title: msg('Cancel orders'),
   failure: msg('{count} of {total, plural, one {# order} other {# orders}} canceled. See the errors below.'),
   explain: ({ form }) =>
-    html`<p>
-        ${t('The customers are told, and you will need to refund any payments. This can’t be undone.')}
-      </p>
+    html`<p>${t('The customers are told, and you will need to refund any payments.')}</p>
       ${restockCheckbox(form)}`,
   findObstacle(order) {
     if (!isOpenStatus(order.status)) return t('Only an open order can be canceled.')
@@ -100,6 +98,18 @@ const cancellation: Action = {
     const change = { to: 'cancelled', by: staff.name, restock, revision } as const
     await shop.node.orders.change(id, change, computeCommandId('cancel', [form['key'] ?? '', id, change]))
   },
+}
+
+const confirmation: Action = {
+  permission: 'orders:write',
+  path: '/admin/orders/confirm',
+  done: 'confirmed',
+  title: msg('Confirm orders'),
+  failure: msg('{count} of {total, plural, one {# order} other {# orders}} confirmed. See the errors below.'),
+  explain: () => html`<p>${t('A confirmed order keeps its stock until you ship or cancel it.')}</p>`,
+  findObstacle: (order) =>
+    getConfirmationDeadline(order) === null ? t('This order needs no confirmation.') : null,
+  apply: ({ shop }, { id }) => shop.node.orders.confirm(id),
 }
 
 const deletion: Action = {
@@ -149,7 +159,7 @@ function confirmationView(action: Action, selection: OrderSelection, message: st
 }
 
 /** The routes that act on selected orders after a confirmation. */
-export const confirmedActionPages = [payment, cancellation, deletion].map((action) =>
+export const confirmedActionPages = [payment, confirmation, cancellation, deletion].map((action) =>
   selectionPage(action.permission, action.path, (selection) => {
     if (selection.form['confirmed'] !== 'true') return confirmationView(action, selection)
     const total = selection.orders.length

@@ -21,21 +21,29 @@ const historyLabels = {
   changed: msg('Address corrected'),
   'partially-shipped': msg('Partially shipped'),
   'shipment-cancelled': msg('Shipment canceled'),
+  overshipped: msg('Overshipped'),
+  'payment-voided': msg('Payment voided'),
+  'written-off': msg('Written off'),
 } as const
 
-function nameEvent({ status, by, shipment }: HistoryEntry): string {
+function nameEvent({ status, by, shipment, wasPending, isChargeback }: HistoryEntry): string {
   if (status === 'changed' && shipment !== undefined) return t('Tracking updated')
-  return status === 'refund-failed' && by !== 'system' ? t('Refund withdrawn') : t(historyLabels[status])
+  if (isChargeback) return status === 'refunded' ? t('Charged back') : t('Chargeback reversed')
+  if (status !== 'refund-failed' || by === 'system') return t(historyLabels[status])
+  return wasPending ? t('Refund withdrawn') : t('Refund voided')
 }
 
 function describeEvent(order: OrderRecord, entry: HistoryEntry): string {
   const { status, by, name } = entry
-  if (status === 'cancelled' && by === 'system') return t('Expired without payment')
+  if (status === 'cancelled' && by === 'system')
+    return order.paymentMethod === 'on-delivery'
+      ? t('Expired without confirmation')
+      : t('Expired without payment')
   if (status === 'shipped' && by === 'system')
     return hasShipment(order)
       ? t('Completed, with nothing left to ship')
       : t('Completed, with nothing to ship')
-  if (entry.isChargeback) return status === 'refunded' ? t('Charged back') : t('Chargeback reversed')
+  if (entry.isChargeback && by === 'system') return nameEvent(entry)
   const event = entry.exchange ? t('Offset against {number}', entry.exchange) : nameEvent(entry)
   if (by === 'system') return name === undefined ? event : t('{event} at {name}', { event, name })
   if (name !== undefined) return t('{event} by {name}', { event, name })
@@ -76,6 +84,25 @@ function describePrevious({ i18n }: AppContext, { lines, total }: OrderItems, cu
   return t('Before: {items} for {total}', { items, total: i18n.money(total, currency) })
 }
 
+/** Describes what an edit has added to the lines of `previous`, and what it has credited. */
+function describeEdit(
+  shop: AppContext,
+  order: OrderRecord,
+  entry: HistoryEntry,
+  previous: OrderItems,
+): string {
+  const added = order.lines.flatMap(({ title, quantity }, line) => {
+    const units = quantity - (previous.lines[line]?.quantity ?? 0)
+    return units === 0 ? [] : `${units} × ${title}`
+  })
+  return [
+    added.length > 0 && t('Added: {items}', { items: added.join(', ') }),
+    entry.credit !== undefined && t('Removed: {items}', { items: describeGoods(shop, order, entry) }),
+  ]
+    .filter(Boolean)
+    .join(' · ')
+}
+
 /** Renders an order's changes, newest first, with their amounts and items. */
 export function historyHtml(shop: AppContext, order: OrderRecord): Html {
   const { history, currency } = order
@@ -86,12 +113,16 @@ export function historyHtml(shop: AppContext, order: OrderRecord): Html {
     // A request's money is shown at its outcome, so that the column does not count it twice.
     const reversed = status === 'refund-failed' && entry.wasPending !== true ? entry.amount : undefined
     const other = status === 'credited' ? credit?.total : reversed
-    const amount = status === 'paid' || status === 'refunded' ? entry.amount : other
+    const amount = ['paid', 'refunded', 'payment-voided', 'written-off'].includes(status)
+      ? entry.amount
+      : other
     const number =
       entry.shipment ?? (entry.lines && listAllShipments({ history: history.slice(0, index + 1) }).length)
     const { lines } = history.slice(index + 1).find(({ previous }) => previous)?.previous ?? order
     const goods = entry.previous
-      ? describePrevious(shop, entry.previous, currency)
+      ? entry.keepsLines
+        ? describeEdit(shop, { ...order, lines }, entry, entry.previous)
+        : describePrevious(shop, entry.previous, currency)
       : number === undefined
         ? describeGoods(shop, { ...order, lines }, entry)
         : t('Shipment {number}', { number })

@@ -1,14 +1,23 @@
-/** What an order's page says about its holds and its expiry, with the forms that end them. */
+/** What an order's page says about its holds, its packing and its cancellation, with the forms that end them. */
 
 import { html } from 'hono/html'
 import { hasHold, isInReview } from '../../../../node/shop/orders/holds.ts'
-import { canReopen } from '../../../../node/shop/orders/ledger.ts'
-import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
+import {
+  getConfirmationDeadline,
+  getLedger,
+  isExpired,
+  isOpenStatus,
+} from '../../../../node/shop/orders/ledger.ts'
+import type { HoldBody } from '../../../../node/shop/orders/order-change.ts'
+import { releasableHoldSchema, type OrderRecord } from '../../../../node/shop/orders/order.ts'
+import { planTransition } from '../../../../node/shop/orders/state-machine.ts'
 import { hasPermission } from '../../../core/auth/roles.ts'
 import type { AppContext } from '../../../core/context.ts'
 import type { AdminVisit } from '../../../core/routes/admin-page.ts'
-import { section } from '../../../core/ui/forms/fields.ts'
-import { t, tHtml, linkTo } from '../../../core/ui/i18n/admin.ts'
+import { relativeTime } from '../../../core/ui/admin-components.ts'
+import { checkable, section } from '../../../core/ui/forms/fields.ts'
+import { buttonForm } from '../../../core/ui/forms/form-page.ts'
+import { msg, t, tHtml, linkTo } from '../../../core/ui/i18n/admin.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
 import { orderHref, stepForm } from './components.ts'
 
@@ -42,22 +51,99 @@ function reviewCard({ id }: OrderRecord, isWriter: boolean): Html {
   return section(t('In review'), [html`<p>${text}</p>`, isWriter ? form : ''])
 }
 
-function reopenCard(shop: AppContext, order: OrderRecord): Html {
-  const fields = html`<p>
-      ${t('You can reopen this order while its items are in stock.')}
-      ${order.payment === undefined ? t('If a payment has arrived late, reopen it first, and then record the payment.') : t('Its payment then counts, and no refund is due.')}
-    </p>
+function reopenCard(shop: AppContext, order: OrderRecord, isLimited: boolean): Html {
+  const { paid, refunded } = getLedger(order)
+  const money =
+    refunded > 0
+      ? t('What was refunded is then due again.')
+      : paid > 0
+        ? t('Its payment then counts, and no refund is due.')
+        : t('If a payment has arrived late, reopen it first, and then record the payment.')
+  const anyway = ['true', t('Reopen it although its stock is sold or its code is used up')] as const
+  const fields = html`<p>${t('You can reopen this order. It takes its items from stock again.')} ${money}</p>
+    ${isLimited ? checkable('checkbox', 'ignoreLimits', anyway, false) : ''}
     <button class="secondary">${t('Reopen order')}</button>`
-  return section(t('Expired'), stepForm(shop, order, 'reopened', fields))
+  return section(isExpired(order) ? t('Expired') : t('Canceled'), stepForm(shop, order, 'reopened', fields))
 }
 
-/** Renders what keeps an order from going its usual way. Disputes and withdrawals have their own notices. */
-export function holdCards({ shop, staff }: AdminVisit, order: OrderRecord): Html {
+/** The title of each hold that staff can end, what to do about it, and the button that ends it. */
+const holdTexts = {
+  disputed: [
+    msg('Disputed'),
+    msg(
+      'While this hold lasts, the order is not among those to ship, and the customer’s data is not erased. End it once the dispute is settled.',
+    ),
+    msg('End hold'),
+  ],
+  withdrawn: [
+    msg('Withdrawn'),
+    msg(
+      'The customer has withdrawn from this order, or from the one that it replaces. The hold ends when you resolve the withdrawal.',
+    ),
+    msg('End hold'),
+  ],
+  'cancellation-requested': [
+    msg('Cancellation requested'),
+    msg(
+      'The customer wants to cancel this order. If its parcel is still here, cancel it. If it has left, ship the order.',
+    ),
+    msg('Decline request'),
+  ],
+  overshipped: [
+    msg('Overshipped'),
+    msg(
+      'A parcel has left with items that were credited or had shipped already. If they come back, cancel that shipment. To bill them, cancel it and create an order.',
+    ),
+    msg('Let the customer keep them'),
+  ],
+} as const satisfies { [hold in HoldBody['hold']]: readonly [string, string, string] }
+
+function holdCard({ id }: OrderRecord, hold: HoldBody['hold'], isWriter: boolean): Html {
+  const [title, text, action] = holdTexts[hold]
+  const form = buttonForm(`${orderHref(id)}/holds/${hold}/release`, t(action), 'secondary')
+  return section(t(title), [html`<p>${t(text)}</p>`, isWriter ? form : ''])
+}
+
+function confirmationCard({ branding }: AppContext, order: OrderRecord, isWriter: boolean): Html | '' {
+  const deadline = getConfirmationDeadline(order)
+  if (deadline === null) return ''
+  const text = t(
+    'This order holds stock, and nothing is paid. It expires on {time}, unless you ship or confirm it.',
+    {
+      time: branding.admin.time(deadline),
+    },
+  )
+  const form = buttonForm(`${orderHref(order.id)}/confirm`, t('Confirm order'), 'secondary')
+  return html`<div class="notice">
+    <p>${text}</p>
+    ${isWriter ? form : ''}
+  </div>`
+}
+
+/** Renders that an order is being packed, if it is, so that staff stop its parcel before they change it. */
+export function packingNotice(shop: AppContext, { packedAt, status }: OrderRecord): Html | '' {
+  if (packedAt === undefined || !isOpenStatus(status)) return ''
+  const text = tHtml(
+    'Packing began {time}. Before you cancel or change this order, make sure that its parcel has not left.',
+    { time: relativeTime(shop, packedAt) },
+  )
+  return html`<p class="notice">${text}</p>`
+}
+
+/** Renders what keeps an order from going its usual way. `isLimited` says that a reopening has just lacked stock or its code. */
+export function holdCards({ shop, staff }: AdminVisit, order: OrderRecord, isLimited: boolean): Html {
   const isWriter = hasPermission(staff, 'orders:write')
   const credited = t(
     'All items or all of the payment were credited, so this order should not ship. Refund what is due, or cancel it.',
   )
+  // A withdrawal has a notice of its own, unless it is about the order that this one replaces.
+  const holds = releasableHoldSchema.options.filter(
+    (hold) => hasHold(order, hold) && (hold !== 'withdrawn' || order.exchangeFor !== undefined),
+  )
+  const isReopenable =
+    order.contact !== undefined && !('problem' in planTransition({ to: 'reopened' }, order))
   return html`${hasHold(order, 'credited') ? html`<p class="notice warning">${credited}</p>` : ''}
   ${isInReview(order) ? reviewCard(order, isWriter) : ''}
-  ${canReopen(order) && isWriter ? reopenCard(shop, order) : ''}`
+  ${holds.map((hold) => holdCard(order, hold, isWriter))} ${confirmationCard(shop, order, isWriter)}
+  ${isReopenable && isWriter ? reopenCard(shop, order, isLimited) : ''}`
 }

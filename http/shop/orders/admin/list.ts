@@ -3,7 +3,7 @@
 import { randomUUID } from 'node:crypto'
 import { getCookie } from 'hono/cookie'
 import { html } from 'hono/html'
-import { getDeadline } from '../../../../node/shop/orders/ledger.ts'
+import { getConfirmationDeadline, getDeadline } from '../../../../node/shop/orders/ledger.ts'
 import type { OrderPage, OrderRecord } from '../../../../node/shop/orders/order.ts'
 import { hasPermission, type Permission, type Staff } from '../../../core/auth/roles.ts'
 import type { AppContext } from '../../../core/context.ts'
@@ -51,6 +51,7 @@ const statusTabs: readonly (readonly [string, FormValues])[] = [
   [msg('Shipped, unpaid'), { open: 'shipped-unpaid' }],
   [msg('Canceled'), { status: 'cancelled' }],
   [msg('Refund due'), { payment: 'refund-due' }],
+  [msg('Unresolved'), { open: 'unresolved' }],
   [msg('Refunded'), { status: 'refunded' }],
   [msg('Rejected'), { status: 'refused' }],
   [msg('All'), {}],
@@ -93,7 +94,7 @@ function filterForm(filter: FormValues): Html {
 
 /** Renders when an unpaid order expires. In a shop without payment methods, that is one of the orders to ship. */
 function deadlineHtml({ branding }: AppContext, order: OrderRecord): Html | '' {
-  const deadline = getDeadline(order)
+  const deadline = getDeadline(order) ?? getConfirmationDeadline(order)
   return deadline === null
     ? ''
     : html`<small>${t('Expires {time}', { time: branding.admin.time(deadline) })}</small>`
@@ -123,6 +124,7 @@ const bulkActions = {
   addresses: [msg('Addresses for the carrier…'), 'shipments:write', 'addresses'],
   paid: [msg('Mark as paid…'), 'payments:write', 'paid'],
   invoices: [msg('Invoices'), 'payments:write', 'print', sheet('invoice')],
+  confirm: [msg('Confirm orders…'), 'orders:write', 'confirm'],
   cancel: [msg('Cancel orders…'), 'orders:write', 'cancel'],
   delete: [msg('Delete as spam…'), 'orders:write', 'delete'],
 } satisfies Record<string, readonly [string, Permission, string, Html?]>
@@ -135,8 +137,9 @@ function listActions({ status = '', payment, open }: FormValues): (keyof typeof 
   if (open === 'on-hold') return ['cancel', 'invoices']
   if (status === 'cancelled' || status === 'refused') return ['delete']
   if (status === 'shipped') return ['invoices', 'slips']
-  if (status === 'refunded' || payment === 'refund-due' || payment === 'refunded') return ['invoices']
-  return ['ship', 'track', 'pick', 'slips', 'addresses', 'paid', 'invoices', 'cancel', 'delete']
+  if (status === 'refunded' || open === 'unresolved' || payment === 'refund-due' || payment === 'refunded')
+    return ['invoices']
+  return ['ship', 'track', 'pick', 'slips', 'addresses', 'paid', 'invoices', 'confirm', 'cancel', 'delete']
 }
 
 /** More buttons would not fit in one row. */
@@ -203,6 +206,7 @@ const doneMessages = {
   shipped: msg('{count, plural, one {# order} other {# orders}} shipped.'),
   paid: msg('{count, plural, one {# order} other {# orders}} marked as paid.'),
   canceled: msg('{count, plural, one {# order} other {# orders}} canceled.'),
+  confirmed: msg('{count, plural, one {# order} other {# orders}} confirmed.'),
   deleted: msg('{count, plural, one {# order} other {# orders}} deleted.'),
 }
 

@@ -1,10 +1,18 @@
 import { html } from 'hono/html'
 import { z } from 'zod'
 import { countUnshipped, isPartiallyShipped } from '../../../../node/shop/orders/fulfillment.ts'
-import { countReturned, getAmountDue, getQuote, isOpenStatus } from '../../../../node/shop/orders/ledger.ts'
+import { hasHold } from '../../../../node/shop/orders/holds.ts'
+import {
+  countFulfillable,
+  countReturned,
+  getAmountDue,
+  getQuote,
+  isOpenStatus,
+} from '../../../../node/shop/orders/ledger.ts'
 import {
   orderStepSchema,
   referenceLengthMax,
+  releasableHoldSchema,
   trackingNumbersMax,
   type OrderRecord,
 } from '../../../../node/shop/orders/order.ts'
@@ -12,7 +20,8 @@ import { countShipped, hasShipment } from '../../../../node/shop/orders/shipment
 import { getOrderAtRevision } from '../../../../node/shop/orders/state-machine.ts'
 import { isSoukError } from '../../../../node/util/errors.ts'
 import { omitUndefined } from '../../../../node/util/id-schemas.ts'
-import { hasPermission, type Staff } from '../../../core/auth/roles.ts'
+import type { OrderId } from '../../../../node/util/ids.ts'
+import { hasPermission, type Permission, type Staff } from '../../../core/auth/roles.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { adminPage, type AdminVisit } from '../../../core/routes/admin-page.ts'
 import { check, computeCommandId } from '../../../core/routes/input.ts'
@@ -64,11 +73,11 @@ import {
   staleNotice,
 } from './components.ts'
 import { historyHtml } from './history.ts'
-import { holdCards } from './holds.ts'
+import { holdCards, packingNotice } from './holds.ts'
 import { paymentCard, readMoney } from './payment.ts'
 import { refundLinks, unassignedNotice } from './refund.ts'
 import { parseTracking } from './ship.ts'
-import { readShipmentLines, selectInStock, shipCard, shipmentCards } from './shipments.ts'
+import { parcelLeftCard, readShipmentLines, selectInStock, shipCard, shipmentCards } from './shipments.ts'
 
 /** Renders the price changes that caused an order to be refused, if any. */
 function changesTable({ i18n, node }: AppContext, { changes = [], currency }: OrderRecord): Html | '' {
@@ -89,6 +98,7 @@ function itemsTable(shop: AppContext, order: OrderRecord): Html | '' {
   if (lines.length === 0) return changesTable(shop, order)
   const returned = countReturned(order)
   const [shipped, unshipped] = [countShipped(order), countUnshipped(order)]
+  const removed = countFulfillable(order).map((units, line) => lines[line]!.quantity - units)
   const remark = (isShown: boolean, text: string): Html | '' => (isShown ? html`<small>${text}</small>` : '')
   const rows = lines.map(
     ({ variant, title, sku, quantity, unitPrice, requiresShipping, backordered = 0 }, line) => [
@@ -100,7 +110,8 @@ function itemsTable(shop: AppContext, order: OrderRecord): Html | '' {
       ${remark(backordered > 0 && unshipped[line]! > 0, t('{count} on backorder when ordered', { count: backordered }))}`,
       html`<span class="number">${quantity} × ${i18n.money(unitPrice, currency)}</span>
         ${remark(isPartiallyShipped(order) && requiresShipping !== false, t('{shipped} shipped, {unshipped} to ship', { shipped: shipped[line]!, unshipped: unshipped[line]! }))}
-        ${remark(returned[line] !== 0 && order.status !== 'cancelled', t('{count} returned', { count: returned[line]! }))}`,
+        ${remark(removed[line] !== 0, t('{count} removed', { count: removed[line]! }))}
+        ${remark(returned[line] !== removed[line] && order.status !== 'cancelled', t('{count} returned', { count: returned[line]! - removed[line]! }))}`,
       i18n.money(unitPrice * quantity, currency),
     ],
   )
@@ -144,7 +155,7 @@ function customerCard({ shop, staff }: AdminVisit, order: OrderRecord): Html {
 function cancelForm({ shop, staff }: AdminVisit, order: OrderRecord): Html | '' {
   if (!isOpenStatus(order.status) || hasShipment(order) || !canChange(staff, 'cancelled')) return ''
   const fields = html`<p>
-      ${t('The customer will see the order as canceled. This can’t be undone.')}
+      ${t('The customer will see the order as canceled.')}
       ${order.payment === undefined ? '' : t('You will need to refund the payment.')}
     </p>
     ${restockCheckbox({})}
@@ -180,7 +191,8 @@ function neighborLinks({ id }: OrderRecord): Html {
 /** Returns the one card that asks for action: money that is due comes before goods, unless the order may ship unpaid. */
 function findNextStep(shop: AppContext, staff: Staff, order: OrderRecord): 'payment' | 'shipment' | null {
   const canShip = canChange(staff, 'shipped') && isReadyToShip(shop, order)
-  const isMoneyDue = order.payment === 'refund-due' || (getAmountDue(order) > 0 && !canShip)
+  const isRefundDue = order.payment === 'refund-due' && !hasHold(order, 'disputed')
+  const isMoneyDue = isRefundDue || order.payment === 'repayment-due' || (getAmountDue(order) > 0 && !canShip)
   return isMoneyDue && canChange(staff, 'paid') ? 'payment' : canShip ? 'shipment' : null
 }
 
@@ -204,6 +216,7 @@ async function orderView(visit: AdminVisit, given?: FormValues, failure: Failure
     itemsTable(shop, order),
     shipmentCards(visit, order, state),
     ...Object.entries(steps).flatMap(([name, card]) => (name === next ? [] : [card])),
+    parcelLeftCard(visit, order, state),
     seesFinances ? stripeCard(shop, order, atStripe) : '',
     historyHtml(shop, order),
   ]
@@ -218,12 +231,14 @@ async function orderView(visit: AdminVisit, given?: FormValues, failure: Failure
     </header>
     ${staleNotice(found)} ${alert(message)} ${disputeNotices(shop, order, atStripe)}
     ${await withdrawalNotices(shop, order)} ${unassignedNotice(visit, order)}
-    ${staffOrderNotices(visit, order)}
+    ${staffOrderNotices(visit, order)} ${packingNotice(shop, order)}
     ${reason === undefined ? '' : html`<p class="notice">${t(refusalMessages[reason])} ${t('The items are back in the cart.')}</p>`}
     ${order.erasure === undefined ? '' : html`<p class="notice">${t('This customer’s data will be erased when the order is closed. Print the packing slip first. An invoice keeps the name and address for the retention period.')}</p>`}
     <div class="columns order-page">
       <div>
-        <div class="first">${holdCards(visit, order)} ${next === null ? '' : steps[next]}</div>
+        <div class="first">
+          ${holdCards(visit, order, 'ignoreLimits' in errors)} ${next === null ? '' : steps[next]}
+        </div>
         ${mainCards}
       </div>
       <div>
@@ -237,7 +252,15 @@ async function orderView(visit: AdminVisit, given?: FormValues, failure: Failure
 }
 
 const formSchema = z.object({
-  status: z.enum([...orderStepSchema.options, 'reopened', 'shipment-cancelled']),
+  status: z.enum([
+    ...orderStepSchema.options,
+    'reopened',
+    'shipment-cancelled',
+    'charged-back',
+    'payment-voided',
+    'refund-voided',
+    'written-off',
+  ]),
   /** The number of the shipment to correct or cancel. */
   shipment: z.coerce.number().pipe(z.int().min(1)).optional(),
   /** The order's revision when the page was rendered, for optimistic concurrency control. */
@@ -246,6 +269,8 @@ const formSchema = z.object({
   amount: z.string().optional(),
   restock: z.stringbool().optional(),
   ignoreHolds: z.stringbool().optional(),
+  hasLeft: z.stringbool().optional(),
+  ignoreLimits: z.stringbool().optional(),
   key: keyField.default(''),
   carrier: z.string().default(''),
   tracking: z.string().default(''),
@@ -265,7 +290,7 @@ async function change(visit: AdminVisit): Promise<View | Response> {
   const id = pathOrder(context)
   const typed = await readForm(context)
   const form = check(formSchema, typed, 'form')
-  const { status: to, key, carrier, tracking, restock, ignoreHolds } = form
+  const { status: to, key, carrier, tracking, restock, ignoreHolds, hasLeft, ignoreLimits } = form
   requireChange(staff, to)
   const { orders, stripe } = shop.node
   const { order } = await orders.get(id)
@@ -275,7 +300,7 @@ async function change(visit: AdminVisit): Promise<View | Response> {
     getOrderAtRevision(order, Math.max(1, revision ?? Infinity)),
     typed,
   )
-  const isMoney = to === 'paid' || to === 'refunded'
+  const isMoney = to === 'paid' || to === 'refunded' || to === 'charged-back'
   const isAtStripe = to === 'refunded' && isStripeRefund(order, typed)
   const reference = isAtStripe ? toRefundReference(typed) : form.reference || undefined
   const amount = isMoney && form.amount !== undefined ? readMoney(shop, form.amount, 1) : undefined
@@ -296,7 +321,15 @@ async function change(visit: AdminVisit): Promise<View | Response> {
     return await orderView(visit, typed, { status: 400, errors })
   try {
     const shipmentNumber = form.shipment ?? (to === 'shipped' ? null : undefined)
-    const options = omitUndefined({ amount, restock, ignoreHolds, lines, shipmentNumber })
+    const options = omitUndefined({
+      amount,
+      restock,
+      ignoreHolds,
+      hasLeft,
+      ignoreLimits,
+      lines,
+      shipmentNumber,
+    })
     const content = [key, id, to, reference, shipment, ...Object.values(options)]
     const step = { to, by: staff.name, ...omitUndefined({ revision, reference, shipment }), ...options }
     const command = key === '' ? undefined : computeCommandId('order', content)
@@ -310,19 +343,33 @@ async function change(visit: AdminVisit): Promise<View | Response> {
   }
 }
 
+/** Defines the route of a button on an order's page. */
+function buttonPage(
+  permission: Permission,
+  path: string,
+  act: (visit: AdminVisit, id: OrderId) => Promise<void>,
+) {
+  return adminPage(permission).post(`/admin/orders/:id/${path}`, async (visit) => {
+    const id = pathOrder(visit.context)
+    try {
+      await act(visit, id)
+      return seeOther(visit.shop, orderHref(id))
+    } catch (error) {
+      return await orderView(visit, {}, describeFailure(visit.shop, error))
+    }
+  })
+}
+
 /** The admin page of one order, and the route of its forms. */
 export const adminOrderPages = [
   adminPage('orders:read').get('/admin/orders/:id', (visit) => orderView(visit)),
   // Each form requires its own permission.
   adminPage('orders:read').post('/admin/orders/:id', change),
-  adminPage('payments:write').post('/admin/orders/:id/refunds/withdraw', async (visit) => {
-    const { shop, context, staff } = visit
-    const id = pathOrder(context)
-    try {
-      await shop.node.stripe.withdrawRefunds(id, staff.name)
-      return seeOther(shop, orderHref(id))
-    } catch (error) {
-      return await orderView(visit, {}, describeFailure(shop, error))
-    }
-  }),
+  buttonPage('payments:write', 'refunds/withdraw', ({ shop, staff }, id) =>
+    shop.node.stripe.withdrawRefunds(id, staff.name),
+  ),
+  buttonPage('orders:write', 'confirm', ({ shop }, id) => shop.node.orders.confirm(id)),
+  buttonPage('orders:write', 'holds/:hold/release', ({ shop, context }, id) =>
+    shop.node.orders.releaseHold(id, check(releasableHoldSchema, context.req.param('hold'), 'hold')),
+  ),
 ]

@@ -1,9 +1,21 @@
 /** The card with an order's money, where staff record payments and refunds, and send a refund through Stripe. */
 
 import { html } from 'hono/html'
-import { getAmountDue, getDeadline, getExpectedLedger } from '../../../../node/shop/orders/ledger.ts'
-import { referenceLengthMax, type OrderRecord } from '../../../../node/shop/orders/order.ts'
+import { hasHold } from '../../../../node/shop/orders/holds.ts'
+import {
+  getAmountDue,
+  getCashLedger,
+  getDeadline,
+  getExpectedLedger,
+  isOpenStatus,
+} from '../../../../node/shop/orders/ledger.ts'
+import {
+  referenceLengthMax,
+  type HistoryEntry,
+  type OrderRecord,
+} from '../../../../node/shop/orders/order.ts'
 import type { PaymentMethod } from '../../../../node/shop/orders/payment-methods.ts'
+import { listVoidable } from '../../../../node/shop/orders/references.ts'
 import { isPaidAtStripe } from '../../../../node/shop/payments/payment.ts'
 import type { AppContext } from '../../../core/context.ts'
 import type { AdminVisit } from '../../../core/routes/admin-page.ts'
@@ -12,7 +24,7 @@ import { field, type FormState, type Field, disclosure, pair } from '../../../co
 import { formatAmount, readAmount } from '../../../core/ui/forms/numbers.ts'
 import { msg, t, tHtml } from '../../../core/ui/i18n/admin.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
-import { getCashLedger, isOnlyOffset } from '../cash.ts'
+import { isOnlyOffset } from '../cash.ts'
 import { canChange } from '../permissions.ts'
 import { stepForm } from './components.ts'
 
@@ -22,7 +34,14 @@ const paymentMessages = {
   'partially-refunded': msg('Part of the payment was refunded.'),
   'refund-due': msg('This order needs a refund.'),
   refunded: msg('The payment was refunded.'),
+  'repayment-due': msg('The customer has received more than they paid. Ask for it back, or write it off.'),
+  'written-off': msg('What was still owed is written off.'),
 } as const satisfies { [payment in NonNullable<OrderRecord['payment']>]: string }
+
+/** Why no refund should go out during a dispute. */
+export const disputedAdvice = msg(
+  'The payment is disputed, and the bank may return it. Send no money until the dispute is decided.',
+)
 
 const methodLabels = {
   online: msg('Online'),
@@ -38,6 +57,10 @@ const actions = {
   refunded: {
     button: msg('Record refund'),
     hint: msg('Issue the refund with your bank or payment provider first, then enter its reference here.'),
+  },
+  'charged-back': {
+    button: msg('Record chargeback'),
+    hint: msg('The reference of the chargeback or the returned debit. The money is then owed again.'),
   },
 }
 type Action = keyof typeof actions
@@ -77,7 +100,7 @@ function moneyForm(
   isNext = false,
 ): Html {
   const { balance } = getExpectedLedger(order)
-  const due = to === 'paid' ? balance : -balance
+  const due = { paid: balance, refunded: -balance, 'charged-back': 0 }[to]
   const amount = due > 0 ? formatAmount(due, shop.i18n.locale, shop.node.catalog.currency().digits) : ''
   const state =
     failed.typed['status'] === to
@@ -114,7 +137,7 @@ function stripeRefundForms(shop: AppContext, order: OrderRecord, amount: number,
 }
 
 function ledgerHtml({ i18n }: AppContext, order: OrderRecord): Html {
-  const { paid, refunded, refunding, credited, offset } = getCashLedger(order)
+  const { paid, refunded, refunding, credited, writtenOff, offset } = getCashLedger(order)
   const { balance } = getExpectedLedger(order)
   const money = (amount: number): string => i18n.money(amount, order.currency)
   const rows = factList('totals', [
@@ -127,6 +150,7 @@ function ledgerHtml({ i18n }: AppContext, order: OrderRecord): Html {
     ],
     refunded !== 0 && [t('Refunded'), money(refunded)],
     refunding !== 0 && [t('Refund pending'), money(refunding)],
+    writtenOff !== 0 && [t('Written off'), money(writtenOff)],
   ])
   return html`${rows}
     <p class="total">
@@ -143,21 +167,77 @@ function formsHtml(
   isNext: boolean,
 ): Html {
   const isOpen = failed.typed['status'] === 'paid'
-  if (getAmountDue(order) > 0) {
+  if (getAmountDue(order) > 0 || order.payment === 'repayment-due') {
     const form = moneyForm(shop, order, 'paid', failed, isNext)
     return isNext ? form : disclosure(t('Enter a payment'), form, isOpen)
   }
   const due = -getExpectedLedger(order).balance
-  if (due > 0 && refundable > 0 && isPaidAtStripe(order))
-    return stripeRefundForms(shop, order, Math.min(due, refundable), failed)
-  if (order.payment === 'refund-due' && (due > 0 || order.total === 0))
-    return moneyForm(shop, order, 'refunded', failed, isNext)
-  return disclosure(t('Record a surplus payment'), moneyForm(shop, order, 'paid', failed), isOpen)
+  const surplus = disclosure(t('Record a surplus payment'), moneyForm(shop, order, 'paid', failed), isOpen)
+  if (order.payment !== 'refund-due' || (due <= 0 && order.total > 0)) return surplus
+  if (hasHold(order, 'disputed')) {
+    const form = moneyForm(shop, order, 'refunded', failed)
+    return html`<p class="notice warning">${t(disputedAdvice)}</p>
+      ${disclosure(t('Record a refund that was sent already'), form, failed.typed['status'] === 'refunded')}
+      ${surplus}`
+  }
+  const isAtStripe = due > 0 && refundable > 0 && isPaidAtStripe(order)
+  return html`${isAtStripe ? stripeRefundForms(shop, order, Math.min(due, refundable), failed) : moneyForm(shop, order, 'refunded', failed, isNext)}
+  ${surplus}`
+}
+
+function voidForm(shop: AppContext, order: OrderRecord, entry: HistoryEntry): Html {
+  const { status, reference = '', amount = 0, isChargeback } = entry
+  const values = { amount: shop.i18n.money(amount, order.currency), reference }
+  const label =
+    status === 'paid'
+      ? t('Void payment of {amount} ({reference})', values)
+      : isChargeback
+        ? t('Void chargeback of {amount} ({reference})', values)
+        : t('Void refund of {amount} ({reference})', values)
+  const button = html`<p><button class="secondary breakable">${label}</button></p>`
+  return stepForm(
+    shop,
+    order,
+    status === 'paid' ? 'payment-voided' : 'refund-voided',
+    hidden({ reference }),
+    button,
+  )
+}
+
+/** Renders the forms for money that a bank took back, that was recorded by mistake, or that will never arrive. */
+function correctionsHtml(shop: AppContext, order: OrderRecord, failed: FormState): Html {
+  const { paid, balance } = getCashLedger(order)
+  const voids = listVoidable(order).map((entry) => voidForm(shop, order, entry))
+  const mistake = html`<p>
+      ${t('Use this only for money that never moved. An invoice that counts a voided payment is issued anew.')}
+    </p>
+    ${voids}`
+  const writeOff = stepForm(
+    shop,
+    order,
+    'written-off',
+    html`<p>
+        ${t('The order then counts as settled. Its invoice and its tax stay; to lower those, credit it instead.')}
+      </p>
+      <button class="secondary">
+        ${t('Write off {amount}', { amount: shop.i18n.money(balance, order.currency) })}
+      </button>`,
+  )
+  const chargeback = moneyForm(shop, order, 'charged-back', failed)
+  const isManual = order.history.some(
+    ({ status, by, exchange }) => status === 'paid' && by === 'admin' && !exchange,
+  )
+  return html`${paid > 0 && isManual ? disclosure(t('Record a chargeback or a returned debit'), chargeback, failed.typed['status'] === 'charged-back') : ''}
+  ${voids.length > 0 ? disclosure(t('Recorded by mistake?'), mistake) : ''}
+  ${balance > 0 && !isOpenStatus(order.status) ? disclosure(t('Will it never be paid?'), writeOff) : ''}`
 }
 
 function describePayment(order: OrderRecord): string {
   const { payment } = order
-  if (payment === undefined) return t('No payment recorded.')
+  if (payment === undefined)
+    return getCashLedger(order).paid > 0
+      ? t('The payment has gone back to the customer.')
+      : t('No payment recorded.')
   if (getCashLedger(order).refunding > 0 && getExpectedLedger(order).balance >= 0)
     return t('A refund is on its way.')
   const other = order.history.findLast(({ status }) => status === 'refunded')?.exchange
@@ -185,6 +265,6 @@ export function paymentCard(
       ${deadline === null ? '' : t('Without one, the order expires on {time}.', { time: shop.branding.admin.time(deadline) })}
     </p>
     ${ledgerHtml(shop, order)}
-    ${canChange(staff, 'paid') ? formsHtml(shop, order, failed, refundable, isNext) : ''}
+    ${canChange(staff, 'paid') ? [formsHtml(shop, order, failed, refundable, isNext), correctionsHtml(shop, order, failed)] : ''}
   </section>`
 }

@@ -3,9 +3,9 @@ import { z } from 'zod'
 import { listUnshippedLines, pickLines } from '../../../../node/shop/orders/fulfillment.ts'
 import { withLineMetadata } from '../../../../node/shop/orders/metadata.ts'
 import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
-import { listShipments, type Shipment } from '../../../../node/shop/orders/shipments.ts'
+import { listContents, listShipments, type Shipment } from '../../../../node/shop/orders/shipments.ts'
 import type { AppContext } from '../../../core/context.ts'
-import { adminPage } from '../../../core/routes/admin-page.ts'
+import { adminPage, type AdminVisit } from '../../../core/routes/admin-page.ts'
 import { check } from '../../../core/routes/input.ts'
 import { readForm } from '../../../core/routes/page.ts'
 import { selectedIds } from '../../../core/ui/admin-lists.ts'
@@ -15,7 +15,7 @@ import { t } from '../../../core/ui/i18n/admin.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
 import { metadataHtml } from '../../carts/metadata.ts'
 import { printInvoices } from '../../invoices/admin/pages.ts'
-import { requirePermission } from '../permissions.ts'
+import { canChange, requirePermission } from '../permissions.ts'
 import { pathOrder } from '../schemas.ts'
 import { createPickList, getAmountToCollect, loadOrders, type PickList } from '../shipping/ready.ts'
 import { addressHtml, explainNotPacked, formatOrderNumber } from './components.ts'
@@ -29,7 +29,8 @@ type Slip = { readonly order: OrderRecord; readonly shipment?: Shipment }
 function packingTable({ i18n }: AppContext, { order, shipment }: Slip): Html {
   const method = order.quote?.shippingMethod?.name
   const detailed = withLineMetadata(order)
-  const lines = shipment === undefined ? listUnshippedLines(detailed) : pickLines(detailed, shipment.lines)
+  const lines =
+    shipment === undefined ? listUnshippedLines(detailed) : pickLines(detailed, listContents(shipment))
   const rows = lines.map((line) => [
     html`${line.title}<small>${line.sku}</small>${metadataHtml(line)}`,
     line.quantity,
@@ -77,8 +78,16 @@ function listSlips(order: OrderRecord, number?: string): Slip[] {
   return order.status === 'shipped' ? sent : [{ order }]
 }
 
-function slipsView(shop: AppContext, selected: readonly OrderRecord[], number?: string): View {
-  const slips = selected.flatMap((order) => listSlips(order, number))
+/** Renders the slips. An order for whose rest a packer gets one is being packed from then on. */
+async function slipsView(
+  { shop, staff }: AdminVisit,
+  selected: readonly OrderRecord[],
+  number?: string,
+): Promise<View> {
+  const wanted = selected.flatMap((order) => listSlips(order, number))
+  const open = wanted.flatMap(({ order, shipment }) => (shipment === undefined ? order : []))
+  const packed = canChange(staff, 'shipped') ? await shop.node.orders.pack(open) : open
+  const slips = wanted.filter(({ order, shipment }) => shipment !== undefined || packed.includes(order))
   const others = selected
     .filter((order) => slips.every((slip) => slip.order !== order))
     .map((order) => `${formatOrderNumber(order)} (${explainNotPacked(order) ?? t('Nothing to ship')})`)
@@ -133,16 +142,17 @@ export const printPages = [
   selectionPage('shipments:write', pickListPath, async ({ shop, orders }) =>
     pickListView(shop, await createPickList(shop, [...orders])),
   ),
-  adminPage('orders:read').post('/admin/orders/print', selectionLimits, async ({ shop, context, staff }) => {
+  adminPage('orders:read').post('/admin/orders/print', selectionLimits, async (visit) => {
+    const { shop, context, staff } = visit
     const form = await readForm(context)
     const sheet = check(sheetSchema, form['sheet'], 'form: sheet')
     // Printing issues the invoices that are missing.
     if (sheet === 'invoice') requirePermission(staff, 'payments:write')
     const orders = await loadOrders(shop, selectedIds(form))
-    return sheet === 'slip' ? slipsView(shop, orders) : await printInvoices(shop, orders)
+    return sheet === 'slip' ? await slipsView(visit, orders) : await printInvoices(shop, orders)
   }),
-  adminPage('orders:read').get('/admin/orders/:id/slip', async ({ shop, context }) => {
-    const { order } = await shop.node.orders.get(pathOrder(context))
-    return slipsView(shop, [order], context.req.query('shipment'))
+  adminPage('orders:read').get('/admin/orders/:id/slip', async (visit) => {
+    const { order } = await visit.shop.node.orders.get(pathOrder(visit.context))
+    return await slipsView(visit, [order], visit.context.req.query('shipment'))
   }),
 ]

@@ -7,7 +7,7 @@ import {
   getQuote,
   getRemainder,
   isSale,
-  sumTransferred,
+  sumOffset,
 } from '../../../../node/shop/orders/ledger.ts'
 import type { OrderChange } from '../../../../node/shop/orders/order-change.ts'
 import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
@@ -121,7 +121,7 @@ export function readRefundDraft(shop: AppContext, order: OrderRecord, typed: For
   )
   const due = goods.total - getExpectedLedger(order).balance
   // The money of an exchange is refunded from the order that paid it.
-  const refund = due < 0 || sumTransferred(order) > 0 ? 0 : due + extra
+  const refund = due < 0 || sumOffset(order) > 0 ? 0 : due + extra
   const change: OrderChange = {
     to: refund > 0 ? 'refunded' : 'credited',
     lines: goods.lines.map(toChangeLine),

@@ -3,12 +3,13 @@
 import { randomUUID } from 'node:crypto'
 import { html } from 'hono/html'
 import { isPartiallyShipped } from '../../../../node/shop/orders/fulfillment.ts'
+import { hasHold } from '../../../../node/shop/orders/holds.ts'
 import {
   getExpectedLedger,
   getQuote,
   getRemainder,
   isOpenStatus,
-  sumTransferred,
+  sumOffset,
 } from '../../../../node/shop/orders/ledger.ts'
 import { referenceLengthMax, type OrderRecord } from '../../../../node/shop/orders/order.ts'
 import { getOrderAtRevision } from '../../../../node/shop/orders/state-machine.ts'
@@ -51,7 +52,8 @@ import {
   unitsInput,
   type Failure,
 } from './components.ts'
-import { amountField, referenceField } from './payment.ts'
+import { packingNotice } from './holds.ts'
+import { amountField, disputedAdvice, referenceField } from './payment.ts'
 import {
   createRefundValues,
   isCreditable,
@@ -128,7 +130,7 @@ function choicesHtml({ i18n }: AppContext, order: OrderRecord, state: FormState)
         >${[sku, money(unitPrice), quote.lines[line]!.discount > 0 && t('discounted')].filter(Boolean).join(' · ')}</small
       >`,
     quantities[line] === 0
-      ? html`<small>${t('Returned')}</small>`
+      ? html`<small>${t('Credited')}</small>`
       : unitsInput(state, `quantity-${line}`, title, quantities[line]!),
     values[line] === 0 ? '' : reductionInput(state, `reduction-${line}`, t('Amount off {title}', { title })),
   ])
@@ -217,7 +219,7 @@ function summaryHtml(
       ? t('A refund of {amount} is then due.', { amount: money(-balance) })
       : t('The customer then owes {amount}.', { amount: money(balance) })
   const transfer =
-    sumTransferred(order) > 0
+    sumOffset(order) > 0
       ? t('What came from order {number} goes back there, and you refund it there.', order.exchangeFor)
       : ''
   const isAtStripe = refundable > 0 && isStripeRefund(order, state.typed)
@@ -255,7 +257,8 @@ async function refundView(shop: AppContext, order: OrderRecord, typed: FormValue
   const title = nameAction(order)
   const body = html`${breadcrumb(orderHref(order.id), t('Order {number}', { number: formatOrderNumber(order) }))}
     <h1>${title}</h1>
-    ${alert(failure.message ?? null)}
+    ${alert(failure.message ?? null)} ${packingNotice(shop, order)}
+    ${hasHold(order, 'disputed') ? html`<p class="notice warning">${t(disputedAdvice)}</p>` : ''}
     <form class="refund" method="post" action="${refundHref(order)}" autocomplete="off">
       ${hidden({ key: randomUUID(), revision: formatRevision(shop, order) })}
       <div class="columns">

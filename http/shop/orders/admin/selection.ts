@@ -64,7 +64,7 @@ export function selectionActions({ back }: OrderSelection, button: string, field
 /** Applies an action to each order. Returns to the list with the count in the parameter `done`, or shows the orders that failed. */
 export async function applyToEach(
   selection: OrderSelection,
-  done: 'shipped' | 'canceled' | 'deleted' | 'paid',
+  done: 'shipped' | 'canceled' | 'confirmed' | 'deleted' | 'paid',
   apply: (selection: OrderSelection, order: OrderRecord) => Promise<unknown>,
   showFailed: (failed: OrderSelection, doneCount: number) => View,
 ): Promise<View | Response> {

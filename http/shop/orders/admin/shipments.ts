@@ -8,10 +8,15 @@ import {
   isPickup,
 } from '../../../../node/shop/orders/fulfillment.ts'
 import { isInReview } from '../../../../node/shop/orders/holds.ts'
-import { getDeadline, isOpenStatus, isSale } from '../../../../node/shop/orders/ledger.ts'
+import { canReopen, getDeadline, isOpenStatus, isSale } from '../../../../node/shop/orders/ledger.ts'
 import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
-import { planShipment } from '../../../../node/shop/orders/shipment-rules.ts'
 import {
+  countShippable,
+  countShippedByDefault,
+  planShipment,
+} from '../../../../node/shop/orders/shipment-rules.ts'
+import {
+  countShipped,
   listShipments,
   listTrackingNumbers,
   type LineUnits,
@@ -42,7 +47,7 @@ export function readShipmentLines(
   typed: FormValues,
 ): { lines?: LineUnits[]; errors: Errors } {
   const errors: Record<string, string> = {}
-  const named = countUnshipped(order).flatMap((max, line) => {
+  const named = countShippable(order, typed['hasLeft'] === 'true').flatMap((max, line) => {
     const text = typed[`ship-${line}`]?.trim()
     if (text !== undefined && !(/^\d*$/.test(text) && Number(text) <= max))
       errors[`ship-${line}`] = t('Enter a quantity from 0 to {max}.', { max })
@@ -76,29 +81,64 @@ function trackingFields(state: FormState): Html {
   </div>`
 }
 
-function quantitiesHtml(order: OrderRecord, state: FormState): Html | '' {
-  const unshipped = countUnshipped(order)
-  if (unshipped.reduce((total, units) => total + units, 0) < 2) return ''
-  const typed = {
-    ...Object.fromEntries(unshipped.map((units, line) => [`ship-${line}`, String(units)])),
-    ...state.typed,
-  }
+/** Renders an input for the units of each line that can be in a shipment, which starts at its default. */
+function unitsTable(order: OrderRecord, state: FormState, hasLeft: boolean): Html {
+  const maxima = countShippable(order, hasLeft)
+  const initial = countShippedByDefault(order, hasLeft).map(
+    (units, line) => [`ship-${line}`, String(units)] as const,
+  )
+  const typed = { ...Object.fromEntries(initial), ...state.typed }
   const rows = order.lines.flatMap(({ title, sku }, line) =>
-    unshipped[line] === 0
+    maxima[line] === 0
       ? []
       : [
           [
             html`${title}<small>${sku}</small>${lineMetadataHtml(order, line, 'staff')}`,
-            unitsInput({ ...state, typed }, `ship-${line}`, title, unshipped[line]!),
+            unitsInput({ ...state, typed }, `ship-${line}`, title, maxima[line]!),
           ],
         ],
   )
-  const isOpen = unshipped.some((units, line) => typed[`ship-${line}`] !== String(units))
-  return disclosure(
-    t('Select items for a partial shipment'),
-    table('list amounts lines returns', [], rows),
-    isOpen,
+  return table('list amounts lines returns', [], rows)
+}
+
+function quantitiesHtml(order: OrderRecord, state: FormState): Html | '' {
+  const unshipped = countUnshipped(order)
+  if (unshipped.reduce((total, units) => total + units, 0) < 2) return ''
+  const isOpen = unshipped.some(
+    (units, line) => (state.typed[`ship-${line}`] ?? String(units)) !== String(units),
   )
+  return disclosure(t('Select items for a partial shipment'), unitsTable(order, state, false), isOpen)
+}
+
+/** Renders the form for a parcel that has left although its units were canceled or credited, if the order has such units. */
+export function parcelLeftCard(
+  { shop, staff }: AdminVisit,
+  order: OrderRecord,
+  failed: FormState,
+): Html | '' {
+  const [shipped, unshipped] = [countShipped(order), countUnshipped(order)]
+  const hasOthers = countShippable(order, true).some(
+    (units, line) => units > shipped[line]! + unshipped[line]!,
+  )
+  if (order.number === null || !hasOthers || !canChange(staff, 'shipped')) return ''
+  const isTyped = failed.typed['hasLeft'] === 'true'
+  const state = isTyped ? failed : { typed: {}, optional: '' }
+  const effect = canReopen(order)
+    ? t('This reopens the order, and takes its items from stock again. What was refunded is then due.')
+    : t('This takes the items from stock again. The order shows them as overshipped until you resolve that.')
+  const form = stepForm(
+    shop,
+    order,
+    'shipped',
+    hidden({ hasLeft: 'true' }),
+    html`<p>${effect}</p>`,
+    unitsTable(order, state, true),
+    isPickup(order) ? '' : trackingFields(state),
+    html`<button class="secondary">${t('Record shipment')}</button>`,
+  )
+  return html`<section class="box">
+    ${disclosure(t('Has a parcel left with canceled items?'), form, isTyped)}
+  </section>`
 }
 
 function nameAction(order: OrderRecord, isEarly: boolean): string {
@@ -131,7 +171,9 @@ export function shipCard(
 ): Html | '' {
   if (!isOpenStatus(order.status) || !canChange(staff, 'shipped')) return ''
   if (!hasParcel(order)) return completionCard(shop, order)
-  const isTyped = failed.typed['status'] === 'shipped' && failed.typed['shipment'] === undefined
+  const isTyped =
+    failed.typed['status'] === 'shipped' &&
+    (failed.typed['shipment'] ?? failed.typed['hasLeft']) === undefined
   const state = isTyped ? failed : { typed: {}, optional: '' }
   const isEarly = shop.node.payments.isAwaited(order)
   const method = order.quote?.shippingMethod?.name
@@ -201,24 +243,25 @@ function shipmentForms(
     'shipment-cancelled',
     number,
     html`<p>
-        ${t('Its items are then to ship again. The customer gets no email, and the invoice stays. This can’t be undone.')}
+        ${shipment.lines.length === 0 ? '' : t('Its items are then to ship again. The customer gets no email, and the invoice stays. This can’t be undone.')}
+        ${shipment.overshipped && t('The overshipped items go back into stock.')}
       </p>
       <button class="secondary">${t('Yes, cancel shipment')}</button>`,
   )
   const plan = planShipment({ to: 'shipment-cancelled', shipmentNumber: shipment.number }, order)
-  return html`${isPickup(order) ? '' : disclosure(t('Edit tracking'), correction, isTyped)}
+  return html`${isPickup(order) || !isSale(order.status) ? '' : disclosure(t('Edit tracking'), correction, isTyped)}
   ${'problem' in plan ? '' : disclosure(t('Cancel shipment'), cancellation)}`
 }
 
 /** Renders a card for each shipment that is not canceled. */
 export function shipmentCards(visit: AdminVisit, order: OrderRecord, failed: FormState): Html {
-  const isEditable = isSale(order.status) && canChange(visit.staff, 'shipped')
+  const isEditable = canChange(visit.staff, 'shipped')
   const cards = listShipments(order).map((shipment) => {
-    const { number, at, lines } = shipment
-    const items = lines.map(
-      ({ line, quantity }) =>
-        html`${quantity} × ${order.lines[line]!.title}${lineMetadataHtml(order, line, 'staff')}`,
-    )
+    const { number, at, lines, overshipped = [] } = shipment
+    const describe = ({ line, quantity }: LineUnits): Html =>
+      html`${quantity} × ${order.lines[line]!.title}${lineMetadataHtml(order, line, 'staff')}`
+    const badge = html`<span class="badge hold">${t('Overshipped')}</span>`
+    const items = [...lines.map(describe), ...overshipped.map((units) => html`${describe(units)} ${badge}`)]
     const slip = html`<a href="${orderHref(order.id)}/slip?shipment=${number}" target="_blank"
       >${t('Packing slip')}</a
     >`

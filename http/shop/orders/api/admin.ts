@@ -27,6 +27,7 @@ import {
   orderExportQuery,
   orderChangeSpec,
   referenceBody,
+  hasLeftField,
 } from '../schemas.ts'
 import {
   serializeOrder,
@@ -52,6 +53,7 @@ const orderStatusBody = z
       ),
     shipment: shipmentFields.optional().describe('With `shipped`, also to correct a shipped order'),
     ignoreHolds: z.boolean().optional().describe('With `shipped`: record it although the order has `holds`'),
+    hasLeft: hasLeftField,
   })
   .refine(({ status, shipment }) => shipment === undefined || status === 'shipped', {
     path: ['shipment'],
@@ -72,10 +74,13 @@ type Body = z.output<typeof orderStatusBody>
  * Converts a request body to an order change.
  * @throws `invalid-request` for a payment or refund without a reference, which is needed to detect a retry
  */
-function toOrderChange(to: OrderStep, { reference, shipment, ignoreHolds }: Body): OrderChange {
+function toOrderChange(to: OrderStep, { reference, shipment, ignoreHolds, hasLeft }: Body): OrderChange {
   if (reference === undefined && (to === 'paid' || to === 'refunded'))
     throw invalidField('reference', 'missing', `${to} needs the reference of the payment or refund`)
-  return { to, ...omitUndefined({ reference, ignoreHolds, shipment: shipment && omitUndefined(shipment) }) }
+  return {
+    to,
+    ...omitUndefined({ reference, ignoreHolds, hasLeft, shipment: shipment && omitUndefined(shipment) }),
+  }
 }
 
 /**

@@ -4,11 +4,13 @@ import { z } from '@hono/zod-openapi'
 import { orderLinesMax } from '../../../../node/shop/carts/cart.ts'
 import { getExpectedLedger, getLedger } from '../../../../node/shop/orders/ledger.ts'
 import type { OrderChange } from '../../../../node/shop/orders/order-change.ts'
+import { releasableHoldSchema } from '../../../../node/shop/orders/order.ts'
 import { namesGoods, planTransition, toErrorData } from '../../../../node/shop/orders/state-machine.ts'
 import { SoukError, isSoukError } from '../../../../node/util/errors.ts'
 import { invalidField } from '../../../../node/util/field-errors.ts'
 import { omitUndefined } from '../../../../node/util/id-schemas.ts'
 import { administrator, JsonResult, type AdminRequest } from '../../../core/routes/endpoint.ts'
+import { pathId } from '../../../core/routes/input.ts'
 import { priceBody, moneyResponse, createMoneyCodec, encode } from '../../../core/routes/money.ts'
 import { flagSchema, requestObject } from '../../../core/routes/request-schemas.ts'
 import { responseObject } from '../../../core/routes/response-schemas.ts'
@@ -104,6 +106,22 @@ const creditBody = requestObject('NewCredit', {
 })
 const cancelBody = requestObject('Cancellation', { restock: restockField })
 
+const chargebackBody = requestObject('NewChargeback', {
+  reference: referenceBody.describe(
+    'The id of the chargeback or returned debit. It makes retries idempotent',
+  ),
+  amount: amountField.describe('What the bank took back, without its fees'),
+})
+const voidBody = requestObject('Void', {
+  reference: referenceBody.describe('The reference that it was recorded with'),
+})
+const reopenBody = requestObject('Reopening', {
+  ignoreLimits: z
+    .boolean()
+    .optional()
+    .describe('Reopen it although its stock is sold, or its code is used up'),
+})
+
 const previewResponse = responseObject('RefundPreview', {
   amount: moneyResponse.describe('The money to send back'),
   credit: z.union([creditResponse, z.null()]).describe('What the refund takes off the order'),
@@ -137,6 +155,15 @@ export async function commit(request: AdminRequest, change: OrderChange): Promis
   return respondWithOrder(shop, order)
 }
 
+async function respondWithCurrent({ shop, context }: AdminRequest): Promise<Response> {
+  return respondWithOrder(shop, (await shop.node.orders.get(pathOrder(context))).order)
+}
+
+const markSpec = {
+  responses: orderChangeSpec.responses,
+  problems: ['not-found', 'no-primary', 'outcome-unknown'],
+} as const
+
 /** The endpoints that record money and corrections. Only a refund at Stripe moves money. */
 export const orderChangeRoutes = [
   administrator('payments:write').post('/api/admin/orders/{id}/payments', {
@@ -144,6 +171,29 @@ export const orderChangeRoutes = [
     summary: 'Record a payment of any amount',
     body: paymentBody,
     handler: (request) => commit(request, toChange('paid', request.body)),
+  }),
+  administrator('payments:write').post('/api/admin/orders/{id}/payments/void', {
+    ...orderChangeSpec,
+    summary: 'Void a payment that staff recorded by mistake. An invoice that counts it is issued anew',
+    body: voidBody,
+    handler: (request) => commit(request, { to: 'payment-voided', ...request.body }),
+  }),
+  administrator('payments:write').post('/api/admin/orders/{id}/chargebacks', {
+    ...orderChangeSpec,
+    summary: 'Record a chargeback or a returned debit. It credits nothing, so the money is owed again',
+    body: chargebackBody,
+    handler: (request) => commit(request, { to: 'charged-back', ...request.body }),
+  }),
+  administrator('payments:write').post('/api/admin/orders/{id}/refunds/void', {
+    ...orderChangeSpec,
+    summary: 'Void a refund or a chargeback that staff recorded by mistake. A refund’s credit stays',
+    body: voidBody,
+    handler: (request) => commit(request, { to: 'refund-voided', ...request.body }),
+  }),
+  administrator('payments:write').post('/api/admin/orders/{id}/write-off', {
+    ...orderChangeSpec,
+    summary: 'Give up what is owed for an order that is no longer open. Its documents stay',
+    handler: (request) => commit(request, { to: 'written-off' }),
   }),
   administrator('payments:write').post('/api/admin/orders/{id}/refunds', {
     ...orderChangeSpec,
@@ -191,15 +241,35 @@ export const orderChangeRoutes = [
         return await commit(request, { to: 'cancelled', ...omitUndefined(request.body) })
       } catch (error) {
         if (!isSoukError(error) || error.data['status'] !== 'cancelled') throw error
-        const { order } = await request.shop.node.orders.get(pathOrder(request.context))
-        return respondWithOrder(request.shop, order)
+        return await respondWithCurrent(request)
       }
     },
   }),
   administrator('orders:write').post('/api/admin/orders/{id}/reopen', {
     ...orderChangeSpec,
-    summary: 'Reopen an expired order, if its stock and its code are still there. A late payment then counts',
-    handler: (request) => commit(request, { to: 'reopened' }),
+    summary: 'Undo a cancellation or an expiry. The payments count again, and a refund must be paid again',
+    body: reopenBody,
+    isBodyOptional: true,
+    handler: (request) => commit(request, { to: 'reopened', ...omitUndefined(request.body) }),
+  }),
+  administrator('orders:write').post('/api/admin/orders/{id}/confirm', {
+    ...markSpec,
+    summary: 'Confirm an order that is paid on delivery, so that it does not expire at `confirmBy`',
+    problems: [...markSpec.problems, 'conflict'],
+    handler: async (request) => {
+      await request.shop.node.orders.confirm(pathOrder(request.context))
+      return await respondWithCurrent(request)
+    },
+  }),
+  administrator('orders:write').delete('/api/admin/orders/{id}/holds/{hold}', {
+    ...markSpec,
+    summary: `End a hold: ${releasableHoldSchema.options.join(', ')}. Ending it again changes nothing`,
+    handler: async (request) => {
+      const { shop, context } = request
+      const hold = pathId(context, 'hold', (raw) => releasableHoldSchema.parse(raw), 'hold')
+      await shop.node.orders.releaseHold(pathOrder(context), hold)
+      return await respondWithCurrent(request)
+    },
   }),
   administrator('orders:write').put('/api/admin/orders/{id}/contact', {
     ...orderChangeSpec,

@@ -8,10 +8,10 @@ import { omitUndefined } from '../../../../node/util/id-schemas.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { administrator } from '../../../core/routes/endpoint.ts'
 import { pathId, readUpload, requireType } from '../../../core/routes/input.ts'
-import { dryRunQuery, requestObject } from '../../../core/routes/request-schemas.ts'
+import { dryRunQuery, flagSchema, requestObject } from '../../../core/routes/request-schemas.ts'
 import { responseObject } from '../../../core/routes/response-schemas.ts'
 import { variantFields } from '../../catalog/response-schemas.ts'
-import { orderChangeSpec, referenceBody, reportQuery, shipmentFields } from '../schemas.ts'
+import { hasLeftField, orderChangeSpec, referenceBody, reportQuery, shipmentFields } from '../schemas.ts'
 import { exportAddresses, needsLabel } from '../shipping/address-file.ts'
 import { createPickList, loadOrders } from '../shipping/ready.ts'
 import {
@@ -37,6 +37,7 @@ const shipmentBody = requestObject('NewShipment', {
     .describe('Default: all that is left to ship'),
   ...shipmentFields.shape,
   ignoreHolds: z.boolean().optional().describe('Record it although the order has `holds`'),
+  hasLeft: hasLeftField,
 })
 
 const selectionQuery = z.object({
@@ -70,7 +71,9 @@ const trackingResponse = responseObject('TrackingImport', {
       tracking: z.string(),
       carrier: z.string(),
       order: z.string().nullable().describe('The order’s id'),
-      outcome: z.enum(Object.keys(trackingOutcomes)).describe('Only `shipped` and `added` change the order'),
+      outcome: z
+        .enum(Object.keys(trackingOutcomes))
+        .describe('Only `shipped`, `recorded` and `added` change the order'),
     }),
   ),
 })
@@ -103,14 +106,14 @@ export const shipmentRoutes = [
     summary: 'Ship some or all of an order’s units. The order is `shipped` when none is left',
     body: shipmentBody,
     handler: (request) => {
-      const { reference, lines, ignoreHolds, ...tracking } = request.body
+      const { reference, lines, ignoreHolds, hasLeft, ...tracking } = request.body
       // Without `lines`, a revision would make this a correction of a shipped order.
       const shipment = { shipment: omitUndefined(tracking), shipmentNumber: null }
       return commit(request, {
         to: 'shipped',
         reference,
         ...shipment,
-        ...omitUndefined({ lines, ignoreHolds }),
+        ...omitUndefined({ lines, ignoreHolds, hasLeft }),
       })
     },
   }),
@@ -132,7 +135,7 @@ export const shipmentRoutes = [
       commit(request, { to: 'shipment-cancelled', shipmentNumber: pathShipment(request.context) }),
   }),
   packer.get('/api/admin/shipments/pick-list', {
-    summary: 'Sum the units that are left to ship, by variant',
+    summary: 'Sum the units that are left to ship, by variant, and mark their orders as being packed',
     query: selectionQuery,
     responses: { 200: pickListResponse },
     problems: ['not-found', 'no-primary'],
@@ -142,7 +145,8 @@ export const shipmentRoutes = [
     },
   }),
   packer.get('/api/admin/shipments/addresses', {
-    summary: 'Export the addresses of the orders to ship as CSV, for a carrier',
+    summary:
+      'Export the addresses of the orders to ship as CSV, for a carrier, and mark them as being packed',
     query: selectionQuery.extend({ decimalMark: reportQuery.shape.decimalMark }),
     responses: { 200: { 'text/csv': z.string() } },
     problems: ['not-found', 'conflict', 'no-primary'],
@@ -160,6 +164,9 @@ export const shipmentRoutes = [
     uploadSizeBytesMax: trackingFileLimits.sizeBytes,
     query: dryRunQuery.extend({
       carrier: shipmentFields.shape.carrier.describe('For the rows that name none'),
+      hasLeft: flagSchema
+        .optional()
+        .describe('The parcels have left, so also record those of orders that are not ready to ship'),
     }),
     body: z.string(),
     bodyTypes: ['text/csv'],
@@ -167,7 +174,11 @@ export const shipmentRoutes = [
     handler: async ({ shop, context, staff, query }) => {
       requireType(context, ['text/csv'])
       const rows = await readTrackingFile(await readUpload(context), query.carrier ?? '')
-      const results = await importTracking(shop, rows, { by: staff.name, isDryRun: query.dryRun === true })
+      const results = await importTracking(shop, rows, {
+        by: staff.name,
+        isDryRun: query.dryRun === true,
+        hasLeft: query.hasLeft === true,
+      })
       return { rows: results.map((result) => ({ ...result, order: result.order?.id ?? null })) }
     },
   }),

@@ -1,3 +1,4 @@
+import { isOpenStatus } from '../../../../node/shop/orders/ledger.ts'
 import { invalidField } from '../../../../node/util/field-errors.ts'
 import { omitUndefined } from '../../../../node/util/id-schemas.ts'
 import { shopper, shopperOrAdministrator, JsonResult } from '../../../core/routes/endpoint.ts'
@@ -80,12 +81,13 @@ export const orderRoutes = [
     },
   }),
   shopper.post('/api/orders/{id}/cancel', {
-    summary: 'Cancel an order that has not shipped',
+    summary: 'Cancel an order that has not shipped. If it is being packed, ask the shop to (202)',
     cost: costs.accountChange,
-    responses: { 200: orderResponse },
+    responses: { 200: orderResponse, 202: orderResponse },
     handler: async ({ shop, context, user }) => {
       const order = await shop.node.orders.cancel(user, pathOrder(context))
-      return serializeOrderForShopper(order, shop.node.catalog.currency())
+      const serialized = serializeOrderForShopper(order, shop.node.catalog.currency())
+      return new JsonResult(serialized, {}, isOpenStatus(order.status) ? 202 : 200)
     },
   }),
 ]

@@ -1,6 +1,6 @@
 /** The parts that e-mails about an order share. */
 
-import { getDeadline, getQuote } from '../../../../node/shop/orders/ledger.ts'
+import { getDeadline, getQuote, sumCredits } from '../../../../node/shop/orders/ledger.ts'
 import { withLineMetadata } from '../../../../node/shop/orders/metadata.ts'
 import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
 import type { AppContext } from '../../../core/context.ts'
@@ -11,7 +11,12 @@ import { findWayToPay, findPaymentUrl } from '../../payments/provider.ts'
 import { createTransferQr, listTransferFacts } from '../../payments/transfer.ts'
 import { listTotals } from '../../quotes/totals.ts'
 import { isLinkable, getOrderLinks } from '../order-links.ts'
-import { describeLine, listAddresses, shippingMethodText } from '../storefront/components.ts'
+import {
+  describeCredited,
+  describeLine,
+  listAddresses,
+  shippingMethodText,
+} from '../storefront/components.ts'
 
 /** The reader may be in another time zone than the shop. */
 const zonedTime = {
@@ -50,18 +55,20 @@ export function quantities(
   return table('items', rows)
 }
 
-/** Lists the lines and totals as they were ordered. */
+/** Lists the lines and totals as they were ordered, and what was taken off since. */
 export function orderSummary(i18n: I18n, order: OrderRecord): Block[] {
   const { lines, total, currency } = withLineMetadata(order)
-  const items = lines.map((line) => ({
+  const [remarks, credited] = [describeCredited(i18n, order), sumCredits(order)]
+  const items = lines.map((line, index) => ({
     variant: line.variant,
     label: labelLine(line),
-    detail: describeLine(i18n, order, line),
+    detail: `${describeLine(i18n, order, line)}${remarks[index]}`,
     value: i18n.money(line.unitPrice * line.quantity, currency),
   }))
   const { before, included } = listTotals(i18n, getQuote(order), currency)
   const totalRow = { label: i18n.t('cart.total'), value: i18n.money(total, currency), isTotal: true }
-  const amounts = table('amounts', [...before, totalRow, ...included])
+  const creditRow = { label: i18n.t('pay.credited'), value: `−${i18n.money(credited, currency)}` }
+  const amounts = table('amounts', [...before, totalRow, ...included, ...(credited === 0 ? [] : [creditRow])])
   return section(i18n.t('checkout.summary'), [...table('items', items), ...amounts])
 }
 

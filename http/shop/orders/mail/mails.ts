@@ -10,13 +10,21 @@ import {
   pickLines,
 } from '../../../../node/shop/orders/fulfillment.ts'
 import { hasHold } from '../../../../node/shop/orders/holds.ts'
-import { getLedger, isAborted, isByStaff, sumTransferred } from '../../../../node/shop/orders/ledger.ts'
+import {
+  getCashLedger,
+  getConfirmationDeadline,
+  getLedger,
+  isAborted,
+  isByStaff,
+  sumOffset,
+} from '../../../../node/shop/orders/ledger.ts'
 import { withLineMetadata } from '../../../../node/shop/orders/metadata.ts'
 import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
 import {
   hasShipment,
   isShipment,
   listAllShipments,
+  listContents,
   listTrackingNumbers,
   type Shipment,
 } from '../../../../node/shop/orders/shipments.ts'
@@ -36,11 +44,18 @@ import {
 import { recipientLines } from '../../addresses/billing.ts'
 import { listLegalTexts } from '../../content/mail.ts'
 import { trackingUrl } from '../carriers.ts'
-import { getCashLedger } from '../cash.ts'
 import { isLinkable } from '../order-links.ts'
 import { getAmountToCollect } from '../shipping/ready.ts'
 import { listRefusalDetails } from '../storefront/components.ts'
-import { howToPay, nextSteps, orderDetails, orderLink, orderSummary, quantities } from './blocks.ts'
+import {
+  formatZonedTime,
+  howToPay,
+  nextSteps,
+  orderDetails,
+  orderLink,
+  orderSummary,
+  quantities,
+} from './blocks.ts'
 
 type Compose = (shop: AppContext, order: OrderRecord, number: string) => Content | null
 
@@ -53,7 +68,7 @@ export function refundDue(i18n: I18n, order: OrderRecord): Block[] {
 
 function exchanged(i18n: I18n, order: OrderRecord): Block[] {
   if (order.exchangeFor === undefined) return []
-  const amount = i18n.money(sumTransferred(order), order.currency)
+  const amount = i18n.money(sumOffset(order), order.currency)
   return paragraph(i18n.t('mail.placed.exchange', { number: order.exchangeFor.number, amount }))
 }
 
@@ -103,11 +118,11 @@ const paid: Compose = (shop, order, number) => {
 }
 
 /** Lists a shipment's items, and those that are still to come. */
-function shipmentItems(i18n: I18n, order: OrderRecord, { lines }: Shipment): Block[] {
+function shipmentItems(i18n: I18n, order: OrderRecord, shipment: Shipment): Block[] {
   return [
     ...section(
       i18n.t(isPickup(order) ? 'mail.ready.items' : 'mail.shipped.items'),
-      quantities(pickLines(withLineMetadata(order), lines)),
+      quantities(pickLines(withLineMetadata(order), listContents(shipment))),
     ),
     ...section(i18n.t('shipment.rest'), quantities(listUnshippedLines(withLineMetadata(order)))),
   ]
@@ -171,7 +186,11 @@ const cancelled: Compose = (shop, order, number) => {
   const entry = order.history.at(-1)
   // A refund can also cancel an order, and one that Stripe reports is no expiry.
   const by = entry?.status === 'cancelled' ? entry.by : 'admin'
-  const texts = { system: 'expired', user: 'asked', admin: 'text' } as const
+  const texts = {
+    system: order.paymentMethod === 'on-delivery' ? 'text' : 'expired',
+    user: 'asked',
+    admin: 'text',
+  } as const
   const owesNothing = paragraph(getLedger(order).paid === 0 ? i18n.t('mail.cancelled.unpaid') : '')
   return {
     subject: i18n.t('mail.cancelled.subject', { number }),
@@ -260,6 +279,7 @@ function describeNewOrder(shop: AppContext, { order }: ShopEvent): MailDraft | n
   const { i18n, shopUrl, node } = shop
   const { id, contact = {}, total, currency } = order
   const values = { number: order.number ?? '', total: i18n.money(total, currency) }
+  const confirmBy = getConfirmationDeadline(order)
   const customer = [contact.name, formatEmail(contact.email ?? ''), contact.phone].filter(Boolean).join('\n')
   return {
     customer: contact.email,
@@ -267,10 +287,28 @@ function describeNewOrder(shop: AppContext, { order }: ShopEvent): MailDraft | n
     title: i18n.t('mail.merchant.orderTitle', values),
     intro: i18n.t(`mail.merchant.${node.payments.isAwaited(order) ? 'orderUnpaid' : 'orderText'}`, values),
     blocks: [
+      ...paragraph(
+        confirmBy ? i18n.t('mail.merchant.orderConfirm', { time: formatZonedTime(i18n, confirmBy) }) : '',
+      ),
       { kind: 'button', label: i18n.t('mail.merchant.open'), url: `${shopUrl}/admin/orders/${id}` },
       ...orderSummary(i18n, order),
       ...section(i18n.t('mail.merchant.customer'), paragraph(customer)),
       ...orderDetails(shop, order),
+    ],
+  }
+}
+
+/** Tells the merchant to stop a parcel, if it is still there. */
+function describeCancellationRequest({ i18n, shopUrl }: AppContext, { order }: ShopEvent): MailDraft | null {
+  if (order === undefined) return null
+  const title = i18n.t('mail.merchant.cancelTitle', { number: order.number ?? '' })
+  return {
+    customer: order.contact?.email,
+    subject: title,
+    title,
+    intro: i18n.t('mail.merchant.cancelText'),
+    blocks: [
+      { kind: 'button', label: i18n.t('mail.merchant.open'), url: `${shopUrl}/admin/orders/${order.id}` },
     ],
   }
 }
@@ -289,6 +327,7 @@ export function forOrder(ifPlaced: Compose, ifRefused?: typeof refused): MailRul
 /** The e-mails about an order. */
 export const orderMails: readonly MailRule[] = [
   { on: 'order.placed', to: 'merchant', draft: describeNewOrder },
+  { on: 'order.cancellation-requested', to: 'merchant', draft: describeCancellationRequest },
   { on: 'order.placed', to: 'customer', draft: forOrder(placed) },
   { on: 'order.paid', to: 'customer', draft: forOrder(paid) },
   { on: 'order.partially-shipped', to: 'customer', draft: forOrder(shipped) },

@@ -1,8 +1,9 @@
 /** The file of addresses from which a carrier's software prints labels. */
 
 import { isDelivered, listUnshippedLines } from '../../../../node/shop/orders/fulfillment.ts'
-import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
+import type { OrderPage, OrderRecord } from '../../../../node/shop/orders/order.ts'
 import { sum } from '../../../../node/shop/quotes/rounding.ts'
+import { SoukError } from '../../../../node/util/errors.ts'
 import type { AppContext, AppRequest } from '../../../core/context.ts'
 import { formatPages } from '../../../core/routes/responses.ts'
 import { formatPrice } from '../../../core/ui/i18n/price.ts'
@@ -67,16 +68,25 @@ const columns: Columns<ReturnType<typeof toRow>> = {
   Currency: ({ order }) => order.currency,
 }
 
-/** Streams a row for each order that needs a label, among the selected orders or else all. @throws `no-primary` */
+/**
+ * Streams a row for each order that needs a label, among the selected orders or else all, and marks them as being packed.
+ * @throws `no-primary`, `conflict` if a selected order has changed meanwhile
+ */
 export async function exportAddresses(
   { shop, context }: AppRequest,
   decimalMark: DecimalMark,
   selected?: OrderRecord[],
 ): Promise<Response> {
-  const first = selected === undefined ? await readOrdersToShip(shop) : { items: selected, next: null }
-  const format = (order: OrderRecord): string =>
-    needsLabel(shop, order) ? formatRows(columns, [toRow(shop, order)], decimalMark) : ''
-  const read = (cursor: string) => readOrdersToShip(shop, cursor)
+  const pack = async ({ items, next }: Pick<OrderPage, 'items' | 'next'>) => {
+    return { items: await shop.node.orders.pack(items.filter((order) => needsLabel(shop, order))), next }
+  }
+  const first = await pack(
+    selected === undefined ? await readOrdersToShip(shop) : { items: selected, next: null },
+  )
+  if (first.items.length < (selected?.length ?? 0))
+    throw new SoukError('conflict', 'an order has changed meanwhile; select the orders again')
+  const format = (order: OrderRecord): string => formatRows(columns, [toRow(shop, order)], decimalMark)
+  const read = async (cursor: string) => await pack(await readOrdersToShip(shop, cursor))
   return shop.responses.file(
     context,
     'addresses',

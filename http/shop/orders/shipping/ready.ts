@@ -77,15 +77,22 @@ export type PickList = {
   readonly isComplete: boolean
 }
 
-/** Sums the unshipped units of each variant over the selected orders, or else over all orders to ship. It is sorted by SKU. */
+/**
+ * Sums the unshipped units of each variant over the selected orders, or else over all orders to ship, and marks
+ * those as being packed. It is sorted by SKU.
+ */
 export async function createPickList(shop: AppContext, selected?: OrderRecord[]): Promise<PickList> {
   const items = new Map<VariantId, PickItem>()
   const leftOut: OrderRecord[] = []
   let orders = 0
   let page = selected === undefined ? await readOrdersToShip(shop) : { items: selected, next: null }
   for (;;) {
+    const ready = page.items.filter(
+      (order) => isReadyToShip(shop, order) && listUnshippedLines(order).length > 0,
+    )
+    const packed = new Set(await shop.node.orders.pack(ready))
     for (const order of page.items) {
-      const lines = isReadyToShip(shop, order) ? listUnshippedLines(order) : []
+      const lines = packed.has(order) ? listUnshippedLines(order) : []
       if (lines.length === 0) leftOut.push(order)
       else orders += 1
       for (const { variant, sku, title, quantity, backordered = 0 } of lines) {

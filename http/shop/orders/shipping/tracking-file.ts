@@ -36,9 +36,10 @@ const titles = {
     'carrier,carrier name,shipping carrier,tracking company,courier,versanddienstleister,versanddienst,paketdienst,transporteur',
 }
 
-/** What becomes of a row. Only the first two change an order. */
+/** What becomes of a row. Only the first three change an order. */
 export const trackingOutcomes = {
   shipped: msg('Ships the order'),
+  recorded: msg('Records the parcel, although the order is not ready to ship'),
   added: msg('Adds the number to the order’s last shipment'),
   unchanged: msg('The order has this number already'),
   'unknown-order': msg('No order has this number'),
@@ -61,6 +62,8 @@ export type TrackingResult = TrackingRow & { order: OrderRecord | null; outcome:
 type Options = {
   readonly by: string
   readonly isDryRun: boolean
+  /** Whether the parcels have left, so that they are recorded even if their orders are not ready to ship. */
+  readonly hasLeft: boolean
   /** The revisions that a preview has shown, by order id. */
   readonly revisions?: (order: OrderRecord) => string | undefined
 }
@@ -111,11 +114,13 @@ function planChange(
   order: OrderRecord,
   numbers: string[],
   carrier: string,
+  hasLeft: boolean,
 ): OrderChange | Outcome {
   // A shipped order without a contact was erased, and must not get personal data again.
   const last =
     order.status === 'shipped' && order.contact !== undefined ? listShipments(order).at(-1) : undefined
-  if (!isDelivered(order) || (last === undefined && !isReadyToShip(shop, order))) return 'not-ready'
+  const isAmiss = last === undefined && !isReadyToShip(shop, order)
+  if (!isDelivered(order) || (isAmiss && (!hasLeft || order.status === 'shipped'))) return 'not-ready'
   const all = [...listTrackingNumbers(last ?? {}), ...numbers]
   if (all.length > trackingNumbersMax) return 'too-many'
   const shipment = toTracking(
@@ -127,6 +132,7 @@ function planChange(
     shipment,
     revision: order.history.length,
     ...(last && { shipmentNumber: last.number }),
+    ...(isAmiss && { hasLeft }),
   }
 }
 
@@ -148,13 +154,14 @@ async function importRows(
   if (news.length === 0 || read.some((one) => typeof one === 'string' && one !== 'unchanged'))
     return report('other-row')
   const numbers = [...new Map(news.map((number) => [toKey(number), number])).values()]
-  const change = planChange(shop, order, numbers, rows.find(({ carrier }) => carrier !== '')?.carrier ?? '')
+  const carrier = rows.find((row) => row.carrier !== '')?.carrier ?? ''
+  const change = planChange(shop, order, numbers, carrier, options.hasLeft)
   if (typeof change === 'string') return report(change)
   const revision = formatRevision(shop, order)
   if (options.revisions !== undefined && options.revisions(order) !== revision) return report('changed')
   const command = computeCommandId('tracking', [order.id, revision, change, options.by])
   if (!options.isDryRun) await shop.node.orders.change(order.id, { ...change, by: options.by }, command)
-  return report(change.shipmentNumber === undefined ? 'shipped' : 'added')
+  return report(change.shipmentNumber === undefined ? (change.hasLeft ? 'recorded' : 'shipped') : 'added')
 }
 
 /** Ships all that is left of each row's order, or adds the numbers to a shipped one. Returns every row's outcome. */

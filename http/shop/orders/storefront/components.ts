@@ -9,9 +9,11 @@ import {
   listUnshippedLines,
   pickLines,
 } from '../../../../node/shop/orders/fulfillment.ts'
-import { isInReview } from '../../../../node/shop/orders/holds.ts'
+import { hasHold, isInReview } from '../../../../node/shop/orders/holds.ts'
 import {
+  countFulfillable,
   countReturned,
+  getCashLedger,
   getQuote,
   isExpired,
   isOpenStatus,
@@ -22,6 +24,7 @@ import type { HistoryEntry, OrderRecord } from '../../../../node/shop/orders/ord
 import {
   hasShipment,
   isShipment,
+  listContents,
   listShipments,
   type Shipment,
 } from '../../../../node/shop/orders/shipments.ts'
@@ -36,7 +39,7 @@ import { metadataHtml } from '../../carts/metadata.ts'
 import { itemTitle } from '../../carts/storefront/components.ts'
 import { totalsHtml } from '../../quotes/totals.ts'
 import { listTrackingLinks } from '../carriers.ts'
-import { getCashLedger, isOnlyOffset } from '../cash.ts'
+import { isOnlyOffset } from '../cash.ts'
 import { deliveryText, discountRefusalText, shortageText, unpaidLimitText } from './explanations.ts'
 
 function nameShipped(order: OrderRecord) {
@@ -47,7 +50,7 @@ function nameEntry(order: OrderRecord, { status, by, isChargeback, exchange }: H
   if (exchange) return 'exchanged'
   if (status === 'partially-shipped' && isPickup(order)) return 'partially-ready'
   if (isChargeback) return status === 'refunded' ? 'chargeback' : 'chargeback-reversed'
-  if (status === 'shipped') return nameShipped(order)
+  if (status === 'shipped' || status === 'overshipped') return nameShipped(order)
   if (status === 'cancelled' && by === 'system') return 'expired'
   return status === 'refund-failed' && by === 'admin' ? 'refund-withdrawn' : status
 }
@@ -82,9 +85,12 @@ export function statusNotice({ i18n }: AppContext, order: OrderRecord): Html | '
       <p><a href="/cart">${i18n.t('cart.show')}</a></p>
     </div>`
   if (isInReview(order)) return html`<p class="notice">${i18n.t('order.inReview')}</p>`
+  if (hasHold(order, 'cancellation-requested'))
+    return html`<p class="notice" role="status">${i18n.t('order.cancelRequested')}</p>`
   if (isBackordered(order) && !hasShipment(order))
     return html`<p class="notice">${i18n.t('backorder.order')}</p>`
-  return isExpired(order) ? html`<p class="notice">${i18n.t('order.expiredText')}</p>` : ''
+  const expiry = order.paymentMethod === 'on-delivery' ? 'order.unconfirmedText' : 'order.expiredText'
+  return isExpired(order) ? html`<p class="notice">${i18n.t(expiry)}</p>` : ''
 }
 
 /** Returns an order's shipping method with its delivery time, which a backorder voids, or an empty text. */
@@ -114,7 +120,7 @@ export function staleNotice(i18n: I18n, { stale }: { readonly stale: boolean }):
 
 /** Renders what was credited, paid and refunded, and what is still due. Renders nothing before the first of those. */
 function balanceHtml(i18n: I18n, order: OrderRecord): Html | '' {
-  const { paid, refunded, credited, balance, offset } = getCashLedger(order)
+  const { paid, refunded, credited, writtenOff, balance, offset } = getCashLedger(order)
   if (paid === 0 && offset === 0 && sumCredits(order) === 0) return ''
   const money = (amount: number): string => i18n.money(amount, order.currency)
   const due = html`<p class="total">
@@ -125,6 +131,7 @@ function balanceHtml(i18n: I18n, order: OrderRecord): Html | '' {
     paid !== 0 && [i18n.t('pay.paid'), money(paid)],
     offset !== 0 && [i18n.t(offset > 0 ? 'pay.fromReturn' : 'pay.forExchange'), money(Math.abs(offset))],
     refunded !== 0 && [i18n.t('pay.refunded'), money(refunded)],
+    writtenOff !== 0 && [i18n.t('order.written-off'), money(writtenOff)],
   ])
   return html`${rows} ${balance === 0 ? '' : due}`
 }
@@ -132,7 +139,7 @@ function balanceHtml(i18n: I18n, order: OrderRecord): Html | '' {
 /** Names an entry. A payment, refund or credit has its amount, so that a part does not read as the whole. */
 function describeEntry(i18n: I18n, order: OrderRecord, entry: HistoryEntry): string {
   const label = i18n.t(`order.${nameEntry(order, entry)}`)
-  const amount = entry.amount ?? entry.credit?.total
+  const amount = entry.status === 'edited' ? undefined : (entry.amount ?? entry.credit?.total)
   return amount === undefined ? label : i18n.labeled(label, i18n.money(amount, order.currency))
 }
 
@@ -151,18 +158,28 @@ export function lineList(
   </ul>`
 }
 
+/** Returns for each line what follows its quantity and price: how many units were removed, and how many returned. */
+export function describeCredited(i18n: I18n, order: OrderRecord): string[] {
+  if (sumCredits(order) === 0 || order.status === 'cancelled') return order.lines.map(() => '')
+  const [kept, credited] = [countFulfillable(order), countReturned(order)]
+  const remark = (key: 'order.removed' | 'order.returned', count: number): string =>
+    count === 0 ? '' : ` · ${i18n.t(key, { quantity: String(count) })}`
+  return order.lines.map(({ quantity }, line) => {
+    const removed = quantity - kept[line]!
+    return remark('order.removed', removed) + remark('order.returned', credited[line]! - removed)
+  })
+}
+
 /** Renders the lines and the total. A refused order may have no lines, and then has no total either. */
 function orderLines({ i18n, node }: AppContext, order: OrderRecord): Html | '' {
   const { lines, total, currency } = withLineMetadata(order)
   if (lines.length === 0) return ''
-  const returned = sumCredits(order) === 0 || order.status === 'cancelled' ? [] : countReturned(order)
-  const remark = (count = 0): string =>
-    count === 0 ? '' : ` · ${i18n.t('order.returned', { quantity: String(count) })}`
+  const remarks = describeCredited(i18n, order)
   const rows = lines.map((line, index) => ({
     photo: productImage(node.catalog.variant(line.variant)?.image, '', 'thumbnail'),
     title: line.title,
     metadata: metadataHtml(line),
-    detail: `${describeLine(i18n, order, line)}${remark(returned[index])}`,
+    detail: `${describeLine(i18n, order, line)}${remarks[index]}`,
     sum: i18n.money(line.unitPrice * line.quantity, currency),
   }))
   return html`${lineList(rows)} ${totalsHtml(i18n, { ...getQuote(order), total }, currency)}
@@ -245,7 +262,7 @@ function shipmentsHtml(i18n: I18n, order: OrderRecord): Html | '' {
   const sent = shipments.map((shipment) =>
     part(
       i18n.t(isPickup(order) ? 'shipment.readyOn' : 'shipment.sentOn', { day: i18n.day(shipment.at) }),
-      pickLines(withLineMetadata(order), shipment.lines),
+      pickLines(withLineMetadata(order), listContents(shipment)),
       trackingHtml(i18n, shipment),
     ),
   )

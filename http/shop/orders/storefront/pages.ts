@@ -3,7 +3,7 @@ import { html, raw } from 'hono/html'
 import { z } from 'zod'
 import { quantityMax } from '../../../../node/shop/carts/cart.ts'
 import { hasParcel, isPickup } from '../../../../node/shop/orders/fulfillment.ts'
-import { isInReview } from '../../../../node/shop/orders/holds.ts'
+import { hasHold, isInReview } from '../../../../node/shop/orders/holds.ts'
 import { getDeadline, isByStaff, isUnpaid } from '../../../../node/shop/orders/ledger.ts'
 import { withLineMetadata } from '../../../../node/shop/orders/metadata.ts'
 import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
@@ -85,12 +85,14 @@ function confirmation(shop: AppContext, order: OrderRecord, viewer: Viewer, payi
 }
 
 /** Renders the form that cancels an order. The shopper must first open a `<details>` element, as a confirmation. */
-function cancelForm(i18n: I18n, { id, payment }: OrderRecord): Html {
+function cancelForm(i18n: I18n, { id, payment, packedAt }: OrderRecord): Html {
+  const isRequest = packedAt !== undefined
+  const refund = payment === undefined ? '' : i18n.t('order.cancelPaid')
   return html`<details class="confirm">
     <summary role="button" class="secondary outline">${i18n.t('order.cancel')}</summary>
     <form method="post" action="/orders/${id}/cancel">
-      <p>${i18n.t('order.cancelAsk')} ${payment === undefined ? '' : i18n.t('order.cancelPaid')}</p>
-      <button class="secondary">${i18n.t('order.cancelDo')}</button>
+      <p>${isRequest ? i18n.t('order.cancelPacked') : `${i18n.t('order.cancelAsk')} ${refund}`}</p>
+      <button class="secondary">${i18n.t(isRequest ? 'order.cancelRequest' : 'order.cancelDo')}</button>
     </form>
   </details>`
 }
@@ -117,7 +119,7 @@ function actionsHtml(i18n: I18n, order: OrderRecord, isNew: boolean): Html {
   const again = buttonForm(`/orders/${order.id}/again`, i18n.t('order.again'), 'secondary', key)
   return html`<div class="toolbar">
       ${order.number !== null && !isNew ? again : ''}
-      ${isOpen(order) && !isInReview(order) && !hasShipment(order) ? cancelForm(i18n, order) : ''}
+      ${isOpen(order) && !isInReview(order) && !hasShipment(order) && !hasHold(order, 'cancellation-requested') ? cancelForm(i18n, order) : ''}
     </div>
     <p class="toolbar no-print">
       ${isNew ? html`<a href="/">${i18n.t('cart.look')}</a>` : ''}

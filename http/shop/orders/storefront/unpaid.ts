@@ -33,6 +33,7 @@ export function isResumable(order: OrderRecord): boolean {
     isPaymentProcessing !== true &&
     isUnpaid(order) &&
     !isInReview(order) &&
+    order.packedAt === undefined &&
     !hasShipment(order)
   )
 }

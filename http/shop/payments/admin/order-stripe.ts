@@ -1,7 +1,7 @@
 /** An order's sessions and refunds at Stripe, on its admin pages. */
 
 import { html } from 'hono/html'
-import { isInReview } from '../../../../node/shop/orders/holds.ts'
+import { hasHold, isInReview } from '../../../../node/shop/orders/holds.ts'
 import { getExpectedLedger } from '../../../../node/shop/orders/ledger.ts'
 import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
 import {
@@ -39,9 +39,9 @@ const refundLabels = {
 
 const disputeLabels = { open: msg('Disputed'), lost: msg('Dispute lost'), won: msg('Dispute won') } as const
 const disputeAdvice = {
-  open: msg('Respond in Stripe before the deadline that it shows. Don’t ship the order meanwhile.'),
+  open: msg('Respond in Stripe before the deadline that it shows. Don’t ship or refund the order meanwhile.'),
   lost: msg(
-    'The bank has returned the money. Don’t send it again. To write it off, cancel the order, or credit it if it has shipped.',
+    'The bank has returned the money. Don’t send it again. If you won’t get it back, cancel the order, or write it off if it has shipped.',
   ),
 } as const
 
@@ -78,7 +78,7 @@ function sessionLink({ payment, isLive }: Session): Html | '' {
 /** Renders what to do about each dispute of an order that is open or lost. */
 export function disputeNotices({ i18n }: AppContext, order: OrderRecord, record: StripeRecord | null): Html {
   return html`${record?.disputes.map(({ status, amount }) =>
-    status === 'won'
+    status === 'won' || (status === 'lost' && !hasHold(order, 'disputed'))
       ? ''
       : html`<p class="notice warning">
           ${t('The customer disputed {amount}.', { amount: i18n.money(amount, order.currency) })}
@@ -87,9 +87,9 @@ export function disputeNotices({ i18n }: AppContext, order: OrderRecord, record:
   )}`
 }
 
-function explainRefund(refund: Refund, order: OrderRecord): string {
-  const { status, failure, recorded } = refund
-  const isDue = getExpectedLedger(order).balance < 0
+function explainRefund(refund: Refund, order: OrderRecord, { disputes }: StripeRecord): string {
+  const { status, failure } = refund
+  const isDue = getExpectedLedger(order).balance < 0 && disputes.every((one) => one.status !== 'open')
   if (failure === withdrawnFailure) return ''
   if (status === 'failed') {
     const reason = t('Reason: {reason}.', {
@@ -99,10 +99,6 @@ function explainRefund(refund: Refund, order: OrderRecord): string {
       ? `${reason} ${t('The customer has not received this money. Try again, or send it another way.')}`
       : reason
   }
-  if (recorded === null)
-    return t(
-      'Not in the totals, because it exceeds what was left to refund. Check the refunds that were recorded by hand.',
-    )
   if (status === 'requested' && isInReview(order))
     return t('It is sent when you release the order, unless Stripe has it already.')
   if (status === 'requested') return t('It is sent as soon as Stripe responds. Don’t send it again.')
@@ -125,7 +121,7 @@ export function stripeCard({ i18n }: AppContext, order: OrderRecord, record: Str
   })
   const refunds = record.refunds.map((refund) => {
     const label = refund.failure === withdrawnFailure ? t('Refund withdrawn') : t(refundLabels[refund.status])
-    return item(label, refund.amount, explainRefund(refund, order))
+    return item(label, refund.amount, explainRefund(refund, order, record))
   })
   const disputes = record.disputes.map(({ status, amount, reason }) =>
     item(t(disputeLabels[status]), amount, t('Reason: {reason}.', { reason })),

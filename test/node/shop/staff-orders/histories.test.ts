@@ -3,7 +3,7 @@
 import { expect, test } from 'vitest'
 import { balanceReport } from '../../../../node/shop/orders/balance-report.ts'
 import { isReadyToComplete } from '../../../../node/shop/orders/fulfillment.ts'
-import { getLedger, isSale, sumTransferred } from '../../../../node/shop/orders/ledger.ts'
+import { getLedger, isSale, sumOffset } from '../../../../node/shop/orders/ledger.ts'
 import { omitPersonalData, type OrderRecord } from '../../../../node/shop/orders/order.ts'
 import { getOrderAtRevision } from '../../../../node/shop/orders/state-machine.ts'
 import { sum } from '../../../../node/shop/quotes/rounding.ts'
@@ -21,7 +21,7 @@ function findBroken(order: OrderRecord): string[] {
     refundDue: order.total === 0 || (order.payment === 'refund-due') === balance < 0,
     endedOwesNothing: isSale(status) || balance === refunded - paid,
     completed: !isReadyToComplete(order),
-    owedWherePaid: balance >= 0 || sumTransferred(order) === 0,
+    owedWherePaid: balance >= 0 || sumOffset(order) === 0,
     backordersWithinLines: order.lines.every(({ quantity, backordered = 0 }) => backordered <= quantity),
   }
   return Object.entries(holds).flatMap(([name, isTrue]) =>

@@ -9,7 +9,7 @@ import type { OrderId } from '../../util/ids.ts'
 import { appendEntry, applyTransition } from '../orders/apply-change.ts'
 import { orderChanged } from '../orders/apply.ts'
 import { isInReview, toReviewed } from '../orders/holds.ts'
-import { getAmountDue } from '../orders/ledger.ts'
+import { getAmountDue, getLedger } from '../orders/ledger.ts'
 import type { TransitionBody } from '../orders/order-change.ts'
 import { omitPersonalData, type HistoryEntry, type OrderRecord } from '../orders/order.ts'
 import { findByReference } from '../orders/references.ts'
@@ -181,7 +181,10 @@ function planEntry(order: OrderRecord, refund: Refund, atMs: number): HistoryEnt
   const restock =
     status === 'succeeded' && request !== null ? order.history[request.entry]?.restock : undefined
   if (recorded === 'pending') return { ...entry, wasPending: true, ...omitUndefined({ restock }) }
-  return status === 'failed' ? null : { ...entry, ...planReportedRefund(amount, order) }
+  const { paid, refunded, refunding } = getLedger(order)
+  // It has overtaken a refund of the shop, whose outcome decides how much of it is goodwill.
+  const isAhead = refunding > 0 && amount > paid - refunded - refunding
+  return status === 'failed' || isAhead ? null : { ...entry, ...planReportedRefund(amount, order) }
 }
 
 /** Records the states of a payment's refunds, each change once. Returns whether anything changed. */

@@ -118,7 +118,10 @@ function formatTaxes(taxes: readonly BookedTax[]): string {
     ([rate, parts]) =>
       `${sum(parts.map(({ net }) => net))} + ${sum(parts.map(({ tax }) => tax))} at ${rate}%`,
   )
-  return sums.filter((text) => !text.startsWith('0 + 0 ')).sort().join(', ')
+  return sums
+    .filter((text) => !text.startsWith('0 + 0 '))
+    .sort()
+    .join(', ')
 }
 
 function computeBalance(order: BookedOrder): Balance {
@@ -168,9 +171,11 @@ function* checkTotal(order: BookedOrder): Generator<string> {
   if (total !== parts || total !== sumGross(taxes))
     yield `order ${id} costs ${total}, its parts ${parts}, and its rates ${formatTaxes(taxes)}`
   // Each charge rounds its own tax, and an exchange takes over that of its return.
-  const roundings = 1 + order.history.filter(({ keepsLines }) => keepsLines).length + Number(!!order.exchangeFor)
+  const roundings =
+    1 + order.history.filter(({ keepsLines }) => keepsLines).length + Number(!!order.exchangeFor)
   for (const { rate, net, tax } of taxes)
-    if (Math.abs(tax - (net * Number(rate)) / 100) > roundings) yield `order ${id} has ${tax} as ${rate}% of ${net}`
+    if (Math.abs(tax - (net * Number(rate)) / 100) > roundings)
+      yield `order ${id} has ${tax} as ${rate}% of ${net}`
 }
 
 function countTaken(balances: readonly Balance[], variant: string): number {
@@ -185,7 +190,8 @@ export function countUnpaidUnits({ orders, stock }: Books): number {
         status === 'placed' &&
         history[0]?.by !== 'admin' &&
         history.every(
-          (entry) => !['cancelled', 'edited', 'payment-voided'].includes(entry.status) && entry.lines === undefined,
+          (entry) =>
+            !['cancelled', 'edited', 'payment-voided'].includes(entry.status) && entry.lines === undefined,
         ),
     )
     .flatMap((order) => order.lines.filter((line) => stock.some(({ variant }) => variant === line.variant)))
@@ -356,7 +362,9 @@ export function countCoverage({ orders, stock, codes, documents }: Books) {
     'orders shipped in parts': countWith('partially-shipped'),
     'orders with a canceled shipment': countWith('shipment-cancelled'),
     'edited orders': countWith('edited'),
-    'edits after a credit or a shipment': orders.filter(({ history }) => history.some(({ keepsLines }) => keepsLines)).length,
+    'edits after a credit or a shipment': orders.filter(({ history }) =>
+      history.some(({ keepsLines }) => keepsLines),
+    ).length,
     'exchanges paid by their return': orders.filter(
       (order) => listTransfers(order, order.exchangeFor ?? '').length > 0,
     ).length,

@@ -50,7 +50,11 @@ export class Units {
   /** Takes the units that `lines` have beyond the present ones, which all stay. */
   extend(lines: readonly BookedLine[]): void {
     if (this.isClosed) this.#problems.push('is edited after it has shipped')
-    if (this.#lines.some((old, line) => old.variant !== lines[line]?.variant || old.quantity > lines[line].quantity))
+    if (
+      this.#lines.some(
+        (old, line) => old.variant !== lines[line]?.variant || old.quantity > lines[line].quantity,
+      )
+    )
       this.#problems.push('loses a line that a credit or a shipment may refer to')
     for (const [line, { quantity }] of lines.entries()) {
       const added = quantity - (this.#lines[line]?.quantity ?? 0)
@@ -101,7 +105,8 @@ export class Units {
       this.#shipments.push({ lines, overshipped })
       this.#move(lines, this.#waiting, this.#sent, 'ships')
       for (const { line, quantity } of overshipped) {
-        if (this.#waiting[line]! > 0) this.#problems.push(`overships line ${line}, of which units are to ship`)
+        if (this.#waiting[line]! > 0)
+          this.#problems.push(`overships line ${line}, of which units are to ship`)
         this.taken[line]! += quantity
       }
     }

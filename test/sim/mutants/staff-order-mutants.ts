@@ -67,13 +67,13 @@ export const staffOrderMutants: readonly Mutant[] = [
     scenario: telephoneOrder,
     violation: /P19: the exchange \S+ has the transfers \d+, and its first order $/,
     apply: () =>
-      mutate(changes, 'appendEntry', (append, tables, order, entry, position) =>
-        append(
-          tables,
-          order,
-          entry.exchange ? { ...entry, status: 'credited', amount: undefined } : entry,
-          position,
-        ),
-      ),
+      mutate(changes, 'storeChange', (store, tables, before, changed, position) => {
+        const history = changed.history.map((entry) =>
+          entry.exchange && entry.credit
+            ? { ...entry, status: 'credited' as const, amount: undefined }
+            : entry,
+        )
+        return store(tables, before, { ...changed, history }, position)
+      }),
   },
 ]

@@ -37,6 +37,10 @@ test('the log opens after every kind of command that it records, and names who s
   const member = memberJoin('n9')
   const withdrawal = { id: orderId(9), periodDays: 14 }
   const by = zoe.name
+  const orderOnDelivery = async () => {
+    await setStock(node, 'SHIRT-S', 9)
+    return await order(app, { paymentMethod: 'on-delivery' })
+  }
 
   // A step without a function sends its body.
   const steps: Record<string, object | (() => Promise<unknown>)> = {
@@ -71,6 +75,13 @@ test('the log opens after every kind of command that it records, and names who s
     'stripe.unmatched-settle': async () => {
       await submit('stripe.unmatched', { payment: 'pi_2', order: orderId(8), session: 'cs_2', amount: 1 })
       await submit('stripe.unmatched-settle', { payment: 'pi_2', by })
+    },
+    'order.confirm': async () => node.orders.confirm((await orderOnDelivery()).id),
+    'order.release-hold': async () => {
+      const held = await orderOnDelivery()
+      await node.orders.pack([held])
+      await node.orders.cancel(held.user, held.id)
+      await node.orders.releaseHold(held.id, 'cancellation-requested')
     },
     'order.transition': { order: id, to: 'shipped' },
     'order.delete': { order: spam },

@@ -172,3 +172,26 @@ test('a lost dispute leaves the order unpaid, and neither it nor a late win is m
   expect(await read()).toMatchObject({ status: 'paid', payment: 'paid' })
   expect(await readMails(app)).toHaveLength(2)
 })
+
+test('during a dispute, no page asks for a refund, and its chargeback counts beside one', async () => {
+  const { account, app, id, admin, read, deliver, pay } = await start()
+  await pay()
+  const payment = String((await read())['history']!.at(-1)!['reference'])
+  await admin(`/api/admin/orders/${id}/cancel`, { method: 'POST' })
+  account.dispute(payment)
+  await deliver()
+  const refund = (manual: boolean) =>
+    admin(`/api/admin/orders/${id}/refunds`, { json: { reference: 'a', amount: usd(12_999), manual } })
+  expect((await refund(false)).json['detail']).toMatch(/send no money/)
+  const { text } = await admin(`/admin/orders/${id}`)
+  expect([text.includes('Send no money'), /another way|through Stripe/.test(text)]).toEqual([true, false])
+  await refund(true)
+  account.dispute(payment, 'lost')
+  await deliver()
+  expect(await read()).toMatchObject({
+    refunded: usd(25_998),
+    balance: usd(12_999),
+    payment: 'repayment-due',
+  })
+  expect((await (await AdminClient.at(app)).get('/admin')).text).toContain('open=unresolved')
+})

@@ -19,6 +19,7 @@ test('each kind of command is audited, or is known not to come from staff', () =
     'invoice-buyers.expire',
     'order.expire',
     'order.issue-held-invoice',
+    'order.pack',
     'stripe.caught-up',
     'stripe.disputes',
     'stripe.refund-send',

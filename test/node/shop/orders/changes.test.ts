@@ -152,10 +152,10 @@ test(
   { tags: 'scale' },
   () => {
     const shop = placed()
-    for (let count = 2; count < 100; count += 1) change(shop, 'paid', { reference: `pi_${count}` })
-    expect(orderIn(shop).history).toHaveLength(100)
+    for (let count = 2; count < 200; count += 1) change(shop, 'paid', { reference: `pi_${count}` })
+    expect(orderIn(shop).history).toHaveLength(200)
     expect(change(shop, 'paid', { reference: 'one more' }).result).toMatchObject({ code: 'conflict' })
-    for (let count = 2; count < 100; count += 1) change(shop, 'refunded', { reference: `re_${count}` })
+    for (let count = 2; count < 200; count += 1) change(shop, 'refunded', { reference: `re_${count}` })
     expect(orderIn(shop)).toMatchObject({ status: 'refunded', payment: 'refunded' })
   },
 )

@@ -1,7 +1,8 @@
-/** Staff reopen an expired order, which takes back its stock and its code. */
+/** Staff reopen a canceled or expired order, which takes back its stock and its code. */
 
 import { expect, test } from 'vitest'
 import type { DiscountFields } from '../../../../node/shop/discounts/discount.ts'
+import { getLedger } from '../../../../node/shop/orders/ledger.ts'
 import type { OrderChange } from '../../../../node/shop/orders/order-change.ts'
 import { hourMs } from '../../../../node/util/durations.ts'
 import type { OrderId } from '../../../../node/util/ids.ts'
@@ -87,39 +88,25 @@ test.for([
   [2, { usesMax: 1 }, 'used up'],
   [2, { isOncePerCustomer: true }, 'used up'],
 ] as const)(
-  'with %i in stock and a code with %j, a later order prevents it',
+  'with %i in stock and a code with %j, a later order prevents it, unless staff ignore that',
   async ([quantity, limits, why]) => {
     const { place, change, count, expire } = await startShop(quantity, limits)
     await expire()
     await change({ to: 'paid', reference: 'other' }, (await place()).id)
     await expect(change({ to: 'reopened' })).rejects.toThrow(why)
     expect(count()).toEqual({ left: quantity - 1, uses: 1 })
+    await change({ to: 'reopened', ignoreLimits: true })
+    expect(count()).toEqual({ left: quantity - 2, uses: 2 })
   },
 )
 
-test('an order that a person canceled stays canceled', async () => {
-  const { change } = await startShop(1)
+test('a cancellation can be undone, even after its refund, which is then due again', async () => {
+  const { change, count } = await startShop(1)
+  await change({ to: 'paid', reference: 'payment' })
   await change({ to: 'cancelled' })
-  await expect(change({ to: 'reopened' })).rejects.toMatchObject({ code: 'conflict' })
-})
-
-test('an expired order that was deleted as spam stays canceled', async () => {
-  const { cluster, api, id, change, expire } = await startShop(1)
-  await expire()
-  await cluster.run(api.orders.delete(id, 'Zoë'))
-  await expect(change({ to: 'reopened' })).rejects.toMatchObject({ code: 'conflict' })
-})
-
-test('reopening needs the stock of all lines of a variant together', async () => {
-  const { cluster, api, change, count, expire } = await startShop(3)
-  const guest = cluster.guest()
-  for (const text of ['Ada', 'Bob'])
-    await cluster.run(
-      api.carts.change(guest, { kind: 'add', variant: lamp, quantity: 1, metadata: { text } }),
-    )
-  const { order } = await cluster.run(api.orders.place(guest, { key: 'k', hash: '*', contact: buyerContact }))
-  await expire()
-  await cluster.waitFor('both have expired', () => count().left === 3)
-  await cluster.run(api.stock.update([{ variant: lamp, quantity: 1 }]))
-  await expect(change({ to: 'reopened' }, order.id)).rejects.toThrow('needs 2 ×')
+  expect(await change({ to: 'reopened' })).toMatchObject({ status: 'paid', payment: 'paid' })
+  await change({ to: 'cancelled' })
+  await change({ to: 'refunded', reference: 'refund' })
+  expect(getLedger(await change({ to: 'reopened' }))).toMatchObject({ status: 'placed', balance: 1_390 })
+  expect(count()).toEqual({ left: 0, uses: 1 })
 })

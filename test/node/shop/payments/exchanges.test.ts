@@ -49,7 +49,7 @@ test('an edit ends the session for the earlier amount, and a payment that was fa
   expect(getLedger(shop.order)).toMatchObject({ paid: 3_000, balance: 1_000 })
 })
 
-test('a dispute holds the exchanges that its money has paid for, and its loss leaves them unpaid', async () => {
+test('a dispute holds the exchanges that its money has paid for, and its loss is owed until it is won after all', async () => {
   const { shop, payment, last, get, listBalances } = await exchangeTwice()
   shop.account.dispute(payment)
   await notify(shop)
@@ -57,20 +57,20 @@ test('a dispute holds the exchanges that its money has paid for, and its loss le
   expect([get(last).holds, await shop.listToShip()]).toEqual([['disputed'], []])
   shop.account.dispute(payment, 'lost')
   await notify(shop)
-  await shop.waitFor(() => shop.steps.at(-1) === 'refunded 2000')
-  expect([listBalances(), get(last).status]).toEqual([[1_000, 0, 1_000], 'placed'])
+  await shop.waitFor(() => shop.steps.includes('refunded 2000'))
+  expect([listBalances(), get(last).holds]).toEqual([[1_000, 1_000, 0], ['disputed']])
   shop.account.dispute(payment, 'won')
   await notify(shop)
   await shop.waitFor(() => shop.order.holds === undefined)
-  expect([listBalances(), get(last).holds]).toEqual([[-1_000, 0, 1_000], undefined])
+  expect([listBalances(), get(last).holds]).toEqual([[0, 0, 0], undefined])
 })
 
 test('a refund in the dashboard takes back from the exchanges what the first order lacks', async () => {
   const { shop, payment, listBalances } = await exchangeTwice()
   shop.account.refundInDashboard(payment, 1_200)
   await notify(shop)
-  await shop.waitFor(() => shop.steps.at(-1) === 'refunded 1200')
-  expect(listBalances()).toEqual([0, 0, 200])
+  await shop.waitFor(() => shop.steps.includes('refunded 1200'))
+  expect(listBalances()).toEqual([0, 200, 0])
 })
 
 test('a refund of an exchange is not recorded as if Stripe had made it', async () => {

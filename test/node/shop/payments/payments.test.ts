@@ -198,18 +198,29 @@ test('a dispute holds its order until it is won, also without a webhook', async 
 })
 
 test.for([
-  ['shipped', { to: 'shipped' }, { status: 'shipped', balance: 2_000 }],
-  ['canceled', { to: 'cancelled' }, { status: 'refunded', balance: 0 }],
-  ['partly refunded by hand', { to: 'refunded', reference: 'a', amount: 500 }, { balance: 1_500 }],
-  ['refunded by hand', { to: 'refunded', reference: 'a' }, { status: 'refunded', balance: 0 }],
-] as const)('a lost dispute takes back the payment of an order that was %s', async ([, change, ledger]) => {
-  const shop = await new StripeShop().start()
-  const payment = await shop.pay()
-  await shop.change(change)
-  shop.account.dispute(payment, 'lost')
-  for (const _ of [1, 2]) await shop.deliver(shop.account.events.at(-1)!)
-  expect(getLedger(shop.order)).toMatchObject({ ...ledger, refunded: 2_000 })
-})
+  ['shipped', { to: 'shipped' }, { status: 'shipped', refunded: 2_000, balance: 2_000 }],
+  ['canceled', { to: 'cancelled' }, { status: 'refunded', refunded: 2_000, balance: 0 }],
+  [
+    'partly refunded by hand',
+    { to: 'refunded', reference: 'a', amount: 500 },
+    { refunded: 2_500, balance: 2_000 },
+  ],
+  [
+    'refunded by hand',
+    { to: 'refunded', reference: 'a' },
+    { status: 'refunded', refunded: 4_000, balance: 2_000 },
+  ],
+] as const)(
+  'a lost dispute takes back all of the payment of an order that was %s',
+  async ([, change, ledger]) => {
+    const shop = await new StripeShop().start()
+    const payment = await shop.pay()
+    await shop.change(change)
+    shop.account.dispute(payment, 'lost')
+    for (const _ of [1, 2]) await shop.deliver(shop.account.events.at(-1)!)
+    expect(getLedger(shop.order)).toMatchObject(ledger)
+  },
+)
 
 test('a dispute whose event precedes the record of its payment is found', async () => {
   const shop = await new StripeShop().start()

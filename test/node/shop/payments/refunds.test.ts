@@ -171,15 +171,12 @@ test('a refund in the dashboard that overtakes the shop’s own takes its place'
   expect(shop.order.payment).toBe('refunded')
 })
 
-test('a refund at Stripe that exceeds what is left is kept out of the ledger', async () => {
+test('a refund at Stripe that exceeds what is left is booked in full', async () => {
   const { shop, payment } = await startPaid()
   await shop.refund('cash', { amount: 1_500 }, true)
   shop.account.refundInDashboard(payment, 1_000)
   await shop.deliver(shop.account.events.at(-1)!)
-  expect(getLedger(shop.order).refunded).toBe(1_500)
-  expect((await shop.cluster.run(shop.node.api.stripe.find(shop.id)))?.refunds).toMatchObject([
-    { recorded: null },
-  ])
+  expect(getLedger(shop.order)).toMatchObject({ credited: 2_000, refunded: 2_500, balance: 500 })
 })
 
 test('refunds that a restore lost are not made again, and are not taken for a new one', async () => {

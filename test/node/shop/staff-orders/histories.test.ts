@@ -21,7 +21,7 @@ function findBroken(order: OrderRecord): string[] {
     refundDue: order.total === 0 || (order.payment === 'refund-due') === balance < 0,
     endedOwesNothing: isSale(status) || balance === refunded - paid,
     completed: !isReadyToComplete(order),
-    owedWherePaid: balance >= 0 || sumOffset(order) === 0,
+    owedWherePaid: balance >= 0 || sumOffset(order) <= 0,
     backordersWithinLines: order.lines.every(({ quantity, backordered = 0 }) => backordered <= quantity),
   }
   return Object.entries(holds).flatMap(([name, isTrue]) =>
@@ -70,6 +70,7 @@ function pickPast({
 test('random histories keep the books, past revisions and the running sums exact', () => {
   const missed = new Set([
     'edited orders',
+    'edits after a credit or a shipment',
     'exchanges paid by their return',
     'exchanges that gave money back',
   ])

@@ -140,8 +140,8 @@ describe('an edit', () => {
     await change(id, { to: 'refunded', lines: [{ line: 0, quantity: 1 }], shipping: true })
     await change(id, { to: 'refunded', amount: 300 })
     await edit(id, { lines: [lamps(1), shades(4)] })
-    expect([ledger(id), count()]).toMatchObject([{ status: 'paid', credited: 300, balance: 0 }, [4, 1, 0]])
-    expect(await documents()).toEqual([3_490, -1_490, -300, -1_700, 2_000, -300])
+    expect([ledger(id), count()]).toMatchObject([{ status: 'paid', credited: 2_790, balance: 0 }, [4, 1, 0]])
+    expect(await documents()).toEqual([3_490, -1_490, -300, -1_700, 4_490, -1_490, -300, -1_000])
   })
 
   test('keeps each line’s metadata with it', async () => {
@@ -218,14 +218,14 @@ describe('an exchange', () => {
     expect([sold, second, third].map((id) => ledger(id).balance)).toEqual([-1_000, 0, 0])
   })
 
-  test('moves no money that was not paid, and takes no unit back twice', async () => {
+  test('leaves what was not paid due for the first order, and takes no unit back twice', async () => {
     const { create, change, ledger } = await startShop()
     const { id: sold } = await create({ lines: [lamps(1)] })
     const draft = { lines: [shades(1)], exchange: returning(sold) }
     await expect(create(draft)).rejects.toThrow('has shipped')
     await change(sold, { to: 'shipped' })
     const { id } = await create(draft)
-    expect([ledger(sold), ledger(id)]).toMatchObject([{ balance: 490 }, { balance: 250, paid: 0 }])
+    expect([ledger(sold), ledger(id)]).toMatchObject([{ balance: 740 }, { balance: 0, status: 'paid' }])
     await expect(create(draft)).rejects.toMatchObject({ code: 'conflict' })
   })
 })

@@ -1,0 +1,113 @@
+/** From every state of an order, the buttons on its page lead to a settled one. */
+
+import { expect, test } from 'vitest'
+import { listRelated } from '../../../../../node/shop/orders/exchanges.ts'
+import { getLedger, isOpenStatus } from '../../../../../node/shop/orders/ledger.ts'
+import type { OrderChange } from '../../../../../node/shop/orders/order-change.ts'
+import type { OrderRecord } from '../../../../../node/shop/orders/order.ts'
+import { recordDisputes } from '../../../../../node/shop/payments/commands.ts'
+import { ignoreExpected } from '../../../../../node/util/errors.ts'
+import type { OrderId, Sku } from '../../../../../node/util/ids.ts'
+import type { TestNode } from '../../../../fixtures/shop.ts'
+import { cases, seed } from '../../../../harness/settings.ts'
+import { drawEdit, drawExchange } from '../../../../sim/clients/drafts.ts'
+import { drawTransition } from '../../../../sim/clients/transitions.ts'
+import { seededRandom, type SeededRandom } from '../../../../sim/machines/random.ts'
+import { AdminClient, readFormFields } from '../../../admin-client.ts'
+import { mailingShop, order as placeOrder } from '../../mail/mailbox.ts'
+
+/** The labels that two kinds of merchants press, in the order of their preference. */
+const habits = {
+  insists:
+    /^(End hold|Decline request|Let the customer keep)|^Record refund|^Record payment|^(Ship|Complete)/,
+  givesUp: /^(End hold|Let the customer keep)|^Yes, cancel order|^Record refund|^Write off|^(Ship|Complete)/,
+}
+
+function isSettled(order: OrderRecord): boolean {
+  const { status, holds, payment } = order
+  return (
+    !isOpenStatus(status) && holds === undefined && payment !== 'refund-due' && getLedger(order).balance === 0
+  )
+}
+
+/** Does something to an order that staff, its shopper or a bank may do. Returns the order to go on with. */
+async function disturb(
+  { node, host }: TestNode,
+  random: SeededRandom,
+  order: OrderRecord,
+  key: string,
+): Promise<OrderId> {
+  const { id, history, total } = order
+  const range = {
+    variants: ['LAMP', 'SHIRT-S'].map((sku) => node.catalog.variantsBySku(sku as Sku, 1)[0]!.id),
+    codes: [],
+  }
+  const change = (given: OrderChange) => node.orders.change(id, { reference: key, ...given })
+  const { reference } = random.pick(history)
+  const amount = 1 + random.below(total + 1)
+  const dispute = {
+    id: key,
+    payment: 'pi',
+    amount,
+    status: random.pick(['open', 'lost'] as const),
+    reason: '',
+  }
+  const edit = { order: id, revision: history.length }
+  const events = [
+    () => change(drawTransition(random, order)),
+    () => change(drawTransition(random, order)),
+    () =>
+      change({
+        to: random.pick(['paid', 'shipped', 'cancelled', 'reopened', 'written-off', 'charged-back']),
+      }),
+    () => change({ to: random.pick(['payment-voided', 'refund-voided']), reference }),
+    () => change({ to: 'shipped', hasLeft: true }),
+    () => node.orders.pack([order]).then(() => node.orders.cancel(order.user, id)),
+    () => host.parts.log.submit(recordDisputes, { order: id, disputes: [dispute] }).then(() => order),
+    () => node.staffOrders.edit({ ...drawEdit(random, range, order), edit, ignorePacking: true }, 'Zoë'),
+    () => node.staffOrders.create(drawExchange(random, range, order), key, 'Zoë'),
+  ]
+  return (await random.pick(events)().catch(ignoreExpected))?.id ?? id
+}
+
+/** Submits the form on an order's page that a merchant prefers, with the amounts that it offers. Returns its label. */
+async function press(admin: AdminClient, id: OrderId, habit: RegExp, reference: string): Promise<string> {
+  const { text } = await admin.get(`/admin/orders/${id}`)
+  expect(text).not.toMatch(/undefined|NaN/)
+  const forms = [...text.matchAll(/<form[^>]*>[\s\S]*?<\/form>/g)].map(([form]) => ({
+    label: /<button[^>]*>([^<]*)/.exec(form)?.[1]?.trim() ?? '',
+    action: /action="([^"]*)"/.exec(form)?.[1] ?? '',
+    fields: readFormFields(form.replace('<form', '<form class="chosen"'), 'chosen'),
+  }))
+  const offered = forms.filter(({ fields }) => fields['amount'] !== '')
+  const [form] = habit.source
+    .split(/\|(?=\^)/)
+    .flatMap((pattern) => offered.filter(({ label }) => new RegExp(pattern).test(label)))
+  if (form === undefined) return 'no button'
+  const { status } = await admin.post(form.action, {
+    ...form.fields,
+    ...('reference' in form.fields && { reference }),
+    ignoreHolds: 'true',
+  })
+  return `${form.label} ${status}`
+}
+
+test.for(['insists', 'givesUp'] as const)('a merchant who %s can settle any order', async (habit) => {
+  const app = await mailingShop()
+  const [admin, random] = [await AdminClient.at(app), seededRandom(seed)]
+  const read = (id: OrderId): OrderRecord => app.host.stores.shop.orders.get(id)!
+  for (let run = 0; run < cases(100, 6); run += 1) {
+    let { id } = await placeOrder(app, { paymentMethod: random.pick(['bank-transfer', 'on-delivery']) })
+    for (let step = random.below(12); step >= 0; step -= 1)
+      id = await disturb(app, random, read(id), `k${run}_${step}`)
+    const findUnsettled = () => listRelated(read, read(id)).findLast((order) => !isSettled(order))
+    const pressed: string[] = []
+    for (let order = findUnsettled(); order !== undefined; order = findUnsettled()) {
+      pressed.push(await press(admin, order.id, habits[habit], `${run} ${pressed.length}`))
+      expect(
+        pressed.length < 20 && pressed.at(-1)!.endsWith(' 303'),
+        `${pressed.join()}: ${JSON.stringify(order)}`,
+      ).toBe(true)
+    }
+  }
+})

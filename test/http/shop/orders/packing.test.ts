@@ -1,0 +1,82 @@
+/** An order that is being packed can only be asked to cancel, and a parcel that has left can always be recorded. */
+
+import { expect, test } from 'vitest'
+import { asAdmin, fetchFrom, guest, type TestNode } from '../../../fixtures/shop.ts'
+import { AdminClient, readFormFields } from '../../admin-client.ts'
+import { contact, mailingShop, readMails } from '../mail/mailbox.ts'
+
+async function start() {
+  const app = await mailingShop()
+  const { token } = await guest(app)
+  await fetchFrom(app, '/api/cart/items', { token, json: { sku: 'SHIRT-S', quantity: 1 } })
+  const json = { hash: '*', contact, paymentMethod: 'on-delivery' }
+  const placed = await fetchFrom(app, '/api/orders', { token, headers: { 'idempotency-key': 'k' }, json })
+  const id = String(placed.json['id'])
+  const cancel = () => fetchFrom(app, `/api/orders/${id}/cancel`, { token, method: 'POST' })
+  return { app, id, number: String(placed.json['number']), cancel, clerk: await AdminClient.at(app) }
+}
+
+function call(app: TestNode, path: string, more: object = {}) {
+  return fetchFrom(app, `/api/admin/${path}`, { headers: asAdmin, ...more })
+}
+
+test.for([
+  'GET /api/admin/shipments/pick-list',
+  'GET /api/admin/shipments/addresses',
+  'GET /admin/orders/pick-list',
+  'GET /admin/orders/addresses',
+  'GET /admin/orders/ID/slip',
+  'POST /admin/orders/pick-list',
+  'POST /admin/orders/addresses',
+  'POST /admin/orders/print',
+])('after %s, the shopper can only ask to cancel, and the merchant is told', async (route) => {
+  const { app, id, cancel, clerk } = await start()
+  const [method, path] = route.replace('ID', id).split(' ') as [string, string]
+  if (path.startsWith('/api')) await fetchFrom(app, path, { headers: asAdmin })
+  else if (method === 'GET') await clerk.get(path)
+  else await clerk.post(path, { [`pick.${id}`]: 'true', sheet: 'slip', decimalMark: 'point' })
+  for (const _ of [1, 2])
+    expect(await cancel()).toMatchObject({
+      status: 202,
+      json: { status: 'placed', isCancellationRequested: true },
+    })
+  const subjects = (await readMails(app, 'merchant')).map(({ subject }) => subject)
+  expect(subjects.filter((subject) => subject.startsWith('Request to cancel'))).toHaveLength(1)
+})
+
+test('the form of an edit warns, and the API refuses one that has not confirmed the warning', async () => {
+  const { app, id, clerk } = await start()
+  await call(app, 'shipments/pick-list')
+  const { text } = await clerk.get(`/admin/orders/${id}/edit`)
+  expect([text.includes('Packing began'), readFormFields(text, 'draft')['ignorePacking']]).toEqual([
+    true,
+    undefined,
+  ])
+  const headers = { ...asAdmin, 'if-match': (await call(app, `orders/${id}`)).headers.get('etag') }
+  const edit = (more: object) =>
+    call(app, `orders/${id}/lines`, {
+      method: 'PUT',
+      headers,
+      json: { lines: [{ sku: 'LAMP', quantity: 1 }], ...more },
+    })
+  expect(await edit({})).toMatchObject({ status: 409, json: { errors: [{ path: 'ignorePacking' }] } })
+  expect((await edit({ ignorePacking: true })).status).toBe(200)
+})
+
+test('the carrier’s file records the parcel of a canceled order only if staff say that it has left', async () => {
+  const { app, id, number, cancel } = await start()
+  expect((await cancel()).status).toBe(200)
+  const upload = async (query: string) => {
+    const body = `Reference,Tracking number\n${number},1Z1\n`
+    return (await call(app, `shipments/tracking${query}`, { type: 'text/csv', body })).json['rows']
+  }
+  expect([await upload(''), await upload('?hasLeft=true'), await upload('?hasLeft=true')]).toMatchObject([
+    [{ outcome: 'not-ready' }],
+    [{ outcome: 'recorded' }],
+    [{ outcome: 'unchanged' }],
+  ])
+  expect((await call(app, `orders/${id}`)).json).toMatchObject({
+    status: 'shipped',
+    shipment: { tracking: '1Z1' },
+  })
+})

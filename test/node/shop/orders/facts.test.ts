@@ -1,0 +1,158 @@
+/** What has happened can be recorded in every state, and a mistake can be reversed. */
+
+import { describe, expect, test } from 'vitest'
+import type { OrderChange } from '../../../../node/shop/orders/order-change.ts'
+import { dayMs } from '../../../../node/util/durations.ts'
+import type { OrderId } from '../../../../node/util/ids.ts'
+import { buyer, buyerContact } from '../../../fixtures/invoices.ts'
+import { LedgerShop } from '../../../fixtures/ledger-shop.ts'
+import { user } from '../../../fixtures/stores.ts'
+
+const hasLeft: OrderChange = { to: 'shipped', hasLeft: true }
+
+function listUnresolved({ voter }: LedgerShop): OrderId[] {
+  return voter.shop.orders.page({ open: 'unresolved', limit: 10 }).items.map(({ id }) => id)
+}
+
+/** Lets days pass, and returns the order's status after the primary has tried to expire it. */
+function expireAfter(shop: LedgerShop, order: OrderId, days: number): string {
+  shop.voter.extraTimeMs += days * dayMs
+  shop.run({ kind: 'order.expire', order })
+  return shop.get(order).status
+}
+
+describe('a parcel', () => {
+  test('that is being packed keeps its stock when the shopper cancels, until staff decide', () => {
+    const shop = new LedgerShop()
+    const [declined, shipped, cancelled] = [1, 2, 3].map(() => shop.place({ mug: 1 })) as [
+      OrderId,
+      OrderId,
+      OrderId,
+    ]
+    const orders = [declined, shipped, cancelled]
+    shop.run({ kind: 'order.pack', orders })
+    for (const order of orders) shop.run({ kind: 'order.transition', order, to: 'cancelled', user })
+    expect([shop.get(shipped).holds, shop.stock('mug')]).toEqual([['cancellation-requested'], 7])
+    expect(() => shop.change(shipped, 'shipped')).toThrow('on hold')
+    shop.run({ kind: 'order.release-hold', order: declined, hold: 'cancellation-requested' })
+    shop.change(shipped, { to: 'shipped', ignoreHolds: true })
+    shop.change(cancelled, 'cancelled')
+    expect(orders.map((id) => [shop.get(id).status, ...(shop.get(id).holds ?? [])])).toEqual([
+      ['placed'],
+      ['shipped'],
+      ['cancelled'],
+    ])
+  })
+
+  test('that has left reopens its canceled order, although the unit was sold again and the money refunded', () => {
+    const shop = new LedgerShop()
+    const id = shop.change(shop.create({ mug: 1 }), 'paid', 'cancelled', 'refunded')
+    shop.create({ mug: 10 })
+    expect(() => shop.change(id, 'shipped')).toThrow("can't become shipped")
+    for (const _ of [1, 2]) shop.change(id, { ...hasLeft, reference: 'parcel' })
+    expect([shop.get(id).status, shop.balance(id), shop.stock('mug')]).toEqual(['shipped', 1_680, -1])
+    expect(shop.sumDocuments(id)).toEqual({ 19: 1_680 })
+  })
+
+  test('that has left with credited units is overshipped, until they come back or staff give them up', () => {
+    const shop = new LedgerShop()
+    const ended = shop.change(shop.create({ mug: 1 }), 'paid', 'refunded', hasLeft)
+    const open = shop.change(shop.create({ vase: 2 }), { to: 'credited', lines: [{ line: 0, quantity: 1 }] })
+    shop.change(open, { ...hasLeft, lines: [{ line: 0, quantity: 2 }] })
+    expect([shop.get(ended).status, shop.get(open).status, shop.stock('mug'), shop.stock('vase')]).toEqual([
+      'refunded',
+      'shipped',
+      9,
+      8,
+    ])
+    expect(listUnresolved(shop)).toEqual([open, ended])
+    shop.change(ended, { to: 'shipment-cancelled', shipmentNumber: 1 })
+    shop.run({ kind: 'order.release-hold', order: open, hold: 'overshipped' })
+    expect([listUnresolved(shop), shop.get(ended).status, shop.stock('mug')]).toEqual([[], 'refunded', 10])
+  })
+})
+
+describe('money', () => {
+  test('that never arrived is voided once, with its invoice, and the order can expire again', () => {
+    const shop = new LedgerShop()
+    const payment = { to: 'paid', reference: 'a' } as const
+    const id = shop.change(shop.create({ mug: 1 }), payment)
+    for (const _ of [1, 2]) shop.change(id, { to: 'payment-voided', reference: 'a' })
+    expect([shop.get(id).status, shop.get(id).payment, shop.balance(id)]).toEqual([
+      'placed',
+      undefined,
+      1_680,
+    ])
+    expect(shop.listDocuments(id).at(-1)).toMatchObject({ kind: 'invoice', paidAt: null, amountDue: 1_680 })
+    // A late retry must not record it again.
+    expect(() => shop.change(id, payment)).toThrow('was voided')
+    expect(expireAfter(shop, id, 8)).toBe('cancelled')
+    shop.change(id, { ...payment, revision: shop.get(id).history.length })
+    expect(shop.balance(id)).toBe(-1_680)
+  })
+
+  test('that was refunded is voided only after its refund', () => {
+    const shop = new LedgerShop()
+    const id = shop.change(shop.create({ mug: 1 }), { to: 'paid', reference: 'a' }, 'shipped')
+    shop.change(id, { to: 'refunded', amount: 100, reference: 'b' })
+    const voiding = { to: 'payment-voided', reference: 'a' } as const
+    expect(() => shop.change(id, voiding)).toThrow('was refunded')
+    shop.change(id, { to: 'refund-voided', reference: 'b' }, voiding)
+    expect(shop.balance(id)).toBe(1_580)
+  })
+
+  test('that leaves twice is booked twice, and a write-off yields to what comes back', () => {
+    const shop = new LedgerShop()
+    const id = shop.change(shop.create({ mug: 1 }), 'paid', 'refunded', {
+      to: 'charged-back',
+      reference: 'a',
+    })
+    expect([shop.get(id).payment, shop.balance(id), listUnresolved(shop)]).toEqual([
+      'repayment-due',
+      1_680,
+      [id],
+    ])
+    expect(() => shop.change(id, 'charged-back')).toThrow('at most 0')
+    shop.change(id, 'written-off', 'written-off')
+    expect([shop.get(id).payment, shop.balance(id), listUnresolved(shop)]).toEqual(['written-off', 0, []])
+    shop.change(id, { to: 'refund-voided', reference: 'a' })
+    expect([shop.get(id).payment, shop.balance(id)]).toEqual(['refunded', 0])
+  })
+})
+
+test('a dispute keeps the customer’s data, until staff end its hold', () => {
+  const shop = new LedgerShop()
+  const order = shop.change(shop.create({ mug: 1 }), 'paid', 'shipped')
+  const dispute = { id: 'dp_1', payment: 'pi_1', amount: 1_680, reason: '' }
+  shop.run({ kind: 'stripe.disputes', order, disputes: [{ ...dispute, status: 'open' }] })
+  shop.run({ kind: 'orders.erase', orders: [order] })
+  shop.run({ kind: 'stripe.disputes', order, disputes: [{ ...dispute, status: 'lost' }] })
+  expect([shop.get(order).contact, listUnresolved(shop)]).toEqual([buyerContact, [order]])
+  shop.run({ kind: 'order.release-hold', order, hold: 'disputed' })
+  expect([shop.get(order).contact, listUnresolved(shop)]).toEqual([undefined, []])
+})
+
+test('a credit note names the buyer of its invoice, although the order was corrected', () => {
+  const shop = new LedgerShop()
+  const order = shop.change(shop.create({ mug: 1 }), 'paid')
+  shop.run({ kind: 'order.correct', order, contact: { ...buyerContact, name: 'Erika Gabler' } })
+  shop.change(order, 'refunded')
+  expect(shop.listDocuments(order)).toMatchObject([{ buyer }, { buyer }])
+})
+
+test('an order that is paid on delivery expires, unless it is confirmed, edited or shipped', () => {
+  const shop = new LedgerShop()
+  const [left, packed, confirmed, edited, shipped] = [1, 2, 3, 4, 5].map(() => shop.place({ mug: 1 }))
+  shop.run({ kind: 'order.confirm', order: confirmed! })
+  shop.edit(edited!, { mug: 2 })
+  shop.change(shipped!, 'shipped')
+  expect(expireAfter(shop, left!, 6)).toBe('placed')
+  // Its parcel may have left, so packing starts the time anew, but only once.
+  shop.run({ kind: 'order.pack', orders: [packed!] })
+  expect([expireAfter(shop, left!, 2), expireAfter(shop, packed!, 0)]).toEqual(['cancelled', 'placed'])
+  shop.run({ kind: 'order.pack', orders: [packed!] })
+  const statuses = [packed, confirmed, edited, shipped].map((id, index) =>
+    expireAfter(shop, id!, index === 0 ? 6 : 0),
+  )
+  expect([statuses, shop.stock('mug')]).toEqual([['cancelled', 'placed', 'placed', 'shipped'], 6])
+})

@@ -1,0 +1,176 @@
+/** An edit and an exchange keep what was agreed, and an even one costs nothing. */
+
+import { describe, expect, test } from 'vitest'
+import { countUnshipped } from '../../../../node/shop/orders/fulfillment.ts'
+import type { OrderChange } from '../../../../node/shop/orders/order-change.ts'
+import { exportingSettings } from '../../../fixtures/invoices.ts'
+import { LedgerShop, toLines } from '../../../fixtures/ledger-shop.ts'
+import { orderId, remove, variantId } from '../../../fixtures/stores.ts'
+
+const free = { shippingPrice: 0 }
+const priced = (name: string, unitPrice: number, quantity = 1) => ({
+  variant: variantId(name),
+  quantity,
+  unitPrice,
+})
+
+describe('an edit', () => {
+  test('returns only what is left of a line, at its own rate', () => {
+    const shop = new LedgerShop()
+    const reduction: OrderChange = { to: 'refunded', lines: [{ line: 1, quantity: 0, amount: 3_000 }] }
+    const id = shop.change(shop.create({ vase: 1, book: 1 }, free), 'paid', reduction)
+    shop.edit(id, { vase: 1 })
+    expect([shop.balance(id), shop.sumDocuments(id), shop.stock('book')]).toEqual([
+      -7_000,
+      { 19: 10_000, 7: 0 },
+      10,
+    ])
+    // Nothing was charged, so the invoice stays.
+    expect(shop.listDocuments(id).map(({ total }) => total)).toEqual([20_000, 3_000, 7_000])
+  })
+
+  test('keeps a reduction when the line’s price or the code changes', () => {
+    const shop = new LedgerShop()
+    const id = shop.change(shop.create({ book: 1 }, free), {
+      to: 'credited',
+      lines: [{ line: 0, quantity: 0, amount: 3_000 }],
+    })
+    shop.edit(id, {}, { lines: [priced('book', 9_000)] })
+    expect(shop.balance(id)).toBe(6_000)
+    shop.edit(id, { book: 1 }, { discountCode: 'TEN' })
+    expect(shop.balance(id)).toBe(5_000)
+  })
+
+  test('needs neither today’s catalog nor today’s rates for what stays', () => {
+    const shop = new LedgerShop()
+    const id = shop.create({}, { lines: [...toLines({ mug: 1 }), priced('vase', 2_000)] })
+    shop.run({ kind: 'catalog.write', changes: [remove('vase')], by: 'test' })
+    const taxRates = [{ ...exportingSettings.taxRates[0]!, rate: '25' }]
+    shop.configure({ pricesIncludeTax: false, taxRates, shippingRates: [] })
+    shop.edit(id, { mug: 2, vase: 1 })
+    expect(shop.get(id)).toMatchObject({ total: 4_870, quote: { taxes: [{ rate: '19' }] } })
+    shop.edit(id, { mug: 2, vase: 1, S: 1 })
+    expect(shop.get(id).total).toBe(4_870 + 5_000)
+    expect(() => shop.edit(id, { mug: 2, vase: 2 })).toThrow('not in the catalog')
+  })
+
+  test.for([undefined, 'QUARTER', 'TEN'])(
+    'changes a size after the first parcel for nothing, with the code %s',
+    (discountCode) => {
+      const shop = new LedgerShop()
+      const id = shop.create({ mug: 1, S: 1 }, { discountCode })
+      shop.change(id, 'paid', { to: 'shipped', lines: [{ line: 0, quantity: 1 }] })
+      expect(() => shop.edit(id, { M: 1 })).toThrow('1 × mug has shipped')
+      shop.edit(id, { mug: 1, M: 1 })
+      expect([shop.balance(id), countUnshipped(shop.get(id)), shop.stock('S'), shop.stock('M')]).toEqual([
+        0,
+        [0, 0, 1],
+        10,
+        9,
+      ])
+      shop.change(id, 'shipped', 'refunded')
+      expect(shop.sumDocuments(id)).toEqual({ 19: 0 })
+    },
+  )
+
+  test('gives new items what the others leave of a code’s value', () => {
+    const shop = new LedgerShop()
+    const id = shop.create({ vase: 1 }, { ...free, discountCode: 'TEN' })
+    shop.edit(id, { vase: 1, mug: 1 })
+    expect(shop.get(id).total).toBe(10_190)
+    shop.edit(id, { book: 1, mug: 1 })
+    expect(shop.get(id).total).toBe(10_190)
+  })
+
+  test('of an order that is being packed needs a confirmation', () => {
+    const shop = new LedgerShop()
+    const id = shop.create({ S: 1 })
+    shop.run({ kind: 'order.pack', orders: [id] })
+    expect(() => shop.edit(id, { M: 1 })).toThrow('being packed')
+    shop.edit(id, { M: 1 }, { ignorePacking: true })
+    expect(shop.get(id).lines).toMatchObject([{ variant: 'M' }])
+  })
+})
+
+describe('an exchange', () => {
+  test.for([
+    ['M', [0, 0], 'paid'],
+    ['XL', [0, 500], 'placed'],
+    ['mug', [-2_810, 0], 'paid'],
+  ] as const)('for %s ends the same whether it or the payment comes first', ([item, balances, status]) => {
+    for (const isPaidFirst of [true, false]) {
+      const shop = new LedgerShop()
+      const first = shop.change(shop.create({ S: 1 }), 'shipped')
+      const pay = () => shop.change(first, { to: 'paid', amount: 4_490 })
+      if (isPaidFirst) pay()
+      const second = shop.exchange(first, { [item]: 1 })
+      if (!isPaidFirst) pay()
+      expect([[first, second].map((id) => shop.balance(id)), shop.get(second).status]).toEqual([
+        balances,
+        status,
+      ])
+    }
+  })
+
+  test('shares its balance: a payment for the wrong one of the two settles the other', () => {
+    const shop = new LedgerShop()
+    const first = shop.change(shop.create({ S: 1 }), 'shipped')
+    const second = shop.change(shop.exchange(first, { XL: 1 }), { to: 'paid', amount: 4_990 })
+    expect([first, second].map((id) => shop.balance(id))).toEqual([0, 0])
+  })
+
+  test('can’t refund what nobody has paid', () => {
+    const shop = new LedgerShop()
+    const second = shop.exchange(shop.change(shop.create({ S: 1 }), 'shipped'), { M: 1 })
+    expect(() => shop.change(second, 'refunded')).toThrow('at most 0')
+  })
+
+  test('of another size costs what was paid, after a code and a reduction', () => {
+    const shop = new LedgerShop()
+    const first = shop.change(shop.create({ S: 3 }, { discountCode: 'QUARTER' }), 'paid', 'shipped')
+    shop.change(first, { to: 'refunded', lines: [{ line: 0, quantity: 0, amount: 100 }] })
+    const second = shop.exchange(first, { M: 1 })
+    expect([shop.get(second).total, shop.balance(first), shop.balance(second)]).toEqual([2_967, 0, 0])
+  })
+
+  test.for(['DE', 'CA'])(
+    'leaves no cent with net prices in %s, also when all is returned in the end',
+    (country) => {
+      const shop = new LedgerShop({ pricesIncludeTax: false })
+      shop.run({
+        kind: 'stock.update',
+        changes: ['S', 'mug'].map((id) => ({ variant: variantId(id), quantity: 999 })),
+      })
+      for (let price = 1_001; price <= 1_040; price += 1) {
+        const first = shop.create({}, { lines: [priced('S', price, 2)], contact: { country } })
+        shop.change(first, 'paid', 'shipped')
+        const exchange = { order: first, lines: [{ line: 0, quantity: 1 }] }
+        const second = shop.create({}, { lines: [priced('mug', price)], exchange })
+        expect([shop.balance(first), shop.balance(second)], `${price}`).toEqual([0, 0])
+        shop.change(second, 'shipped', { to: 'credited', lines: [{ line: 0, quantity: 1 }] })
+        expect([shop.balance(first), shop.balance(second)], `${price}`).toEqual([-shop.get(second).total, 0])
+      }
+    },
+  )
+
+  test('is held by a withdrawal from the first order, whichever comes first', () => {
+    const shop = new LedgerShop()
+    const first = shop.change(shop.create({ S: 2 }), 'paid', 'shipped')
+    const earlier = shop.exchange(first, { M: 1 })
+    const id = orderId(999)
+    const statement = { name: 'Erika', email: 'erika@example.org', order: '1' }
+    shop.run({
+      kind: 'withdrawal.receive',
+      id,
+      statement,
+      emailKey: 'e',
+      order: first,
+      account: null,
+      periodDays: 14,
+    })
+    const exchanges = [earlier, shop.exchange(first, { M: 1 })]
+    expect(exchanges.map((one) => shop.get(one).holds)).toEqual([['withdrawn'], ['withdrawn']])
+    shop.run({ kind: 'withdrawal.update', id, isResolved: true, periodDays: 14 })
+    expect(exchanges.map((one) => shop.get(one).holds)).toEqual([undefined, undefined])
+  })
+})

@@ -20,7 +20,16 @@ export type TaxLine = z.infer<typeof taxLineSchema>
 export const totalsSchema = z.object({
   pricesIncludeTax: z.boolean(),
   /** `amount` is the unit price times the quantity, and `discount` is the line's share of the discount. */
-  lines: z.array(z.object({ quantity: z.int(), amount: z.int(), discount: z.int(), rate: text() })),
+  lines: z.array(
+    z.object({
+      quantity: z.int(),
+      amount: z.int(),
+      discount: z.int(),
+      rate: text(),
+      /** The part of `discount` that no code gave: what was credited off the units that these replace. */
+      reduction: z.int().optional(),
+    }),
+  ),
   subtotal: z.int(),
   discount: z.int(),
   /** The price of shipping, split by tax rate. */

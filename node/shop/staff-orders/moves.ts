@@ -45,8 +45,8 @@ function createTaker(order: OrderRecord, going: readonly number[]) {
   const [quote, remainder] = [getQuote(order), getRemainder(order)]
   const taken = going.map(() => 0)
   const measure = (line: number) => {
-    const { amount, discount, quantity } = quote.lines[line]!
-    const listed = scale(amount - discount, remainder.quantities[line]! - taken[line]!, quantity)
+    const { amount, discount, reduction = 0, quantity } = quote.lines[line]!
+    const listed = scale(amount - discount + reduction, remainder.quantities[line]! - taken[line]!, quantity)
     return { listed, value: valueKept(quote, remainder, taken)[line]! }
   }
   return (line: number, unitsMax: number) => {

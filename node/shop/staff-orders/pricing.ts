@@ -87,9 +87,9 @@ function divideDiscount(
 ): number[] {
   const old = edited === null ? [] : getQuote(edited).lines
   const staying = moves.map(({ origin, staying: units }) => {
-    const { amount = 0, discount = 0, quantity = 1 } = old[origin] ?? {}
+    const { amount = 0, discount = 0, reduction = 0, quantity = 1 } = old[origin] ?? {}
     const listed = scale(amount, units, quantity)
-    return { listed, discount: listed - scale(amount - discount, units, quantity) }
+    return { listed, discount: listed - scale(amount - discount + reduction, units, quantity) }
   })
   const amounts = moves.map(({ coming }, index) => coming * prices[index]!)
   const carried = moves.map(({ discount, reduction }, index) =>
@@ -205,9 +205,9 @@ function chargeDraft(tables: OrderRows, subject: Subject, code: AppliedDiscount 
     const isTaxedAnew = origin < 0 || (isMoved && tables.variants.get(draft.lines[index]!.variant) !== null)
     const { rate } = isTaxedAnew ? rated.lines[index]! : start.lines[origin]!
     const amount = quantity * prices[index]!
-    return quantity === 0
-      ? []
-      : { line: targets[index]!, quantity, amount, discount: discounts[index]!, rate }
+    const discount = discounts[index]!
+    const reduction = Math.min(discount, moves[index]!.reduction)
+    return quantity === 0 ? [] : { line: targets[index]!, quantity, amount, discount, reduction, rate }
   })
   const isShippingKept = keepsShipping(tables, subject)
   const shipping = (isShippingKept ? [] : rated.shipping).map(({ rate, amount }) => {
@@ -264,7 +264,10 @@ export function priceDraft(
   const { values } = computeRemainder(quote, [credit])
   const priced = lines.map(({ quantity, unitPrice }, index) => {
     const [target, amount] = [targets[index]!, quantity * unitPrice]
-    return { quantity, amount, discount: amount - values[target]!, rate: quote.lines[target]!.rate }
+    const { rate, reduction: carried = 0, quantity: units } = quote.lines[target]!
+    const discount = amount - values[target]!
+    const reduction = Math.min(discount, scale(carried, quantity, units))
+    return { quantity, amount, discount, rate, ...(reduction > 0 && { reduction }) }
   })
   const totals = restate(quote, { lines: priced, shipping: quote.shipping.slice(endedShares) })
   return { ...netted, items: toItems({ ...quote, ...totals }, lines) }

@@ -1,4 +1,7 @@
-/** The rules for making, correcting and canceling shipments: no unit ships twice, and none that was credited (P25). */
+/**
+ * The rules for making, correcting and canceling shipments. No unit ships twice, and none that was credited,
+ * unless staff record that it has left (P25).
+ */
 
 import { countUnshipped, hasParcel } from './fulfillment.ts'
 import { isInReview } from './holds.ts'

@@ -191,7 +191,9 @@ export function countUnpaidUnits({ orders, stock }: Books): number {
         history[0]?.by !== 'admin' &&
         history.every(
           (entry) =>
-            !['cancelled', 'edited', 'payment-voided'].includes(entry.status) && entry.lines === undefined,
+            !['cancelled', 'edited', 'payment-voided'].includes(entry.status) &&
+            !entry.isChargeback &&
+            entry.lines === undefined,
         ),
     )
     .flatMap((order) => order.lines.filter((line) => stock.some(({ variant }) => variant === line.variant)))

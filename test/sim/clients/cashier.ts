@@ -1,6 +1,8 @@
 import { isDeepStrictEqual } from 'node:util'
 import type { OrderChange } from '../../../node/shop/orders/order-change.ts'
 import type { OrderRecord } from '../../../node/shop/orders/order.ts'
+import { recordDisputes } from '../../../node/shop/payments/commands.ts'
+import type { Dispute } from '../../../node/shop/payments/payment.ts'
 import type { OrderId } from '../../../node/util/ids.ts'
 import { toBookedDocument } from '../checkers/book-checks.ts'
 import type { BookedDocument } from '../checkers/books.ts'
@@ -18,7 +20,16 @@ type SentTransition = {
   outcome: Outcome<unknown>['kind']
 }
 
-/** Acts as payment provider and warehouse: pays, ships, credits and refunds orders, and checks each applies once (P2). */
+/** A dispute, with the outcome of the report of each status. */
+type SentDispute = Pick<Dispute, 'id' | 'amount'> & {
+  readonly order: OrderId
+  readonly outcomes: Partial<Record<Dispute['status'], Outcome<unknown>['kind']>>
+}
+
+/**
+ * Acts as payment provider, bank and warehouse: pays, ships, credits, refunds and disputes orders, and checks that
+ * each applies once (P2, P21).
+ */
 export class Cashier {
   /** The invoices and credit notes as they were read during the run. */
   readonly documents: BookedDocument[] = []
@@ -27,6 +38,7 @@ export class Cashier {
   readonly #random: SeededRandom
   readonly #shoppers: readonly SimShopper[]
   readonly #sent: SentTransition[] = []
+  readonly #disputes: SentDispute[] = []
 
   constructor(cluster: Cluster, client: Client, random: SeededRandom, shoppers: readonly SimShopper[]) {
     this.#cluster = cluster
@@ -54,6 +66,58 @@ export class Cashier {
     if (shouldContinue() && this.#random.chance(0.15)) await this.#assign(order.id)
     if (shouldContinue() && this.#random.chance(0.3)) await this.readDocuments(order.id)
     if (shouldContinue() && this.#random.chance(0.15)) await this.#reissue(order.id)
+    if (shouldContinue() && this.#random.chance(0.15)) await this.dispute(order)
+    if (shouldContinue() && this.#random.chance(0.1)) await this.#void(order.id)
+  }
+
+  /** Pays an order, and voids that payment. */
+  async #void(order: OrderId): Promise<void> {
+    const reference = `paid ${this.#sent.length + 1}`
+    if (await this.send(order, { to: 'paid' })) await this.send(order, { to: 'payment-voided', reference })
+  }
+
+  /** Pays an order and disputes that. Staff go on changing it meanwhile, and the reports may come in any sequence. */
+  async dispute(order: OrderRecord): Promise<void> {
+    const random = this.#random
+    if (!(await this.send(order.id, { to: 'paid' }))) return
+    const [id, amount] = [`dp_${this.#disputes.length}`, 1 + random.below(order.total + 1)]
+    const sent: SentDispute = { order: order.id, id, amount, outcomes: {} }
+    this.#disputes.push(sent)
+    const reports = random.pick<Dispute['status'][]>([
+      ['open', 'lost'],
+      ['lost', 'open'],
+      ['open', 'won'],
+      ['lost', 'won'],
+    ])
+    for (const status of reports) {
+      const body = { order: order.id, disputes: [{ id, payment: 'pi', amount, status, reason: '' }] }
+      sent.outcomes[status] = 'unknown'
+      const { outcome } = await this.#client.callAnyNode((_api, _host, { replica }) =>
+        replica.parts.log.submit(recordDisputes, body),
+      )
+      sent.outcomes[status] = outcome.kind
+      this.#client.count(`disputes ${status} ${outcome.kind}`)
+      if (random.chance(0.5)) await this.send(order.id, drawTransition(random, order))
+    }
+    if (random.chance(0.7))
+      await this.#client.callAnyNode(({ orders }) => orders.releaseHold(order.id, 'disputed'))
+  }
+
+  /** Checks that a lost dispute has taken all its money, once, unless it was won. */
+  #checkDisputes(orders: ReadonlyMap<OrderId, OrderRecord>): void {
+    for (const { order, id, amount, outcomes } of this.#disputes) {
+      const entries = orders.get(order)?.history.filter(({ reference }) => reference === id) ?? []
+      const taken = entries.reduce(
+        (total, entry) => total + (entry.status === 'refunded' ? 1 : -1) * entry.amount!,
+        0,
+      )
+      const mayBeTaken = outcomes.won !== 'done' && (outcomes.lost === 'done' || outcomes.lost === 'unknown')
+      const mayBeLeft = outcomes.lost !== 'done' || outcomes.won === 'done' || outcomes.won === 'unknown'
+      if (!((taken === amount && mayBeTaken) || (taken === 0 && mayBeLeft)))
+        this.#cluster.violation(
+          `P21: ${id} of ${amount} was ${JSON.stringify(outcomes)}, and has taken ${taken}`,
+        )
+    }
   }
 
   /** Ships one unit, and may cancel the first shipment. Drawn transitions seldom come in that order. */
@@ -87,9 +151,9 @@ export class Cashier {
       this.#cluster.violation(`P20: an invoice of ${order} was replaced by ${outcome.value.join(' and ')}`)
   }
 
-  /** Sends a transition with a new reference. Returns true if it was acknowledged. */
+  /** Sends a transition, by default with a new reference. Returns true if it was acknowledged. */
   async send(order: OrderId, transition: OrderChange): Promise<boolean> {
-    const change = { ...transition, reference: `${transition.to} ${this.#sent.length + 1}` }
+    const change = { reference: `${transition.to} ${this.#sent.length + 1}`, ...transition }
     const sent: SentTransition = { order, change, outcome: 'unknown' }
     this.#sent.push(sent)
     sent.outcome = (await this.#client.callAnyNode((api) => api.orders.change(order, change))).outcome.kind
@@ -144,7 +208,11 @@ export class Cashier {
         if (entry.restock !== restock || (movesAmount && entry.amount !== amount))
           this.#cluster.violation(`P19: ${JSON.stringify(change)} is recorded as ${JSON.stringify(entry)}`)
     }
-    const references = new Set(this.#sent.map(({ change }) => change.reference))
+    this.#checkDisputes(orders)
+    const references = new Set([
+      ...this.#sent.map(({ change }) => change.reference),
+      ...this.#disputes.map(({ id }) => id),
+    ])
     for (const { id, history } of orders.values())
       for (const { status, reference, exchange } of history)
         if (

@@ -4,6 +4,7 @@ import assert from 'node:assert/strict'
 import * as changes from '../../../node/shop/orders/apply-change.ts'
 import * as checkout from '../../../node/shop/orders/checkout.ts'
 import * as stateMachine from '../../../node/shop/orders/state-machine.ts'
+import * as payments from '../../../node/shop/payments/apply.ts'
 import * as plans from '../../../node/shop/staff-orders/plan.ts'
 import { checkShopBooks } from '../checkers/book-checks.ts'
 import { mutate } from './mutations.ts'
@@ -29,8 +30,30 @@ const telephoneOrder: Scenario = {
   },
 }
 
-/** Mutants that repeat an order of staff, or lose units or money in a change (P4, P17, P19). */
+/** An order is paid and disputed again and again. */
+const disputedOrder: Scenario = {
+  async run(simulation) {
+    const { cashier, clerk, manager } = simulation
+    assert(await simulation.finish(manager.configure()))
+    const draft = { lines: [{ variant, quantity: 1 }], contact: { country: 'DE' } }
+    const order = (await simulation.finish(clerk.send(draft)))!
+    for (let count = 0; count < 20; count += 1) await simulation.finish(cashier.dispute(order))
+    await simulation.settle()
+    cashier.check()
+  },
+}
+
+/** Mutants that repeat an order of staff, or lose units or money in a change (P4, P17, P19, P21). */
 export const staffOrderMutants: readonly Mutant[] = [
+  {
+    name: 'a chargeback is booked only in part',
+    scenario: disputedOrder,
+    violation: /P21: dp_\d+ of \d+ was .*"lost":"done".*, and has taken/,
+    apply: () =>
+      mutate(payments, 'appendReport', (append, tables, order, entry, position) =>
+        append(tables, order, { ...entry, amount: entry.amount! - 1 }, position),
+      ),
+  },
   {
     name: 'each attempt of staff makes an order',
     scenario: telephoneOrder,

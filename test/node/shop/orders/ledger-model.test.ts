@@ -1,0 +1,106 @@
+/**
+ * Mixes all that can happen to an order and its exchanges, beside a model with its own arithmetic.
+ * `test/http/shop/orders/admin/settling.test.ts` shows that every such state can be settled.
+ */
+
+import { expect, test } from 'vitest'
+import { getCashLedger, getLedger, isOpenStatus } from '../../../../node/shop/orders/ledger.ts'
+import type { OrderPageQuery, OrderRecord } from '../../../../node/shop/orders/order.ts'
+import { sum } from '../../../../node/shop/quotes/rounding.ts'
+import { cases, seed } from '../../../harness/settings.ts'
+import { Story, goodsEvents, moneyEvents, otherEvents, supplied } from './ledger-story.ts'
+
+const workLists: Partial<OrderPageQuery>[] = [
+  { open: 'any' },
+  { open: 'shipped-unpaid' },
+  { open: 'unresolved' },
+  { payment: 'refund-due' },
+]
+
+/** Property 1: no line and no rate returns more than it was charged. */
+function expectBounds({ history, quote }: OrderRecord): void {
+  const credits = history.flatMap(({ credit }) => credit ?? [])
+  for (const [line, { amount, discount, quantity }] of quote!.lines.entries()) {
+    const own = credits.flatMap(({ lines }) => lines).filter((one) => one.line === line)
+    expect(sum(own.map((one) => one.amount))).toBeLessThanOrEqual(amount - discount)
+    expect(sum(own.map((one) => one.quantity))).toBeLessThanOrEqual(quantity)
+  }
+  for (const { rate, net, tax } of quote!.taxes) {
+    const own = credits.flatMap(({ taxes }) => taxes).filter((one) => one.rate === rate)
+    expect(sum(own.map((one) => one.net + one.tax))).toBeLessThanOrEqual(net + tax)
+  }
+}
+
+function expectLikeModel(story: Story): void {
+  const { shop, models } = story
+  const all = [...models].map(([id, model]) => ({ order: shop.get(id), model }))
+  for (const { order, model } of all) {
+    const { credited, paid, refunded } = getCashLedger(order)
+    const owed = order.total - credited
+    // Each change rounds once.
+    expect(Math.abs(owed - model.owed), 'what is owed').toBeLessThan(order.history.length + all.length)
+    expect(paid - refunded, 'the money').toBe(model.held)
+    if (shop.listDocuments(order.id).length > (order.voidedDocuments ?? 0))
+      expect(sum(Object.values(shop.sumDocuments(order.id))), 'the documents').toBe(owed)
+    expectBounds(order)
+  }
+  const ledgers = all.map(({ order }) => ({ total: order.total, ...getLedger(order) }))
+  const held = sum(all.map(({ model }) => model.held))
+  // The offsets cancel each other, and only a bank or Stripe takes more than was paid.
+  expect(sum(ledgers.map((one) => one.balance + one.writtenOff - one.total + one.credited)) + held).toBe(0)
+  expect(held + sum(all.map(({ model }) => model.taken))).toBeGreaterThanOrEqual(0)
+  for (const name of story.names) {
+    const taken = all.map(({ order, model }) => model.countTaken(name, isOpenStatus(order.status)))
+    expect(shop.stock(name), `the stock of ${name}`).toBe(supplied - sum(taken))
+  }
+  // Property 3: what is amiss is on a list that staff work through.
+  const listed = workLists.flatMap((query) => shop.voter.shop.orders.page({ ...query, limit: 100 }).items)
+  for (const { order } of all) {
+    const isAmiss = isOpenStatus(order.status) || getLedger(order).balance !== 0 || order.holds !== undefined
+    expect(
+      listed.some(({ id }) => id === order.id),
+      'on a list',
+    ).toBe(isAmiss)
+  }
+}
+
+test('money, goods and documents follow the model, and what has happened is never refused', () => {
+  const missed = new Set([...moneyEvents, ...goodsEvents, ...otherEvents])
+  for (let run = seed; run < seed + cases(300, 12); run += 1) {
+    const story = new Story(run)
+    for (let step = 0; step < 40; step += 1) {
+      const event = story.draw([...moneyEvents, ...goodsEvents, ...goodsEvents, ...otherEvents])
+      try {
+        if (story.apply(event)) missed.delete(event.name)
+        expectLikeModel(story)
+      } catch (error) {
+        throw new Error(`seed ${run}: ${JSON.stringify(story.applied.slice(-8))}`, { cause: error })
+      }
+    }
+  }
+  // The few runs of the gate may miss some.
+  expect(missed.size, [...missed].join()).toBeLessThanOrEqual(cases(0, 3))
+})
+
+test('an event of money and one of goods give the same balances in either sequence', () => {
+  let compared = 0
+  for (let run = seed; run < seed + cases(400, 12); run += 1) {
+    const [one, other] = [false, true].map((isSwapped) => {
+      const story = new Story(run)
+      for (let step = run % 16; step > 0; step -= 1)
+        story.apply(story.draw([...moneyEvents, ...goodsEvents, ...goodsEvents, ...otherEvents]))
+      const events = [story.draw(moneyEvents), story.draw(goodsEvents)]
+      const isApplied = (isSwapped ? events.toReversed() : events).every((event) => story.apply(event))
+      return (
+        isApplied &&
+        [...story.models.keys()].map(
+          (id) => story.shop.balance(id) + getLedger(story.shop.get(id)).writtenOff,
+        )
+      )
+    })
+    if (!one || !other) continue
+    expect(one, `seed ${run}`).toEqual(other)
+    compared += 1
+  }
+  expect(compared).toBeGreaterThan(cases(100, 0))
+})

@@ -1,0 +1,101 @@
+/**
+ * What a merchant would work out on paper: what is owed for an order, and which units have left. It shares no
+ * arithmetic with the product, and does not round.
+ */
+
+import { prices, type Items } from '../../../fixtures/ledger-shop.ts'
+
+/** The units of one variant that an order still charges for. `value` includes tax. */
+type Line = { units: number; shipped: number; value: number }
+
+const sizes = ['S', 'M']
+const sum = (amounts: Iterable<number>): number => [...amounts].reduce((total, amount) => total + amount, 0)
+
+/** One order. Amounts are in cents. */
+export class ModelOrder {
+  readonly lines = new Map<string, Line>()
+  shipping = 0
+  /** Credits that name nothing. */
+  goodwill = 0
+  isCancelled = false
+  /** The money that arrived, less what left, and the part of the latter that the shop had no say in. */
+  held = 0
+  taken = 0
+  /** The units of each variant that left although they were not to ship. */
+  readonly overshipped = new Map<string, number>()
+  readonly #isNet: boolean
+  readonly #share: number
+
+  /** @param share The part of the catalog's prices that the order's code leaves. */
+  constructor(isNet: boolean, share = 1) {
+    this.#isNet = isNet
+    this.#share = share
+  }
+
+  get #value(): number {
+    return sum(this.lines.values().map(({ value }) => value)) + this.shipping
+  }
+
+  get owed(): number {
+    return this.isCancelled ? 0 : this.#value - this.goodwill
+  }
+
+  /** Returns an amount that staff enter for a variant or the shipping, with tax. */
+  toGross(amount: number, name = 'shipping'): number {
+    return this.#isNet ? amount * (name === 'book' ? 1.07 : 1.19) : amount
+  }
+
+  addGoodwill(amount: number): void {
+    if (!this.isCancelled) this.goodwill = Math.min(this.#value, this.goodwill + amount)
+  }
+
+  reduce(name: string, amount: number): void {
+    this.lines.get(name)!.value -= this.toGross(amount, name)
+    this.addGoodwill(0)
+  }
+
+  /** Takes units off, those that have not shipped first unless they `comeBack`. Returns the value of one. */
+  remove(name: string, units: number, comeBack = false): number {
+    const line = this.lines.get(name)!
+    const each = line.value / line.units
+    line.shipped -= comeBack ? units : Math.max(0, units - (line.units - line.shipped))
+    line.units -= units
+    line.value -= units * each
+    if (line.units === 0) this.lines.delete(name)
+    return each
+  }
+
+  /** Adds units. New lines of a size take over the value of the `gone` units of that size or the other. */
+  add(items: Items, gone: { name: string; each: number }[] = []): void {
+    for (const [name, units] of Object.entries(items)) {
+      const isNew = !this.lines.has(name)
+      const line = this.lines.getOrInsert(name, { units: 0, shipped: 0, value: 0 })
+      for (let count = 0; count < units; count += 1) {
+        const even = gone.findIndex(
+          (one) => one.name === name || [one.name, name].every((size) => sizes.includes(size)),
+        )
+        const listed = this.toGross(prices[name as keyof typeof prices] * this.#share, name)
+        line.value += isNew && even >= 0 ? gone.splice(even, 1)[0]!.each : listed
+        line.units += 1
+      }
+    }
+  }
+
+  edit(items: Items): void {
+    const change = (name: string): number => (items[name] ?? 0) - (this.lines.get(name)?.units ?? 0)
+    const added = Object.fromEntries(Object.keys(items).map((name) => [name, Math.max(0, change(name))]))
+    const gone = [...this.lines.keys()].flatMap((name) => {
+      const units = -change(name)
+      const each = units > 0 ? this.remove(name, units) : 0
+      return Array.from({ length: Math.max(0, units) }, () => ({ name, each }))
+    })
+    this.add(added, gone)
+    this.addGoodwill(0)
+  }
+
+  /** Returns the units of a variant that are out of stock for this order. */
+  countTaken(name: string, isOpen: boolean): number {
+    const { units = 0, shipped = 0 } = this.lines.get(name) ?? {}
+    return (isOpen ? units : shipped) + (this.overshipped.get(name) ?? 0)
+  }
+}

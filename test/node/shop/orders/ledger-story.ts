@@ -1,0 +1,296 @@
+/** Draws the events of one order and its exchanges, and applies each to the state machine and to the model. */
+
+import { expect } from 'vitest'
+import { getExpectedLedger, getRemainder, isOpenStatus } from '../../../../node/shop/orders/ledger.ts'
+import type { OrderChange } from '../../../../node/shop/orders/order-change.ts'
+import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
+import type { Draft } from '../../../../node/shop/staff-orders/draft.ts'
+import type { OrderId } from '../../../../node/util/ids.ts'
+import { exportingSettings } from '../../../fixtures/invoices.ts'
+import { LedgerShop, toLines, type Items } from '../../../fixtures/ledger-shop.ts'
+import { orderId, variantId, type CommandBody } from '../../../fixtures/stores.ts'
+import { seededRandom, type SeededRandom } from '../../../sim/machines/random.ts'
+import { ModelOrder } from './ledger-model.ts'
+
+/** The units of each variant in stock at first. */
+export const supplied = 500
+/** Events whose amount is fixed, so that they are independent of those in `goodsEvents`. */
+export const moneyEvents = ['pay', 'payAtStripe', 'chargeBack', 'loseDispute', 'voidPayment'] as const
+/** Events that change what is owed or has shipped. */
+export const goodsEvents = ['ship', 'edit', 'exchange', 'credit', 'reduce', 'giveGoodwill', 'cancel'] as const
+/** Events that depend on the balance, or undo another. */
+export const otherEvents = [
+  'refund',
+  'refundAtStripe',
+  'refundInDashboard',
+  'winDispute',
+  'endHold',
+  'reopen',
+  'recordParcel',
+  'writeOff',
+] as const
+type Name = (typeof moneyEvents | typeof goodsEvents | typeof otherEvents)[number]
+
+/** Commands, with what they mean for the model if they succeed. A fact must succeed. */
+type Plan = {
+  readonly commands: readonly CommandBody[]
+  readonly isFact?: boolean
+  readonly record?: () => void
+}
+type Event = Plan & { readonly name: Name }
+type Scene = {
+  readonly order: OrderRecord
+  readonly model: ModelOrder
+  readonly key: string
+  readonly amount: number
+}
+type Payment = { readonly order: OrderId; readonly key: string; readonly amount: number }
+
+const impossible: Plan = { commands: [] }
+
+function transition({ order, key }: Scene, change: OrderChange): CommandBody[] {
+  return [{ kind: 'order.transition', order: order.id, reference: key, ...change }]
+}
+
+/** Returns the index of the line that has the units of a variant. */
+function findLine(order: OrderRecord, name: string): number {
+  const { quantities } = getRemainder(order)
+  return Math.max(
+    0,
+    order.lines.findIndex(({ variant }, line) => variant === name && quantities[line]! > 0),
+  )
+}
+
+/** An order with net or gross prices, with a code or without, and all that happens to it. */
+export class Story {
+  readonly names = ['vase', 'book', 'mug', 'S', 'M']
+  readonly shop: LedgerShop
+  readonly models = new Map<OrderId, ModelOrder>()
+  readonly applied: CommandBody[] = []
+  readonly #random: SeededRandom
+  readonly #isNet: boolean
+  readonly #payments = { manual: [] as Payment[], stripe: [] as Payment[], lost: [] as Payment[] }
+  #count = 0
+
+  constructor(seed: number) {
+    const random = (this.#random = seededRandom(seed))
+    this.#isNet = random.chance(0.5)
+    const taxRates = exportingSettings.taxRates.map((rate) => ({ ...rate, shipping: 'taxed' as const }))
+    this.shop = new LedgerShop({ pricesIncludeTax: !this.#isNet, taxRates })
+    const changes = this.names.map((name) => ({ variant: variantId(name), quantity: supplied }))
+    this.shop.run({ kind: 'stock.update', changes })
+    const [items, hasCode] = [this.#drawItems(), random.chance(0.4)]
+    const model = new ModelOrder(this.#isNet, hasCode ? 0.75 : 1)
+    model.add(items)
+    model.shipping = model.toGross(490)
+    this.models.set(this.shop.create(items, { discountCode: hasCode ? 'QUARTER' : undefined }), model)
+  }
+
+  #drawItems(): Items {
+    const random = this.#random
+    return Object.fromEntries([1, 2].map(() => [random.pick(this.names), 1 + random.below(3)]))
+  }
+
+  draw(names: readonly Name[]): Event {
+    const [random, name] = [this.#random, this.#random.pick(names)]
+    const [id, model] = random.pick([...this.models])
+    const order = this.shop.get(id)
+    const { balance } = getExpectedLedger(order)
+    const amount = balance > 0 && random.chance(0.6) ? balance : 1 + random.below(5_000)
+    const scene = { order, model, key: `k${(this.#count += 1)}`, amount }
+    return {
+      name,
+      ...(this.#planMoney(name, scene) ?? this.#planStripe(name, scene) ?? this.#planGoods(name, scene)),
+    }
+  }
+
+  /** Returns whether the event took effect. One that is refused must change nothing. */
+  apply({ commands, isFact = false, record }: Event): boolean {
+    const read = () => [...this.models.keys()].map((id) => this.shop.get(id))
+    const before = read()
+    for (const command of commands) {
+      const { result } = this.shop.voter.run(command)
+      this.applied.push(command)
+      if (result.ok) continue
+      // A command that throws is a conflict too, but names no status.
+      expect([isFact, 'status' in result.data, read()], result.message).toEqual([false, true, before])
+      this.applied.pop()
+      return false
+    }
+    record?.()
+    return commands.length > 0
+  }
+
+  #planMoney(name: Name, scene: Scene): Plan | undefined {
+    const { order, model, key, amount } = scene
+    const { manual } = this.#payments
+    if (name === 'pay') {
+      const record = (): void => {
+        model.held += amount
+        manual.push({ order: order.id, key, amount })
+      }
+      return { commands: transition(scene, { to: 'paid', amount }), isFact: true, record }
+    }
+    if (name === 'chargeBack' || name === 'voidPayment') {
+      const payment = manual.find((one) => one.order === order.id)
+      if (payment === undefined) return impossible
+      const record = (): void => {
+        manual.splice(manual.indexOf(payment), 1)
+        model.held -= payment.amount
+        if (name === 'chargeBack') model.taken += payment.amount
+      }
+      if (name === 'voidPayment')
+        return { commands: transition(scene, { to: 'payment-voided', reference: payment.key }), record }
+      return {
+        commands: transition(scene, { to: 'charged-back', amount: payment.amount }),
+        isFact: true,
+        record,
+      }
+    }
+    if (name === 'writeOff') return { commands: transition(scene, { to: 'written-off' }) }
+    if (name !== 'refund') return undefined
+    const due = -getExpectedLedger(order).balance
+    if (due <= 0) return impossible
+    return {
+      commands: transition(scene, { to: 'refunded', amount: due }),
+      record: () => void (model.held -= due),
+    }
+  }
+
+  #planStripe(name: Name, { order: before, model, key, amount }: Scene): Plan | undefined {
+    const { id: order } = before
+    const { stripe, lost } = this.#payments
+    if (name === 'payAtStripe') {
+      const session = { id: key, amount, isLive: false, status: 'paid', payment: key } as const
+      const record = (): void => {
+        model.held += amount
+        stripe.push({ order, key, amount })
+      }
+      return { commands: [{ kind: 'stripe.session', order, session }], isFact: true, record }
+    }
+    if (name === 'endHold') {
+      const holds = (['disputed', 'overshipped'] as const).filter((hold) => before.holds?.includes(hold))
+      return { commands: holds.map((hold) => ({ kind: 'order.release-hold', order, hold })), isFact: true }
+    }
+    if (!['loseDispute', 'winDispute', 'refundAtStripe', 'refundInDashboard'].includes(name)) return undefined
+    const list = name === 'winDispute' ? lost : stripe
+    const found = list.findLast((one) => one.order === order)
+    if (found === undefined) return impossible
+    const payment = found.key
+    const move = (taken: number): void => {
+      list.splice(list.indexOf(found), 1)
+      model.held -= taken
+      model.taken += taken
+    }
+    const due = -getExpectedLedger(before).balance
+    if (name === 'refundAtStripe') {
+      // The refund is not made, so the money is due again.
+      if (due <= 0) return impossible
+      const request = {
+        kind: 'stripe.refund',
+        order,
+        reference: key,
+        amount: Math.min(due, found.amount),
+      } as const
+      return { commands: [request, { kind: 'stripe.refund-withdraw', order, by: 'Zoë' }] }
+    }
+    if (name === 'refundInDashboard') {
+      const refund = {
+        id: key,
+        token: null,
+        amount: found.amount,
+        status: 'succeeded',
+        failure: null,
+      } as const
+      const record = (): void => {
+        move(found.amount)
+        if (due >= 0) model.addGoodwill(Math.max(0, found.amount - due))
+      }
+      return {
+        commands: [{ kind: 'stripe.refunds', order, payment, refunds: [refund] }],
+        isFact: true,
+        record,
+      }
+    }
+    const status = name === 'winDispute' ? 'won' : 'lost'
+    const disputes = [{ id: payment, payment, amount: found.amount, status, reason: '' } as const]
+    const record = (): void => {
+      move(status === 'won' ? -found.amount : found.amount)
+      if (status === 'lost') lost.push(found)
+    }
+    return { commands: [{ kind: 'stripe.disputes', order, disputes }], isFact: true, record }
+  }
+
+  #planGoods(name: Name, scene: Scene): Plan {
+    const { order, model, key, amount } = scene
+    const random = this.#random
+    const change = (given: OrderChange, record: () => void): Plan => ({
+      commands: transition(scene, given),
+      record,
+    })
+    if (name === 'cancel') return change({ to: 'cancelled' }, () => void (model.isCancelled = true))
+    if (name === 'reopen') return change({ to: 'reopened' }, () => void (model.isCancelled = false))
+    if (name === 'recordParcel') return this.#planParcel(scene)
+    if (name === 'giveGoodwill') return change({ to: 'credited', amount }, () => model.addGoodwill(amount))
+    if (model.lines.size === 0) return impossible
+    const [variant, kept] = random.pick([...model.lines])
+    const line = findLine(order, variant)
+    const lines = [{ line, quantity: 1 }]
+    if (name === 'ship')
+      return change({ to: 'shipped', lines, ignoreHolds: true }, () => void (kept.shipped += 1))
+    if (name === 'credit')
+      return change({ to: 'credited', lines, restock: true }, () => {
+        model.remove(variant, 1)
+        model.addGoodwill(0)
+      })
+    if (name === 'reduce') {
+      const off = 1 + random.below(700)
+      return change({ to: 'credited', lines: [{ line, quantity: 0, amount: off }] }, () =>
+        model.reduce(variant, off),
+      )
+    }
+    if (name === 'edit') {
+      const stay = [...model.lines].map(
+        ([one, { units, shipped }]) => [one, random.pick([units, units, shipped])] as const,
+      )
+      const items = Object.fromEntries(
+        [...stay, ...Object.entries(this.#drawItems()).slice(0, 1)].filter(([, units]) => units > 0),
+      )
+      const draft = { lines: toLines(items), edit: { order: order.id } }
+      return { commands: [{ kind: 'order.edit', hash: key, draft }], record: () => model.edit(items) }
+    }
+    const [id, items] = [orderId(1_000 + this.#count), { [random.pick(['S', 'M', variant, 'mug'])]: 1 }]
+    const draft: Draft = { lines: toLines(items), exchange: { order: order.id, lines, restock: true } }
+    const record = (): void => {
+      const exchange = new ModelOrder(this.#isNet)
+      exchange.add(items, [{ name: variant, each: model.remove(variant, 1, true) }])
+      model.addGoodwill(0)
+      this.models.set(id, exchange)
+    }
+    return { commands: [{ kind: 'order.create', id, hash: key, draft }], record }
+  }
+
+  /** Plans a parcel with one unit of any line, whatever has become of it. */
+  #planParcel(scene: Scene): Plan {
+    const { order, model } = scene
+    const line = this.#random.below(order.lines.length)
+    const { variant } = order.lines[line]!
+    const record = (): void => {
+      const after = this.shop.get(order.id)
+      // An order of which everything was credited and refunded stays ended.
+      const isReopened = after.history[order.history.length]?.status === 'reopened'
+      if (isReopened) model.isCancelled = false
+      const kept = model.lines.get(variant)
+      const isOpen = isOpenStatus(order.status) || isReopened
+      const isOwed =
+        isOpen && kept !== undefined && kept.shipped < kept.units && findLine(after, variant) === line
+      if (isOwed) kept.shipped += 1
+      else model.overshipped.set(variant, (model.overshipped.get(variant) ?? 0) + 1)
+    }
+    return {
+      commands: transition(scene, { to: 'shipped', hasLeft: true, lines: [{ line, quantity: 1 }] }),
+      isFact: true,
+      record,
+    }
+  }
+}

@@ -147,16 +147,38 @@ export class Clerk {
   }
 }
 
-type Result = Pick<OrderRecord, 'id' | 'lines'> & { readonly name: string | undefined }
+/** `credits` is set if an edit has kept the order's lines, and has the units that are credited of them. */
+type Items = Pick<OrderRecord, 'id' | 'lines'> & {
+  readonly credits?: readonly { readonly line: number; readonly quantity: number }[] | undefined
+}
+type Result = Items & { readonly name: string | undefined }
+
+/** Returns the credited units of an order as of its latest edit, if that has kept its lines. */
+function listCredited(history: OrderRecord['history']): Items['credits'] {
+  const last = history.findLastIndex(({ status }) => status === 'edited')
+  return history[last]?.keepsLines && history.slice(0, last + 1).flatMap(({ credit }) => credit?.lines ?? [])
+}
 
 /** Returns the lines that an order got from its creation by staff, and from each edit. */
 function listResults(order: OrderRecord): Result[] {
   const { id, history } = order
-  return history.flatMap(({ status, by, name }, index) =>
-    by === 'admin' && (index === 0 || status === 'edited')
-      ? { id, name, lines: toUnedited({ ...order, history: history.slice(index + 1) }).lines }
-      : [],
-  )
+  return history.flatMap(({ status, by, name }, index) => {
+    if (by !== 'admin' || (index > 0 && status !== 'edited')) return []
+    const { lines } = toUnedited({ ...order, history: history.slice(index + 1) })
+    return { id, name, lines, credits: listCredited(history.slice(0, index + 1)) }
+  })
+}
+
+/** Returns whether the units that are not credited are those of a draft. */
+function hasSameUnits({ lines, credits = [] }: Items, draft: Draft): boolean {
+  const counts = [
+    ...lines,
+    ...credits.map(({ line, quantity }) => ({ variant: lines[line]!.variant, quantity: -quantity })),
+    ...draft.lines.map(({ variant, quantity }) => ({ variant, quantity: -quantity })),
+  ]
+  return Map.groupBy(counts, ({ variant }) => variant)
+    .values()
+    .every((same) => same.reduce((units, { quantity }) => units + quantity, 0) === 0)
 }
 
 function findProblem(request: Sent, results: readonly Result[]): string | null {
@@ -166,8 +188,7 @@ function findProblem(request: Sent, results: readonly Result[]): string | null {
   const max = Number(outcomes.some(({ kind }) => kind !== 'refused'))
   if (results.length < min || results.length > max)
     return `was ${outcomes.map(({ kind }) => kind).join(' and ')}, and has applied ${results.length} times`
-  const isAsSent = ({ id, lines }: Pick<Result, 'id' | 'lines'>): boolean =>
-    id === (results[0]?.id ?? id) &&
+  const hasSameLines = ({ lines }: Items): boolean =>
     lines.length === draft.lines.length &&
     draft.lines.every((sent, index) => {
       const { variant, quantity, unitPrice } = lines[index]!
@@ -175,6 +196,12 @@ function findProblem(request: Sent, results: readonly Result[]): string | null {
         variant === sent.variant && quantity === sent.quantity && unitPrice === (sent.unitPrice ?? unitPrice)
       )
     })
-  const versions = draft.edit === undefined ? done.map(toUnedited) : done
+  const isAsSent = (items: Items): boolean =>
+    items.id === (results[0]?.id ?? items.id) &&
+    (items.credits === undefined ? hasSameLines(items) : hasSameUnits(items, draft))
+  const versions =
+    draft.edit === undefined
+      ? done.map(toUnedited)
+      : done.map((order) => ({ ...order, credits: listCredited(order.history) }))
   return [...results, ...versions].every(isAsSent) ? null : `is recorded as ${JSON.stringify(results)}`
 }

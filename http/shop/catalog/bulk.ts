@@ -79,7 +79,7 @@ export const bulkBody = z
         percent: percent
           .refine((value) => value > 0 && value <= 100, 'above 0 and at most 100')
           .describe('The discount on the regular price, which becomes the compare-at price'),
-        endsAt: saleEndField.optional().describe('When the regular price returns. Default: never'),
+        endsAt: saleEndField.optional().describe('When the regular price returns. Null is never. By default, a running sale keeps its end'),
         priceEnding: z
           .int()
           .min(0)
@@ -145,7 +145,7 @@ function roundSalePrice({ node }: AppContext, variant: Variant, amount: number, 
   return removeTax(roundToEnding(addTax(amount, rate), ending, step), rate)
 }
 
-/** Returns a variant's patch, or null if its price is out of range. A second sale replaces the first one's discount and end. */
+/** Returns a variant's patch, or null if its price is out of range. A second sale replaces the first one's discount. */
 function changeVariant(shop: AppContext, variant: Variant, change: VariantChange) {
   if (change.kind === 'tax-class') return { taxClass: change.taxClass }
   if (change.kind === 'taxable') return { taxable: change.taxable }
@@ -153,7 +153,7 @@ function changeVariant(shop: AppContext, variant: Variant, change: VariantChange
   const regular = findFormerPrice(variant) ?? price
   if (change.kind === 'sale-end') return { price: regular, compareAtPrice: null }
   if (change.kind === 'sale-start') {
-    const { priceEnding, endsAt = null } = change
+    const { priceEnding, endsAt = variant.saleEndsAt } = change
     const exact = computeAmount(regular.amount, { kind: 'price-percent', percent: -change.percent })
     const amount = priceEnding === undefined ? exact : roundSalePrice(shop, variant, exact, priceEnding)
     const saleEndsAt = amount < regular.amount ? endsAt : null

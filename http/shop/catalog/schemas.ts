@@ -141,7 +141,7 @@ export const variantPatchBody = z.strictObject({
   compareAtPrice: priceBody.nullable().optional().describe('The former price'),
   saleEndsAt: saleEndField
     .optional()
-    .describe('When `compareAtPrice` becomes the price again. Changing `price` without this field clears it'),
+    .describe('When `compareAtPrice` becomes the price again. Without this field, a sale keeps its end'),
   priorPrice: readOnlyField,
   image: z.string().trim().min(1).max(2_000).nullable().optional().describe('The URL of its own image'),
   barcode: name.nullable().optional(),

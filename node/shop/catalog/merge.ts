@@ -120,8 +120,8 @@ function mergeVariants(
     if (price === undefined) return invalid(`variant ${describeVariant(patch)} is new and has no price`)
     const id = patch.id ?? match?.id ?? createId()
     const title = patch.title ?? base?.title ?? variantTitle(patch.options ?? {})
-    // Whoever sets a price without naming the end of the sale may not know of it, so the end must not overwrite that price.
-    const { saleEndsAt = price.amount === base?.price.amount ? base.saleEndsAt : null } = patch
+    // Even a replacement keeps the end, because a file can't name it. `sales.ts` drops it with the reduction.
+    const { saleEndsAt = match?.saleEndsAt ?? null } = patch
     const variant = patchVariant(base ?? newVariant, patch, { id, title, price, saleEndsAt })
     const metadata = mergeMetadata(base?.metadata, patch.metadata)
     if (metadata !== undefined) variant.metadata = metadata

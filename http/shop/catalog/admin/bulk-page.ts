@@ -92,7 +92,7 @@ function parseSignedAmount(shop: AppContext, text: string): number {
 function parseSaleOptions(shop: AppContext, { lastDay, ending }: Action) {
   const end = readSaleEnd(shop, lastDay)
   if ('error' in end) throw invalidRequest(end.error)
-  return { endsAt: end.endsAt, ...(ending !== '' && { priceEnding: Number(ending) }) }
+  return { ...(end.endsAt !== null && end), ...(ending !== '' && { priceEnding: Number(ending) }) }
 }
 
 /** The inputs that say what to change. */

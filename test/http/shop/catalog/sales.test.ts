@@ -163,6 +163,27 @@ test('the admin sets the last day in the shop’s time zone, and a new price in 
   expect(await stored()).toMatchObject({ price: usd(8_000), saleEndsAt: null })
 })
 
+test('a sale keeps its end, however its price is changed', async () => {
+  const { app, clerk, put, bulk, stored } = await setUp()
+  await put({ price: usd(10_000) })
+  const saleEndsAt = '2099-07-31T22:00:00.000Z'
+  await bulk({ kind: 'sale-start', percent: 20, endsAt: saleEndsAt })
+  const expectSale = async (amount: number) =>
+    expect(await stored()).toMatchObject({ price: usd(amount), compareAtPrice: usd(10_000), saleEndsAt })
+  await bulk({ kind: 'price-percent', percent: -10 })
+  await expectSale(7_200)
+  const version = String(app.node.catalog.version())
+  await clerk.post('/admin/bulk', { action: 'sale-start', value: '30', version, key: 'k' })
+  await expectSale(7_000)
+  const body = 'Handle,Variant Price\nlamp,65.00\n'
+  await fetchFrom(app, '/api/admin/import', { headers: asAdmin, type: 'text/csv', body })
+  await expectSale(6_500)
+  await put({ price: usd(6_000), compareAtPrice: usd(10_000) })
+  await expectSale(6_000)
+  await put({ price: usd(6_000) })
+  expect(await stored()).toMatchObject({ compareAtPrice: null, saleEndsAt: null })
+})
+
 test('a size that is added during a sale takes its end with its price', async () => {
   const { app, clerk, put, bulk } = await setUp()
   await put({ price: usd(10_000), options: { Size: 'S' } })

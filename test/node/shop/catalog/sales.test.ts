@@ -109,7 +109,9 @@ describe('the end of a sale', () => {
     ['survives a file with the same prices', prices(80, 100), 100],
     ['restores an edited regular price', { compareAtPrice: usd(110) }, 110],
     ['still comes after a new sale price that names it', { price: usd(75), saleEndsAt }, 100],
-    ['leaves a price that was set without naming it', { price: usd(90) }, 90],
+    ['still comes after a new sale price that does not name it', { price: usd(90) }, 100],
+    ['does not come after a change that clears it', { price: usd(90), saleEndsAt: null }, 90],
+    ['leaves a price that is no reduction', { price: usd(100) }, 100],
     ['leaves a price above the regular one', { price: usd(120), saleEndsAt }, 120],
     ['leaves a price that was made the regular one', { compareAtPrice: null }, 80],
   ])('%s', (_name, edit, expected) => {

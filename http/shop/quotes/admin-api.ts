@@ -89,6 +89,11 @@ const taxRateBody = z.strictObject({
     .describe(
       'Shipping is taxed at this rate, not at all, or like the goods. Only the standard class decides',
     ),
+  firstDay: trimmed
+    .optional()
+    .describe(
+      'Schedules the rate. On this day (`YYYY-MM-DD`) in the shop’s time zone, it replaces the rate of its place and class, and loses this field',
+    ),
 })
 
 const sellerBody = z.strictObject({
@@ -212,7 +217,10 @@ export const checkoutSettingsRoutes = singletonEndpoints('/api/admin/checkout-se
   read: ({ node }) => node.quotes.settings(),
   write: async ({ shop, body }, ifMatch) => {
     const value = prepareSettings({ ...body, postalRates: shop.node.quotes.settings().value.postalRates })
-    return { value, revision: await shop.node.quotes.configure(value, ifMatch ?? undefined) }
+    const revision = await shop.node.quotes.configure(value, ifMatch ?? undefined)
+    // The stored settings differ if a tax rate was due.
+    const stored = shop.node.quotes.settings()
+    return stored.revision === revision ? stored : { value, revision }
   },
   serialize: ({ value }, { node }) => encode(checkoutSettingsResponse, value, node.catalog.currency()),
 })

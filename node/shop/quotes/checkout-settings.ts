@@ -6,7 +6,7 @@ import { countrySchema, otherCountries, regionSchema, type Destination } from '.
 import { postalRatesSummarySchema } from './postal-rates.ts'
 import { sellerSchema } from './seller.ts'
 import { shippingRateSchema, shippingRatesMax } from './shipping.ts'
-import { taxRateSchema, taxRatesMax } from './tax-rate.ts'
+import { isCurrent, taxRateSchema, taxRatesMax } from './tax-rate.ts'
 
 /** The longest time to pay: a year. */
 export const payWithinHoursMax = 8_760
@@ -87,7 +87,7 @@ export function hasRatesByCity({ taxRates, postalRates }: CheckoutSettings): boo
 
 /** Returns whether any order is taxed. */
 export function chargesTax({ taxRates, postalRates }: CheckoutSettings): boolean {
-  return postalRates !== null || taxRates.some(({ rate }) => rate !== '0')
+  return postalRates !== null || taxRates.some((rate) => isCurrent(rate) && rate.rate !== '0')
 }
 
 /** Returns the shop's own location. */

@@ -1,14 +1,18 @@
 import { z } from 'zod'
+import { getTrustedMs } from '../../core/log/calendar.ts'
+import { formatInstant } from '../../core/log/outcome.ts'
 import { command, failed, staleRevision, succeeded } from '../../core/module.ts'
 import { text } from '../../util/id-schemas.ts'
 import { settingLengthMax } from '../settings/setting.ts'
 import { checkoutSettingsSchema } from './checkout-settings.ts'
 import { postalRatesSizeBytesMax } from './postal-rates.ts'
 import type { QuoteRows } from './pricing-table.ts'
+import { startDueRates } from './tax-rate.ts'
 
 /**
  * Replaces the checkout settings, with `revision` by compare-and-set. Without `postalRates`, the imported tax rates and their
- * summary stay. Writing the current value succeeds, so retries are idempotent.
+ * summary stay. Writing the current value succeeds, so retries are idempotent. It also starts the
+ * tax rates that are due.
  */
 export const configureCheckout = command('checkout.configure', {
   level: 1,
@@ -17,9 +21,14 @@ export const configureCheckout = command('checkout.configure', {
     postalRates: text().max(postalRatesSizeBytesMax).optional(),
     revision: z.int().min(0).optional(),
   }),
-  apply({ pricing }: QuoteRows, { settings: given, postalRates, revision }, { index }) {
+  apply(rows: QuoteRows, { settings: given, postalRates, revision }, { index }) {
+    const { pricing } = rows
     const before = pricing.settings()
-    const settings = postalRates === undefined ? { ...given, postalRates: before.value.postalRates } : given
+    const settings = {
+      ...given,
+      taxRates: startDueRates(given.taxRates, formatInstant(getTrustedMs(rows))),
+      postalRates: (postalRates === undefined ? before.value : given).postalRates,
+    }
     const json = JSON.stringify(settings)
     if (json.length > settingLengthMax || JSON.stringify(postalRates ?? '').length > postalRatesSizeBytesMax)
       return failed('too-large', 'there are too many shipping and tax rates')

@@ -13,6 +13,7 @@ import { getHome, listShippingCountries, type CheckoutSettings } from './checkou
 import { configureCheckout } from './commands.ts'
 import type { QuoteRows } from './pricing-table.ts'
 import type { QuoteChoices, QuoteResult } from './quote.ts'
+import { startScheduledRates } from './tax-schedule.ts'
 import { findClassRate, findTax, type DestinationTax, type TaxRules } from './tax.ts'
 import { findSettingsErrors } from './validation.ts'
 
@@ -45,6 +46,7 @@ export class QuoteService {
     this.#context = context
     this.#settings = settings
     this.#discounts = discounts
+    startScheduledRates(context)
   }
 
   /** Returns the local checkout settings, which normally lag by under a second. */

@@ -1,4 +1,5 @@
 import { z } from 'zod'
+import { parseInstant } from '../../core/log/outcome.ts'
 import { text } from '../../util/id-schemas.ts'
 import { percentSchema } from '../../util/money.ts'
 import { taxClassSchema } from '../catalog/variant.ts'
@@ -43,6 +44,13 @@ export const taxRateSchema = z.object({
   exemption: exemptionSchema.optional(),
   /** For a standard rate of 0: whether the tax of the shop's own location comes off prices that include it. */
   deductsHomeTax: z.boolean().optional(),
+  /** Set while the rate is scheduled. On this day in the shop's time zone, it replaces the current one. */
+  firstDay: z.iso
+    .date('must be a date, such as 2027-01-31')
+    .startsWith('2', 'must be a date, such as 2027-01-31')
+    .optional(),
+  /** The start of `firstDay`, because the state machine may not use time zone data. */
+  startsAt: z.iso.datetime({ precision: 3 }).optional(),
 })
 /** The tax rate of one class of goods at a destination. */
 export type TaxRate = z.infer<typeof taxRateSchema>
@@ -53,9 +61,30 @@ export function foldCity(city = ''): string {
   return city.replace(/[ .'’-]/g, '').replace(/[A-Z\u00C0-\u052F]+/g, (letters) => letters.toLowerCase())
 }
 
-/** Returns what identifies a tax rate: its place and class. */
-export function toTaxRateKey({ country, region, postalPrefix, city, taxClass }: TaxRate): string {
-  return JSON.stringify([country, region, postalPrefix, foldCity(city), taxClass])
+/** Returns what identifies a tax rate: its place, its class, and its first day if it is scheduled. */
+export function toTaxRateKey({ country, region, postalPrefix, city, taxClass, firstDay }: TaxRate): string {
+  return JSON.stringify([country, region, postalPrefix, foldCity(city), taxClass, firstDay])
+}
+
+/** Returns whether a rate applies to orders, which a scheduled one does not yet. */
+export function isCurrent({ firstDay }: TaxRate): boolean {
+  return firstDay === undefined
+}
+
+/** Returns whether a rate is scheduled for the instant `now` or earlier. */
+export function isDue({ startsAt }: TaxRate, now: string): boolean {
+  return startsAt !== undefined && startsAt <= now
+}
+
+/** Makes each rate that is due the current one of its place and class. Of several, the latest stays. */
+export function startDueRates(rates: TaxRate[], now: string): TaxRate[] {
+  const due = rates.filter((rate) => isDue(rate, now))
+  if (due.length === 0) return rates
+  const started = due
+    .sort((one, other) => parseInstant(one.startsAt!) - parseInstant(other.startsAt!))
+    .map(({ firstDay: _firstDay, startsAt: _startsAt, ...rate }) => rate)
+  const all = [...rates.filter((rate) => !isDue(rate, now)), ...started]
+  return [...new Map(all.map((rate) => [toTaxRateKey(rate), rate])).values()]
 }
 
 /** Returns whether a rate is for a part of a country. */

@@ -4,7 +4,7 @@ import { isInEuropeanUnion } from '../../util/european-union.ts'
 import { getHome, type CheckoutSettings } from './checkout-settings.ts'
 import { listPostalPrefixes, otherCountries, rankPlace, type Destination } from './places.ts'
 import { findPostalRates } from './postal-rates.ts'
-import { foldCity, isLocal, type TaxRate } from './tax-rate.ts'
+import { foldCity, isCurrent, isLocal, type TaxRate } from './tax-rate.ts'
 
 /** The checkout settings with the imported table of `postal-rates.ts`. */
 export type TaxRules = { readonly settings: CheckoutSettings; readonly postalRates: string }
@@ -19,13 +19,13 @@ export type DestinationTax = {
 
 const ratesByCountry = new WeakMap<CheckoutSettings, Map<string, TaxRate[]>>()
 
-/** Returns the settings' rates of a country. */
+/** Returns the settings' current rates of a country. */
 export function listCountryRates(
   settings: CheckoutSettings,
   country: string | undefined,
 ): readonly TaxRate[] {
   const groups = ratesByCountry.getOrInsertComputed(settings, () =>
-    Map.groupBy(settings.taxRates, (rate) => rate.country),
+    Map.groupBy(settings.taxRates.filter(isCurrent), (rate) => rate.country),
   )
   return groups.get(country ?? '') ?? []
 }

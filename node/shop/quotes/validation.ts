@@ -8,7 +8,7 @@ import { checkoutSettingsSchema, hasRates, type CheckoutSettings } from './check
 import { otherCountries, rangeMark, type Place } from './places.ts'
 import { sumPercents } from './rounding.ts'
 import { isLimitedIn, type ShippingRate } from './shipping.ts'
-import { isLocal, toTaxRateKey, type TaxRate } from './tax-rate.ts'
+import { isLocal, taxRateSchema, toTaxRateKey, type TaxRate } from './tax-rate.ts'
 
 /** An inclusive range of integers. */
 export type Range = readonly [least: number, most: number]
@@ -116,6 +116,8 @@ function* checkTaxRates(rates: readonly TaxRate[]): Generator<FieldError> {
   for (const [index, rate] of rates.entries()) {
     const key = toTaxRateKey(rate)
     for (const { path, message } of checkTaxRate(rate)) yield { path: `taxRates.${index}.${path}`, message }
+    if ((rate.firstDay === undefined) !== (rate.startsAt === undefined))
+      yield { path: `taxRates.${index}.firstDay`, message: 'needs a valid time zone' }
     if (seen.has(key))
       yield {
         path: `taxRates.${index}.country`,
@@ -167,7 +169,8 @@ function normalizePlace({ country, region, postalCodes }: Place): Place {
 }
 
 /** Returns a tax rate in the spelling that orders are compared with. What it can't read stays. */
-export function normalizeTaxRate({ city, parts, exemption, deductsHomeTax, ...rate }: TaxRate): TaxRate {
+export function normalizeTaxRate(rate: TaxRate): TaxRate {
+  const { city, parts, exemption, deductsHomeTax, firstDay } = rate
   return {
     country: rate.country.toUpperCase(),
     region: rate.region || null,
@@ -179,18 +182,28 @@ export function normalizeTaxRate({ city, parts, exemption, deductsHomeTax, ...ra
     shipping: rate.shipping,
     ...(exemption && { exemption }),
     ...(deductsHomeTax === true && { deductsHomeTax }),
+    ...(firstDay && { firstDay }),
   }
+}
+
+/** Adds the instant at which a scheduled rate starts, unless its day or the time zone is invalid. */
+function withStart(rate: TaxRate, timeZone: string | null): TaxRate {
+  const day = taxRateSchema.shape.firstDay.safeParse(rate.firstDay).data
+  if (day === undefined || timeZone === null) return rate
+  const start = Temporal.PlainDate.from(day).toZonedDateTime(timeZone).toInstant()
+  return { ...rate, startsAt: start.toString({ fractionalSecondDigits: 3 }) }
 }
 
 /** Returns settings in the spelling that orders are compared with. What it can't read stays, for `findSettingsErrors`. */
 export function normalizeSettings(settings: CheckoutSettings): CheckoutSettings {
   const country = settings.country?.toUpperCase() || null
+  const timeZone = findTimeZone(settings.timeZone)
   return {
     ...settings,
     country,
     region: settings.region || null,
     postalCode: settings.postalCode || null,
-    timeZone: findTimeZone(settings.timeZone) ?? settings.timeZone,
+    timeZone: timeZone ?? settings.timeZone,
     shippingRates: settings.shippingRates.map(({ only = [], except = [], ...rate }) => ({
       ...rate,
       ...(only.length > 0 && { only: only.map(normalizePlace) }),
@@ -198,6 +211,6 @@ export function normalizeSettings(settings: CheckoutSettings): CheckoutSettings 
       name: rate.name.replace(/\s+/g, ' '),
       countries: [...new Set(rate.countries.map((code) => code.toUpperCase()))],
     })),
-    taxRates: settings.taxRates.map(normalizeTaxRate),
+    taxRates: settings.taxRates.map((rate) => withStart(normalizeTaxRate(rate), timeZone)),
   }
 }

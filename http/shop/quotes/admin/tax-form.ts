@@ -108,6 +108,13 @@ function rateInputs(input: InputTypes, shop: AppContext, country: string, stored
         ),
       })
       .optional(),
+    firstDay: input
+      .day(t('First day'), {
+        hint: t(
+          'For a change of the rate. The current rate stays until this day begins in your time zone. Without a day, or with one that has begun, the rate applies at once.',
+        ),
+      })
+      .default(''),
     ...placeInputs(input, country, stored),
     shipping: input.radios(t('Shipping to this place is'), [
       [
@@ -136,6 +143,7 @@ export function taxRateInput(
       name,
       further: more,
       taxClass,
+      firstDay,
       region,
       postalPrefix,
       city,
@@ -144,7 +152,7 @@ export function taxRateInput(
       note,
       deductsHomeTax,
     }) =>
-      html`${section(describeCountries([country], null), [pair(rate, name), more, taxClass])}
+      html`${section(describeCountries([country], null), [pair(rate, name), more, taxClass, firstDay])}
       ${section(t('No tax'), [reason, note, deductsHomeTax], t('For a standard rate of 0%, which exempts every class that has no rate for this very place.'))}
       ${(region || postalPrefix) && section(t('Place'), pair(region, postalPrefix, city), t('Only the most specific rate applies. Rates are not added, so enter all taxes of a place in one rate.'))}
       ${section(t('Shipping'), shipping, t('Only a rate of the standard class decides this.'))}`,
@@ -163,11 +171,19 @@ export function taxRateInput(
         reason === null ? {} : { exemption: { reason: reason as keyof typeof exemptionLabels, note } }
       return { ...rate, country, rate: total, ...(name !== null && { parts: named }), ...exemption }
     },
-    ({ parts: [named, ...others] = [], exemption, deductsHomeTax = false, city = '', ...rate }) => {
+    ({
+      parts: [named, ...others] = [],
+      exemption,
+      deductsHomeTax = false,
+      city = '',
+      firstDay = '',
+      ...rate
+    }) => {
       return {
         ...rate,
         ...named,
         city,
+        firstDay,
         further: Object.fromEntries(others.entries()),
         ...exemption,
         deductsHomeTax,

@@ -4,7 +4,7 @@ import { html } from 'hono/html'
 import type { CheckoutSettings } from '../../../../node/shop/quotes/checkout-settings.ts'
 import { compactPostalCode, otherCountries } from '../../../../node/shop/quotes/places.ts'
 import { findPostalRates } from '../../../../node/shop/quotes/postal-rates.ts'
-import { isLocal, type TaxRate } from '../../../../node/shop/quotes/tax-rate.ts'
+import { isCurrent, isLocal, type TaxRate } from '../../../../node/shop/quotes/tax-rate.ts'
 import { listCountryRates } from '../../../../node/shop/quotes/tax.ts'
 import { isCountry } from '../../../../node/util/countries.ts'
 import { SoukError } from '../../../../node/util/errors.ts'
@@ -20,6 +20,7 @@ import type { Choice, Content } from '../../../core/ui/forms/fields.ts'
 import { confirmButton, doneNotice, settingsView, settingsHead } from '../../../core/ui/forms/form-page.ts'
 import { getAdminLanguage, linkTo, msg, t, tHtml } from '../../../core/ui/i18n/admin.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
+import { prepareSettings } from '../../addresses/tax-places.ts'
 import { findTaxGaps } from '../tax-gaps.ts'
 import { countryReminder, fingerprint, storeRate } from './editing.ts'
 import { euVatPages, euVatPath } from './eu-vat.ts'
@@ -58,6 +59,12 @@ function rateHtml({ i18n }: AppContext, { rate, parts = [], exemption }: TaxRate
   return html`${i18n.percent(rate)}<small>${names.join(' + ')}</small>`
 }
 
+function listScheduled({ taxRates }: CheckoutSettings, country: string): TaxRate[] {
+  return taxRates
+    .filter((rate) => rate.country === country && !isCurrent(rate))
+    .sort((one, other) => one.firstDay!.localeCompare(other.firstDay!))
+}
+
 function countryRow(shop: AppContext, settings: CheckoutSettings, country: string): Html[] {
   const rates = listCountryRates(settings, country)
   const whole = rates.filter((rate) => !isLocal(rate))
@@ -74,6 +81,7 @@ function countryRow(shop: AppContext, settings: CheckoutSettings, country: strin
           }),
         ]),
     ...(settings.postalRates?.countries.includes(country) === true ? [t('imported postal codes')] : []),
+    ...(listScheduled(settings, country).length > 0 ? [t('scheduled rates')] : []),
   ]
   return [
     html`<a href="${countryPath(country)}">${nameCountry(country)}</a>`,
@@ -175,8 +183,9 @@ function describePlace({ country, region, postalPrefix, city }: TaxRate): string
 }
 
 function rateRow(shop: AppContext, rate: TaxRate, place: Html): (Html | string)[] {
+  const start = rate.startsAt && t('from {day} on', { day: shop.branding.admin.day(rate.startsAt) })
   return [
-    place,
+    html`${place}${start && html`<small>${start}</small>`}`,
     rate.taxClass ?? t('Standard'),
     rate.taxClass === null ? t(shippingLabels[rate.shipping]) : '',
     rateHtml(shop, rate),
@@ -204,7 +213,7 @@ function countryView(visit: AdminVisit, message: Content): View {
   const { q = '', cursor = '' } = context.req.query()
   const listPath = countryPath(country)
   const { settings, postalRates } = shop.node.quotes.taxRules()
-  const all = listCountryRates(settings, country)
+  const all = [...listCountryRates(settings, country), ...listScheduled(settings, country)]
   const imported = findPostalRates(postalRates, country + compactPostalCode(q), pageSize)
   const words = q.trim().toLowerCase()
   const found = all
@@ -257,7 +266,15 @@ const taxFormPages = editPages({
     const rate = store.load(visit)?.value
     return rate?.country === requireCountry(visit) ? { value: { taxRate: rate } } : null
   },
-  save: ({ taxRate }, visit) => store.save(taxRate, visit),
+  save: ({ taxRate }, visit) => {
+    // If a scheduled rate took the place of the current one, orders would lack their tax until its first day.
+    const isSuccessor =
+      taxRate.firstDay !== '' && visit.stored !== null && isCurrent(visit.stored.value.taxRate)
+    if (!isSuccessor) return store.save(taxRate, visit)
+    return visit.shop.node.quotes.update((settings) =>
+      prepareSettings({ ...settings, taxRates: [...settings.taxRates, taxRate] }),
+    )
+  },
   remove: store.remove,
   initial: ({ context }) => ({
     value: { taxRate: { shipping: 'goods', ...(context.req.query('exempt') === 'true' && { rate: '0' }) } },

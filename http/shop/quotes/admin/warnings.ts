@@ -4,7 +4,7 @@ import { html } from 'hono/html'
 import { type CheckoutSettings } from '../../../../node/shop/quotes/checkout-settings.ts'
 import { otherCountries } from '../../../../node/shop/quotes/places.ts'
 import { findShippingRates, type ShippingRate } from '../../../../node/shop/quotes/shipping.ts'
-import { isLocal, type TaxRate } from '../../../../node/shop/quotes/tax-rate.ts'
+import { isCurrent, isLocal, type TaxRate } from '../../../../node/shop/quotes/tax-rate.ts'
 import { findOtherMemberState } from '../../../../node/shop/quotes/tax.ts'
 import { toSubtotals, toWeights, type Range } from '../../../../node/shop/quotes/validation.ts'
 import type { AppContext } from '../../../core/context.ts'
@@ -64,7 +64,7 @@ export function findShippingWarnings(
 /** Returns where orders get another tax than the merchant probably means. */
 export function findTaxWarnings({ i18n }: AppContext, settings: CheckoutSettings): string[] {
   const { country: home, taxRates, euVat } = settings
-  const whole = taxRates.filter((rate) => !isLocal(rate))
+  const whole = taxRates.filter((rate) => isCurrent(rate) && !isLocal(rate))
   const members = whole.filter(
     ({ country, taxClass }) => taxClass === null && findOtherMemberState(settings, country),
   )

@@ -20,6 +20,7 @@ export const columns = {
   exemption: 'Reason for no tax',
   note: 'Note on invoices',
   deductsHomeTax: 'Deduct own tax',
+  firstDay: 'First day',
 } as const
 const heads = Object.values(columns)
 const requiredColumnCount = 5
@@ -38,7 +39,7 @@ export function formatRates(rates: readonly TaxRate[], locale: string): string {
     const { country, region, postalPrefix, taxClass, shipping, parts = [], city, exemption } = rate
     const cells = [country, region, postalPrefix, taxClass, formatDecimal(rate.rate, locale), shipping]
     cells.push(formatParts(parts, locale), city ?? '', exemption?.reason ?? '', exemption?.note ?? '')
-    cells.push(rate.deductsHomeTax === true ? 'yes' : '')
+    cells.push(rate.deductsHomeTax === true ? 'yes' : '', rate.firstDay ?? '')
     return cells.slice(0, cells.findLastIndex(Boolean) + 1)
   })
   return stringify([heads, ...rows], { delimiter: formatDecimal('.', locale) === ',' ? ';' : ',' })
@@ -87,7 +88,7 @@ function parseParts(cell: string, rate: string): TaxPart[] {
 /** Returns the unchecked rate in the cells of Souk's columns. */
 export function readRate(cells: readonly string[]): TaxRate {
   const [country = '', region = '', postalPrefix = '', taxClass = '', percent = '', rule = ''] = cells
-  const [names = '', city = '', reason = '', note = '', deducts = ''] = cells.slice(6)
+  const [names = '', city = '', reason = '', note = '', deducts = '', firstDay = ''] = cells.slice(6)
   const rate = toPercent(percent)
   const exemption = { reason: reason || 'other', note } as Exemption
   return {
@@ -101,5 +102,6 @@ export function readRate(cells: readonly string[]): TaxRate {
     ...(names !== '' && { parts: parseParts(names, rate) }),
     ...(reason + note !== '' && { exemption }),
     deductsHomeTax: /^(?:yes|true|1)$/i.test(deducts),
+    firstDay,
   }
 }

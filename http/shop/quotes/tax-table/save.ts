@@ -8,7 +8,7 @@ import {
   readPostalKind,
   toPostalLine,
 } from '../../../../node/shop/quotes/postal-rates.ts'
-import { taxRatesMax, toTaxRateKey, type TaxRate } from '../../../../node/shop/quotes/tax-rate.ts'
+import { isCurrent, taxRatesMax, toTaxRateKey, type TaxRate } from '../../../../node/shop/quotes/tax-rate.ts'
 import { SoukError } from '../../../../node/util/errors.ts'
 import { invalidField } from '../../../../node/util/field-errors.ts'
 import { requireRevision } from '../../../../node/util/revisions.ts'
@@ -23,8 +23,11 @@ export const editableRatesMax = 1_000
 /** What an import did. `repeated` counts the rows that WooCommerce would never apply either. */
 export type ImportResult = { readonly rates: number; readonly postalRates: number; readonly repeated: number }
 
-const toKind = ({ country, taxClass }: Pick<TaxRate, 'country' | 'taxClass'>): string =>
-  `${country} ${taxClass}`
+const toKind = ({
+  country,
+  taxClass,
+  firstDay,
+}: Pick<TaxRate, 'country' | 'taxClass' | 'firstDay'>): string => `${country} ${taxClass} ${firstDay}`
 
 /** Returns the stored table without the rates of some countries and classes, and with `added`. @throws `invalid-request` */
 async function rebuild(
@@ -64,7 +67,7 @@ export function pickRates({ taxRates }: CheckoutSettings) {
 
 /**
  * Saves a table. With `revision`, it replaces all editable rates. Without, it is an import, which replaces the rates of the
- * countries and classes that it has, and keeps the merchant's reasons for no tax.
+ * countries, classes and first days that it has, and keeps the merchant's reasons for no tax.
  * @param field The field that errors name.
  * @throws `invalid-request`, `precondition-failed`, `too-large`, `no-primary`, `outcome-unknown`
  */
@@ -77,13 +80,16 @@ export async function saveTable(
   const { rates, repeated } = await readTable(table, field)
   if (rates.length === 0 && revision === undefined) throw invalidField(field, t('the file has no rates'))
   const isPostal = (rate: TaxRate): boolean =>
-    rate.postalPrefix !== null && rate.exemption === undefined && rate.deductsHomeTax !== true
+    rate.postalPrefix !== null &&
+    isCurrent(rate) &&
+    rate.exemption === undefined &&
+    rate.deductsHomeTax !== true
   const postal = rates.filter(isPostal).length > editableRatesMax ? rates.filter(isPostal) : []
   const editable = postal.length === 0 ? rates : rates.filter((rate) => !isPostal(rate))
   if (editable.length > taxRatesMax)
     throw invalidField(
       field,
-      t('a shop has at most {max} tax rates without a postal code', { max: taxRatesMax }),
+      t('a shop has at most {max} tax rates with a first day or without a postal code', { max: taxRatesMax }),
     )
   const replaced = new Set((revision === undefined ? rates : postal).map(toKind))
   const before = quotes.taxRules()

@@ -276,3 +276,56 @@ test('the page of an order says that its place had no rate', async () => {
   }
   expect([await isWarned({}), await isWarned({ region: 'OR' })]).toEqual([false, true])
 })
+
+describe('a rate with a first day', () => {
+  const firstDay = '2099-07-01'
+  const scheduled = { rate: '21', firstDay, startsAt: '2099-06-30T22:00:00.000Z' }
+
+  test('leaves the current rate in place, by the form, the table, an import, the presets and the API', async () => {
+    const { clerk, call, fill, ratePaths, settings, importRates, findRate } = await openShop()
+    const expectRates = (current: string) => {
+      const german = settings().taxRates.filter(({ country }) => country === 'DE')
+      expect(german.toSorted((one) => (one.firstDay ? 1 : -1))).toMatchObject([{ rate: current }, scheduled])
+      expect(findRate({ country: 'DE' })?.rate).toBe(current)
+    }
+    await fill('/admin/tax/DE/new', { rate: '19' })
+    await fill((await ratePaths('/admin/tax/DE'))[0]!, { rate: '21', firstDay })
+    expectRates('19')
+    expect((await clerk.get('/admin/tax/DE')).text).toMatch(/<small>(from|ab) [^<]*2099/)
+    expect(listErrors(await fill('/admin/tax/DE/new', { rate: '22', firstDay }))).toEqual(['rate'])
+    await fill((await ratePaths('/admin/tax/DE'))[1]!, {})
+    await fill(table, {})
+    expectRates('19')
+    await importRates('DE,,,,18')
+    expectRates('18')
+    await importRates(`DE,,,,21,,,,,,,${firstDay}`, `AT,,,,25,,,,,,,${firstDay}`)
+    expectRates('18')
+    await fill('/admin/tax/eu', { euVat: 'destination', addsTerritories: '' })
+    expect(findRate({ country: 'AT' })?.rate).toBe('20')
+    const { json } = await call('GET', 'checkout-settings')
+    expect((await call('PUT', 'checkout-settings', json)).status).toBe(200)
+    expectRates('18')
+    await fill('/admin/checkout', { timeZone: 'Europe/Lisbon' })
+    expect(settings().taxRates.find(({ rate }) => rate === '21')?.startsAt).toBe('2099-06-30T23:00:00.000Z')
+  })
+
+  test('needs a real day, and changes a cached page once that has begun', async () => {
+    const { app } = await stockedShop()
+    const call = createClient(app, '')
+    const put = (day: string) =>
+      call('PUT', 'checkout-settings', {
+        country: 'DE',
+        taxRates: [
+          { country: 'DE', rate: '10' },
+          { country: 'DE', rate: '20', firstDay: day },
+        ],
+      })
+    expect((await put('2099-02-30')).json['errors']).toMatchObject([{ path: 'taxRates.1.firstDay' }])
+    const imported = await call('POST', 'tax-rates/import', { csv: 'DE,,,,21,,,,,,,1.7.2099' })
+    expect(imported.text).toContain('Line 1, first day: must be a date')
+    await put(firstDay)
+    expect((await fetchFrom(app, '/products/lamp')).text).toContain('142.99')
+    expect((await put('2020-01-01')).json['taxRates']).toMatchObject([{ rate: '20' }])
+    expect((await fetchFrom(app, '/products/lamp')).text).toContain('155.99')
+  })
+})

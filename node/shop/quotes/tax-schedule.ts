@@ -1,0 +1,29 @@
+import { getTrustedMs } from '../../core/log/calendar.ts'
+import { formatInstant } from '../../core/log/outcome.ts'
+import type { Core } from '../../core/wiring.ts'
+import { isSoukError } from '../../util/errors.ts'
+import { repeatingTask } from '../../util/timing.ts'
+import { configureCheckout } from './commands.ts'
+import type { QuoteRows } from './pricing-table.ts'
+import { isDue } from './tax-rate.ts'
+
+const pollIntervalMs = 1_000
+
+/**
+ * While this node is the primary, writes the settings again when a scheduled tax rate is due, which starts it.
+ * The write is a compare-and-set, so one that is late or repeated does no harm.
+ */
+export function startScheduledRates(context: Core<QuoteRows>): void {
+  const { clusterTime, log, shop } = context
+  const startDue = async (): Promise<void> => {
+    if (!log.isPrimary()) return
+    const { value: settings, revision } = shop.pricing.settings()
+    const now = formatInstant(getTrustedMs(clusterTime))
+    if (!settings.taxRates.some((rate) => isDue(rate, now))) return
+    await log.submit(configureCheckout, { settings, revision }).catch((error: unknown) => {
+      // The next poll repeats a command that failed for a conflict, or for lack of a primary or of disk space.
+      if (!isSoukError(error)) throw error
+    })
+  }
+  repeatingTask(context, pollIntervalMs, startDue, 'failed to start scheduled tax rates; retrying')
+}

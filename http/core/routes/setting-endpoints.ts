@@ -14,30 +14,30 @@ import { toEtagHeader, replaceSpec, readIfMatch, unmatchedRevision } from './ver
 type Operation = Pick<EndpointSpec, 'summary' | 'problems'> & RouteFacts & { readonly permission: Permission }
 type Operations = { readonly get: Operation; readonly put: Operation }
 
-type Singleton<Value, Body extends z.ZodType> = Operations & {
+type Singleton<Stored, Body extends z.ZodType> = Operations & {
   readonly body: Body
   readonly response: z.ZodType
-  readonly read: (shop: AppContext) => SettingValue<Value>
+  readonly read: (shop: AppContext) => Stored | Promise<Stored>
   /** Stores the body, and returns what it stored. `ifMatch` is the revision that the header requires, or null for any. */
-  readonly write: (request: AdminRequest<Body>, ifMatch: number | null) => Promise<SettingValue<Value>>
+  readonly write: (request: AdminRequest<Body>, ifMatch: number | null) => Promise<Stored>
   /** Returns the response body. By default it is the value. */
-  readonly serialize?: (stored: SettingValue<Value>, shop: AppContext) => unknown
+  readonly serialize?: (stored: Stored, shop: AppContext) => unknown
 }
 
 /** Returns the endpoints of a resource that exists once, and that a service of the node stores. */
-export function singletonEndpoints<Value, Body extends z.ZodType>(
+export function singletonEndpoints<Stored extends SettingValue<unknown>, Body extends z.ZodType>(
   path: string,
-  singleton: Singleton<Value, Body>,
+  singleton: Singleton<Stored, Body>,
 ) {
   const { get, put, body, read, write, serialize = ({ value }) => value } = singleton
   const responses = { 200: singleton.response }
-  const toResult = (shop: AppContext, stored: SettingValue<Value>): JsonResult =>
+  const toResult = (shop: AppContext, stored: Stored): JsonResult =>
     new JsonResult(serialize(stored, shop), toEtagHeader(stored.revision))
   return [
     administrator(get.permission).get(path, {
       ...get,
       responses,
-      handler: ({ shop }) => toResult(shop, read(shop)),
+      handler: async ({ shop }) => toResult(shop, await read(shop)),
     }),
     administrator(put.permission).put(path, {
       ...replaceSpec,

@@ -63,6 +63,7 @@ export const subjects: Labels = {
   'month-end': msg('Month-end'),
   account: msg('Account'),
   checkout: msg('Checkout'),
+  'invoice-numbers': msg('Invoice numbers'),
   'payment-methods': msg('Payments'),
   mail: msg('Email'),
   'api-keys': msg('API keys'),

@@ -6,6 +6,7 @@ import { invoiceListPages } from './admin/list.ts'
 import { adminInvoicePages } from './admin/pages.ts'
 import { invoiceStyles } from './document.ts'
 import { invoiceMails } from './mail.ts'
+import { numberingPages, numberingRoutes } from './numbering.ts'
 import { getPdfThread } from './pdf/file.ts'
 import { invoiceEvents } from './schemas.ts'
 import { invoiceRoutes } from './store-api.ts'
@@ -19,6 +20,8 @@ export const invoicesFeature = defineFeature({
     invoiceListPages,
     invoicePages,
     adminInvoicePages,
+    numberingRoutes,
+    numberingPages,
   ],
   menu: [{ section: 'finances', position: 10, href: '/admin/invoices', label: msg('Invoices') }],
   assets: [invoiceStyles],

@@ -14,6 +14,7 @@ import { importCustomers } from '../customers/import.ts'
 import { addNote, deleteNote, type NoteRows } from '../customers/notes.ts'
 import { deleteDiscount, putDiscount } from '../discounts/commands.ts'
 import { eraseAccount, eraseOrders, erasePreviousEmails, eraseWithdrawals } from '../erasure/commands.ts'
+import { setNumbering } from '../invoices/commands.ts'
 import * as orders from '../orders/commands.ts'
 import { listDocuments } from '../orders/invoicing.ts'
 import { getLedger } from '../orders/ledger.ts'
@@ -239,6 +240,7 @@ export const descriptions = new Map<string, Describe>([
       : watch('setting', name, read, shownFields.get(name) ?? null)
   }),
   on(configureCheckout, ({ pricing }) => watch('setting', 'checkout', () => pricing.settings().value)),
+  on(setNumbering, ({ invoices }) => watch('setting', 'invoice-numbers', () => invoices.numbering().value)),
   on(putDiscount, (rows, { fields }) => watchDiscount(rows, fields.code)),
   on(deleteDiscount, (rows, { code }) => watchDiscount(rows, code)),
   on(putRedirect, (rows, { fields, replaces }) =>

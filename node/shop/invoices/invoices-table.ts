@@ -4,16 +4,18 @@ import { SoukError } from '../../util/errors.ts'
 import type { LogIndex, OrderId } from '../../util/ids.ts'
 import type { AppendEvent } from '../events/events-table.ts'
 import type { QuoteRows } from '../quotes/pricing-table.ts'
+import type { SettingValue } from '../settings/setting.ts'
 import { addToTotals } from './invoice-totals.ts'
 import type { Invoice, InvoiceDraft, InvoiceHead, InvoicePage, InvoiceQuery, Logo } from './invoice.ts'
 import { readLetterhead, type Letterhead } from './letterhead.ts'
+import { formatNumber, initialNumbering, type Numbering, type NumberingState } from './numbering.ts'
 import { endOfTime } from './retention.ts'
 
 /** The events about an invoice or credit note. Their subject is its number. */
 export const invoiceEventTypes = ['invoice.issued'] as const
 
-const prefixes = { invoice: 'INV', 'credit-note': 'CN' } as const
-const sequenceDigits = 6
+/** The dot keeps `setting.set`, which stores any JSON, from writing a row that the state machine trusts. */
+const numberingName = 'invoices.numbering'
 /** Hex digits of a timeline's id in a series. Two restores of one backup get the same series once in four billion times. */
 const seriesDigits = 8
 /** A page ends at this size. It leaves room in one RPC response for the document that crosses the limit. */
@@ -159,22 +161,53 @@ export class InvoiceTable {
     )
   }
 
+  /** Returns the numbering. The revision is 0 if it was never set. */
+  numbering(): SettingValue<Numbering> {
+    const row = this.#rows.settings.get(numberingName)
+    return row === null
+      ? { value: initialNumbering, revision: 0 }
+      : { value: JSON.parse(row.json) as Numbering, revision: row.revision }
+  }
+
+  numberingState(): NumberingState {
+    const [invoices, creditNotes] = [this.#findNext('invoices').number, this.#findNext('creditNotes').number]
+    return { ...this.numbering(), next: { invoices, creditNotes } }
+  }
+
+  putNumbering(numbering: Numbering, index: LogIndex): void {
+    this.#rows.settings.put({ name: numberingName, revision: index, json: JSON.stringify(numbering) })
+  }
+
+  /** Returns the series that a prefix has in this timeline, and its first and last issued number. Both are 0 without any. */
+  findSeries(prefix: string): { series: string; first: number; last: number } {
+    const timeline = this.#rows.timelines.current()?.id.slice(0, seriesDigits).toUpperCase()
+    const series = timeline === undefined ? prefix : `${prefix}-${timeline}`
+    const read = (bound: string): number =>
+      this.#connection.numbers(
+        `SELECT ifnull(${bound}(sequence), 0) FROM invoices WHERE series = ?`,
+        series,
+      )[0]!
+    return { series, first: read('min'), last: read('max') }
+  }
+
+  /** A series that has begun goes on, whatever its first number is set to. */
+  #findNext(kind: keyof Numbering): { series: string; sequence: number; number: string } {
+    const { prefix, firstNumber } = this.numbering().value[kind]
+    const { series, last } = this.findSeries(prefix)
+    const sequence = last === 0 ? firstNumber : last + 1
+    return { series, sequence, number: formatNumber(series, sequence) }
+  }
+
   /** Stores a document with the shop's logo under the next number of its series, and returns that number. */
   issue({ buyer, email, erasure, ...draft }: InvoiceDraft): string {
-    const timeline = this.#rows.timelines.current()?.id.slice(0, seriesDigits).toUpperCase()
-    const series = timeline === undefined ? prefixes[draft.kind] : `${prefixes[draft.kind]}-${timeline}`
-    const [last = 0] = this.#connection.numbers(
-      'SELECT ifnull(max(sequence), 0) FROM invoices WHERE series = ?',
-      series,
-    )
-    const number = `${series}-${String(last + 1).padStart(sequenceDigits, '0')}`
+    const { series, sequence, number } = this.#findNext(draft.kind === 'invoice' ? 'invoices' : 'creditNotes')
     addToTotals(this.#connection, draft)
     this.#connection.run(
       `INSERT INTO invoices (number, series, sequence, kind, "order", issued_at, total, json)
         VALUES (?, ?, ?, ?, ?, ?, ?, ?)`,
       number,
       series,
-      last + 1,
+      sequence,
       draft.kind,
       draft.order,
       draft.issuedAt,

@@ -4,6 +4,7 @@ import type { Core } from '../../core/wiring.ts'
 import { SoukError } from '../../util/errors.ts'
 import { orderIdSchema, text } from '../../util/id-schemas.ts'
 import type { OrderId } from '../../util/ids.ts'
+import { setNumbering } from './commands.ts'
 import {
   invoiceHeadSchema,
   invoiceNumberLengthMax,
@@ -19,6 +20,7 @@ import {
 import type { InvoiceRows } from './invoices-table.ts'
 import { monthReport } from './month-report.ts'
 import { monthPattern, monthSummarySchema, type MonthSummary } from './month.ts'
+import { numberingStateSchema, type Numbering, type NumberingState } from './numbering.ts'
 
 const getQuery = query('invoice', {
   level: 1,
@@ -40,6 +42,11 @@ const logoQuery = query('invoice-logo', {
   request: z.object({ hash: text().max(64) }),
   response: logoSchema.nullable(),
 })
+const numberingQuery = query('invoice-numbering', {
+  level: 1,
+  request: z.object({}),
+  response: numberingStateSchema,
+})
 const monthQuery = query('invoice-month', {
   level: 1,
   request: z.object({ month: text().regex(monthPattern) }),
@@ -57,12 +64,26 @@ export class InvoiceService {
     log.handleQuery(logoQuery, ({ hash }) => shop.invoices.getLogo(hash))
     log.handleQuery(pageQuery, (request) => shop.invoices.page(request.query))
     log.handleQuery(headsQuery, ({ order }) => shop.invoices.listHeads(order))
+    log.handleQuery(numberingQuery, () => shop.invoices.numberingState())
     log.handleQuery(monthQuery, (request) => reports.run(monthReport, request))
   }
 
   /** Returns the document with this number, or null. @throws `no-primary` */
   async get(number: string): Promise<Invoice | null> {
     return await this.#context.log.query(getQuery, { number })
+  }
+
+  /** Returns how documents are numbered, and the next numbers. @throws `no-primary` */
+  async getNumbering(): Promise<NumberingState> {
+    return await this.#context.log.query(numberingQuery, {})
+  }
+
+  /**
+   * Replaces the numbering of future documents. `revision` is a precondition.
+   * @throws `conflict` with `errors` by field, `precondition-failed`, `no-primary`, `outcome-unknown`
+   */
+  async setNumbering(numbering: Numbering, revision?: number): Promise<NumberingState> {
+    return await this.#context.log.submit(setNumbering, { numbering, revision })
   }
 
   /** Returns the logo that a document names. @throws `not-found`, `no-primary` */

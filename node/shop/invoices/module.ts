@@ -1,5 +1,6 @@
 import { defineModule } from '../../core/module.ts'
 import { quotesModule } from '../quotes/module.ts'
+import { setNumbering } from './commands.ts'
 import { invoiceSchema, omitRetainedBuyer } from './invoice.ts'
 import { InvoiceTable, invoiceEventTypes } from './invoices-table.ts'
 import { InvoiceService } from './invoices.ts'
@@ -55,6 +56,7 @@ export const invoicesModule = defineModule({
   rows: ({ connection }, rows) => ({
     invoices: new InvoiceTable(connection, rows, rows.events.createAppender(invoiceEventTypes)),
   }),
+  commands: [setNumbering],
   events: {
     types: invoiceEventTypes,
     payload: {

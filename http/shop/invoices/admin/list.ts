@@ -2,6 +2,7 @@
 
 import { html } from 'hono/html'
 import type { Invoice, InvoicePage } from '../../../../node/shop/invoices/invoice.ts'
+import { formatNumber } from '../../../../node/shop/invoices/numbering.ts'
 import { sum } from '../../../../node/shop/quotes/rounding.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { adminPage, nonEmptyQuery, type AdminVisit } from '../../../core/routes/admin-page.ts'
@@ -39,7 +40,13 @@ async function resolveSearch({ node }: AppContext, q: string | undefined): Promi
   if (q === undefined) return {}
   const number = q.replaceAll(/\s/g, '').toUpperCase()
   if (!isInvoiceNumber(number)) return null
-  if (/^\d+$/.test(number)) return { number: `INV-${number.padStart(6, '0')}` }
+  if (/^\d{1,10}$/.test(number)) {
+    const { value, next } = await node.invoices.getNumbering()
+    const current = formatNumber(next.invoices.replace(/-\d+$/, ''), Number(number))
+    // After a restore, the current series may not have come that far.
+    const isIssued = (await node.invoices.get(current)) !== null
+    return { number: isIssued ? current : formatNumber(value.invoices.prefix, Number(number)) }
+  }
   const [order] = (await node.orders.list({ number, limit: 1 })).items
   return order === undefined ? { number } : { order: order.id }
 }

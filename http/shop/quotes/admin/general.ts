@@ -190,6 +190,6 @@ export const generalPages = editPages({
     ${section(t('Prices'), fields.pricesIncludeTax)}
     ${section(t('Payment deadlines'), [fields.payOnlineWithinMinutes, fields.payWithinHours], t('A new order that is neither paid nor shipped in time is canceled, and its stock is returned. An order without a payment method has as long as a transfer, and one paid on delivery never expires. Leave a field empty to keep orders open.'))}
     ${section(t('Limits on unpaid orders'), [fields.unpaidUnitsMax, fields.unpaidScarceVariantsMax, fields.unpaidCodeUsesMax], t('The most that the orders from one IP address can reserve until they are paid or shipped, so that one client can’t reserve all your stock. Somebody with many addresses still can. Orders over a limit are listed under “Rejected”.'))}
-    ${section(t('Invoices'), [fields.seller, fields.invoiceRetentionYears], t('With a business name, each order gets a numbered invoice when it is paid or shipped. Existing invoices never change.'))}`,
+    ${section(t('Invoices'), [fields.seller, fields.invoiceRetentionYears, html`<p><a href="${path}/invoice-numbers">${t('Invoice numbers')}</a></p>`], t('With a business name, each order gets a numbered invoice when it is paid or shipped. Existing invoices never change.'))}`,
   }),
 })

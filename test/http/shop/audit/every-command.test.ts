@@ -43,6 +43,12 @@ test('the log opens after every kind of command that it records, and names who s
     'audit.record': { action: 'export.downloaded', subject: 'orders' },
     'setting.set': { name: 'other', revision: 0, json: '{"a":1}' },
     'checkout.configure': () => configure(node, { invoiceRetentionYears: 3 }),
+    'invoices.set-numbering': {
+      numbering: {
+        invoices: { prefix: 'INV', firstNumber: 1 },
+        creditNotes: { prefix: 'GS', firstNumber: 7 },
+      },
+    },
     'discount.put': () => putCode(node, 'TEN'),
     'discount.delete': { code: 'TEN' },
     'redirect.put': { fields: { path: '/old', target: '/new' } },

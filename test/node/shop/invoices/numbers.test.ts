@@ -114,3 +114,32 @@ test('a survivor that lacks the newest invoice does not reuse its number', async
     expect.stringMatching(/^INV-[0-9A-F]{8}-000001$/),
   ])
 })
+
+test('a series begins at its first number, and then only continues, whatever is set or restored', async () => {
+  let cluster = await stockedCluster(1)
+  await setInvoicing(cluster)
+  const set = (prefix: string, firstNumber: number, creditNotes = { prefix: 'CN', firstNumber: 1 }) =>
+    cluster.run(
+      cluster.primary!.api.invoices.setNumbering({ invoices: { prefix, firstNumber }, creditNotes }),
+    )
+  await set('RE', 4_580)
+  expect((await set('RE', 458)).next.invoices).toBe('RE-000458')
+  await sell(cluster)
+  const id = await sell(cluster)
+  for (const number of [1, 459, 461]) await expect(set('RE', number)).rejects.toThrow('RE-000459 is already')
+  await expect(set('A', 5, { prefix: 'A', firstNumber: 1 })).rejects.toThrow('same first number')
+  await set('RE-2', 999_999)
+  await sell(cluster)
+  await sell(cluster)
+  await expect(set('RE', 1)).rejects.toMatchObject({ code: 'conflict' })
+  await set('RE', 458, { prefix: 'RE', firstNumber: 460 })
+  await cluster.run(cluster.primary!.api.orders.change(id, { to: 'credited', reference: 'r', amount: 1 }))
+  await sell(cluster)
+  const numbers = ['RE-000458', 'RE-000459', 'RE-2-999999', 'RE-2-1000000', 'RE-000460', 'RE-000461']
+  expect(await listNumbers(cluster)).toEqual(numbers)
+
+  const file = await cluster.run(takeBackup(cluster.primary!))
+  cluster = await restoredCluster(file, { nodes: 1, seed: 2, nowMs: cluster.primary!.running.clock.wallMs() })
+  await sell(cluster)
+  expect(await listNumbers(cluster)).toEqual([...numbers, expect.stringMatching(/^RE-[0-9A-F]{8}-000458$/)])
+})

@@ -1,0 +1,42 @@
+import { z } from 'zod'
+import { command, failed, staleRevision, succeeded } from '../../core/module.ts'
+import type { FieldError } from '../../util/field-errors.ts'
+import type { InvoiceRows, InvoiceTable } from './invoices-table.ts'
+import { formatNumber, numberingSchema, type Numbering } from './numbering.ts'
+
+/** Finds a first number that would not be used, because its series has begun or has another one. */
+function findError(invoices: InvoiceTable, before: Numbering, after: Numbering): FieldError | null {
+  for (const kind of ['invoices', 'creditNotes'] as const) {
+    const { prefix, firstNumber } = after[kind]
+    if (prefix === before[kind].prefix && firstNumber === before[kind].firstNumber) continue
+    const { series, first, last } = invoices.findSeries(prefix)
+    if (last === 0 || firstNumber === first || firstNumber === last + 1) continue
+    const number = formatNumber(series, last)
+    const message = `${number} is already issued; enter ${last + 1} to continue its series, or choose another prefix`
+    return { path: `${kind}.firstNumber`, message }
+  }
+  const { prefix, firstNumber } = after.invoices
+  const isShared = prefix === after.creditNotes.prefix && invoices.findSeries(prefix).last === 0
+  return isShared && firstNumber !== after.creditNotes.firstNumber
+    ? {
+        path: 'creditNotes.firstNumber',
+        message: 'with the same prefix, both must have the same first number',
+      }
+    : null
+}
+
+/** Replaces the numbering, with `revision` by compare-and-set. Writing the current value succeeds. */
+export const setNumbering = command('invoices.set-numbering', {
+  level: 1,
+  body: z.object({ numbering: numberingSchema, revision: z.int().min(0).optional() }),
+  apply({ invoices }: InvoiceRows, { numbering, revision }, { index }) {
+    const before = invoices.numbering()
+    if (JSON.stringify(numbering) === JSON.stringify(before.value))
+      return succeeded(invoices.numberingState())
+    if (revision !== undefined && before.revision !== revision) return staleRevision(before.revision)
+    const error = findError(invoices, before.value, numbering)
+    if (error !== null) return failed('conflict', error.message, { errors: [error] })
+    invoices.putNumbering(numbering, index)
+    return succeeded(invoices.numberingState())
+  },
+})

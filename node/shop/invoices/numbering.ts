@@ -1,0 +1,53 @@
+/** How documents are numbered: `PREFIX-000123`, or `PREFIX-TIMELINE-000123` after a restore or recovery. */
+
+import { z } from 'zod'
+import { text } from '../../util/id-schemas.ts'
+
+/** With a timeline and ten digits, a number then has the 35 characters that France allows (BR-FR-01). */
+export const prefixLengthMax = 15
+/** The highest first number of a series. */
+export const firstNumberMax = 999_999_999
+const sequenceDigits = 6
+
+/** Schema of a prefix. It is safe in URLs and in file names, also where those ignore case. */
+export const prefixSchema = text()
+  .max(prefixLengthMax)
+  .regex(
+    /^[A-Z0-9]+(?:-[A-Z0-9]+)*$/,
+    'must be letters from A to Z and digits, with single hyphens between them',
+  )
+
+const seriesSchema = z.object({ prefix: prefixSchema, firstNumber: z.int().min(1).max(firstNumberMax) })
+
+/** Schema of the series of each kind of document. With the same prefix, the kinds share one. */
+export const numberingSchema = z.object({ invoices: seriesSchema, creditNotes: seriesSchema })
+/** The series of invoices and of credit notes. */
+export type Numbering = z.infer<typeof numberingSchema>
+
+/** The numbering of a shop that has set none. */
+export const initialNumbering: Numbering = {
+  invoices: { prefix: 'INV', firstNumber: 1 },
+  creditNotes: { prefix: 'CN', firstNumber: 1 },
+}
+
+/** Schema of the numbering with its revision, and the numbers that the next documents get. */
+export const numberingStateSchema = z.object({
+  value: numberingSchema,
+  revision: z.int(),
+  next: z.object({ invoices: text(), creditNotes: text() }),
+})
+/** The numbering with its revision, and the numbers that the next documents get. */
+export type NumberingState = z.infer<typeof numberingStateSchema>
+
+/** Returns a document's number. Only digits follow its last hyphen, so no two series have a number in common. */
+export function formatNumber(series: string, sequence: number): string {
+  return `${series}-${String(sequence).padStart(sequenceDigits, '0')}`
+}
+
+/** Returns a typed prefix in capitals, and without the hyphen that each number has after it. */
+export function normalizePrefix(typed: string): string {
+  return typed
+    .trim()
+    .replace(/-$/, '')
+    .replace(/[a-z]/g, (letter) => letter.toUpperCase())
+}

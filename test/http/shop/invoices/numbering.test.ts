@@ -1,0 +1,32 @@
+import { expect, test } from 'vitest'
+import { buyLamps, configure } from '../../../fixtures/invoices.ts'
+import { stockedShop } from '../../../fixtures/shop.ts'
+import { AdminClient } from '../../admin-client.ts'
+import { createClient, listErrors, readFields } from '../quotes/clients.ts'
+
+const page = '/admin/checkout/invoice-numbers'
+
+test('the form and the API set the numbers, and refuse unsafe prefixes and gaps alike', async () => {
+  const { app } = await stockedShop()
+  await configure(app)
+  const [clerk, call] = [await AdminClient.at(app), createClient(app, '')]
+  const fill = async (fields: object) =>
+    await clerk.post(page, { ...readFields(await clerk.get(page)), ...fields })
+  const put = async (invoices: object) =>
+    await call('PUT', 'invoice-numbers', { ...(await call('GET', 'invoice-numbers')).json, invoices })
+  for (const prefix of ['', 'RE/1', '..', '-RE', 'R E', 'ß', 'A'.repeat(16)]) {
+    expect(listErrors(await fill({ invoicesPrefix: prefix })), prefix).toEqual(['invoicesPrefix'])
+    expect((await put({ prefix })).status, prefix).toBe(400)
+  }
+  expect((await put({ prefix: 'r-' })).json['next']).toEqual({
+    invoices: 'R-000001',
+    creditNotes: 'CN-000001',
+  })
+  await fill({ invoicesPrefix: 're-2027-', invoicesFirstNumber: '458' })
+  expect((await clerk.get(page)).text).toContain('The next number is RE-2027-000458.')
+  await buyLamps(app)
+  expect((await call('GET', 'invoices/RE-2027-000458')).status).toBe(200)
+  expect((await clerk.get('/admin/invoices?q=458')).text).toContain('RE-2027-000458')
+  expect(listErrors(await fill({ invoicesFirstNumber: '500' }))).toEqual(['invoicesFirstNumber'])
+  expect((await put({ prefix: 'RE-2027', firstNumber: 500 })).status).toBe(409)
+})

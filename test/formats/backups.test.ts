@@ -12,6 +12,12 @@ import { releases } from './releases.ts'
 
 /** Returns a recorded body with the changes that were made on purpose. */
 function addChanges({ route, body }: { readonly route: string; readonly body?: unknown }): unknown {
+  if (route === 'GET /api/admin/month-end?month=2026-01') {
+    // The balances are now those of January 31. S-000004 was paid, and another order was placed, in February.
+    const changed = structuredClone(body) as { balances: { unpaid: { amount: { amount: number } } } }
+    changed.balances.unpaid.amount.amount += 1_289 - 13_788
+    return changed
+  }
   if (route !== 'GET /api/admin/setup') return body
   const { steps } = body as { steps: { id: string }[] }
   const added = steps.some(({ id }) => id === 'alerts') ? [] : [{ id: 'alerts', status: 'open' }]

@@ -1,4 +1,4 @@
-/** The admin's month-end page, and its downloads. */
+/** The admin's page for a month or a year, and its downloads. */
 
 import { html } from 'hono/html'
 import { addMonths } from '../../../node/shop/invoices/month.ts'
@@ -10,19 +10,39 @@ import { emptyState, pageHead } from '../../core/ui/admin-lists.ts'
 import { hidden, itemList, select } from '../../core/ui/components.ts'
 import { toQueryString } from '../../core/ui/format.ts'
 import { formatMoney } from '../../core/ui/forms/numbers.ts'
-import { linkTo, t, tHtml } from '../../core/ui/i18n/admin.ts'
+import { getAdminLanguage, linkTo, t, tHtml } from '../../core/ui/i18n/admin.ts'
 import type { Html, View } from '../../core/ui/layouts/layout.ts'
 import { barChart, figureHtml } from '../dashboard/bars.ts'
 import { orderHref } from '../orders/admin/components.ts'
 import { archivedDocumentsMax, downloadArchive } from './archive.ts'
 import { exportSums } from './export.ts'
-import { archiveQuery, monthQuery, sumsExportQuery } from './schemas.ts'
-import { countDocuments, getCurrentMonth, loadMonthEnd, type MonthEnd } from './summary.ts'
+import { archiveQuery, monthEndQuery, sumsExportQuery } from './schemas.ts'
+import { countDocuments, getToday, loadMonthEnd, type MonthEnd } from './summary.ts'
 import { formatMonth, monthsTable, salesTable, taxesTable } from './tables.ts'
 
 const path = '/admin/month-end'
 /** The download of more documents takes minutes, so single days are offered too. */
 const quickDocumentsMax = 2_000
+
+const formatPeriod = ({ month, year }: MonthEnd): string => year ?? formatMonth(month)
+const toPeriodQuery = ({ month, year }: MonthEnd): Record<string, string> =>
+  year === undefined ? { month } : { year }
+const yearLink = (year: number | string, text: string): Html =>
+  html`<a href="${path}?year=${year}">${text}</a>`
+
+function yearLinks(year: number): Html {
+  return html`<p>${yearLink(year - 1, t('Previous year'))} · ${yearLink(year + 1, t('Next year'))}</p>`
+}
+
+function exportHead(title: Html | string, query: Record<string, string>): Html {
+  const link = (decimalMark?: string) => linkTo(`${path}/export${toQueryString({ ...query, decimalMark })}`)
+  return html`<header class="page-head">
+    <h2>${title}</h2>
+    <p>
+      ${tHtml('Export <csv>CSV</csv> or <comma>CSV with decimal commas</comma>', { csv: link(), comma: link('comma') })}
+    </p>
+  </header>`
+}
 
 function monthForm(month: string): Html {
   const link = (count: number, text: string): Html =>
@@ -42,12 +62,16 @@ function monthForm(month: string): Html {
       required
     />
     <button class="secondary">${t('Show')}</button>
-    <span>${link(-1, t('Previous month'))} · ${link(1, t('Next month'))}</span>
+    <span
+      >${link(-1, t('Previous month'))} · ${link(1, t('Next month'))} ·
+      ${yearLink(month.slice(0, 4), t('Whole year'))}</span
+    >
   </form>`
 }
 
 /** Renders what the sums can't include. */
-function gapsNotice(shop: AppContext, { balances: { uninvoiced, held, withheld } }: MonthEnd): Html | '' {
+function gapsNotice(shop: AppContext, { year, balances }: MonthEnd): Html | '' {
+  const { uninvoiced, held, withheld } = balances
   const links = uninvoiced.first.map(
     ({ id, number }, index) => html`${index === 0 ? '' : ', '}<a href="${orderHref(id)}">${number}</a>`,
   )
@@ -57,8 +81,13 @@ function gapsNotice(shop: AppContext, { balances: { uninvoiced, held, withheld }
   const gaps = [
     uninvoiced.orders > 0 &&
       tHtml(
-        '{count, plural, one {# paid or shipped order} other {# paid or shipped orders}} of this month without an invoice, for {amount}: {orders}. An invoice that you issue now counts in the current month.',
-        { count: uninvoiced.orders, amount: formatMoney(shop, uninvoiced.amount), orders },
+        '{count, plural, one {# paid or shipped order} other {# paid or shipped orders}} of this {period, select, year {year} other {month}} without an invoice, for {amount}: {orders}. An invoice that you issue now counts in the current month.',
+        {
+          count: uninvoiced.orders,
+          amount: formatMoney(shop, uninvoiced.amount),
+          orders,
+          period: year === undefined ? 'month' : 'year',
+        },
       ),
     !hasSeller &&
       tHtml('Orders get no invoice until you <a>add the seller’s details</a>.', {
@@ -92,19 +121,10 @@ function figuresHtml(shop: AppContext, { total, documents }: MonthEnd): Html {
 }
 
 function sumsHtml(shop: AppContext, summary: MonthEnd): Html {
-  const { month, documents } = summary
+  const { documents } = summary
   if (countDocuments(summary) === 0)
-    return emptyState(t('No invoices or credit notes in {month}.', { month: formatMonth(month) }))
-  const head = (title: string, table: string): Html => {
-    const link = (decimalMark?: string) =>
-      linkTo(`${path}/export${toQueryString({ month, table, decimalMark })}`)
-    return html`<header class="page-head">
-      <h2>${title}</h2>
-      <p>
-        ${tHtml('Export <csv>CSV</csv> or <comma>CSV with decimal commas</comma>', { csv: link(), comma: link('comma') })}
-      </p>
-    </header>`
-  }
+    return emptyState(t('No invoices or credit notes in {month}.', { month: formatPeriod(summary) }))
+  const head = (title: string, table: string): Html => exportHead(title, { ...toPeriodQuery(summary), table })
   const reissues = t(
     'Reissues are the {count, plural, one {# document} other {# documents}} that withdrew an invoice and issued it anew. No money moved.',
     { count: documents.reissues },
@@ -145,18 +165,28 @@ function downloadHtml(summary: MonthEnd): Html | '' {
   </section>`
 }
 
-function balancesHtml(shop: AppContext, { unpaid, shippedUnpaid, refundsDue }: Balances): Html {
-  const figure = (name: string, { orders, amount }: Balances['unpaid'], filter: string): Html => {
-    const link = html`<a href="/admin/orders?${filter}"
-      >${t('{count, plural, one {# order} other {# orders}}', { count: orders })}</a
-    >`
+function balancesHtml(shop: AppContext, summary: MonthEnd): Html {
+  const { asOf, unpaid, shippedUnpaid, cancelledUnpaid, refundsDue } = summary.balances
+  const isNow = asOf === getToday(shop)
+  const figure = (name: string, { orders, amount }: Balances['unpaid'], filter?: string): Html => {
+    const count = t('{count, plural, one {# order} other {# orders}}', { count: orders })
+    // The list of orders shows them as they are now.
+    const link = isNow && filter !== undefined ? html`<a href="/admin/orders?${filter}">${count}</a>` : count
     return figureHtml(name, formatMoney(shop, amount), orders === 0 ? t('No orders') : link)
   }
-  return html`<section>
-    <h2>${t('Open balances')} <small>${t('as of now, not as of the month’s end')}</small></h2>
+  const day = new Date(asOf).toLocaleDateString(getAdminLanguage(), { dateStyle: 'long', timeZone: 'UTC' })
+  const when = isNow ? t('as of now') : t('at the end of {day}', { day })
+  return html`<section id="balances">
+    ${exportHead(html`${t('Open balances')} <small>${when}</small>`, { asOf, table: 'balances' })}
+    <form class="filters" method="get" action="${path}#balances" aria-label="${t('Choose a day')}">
+      ${hidden(toPeriodQuery(summary))}
+      <input type="date" name="asOf" value="${asOf}" aria-label="${t('Day of the balances')}" required />
+      <button class="secondary">${t('Show balances')}</button>
+    </form>
     <dl class="figures">
       ${figure(t('Customers owe, shipped'), shippedUnpaid, 'status=&open=shipped-unpaid')}
       ${figure(t('Customers owe, not shipped'), unpaid, 'status=placed')}
+      ${cancelledUnpaid.orders > 0 ? figure(t('Customers owe, canceled or refunded'), cancelledUnpaid) : ''}
       ${figure(t('Refunds due'), refundsDue, 'status=&payment=refund-due')}
     </dl>
     <p class="muted"><small>${t('An order is unpaid until its payment is recorded.')}</small></p>
@@ -164,20 +194,24 @@ function balancesHtml(shop: AppContext, { unpaid, shippedUnpaid, refundsDue }: B
 }
 
 async function monthEndView({ shop, context }: AdminVisit): Promise<View> {
-  const summary = await loadMonthEnd(shop, checkQuery(nonEmptyQuery(context), monthQuery).month)
-  const { month, months, balances } = summary
-  const name =
-    month === getCurrentMonth(shop) ? t('{month}, so far', { month: formatMonth(month) }) : formatMonth(month)
+  const summary = await loadMonthEnd(shop, checkQuery(nonEmptyQuery(context), monthEndQuery))
+  const { month, year, months } = summary
+  const isRunning = getToday(shop).startsWith(year ?? month)
+  const name = isRunning ? t('{month}, so far', { month: formatPeriod(summary) }) : formatPeriod(summary)
+  const title = year === undefined ? t('Month-end') : t('Year-end')
   const bars = months.map((one) => ({ date: one.month, value: one.net, text: formatMoney(shop, one.net) }))
-  const body = html`${pageHead(html`${t('Month-end')} <small>${name}</small>`)} ${monthForm(month)}
-    ${gapsNotice(shop, summary)} ${figuresHtml(shop, summary)}
-    ${barChart(t('Net sales after refunds'), bars, { unit: 'month', format: formatMonth, end: name })}
-    <details>
+  const end = year === undefined ? name : formatMonth(month)
+  const body = html`${pageHead(html`${title} <small>${name}</small>`)}
+    ${year === undefined ? monthForm(month) : yearLinks(Number(year))} ${gapsNotice(shop, summary)}
+    ${figuresHtml(shop, summary)}
+    ${barChart(t('Net sales after refunds'), bars, { unit: 'month', format: formatMonth, end })}
+    <details ${year === undefined ? '' : 'open'}>
       <summary>${t('The twelve months as a table')}</summary>
       ${monthsTable(shop, summary)}
     </details>
-    ${sumsHtml(shop, summary)} ${downloadHtml(summary)} ${balancesHtml(shop, balances)}`
-  return { title: t('Month-end'), body }
+    ${sumsHtml(shop, summary)} ${year === undefined ? downloadHtml(summary) : ''}
+    ${balancesHtml(shop, summary)}`
+  return { title, body }
 }
 
 /** The month-end page, the export of its tables, and the archive of its documents. */

@@ -3,21 +3,21 @@ import { administrator } from '../../core/routes/endpoint.ts'
 import { encode } from '../../core/routes/money.ts'
 import { downloadArchive } from './archive.ts'
 import { exportSums } from './export.ts'
-import { archiveQuery, monthEndResponse, monthQuery, sumsExportQuery } from './schemas.ts'
+import { archiveQuery, monthEndQuery, monthEndResponse, sumsExportQuery } from './schemas.ts'
 import { loadMonthEnd } from './summary.ts'
 
 /** The endpoints of a month's sums, their export, and the archive of its documents. */
 export const monthEndRoutes = [
   administrator('finances:read').get('/api/admin/month-end', {
-    summary: 'Get the sums of a month’s invoices and credit notes by country and rate, and the open balances',
-    query: monthQuery,
+    summary: 'Get the sums of a month’s or a year’s documents by country and rate, and the open balances',
+    query: monthEndQuery,
     responses: { 200: monthEndResponse },
     problems: ['no-primary', 'overloaded'],
     handler: async ({ shop, query }) =>
-      encode(monthEndResponse, await loadMonthEnd(shop, query.month), shop.node.catalog.currency()),
+      encode(monthEndResponse, await loadMonthEnd(shop, query), shop.node.catalog.currency()),
   }),
   administrator('finances:read').get('/api/admin/month-end/export', {
-    summary: 'Export a month’s sums as CSV',
+    summary: 'Export the sums of a month or a year, or the open balances of a day, as CSV',
     query: sumsExportQuery,
     responses: { 200: { 'text/csv': z.string() } },
     problems: ['no-primary', 'overloaded'],

@@ -1,19 +1,24 @@
 import type { z } from '@hono/zod-openapi'
 import type { MonthSummary } from '../../../node/shop/invoices/month.ts'
+import type { BalancePage } from '../../../node/shop/orders/balances.ts'
 import type { AppContext, AppRequest } from '../../core/context.ts'
+import { formatPages } from '../../core/routes/responses.ts'
+import { toDay } from '../../core/ui/i18n/days.ts'
 import { formatHeader, formatRows, type Columns, type DecimalMark } from '../imports/csv/report.ts'
 import { toMoneyCell } from '../invoices/export.ts'
 import type { sumsExportQuery } from './schemas.ts'
-import { getCurrentMonth } from './summary.ts'
+import { resolveQuery } from './summary.ts'
 
 type Rate = Omit<MonthSummary['taxes'][number], 'name'>
+type Open = BalancePage['items'][number]
 
-/** Returns a month's two tables as CSV. They have no row of totals, so that each column of amounts can be summed. */
+/** Returns the two tables of a month or a year as CSV. They have no row of totals, so that each column of amounts can be summed. */
 export function formatSums({ node }: AppContext, summary: MonthSummary, decimalMark: DecimalMark) {
   const { code, digits } = node.catalog.currency()
   const money = (amount: number) => toMoneyCell(amount, digits)
   const format = <Row>(columns: Columns<Row>, rows: readonly Row[]): string => {
-    const all = { Month: () => ({ value: summary.month }), ...columns }
+    const { month, year } = summary
+    const all = { [year === undefined ? 'Month' : 'Year']: () => ({ value: year ?? month }), ...columns }
     return formatHeader(all, decimalMark) + formatRows(all, rows, decimalMark)
   }
   const rate: Columns<Rate> = {
@@ -42,11 +47,36 @@ export function formatSums({ node }: AppContext, summary: MonthSummary, decimalM
   return { sales: format(sales, summary.rows), taxes: format(taxes, summary.taxes) }
 }
 
-/** Responds with one of a month's tables as CSV. @throws `no-primary`, `overloaded` */
+/** Streams the orders with an open balance. A failure to read the first page still gets an error response. */
+async function formatBalances(shop: AppContext, asOf: string, before: string, decimalMark: DecimalMark) {
+  const { balances, catalog } = shop.node
+  const { code, digits } = catalog.currency()
+  const columns: Columns<Open> = {
+    'As of': () => ({ value: asOf }),
+    Order: ({ number }) => number,
+    'Order date': ({ createdAt }) => ({ value: toDay(createdAt, shop.i18n.timeZone) }),
+    Kind: ({ kind }) => kind,
+    Currency: () => code,
+    Balance: ({ balance }) => toMoneyCell(balance, digits),
+  }
+  const read = (after: number) => balances.list({ before, after })
+  const format = (open: Open): string => formatRows(columns, [open], decimalMark)
+  return formatPages(await read(0), read, format, formatHeader(columns, decimalMark))
+}
+
+/** Responds with one table of a month or a year as CSV. @throws `invalid-request`, `no-primary`, `overloaded` */
 export async function exportSums(
   { shop, context }: AppRequest,
-  { month = getCurrentMonth(shop), table, decimalMark }: z.output<typeof sumsExportQuery>,
+  { table, decimalMark, ...query }: z.output<typeof sumsExportQuery>,
 ): Promise<Response> {
-  const text = formatSums(shop, await shop.node.invoices.summarizeMonth(month), decimalMark)[table]
-  return shop.responses.file(context, `${table}-${month}`, 'csv', ReadableStream.from([text]))
+  const { period, asOf, before } = resolveQuery(shop, query)
+  if (table === 'balances')
+    return shop.responses.file(
+      context,
+      `balances-${asOf}`,
+      'csv',
+      await formatBalances(shop, asOf, before, decimalMark),
+    )
+  const text = formatSums(shop, await shop.node.invoices.summarizeMonth(period), decimalMark)[table]
+  return shop.responses.file(context, `${table}-${period}`, 'csv', ReadableStream.from([text]))
 }

@@ -1,25 +1,47 @@
 import { z } from '@hono/zod-openapi'
-import { monthPattern } from '../../../node/shop/invoices/month.ts'
+import { monthPattern, yearPattern } from '../../../node/shop/invoices/month.ts'
 import { exemptionSchema } from '../../../node/shop/quotes/exemption.ts'
 import { moneyResponse } from '../../core/routes/money.ts'
 import { responseObject } from '../../core/routes/response-schemas.ts'
 import { reportQuery } from '../orders/schemas.ts'
 
-/** The query that chooses a month. */
-export const monthQuery = z.object({
+const monthQuery = z.object({
   month: z
     .string()
     .regex(monthPattern, 'a month, such as 2026-12')
     .optional()
     .openapi({ description: 'By default, the current month', example: '2026-12' }),
 })
-const csvQuery = monthQuery.extend({ decimalMark: reportQuery.shape.decimalMark })
-/** The query of the export of a month's sums. */
-export const sumsExportQuery = csvQuery.extend({
-  table: z.enum(['sales', 'taxes']).default('sales').describe('`sales` has the `rows` of the month-end'),
+/** The query that chooses a month or a year, and the day of the balances. */
+export const monthEndQuery = monthQuery.extend({
+  year: z
+    .string()
+    .regex(yearPattern, 'a year, such as 2026')
+    .optional()
+    .openapi({ description: 'Sums a calendar year instead of a month', example: '2026' }),
+  asOf: z.iso
+    .date()
+    .refine((day) => day.startsWith('2'), 'must be a date, such as 2027-01-31')
+    .optional()
+    .openapi({
+      description: 'The day of the balances. By default, the last one of the month or year',
+      example: '2026-12-31',
+    }),
+})
+/** The choice of a month or a year, and of the day of the balances. */
+export type MonthEndQuery = z.output<typeof monthEndQuery>
+const { decimalMark } = reportQuery.shape
+/** The query of the export of a month's or a year's tables. */
+export const sumsExportQuery = monthEndQuery.extend({
+  decimalMark,
+  table: z
+    .enum(['sales', 'taxes', 'balances'])
+    .default('sales')
+    .describe('`sales` has the `rows` of the month-end, and `balances` each order with an open balance'),
 })
 /** The query of the archive of a month's documents. */
-export const archiveQuery = csvQuery.extend({
+export const archiveQuery = monthQuery.extend({
+  decimalMark,
   day: z.coerce
     .number()
     .int()
@@ -50,7 +72,10 @@ const balance = z.object({ orders: z.int(), amount: moneyResponse })
 
 /** The response schema of a month's sums and the open balances. */
 export const monthEndResponse = responseObject('MonthEnd', {
-  month: z.string().describe('A document belongs to the month of its printed date'),
+  month: z
+    .string()
+    .describe('A document belongs to the month of its printed date. For a year, its last month'),
+  year: z.string().optional().describe('Set if the sums are those of this whole year'),
   documents: z
     .object({ sales: z.int(), refunds: z.int(), reissues: z.int() })
     .describe('The number of documents behind each amount'),
@@ -66,14 +91,24 @@ export const monthEndResponse = responseObject('MonthEnd', {
     .describe('The twelve months through this one, oldest first'),
   balances: z
     .object({
+      asOf: z
+        .string()
+        .describe(
+          'The amounts owed are as of the end of this day in the shop’s time zone. It is at most today',
+        ),
       unpaid: balance.describe('Owed for orders that have not shipped'),
       shippedUnpaid: balance.describe('Owed for orders that have shipped'),
+      cancelledUnpaid: balance.describe(
+        'Owed for orders that are canceled or refunded, as after a chargeback',
+      ),
       refundsDue: balance,
       uninvoiced: balance
         .extend({ first: z.array(z.object({ id: z.string(), number: z.string() })) })
-        .describe('The paid or shipped orders of this month that have no invoice, and the first ten of them'),
+        .describe(
+          'The paid or shipped orders of this month or year that have no invoice, and the first ten of them',
+        ),
       held: z.int().describe('Orders whose documents wait, because the servers’ clocks have jumped'),
       withheld: z.int().describe('Orders whose documents were withheld after a restore'),
     })
-    .describe('As of now, not as of the end of the month'),
+    .describe('`uninvoiced`, `held` and `withheld` are as of now'),
 })

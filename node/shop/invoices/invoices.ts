@@ -19,7 +19,7 @@ import {
 } from './invoice.ts'
 import type { InvoiceRows } from './invoices-table.ts'
 import { monthReport } from './month-report.ts'
-import { monthPattern, monthSummarySchema, type MonthSummary } from './month.ts'
+import { monthPattern, monthSummarySchema, yearPattern, type MonthSummary } from './month.ts'
 import { numberingStateSchema, type Numbering, type NumberingState } from './numbering.ts'
 
 const getQuery = query('invoice', {
@@ -49,7 +49,7 @@ const numberingQuery = query('invoice-numbering', {
 })
 const monthQuery = query('invoice-month', {
   level: 1,
-  request: z.object({ month: text().regex(monthPattern) }),
+  request: z.object({ month: text().regex(monthPattern).or(text().regex(yearPattern)) }),
   response: monthSummarySchema,
 })
 
@@ -98,7 +98,7 @@ export class InvoiceService {
     return await this.#context.log.query(pageQuery, { query: wanted })
   }
 
-  /** Returns the sums of the documents whose printed date is in a month (`YYYY-MM`). @throws `no-primary`, `overloaded` */
+  /** Returns the sums of the documents whose printed date is in a month (`YYYY-MM`) or a year (`YYYY`). @throws `no-primary`, `overloaded` */
   async summarizeMonth(month: string): Promise<MonthSummary> {
     return await this.#context.log.query(monthQuery, { month }, { isReport: true })
   }

@@ -1,6 +1,6 @@
 import type { Reader, Report } from '../../core/state/reports/report.ts'
 import { Temporal } from '../../util/temporal.ts'
-import { addMonths, type MonthAmounts, type MonthSummary } from './month.ts'
+import { addMonths, toMonths, type MonthAmounts, type MonthSummary } from './month.ts'
 import { getWidestRange } from './periods.ts'
 
 const monthsShown = 12
@@ -25,37 +25,41 @@ const rowsSql = `SELECT nullif(destination_country, '') AS destinationCountry, $
 const taxesSql = `SELECT ${rate}, nullif(name, '') AS name, total(net) AS net, total(tax) AS tax ${ofMonth} AND scope != 'sum'
   GROUP BY tax_country, name, rate, exemption ${isUsed} ORDER BY tax_country, name, CAST(rate AS REAL) DESC, exemption`
 
-/** Returns, as JSON, the pairs of a period and a time zone whose documents are dated in a month. */
-function findPeriods(reader: Reader, month: string): string {
-  const { from, to } = getWidestRange(month)
+/** Returns, as JSON, the pairs of a period and a time zone whose documents are dated in a month or a year. */
+function findPeriods(reader: Reader, monthOrYear: string): string {
+  const [first, last] = toMonths(monthOrYear)
+  const [{ from }, { to }] = [getWidestRange(first), getWidestRange(last)]
   const sql = 'SELECT DISTINCT period, time_zone AS zone FROM invoice_totals WHERE period >= ? AND period < ?'
   const own = reader
     .all<{ period: string; zone: string }>(sql, from, to)
     .filter(({ period, zone }) =>
-      Temporal.Instant.from(period).toString({ timeZone: zone }).startsWith(month),
+      Temporal.Instant.from(period).toString({ timeZone: zone }).startsWith(monthOrYear),
     )
   return JSON.stringify(own.map(({ period, zone }) => [period, zone]))
 }
 
-/** Sums the documents whose printed date is in a month. All sums of that month are read in one step, so they agree. */
+/** Sums the documents whose printed date is in a `month` (`YYYY-MM`), or a year (`YYYY`). All its sums are read in one step, so they agree. */
 export const monthReport: Report<{ readonly month: string }, MonthSummary> = {
   url: import.meta.url,
-  *read(reader, { month }) {
+  *read(reader, request) {
+    const [, month] = toMonths(request.month)
+    const isYear = month !== request.month
     const months: MonthSummary['months'] = []
-    for (let count = 1 - monthsShown; count < 0; count += 1) {
+    for (let count = 1 - monthsShown; count < Number(isYear); count += 1) {
       const earlier = addMonths(month, count)
       months.push({ month: earlier, ...reader.one<MonthAmounts>(totalSql, findPeriods(reader, earlier))! })
       yield
     }
-    const periods = findPeriods(reader, month)
+    const periods = findPeriods(reader, request.month)
     const total = reader.one<MonthAmounts>(totalSql, periods)!
     return {
       month,
+      ...(isYear && { year: request.month }),
       documents: reader.one<MonthSummary['documents']>(countsSql, periods)!,
       total,
       rows: reader.all<MonthSummary['rows'][number]>(rowsSql, periods),
       taxes: reader.all<MonthSummary['taxes'][number]>(taxesSql, periods),
-      months: [...months, { month, ...total }],
+      months: isYear ? months : [...months, { month, ...total }],
     }
   },
 }

@@ -6,6 +6,15 @@ import { exemptionSchema } from '../quotes/exemption.ts'
 
 /** Matches a month, such as `2026-12`. */
 export const monthPattern = /^2\d{3}-(?:0[1-9]|1[0-2])$/
+/** Matches a year, such as `2026`. */
+export const yearPattern = /^2\d{3}$/
+
+/** Returns the first and the last month (`YYYY-MM`) of a month or a year (`YYYY`). */
+export function toMonths(monthOrYear: string): readonly [first: string, last: string] {
+  return yearPattern.test(monthOrYear)
+    ? [`${monthOrYear}-01`, `${monthOrYear}-12`]
+    : [monthOrYear, monthOrYear]
+}
 
 /** Returns the month (`YYYY-MM`) that is `count` months after `month`. */
 export function addMonths(month: string, count: number): string {
@@ -36,9 +45,12 @@ const amountsSchema = z.object({
 /** The sums of some documents. */
 export type MonthAmounts = z.infer<typeof amountsSchema>
 
-/** Schema of the sums of the documents whose printed date is in a month. */
+/** Schema of the sums of the documents whose printed date is in a month or a year. */
 export const monthSummarySchema = z.object({
+  /** For a year, its last month. */
   month: text(),
+  /** Set if the sums are those of this whole year. */
+  year: text().optional(),
   /** The numbers of documents that count as `sales`, `refunds` and `reissues`. */
   documents: z.object({ sales: z.int(), refunds: z.int(), reissues: z.int() }),
   total: amountsSchema,
@@ -49,5 +61,5 @@ export const monthSummarySchema = z.object({
   /** The twelve months through this one, oldest first. */
   months: z.array(amountsSchema.extend({ month: text() })),
 })
-/** The sums of the documents whose printed date is in a month. */
+/** The sums of the documents whose printed date is in a month or a year. */
 export type MonthSummary = z.infer<typeof monthSummarySchema>

@@ -1,5 +1,6 @@
 import type { Reader, Report, Steps } from '../../core/state/reports/report.ts'
 import type { BalancePeriod, Balances } from './balances.ts'
+import { scanBalances } from './order-balances.ts'
 
 const ordersPerStep = 4_000
 const namedOrdersMax = 10
@@ -28,20 +29,22 @@ function* findUninvoiced(reader: Reader, { from, to }: BalancePeriod): Steps<Bal
   return found
 }
 
-/** Sums what is owed from the running sums in `order_hours`, and finds the orders of a period that lack an invoice. */
+/** Sums what was owed at an instant, and finds the orders of a period that lack an invoice. */
 export const balanceReport: Report<BalancePeriod, Balances> = {
   url: import.meta.url,
   *read(reader, period) {
     const uninvoiced = yield* findUninvoiced(reader, period)
-    // Unlike sum(), total() can't overflow, whatever orders an earlier release has accepted.
-    const sumOf = (name: string) =>
-      reader.one<Balances['unpaid']>(
-        `SELECT ifnull(sum(${name}), 0) AS orders, total(${name}_amount) AS amount FROM order_hours`,
-      )!
+    const none = () => ({ orders: 0, amount: 0 })
+    const sums = { unpaid: none(), shippedUnpaid: none(), cancelledUnpaid: none(), refundsDue: none() }
+    for (const batch of scanBalances(reader, period.before)) {
+      for (const { kind, balance } of batch) {
+        sums[kind].orders += 1
+        sums[kind].amount += Math.abs(balance)
+      }
+      yield
+    }
     return {
-      unpaid: sumOf('unpaid'),
-      shippedUnpaid: sumOf('shipped_unpaid'),
-      refundsDue: sumOf('refund_due'),
+      ...sums,
       uninvoiced,
       held: reader.numbers('SELECT count(*) FROM held_invoices')[0]!,
       withheld: reader.numbers('SELECT ifnull(sum(withheld), 0) FROM order_hours')[0]!,

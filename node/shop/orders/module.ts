@@ -26,6 +26,7 @@ export const ordersModule = defineModule({
     orders: 'voters',
     order_contacts: 'voters',
     order_hours: 'voters',
+    order_balances: 'voters',
     sold: 'voters',
     payment_deadlines: 'voters',
     unpaid_orders: 'voters',
@@ -90,6 +91,26 @@ export const ordersModule = defineModule({
       CREATE TRIGGER discount_uses_erased AFTER DELETE ON order_contacts BEGIN
         DELETE FROM discount_uses WHERE "order" = (SELECT id FROM orders WHERE log_index = old.log_index);
       END;`,
+      `CREATE TABLE order_balances (
+        log_index INTEGER PRIMARY KEY, placed_at TEXT NOT NULL, changed_at TEXT NOT NULL, status TEXT NOT NULL,
+        balance INTEGER
+      );
+      -- Only the plain cases are settled here. A null balance makes a report ask the ledger.
+      INSERT INTO order_balances SELECT log_index, ifnull(json ->> '$.history[1].at', json ->> '$.history[0].at'),
+        json ->> '$.history[#-1].at', status,
+        CASE
+          WHEN EXISTS (SELECT 1 FROM json_each(json, '$.history') WHERE value ->> 'status'
+            NOT IN ('pending', 'placed', 'paid', 'shipped', 'partially-shipped', 'changed', 'cancelled', 'refused')
+            OR value ->> 'exchange' IS NOT NULL) THEN NULL
+          WHEN json ->> 'payment' = 'paid' THEN 0
+          WHEN json ->> 'payment' IS NULL THEN iif(status IN ('cancelled', 'refused'), 0, json ->> 'total')
+        END FROM orders;
+      ALTER TABLE order_hours DROP COLUMN unpaid;
+      ALTER TABLE order_hours DROP COLUMN unpaid_amount;
+      ALTER TABLE order_hours DROP COLUMN shipped_unpaid;
+      ALTER TABLE order_hours DROP COLUMN shipped_unpaid_amount;
+      ALTER TABLE order_hours DROP COLUMN refund_due;
+      ALTER TABLE order_hours DROP COLUMN refund_due_amount;`,
     ],
     local: [
       `CREATE TABLE outbox (

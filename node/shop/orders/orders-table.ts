@@ -14,6 +14,7 @@ import type { InvoiceRows } from '../invoices/invoices-table.ts'
 import type { StockRows } from '../stock/stock-table.ts'
 import type { DeadlineTable } from './deadlines-table.ts'
 import { isInReview, toReviewed } from './holds.ts'
+import { putBalance } from './order-balances.ts'
 import { addToHour } from './order-hours.ts'
 import { formatOrderNumber } from './order-number.ts'
 import { contactEmail, hasNoAccount, readFirstSlice, toOrder, type OrderRow } from './order-pages.ts'
@@ -96,7 +97,7 @@ function encodeMetadata({ metadata, lineMetadata, editedMetadata }: OrderRecord)
 type OrdersState = { readonly count: number; readonly digest: Digest }
 const noOrders: OrdersState = { count: 0, digest: emptyDigest }
 
-/** Tables `orders`, `order_contacts`, `sold` and `order_hours`. */
+/** Tables `orders`, `order_contacts`, `sold`, `order_hours` and `order_balances`. */
 export class OrderTable {
   readonly review: ReviewTable
   readonly #connection: Connection
@@ -130,6 +131,7 @@ export class OrderTable {
     digest[sign === 1 ? 'add' : 'remove'](json)
     this.#meta.setAtCommit('orders_digest', { count: before.count + sign, digest: digest.toDigest() })
     addToHour(this.#connection, order, sign)
+    if (sign === 1) putBalance(this.#connection, order)
   }
 
   nextNumber(): string {

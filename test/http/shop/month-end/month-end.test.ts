@@ -4,6 +4,8 @@ import { streamZip } from '../../../../http/shop/month-end/zip.ts'
 import { SoukError } from '../../../../node/util/errors.ts'
 import { buyerContact, buyLamps, configure, returnLamp } from '../../../fixtures/invoices.ts'
 import { asAdmin, fetchFrom, stockedShop, type TestNode } from '../../../fixtures/shop.ts'
+import { replace, variant } from '../../../fixtures/stores.ts'
+import { openShopAt } from '../../../formats/backups/exchanges.ts'
 import { AdminClient } from '../../admin-client.ts'
 import { download, stubPdfs } from '../invoices/documents.ts'
 
@@ -59,12 +61,43 @@ test('the page names the orders without an invoice, and links to those that are 
   expect([list.text.includes('S-000001'), list.text.includes('S-000002')]).toEqual([false, true])
 })
 
-test.for(['?month=2026-13', '/export?month=x', '/documents?month=2026-02&day=30'])(
-  '%s is refused',
-  async (rest) => {
-    expect((await get((await stockedShop()).app, rest)).status).toBe(400)
-  },
-)
+test('a payment in January leaves the balances of December, and of its year, as they were', async () => {
+  await using shop = await openShopAt(Date.UTC(2026, 11, 31, 22, 57), null)
+  const { app } = shop
+  await app.node.catalog.change([replace('lamp', { variants: [variant('LAMP', 12_999)] })], 'test')
+  await configure(app)
+  const { id } = await buyLamps(app, { isPaid: false })
+  await app.node.orders.change(id, { to: 'shipped' })
+  // It is then past midnight in Berlin, but not in UTC.
+  await shop.skip(180_000)
+  await app.node.orders.change(id, { to: 'paid', reference: 'payment' })
+  const readOwed = async (query: string) => {
+    const { asOf, shippedUnpaid } = (await get(app, query)).json['balances']!
+    return [asOf, shippedUnpaid!['orders']]
+  }
+  for (const query of ['?month=2026-12', '?year=2026', '?asOf=2026-12-31'])
+    expect(await readOwed(query)).toEqual(['2026-12-31', 1])
+  expect(await readOwed('?year=2027')).toEqual(['2027-01-01', 0])
+  expect(await readOwed('?asOf=2026-12-30')).toEqual(['2026-12-30', 0])
+  expect((await get(app, '/export?table=balances&year=2026')).text.trim().split('\n').slice(1)).toEqual([
+    '2026-12-31,S-000001,2026-12-31,shippedUnpaid,USD,264.88',
+  ])
+  expect((await get(app, '/export?year=2026')).text).toMatch(/Year,[^]*\n2026,DE,DE,19,,USD,222\.59/)
+  const { text } = await (await AdminClient.at(app)).get('/admin/month-end?year=2026')
+  expect(text).toMatch(
+    /Year-end[^]*month=2026-01[^]*at the end of December 31, 2026[^]*\$264\.88 <small>1 order/,
+  )
+})
+
+test.for([
+  '?month=2026-13',
+  '?month=2026-12&year=2026',
+  '?asOf=2026-02-30',
+  '/export?month=x',
+  '/documents?month=2026-02&day=30',
+])('%s is refused', async (rest) => {
+  expect((await get((await stockedShop()).app, rest)).status).toBe(400)
+})
 
 test(
   'the archive has each PDF and the exports, but no document that is issued meanwhile',

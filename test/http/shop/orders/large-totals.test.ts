@@ -102,6 +102,7 @@ test('reports survive the orders that release 1.0.0-rc.1 has accepted', async ()
   shop.run(`INSERT INTO invoice_totals SELECT period, time_zone, 'reissues', destination_country, tax_country, rate,
     exemption, scope, name, documents, net, tax, shipping_net, shipping_gross FROM invoice_totals`)
   for (const hour of ['2020-01-01T00', '2020-01-01T01'])
-    shop.run('INSERT INTO order_hours VALUES (?, 1, 0, 5e18, 1, 5e18, 0, 0, 0, 0, 0)', hour)
+    shop.run('INSERT INTO order_hours VALUES (?, 1, 0, 5e18, 0)', hour)
+  shop.run('UPDATE order_balances SET balance = 5e18')
   await expectAllOpen()
 })

@@ -3,6 +3,7 @@ import { expect, test } from 'vitest'
 import type { Invoice } from '../../../../node/shop/invoices/invoice.ts'
 import { monthReport } from '../../../../node/shop/invoices/month-report.ts'
 import { getWidestRange, toPeriod } from '../../../../node/shop/invoices/periods.ts'
+import { balancePageReport } from '../../../../node/shop/orders/balance-page-report.ts'
 import { balanceReport } from '../../../../node/shop/orders/balance-report.ts'
 import { getAmountDue, getLedger } from '../../../../node/shop/orders/ledger.ts'
 import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
@@ -28,7 +29,7 @@ const goods = [
 ]
 const lines = goods.map(({ id, price }) => intentLine(id, 3, price.amount))
 const timeZones = ['Europe/Berlin', 'Asia/Kathmandu', 'America/St_Johns', 'Pacific/Kiritimati', 'Etc/GMT+12']
-const always = { from: '2000', to: '3000' }
+const always = { from: '2000', to: '3000', before: '3000' }
 
 function createShop(): TestStateMachine {
   const voter = createStateMachine()
@@ -109,6 +110,11 @@ function expectSums({ shop }: TestStateMachine, documents: readonly Invoice[], m
   )
 }
 
+function readBalances({ shop }: TestStateMachine, before: string) {
+  const { uninvoiced: _uninvoiced, ...sums } = runReport(shop, balanceReport, { ...always, before })
+  return { ...sums, ...runReport(shop, balancePageReport, { before, after: 0 }) }
+}
+
 function expectBalances({ shop }: TestStateMachine, orders: readonly OrderRecord[]): void {
   const owing = (status: string) =>
     orders.filter((order) => order.status === status && getAmountDue(order) > 0)
@@ -161,10 +167,16 @@ test.each([true, false])(
     const check = fc.property(fc.array(sale, { minLength: 4, maxLength: 8 }), fc.nat(30), (sales, hours) => {
       const voter = createShop()
       voter.extraTimeMs = (30 * 24 + hours) * 3_600_000
+      const past: [before: string, balances: object][] = []
       const ids = sales.map(({ country, timeZone, steps }) => {
+        voter.extraTimeMs += 1
         const order = place(voter, country, { timeZone, pricesIncludeTax })
         for (const [index, [{ to, ...change }, waitMs]] of steps.entries()) {
-          voter.extraTimeMs += waitMs
+          const before = new Date(
+            Date.parse(voter.shop.orders.get(order)!.history.at(-1)!.at) + 1,
+          ).toISOString()
+          past.push([before, readBalances(voter, always.before)])
+          voter.extraTimeMs += waitMs + 1
           const invoice =
             voter.shop.invoices.listNumbers(order).findLast((number) => number.startsWith('INV')) ?? ''
           if (to === 'reissue') voter.run({ kind: 'order.reissue-invoice', order, invoice })
@@ -174,6 +186,10 @@ test.each([true, false])(
       })
       const documents = ids.flatMap((order) => voter.shop.invoices.page({ order, limit: 200 }).items)
       for (const month of ['2026-01', '2026-02']) expectSums(voter, documents, month)
+      for (const [before, balances] of past) expect(readBalances(voter, before)).toEqual(balances)
+      const year = runReport(voter.shop, monthReport, { month: '2026' })
+      const gross = sum(documents.map((document) => signOf(document) * document.total))
+      expect([year.total.gross, sum(year.months.map((one) => one.gross))]).toEqual([gross, gross])
       expectBalances(
         voter,
         ids.map((id) => voter.shop.orders.get(id)!),
@@ -242,6 +258,23 @@ test('paid and shipped orders without an invoice are found, as are held and with
     withheld: 1,
   })
   expect(runReport(voter.shop, balanceReport, { ...always, from: '2026-02' }).uninvoiced.orders).toBe(0)
+})
+
+test('many open orders are each counted and listed once, and a canceled one that owes is a claim', () => {
+  const voter = createShop()
+  place(voter, 'DE')
+  const connection = voter.shop['connection']
+  const copies = 'WITH RECURSIVE n(i) AS (SELECT 100 UNION ALL SELECT i + 1 FROM n WHERE i < 2599)'
+  connection.run(`${copies} INSERT INTO orders SELECT i, i, user, status, i, tags, json FROM n, orders`)
+  connection.run(`${copies} INSERT INTO order_balances
+    SELECT i, placed_at, changed_at, 'cancelled', iif(i % 2, 5, NULL) FROM n, order_balances`)
+  expect(runReport(voter.shop, balanceReport, always)).toMatchObject({
+    unpaid: { orders: 1_251, amount: 1_251 * 7_741 },
+    cancelledUnpaid: { orders: 1_250, amount: 1_250 * 5 },
+  })
+  const first = runReport(voter.shop, balancePageReport, { ...always, after: 0 })
+  const rest = runReport(voter.shop, balancePageReport, { ...always, after: first.next! })
+  expect([first.items.length, rest.items.length, rest.next]).toEqual([2_000, 501, null])
 })
 
 test('a free order that completes itself has no invoice, and lacks none', () => {

@@ -41,7 +41,7 @@ function expectSums({ voter: { shop }, orders }: RandomShop): void {
     return { orders: list.length, amount: sum(list.map(({ balance }) => Math.abs(balance))) }
   }
   const owing = (name: string) => all.filter(({ status, balance }) => status === name && balance > 0)
-  expect(runReport(shop, balanceReport, { from: '2026', to: '2027' })).toMatchObject({
+  expect(runReport(shop, balanceReport, { from: '2026', to: '2027', before: '2027' })).toMatchObject({
     unpaid: total(owing('placed')),
     shippedUnpaid: total(owing('shipped')),
     refundsDue: total(all.filter(({ payment }) => payment === 'refund-due')),

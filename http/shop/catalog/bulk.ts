@@ -79,7 +79,11 @@ export const bulkBody = z
         percent: percent
           .refine((value) => value > 0 && value <= 100, 'above 0 and at most 100')
           .describe('The discount on the regular price, which becomes the compare-at price'),
-        endsAt: saleEndField.optional().describe('When the regular price returns. Null is never. By default, a running sale keeps its end'),
+        endsAt: saleEndField
+          .optional()
+          .describe(
+            'When the regular price returns. Null is never. By default, a running sale keeps its end',
+          ),
         priceEnding: z
           .int()
           .min(0)

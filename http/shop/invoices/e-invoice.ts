@@ -9,6 +9,7 @@ import { msg } from '../../core/ui/i18n/admin.ts'
 import { toDay } from '../../core/ui/i18n/days.ts'
 import type { I18n } from '../../core/ui/i18n/messages.ts'
 import { formatPrice } from '../../core/ui/i18n/price.ts'
+import { findSiren, isFrench, listFrenchTerms, toBillingMode } from './france.ts'
 import { getListAmount } from './schemas.ts'
 import { getTaxIds, hasVatIdForm } from './seller.ts'
 import {
@@ -117,6 +118,11 @@ function toLine(source: Source, { name, sku, quantity, rate, net, discount }: It
   }
 }
 
+/** EN 16931 writes Kosovo as `1A`, as a country and at the start of a VAT ID. */
+function recodeKosovo(code: string | undefined): string | undefined {
+  return code?.replace(/^XK/, '1A')
+}
+
 function toAddress({ address = '', postalCode, city, region, country }: Address) {
   const [street, second, ...rest] = address.split('\n')
   return {
@@ -126,37 +132,91 @@ function toAddress({ address = '', postalCode, city, region, country }: Address)
     'cbc:CityName': city,
     'cbc:PostalZone': postalCode,
     'cbc:CountrySubentity': region,
-    'cac:Country': { 'cbc:IdentificationCode': country },
+    'cac:Country': { 'cbc:IdentificationCode': recodeKosovo(country) },
   }
 }
 
-function toSeller({ seller, sellerCountry }: Source) {
+/** Returns a party's legal entity. In France, its SIREN identifies it, and is its electronic address (BR-FR-10 to 13). */
+function toLegalEntity(source: Source, name: string | undefined, siren: string | undefined) {
+  const entity = { 'cbc:RegistrationName': name }
+  if (siren === undefined || !isFrench(source)) return { 'cac:PartyLegalEntity': entity }
+  return {
+    'cbc:EndpointID': siren,
+    'cbc:EndpointID@schemeID': '0225',
+    'cac:PartyLegalEntity': { ...entity, 'cbc:CompanyID': siren, 'cbc:CompanyID@schemeID': '0002' },
+  }
+}
+
+function toSeller(source: Source) {
+  const { seller, sellerCountry } = source
   const { vatId, taxId } = getTaxIds(seller)
   return {
     // Without a VAT ID, the seller needs another identifier (BR-CO-26).
     'cac:PartyIdentification': vatId === '' ? [{ 'cbc:ID': taxId }] : [],
     'cac:PostalAddress': toAddress({ ...seller, country: sellerCountry! }),
     'cac:PartyTaxScheme': [
-      { 'cbc:CompanyID': vatId || taxId, 'cac:TaxScheme': { 'cbc:ID': vatId ? 'VAT' : 'FC' } },
+      { 'cbc:CompanyID': recodeKosovo(vatId) || taxId, 'cac:TaxScheme': { 'cbc:ID': vatId ? 'VAT' : 'FC' } },
     ],
-    'cac:PartyLegalEntity': { 'cbc:RegistrationName': seller.name },
+    ...toLegalEntity(source, seller.name, findSiren(vatId, taxId)),
     'cac:Contact': { 'cbc:Telephone': seller.phone, 'cbc:ElectronicMail': seller.email },
   }
 }
 
-function toBuyer(buyer: NonNullable<Invoice['buyer']>) {
+function toBuyer(source: Source) {
+  const buyer = source.buyer!
   return {
     'cac:PostalAddress': toAddress(buyer),
-    'cac:PartyTaxScheme': { 'cbc:CompanyID': buyer.vatId, 'cac:TaxScheme': { 'cbc:ID': 'VAT' } },
-    'cac:PartyLegalEntity': { 'cbc:RegistrationName': buyer.company || buyer.name },
+    'cac:PartyTaxScheme': {
+      'cbc:CompanyID': recodeKosovo(buyer.vatId),
+      'cac:TaxScheme': { 'cbc:ID': 'VAT' },
+    },
+    ...toLegalEntity(source, buyer.company || buyer.name, findSiren(buyer.vatId!)),
     'cac:Contact': { 'cbc:Name': buyer.company && buyer.name },
   }
 }
 
-function toDelivery({ buyer, shippedAt, timeZone }: Source) {
-  const { recipient } = buyer!
+/** Returns when the order was delivered, if it was. One that needs no shipping is delivered by its payment. */
+function findDeliveredAt({ formatVersion, shippedAt, requiresShipping, paidAt }: Source): string | null {
+  return shippedAt ?? (formatVersion !== undefined && requiresShipping === false ? paidAt : null)
+}
+
+/**
+ * Returns the type from UNTDID 1001. A German document without a date of delivery must be a prepayment invoice or have a
+ * period (BR-FX-EN-04). A credit note can't be the former, so it covers the time from the order to its own date.
+ */
+function toType(source: Source) {
+  const { formatVersion, kind, sellerCountry, orderedAt, issuedAt, timeZone } = source
+  const isUndated = formatVersion !== undefined && sellerCountry === 'DE' && findDeliveredAt(source) === null
+  if (kind === 'invoice') return { 'cbc:InvoiceTypeCode': isUndated ? '386' : '380' }
+  const period = { 'cbc:StartDate': toDay(orderedAt, timeZone), 'cbc:EndDate': toDay(issuedAt, timeZone) }
+  return { 'cbc:InvoiceTypeCode': '381', ...(isUndated && { 'cac:InvoicePeriod': period }) }
+}
+
+/** Returns the notes and the due date, and in France the billing mode. There, a paid invoice was due when it was paid (BR-FR-CO-09). */
+function toTerms(source: Source, sheet: Sheet) {
+  const terms = listFrenchTerms(source.i18n, source).filter(({ text }) => prune(text) !== undefined)
+  const mode = isFrench(source) ? toBillingMode(source) : undefined
+  const dueAt = mode?.endsWith('2') === true ? source.paidAt : source.dueAt
   return {
-    'cbc:ActualDeliveryDate': shippedAt && toDay(shippedAt, timeZone),
+    'cbc:ProfileID': mode,
+    'cbc:DueDate': dueAt && toDay(dueAt, source.timeZone),
+    // The library pairs notes and subjects by position.
+    'cbc:Note': [...terms.map(({ text }) => text), sheet.intro, sheet.finePrint],
+    'x-cii:SubjectCode': terms.map(({ subject }) => subject),
+  }
+}
+
+function toDelivery(source: Source) {
+  const { formatVersion, buyer, destinationCountry, timeZone } = source
+  const { recipient } = buyer!
+  const deliveredAt = findDeliveredAt(source)
+  return {
+    'cbc:ActualDeliveryDate': deliveredAt && toDay(deliveredAt, timeZone),
+    ...(formatVersion !== undefined && {
+      'cac:DeliveryLocation': {
+        'cac:Address': toAddress({ country: destinationCountry ?? buyer!.country! }),
+      },
+    }),
     ...(recipient?.country !== undefined && {
       'cac:DeliveryLocation': { 'cac:Address': toAddress(recipient) },
       'cac:DeliveryParty': { 'cac:PartyName': { 'cbc:Name': recipient.name } },
@@ -234,13 +294,13 @@ export function toEInvoice(i18n: I18n, invoice: Invoice, sheet: Sheet, digits: n
     'cbc:CustomizationID': 'urn:cen.eu:en16931:2017',
     'cbc:ID': invoice.number,
     'cbc:IssueDate': toDay(invoice.issuedAt, timeZone),
-    'cbc:InvoiceTypeCode': kind === 'invoice' ? '380' : '381',
-    'cbc:Note': [sheet.intro, sheet.finePrint],
+    ...toType(source),
+    ...toTerms(source, sheet),
     'cbc:DocumentCurrencyCode': invoice.currency,
     'cbc:BuyerReference': invoice.orderNumber,
     'cac:BillingReference': [{ 'cac:InvoiceDocumentReference': preceding }],
     'cac:AccountingSupplierParty': { 'cac:Party': toSeller(source) },
-    'cac:AccountingCustomerParty': { 'cac:Party': toBuyer(buyer) },
+    'cac:AccountingCustomerParty': { 'cac:Party': toBuyer(source) },
     'cac:Delivery': toDelivery(source),
     'cac:PaymentMeans': [toPaymentMeans(source)],
     'cac:PaymentTerms': { 'cbc:Note': kind === 'invoice' ? sheet.remarks.join('\n') : sheet.intro },

@@ -69,6 +69,7 @@ export const invoiceResponse = responseObject('Invoice', {
   orderedAt: timeField,
   shippedAt: timeField.nullable().describe('Null if the order had not shipped at `issuedAt`'),
   paidAt: timeField.nullable().describe('Null if the order was not fully paid at `issuedAt`'),
+  dueAt: timeField.optional().describe('For an invoice that was not fully paid: by when it must be'),
   payment: z
     .object({
       method: z.string(),

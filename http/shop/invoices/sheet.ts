@@ -6,6 +6,7 @@ import type { I18n } from '../../core/ui/i18n/messages.ts'
 import { addressLines } from '../addresses/address.ts'
 import { countryName } from '../addresses/countries.ts'
 import { createEpcMatrix } from '../payments/epc-qr.ts'
+import { listFrenchTerms } from './france.ts'
 import { getListAmount, sumLines } from './schemas.ts'
 import { getTaxIds, listSellerAddress } from './seller.ts'
 
@@ -73,11 +74,13 @@ function listParties({ i18n, buyer, sellerCountry }: Source): Party[] {
   ])
 }
 
-function listFacts({ i18n, kind, number, issuedAt, orderNumber, orderedAt, shippedAt }: Source): SheetRow[] {
+function listFacts(source: Source): SheetRow[] {
+  const { i18n, kind, number, issuedAt, dueAt, orderNumber, orderedAt, shippedAt } = source
   const name = kind === 'invoice' ? 'invoice' : 'credit'
   return compact([
     { label: i18n.t(`sheet.${name}Number`), value: number },
     { label: i18n.t(`sheet.${name}Date`), value: i18n.day(issuedAt) },
+    dueAt !== undefined && { label: i18n.t('sheet.dueDate'), value: i18n.day(dueAt) },
     { label: i18n.t('sheet.orderNumber'), value: orderNumber },
     { label: i18n.t('sheet.orderDate'), value: i18n.day(orderedAt) },
     shippedAt !== null && { label: i18n.t('sheet.shippedDate'), value: i18n.day(shippedAt) },
@@ -120,9 +123,12 @@ export function formatAdjustmentLabel(i18n: I18n, amount: number): string {
   return i18n.t(amount > 0 ? 'sheet.reduction' : 'sheet.credited')
 }
 
-/** Returns the label of the difference between the lines' prices and their amounts. Without a code, it was credited before. */
-export function formatDiscountLabel(i18n: I18n, { discountCode: code }: Invoice): string {
-  return code === null ? i18n.t('sheet.credited') : i18n.t('sheet.discount', { code })
+/** Returns the label of the difference between the lines' prices and their amounts. */
+export function formatDiscountLabel(i18n: I18n, invoice: Invoice): string {
+  const { discountCode: code, formatVersion, kind, isReversal } = invoice
+  if (code !== null) return i18n.t('sheet.discount', { code })
+  if (formatVersion === undefined) return i18n.t('sheet.credited')
+  return i18n.t(kind === 'invoice' || isReversal ? 'sheet.lineDiscount' : 'sheet.deductions')
 }
 
 function toShippingRow({ i18n, money, shipping, isTaxed }: Source): SheetRow | null {
@@ -226,7 +232,14 @@ export function toSheet(i18n: I18n, invoice: Invoice): Sheet {
     goods: toGoods(source),
     sums: listSums(source),
     taxes: toTaxes(source),
-    remarks: compact([formatExemption(i18n, invoice), formatTerms(source), formatInstructions(source)]),
+    remarks: compact([
+      formatExemption(i18n, invoice),
+      formatTerms(source),
+      formatInstructions(source),
+      listFrenchTerms(i18n, invoice)
+        .map(({ text }) => text)
+        .join(' '),
+    ]),
     ...toAccount(source),
     finePrint: invoice.seller.note,
   }

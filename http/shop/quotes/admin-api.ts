@@ -1,6 +1,7 @@
 import { z } from '@hono/zod-openapi'
 import { initialCheckoutSettings as initial } from '../../../node/shop/quotes/checkout-settings.ts'
 import { exemptionSchema } from '../../../node/shop/quotes/exemption.ts'
+import { paymentTermDaysDefault } from '../../../node/shop/quotes/seller.ts'
 import { placesMax, shippingRatesMax } from '../../../node/shop/quotes/shipping.ts'
 import { taxPartsMax, taxRateSchema, taxRatesMax } from '../../../node/shop/quotes/tax-rate.ts'
 import type { EventFormat } from '../../core/events.ts'
@@ -107,6 +108,12 @@ const sellerBody = z.strictObject({
   email: emailField.optional(),
   phone: trimmed.min(1).optional(),
   note: trimmed.default('').describe('For the foot of each invoice, such as a register entry'),
+  paymentTermDays: z
+    .int()
+    .optional()
+    .describe(
+      `The days until an unpaid invoice is due, if its order has no payment deadline. By default ${paymentTermDaysDefault}`,
+    ),
 })
 
 const settingsBody = z.strictObject({

@@ -16,6 +16,8 @@ export const invoiceKindSchema = z.enum(['invoice', 'credit-note'])
 export const invoiceSchema = z.object({
   /** Such as `INV-000123` or `CN-000004`. After a restore or recovery it also names the series: `INV-3FA85F64-000001`. */
   number: text(),
+  /** Absent in the documents of 1.0.0-rc.1. They must render as they did, so what was added since depends on it. */
+  formatVersion: z.literal(2).optional(),
   kind: invoiceKindSchema,
   /** For a credit note: the number of the invoice that it corrects. */
   corrects: text().nullable(),
@@ -36,6 +38,8 @@ export const invoiceSchema = z.object({
   /** When the order was fully paid. Like `shippedAt` and `amountDue`, it is as of `issuedAt`. */
   paidAt: text().nullable(),
   amountDue: z.int(),
+  /** For an invoice with an amount due: by when it must be paid. */
+  dueAt: text().optional(),
   /** For an invoice of an order with a payment method: that method, and the merchant's instructions if money is due. */
   payment: z
     .object({ method: text(), instructions: text(), account: bankAccountSchema.optional() })

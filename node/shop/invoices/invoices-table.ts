@@ -212,7 +212,7 @@ export class InvoiceTable {
       draft.order,
       draft.issuedAt,
       draft.total,
-      JSON.stringify({ number, ...draft, logoHash: this.#keepLogo() }),
+      JSON.stringify({ number, ...draft, formatVersion: 2, logoHash: this.#keepLogo() }),
     )
     if (buyer !== null)
       this.#connection.run(

@@ -1,13 +1,15 @@
 /** Turns an order and its credits into an invoice and credit notes. */
 
+import { formatInstant, parseInstant } from '../../core/log/outcome.ts'
+import { dayMs } from '../../util/durations.ts'
 import { omitUndefined } from '../../util/id-schemas.ts'
 import { tryParseJson } from '../../util/json.ts'
 import type { Invoice, InvoiceDraft } from '../invoices/invoice.ts'
 import { computeCredit, computeRemainder, requestAll, type Credit } from '../quotes/credits.ts'
 import { sum } from '../quotes/rounding.ts'
-import type { Seller } from '../quotes/seller.ts'
+import { paymentTermDaysDefault, type Seller } from '../quotes/seller.ts'
 import { isDelivered } from './fulfillment.ts'
-import { getAmountDue, getLedger, getQuote, isUnpaid, listCredits } from './ledger.ts'
+import { getAmountDue, getDeadline, getLedger, getQuote, isUnpaid, listCredits } from './ledger.ts'
 import type { OrderRecord } from './order.ts'
 import type { OrderRows } from './orders-table.ts'
 import { getInstructions, paymentSetting } from './payment-methods.ts'
@@ -61,6 +63,15 @@ function toPayment({ settings }: OrderRows, order: OrderRecord): Pick<InvoiceDra
   return {
     payment: { method, ...(isUnpaid(order) ? getInstructions(current, method) : { instructions: '' }) },
   }
+}
+
+/** Returns when an unpaid invoice is due: at its order's payment deadline, or else after the seller's term. */
+function toDueDate(order: OrderRecord, seller: Seller, issuedAt: string): Pick<InvoiceDraft, 'dueAt'> {
+  if (!isUnpaid(order)) return {}
+  const deadline = order.paymentMethod === 'on-delivery' ? null : getDeadline(order)
+  if (deadline !== null) return { dueAt: deadline > issuedAt ? deadline : issuedAt }
+  const { paymentTermDays = paymentTermDaysDefault } = seller
+  return { dueAt: formatInstant(parseInstant(issuedAt) + paymentTermDays * dayMs) }
 }
 
 /** Returns where an order went and how it was taxed. A credit note is booked like its invoice. */
@@ -145,7 +156,7 @@ export function issueDocuments(
       paidAt: cap(findPaidAt(order)),
       ...omitUndefined({ requiresShipping: order.requiresShipping }),
       amountDue: getAmountDue(order),
-      ...(corrects === null ? toPayment(tables, order) : {}),
+      ...(corrects === null ? { ...toPayment(tables, order), ...toDueDate(order, issuer, issuedAt) } : {}),
       issuedAt,
       timeZone: settings.timeZone,
       locale,

@@ -1,6 +1,11 @@
 import { z } from 'zod'
 import { text } from '../../util/id-schemas.ts'
 
+/** The days in which an invoice is due, unless the seller has set another term. */
+export const paymentTermDaysDefault = 14
+/** The longest payment term. */
+export const paymentTermDaysMax = 365
+
 /** Schema of the seller as invoices name it. Its country is the shop's. */
 export const sellerSchema = z.object({
   name: text().min(1).max(200),
@@ -17,6 +22,8 @@ export const sellerSchema = z.object({
   phone: text().max(40).optional(),
   /** Text for the foot of each invoice, such as a register entry. */
   note: text().max(2_000),
+  /** The days from an invoice to its due date, if its order has no payment deadline. */
+  paymentTermDays: z.int().min(0).max(paymentTermDaysMax).optional(),
 })
 /** The seller as invoices name it. */
 export type Seller = z.infer<typeof sellerSchema>

@@ -7,8 +7,10 @@ import {
   unpaidLimitMax,
   type CheckoutSettings,
 } from '../../../../node/shop/quotes/checkout-settings.ts'
+import { paymentTermDaysDefault, paymentTermDaysMax } from '../../../../node/shop/quotes/seller.ts'
 import { isCountry } from '../../../../node/util/countries.ts'
 import { getRevision } from '../../../../node/util/revisions.ts'
+import type { AppContext } from '../../../core/context.ts'
 import { hidden } from '../../../core/ui/components.ts'
 import { editPages } from '../../../core/ui/forms/editor.ts'
 import {
@@ -147,7 +149,27 @@ function sellerInput(input: InputTypes) {
     email: input.email(t('Email'), { name: 'sellerEmail' }).default(undefined),
     phone: input.text(t('Phone'), { name: 'sellerPhone', lengthMax: 40 }).default(undefined),
     note: input.text(t('invoice|Note'), { name: 'sellerNote', lengthMax: 2_000, rows: 3, hint }).default(''),
+    paymentTermDays: input
+      .integer(t('Payment term in days'), 0, paymentTermDaysMax, {
+        name: 'sellerPaymentTermDays',
+        hint: t(
+          'An unpaid invoice is due after this time, or after {days} days if you leave it empty. While its order has a payment deadline, that applies.',
+          { days: paymentTermDaysDefault },
+        ),
+      })
+      .default(undefined),
   })
+}
+
+/** Renders the link to the numbering, and says where the e-invoices that Souk sends do not meet the law. */
+function invoicingHtml({ node }: AppContext): Html {
+  const { country } = node.quotes.settings().value
+  const isAffected = ['BE', 'ES', 'FR', 'IT'].includes(country ?? '')
+  return html`<p><a href="${path}/invoice-numbers">${t('Invoice numbers')}</a></p>
+    <p class="${isAffected ? 'notice warning' : 'muted'}">
+      ${t('A buyer with a VAT ID gets a Factur-X e-invoice by email. That is not enough for sellers in Belgium (Peppol), Italy (SdI) or France (an approved platform, for small sellers from September 2027), and Spain’s Verifactu is due in 2027. Souk connects to none of these. Ask your tax adviser what applies to you.')}
+      ${country === 'FR' ? t('Your SIREN is read from your VAT ID. Without one, enter your SIREN or SIRET as the tax number.') : ''}
+    </p>`
 }
 
 /** The admin page that edits the general checkout settings. With `?country=`, it has that country's regions. */
@@ -184,12 +206,12 @@ export const generalPages = editPages({
     }),
   }),
   save: (general, submit) => replacePart(submit, pickGeneral, general),
-  layout: (fields) => ({
+  layout: (fields, { shop }) => ({
     title: t('Checkout settings'),
     fields: html`${section(t('Location'), [fields.country, fields.region, fields.postalCode, fields.timeZone])}
     ${section(t('Prices'), fields.pricesIncludeTax)}
     ${section(t('Payment deadlines'), [fields.payOnlineWithinMinutes, fields.payWithinHours], t('A new order that is neither paid nor shipped in time is canceled, and its stock is returned. An order without a payment method has as long as a transfer, and one paid on delivery never expires. Leave a field empty to keep orders open.'))}
     ${section(t('Limits on unpaid orders'), [fields.unpaidUnitsMax, fields.unpaidScarceVariantsMax, fields.unpaidCodeUsesMax], t('The most that the orders from one IP address can reserve until they are paid or shipped, so that one client can’t reserve all your stock. Somebody with many addresses still can. Orders over a limit are listed under “Rejected”.'))}
-    ${section(t('Invoices'), [fields.seller, fields.invoiceRetentionYears, html`<p><a href="${path}/invoice-numbers">${t('Invoice numbers')}</a></p>`], t('With a business name, each order gets a numbered invoice when it is paid or shipped. Existing invoices never change.'))}`,
+    ${section(t('Invoices'), [fields.seller, fields.invoiceRetentionYears, invoicingHtml(shop)], t('With a business name, each order gets a numbered invoice when it is paid or shipped. Existing invoices never change.'))}`,
   }),
 })

@@ -71,6 +71,15 @@ const sale = fc.record({
   hasDiscount: fc.boolean(),
   hasVatId: fc.constantFrom(true, true, false),
   isPaid: fc.constantFrom(true, true, true, false),
+  isShipped: fc.constantFrom(true, true, false),
+  countries: fc.constantFrom<readonly [seller: string, buyer: string]>(
+    ['DE', 'DE'],
+    ['DE', 'DE'],
+    ['DE', 'XK'],
+    ['FR', 'FR'],
+  ),
+  /** As in an edited order, whose discount has no code and whose tax is a sum of rounded parts. */
+  isEdited: fc.constantFrom(false, false, true),
   isGift: fc.boolean(),
   isReissued: fc.constantFrom(false, false, false, true),
   isExplainedLater: fc.constantFrom(false, false, true),
@@ -78,13 +87,29 @@ const sale = fc.record({
 })
 type Sale = typeof sale extends fc.Arbitrary<infer Value> ? Value : never
 
-function issue({ pricesIncludeTax, tax, shipping, goods, ...choices }: Sale): Invoice[] {
+/** Takes the code off a document's discount, and adds one minor unit to the tax at its first rate. */
+function asEdited({ taxes, total, amountDue, pricesIncludeTax }: Invoice): Partial<Invoice> {
+  const [first] = taxes
+  if (first === undefined || first.tax <= 0 || first.parts !== undefined) return { discountCode: null }
+  const added = pricesIncludeTax ? 0 : 1
+  return {
+    discountCode: null,
+    taxes: taxes.with(0, { ...first, net: first.net + added - 1, tax: first.tax + 1 }),
+    total: total + added,
+    amountDue: amountDue && amountDue + added,
+  }
+}
+
+function issue({ pricesIncludeTax, tax: drawn, shipping, goods, ...choices }: Sale): Invoice[] {
+  // France's rules allow only its own rates.
+  const isFrench = choices.countries[0] === 'FR'
+  const tax = isFrench && drawn.rate !== '0' ? { rate: '20' } : drawn
   const voter = createStateMachine()
   const standard = { ...invoicingSettings.taxRates[0]!, shipping, ...tax }
   const reduced = {
     ...invoicingSettings.taxRates[0]!,
     taxClass: 'reduced',
-    rate: tax.rate === '0' ? '0' : '7',
+    rate: tax.rate === '0' ? '0' : isFrench ? '5.5' : '7',
   }
   const { vatId: _vatId, ...withoutVatId } = seller
   const settings = {
@@ -114,8 +139,9 @@ function issue({ pricesIncludeTax, tax, shipping, goods, ...choices }: Sale): In
   const lines = goods.map(([price, quantity], index) => intentLine(`item-${index}`, quantity, price))
   const terms = { availabilityIndex: 0, ...(choices.hasDiscount && { discountCode: 'SALE' }) }
   voter.place({ lines, terms, tags: [tag('w.1')], contact: buyerContact })
+  if (choices.isShipped) voter.run({ kind: 'order.transition', order, to: 'shipped' })
   if (choices.isPaid) voter.run({ kind: 'order.transition', order, to: 'paid', reference: 'payment' })
-  voter.run({ kind: 'order.transition', order, to: 'shipped' })
+  voter.run({ kind: 'order.invoice', order, shopName: 'Souk' })
   const explained = [
     { amount: 2 * goods[0]![0] },
     { lines: [{ line: 0, quantity: 1 }], alreadyCredited: true },
@@ -125,16 +151,28 @@ function issue({ pricesIncludeTax, tax, shipping, goods, ...choices }: Sale): In
   for (const [index, change] of credits.entries())
     voter.run({ kind: 'order.transition', order, to: 'credited', reference: String(index), ...change })
   if (choices.isReissued) voter.run({ kind: 'order.reissue-invoice', order, invoice: 'INV-000001' })
+  const [sellerCountry, country] = choices.countries
+  const frenchIds = choices.hasVatId ? { vatId: 'FR40303265045' } : { taxId: '303 265 045 00017' }
+  const vatId = { DE: company.vatId, XK: 'XK330012345', FR: 'FR83404833048' }[country]!
   return voter.shop.invoices.page({ oldest: true, limit: 200 }).items.map((invoice) => ({
     ...invoice,
+    ...(choices.isEdited && asEdited(invoice)),
     currency: 'EUR',
-    buyer: { ...company, ...(choices.isGift && { recipient: { ...buyer, name: 'Max' } }) },
+    sellerCountry,
+    destinationCountry: country,
+    seller: { ...invoice.seller, ...(sellerCountry === 'FR' && frenchIds) },
+    buyer: {
+      ...company,
+      country,
+      vatId,
+      ...(choices.isGift && { recipient: { ...buyer, country, name: 'Max' } }),
+    },
     ...(invoice.kind === 'invoice' && !choices.isPaid && { payment: transfer }),
     ...(tax.rate === '0' && { exemption: choices.exemption }),
   }))
 }
 
-/** Returns at least `count` documents of random orders. Buyer, account and exemption are added afterward. */
+/** Returns at least `count` documents of random orders. Countries, buyer, account and exemption are added afterward. */
 export function issueRandomDocuments(count: number, seed: number): Invoice[] {
   const documents: Invoice[] = []
   for (const one of fc.sample(sale, { seed, numRuns: count, unbiased: true }))

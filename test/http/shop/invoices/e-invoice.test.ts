@@ -1,18 +1,21 @@
 import { execFileSync } from 'node:child_process'
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { expect, test } from 'vitest'
+import { describe, expect, test } from 'vitest'
 import { I18n } from '../../../../http/core/ui/i18n/messages.ts'
 import { findEInvoiceProblem, toEInvoice } from '../../../../http/shop/invoices/e-invoice.ts'
+import { attachEInvoice } from '../../../../http/shop/invoices/pdf/factur-x.ts'
 import { toSheet } from '../../../../http/shop/invoices/sheet.ts'
 import type { Invoice } from '../../../../node/shop/invoices/invoice.ts'
 import { sum } from '../../../../node/shop/quotes/rounding.ts'
-import { startShop } from '../../../fixtures/shop.ts'
+import { dayMs } from '../../../../node/util/durations.ts'
+import { buyLamps, configure } from '../../../fixtures/invoices.ts'
+import { startShop, stockedShop } from '../../../fixtures/shop.ts'
 import { temporaryDirectory } from '../../../fixtures/stores.ts'
 import { company, issueRandomDocuments, readAttachedXml, renderPdf, seller } from './documents.ts'
 
 const i18n = new I18n('en', () => 2)
-const [base] = issueRandomDocuments(1, 1) as [Invoice]
+const base: Invoice = { ...issueRandomDocuments(1, 1)[0]!, sellerCountry: 'DE', seller, buyer: company }
 const toCents = (amount: string): number => Math.round(Number(amount) * 100)
 
 /** Says afterward that a refund of 10.70, which was spread over both rates, was for a book. */
@@ -66,35 +69,117 @@ test('a buyer with a VAT ID gets Factur-X, in which no name is markup', { tags: 
   expect(readAttachedXml(await renderPdf(app, { ...base, buyer: { name: 'Erika' } }))).toBeUndefined()
 })
 
-/** A checkout of github.com/ConnectingEurope/eInvoicing-EN16931. See `node/shop/invoices/README.md`. */
-const rules = process.env['SOUK_CEN_RULES']
-
-test.runIf(rules)('100 random documents pass CEN’s rules', async () => {
-  const { app } = await startShop()
-  const directory = process.env['SOUK_CEN_OUT'] ?? temporaryDirectory()
-  const [xml, reports] = [join(directory, 'xml'), join(directory, 'reports')]
-  for (const folder of [xml, reports]) mkdirSync(folder, { recursive: true })
-  const documents = [reassignment, ...issueRandomDocuments(100, Number(process.env['SOUK_CEN_SEED'] ?? 1))]
-  for (const [index, invoice] of documents.entries()) {
-    const pdf = await renderPdf(app, { ...invoice, locale: index % 2 === 0 ? 'de-DE' : 'en' })
-    writeFileSync(join(directory, `${index}.pdf`), pdf)
-    writeFileSync(join(xml, `${index}.xml`), readAttachedXml(pdf)!)
+describe('the XML', () => {
+  const unshipped: Invoice = {
+    ...base,
+    sellerCountry: 'DE',
+    destinationCountry: 'DE',
+    seller,
+    buyer: company,
+    orderedAt: '2026-01-01T10:00:00.000Z',
+    issuedAt: '2026-01-02T10:00:00.000Z',
+    paidAt: '2026-01-02T10:00:00.000Z',
+    shippedAt: null,
+    amountDue: 0,
   }
-  const stylesheet = join(rules!, 'cii/xslt/EN16931-CII-validation.xslt')
-  execFileSync(
-    'java',
-    ['-jar', '/usr/share/java/Saxon-HE.jar', `-s:${xml}`, `-xsl:${stylesheet}`, `-o:${reports}`],
-    { stdio: 'pipe' },
-  )
-  const results = readdirSync(reports).map(
-    (name) => [name, readFileSync(join(reports, name), 'utf8')] as const,
-  )
-  expect(results.filter(([, text]) => text.includes('<svrl:fired-rule'))).toHaveLength(documents.length)
-  const failures = results.flatMap(([name, text]) =>
-    Array.from(
-      text.matchAll(/<svrl:failed-assert[^]*?<svrl:text>([^<]*)/g),
-      ([, rule]) => `${name}: ${rule}`,
-    ),
-  )
-  expect(failures).toEqual([])
+  async function toXml(changes: Partial<Invoice>): Promise<string> {
+    const invoice = { ...unshipped, ...changes }
+    let xml = ''
+    const pdf = { file: (bytes: Buffer) => (xml = String(bytes)), appendXML: () => undefined }
+    await attachEInvoice(pdf as never, toEInvoice(i18n, invoice, toSheet(i18n, invoice), 2)!, new Date(0))
+    expect(xml).not.toContain('/>')
+    return xml.replaceAll(/>\s+</g, '><').replaceAll(/\b(?:ram|udt):/g, '')
+  }
+
+  test('has the country of delivery, and no date of one that has not happened', async () => {
+    const invoice = await toXml({})
+    expect(invoice).toContain('<ShipToTradeParty><PostalTradeAddress><CountryID>DE<')
+    expect(invoice).toContain('<TypeCode>386<')
+    expect(invoice).not.toMatch(/ActualDelivery|BillingSpecifiedPeriod/)
+    expect(await toXml({ kind: 'credit-note' })).toMatch(
+      />381<.*<BillingSpecifiedPeriod>.*20260101.*20260102/s,
+    )
+    expect(await toXml({ requiresShipping: false })).toMatch(/>380<.*<OccurrenceDateTime><[^>]*>20260102/s)
+    expect(await toXml({ shippedAt: '2026-01-01T23:30:00.000Z' })).toMatch(
+      />380<.*<OccurrenceDateTime><[^>]*>20260102/s,
+    )
+  })
+
+  test('has the due date, and writes Kosovo as 1A', async () => {
+    const buyer = { ...company, country: 'XK', vatId: 'XK330012345' }
+    const xml = await toXml({
+      buyer,
+      destinationCountry: 'XK',
+      amountDue: 1,
+      dueAt: '2026-01-16T10:00:00.000Z',
+    })
+    expect(xml).toMatch(/<DueDateDateTime><[^>]*>20260116</)
+    expect(xml.match(/>(?:1A|XK)\d*</g)).toEqual(['>1A<', '>1A330012345<', '>1A<'])
+  })
+
+  test('of a French seller has the terms, the billing mode, and each SIREN', async () => {
+    const buyer = { ...company, country: 'FR', vatId: 'FR83404833048' }
+    const xml = await toXml({ sellerCountry: 'FR', seller: { ...seller, vatId: 'FR40303265045' }, buyer })
+    expect(xml).toMatch(
+      /<ID>B2<.*>380<.*points\.<\/Content><SubjectCode>PMD<.*>PMT<.*>AAB<.*<DueDateDateTime>/s,
+    )
+    for (const siren of ['303265045', '404833048'])
+      for (const scheme of ['0002', '0225']) expect(xml).toContain(`schemeID="${scheme}">${siren}<`)
+  })
 })
+
+test('an unpaid invoice is due at its order’s deadline, or else after the seller’s term', async () => {
+  const { app } = await stockedShop()
+  await configure(app, { seller: { ...seller, paymentTermDays: 30 } })
+  const [early, shipped] = [await buyLamps(app, { isPaid: false }), await buyLamps(app, { isPaid: false })]
+  await app.node.orders.issueInvoice(early.id, 'Souk')
+  await app.node.orders.change(shipped.id, { to: 'shipped' })
+  await buyLamps(app)
+  const { items } = await app.node.invoices.list({ oldest: true, limit: 3 })
+  const days = items.map(
+    ({ issuedAt, dueAt }) => dueAt && Math.round((Date.parse(dueAt) - Date.parse(issuedAt)) / dayMs),
+  )
+  expect(days).toEqual([7, 30, undefined])
+  expect(toSheet(i18n, items[0]!).facts.map(({ label }) => label)).toContain('Due date')
+})
+
+/** A checkout of github.com/fnfempe/France_RFE. See `node/shop/invoices/README.md`. */
+const rules = process.env['SOUK_E_INVOICE_RULES']
+
+/** Applies a Schematron stylesheet to each file of a directory, and returns all errors and warnings. */
+function validate(directory: string, stylesheet: string): string[] {
+  const reports = temporaryDirectory()
+  const paths = [`-s:${directory}`, `-xsl:${join(rules!, 'FNFE_RFE_INVOICE', stylesheet)}`, `-o:${reports}`]
+  execFileSync('java', ['-jar', '/usr/share/java/Saxon-HE.jar', ...paths], { stdio: 'pipe' })
+  const names = readdirSync(directory)
+  expect(names.length).toBeGreaterThan(0)
+  return names.flatMap((name) => {
+    const text = readFileSync(join(reports, name), 'utf8')
+    expect(text).toContain('<svrl:fired-rule')
+    const findings = text.matchAll(/<svrl:(?:failed-assert|successful-report)[^]*?<svrl:text>([^<]*)/g)
+    return Array.from(findings, ([, rule]) => `${name}: ${rule!.trim()}`)
+  })
+}
+
+test.runIf(rules)(
+  '100 random documents pass the rules of CEN, Factur-X and France',
+  { timeout: 600_000 },
+  async () => {
+    const { app } = await startShop()
+    const directory = process.env['SOUK_E_INVOICE_OUT'] ?? temporaryDirectory()
+    const [all, french] = [join(directory, 'all'), join(directory, 'french')]
+    for (const folder of [all, french]) mkdirSync(folder, { recursive: true })
+    const seed = Number(process.env['SOUK_E_INVOICE_SEED'] ?? 1)
+    for (const [index, invoice] of [reassignment, ...issueRandomDocuments(100, seed)].entries()) {
+      const pdf = await renderPdf(app, { ...invoice, locale: ['de-DE', 'en', 'fr'][index % 3]! })
+      writeFileSync(join(directory, `${index}.pdf`), pdf)
+      for (const folder of invoice.sellerCountry === 'FR' ? [all, french] : [all])
+        writeFileSync(join(folder, `${index}.xml`), readAttachedXml(pdf)!)
+    }
+    expect([
+      ...validate(all, 'CII/EN16931/2xslt/EN16931-CII-validation.xslt'),
+      ...validate(all, 'Factur-X/EN16931/2xslt/FACTUR-X_EN16931.xslt'),
+      ...validate(french, 'Factur-X/EN16931/2xslt/BR-FR-Flux2-Schematron-CII.xslt'),
+    ]).toEqual([])
+  },
+)

@@ -1,0 +1,33 @@
+/** What France asks of an invoice between companies. Sources: Code de commerce, L441-9 and L441-10; XP Z12-012. */
+
+import type { Invoice } from '../../../node/shop/invoices/invoice.ts'
+import type { I18n } from '../../core/ui/i18n/messages.ts'
+
+/** Returns whether a document has the French terms and fields. */
+export function isFrench({ formatVersion, sellerCountry, buyer }: Invoice): boolean {
+  return formatVersion !== undefined && sellerCountry === 'FR' && Boolean(buyer?.vatId || buyer?.company)
+}
+
+/** Returns the terms that a French document must state, by their subject in UNTDID 4451 (BR-FR-05). */
+export function listFrenchTerms(i18n: I18n, invoice: Invoice): { subject: string; text: string }[] {
+  if (!isFrench(invoice)) return []
+  return [
+    { subject: 'PMD', text: i18n.t('sheet.latePenalty') },
+    { subject: 'PMT', text: i18n.t('sheet.recoveryCosts') },
+    { subject: 'AAB', text: i18n.t('sheet.earlyDiscount') },
+  ]
+}
+
+/** Returns the billing mode (BR-FR-08): `B` for goods or `S` for services, and 2 for an invoice that is paid. */
+export function toBillingMode({ kind, requiresShipping, paidAt, amountDue }: Invoice): string {
+  const isPaid = kind === 'invoice' && paidAt !== null && amountDue === 0
+  return `${requiresShipping === false ? 'S' : 'B'}${isPaid ? 2 : 1}`
+}
+
+/** Returns a company's SIREN, which ends a French VAT ID and begins a SIRET, or undefined. */
+export function findSiren(vatId: string, taxId = ''): string | undefined {
+  const match =
+    /^FR\w{2}(\d{9})$/.exec(vatId) ??
+    /^(?:SIRE[NT]:?)?(\d{9})(?:\d{5})?$/i.exec(taxId.replaceAll(/[\s.]/g, ''))
+  return match?.[1]
+}

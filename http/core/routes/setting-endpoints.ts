@@ -90,7 +90,7 @@ export function settingEndpoints<Value, Shape extends z.ZodRawShape>(
     ...options,
     body: requestObject(`${name}Input`, { ...(fields as object), revision: revisionField.optional() }),
     response: requestObject(name, { ...fields, revision: revisionField }),
-    read: ({ node }) => node.settings.read(setting),
+    read: ({ node }: AppContext) => node.settings.read(setting),
     serialize: ({ value, revision }, shop) => ({ ...toJson(value, shop), revision }),
     write: async ({ shop, context, staff, body: { revision: inBody, ...json } }, ifMatch) => {
       const { settings } = shop.node

@@ -10,7 +10,7 @@ import { toDay } from '../../core/ui/i18n/days.ts'
 import type { I18n } from '../../core/ui/i18n/messages.ts'
 import { formatPrice } from '../../core/ui/i18n/price.ts'
 import { findSiren, isFrench, listFrenchTerms, toBillingMode } from './france.ts'
-import { getListAmount } from './schemas.ts'
+import { findDueAt, getListAmount } from './schemas.ts'
 import { getTaxIds, hasVatIdForm } from './seller.ts'
 import {
   formatAdjustmentLabel,
@@ -196,7 +196,7 @@ function toType(source: Source) {
 function toTerms(source: Source, sheet: Sheet) {
   const terms = listFrenchTerms(source.i18n, source).filter(({ text }) => prune(text) !== undefined)
   const mode = isFrench(source) ? toBillingMode(source) : undefined
-  const dueAt = mode?.endsWith('2') === true ? source.paidAt : source.dueAt
+  const dueAt = mode?.endsWith('2') === true ? source.paidAt : findDueAt(source)
   return {
     'cbc:ProfileID': mode,
     'cbc:DueDate': dueAt && toDay(dueAt, source.timeZone),

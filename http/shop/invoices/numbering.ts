@@ -2,12 +2,7 @@
 
 import { z } from '@hono/zod-openapi'
 import { html } from 'hono/html'
-import {
-  firstNumberMax,
-  normalizePrefix,
-  prefixLengthMax,
-  prefixSchema,
-} from '../../../node/shop/invoices/numbering.ts'
+import { firstNumberMax, prefixLengthMax, prefixSchema } from '../../../node/shop/invoices/numbering.ts'
 import { responseObject } from '../../core/routes/response-schemas.ts'
 import { singletonEndpoints } from '../../core/routes/setting-endpoints.ts'
 import { replaceSpec } from '../../core/routes/versions.ts'
@@ -16,6 +11,14 @@ import { pair, section } from '../../core/ui/forms/fields.ts'
 import { Invalid } from '../../core/ui/forms/input.ts'
 import type { InputTypes } from '../../core/ui/forms/inputs.ts'
 import { msg, t } from '../../core/ui/i18n/admin.ts'
+
+/** Returns a typed prefix in capitals, and without the hyphen that each number has after it. */
+function normalizePrefix(typed: string): string {
+  return typed
+    .trim()
+    .replace(/-$/, '')
+    .replace(/[a-z]/g, (letter) => letter.toUpperCase())
+}
 
 const prefixField = z.string().max(100).overwrite(normalizePrefix).pipe(prefixSchema)
 const seriesBody = z.strictObject({

@@ -20,7 +20,7 @@ import type { EventFormat } from '../../core/events.ts'
 import { moneyResponse, encode } from '../../core/routes/money.ts'
 import { pageQuery } from '../../core/routes/request-schemas.ts'
 import { createListSchema, timeField, responseObject } from '../../core/routes/response-schemas.ts'
-import { resolvePeriod } from '../../core/ui/i18n/days.ts'
+import { resolvePeriod, toDay, toStartOfDay } from '../../core/ui/i18n/days.ts'
 import { orderFilterQuery, reportQuery } from '../orders/schemas.ts'
 import { totalsFields } from '../quotes/schemas.ts'
 import { sellerResponse } from './seller.ts'
@@ -69,7 +69,10 @@ export const invoiceResponse = responseObject('Invoice', {
   orderedAt: timeField,
   shippedAt: timeField.nullable().describe('Null if the order had not shipped at `issuedAt`'),
   paidAt: timeField.nullable().describe('Null if the order was not fully paid at `issuedAt`'),
-  dueAt: timeField.optional().describe('For an invoice that was not fully paid: by when it must be'),
+  dueDate: z
+    .string()
+    .optional()
+    .describe('For an invoice that was not fully paid: its printed due date, as `YYYY-MM-DD`'),
   payment: z
     .object({
       method: z.string(),
@@ -143,10 +146,17 @@ export function sumLines({ lines }: Invoice): { subtotal: number; discount: numb
   return { subtotal, discount: subtotal - sum(lines.map(({ amount }) => amount)) }
 }
 
+/** Returns the start of the day on which an invoice is due, if it has one. */
+export function findDueAt({ due, timeZone }: Invoice): string | undefined {
+  return due && toStartOfDay(toDay(due.from, timeZone), timeZone, due.days)
+}
+
 /** Serializes a document with whatever buyer it has. */
 export function serializeInvoice(invoice: Invoice, currency: Currency) {
   const tax = sum(invoice.taxes.map((line) => line.tax))
-  return encode(invoiceResponse, { ...invoice, ...sumLines(invoice), tax }, currency)
+  const dueAt = findDueAt(invoice)
+  const due = dueAt === undefined ? {} : { dueDate: toDay(dueAt, invoice.timeZone) }
+  return encode(invoiceResponse, { ...invoice, ...sumLines(invoice), ...due, tax }, currency)
 }
 
 /** Returns the last day on which a document keeps its erased buyer, or null if the buyer was not erased. */

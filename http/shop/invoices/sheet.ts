@@ -7,7 +7,7 @@ import { addressLines } from '../addresses/address.ts'
 import { countryName } from '../addresses/countries.ts'
 import { createEpcMatrix } from '../payments/epc-qr.ts'
 import { listFrenchTerms } from './france.ts'
-import { getListAmount, sumLines } from './schemas.ts'
+import { findDueAt, getListAmount, sumLines } from './schemas.ts'
 import { getTaxIds, listSellerAddress } from './seller.ts'
 
 /** A labeled value. `detail` is a second line below the label. */
@@ -75,7 +75,8 @@ function listParties({ i18n, buyer, sellerCountry }: Source): Party[] {
 }
 
 function listFacts(source: Source): SheetRow[] {
-  const { i18n, kind, number, issuedAt, dueAt, orderNumber, orderedAt, shippedAt } = source
+  const { i18n, kind, number, issuedAt, orderNumber, orderedAt, shippedAt } = source
+  const dueAt = findDueAt(source)
   const name = kind === 'invoice' ? 'invoice' : 'credit'
   return compact([
     { label: i18n.t(`sheet.${name}Number`), value: number },

@@ -179,7 +179,7 @@ type Test = (item: unknown) => boolean
 function clearSeller(seller: Seller | null, isSample: Test): Seller | null {
   if (seller === null) return null
   const clear = (text: string): string => (isSample(text) ? '' : text)
-  if (Object.values(seller).every((text = '') => clear(text) === '')) return null
+  if (Object.values(seller).every((value = '') => clear(String(value)) === '')) return null
   return { ...seller, address: clear(seller.address), taxId: clear(seller.taxId), note: clear(seller.note) }
 }
 

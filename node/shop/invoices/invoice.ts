@@ -38,8 +38,8 @@ export const invoiceSchema = z.object({
   /** When the order was fully paid. Like `shippedAt` and `amountDue`, it is as of `issuedAt`. */
   paidAt: text().nullable(),
   amountDue: z.int(),
-  /** For an invoice with an amount due: by when it must be paid. */
-  dueAt: text().optional(),
+  /** For an invoice with an amount due: it must be paid this many calendar days after an instant. */
+  due: z.object({ from: text(), days: z.int() }).optional(),
   /** For an invoice of an order with a payment method: that method, and the merchant's instructions if money is due. */
   payment: z
     .object({ method: text(), instructions: text(), account: bankAccountSchema.optional() })

@@ -182,12 +182,15 @@ export class InvoiceTable {
   findSeries(prefix: string): { series: string; first: number; last: number } {
     const timeline = this.#rows.timelines.current()?.id.slice(0, seriesDigits).toUpperCase()
     const series = timeline === undefined ? prefix : `${prefix}-${timeline}`
-    const read = (bound: string): number =>
-      this.#connection.numbers(
-        `SELECT ifnull(${bound}(sequence), 0) FROM invoices WHERE series = ?`,
-        series,
-      )[0]!
-    return { series, first: read('min'), last: read('max') }
+    const [first = 0] = this.#connection.numbers(
+      'SELECT ifnull(min(sequence), 0) FROM invoices WHERE series = ?',
+      series,
+    )
+    const [last = 0] = this.#connection.numbers(
+      'SELECT ifnull(max(sequence), 0) FROM invoices WHERE series = ?',
+      series,
+    )
+    return { series, first, last }
   }
 
   /** A series that has begun goes on, whatever its first number is set to. */

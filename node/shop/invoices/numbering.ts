@@ -43,11 +43,3 @@ export type NumberingState = z.infer<typeof numberingStateSchema>
 export function formatNumber(series: string, sequence: number): string {
   return `${series}-${String(sequence).padStart(sequenceDigits, '0')}`
 }
-
-/** Returns a typed prefix in capitals, and without the hyphen that each number has after it. */
-export function normalizePrefix(typed: string): string {
-  return typed
-    .trim()
-    .replace(/-$/, '')
-    .replace(/[a-z]/g, (letter) => letter.toUpperCase())
-}

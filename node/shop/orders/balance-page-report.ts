@@ -1,6 +1,6 @@
 import type { Report } from '../../core/state/reports/report.ts'
+import { scanBalances } from './balance-scan.ts'
 import type { BalancePage, BalancePageQuery } from './balances.ts'
-import { scanBalances } from './order-balances.ts'
 
 /** A page ends with the batch that reaches this length. */
 const pageLengthMin = 2_000

@@ -1,6 +1,6 @@
 import type { Reader, Report, Steps } from '../../core/state/reports/report.ts'
+import { scanBalances } from './balance-scan.ts'
 import type { BalancePeriod, Balances } from './balances.ts'
-import { scanBalances } from './order-balances.ts'
 
 const ordersPerStep = 4_000
 const namedOrdersMax = 10
@@ -8,9 +8,13 @@ const namedOrdersMax = 10
 const createdAt = `json_extract(json, '$.createdAt')`
 const stepEndSql = `SELECT ${createdAt} AS at FROM orders INDEXED BY orders_by_created
   WHERE ${createdAt} > ? AND ${createdAt} < ? ORDER BY ${createdAt} LIMIT 1 OFFSET ${ordersPerStep}`
+/** Most orders have an invoice as their latest document, which spares reading their JSON. */
 const uninvoicedSql = `SELECT id, json ->> 'number' AS number, json ->> 'total' AS total FROM orders INDEXED BY orders_by_created
-  WHERE ${createdAt} >= ? AND ${createdAt} < ? AND status IN ('paid', 'shipped') AND json ->> 'total' > 0
-    AND (SELECT count(*) FROM invoices WHERE "order" = orders.id) <= ifnull(json ->> 'voidedDocuments', 0)
+  WHERE ${createdAt} >= ? AND ${createdAt} < ? AND CASE
+    WHEN (SELECT kind = 'invoice' AND total > 0 FROM invoices WHERE "order" = orders.id ORDER BY id DESC LIMIT 1) THEN 0
+    ELSE status IN ('paid', 'shipped') AND json ->> 'total' > 0
+      AND (SELECT count(*) FROM invoices WHERE "order" = orders.id) <= ifnull(json ->> 'voidedDocuments', 0)
+  END
   ORDER BY ${createdAt}`
 
 function* findUninvoiced(reader: Reader, { from, to }: BalancePeriod): Steps<Balances['uninvoiced']> {

@@ -1,7 +1,5 @@
 /** Turns an order and its credits into an invoice and credit notes. */
 
-import { formatInstant, parseInstant } from '../../core/log/outcome.ts'
-import { dayMs } from '../../util/durations.ts'
 import { omitUndefined } from '../../util/id-schemas.ts'
 import { tryParseJson } from '../../util/json.ts'
 import type { Invoice, InvoiceDraft } from '../invoices/invoice.ts'
@@ -66,12 +64,11 @@ function toPayment({ settings }: OrderRows, order: OrderRecord): Pick<InvoiceDra
 }
 
 /** Returns when an unpaid invoice is due: at its order's payment deadline, or else after the seller's term. */
-function toDueDate(order: OrderRecord, seller: Seller, issuedAt: string): Pick<InvoiceDraft, 'dueAt'> {
+function toDueDate(order: OrderRecord, seller: Seller, issuedAt: string): Pick<InvoiceDraft, 'due'> {
   if (!isUnpaid(order)) return {}
   const deadline = order.paymentMethod === 'on-delivery' ? null : getDeadline(order)
-  if (deadline !== null) return { dueAt: deadline > issuedAt ? deadline : issuedAt }
-  const { paymentTermDays = paymentTermDaysDefault } = seller
-  return { dueAt: formatInstant(parseInstant(issuedAt) + paymentTermDays * dayMs) }
+  if (deadline !== null) return { due: { from: deadline > issuedAt ? deadline : issuedAt, days: 0 } }
+  return { due: { from: issuedAt, days: seller.paymentTermDays ?? paymentTermDaysDefault } }
 }
 
 /** Returns where an order went and how it was taxed. A credit note is booked like its invoice. */

@@ -38,7 +38,7 @@ export function reissueInvoice(
   const { seller, timeZone } = pricing.settings().value
   const issuedAt = formatInstant(atMs)
   const [invoice, ...creditNotes] = listDocuments(tables, order).map((number) => invoices.get(number)!)
-  const { number, payment: _payment, dueAt: _dueAt, replaces: _replaces, ...content } = invoice!
+  const { number, payment: _payment, due: _due, replaces: _replaces, ...content } = invoice!
   invoices.issue({
     ...content,
     ...computeReversal(invoice!, creditNotes),

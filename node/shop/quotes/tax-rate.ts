@@ -1,5 +1,4 @@
 import { z } from 'zod'
-import { parseInstant } from '../../core/log/outcome.ts'
 import { text } from '../../util/id-schemas.ts'
 import { percentSchema } from '../../util/money.ts'
 import { taxClassSchema } from '../catalog/variant.ts'
@@ -81,7 +80,7 @@ export function startDueRates(rates: TaxRate[], now: string): TaxRate[] {
   const due = rates.filter((rate) => isDue(rate, now))
   if (due.length === 0) return rates
   const started = due
-    .sort((one, other) => parseInstant(one.startsAt!) - parseInstant(other.startsAt!))
+    .sort((one, other) => Number(one.startsAt! > other.startsAt!) - Number(one.startsAt! < other.startsAt!))
     .map(({ firstDay: _firstDay, startsAt: _startsAt, ...rate }) => rate)
   const all = [...rates.filter((rate) => !isDue(rate, now)), ...started]
   return [...new Map(all.map((rate) => [toTaxRateKey(rate), rate])).values()]

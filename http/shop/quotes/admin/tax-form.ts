@@ -138,21 +138,8 @@ export function taxRateInput(
 ) {
   const { definition } = input.group(
     rateInputs(input, shop, country, stored),
-    ({
-      rate,
-      name,
-      further: more,
-      taxClass,
-      firstDay,
-      region,
-      postalPrefix,
-      city,
-      shipping,
-      reason,
-      note,
-      deductsHomeTax,
-    }) =>
-      html`${section(describeCountries([country], null), [pair(rate, name), more, taxClass, firstDay])}
+    ({ region, postalPrefix, city, shipping, reason, note, deductsHomeTax, ...tax }) =>
+      html`${section(describeCountries([country], null), [pair(tax.rate, tax.name), tax.further, tax.taxClass, tax.firstDay])}
       ${section(t('No tax'), [reason, note, deductsHomeTax], t('For a standard rate of 0%, which exempts every class that has no rate for this very place.'))}
       ${(region || postalPrefix) && section(t('Place'), pair(region, postalPrefix, city), t('Only the most specific rate applies. Rates are not added, so enter all taxes of a place in one rate.'))}
       ${section(t('Shipping'), shipping, t('Only a rate of the standard class decides this.'))}`,

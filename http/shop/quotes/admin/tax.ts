@@ -62,7 +62,7 @@ function rateHtml({ i18n }: AppContext, { rate, parts = [], exemption }: TaxRate
 function listScheduled({ taxRates }: CheckoutSettings, country: string): TaxRate[] {
   return taxRates
     .filter((rate) => rate.country === country && !isCurrent(rate))
-    .sort((one, other) => one.firstDay!.localeCompare(other.firstDay!))
+    .sort((one, other) => Date.parse(one.firstDay!) - Date.parse(other.firstDay!))
 }
 
 function countryRow(shop: AppContext, settings: CheckoutSettings, country: string): Html[] {

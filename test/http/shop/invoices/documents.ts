@@ -180,9 +180,20 @@ export function issueRandomDocuments(count: number, seed: number): Invoice[] {
   return documents
 }
 
+/** Returns the invoice of a random order, from `seller` to `company` within Germany. */
+export function issueInvoice(): Invoice {
+  return {
+    ...issueRandomDocuments(1, 1)[0]!,
+    sellerCountry: 'DE',
+    destinationCountry: 'DE',
+    seller,
+    buyer: company,
+  }
+}
+
 /** Returns what the PDF thread needs for an invoice. */
 export function toPdfRequest(changes: Partial<Invoice> = {}): PdfRequest {
-  const [invoice, i18n] = [{ ...issueRandomDocuments(1, 1)[0]!, ...changes }, new I18n('en', () => 2)]
+  const [invoice, i18n] = [{ ...issueInvoice(), ...changes }, new I18n('en', () => 2)]
   const sheet = toSheet(i18n, invoice)
   const content = {
     sheet,

@@ -8,14 +8,20 @@ import { attachEInvoice } from '../../../../http/shop/invoices/pdf/factur-x.ts'
 import { toSheet } from '../../../../http/shop/invoices/sheet.ts'
 import type { Invoice } from '../../../../node/shop/invoices/invoice.ts'
 import { sum } from '../../../../node/shop/quotes/rounding.ts'
-import { dayMs } from '../../../../node/util/durations.ts'
 import { buyLamps, configure } from '../../../fixtures/invoices.ts'
-import { startShop, stockedShop } from '../../../fixtures/shop.ts'
+import { asAdmin, fetchFrom, startShop, stockedShop } from '../../../fixtures/shop.ts'
 import { temporaryDirectory } from '../../../fixtures/stores.ts'
-import { company, issueRandomDocuments, readAttachedXml, renderPdf, seller } from './documents.ts'
+import {
+  company,
+  issueInvoice,
+  issueRandomDocuments,
+  readAttachedXml,
+  renderPdf,
+  seller,
+} from './documents.ts'
 
 const i18n = new I18n('en', () => 2)
-const base: Invoice = { ...issueRandomDocuments(1, 1)[0]!, sellerCountry: 'DE', seller, buyer: company }
+const base = issueInvoice()
 const toCents = (amount: string): number => Math.round(Number(amount) * 100)
 
 /** Says afterward that a refund of 10.70, which was spread over both rates, was for a book. */
@@ -72,10 +78,6 @@ test('a buyer with a VAT ID gets Factur-X, in which no name is markup', { tags: 
 describe('the XML', () => {
   const unshipped: Invoice = {
     ...base,
-    sellerCountry: 'DE',
-    destinationCountry: 'DE',
-    seller,
-    buyer: company,
     orderedAt: '2026-01-01T10:00:00.000Z',
     issuedAt: '2026-01-02T10:00:00.000Z',
     paidAt: '2026-01-02T10:00:00.000Z',
@@ -111,7 +113,7 @@ describe('the XML', () => {
       buyer,
       destinationCountry: 'XK',
       amountDue: 1,
-      dueAt: '2026-01-16T10:00:00.000Z',
+      due: { from: unshipped.issuedAt, days: 14 },
     })
     expect(xml).toMatch(/<DueDateDateTime><[^>]*>20260116</)
     expect(xml.match(/>(?:1A|XK)\d*</g)).toEqual(['>1A<', '>1A330012345<', '>1A<'])
@@ -136,10 +138,11 @@ test('an unpaid invoice is due at its order’s deadline, or else after the sell
   await app.node.orders.change(shipped.id, { to: 'shipped' })
   await buyLamps(app)
   const { items } = await app.node.invoices.list({ oldest: true, limit: 3 })
-  const days = items.map(
-    ({ issuedAt, dueAt }) => dueAt && Math.round((Date.parse(dueAt) - Date.parse(issuedAt)) / dayMs),
-  )
-  expect(days).toEqual([7, 30, undefined])
+  const { payBy } = (await app.node.orders.get(early.id)).order
+  const dues = [{ from: payBy, days: 0 }, { from: items[1]!.issuedAt, days: 30 }, undefined]
+  expect(items.map(({ due }) => due)).toEqual(dues)
+  const { json } = await fetchFrom(app, '/api/admin/invoices/INV-000001', { headers: asAdmin })
+  expect(json['dueDate']).toBe(new Date(payBy!).toLocaleDateString('sv', { timeZone: 'Europe/Berlin' }))
   expect(toSheet(i18n, items[0]!).facts.map(({ label }) => label)).toContain('Due date')
 })
 

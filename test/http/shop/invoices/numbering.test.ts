@@ -13,10 +13,10 @@ test('the form and the API set the numbers, and refuse unsafe prefixes and gaps 
   const fill = async (fields: object) =>
     await clerk.post(page, { ...readFields(await clerk.get(page)), ...fields })
   const put = async (invoices: object) =>
-    await call('PUT', 'invoice-numbers', { ...(await call('GET', 'invoice-numbers')).json, invoices })
+    await call('PUT', 'invoice-numbers', { invoices, creditNotes: { prefix: 'CN' }, next: {} })
   for (const prefix of ['', 'RE/1', '..', '-RE', 'R E', 'ß', 'A'.repeat(16)]) {
-    expect(listErrors(await fill({ invoicesPrefix: prefix })), prefix).toEqual(['invoicesPrefix'])
-    expect((await put({ prefix })).status, prefix).toBe(400)
+    const results = [listErrors(await fill({ invoicesPrefix: prefix })), (await put({ prefix })).status]
+    expect([prefix, ...results]).toEqual([prefix, ['invoicesPrefix'], 400])
   }
   expect((await put({ prefix: 'r-' })).json['next']).toEqual({
     invoices: 'R-000001',

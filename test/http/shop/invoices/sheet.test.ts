@@ -4,9 +4,9 @@ import { formatInvoiceTotal } from '../../../../http/shop/invoices/document.ts'
 import { toSheet } from '../../../../http/shop/invoices/sheet.ts'
 import type { Invoice } from '../../../../node/shop/invoices/invoice.ts'
 import { buyer } from '../../../fixtures/invoices.ts'
-import { company, issueRandomDocuments, transfer } from './documents.ts'
+import { company, issueInvoice, transfer } from './documents.ts'
 
-const { exemption: _exemption, ...base } = issueRandomDocuments(1, 1)[0]!
+const { exemption: _exemption, ...base } = issueInvoice()
 const read = (changes: Partial<Invoice>) => toSheet(new I18n('en', () => 2), { ...base, ...changes })
 
 test('a document names the seller’s IDs, the company, its VAT ID and the recipient', () => {

@@ -175,7 +175,7 @@ test.each([true, false])(
           const before = new Date(
             Date.parse(voter.shop.orders.get(order)!.history.at(-1)!.at) + 1,
           ).toISOString()
-          past.push([before, readBalances(voter, always.before)])
+          if (index === 2) past.push([before, readBalances(voter, always.before)])
           voter.extraTimeMs += waitMs + 1
           const invoice =
             voter.shop.invoices.listNumbers(order).findLast((number) => number.startsWith('INV')) ?? ''

@@ -1,6 +1,7 @@
 import { z } from '@hono/zod-openapi'
 import { initialCheckoutSettings as initial } from '../../../node/shop/quotes/checkout-settings.ts'
 import { exemptionSchema } from '../../../node/shop/quotes/exemption.ts'
+import { paymentTermDaysDefault } from '../../../node/shop/quotes/seller.ts'
 import { placesMax, shippingRatesMax } from '../../../node/shop/quotes/shipping.ts'
 import { taxPartsMax, taxRateSchema, taxRatesMax } from '../../../node/shop/quotes/tax-rate.ts'
 import type { EventFormat } from '../../core/events.ts'
@@ -89,6 +90,11 @@ const taxRateBody = z.strictObject({
     .describe(
       'Shipping is taxed at this rate, not at all, or like the goods. Only the standard class decides',
     ),
+  firstDay: trimmed
+    .optional()
+    .describe(
+      'Schedules the rate. On this day (`YYYY-MM-DD`) in the shop’s time zone, it replaces the rate of its place and class, and loses this field',
+    ),
 })
 
 const sellerBody = z.strictObject({
@@ -102,6 +108,12 @@ const sellerBody = z.strictObject({
   email: emailField.optional(),
   phone: trimmed.min(1).optional(),
   note: trimmed.default('').describe('For the foot of each invoice, such as a register entry'),
+  paymentTermDays: z
+    .int()
+    .optional()
+    .describe(
+      `The days until an unpaid invoice is due, if its order has no payment deadline. By default ${paymentTermDaysDefault}`,
+    ),
 })
 
 const settingsBody = z.strictObject({
@@ -212,7 +224,10 @@ export const checkoutSettingsRoutes = singletonEndpoints('/api/admin/checkout-se
   read: ({ node }) => node.quotes.settings(),
   write: async ({ shop, body }, ifMatch) => {
     const value = prepareSettings({ ...body, postalRates: shop.node.quotes.settings().value.postalRates })
-    return { value, revision: await shop.node.quotes.configure(value, ifMatch ?? undefined) }
+    const revision = await shop.node.quotes.configure(value, ifMatch ?? undefined)
+    // The stored settings differ if a tax rate was due.
+    const stored = shop.node.quotes.settings()
+    return stored.revision === revision ? stored : { value, revision }
   },
   serialize: ({ value }, { node }) => encode(checkoutSettingsResponse, value, node.catalog.currency()),
 })

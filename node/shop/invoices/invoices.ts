@@ -4,6 +4,7 @@ import type { Core } from '../../core/wiring.ts'
 import { SoukError } from '../../util/errors.ts'
 import { orderIdSchema, text } from '../../util/id-schemas.ts'
 import type { OrderId } from '../../util/ids.ts'
+import { setNumbering } from './commands.ts'
 import {
   invoiceHeadSchema,
   invoiceNumberLengthMax,
@@ -18,7 +19,8 @@ import {
 } from './invoice.ts'
 import type { InvoiceRows } from './invoices-table.ts'
 import { monthReport } from './month-report.ts'
-import { monthPattern, monthSummarySchema, type MonthSummary } from './month.ts'
+import { monthPattern, monthSummarySchema, yearPattern, type MonthSummary } from './month.ts'
+import { numberingStateSchema, type Numbering, type NumberingState } from './numbering.ts'
 
 const getQuery = query('invoice', {
   level: 1,
@@ -40,9 +42,14 @@ const logoQuery = query('invoice-logo', {
   request: z.object({ hash: text().max(64) }),
   response: logoSchema.nullable(),
 })
+const numberingQuery = query('invoice-numbering', {
+  level: 1,
+  request: z.object({}),
+  response: numberingStateSchema,
+})
 const monthQuery = query('invoice-month', {
   level: 1,
-  request: z.object({ month: text().regex(monthPattern) }),
+  request: z.object({ month: text().regex(monthPattern).or(text().regex(yearPattern)) }),
   response: monthSummarySchema,
 })
 
@@ -57,12 +64,26 @@ export class InvoiceService {
     log.handleQuery(logoQuery, ({ hash }) => shop.invoices.getLogo(hash))
     log.handleQuery(pageQuery, (request) => shop.invoices.page(request.query))
     log.handleQuery(headsQuery, ({ order }) => shop.invoices.listHeads(order))
+    log.handleQuery(numberingQuery, () => shop.invoices.numberingState())
     log.handleQuery(monthQuery, (request) => reports.run(monthReport, request))
   }
 
   /** Returns the document with this number, or null. @throws `no-primary` */
   async get(number: string): Promise<Invoice | null> {
     return await this.#context.log.query(getQuery, { number })
+  }
+
+  /** Returns how documents are numbered, and the next numbers. @throws `no-primary` */
+  async getNumbering(): Promise<NumberingState> {
+    return await this.#context.log.query(numberingQuery, {})
+  }
+
+  /**
+   * Replaces the numbering of future documents. `revision` is a precondition.
+   * @throws `conflict` with `errors` by field, `precondition-failed`, `no-primary`, `outcome-unknown`
+   */
+  async setNumbering(numbering: Numbering, revision?: number): Promise<NumberingState> {
+    return await this.#context.log.submit(setNumbering, { numbering, revision })
   }
 
   /** Returns the logo that a document names. @throws `not-found`, `no-primary` */
@@ -77,7 +98,7 @@ export class InvoiceService {
     return await this.#context.log.query(pageQuery, { query: wanted })
   }
 
-  /** Returns the sums of the documents whose printed date is in a month (`YYYY-MM`). @throws `no-primary`, `overloaded` */
+  /** Returns the sums of the documents whose printed date is in a month (`YYYY-MM`) or a year (`YYYY`). @throws `no-primary`, `overloaded` */
   async summarizeMonth(month: string): Promise<MonthSummary> {
     return await this.#context.log.query(monthQuery, { month }, { isReport: true })
   }

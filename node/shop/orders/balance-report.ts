@@ -1,4 +1,5 @@
 import type { Reader, Report, Steps } from '../../core/state/reports/report.ts'
+import { scanBalances } from './balance-scan.ts'
 import type { BalancePeriod, Balances } from './balances.ts'
 
 const ordersPerStep = 4_000
@@ -7,9 +8,13 @@ const namedOrdersMax = 10
 const createdAt = `json_extract(json, '$.createdAt')`
 const stepEndSql = `SELECT ${createdAt} AS at FROM orders INDEXED BY orders_by_created
   WHERE ${createdAt} > ? AND ${createdAt} < ? ORDER BY ${createdAt} LIMIT 1 OFFSET ${ordersPerStep}`
+/** Most orders have an invoice as their latest document, which spares reading their JSON. */
 const uninvoicedSql = `SELECT id, json ->> 'number' AS number, json ->> 'total' AS total FROM orders INDEXED BY orders_by_created
-  WHERE ${createdAt} >= ? AND ${createdAt} < ? AND status IN ('paid', 'shipped') AND json ->> 'total' > 0
-    AND (SELECT count(*) FROM invoices WHERE "order" = orders.id) <= ifnull(json ->> 'voidedDocuments', 0)
+  WHERE ${createdAt} >= ? AND ${createdAt} < ? AND CASE
+    WHEN (SELECT kind = 'invoice' AND total > 0 FROM invoices WHERE "order" = orders.id ORDER BY id DESC LIMIT 1) THEN 0
+    ELSE status IN ('paid', 'shipped') AND json ->> 'total' > 0
+      AND (SELECT count(*) FROM invoices WHERE "order" = orders.id) <= ifnull(json ->> 'voidedDocuments', 0)
+  END
   ORDER BY ${createdAt}`
 
 function* findUninvoiced(reader: Reader, { from, to }: BalancePeriod): Steps<Balances['uninvoiced']> {
@@ -28,20 +33,22 @@ function* findUninvoiced(reader: Reader, { from, to }: BalancePeriod): Steps<Bal
   return found
 }
 
-/** Sums what is owed from the running sums in `order_hours`, and finds the orders of a period that lack an invoice. */
+/** Sums what was owed at an instant, and finds the orders of a period that lack an invoice. */
 export const balanceReport: Report<BalancePeriod, Balances> = {
   url: import.meta.url,
   *read(reader, period) {
     const uninvoiced = yield* findUninvoiced(reader, period)
-    // Unlike sum(), total() can't overflow, whatever orders an earlier release has accepted.
-    const sumOf = (name: string) =>
-      reader.one<Balances['unpaid']>(
-        `SELECT ifnull(sum(${name}), 0) AS orders, total(${name}_amount) AS amount FROM order_hours`,
-      )!
+    const none = () => ({ orders: 0, amount: 0 })
+    const sums = { unpaid: none(), shippedUnpaid: none(), cancelledUnpaid: none(), refundsDue: none() }
+    for (const batch of scanBalances(reader, period.before)) {
+      for (const { kind, balance } of batch) {
+        sums[kind].orders += 1
+        sums[kind].amount += Math.abs(balance)
+      }
+      yield
+    }
     return {
-      unpaid: sumOf('unpaid'),
-      shippedUnpaid: sumOf('shipped_unpaid'),
-      refundsDue: sumOf('refund_due'),
+      ...sums,
       uninvoiced,
       held: reader.numbers('SELECT count(*) FROM held_invoices')[0]!,
       withheld: reader.numbers('SELECT ifnull(sum(withheld), 0) FROM order_hours')[0]!,

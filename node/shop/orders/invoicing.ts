@@ -5,9 +5,9 @@ import { tryParseJson } from '../../util/json.ts'
 import type { Invoice, InvoiceDraft } from '../invoices/invoice.ts'
 import { computeCredit, computeRemainder, requestAll, type Credit } from '../quotes/credits.ts'
 import { sum } from '../quotes/rounding.ts'
-import type { Seller } from '../quotes/seller.ts'
+import { paymentTermDaysDefault, type Seller } from '../quotes/seller.ts'
 import { isDelivered } from './fulfillment.ts'
-import { getAmountDue, getLedger, getQuote, isUnpaid, listCredits } from './ledger.ts'
+import { getAmountDue, getDeadline, getLedger, getQuote, isUnpaid, listCredits } from './ledger.ts'
 import type { OrderRecord } from './order.ts'
 import type { OrderRows } from './orders-table.ts'
 import { getInstructions, paymentSetting } from './payment-methods.ts'
@@ -62,6 +62,14 @@ function toPayment({ settings }: OrderRows, order: OrderRecord): Pick<InvoiceDra
   return {
     payment: { method, ...(isUnpaid(order) ? getInstructions(current, method) : { instructions: '' }) },
   }
+}
+
+/** Returns when an unpaid invoice is due: at its order's payment deadline, or else after the seller's term. */
+function toDueDate(order: OrderRecord, seller: Seller, issuedAt: string): Pick<InvoiceDraft, 'due'> {
+  if (!isUnpaid(order)) return {}
+  const deadline = order.paymentMethod === 'on-delivery' ? null : getDeadline(order)
+  if (deadline !== null) return { due: { from: deadline > issuedAt ? deadline : issuedAt, days: 0 } }
+  return { due: { from: issuedAt, days: seller.paymentTermDays ?? paymentTermDaysDefault } }
 }
 
 /** Returns where an order went and how it was taxed. A credit note is booked like its invoice. */
@@ -146,7 +154,7 @@ export function issueDocuments(
       paidAt: cap(findPaidAt(order)),
       ...omitUndefined({ requiresShipping: order.requiresShipping }),
       amountDue: getAmountDue(order),
-      ...(corrects === null ? toPayment(tables, order) : {}),
+      ...(corrects === null ? { ...toPayment(tables, order), ...toDueDate(order, issuer, issuedAt) } : {}),
       issuedAt,
       timeZone: settings.timeZone,
       locale,

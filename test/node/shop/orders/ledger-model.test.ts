@@ -87,9 +87,12 @@ test('an event of money and one of goods give the same balances in either sequen
   for (let run = seed; run < seed + cases(400, 12); run += 1) {
     const [one, other] = [false, true].map((isSwapped) => {
       const story = new Story(run)
+      // An exchange needs a shipment, which few short stories would have by chance.
+      const isExchange = run % 3 === 0
+      if (isExchange) for (const name of ['ship', 'ship', 'ship'] as const) story.apply(story.draw([name]))
       for (let step = run % 16; step > 0; step -= 1)
         story.apply(story.draw([...moneyEvents, ...goodsEvents, ...goodsEvents, ...otherEvents]))
-      const events = [story.draw(moneyEvents), story.draw(goodsEvents)]
+      const events = [story.draw(moneyEvents), story.draw(isExchange ? ['exchange'] : goodsEvents)]
       const isApplied = (isSwapped ? events.toReversed() : events).every((event) => story.apply(event))
       return (
         isApplied &&
@@ -102,5 +105,5 @@ test('an event of money and one of goods give the same balances in either sequen
     expect(one, `seed ${run}`).toEqual(other)
     compared += 1
   }
-  expect(compared).toBeGreaterThan(cases(100, 0))
+  expect(compared).toBeGreaterThan(cases(40, 0))
 })

@@ -176,7 +176,10 @@ describe('one node', () => {
     await withCluster({ nodes: 3, entry }, async (cluster) => {
       expect(states(await cluster.command('kill', 'n2'))).toEqual(['ready', 'dead', 'ready'])
       expect(states(await cluster.command('kill', 'n2'))).toEqual(['ready', 'dead', 'ready'])
+      expect((await cluster.run('status')).code).toBe(1)
+      expect(states(await cluster.status())).toEqual(['ready', 'dead', 'ready'])
       const started = await cluster.command('start', 'n2')
+      expect((await cluster.run('status')).code).toBe(0)
       expect(states(started)).toEqual(['ready', 'ready', 'ready'])
       expect(await cluster.command('start', 'n2')).toEqual(started)
       const paused = await cluster.command('pause', 'n1')

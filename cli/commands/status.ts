@@ -65,10 +65,10 @@ function formatUpgrade({ upgrade }: Partial<ClusterView>): string {
 
 /**
  * Leaves out what no restart affects. A skipped entry, for example, must not hold up the upgrade that fixes
- * its cause.
+ * its cause. Settings differ until a rolling restart has ended.
  */
 function listOngoing({ condition }: ClusterView): ClusterView['condition']['troubles'] {
-  const past = ['skipped-entry', 'backup-repaired', 'backup-abandoned', 'alias']
+  const past = ['skipped-entry', 'backup-repaired', 'backup-abandoned', 'alias', 'settings-differ']
   return condition.troubles.filter(({ kind }) => !past.includes(kind))
 }
 

@@ -53,6 +53,11 @@ export function environmentName(flag: string): string {
   return `SOUK_${flag.toUpperCase().replaceAll('-', '_')}`
 }
 
+/** Returns a flag's key in `FlagValues`: `cart-acks` → `cartAcks`. */
+export function toCamelCase(flag: string): string {
+  return flag.replace(/-(\w)/g, (_, letter: string) => letter.toUpperCase())
+}
+
 /** `SOUK_*` variables that are not flags: used by examples and tests, or set by Kubernetes for a `souk…` service. */
 const foreignVariable =
   /^SOUK_(KEY_FILE|TEST_\w+|ENTRY|KILLS|CHROMIUM|(\w+_)?(SERVICE_(HOST|PORT)|PORT_\d+_)\w*)$/
@@ -87,7 +92,7 @@ export function parseCommandLine<Table extends FlagTable>(
       flag.value === undefined
         ? parseBoolean(name, values[name], fromEnvironment)
         : readValue(name, flag, values[name] ?? fromEnvironment)
-    return [name.replace(/-(\w)/g, (_, letter: string) => letter.toUpperCase()), value]
+    return [toCamelCase(name), value]
   })
   return { flags: Object.fromEntries(read) as FlagValues<Table>, operands: positionals }
 }

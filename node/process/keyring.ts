@@ -28,6 +28,8 @@ const labels = [
   'certificate',
   'join',
   'fencing',
+  'settings',
+  'configure',
 ] as const
 type KeyLabel = (typeof labels)[number]
 

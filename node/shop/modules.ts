@@ -2,6 +2,7 @@ import { defineApplication } from '../core/application.ts'
 import type { StoresOf } from '../core/state/databases.ts'
 import { featureLevel } from '../util/feature-level.ts'
 import { accountsModule } from './accounts/module.ts'
+import { agreementModule } from './agreement/module.ts'
 import { alertsModule } from './alerts/module.ts'
 import { auditModule } from './audit/module.ts'
 import { backupModule } from './backup/module.ts'
@@ -68,6 +69,7 @@ export const application = defineApplication({
     monitoringModule,
     restartsModule,
     alertsModule,
+    agreementModule,
   ],
 })
 

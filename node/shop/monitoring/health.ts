@@ -47,6 +47,7 @@ export type HealthIssue = {
     | 'cut-link'
     | 'certificate'
     | 'alias'
+    | 'settings-differ'
   /** The affected nodes, or the nodes that must be started. */
   readonly nodes: readonly string[]
   readonly sentence: string
@@ -205,7 +206,8 @@ function formatChoice(dead: readonly string[], missing: number): string {
   return missing === 1 ? formatList(dead, 'or') : `${missing} of ${formatList(dead, 'and')}`
 }
 
-function formatList(names: readonly string[], word: 'and' | 'or'): string {
+/** Formats names in their natural order: `n2, n3 and n10`. */
+export function formatList(names: readonly string[], word: 'and' | 'or'): string {
   const sorted = names.toSorted((one, other) => one.localeCompare(other, 'en', { numeric: true }))
   const last = sorted.pop() ?? ''
   return sorted.length === 0 ? last : `${sorted.join(', ')} ${word} ${last}`

@@ -133,8 +133,10 @@ export class Host {
   /** `--alert-after`, from the next start on. */
   alertAfterMs = 300_000
   heartbeatUrl: string | null = null
-  /** The ports for payments and for HTTPS, from the next start on. */
-  ports: Pick<NodeOptions, 'stripeGateway' | 'hasPaymentPage' | 'https'> = { stripeGateway: null }
+  /** The ports for payments, HTTPS and shared settings, from the next start on. */
+  ports: Pick<NodeOptions, 'stripeGateway' | 'hasPaymentPage' | 'https' | 'readSharedSettings'> = {
+    stripeGateway: null,
+  }
   /** The version that it reports, from the next start on. */
   release = '1.0.0'
   /** The CPU load that it reports. */

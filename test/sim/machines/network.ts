@@ -70,7 +70,7 @@ export class SimKeyring implements ProofSigner {
   }
 
   /** A handshake's proof is the keys themselves, which saves time. */
-  sign(label: 'hello' | 'fencing', payload: string): readonly string[] {
+  sign(label: 'hello' | 'fencing' | 'settings', payload: string): readonly string[] {
     return label === 'hello' ? this.#keys : this.#keys.map((key) => hash('sha256', key + payload))
   }
 

@@ -1,0 +1,155 @@
+import type { Core } from '../../core/wiring.ts'
+import type { Emitter } from '../../util/emitter.ts'
+import type { MemberId } from '../../util/ids.ts'
+import { repeatingTask } from '../../util/timing.ts'
+import { formatList, type HealthIssue } from '../monitoring/health.ts'
+import { fingerprintsRpc, settingsHeartbeat, type Fingerprints } from './messages.ts'
+
+/**
+ * The settings in which all members must agree, by flag or variable. Each has the forms of its value, and two
+ * members agree if they have one form in common. The forms may be secret.
+ */
+export type SharedSettings = { readonly [flag: string]: readonly string[] }
+
+/** What the process injects into the agreement module. */
+export type AgreementPorts = {
+  /** Returns the settings in effect: the same object until a reload. Without it, nothing is compared. */
+  readonly readSharedSettings?: (() => SharedSettings) | undefined
+  readonly signer: {
+    readonly changed: Emitter
+    sign(label: 'settings', payload: string): readonly string[]
+  }
+}
+
+type Member = { readonly node: string; readonly fingerprints: Fingerprints }
+
+const pollIntervalMs = 1_000
+const requestTimeoutMs = 2_000
+/** 72 bits in base64url. */
+const signatureLength = 12
+
+const intersects = (one: readonly string[], other: readonly string[]): boolean =>
+  one.some((signature) => other.includes(signature))
+
+/** Returns the members that have a flag in their release, in groups that agree. The largest comes first. */
+function groupBySetting(members: readonly Member[], flag: string): string[][] {
+  const groups: { readonly signatures: readonly string[]; readonly node: string }[][] = []
+  const all = members.flatMap(({ node, fingerprints }) =>
+    fingerprints.flags.flatMap(({ name, signatures }) => (name === flag ? { signatures, node } : [])),
+  )
+  for (const member of all) {
+    const group = groups.find((one) =>
+      one.some(({ signatures }) => intersects(signatures, member.signatures)),
+    )
+    if (group === undefined) groups.push([member])
+    else group.push(member)
+  }
+  return groups
+    .map((group) => group.map(({ node }) => node).sort())
+    .sort((one, other) => other.length - one.length || (one[0]! < other[0]! ? -1 : 1))
+}
+
+/** Returns an issue for each set of members that differ from most others in the same flags. */
+function findDifferences(members: readonly Member[]): HealthIssue[] {
+  const flags = new Set(members.flatMap(({ fingerprints }) => fingerprints.flags.map(({ name }) => name)))
+  const differences = [...flags].sort().flatMap((flag) => {
+    const [usual = [], ...others] = groupBySetting(members, flag)
+    return others.map((nodes) => ({ flag: /^[A-Z]/.test(flag) ? flag : `--${flag}`, nodes, usual }))
+  })
+  return [...Map.groupBy(differences, ({ nodes, usual }) => [...nodes, '', ...usual].join()).values()].map(
+    (same) => {
+      const { nodes, usual } = same[0]!
+      const names = same.map(({ flag }) => flag)
+      return {
+        kind: 'settings-differ',
+        nodes,
+        sentence:
+          `${formatList(nodes, 'and')} ${nodes.length === 1 ? 'differs' : 'differ'} from ` +
+          `${formatList(usual, 'and')} in ${formatList(names, 'and')}.`,
+        remedy:
+          'On a host whose settings are right, run sudo souk configure --sync. Without the Debian package, ' +
+          'give all nodes the same flags and files, and restart them ' +
+          '(docs/operating.md, “Settings differ”).',
+      }
+    },
+  )
+}
+
+/** Compares this node's shared settings with those of the live members. See README.md. */
+export class AgreementMonitor {
+  readonly #core: Core
+  readonly #ports: AgreementPorts
+  #own: { readonly settings: SharedSettings; readonly fingerprints: Fingerprints } | null = null
+  #peers = new Map<MemberId, Fingerprints>()
+  #issues: readonly HealthIssue[] = []
+  /** The members and digests from which `#issues` was computed. */
+  #comparedKey = ''
+
+  constructor(core: Core, ports: AgreementPorts) {
+    this.#core = core
+    this.#ports = ports
+    ports.signer.changed.on(() => (this.#own = null))
+    core.rpc.handle(fingerprintsRpc, async () => this.#readOwn())
+    core.fields.provide(settingsHeartbeat, () =>
+      ports.readSharedSettings === undefined ? {} : { settingsDigest: this.#readOwn().digest },
+    )
+  }
+
+  start(): void {
+    if (this.#ports.readSharedSettings === undefined) return
+    repeatingTask(this.#core, pollIntervalMs, () => this.#fetchChanged(), 'could not compare the settings')
+  }
+
+  /** Returns the differences among this node and the live members whose current fingerprints it has. */
+  listIssues(): readonly HealthIssue[] {
+    if (this.#peers.size === 0) return []
+    const { members, nodeConfig, selfId } = this.#core
+    const own = this.#readOwn()
+    const all = [{ node: members.get(selfId)?.node ?? nodeConfig.node, fingerprints: own }]
+    for (const [id, fingerprints] of this.#peers) {
+      const node = members.get(id)?.node
+      const isCurrent = fingerprints.digest === this.#readDigest(id)
+      if (node !== undefined && isCurrent && intersects(own.keys, fingerprints.keys))
+        all.push({ node, fingerprints })
+    }
+    const key = all.map(({ node, fingerprints }) => `${node} ${fingerprints.digest}`).join()
+    if (key !== this.#comparedKey) this.#issues = findDifferences(all)
+    this.#comparedKey = key
+    return this.#issues
+  }
+
+  #readDigest(id: MemberId): string | undefined {
+    const { failureDetector } = this.#core
+    const heartbeat = failureDetector.alive(id) ? failureDetector.lastHeartbeat(id) : null
+    return settingsHeartbeat.read(heartbeat ?? {}).settingsDigest
+  }
+
+  #readOwn(): Fingerprints {
+    const settings = this.#ports.readSharedSettings?.() ?? {}
+    if (this.#own?.settings === settings) return this.#own.fingerprints
+    const sign = (payload: unknown): string[] =>
+      this.#ports.signer.sign('settings', JSON.stringify(payload)).map((one) => one.slice(0, signatureLength))
+    const keys = sign('')
+    const flags = Object.entries(settings).map(([name, forms]) => ({
+      name,
+      signatures: forms.flatMap((form) => sign([name, form])),
+    }))
+    this.#own = { settings, fingerprints: { digest: sign([keys, flags])[0]!, keys, flags } }
+    return this.#own.fingerprints
+  }
+
+  async #fetchChanged(): Promise<void> {
+    const { failureDetector, rpc } = this.#core
+    const entries = await Promise.all(
+      failureDetector.livePeers().map(async (id) => {
+        const digest = this.#readDigest(id)
+        if (digest === undefined) return []
+        const fingerprints =
+          [this.#readOwn(), this.#peers.get(id)].find((known) => known?.digest === digest) ??
+          (await rpc.tryRequest(id, fingerprintsRpc, {}, { timeoutMs: requestTimeoutMs }))
+        return fingerprints === null ? [] : [[id, fingerprints] as const]
+      }),
+    )
+    this.#peers = new Map(entries.flat())
+  }
+}

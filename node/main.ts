@@ -37,8 +37,11 @@ import { createHttpsPorts } from './process/https.ts'
 import { createIdleCollector, processHeap } from './process/idle-gc.ts'
 import { ImageDirectory, createImageWriter, getImageDirectory } from './process/image-directory.ts'
 import type { Keyring } from './process/keyring.ts'
+import { listInterfaces, OwnAddress } from './process/own-address.ts'
 import { runRecovery, type RecoveryChoice } from './process/recover.ts'
 import { readRecoveryCode } from './process/recovery-file.ts'
+import { createChangeHandler } from './process/setting-changes.ts'
+import { createSettingsReader } from './process/shared-settings.ts'
 import { StorageGuard } from './process/storage-guard.ts'
 import { SdkGateway, toServerConfig } from './process/stripe.ts'
 import {
@@ -49,6 +52,7 @@ import {
   systemRandom,
 } from './process/system.ts'
 import { Watchdog } from './process/watchdog.ts'
+import type { SharedSettings } from './shop/agreement/agreement.ts'
 import type { Certificate } from './shop/certificates/port.ts'
 import type { SendMail } from './shop/mail/port.ts'
 import { application, type ShopStores } from './shop/modules.ts'
@@ -66,6 +70,7 @@ const exitFailed = 1
 const stopTimeoutMs = 20_000
 /** The sampling interval of event loop utilization. */
 const loadIntervalMs = 1_000
+const selfDialTimeoutMs = 3_000
 
 const manifest = readFileSync(new URL('../package.json', import.meta.url), 'utf8')
 const { version } = JSON.parse(manifest) as { version: string }
@@ -116,6 +121,9 @@ class NodeProcess {
   readonly #dns = new DnsResolver(systemClock())
   readonly #skipStopDelay = Promise.withResolvers<void>()
   readonly #watchdog = new Watchdog()
+  readonly #address: OwnAddress
+  readonly #readSharedSettings: () => SharedSettings
+  #sharedSettings: SharedSettings
   #smtp: SendMail | null
   #heartbeatUrl: string | null
   #certificate: Certificate | null
@@ -127,6 +135,13 @@ class NodeProcess {
     this.#certificate = certificate
     this.#stripe = stripe && new SdkGateway(stripe, toServerConfig(flags.stripeApiUrl))
     this.#backupTarget = openBackupTarget(flags)
+    this.#readSharedSettings = createSettingsReader(flags, variables)
+    this.#sharedSettings = this.#readSharedSettings()
+    this.#address = new OwnAddress(flags, {
+      listInterfaces,
+      resolve: (name) => this.#dns.resolve(name),
+      leadsHere: (address) => this.#leadsHere(address),
+    })
     this.#flags = flags
     this.#keyring = keyring
     this.#smtp = smtp
@@ -163,31 +178,37 @@ class NodeProcess {
     this.#logger.info({ member: identity.memberId, starts, version, runtime: process.version }, 'starting')
   }
 
-  #createNode(clock: Clock, random: Random, variables: Variables): SoukNode {
+  #createTransport(clock: Clock, random: Random, variables: Variables) {
     const flags = this.#flags
     const keyring = this.#keyring
-    const { nodeConfig, webhooksToPrivateAddresses: toPrivate } = flags
-    const transport = createTransport({
+    return createTransport({
       identity: this.#stores.log.identity(),
       listen: flags.p2pListen,
-      announce: nodeConfig.p2p,
+      announce: flags.nodeConfig.p2p,
       enroll: createEnrollmentHandler({
         api: () => this.#node.api,
         keyring,
         logger: this.#logger,
         variables,
       }),
+      configure: createChangeHandler({ keyring, logger: this.#logger, socketPath: flags.configureSocket }),
       keyring,
       logger: this.#logger,
       clock,
       random,
     })
+  }
+
+  #createNode(clock: Clock, random: Random, variables: Variables): SoukNode {
+    const flags = this.#flags
+    const keyring = this.#keyring
+    const toPrivate = flags.webhooksToPrivateAddresses
     return new SoukNode({
-      nodeConfig,
+      nodeConfig: this.#address.nodeConfig,
       release: version,
       clock,
       random,
-      transport,
+      transport: this.#createTransport(clock, random, variables),
       stores: this.#stores,
       imageStorage: new ImageDirectory(getImageDirectory(flags.dataDirectory)),
       cacheStorage: new CacheDirectory(flags.dataDirectory),
@@ -212,6 +233,7 @@ class NodeProcess {
       composeMail: (event, audience) => this.#httpApp.composeMail(event, audience),
       alertAfterMs: flags.alertAfter,
       heartbeatUrl: () => this.#heartbeatUrl,
+      readSharedSettings: () => this.#sharedSettings,
       readShopProfile: () => this.#httpApp.readShopProfile(),
       https: flags.https && createHttpsPorts(flags.https, keyring, this.#dns, () => this.#certificate),
       signer: keyring,
@@ -220,6 +242,13 @@ class NodeProcess {
       onFatal: (error) => this.fail(error, 'this node cannot continue'),
       ...this.#backupTarget.ports,
     })
+  }
+
+  #leadsHere(address: string): Promise<boolean> {
+    return this.#node.parts.transport.dial(address, selfDialTimeoutMs).then(
+      () => false,
+      (error: unknown) => isSoukError(error) && error.data['self'] === true,
+    )
   }
 
   #readCalendarMs(): number {
@@ -275,6 +304,7 @@ class NodeProcess {
       },
       scrubber: this.#node.parts.scrubber,
     })
+    this.#address.start({ clock: systemClock(), logger: this.#logger })
     this.#watchdog.start(systemClock(), this.#logger)
     this.#logger.info({ http: nodeConfig.nodeUrl, p2p: nodeConfig.p2p }, 'listening')
     if (publicUrl === null)
@@ -304,7 +334,9 @@ class NodeProcess {
     try {
       const { keyring, adminToken, logLevel, theme, smtp, stripe, certificate, heartbeatUrl } =
         readReloadableConfig(this.#flags)
+      const sharedSettings = this.#readSharedSettings()
       this.#backupTarget.reload?.()
+      this.#sharedSettings = sharedSettings
       this.#certificate = certificate
       this.#node.api.certificates.retry()
       if (stripe !== null) this.#stripe?.replaceSecrets(stripe)

@@ -1,21 +1,52 @@
 import { defineCommand } from '../command.ts'
 import { hostFlags, settingFlags } from '../host/flags.ts'
 import { openMachine } from '../host/machine.ts'
+import { configureSocket } from '../host/settings-file.ts'
 
-/** `souk configure`: changes the settings of this host. */
+/** Keeps a signal from leaving the hosts with different settings. Returns what the first Ctrl-C aborts. */
+function deferSignals(): AbortSignal {
+  const interruption = new AbortController()
+  // Without its terminal, the command goes on to its end.
+  process.on('SIGHUP', () => undefined)
+  for (const stream of [process.stdout, process.stderr]) stream.on('error', () => undefined)
+  for (const name of ['SIGINT', 'SIGTERM'])
+    process.once(name, () => {
+      process.stderr.write('Stopping after this host, and going back unless it is the last.\n')
+      interruption.abort()
+    })
+  return interruption.signal
+}
+
+/** `souk configure`: changes the settings of the shop's hosts. */
 export const command = defineCommand({
-  summary: 'change the settings of this host',
+  summary: 'change the settings of all hosts',
   details:
-    'It checks the flags, copies their files to /etc/souk, and reloads the node, or restarts it when the others can spare it.\n' +
+    'One host after the other checks the flags, copies their files to /etc/souk, and reloads its node, or\n' +
+    'restarts it when the others can spare it. If a node does not start, all hosts go back.\n' +
+    'Flags that describe one host, such as --zone, change only this one.\n' +
     'Flags that you leave out keep their values. An empty value removes a setting.',
   examples: [
     'sudo souk configure --smtp-url-file smtp-url --stripe-key-file stripe-key',
     'sudo souk configure --backup-to s3://bucket/shop --s3-endpoint https://s3.example --s3-credentials-file s3-credentials',
+    'sudo souk configure --sync',
   ],
   operands: [],
-  flags: { ...hostFlags, ...settingFlags },
+  flags: {
+    ...hostFlags,
+    yes: { help: 'proceed even if a restart interrupts the shop, or a host can’t be changed', typed: true },
+    local: { help: 'change only this host', typed: true },
+    sync: { help: 'give all hosts the shared settings of this one', typed: true },
+    receive: { help: 'for souk-configure@.service: apply a change from standard input', typed: true },
+    ...settingFlags,
+  },
   async run(call) {
+    if (call.flags.receive) {
+      const { receiveChange } = await import('../host/receive.ts')
+      const { state, lines } = await receiveChange(process.stdin, configureSocket, openMachine)
+      return { json: { state }, text: [...lines, state].join('\n'), exitCode: Number(state !== 'done') }
+    }
     const machine = openMachine()
-    return await (await import('../host/configure.ts')).configure(machine, call)
+    const { configure } = await import('../host/configure.ts')
+    return await configure(machine, { ...call, signal: deferSignals() })
   },
 })

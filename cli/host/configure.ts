@@ -1,105 +1,153 @@
-import { readBackupKey } from '../../node/process/backup-key.ts'
-import { UsageError, type Variables } from '../../node/process/command-line.ts'
-import { splitHostPort } from '../../node/process/flag-values.ts'
+import { UsageError } from '../../node/process/command-line.ts'
+import {
+  filterVariables,
+  isHostSpecific,
+  isShared,
+  listSyncedVariables,
+  toPortable,
+} from '../../node/process/host-settings.ts'
 import { Keyring } from '../../node/process/keyring.ts'
 import { readRecoveryCode } from '../../node/process/recovery-file.ts'
-import { isSoukError } from '../../node/util/errors.ts'
+import type { MemberStatus } from '../../node/shop/monitoring/status.ts'
+import { fetchClusterStatus } from '../client.ts'
 import type { CommandResult } from '../command.ts'
-import { CliError, ConfirmationRequiredError } from '../errors.ts'
+import { CliError, ConfirmationRequiredError, getErrorMessage } from '../errors.ts'
+import { waitUntil } from '../wait.ts'
+import { changeHost } from './change.ts'
 import type { HostCall } from './flags.ts'
-import { toChanges, Host } from './host.ts'
+import { toChanges, Host, type Changes } from './host.ts'
 import type { Machine } from './machine.ts'
-import { Preflight, findDomain, withPortOf } from './preflight.ts'
-import { applySettings, toResult, type Outcome } from './service.ts'
-import { readIfPresent } from './settings-file.ts'
+import { OtherHosts } from './other-hosts.ts'
+import { settle, toResult, type Outcome } from './service.ts'
+import { toLocalUrl } from './settings-file.ts'
 
-/** Returns whether a new cluster secret has none of the host's keys. A missing or malformed file has none to lose. */
-function dropsAllKeys({ settings }: Host, secret: string): boolean {
-  try {
-    const current = new Keyring(readIfPresent(settings['SOUK_SECRET_FILE'] ?? '') ?? '')
-    return !current.verify('hello', '', new Keyring(secret).sign('hello', ''))
-  } catch (error) {
-    if (isSoukError(error)) return false
-    throw error
-  }
+/** The members learn of each other's new settings within a few heartbeats. */
+const agreementTimeoutMs = 5_000
+const syncCommand = '`sudo souk configure --sync`'
+
+/** What the operator has asked of `souk configure`. `signal` aborts when the operator interrupts it. */
+export type ConfigureCall = HostCall<{ readonly local: boolean; readonly sync: boolean }> & {
+  readonly signal?: AbortSignal
 }
 
-/** Returns the announced address with the port of a new `--p2p`, unless NAT maps it from another port. */
-function followPort({ SOUK_P2P = '', SOUK_P2P_PUBLIC }: Variables, p2p: string | undefined): Variables {
-  if (p2p === undefined || !SOUK_P2P_PUBLIC) return {}
-  const { host, port } = splitHostPort(SOUK_P2P_PUBLIC)
-  return port === splitHostPort(SOUK_P2P).port ? { SOUK_P2P_PUBLIC: withPortOf(host, p2p || ':9080') } : {}
+/** The other hosts that get a change, and those that can't, with the reason. */
+type Plan = {
+  readonly others: OtherHosts
+  readonly reachable: readonly MemberStatus[]
+  readonly skipped: readonly string[]
 }
 
-/**
- * Returns the aliases with the former domain, so that old links keep working after a change of
- * `--public-url`.
- */
-function keepFormerDomain(settings: Variables, { SOUK_PUBLIC_URL = '' }: Variables): Variables {
-  const [former, next] = [findDomain(settings), URL.parse(SOUK_PUBLIC_URL)?.hostname]
-  // The operator's own certificate may not cover it.
-  if (former === null || next === undefined || next === former || settings['SOUK_TLS_CERT_FILE']) return {}
-  const aliases = new Set([...(settings['SOUK_ALIAS']?.split(',') ?? []), former])
-  aliases.delete(next)
-  return { SOUK_ALIAS: [...aliases].join(',') }
-}
-
-/** Checks, saves and applies the given settings on a host that has a shop. @throws CliError or UsageError */
+/** Applies settings on this host only, and waits until it is healthy. @throws CliError or UsageError */
 export async function reconfigure(host: Host, { flags, variables }: HostCall): Promise<Outcome> {
-  const { stored } = host
-  const changes = {
-    ...followPort(host.settings, variables['SOUK_P2P']),
-    ...keepFormerDomain(host.settings, variables),
-    ...toChanges(variables),
-  }
-  const isChanged = (pattern: RegExp): boolean =>
-    Object.entries(changes).some(([name, value]) => pattern.test(name) && value !== (stored[name] ?? ''))
-  if (isChanged(/^SOUK_(CURRENCY|NAME|CAPACITY|NOT_ELIGIBLE)$/))
-    throw new UsageError(
-      '--currency, --name, --capacity and --not-eligible apply only to a new shop or member',
-    )
-  const key = changes['SOUK_BACKUP_KEY_FILE']
-  const oldKey = readBackupKey(stored['SOUK_BACKUP_KEY_FILE'] ?? null)
-  if (oldKey !== null && key?.includes(oldKey.identity) === false && !flags.yes)
-    throw new ConfirmationRequiredError(
-      'the existing backups can be read only with the current key. ' +
-        'Keep the current recovery file, give the ' +
-        'new key a new --backup-to, and add --yes',
-    )
-  {
-    using preview = host.preview(changes)
-    await using preflight = new Preflight(host.machine, preview.settings, flags.skipChecks)
-    await preflight.holdPorts()
-    if (changes['SOUK_SECRET_FILE'] && dropsAllKeys(host, changes['SOUK_SECRET_FILE']))
-      preflight.fail(
-        'peers',
-        'the new cluster secret has none of the current keys, so this host would lose ' +
-          'its peers and sessions. First give every host a file with both keys.',
-      )
-    // An outage of a service that is not being changed must not block the command.
-    if (isChanged(/^SOUK_PUBLIC_URL$/)) await preflight.checkDomain()
-    if (isChanged(/^SOUK_(ACME_URL|TLS_)/)) await preflight.checkAcme(preview.flags)
-    if (isChanged(/^SOUK_(BACKUP_TO|BACKUP_KEY|S3_)/))
-      await preflight.checkBackups(preview.flags, { isNewShop: false })
-    preflight.finish()
-  }
-  await host.save(changes)
-  return await applySettings(host, flags)
+  await changeHost(host, toChanges(variables), flags)
+  return await settle(host, flags.wait)
 }
 
-/** Runs `souk configure`. */
-export async function configure(machine: Machine, call: HostCall): Promise<CommandResult> {
+/** Returns the changes that concern all hosts. */
+function selectShared(changes: Changes): Changes {
+  const isForAll = (name: string): boolean => isShared(name) && !isHostSpecific(name, changes[name]!)
+  return filterVariables(changes, isForAll)
+}
+
+/** Returns null if there are no other members. */
+async function planOthers(host: Host, changes: Changes, isConfirmed: boolean): Promise<Plan | null> {
+  const fetchView = () => fetchClusterStatus(toLocalUrl(host.machine.readRunningSettings() ?? host.settings))
+  const view = await fetchView()
+  if (view === null)
+    throw new CliError(
+      "this host's node does not respond, so the other hosts are unknown. To change only this one, add --local",
+    )
+  const members = view.members.filter(({ node }) => node !== view.node)
+  if (members.length === 0) return null
+  const secrets = [host.read(['SOUK_SECRET_FILE']), changes].flatMap((one) => one['SOUK_SECRET_FILE'] || [])
+  const others = new OtherHosts(
+    host.machine,
+    secrets.map((text) => new Keyring(text)),
+    async (member) => (await fetchView())?.members.find(({ peerId }) => peerId === member.peerId) ?? member,
+  )
+  const obstacles = await Promise.all(members.map((member) => others.findObstacle(member)))
+  const skipped = members.flatMap(({ node }, index) =>
+    obstacles[index] === null ? [] : `${node} can't be changed: ${obstacles[index]}.`,
+  )
+  if (skipped.length > 0 && !isConfirmed)
+    throw new ConfirmationRequiredError(
+      `nothing was changed.\n${skipped.join('\n')}\nTo change the other hosts, add --yes. That also permits ` +
+        `restarts that interrupt the shop. Later, ${syncCommand} brings a host that is back in line.`,
+    )
+  return { others, reachable: members.filter((_, index) => obstacles[index] === null), skipped }
+}
+
+/** Changes this host, and then one other at a time. If one fails, those before it go back, the last first. */
+async function changeAll(host: Host, own: Changes, plan: Plan, { flags, signal }: ConfigureCall) {
+  const { machine } = host
+  const { goBack } = await changeHost(host, own, flags)
+  const changed: { readonly node: string; readonly goBack: () => Promise<unknown> }[] = [
+    { node: 'this host', goBack },
+  ]
+  const all = flags.sync ? toPortable(host.read(listSyncedVariables())) : {}
+  const changes = { ...all, ...selectShared(own) }
+  try {
+    for (const member of plan.reachable) {
+      if (signal?.aborted === true) throw new CliError('the command was interrupted.')
+      const undo = await plan.others.change(member, changes, flags)
+      changed.unshift({
+        node: member.node,
+        goBack: () => plan.others.change(member, undo, { ...flags, isUndo: true }),
+      })
+    }
+  } catch (error) {
+    const lines = [getErrorMessage(error)]
+    for (const one of changed) {
+      machine.report(`Taking the change back on ${one.node}.`)
+      await one.goBack().then(
+        () => lines.push(`The change was taken back on ${one.node}.`),
+        (cause: unknown) =>
+          lines.push(
+            `The change could not be taken back on ${one.node}: ${getErrorMessage(cause)}`,
+            `When that is fixed, run ${syncCommand} on a host whose settings are right.`,
+          ),
+      )
+    }
+    throw new (error instanceof ConfirmationRequiredError ? ConfirmationRequiredError : CliError)(
+      lines.join('\n'),
+    )
+  }
+}
+
+async function isAgreed({ url }: Host): Promise<boolean> {
+  const view = await fetchClusterStatus(url)
+  return view?.condition.troubles.some(({ kind }) => kind === 'settings-differ') !== true
+}
+
+/** Runs `souk configure`. @throws CliError or UsageError */
+export async function configure(machine: Machine, call: ConfigureCall): Promise<CommandResult> {
+  const { flags } = call
+  if (flags.local && flags.sync) throw new UsageError('--local and --sync: give only one')
   const host = new Host(machine)
   if (host.readClusterId() === null)
     throw new CliError('this host has no shop; run `souk init` or `souk join` first')
   const readCode = (): string | null => readRecoveryCode(host.stored['SOUK_RECOVERY_FILE'] ?? null)
   const code = readCode()
-  const outcome = await reconfigure(host, call)
+  const changes = toChanges(call.variables)
+  const isForAll = flags.sync || (!flags.local && Object.keys(selectShared(changes)).length > 0)
+  const plan = isForAll ? await planOthers(host, changes, flags.yes) : null
+  if (plan === null) await changeHost(host, changes, flags)
+  else {
+    await changeAll(host, changes, plan, call)
+    await waitUntil(() => isAgreed(host), agreementTimeoutMs)
+  }
+  const outcome = await settle(host, flags.wait, { waitsForData: false })
+  const { reachable = [], skipped = [] } = plan ?? {}
+  const hosts = [outcome.view.node, ...reachable.map(({ node }) => node)]
   const text =
     readCode() === code
       ? ''
       : `The recovery file has changed. Store ${host.stored['SOUK_RECOVERY_FILE']} elsewhere again.`
-  const { node, members } = outcome.view
-  const others = members.length > 1 ? ' Each host has its own, so give the others the same.' : ''
-  return toResult(outcome, `${node} runs with these settings.${others}`, { text })
+  const remedy = `Once that is fixed, run ${syncCommand} here, or give that node the settings by hand.`
+  const result = toResult(
+    { ...outcome, notes: [...skipped.map((line) => `${line} ${remedy}`), ...outcome.notes] },
+    `${new Intl.ListFormat('en').format(hosts)} ${hosts.length === 1 ? 'runs' : 'run'} with these settings.`,
+    { text, json: { hosts } },
+  )
+  return skipped.length === 0 ? result : { ...result, exitCode: 1 }
 }

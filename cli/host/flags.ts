@@ -3,7 +3,8 @@ import type { FlagTable, FlagValues, Variables } from '../../node/process/comman
 import { nodeFlags } from '../../node/process/flags.ts'
 import { replicationWaitFlag } from '../client.ts'
 
-const checkNames = ['ports', 'dns', 'clock', 'peers', 'acme', 'backup'] as const
+/** The preflight checks. */
+export const checkNames = ['ports', 'dns', 'clock', 'peers', 'acme', 'backup'] as const
 /** A preflight check. */
 export type CheckName = (typeof checkNames)[number]
 
@@ -33,6 +34,6 @@ export type HostCall<Flags = unknown> = {
 /** The flags of a node, all optional, except those that the host commands decide. They are read from `variables`. */
 export const settingFlags: object = Object.fromEntries(
   Object.entries(nodeFlags)
-    .filter(([name]) => !['data', 'expect', 'shop', 'recovery-file'].includes(name))
+    .filter(([name]) => !['data', 'expect', 'shop', 'recovery-file', 'configure-socket'].includes(name))
     .map(([name, flag]) => [name, { ...flag, optional: true }]),
 )

@@ -8,6 +8,7 @@ import {
   writeFileSync,
   chmodSync,
   existsSync,
+  statSync,
 } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -16,7 +17,13 @@ import { writeAtomically } from '../../node/process/atomic-write.ts'
 import { UsageError, type Variables } from '../../node/process/command-line.ts'
 import { trustAuthorities } from '../../node/process/extra-ca.ts'
 import { parseFlags, type NodeFlags } from '../../node/process/flags.ts'
-import { filterVariables, isShared, mapFiles, toFileName } from '../../node/process/host-settings.ts'
+import {
+  filterVariables,
+  isShared,
+  mapFiles,
+  toFileName,
+  toPortable,
+} from '../../node/process/host-settings.ts'
 import { formatRecoveryFile } from '../../node/process/recovery-file.ts'
 import { getErrorMessage } from '../errors.ts'
 import type { Machine } from './machine.ts'
@@ -95,6 +102,31 @@ export class Host {
     return readIfPresent(join(this.machine.configDirectory, name))
   }
 
+  /** Returns the changes that give these variables the values that they have now. */
+  read(names: readonly string[]): Changes {
+    const { settings } = this
+    const values = Object.fromEntries(names.map((name) => [name, settings[name] ?? '']))
+    return mapFiles(values, (path) => readIfPresent(path) || '\n')
+  }
+
+  /** Returns a function that gives /etc/souk the files that it has now. */
+  snapshot(): () => Promise<void> {
+    const toPath = (name: string): string => join(this.machine.configDirectory, name)
+    const readAll = (): Map<string, Buffer> => {
+      const names = globSync('{*,theme/*,theme/fonts/*}', { cwd: this.machine.configDirectory })
+      const files = names.filter((name) => statSync(toPath(name), { throwIfNoEntry: false })?.isFile())
+      return new Map(files.map((name) => [name, readFileSync(toPath(name))]))
+    }
+    const before = readAll()
+    const isLast = (name: string): number => Number(name === settingsFileName)
+    return async () => {
+      const now = readAll()
+      for (const [name, content] of [...before].sort(([one], [other]) => isLast(one) - isLast(other)))
+        if (now.get(name)?.equals(content) !== true) await this.writeFile(name, content)
+      for (const name of now.keys()) if (!before.has(name)) rmSync(toPath(name))
+    }
+  }
+
   /**
    * Returns the flags that the node would have after the changes. New files are in a temporary directory until the
    * result is disposed of. @throws UsageError if the node would not start.
@@ -156,7 +188,7 @@ export class Host {
    */
   async #saveRecoveryFile(stored: Variables): Promise<Variables> {
     if (stored['SOUK_BACKUP_KEY_FILE'] === undefined) return { SOUK_RECOVERY_FILE: '' }
-    const shared = filterVariables(this.#withDefaults(stored), isShared)
+    const shared = toPortable(this.#withDefaults(stored))
     const name = toFileName('SOUK_RECOVERY_FILE')!
     await this.writeFile(name, formatRecoveryFile(mapFiles(shared, (path) => readFileSync(path, 'utf8'))))
     return { SOUK_RECOVERY_FILE: join(this.machine.configDirectory, name) }
@@ -196,13 +228,14 @@ export class Host {
   }
 
   #withDefaults(stored: Variables): Variables {
-    const { configDirectory, dataDirectory } = this.machine
+    const { configDirectory, configureSocket, dataDirectory } = this.machine
     return {
       SOUK_DATA: dataDirectory,
       SOUK_HTTP: '[::]:8080',
       SOUK_P2P: '[::]:9080',
       SOUK_SECRET_FILE: join(configDirectory, 'cluster-secret'),
       SOUK_ADMIN_TOKEN_FILE: join(configDirectory, 'admin-token'),
+      SOUK_CONFIGURE_SOCKET: configureSocket,
       ...stored,
     }
   }

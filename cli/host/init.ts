@@ -112,8 +112,7 @@ async function checkHost(
     // If no address is known to be this host's, one of the others may be.
     ...(own.length === 0 ? [] : others.map(checkPeer)),
     preflight.checkAcme(flags),
-    // The check writes to the bucket.
-    copy ? undefined : preflight.checkBackups(flags, { isNewShop: restore === null }),
+    preflight.checkBackups(flags, { isNewShop: restore === null, mayWrite: !copy }),
   ])
   preflight.finish()
   const address = own[0] ?? host.machine.addresses.find((one) => isIPv4(one) && !one.startsWith('127.'))
@@ -195,7 +194,7 @@ async function setUp(host: Host, call: InitCall): Promise<Outcome> {
   if (publicUrl === undefined) return await createShop(host, call, true)
   if (new URL(publicUrl).hostname !== flags.domain)
     throw new CliError(
-      `its address is ${publicUrl}. To change that, run \`sudo souk configure --public-url https://${flags.domain}\` on each host`,
+      `its address is ${publicUrl}. To change that, run \`sudo souk configure --public-url https://${flags.domain}\``,
     )
   return await reconfigure(host, call)
 }

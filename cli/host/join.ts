@@ -79,12 +79,14 @@ async function enroll(host: Host, token: JoinToken, { flags, variables }: HostCa
       address,
       ...['https', 'http-redirect'].flatMap((flag) => preflight.listHeld(flag, own)),
     ]),
-    preflight.checkBackups(preview.flags, { isNewShop: false }),
+    preflight.checkBackups(preview.flags, { isNewShop: false, mayWrite: !enrollment.isCopy }),
   ])
   for (const one of outbound)
     preflight.fail(
       'peers',
-      `this host can't connect to the member at ${one}. Open that TCP port between the hosts.`,
+      `this host can't connect to the member at ${one}. Open that TCP port between the hosts. If that ` +
+        'member has a new IP address, put it in the domain, or give it to ' +
+        '`sudo souk configure --p2p-public` there.',
     )
   for (const one of inbound)
     preflight.fail(

@@ -6,12 +6,20 @@ import type { Variables } from '../../node/process/command-line.ts'
 import { ClusterClient } from '../client.ts'
 import { CliError } from '../errors.ts'
 import { restartNode } from '../restart.ts'
-import { configDirectory, defaultDataDirectory, readIfPresent, toLocalUrl } from './settings-file.ts'
+import {
+  configDirectory,
+  configureSocket,
+  defaultDataDirectory,
+  readIfPresent,
+  toLocalUrl,
+} from './settings-file.ts'
 
 /** What the host commands need of the operating system. Tests replace it. */
 export type Machine = {
   readonly configDirectory: string
   readonly dataDirectory: string
+  /** Where the node passes on changes from other hosts. */
+  readonly configureSocket: string
   readonly hostName: string
   /** The IP addresses of its network interfaces. */
   readonly addresses: readonly string[]
@@ -23,10 +31,14 @@ export type Machine = {
   isClockSynchronized(): boolean
   /** Returns the environment of the running node, or null if none runs. */
   readRunningSettings(): Variables | null
+  /** Returns when the running node has started, by the wall clock. */
+  readStartMs(): number
   /** `start` also enables the service, and does not wait. */
   control(action: 'start' | 'stop' | 'reload'): Promise<void> | void
   /** Returns the end of the service's log if the node has exited, or null while it starts or runs. */
   findFailure(): string | null
+  /** Returns the end of the service's log. */
+  readLog(): string
   /** Restarts the node, whose settings change from `running` to `next`, when the others can spare it, like `souk restart`. */
   restart(running: Variables, next: Variables, isConfirmed: boolean): Promise<void>
   /** Tells the operator what is happening. */
@@ -68,38 +80,51 @@ function control(action: 'start' | 'stop' | 'reload'): void {
   run('systemctl', 'start', '--no-block', 'souk')
 }
 
+function readStartMs(): number {
+  const startedUs = Number(showService('ExecMainStartTimestampMonotonic'))
+  return Date.now() - (Number(process.hrtime.bigint() / 1_000n) - startedUs) / 1_000
+}
+
+const readLog = (): string => run('journalctl', '--unit', 'souk', '--lines', '12', '--output', 'cat')
+
 function findFailure(): string | null {
   const state = showService('SubState')
   const hasExited =
     state === 'auto-restart' || (['dead', 'failed'].includes(state) && showService('Job') === '')
-  return hasExited ? run('journalctl', '--unit', 'souk', '--lines', '8', '--output', 'cat') : null
+  return hasExited ? readLog() : null
 }
 
 const toClient = (settings: Variables): ClusterClient =>
   new ClusterClient(toLocalUrl(settings), settings['SOUK_ADMIN_TOKEN_FILE'])
 
 /** Keeps other host commands out until this process ends. The lock belongs to the descriptor, so it outlives `flock`. */
-function lockHost(): void {
+function lockHost(waitMs: number): void {
   const descriptor = openSync('/run/souk-host.lock', 'w', 0o600)
-  const { status, error } = spawnSync('flock', ['--nonblock', '0'], {
+  const { status, error } = spawnSync('flock', ['--wait', String(waitMs / 1_000), '0'], {
     stdio: [descriptor, 'ignore', 'inherit'],
   })
   if (status !== 0)
     throw (
       error ??
-      new CliError('another `souk init`, `join` or `configure` runs on this host; wait until it ends')
+      new CliError(
+        'another `souk init`, `join` or `configure`, or an upgrade, runs on this host; wait until it ends',
+      )
     )
 }
 
 /** Returns this machine. @throws CliError unless the caller is root, systemd has the service, and no other host command runs. */
-export function openMachine(): Machine {
+export function openMachine({
+  lockWaitMs = 0,
+  report = (line: string): void => void process.stderr.write(`${line}\n`),
+} = {}): Machine {
   if (!existsSync('/run/systemd/system') || showService('LoadState') !== 'loaded')
     throw new CliError('this command needs systemd and the .deb of Souk; elsewhere, run `souk start`')
   if (process.getuid?.() !== 0) throw new CliError('this command changes /etc/souk; run it with sudo')
-  lockHost()
+  lockHost(lockWaitMs)
   return {
     configDirectory,
     dataDirectory: defaultDataDirectory,
+    configureSocket,
     hostName: hostname(),
     addresses: Object.values(networkInterfaces()).flatMap((all = []) => all.map(({ address }) => address)),
     owner: { uid: Number(run('id', '-u', 'souk')), gid: Number(run('id', '-g', 'souk')) },
@@ -110,8 +135,10 @@ export function openMachine(): Machine {
         timeout: 5_000,
       }).stdout !== 'no\n',
     readRunningSettings,
+    readStartMs,
     control,
     findFailure,
+    readLog,
     restart: async (running, next, isConfirmed) => {
       await restartNode(
         toClient(running),
@@ -119,6 +146,6 @@ export function openMachine(): Machine {
         toClient(next),
       )
     },
-    report: (line) => process.stderr.write(`${line}\n`),
+    report,
   }
 }

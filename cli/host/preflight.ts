@@ -4,7 +4,7 @@ import { createServer, type Server } from 'node:http'
 import { isIPv6 } from 'node:net'
 import { checkBucket } from '../../node/main.ts'
 import { environmentName, type Variables } from '../../node/process/command-line.ts'
-import { splitHostPort } from '../../node/process/flag-values.ts'
+import { joinHostPort, splitHostPort } from '../../node/process/flag-values.ts'
 import type { NodeFlags } from '../../node/process/flags.ts'
 import { formatDuration } from '../../node/util/durations.ts'
 import { tryFetch } from '../client.ts'
@@ -20,7 +20,7 @@ const listenFlags = ['http', 'admin-http', 'p2p', 'https', 'http-redirect']
 
 /** Returns `HOST:PORT` with an IP address or name, and the port of another `HOST:PORT`. */
 export function withPortOf(host: string, address = ''): string {
-  return `${isIPv6(host) ? `[${host}]` : host}:${splitHostPort(address).port}`
+  return joinHostPort(host, splitHostPort(address).port)
 }
 
 /** Returns the name for which a node with these settings serves HTTPS, or null if it does not. */
@@ -152,12 +152,19 @@ export class Preflight {
     }
   }
 
-  /** Checks that the node can write its backups, and for a new shop, that they would not mix with those of another. */
-  async checkBackups(flags: NodeFlags, { isNewShop }: { readonly isNewShop: boolean }): Promise<void> {
+  /**
+   * Checks that the node can write its backups, and for a new shop, that they would not mix with those of
+   * another. The check writes to the bucket, so `mayWrite` must be false for what may be a copy of the shop.
+   */
+  async checkBackups(
+    flags: NodeFlags,
+    { isNewShop, mayWrite }: { readonly isNewShop: boolean; readonly mayWrite: boolean },
+  ): Promise<void> {
     const to = this.#settings['SOUK_BACKUP_TO']
     if (!to || `${to}/`.startsWith(`${backupDirectory}/`)) return
     if (!to.startsWith('s3:'))
       return this.fail('backup', `the service can't write to ${to}. Use an s3:// URL or ${backupDirectory}.`)
+    if (!mayWrite) return this.#machine.report('The bucket is not checked, because this host may be a copy.')
     try {
       const { hasShop, canDelete } = await checkBucket(flags)
       if (!canDelete)

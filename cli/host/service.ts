@@ -1,5 +1,6 @@
 /** Brings the service in line with the stored settings, and waits until the node serves. */
 
+import { statSync } from 'node:fs'
 import type { Variables } from '../../node/process/command-line.ts'
 import { canConnect, findUnreachable } from '../../node/process/enrollment.ts'
 import { deriveNodeUrl } from '../../node/process/reachable.ts'
@@ -19,13 +20,26 @@ const openTimeoutMs = 5_000
 /** The problems that a new member causes, and that end by themselves. */
 const transientKinds: readonly string[] = ['behind', 'few-voters', 'replicating']
 
+/** The files that a reload does not read. */
+const startFiles = ['SOUK_BACKUP_KEY_FILE', 'NODE_EXTRA_CA_CERTS']
+
 /** Returns whether a node must restart to get the settings. It needed `SOUK_EXPECT` only to bootstrap. */
-function isOutdated(running: Variables, settings: Variables): boolean {
+export function isOutdated({ machine, settings }: Host, running: Variables): boolean {
+  const isNewer = (path: string): boolean => {
+    const writtenMs = statSync(path, { throwIfNoEntry: false })?.mtimeMs ?? 0
+    return writtenMs > machine.readStartMs() && writtenMs <= Date.now() + 1
+  }
+  if (startFiles.flatMap((name) => settings[name] ?? []).some(isNewer)) return true
   const names = [...Object.keys(settings), ...Object.keys(running).filter((name) => name.startsWith('SOUK_'))]
   return names.some((name) => name !== 'SOUK_EXPECT' && running[name] !== settings[name])
 }
 
-async function waitUntilServing(host: Host, timeoutMs: number): Promise<void> {
+/** Waits until the node takes orders, and by default until it has all data. @throws CliError */
+export async function waitUntilServing(
+  host: Host,
+  timeoutMs: number,
+  { waitsForData = true } = {},
+): Promise<void> {
   const { machine, url } = host
   const blocker = await waitWithProgress(async () => {
     const [ready, view] = await Promise.all([tryFetch(`${url}/readyz`), fetchClusterStatus(url)])
@@ -44,7 +58,7 @@ async function waitUntilServing(host: Host, timeoutMs: number): Promise<void> {
       return detail
     }
     if (state === 'waiting') return sentence
-    return troubles.find(({ kind }) => transientKinds.includes(kind))?.sentence ?? null
+    return troubles.find(({ kind }) => waitsForData && transientKinds.includes(kind))?.sentence ?? null
   }, timeoutMs)
   if (blocker !== null)
     throw new CliError(
@@ -89,22 +103,36 @@ async function waitForHttps(host: Host, timeoutMs: number): Promise<Omit<Outcome
   }
 }
 
-/** Starts, restarts or reloads the node as its settings require, and waits until it is healthy. @throws CliError */
-export async function applySettings(host: Host, { wait, yes }: HostCall['flags']): Promise<Outcome> {
+/** Starts, restarts or reloads the node as its settings require. @throws CliError */
+export async function activate(host: Host, isConfirmed: boolean): Promise<void> {
   const { machine } = host
   const running = machine.readRunningSettings()
   if (running === null) machine.report('Starting the node.')
   // Even before a restart, because the node must know a new admin token to grant it.
   else if ((await fetchClusterStatus(toLocalUrl(running))) !== null) await machine.control('reload')
-  if (running !== null && isOutdated(running, host.settings)) {
+  if (running !== null && isOutdated(host, running)) {
     machine.report('The settings are saved. Restarting the node to apply them.')
-    await machine.restart(running, host.settings, yes)
+    await machine.restart(running, host.settings, isConfirmed)
   }
   await machine.control('start')
-  await waitUntilServing(host, wait)
+}
+
+/** Runs the node with its settings, and waits until it is healthy. @throws CliError */
+export async function applySettings(host: Host, { wait, yes }: HostCall['flags']): Promise<Outcome> {
+  await activate(host, yes)
+  return await settle(host, wait)
+}
+
+/** Waits like `waitUntilServing`, and then for HTTPS. Returns what needs attention. @throws CliError */
+export async function settle(
+  host: Host,
+  timeoutMs: number,
+  options = { waitsForData: true },
+): Promise<Outcome> {
+  await waitUntilServing(host, timeoutMs, options)
   // With this flag, a node that has lost its disk would bootstrap an empty shop.
   if (host.stored['SOUK_EXPECT'] === '1') await host.save({ SOUK_EXPECT: '' })
-  const { notes, failure } = await waitForHttps(host, wait)
+  const { notes, failure } = await waitForHttps(host, timeoutMs)
   const view = await fetchClusterStatus(host.url)
   if (view === null) throw new CliError('the node has stopped responding; see `sudo journalctl -u souk`')
   return { view, failure, notes: [...notes, ...listWarnings(host, view)] }

@@ -11,6 +11,8 @@ import { getErrorCode } from '../errors.ts'
 export const configDirectory = '/etc/souk'
 /** The service's data directory, unless the settings name another. */
 export const defaultDataDirectory = '/var/lib/souk'
+/** The socket of deploy/systemd/souk-configure.socket. */
+export const configureSocket = '/run/souk-configure/socket'
 /** The name of the settings file in `configDirectory`. */
 export const settingsFileName = 'souk.env'
 

@@ -11,7 +11,7 @@ import type { Logger } from '../util/clock.ts'
 import { SoukError, isSoukError } from '../util/errors.ts'
 import { UsageError, type Variables } from './command-line.ts'
 import { hostPort, splitHostPort } from './flag-values.ts'
-import { filterVariables, isShared, mapFiles } from './host-settings.ts'
+import { mapFiles, toPortable } from './host-settings.ts'
 import type { Keyring } from './keyring.ts'
 
 /** The length of a token's secret in base64url: 132 bits. */
@@ -65,6 +65,7 @@ const responseSchema = z.union([
 const enrollmentSchema = z.object({
   node: z.string(),
   wallMs: z.number(),
+  isCopy: z.boolean(),
   /** The IP address from which the request came. */
   observedHost: z.string(),
   members: z.array(
@@ -118,7 +119,7 @@ async function enroll(
   const observedHost = ipaddr.process(host).toString()
   await api().joinTokens.redeem(id, observedHost)
   logger.info({ joinTokenId: id, address: observedHost }, 'sending the secrets and settings to a new host')
-  const settings = mapFiles(filterVariables(variables, isShared), (path) => readFileSync(path, 'utf8'))
+  const settings = mapFiles(toPortable(variables), (path) => readFileSync(path, 'utf8'))
   return enrollmentSchema.parse({ ...api().cluster.view(), wallMs: Date.now(), observedHost, settings })
 }
 

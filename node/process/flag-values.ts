@@ -17,6 +17,11 @@ export function splitHostPort(text: string): Address {
   return { host: text.slice(0, colon).replace(/^\[|\]$/g, ''), port: Number(text.slice(colon + 1)) }
 }
 
+/** Reverses `splitHostPort`. */
+export function joinHostPort(host: string, port: number): string {
+  return `${isIP(host) === 6 ? `[${host}]` : host}:${port}`
+}
+
 const unitsMs: { readonly [unit: string]: number } = {
   ms: 1,
   s: 1_000,

@@ -251,6 +251,11 @@ export const nodeFlags = {
     fallback: '10m',
   },
   ...backupFlags,
+  'configure-socket': {
+    value: 'PATH',
+    help: 'set by the systemd service: where the node passes on `souk configure` from another host',
+    optional: true,
+  },
   'not-eligible': { help: 'never become a voter' },
   'log-level': { value: 'debug|info|warn|error', help: 'log level', fallback: 'info' },
   'log-level-file': {

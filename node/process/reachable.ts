@@ -24,7 +24,8 @@ export function derivePublicAddress(p2p: string, join: readonly string[], hostNa
   return join.find(isThisHost) ?? `${hostName}${p2p.slice(p2p.lastIndexOf(':'))}`
 }
 
-function isWildcard(address: string): boolean {
+/** Returns whether a listen address stands for all interfaces. */
+export function isWildcard(address: string): boolean {
   return wildcardHost.test(URL.parse(`http://${address}`)?.hostname ?? '')
 }
 

@@ -130,18 +130,27 @@ test.for([
   expect(spawnSync('/bin/sh', [souk, 'start'], { env, encoding: 'utf8' }).stdout).toBe(expected)
 })
 
-test('systemd accepts the unit without warnings', needs(linux, program('systemd-analyze', 'systemd')), () => {
-  const directory = mkdtempSync(join(tmpdir(), 'souk-unit-'))
-  try {
-    const path = join(directory, 'souk.service')
-    // A symlink, because the repository's path may contain spaces.
-    const installation = join(directory, 'installation')
-    symlinkSync(root, installation)
-    writeFileSync(path, read(unit).replaceAll('/usr/bin/souk', `${installation}/scripts/souk`))
-    const { status, stderr } = spawnSync('systemd-analyze', ['verify', path], { encoding: 'utf8' })
-    // systemd also loads this machine's own units, and may warn about them.
-    expect([status, stderr.split('\n').filter((line) => line.includes('souk'))]).toEqual([0, []])
-  } finally {
-    rmSync(directory, { recursive: true })
-  }
-})
+test(
+  'systemd accepts the units without warnings',
+  needs(linux, program('systemd-analyze', 'systemd')),
+  () => {
+    const directory = mkdtempSync(join(tmpdir(), 'souk-unit-'))
+    try {
+      const names = ['souk.service', 'souk-configure.socket', 'souk-configure@.service']
+      const paths = names.map((name) => join(directory, name))
+      // A symlink, because the repository's path may contain spaces.
+      const installation = join(directory, 'installation')
+      symlinkSync(root, installation)
+      for (const name of names)
+        writeFileSync(
+          join(directory, name),
+          read(`deploy/systemd/${name}`).replaceAll('/usr/bin/souk', `${installation}/scripts/souk`),
+        )
+      const { status, stderr } = spawnSync('systemd-analyze', ['verify', ...paths], { encoding: 'utf8' })
+      // systemd also loads this machine's own units, and may warn about them.
+      expect([status, stderr.split('\n').filter((line) => line.includes('souk'))]).toEqual([0, []])
+    } finally {
+      rmSync(directory, { recursive: true })
+    }
+  },
+)

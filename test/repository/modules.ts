@@ -103,6 +103,7 @@ const knownToCli = nodeFiles(
   'main',
   'util/.+',
   'process/(atomic-write|backup-flags|command-line|enrollment|flag-values|flags|host-settings|keyring|reachable)',
+  'process/setting-changes',
   'process/(backup-key|extra-ca|https-flags|recovery-file)',
 )
 

@@ -1,14 +1,14 @@
-/** One request and one response on an encrypted connection, for a host that does not have the cluster secret yet. */
+/** One request and one response on an encrypted connection, for a command on a host rather than a node. */
 
 import type { Connection, Libp2p, Stream } from '@libp2p/interface'
 import { tcp } from '@libp2p/tcp'
 import { createLibp2p } from 'libp2p'
+import { requestSizeBytesMax, type HostService } from '../../util/host-services.ts'
 import { parseRemoteAddress, toMultiaddr } from './address.ts'
 import { patchedNoise } from './patches/noise.ts'
 import { patchedYamux } from './patches/yamux.ts'
 
-const protocol = '/souk/enrollment/1'
-const requestSizeBytesMax = 4_096
+const toProtocol = (service: string): string => `/souk/${service}/1`
 const responseSizeBytesMax = 2 ** 20
 /** It covers the dial, and the 5 s after which a node closes a connection that has not proved the cluster secret. */
 const timeoutMs = 8_000
@@ -20,24 +20,33 @@ export type EnrollmentHandler = (
 ) => Promise<string>
 
 async function readLine(stream: Stream, sizeBytesMax: number): Promise<string> {
+  // It doubles, so that a stranger who sends single bytes costs neither much copying nor much memory.
   let bytes = Buffer.alloc(0)
+  let length = 0
   for await (const chunk of stream) {
-    bytes = Buffer.concat([bytes, chunk.subarray()])
-    if (bytes.length > sizeBytesMax) throw new Error('the message is too large')
-    if (bytes.at(-1) === 0x0a) return bytes.toString()
+    const end = length + chunk.byteLength
+    if (end > sizeBytesMax) throw new Error('the message is too large')
+    if (end > bytes.length) bytes = Buffer.concat([bytes], Math.min(2 * end, sizeBytesMax))
+    bytes.set(chunk.subarray(), length)
+    length = end
+    if (bytes[length - 1] === 0x0a) return bytes.toString('utf8', 0, length)
   }
   throw new Error('the connection was closed')
 }
 
-/** Serves one enrollment request on each connection. libp2p resets the stream if the request or the handler fails. */
-export async function serveEnrollment(node: Libp2p, handler: EnrollmentHandler): Promise<void> {
+/** Serves one request on each connection. libp2p resets the stream if the request or the handler fails. */
+export async function serveEnrollment(
+  node: Libp2p,
+  service: HostService,
+  handler: EnrollmentHandler,
+): Promise<void> {
   const served = new WeakSet<Connection>()
-  await node.handle(protocol, async (stream, connection) => {
+  await node.handle(toProtocol(service), async (stream, connection) => {
     if (served.has(connection)) throw new Error('this connection has had its request')
     served.add(connection)
     const binding = `${connection.remotePeer.toString()} ${node.peerId.toString()}`
     const { host } = parseRemoteAddress(connection.remoteAddr)
-    const response = await handler(await readLine(stream, requestSizeBytesMax), { binding, host })
+    const response = await handler(await readLine(stream, requestSizeBytesMax[service]), { binding, host })
     stream.send(Buffer.from(`${response}\n`))
     await stream.close()
   })
@@ -47,6 +56,7 @@ export async function serveEnrollment(node: Libp2p, handler: EnrollmentHandler):
 export async function requestEnrollment(
   p2p: string,
   createRequest: (binding: string) => string,
+  service: HostService = 'enrollment',
 ): Promise<{ readonly response: string; readonly binding: string }> {
   const node = await createLibp2p({
     transports: [tcp()],
@@ -57,7 +67,7 @@ export async function requestEnrollment(
   try {
     const signal = AbortSignal.timeout(timeoutMs)
     const connection = await node.dial(toMultiaddr(p2p), { signal })
-    const stream = await connection.newStream(protocol, { signal })
+    const stream = await connection.newStream(toProtocol(service), { signal })
     signal.addEventListener('abort', () => stream.abort(new Error('no response')))
     const binding = `${node.peerId.toString()} ${connection.remotePeer.toString()}`
     stream.send(Buffer.from(`${createRequest(binding)}\n`))

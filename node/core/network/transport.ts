@@ -71,6 +71,8 @@ type TransportOptions = {
   lookUp?: Lookup
   /** Answers hosts that have a join token. */
   enroll?: EnrollmentHandler
+  /** Handles a change of this host's settings from another host. */
+  configure?: EnrollmentHandler
 }
 
 /** Creates the libp2p transport. Call `setHello` before `start`. */
@@ -178,7 +180,9 @@ class Libp2pTransport implements Transport {
     })
     this.#node = node
     await this.#connections.start(node)
-    if (this.#options.enroll !== undefined) await serveEnrollment(node, this.#options.enroll)
+    const { enroll, configure } = this.#options
+    if (enroll !== undefined) await serveEnrollment(node, 'enrollment', enroll)
+    if (configure !== undefined) await serveEnrollment(node, 'configure', configure)
     await Promise.try(() => node.start()).catch(fail)
     logger.info({ bound }, 'accepting peers')
     this.#joinGossip()

@@ -14,9 +14,11 @@ import { Host } from '../../../cli/host/host.ts'
 import { init } from '../../../cli/host/init.ts'
 import { join } from '../../../cli/host/join.ts'
 import { waitForLease } from '../../../cli/restart.ts'
+import { createBackupKey } from '../../../node/process/backup-key.ts'
 import { parseCommandLine, type Variables } from '../../../node/process/command-line.ts'
 import { canConnect } from '../../../node/process/enrollment.ts'
 import { makeCertificate } from '../../fixtures/certificate.ts'
+import { startServer } from '../../fixtures/local-server.ts'
 import { claimBasePort } from '../../fixtures/ports.ts'
 import { until } from '../../fixtures/real-cluster.ts'
 import { linux, needs, program } from '../../harness/requirements.ts'
@@ -34,6 +36,8 @@ const flags = {
   skipChecks: null,
   wait: 90_000,
   yes: false,
+  local: false,
+  sync: false,
 }
 const requirements = needs(linux, program('openssl'))
 
@@ -45,7 +49,7 @@ async function createHosts() {
   const { key, certificate } = makeCertificate(directory, flags.domain)
   const create = (address: string) => {
     const machine = new LoopbackMachine(joinPath(directory, address), async () => records)
-    onTestFinished(() => machine.control('stop'))
+    onTestFinished(() => machine.control('stop').then(() => machine.closeSocket()))
     const files = new Host(machine)
     const listen = Object.fromEntries(
       ['HTTP', 'HTTPS', 'HTTP_REDIRECT', 'P2P'].map((name, index) => [
@@ -66,7 +70,11 @@ async function createHosts() {
       },
       join: (token: string, variables: Variables = {}) =>
         join(machine, token, { flags, variables: { ...listen, ...variables } }),
-      configure: (variables: Variables) => configure(machine, { flags, variables }),
+      configure: (
+        variables: Variables,
+        more: Partial<typeof flags> = {},
+        signal = new AbortController().signal,
+      ) => configure(machine, { flags: { ...flags, ...more }, variables, signal }),
       souk: async (name: string, ...args: string[]) => {
         const command = (await loadCommand(name)) as CliCommand
         const variables = { ...files.settings, SOUK_URL: files.url }
@@ -173,7 +181,7 @@ test('a shop grows to three hosts, and each command can be repeated', requiremen
   }
   await expect(a.init({ domain: 'other.localhost' })).rejects.toThrow('configure --public-url')
   await expect(b.configure({ SOUK_CURRENCY: 'EUR' })).rejects.toThrow('only to a new shop')
-  await b.configure({ SOUK_SMTP_URL_FILE: '' })
+  await b.configure({ SOUK_SMTP_URL_FILE: '' }, { local: true })
   expect([b.files.readFile('smtp-url'), b.machine.starts]).toEqual([null, 2])
 
   await b.souk('status', '--wait', '1m')
@@ -189,6 +197,95 @@ test('a shop grows to three hosts, and each command can be repeated', requiremen
   expect((await a.join(next)).text).toMatch(/^debian has joined .+ 3 hosts/)
   await c.souk('remove', 'debian-127-0-42-3')
   await expect(c.join(next)).rejects.toThrow('To join again')
+})
+
+async function createShop() {
+  const hosts = await createHosts()
+  const { a, b, c } = hosts
+  const token = await a.init()
+  await Promise.all([b.join(token), c.join(token)])
+  const read = (name: string) => [a, b, c].map(({ files }) => files.readFile(name))
+  const write = (name: string, text: string): string => {
+    writeFileSync(joinPath(hosts.directory, name), text)
+    return joinPath(hosts.directory, name)
+  }
+  const waitForTroubles = (...sentences: string[]) =>
+    expect
+      .poll(async () => (await fetchClusterStatus(a.files.url))?.condition.troubles, { timeout: 30_000 })
+      .toMatchObject(sentences.map((sentence) => ({ sentence })))
+  await waitForTroubles()
+  return { ...hosts, read, write, waitForTroubles }
+}
+
+test('configure changes all hosts, or none', requirements, async () => {
+  const { a, b, c, read, write, waitForTroubles } = await createShop()
+  const smtp = { SOUK_SMTP_URL_FILE: write('smtp', 'smtp://127.0.0.1:1') }
+  const readAll = () => ['souk.env', 'recovery-file', 'smtp-url'].map(read)
+  const before = readAll()
+  c.machine.fatalVariable = 'SOUK_SMTP_URL_FILE'
+  await expect(a.configure(smtp)).rejects.toThrow(
+    /^debian-127-0-42-3: the node has exited[^]*--fatal[^]*previous settings again[^]*back on debian-127-0-42-2/,
+  )
+  expect(readAll()).toEqual(before)
+  expect([a, b, c].map(({ machine }) => machine.starts)).toEqual([3, 3, 3])
+  await waitForTroubles()
+
+  c.machine.fatalVariable = ''
+  await expect(a.configure(smtp, {}, AbortSignal.abort())).rejects.toThrow('interrupted')
+  expect(readAll()).toEqual(before)
+
+  // More than one window of the connection.
+  const large = { NODE_EXTRA_CA_CERTS: write('ca', a.files.readFile('tls-cert')!.padEnd(300_000, ' ')) }
+  expect((await b.configure({ ...smtp, ...large, SOUK_ZONE: 'north' })).exitCode).toBe(0)
+  expect(read('smtp-url')).toEqual(Array(3).fill('smtp://127.0.0.1:1'))
+  expect(new Set(read('recovery-file')).size).toBe(1)
+  expect([a, b, c].map(({ files }) => files.stored['SOUK_ZONE'])).toEqual([undefined, 'north', undefined])
+  await waitForTroubles()
+})
+
+test('configure rotates secrets, and brings a host in line that it had to skip', requirements, async () => {
+  const { a, b, c, read, write, waitForTroubles } = await createShop()
+  const key = `k2:${'A'.repeat(44)}\n`
+  await a.configure({ SOUK_SECRET_FILE: write('secret', a.files.readFile('cluster-secret') + key) })
+  await a.configure({ SOUK_SECRET_FILE: write('secret', key) })
+  expect(read('cluster-secret')).toEqual([key, key, key])
+
+  await c.machine.control('stop')
+  const token = { SOUK_ADMIN_TOKEN_FILE: write('token', 'a-new-token-of-the-admin') }
+  await expect(a.configure(token)).rejects.toThrow(/nothing was changed.\ndebian-127-0-42-3 can't be changed/)
+  expect((await a.configure(token, { yes: true })).exitCode).toBe(1)
+  expect([a.machine.starts, b.machine.starts]).toEqual([1, 1])
+  await c.machine.control('start')
+  await waitForTroubles('debian-127-0-42-3 differs from debian and debian-127-0-42-2 in --admin-token-file.')
+  await b.configure(
+    { SOUK_BACKUP_KEY_FILE: write('key', await createBackupKey()) },
+    { sync: true, yes: true },
+  )
+  expect([a, b, c].map(({ machine }) => machine.starts)).toEqual([2, 2, 3])
+  expect(c.files.settings['SOUK_HTTPS']).toMatch(/^127\.0\.42\.3:/)
+  await waitForTroubles()
+})
+
+test('configure and join on a copy leave the bucket alone', requirements, async () => {
+  const { a, b, c, directory } = await createHosts()
+  const [restore, credentials] = [joinPath(directory, 'shop.backup'), joinPath(directory, 's3')]
+  await a.init()
+  await a.souk('backup', restore)
+  await a.machine.control('stop')
+  const token = await b.init({ restore, recoveryFile: a.files.settings['SOUK_RECOVERY_FILE']!, copy: true })
+  const requests: string[] = []
+  const port = await startServer(({ method = '' }, response) => {
+    requests.push(method)
+    response.writeHead(403).end()
+  })
+  writeFileSync(credentials, 'aws_access_key_id = id\naws_secret_access_key = secret\n')
+  await b.configure({
+    SOUK_BACKUP_TO: 's3://live/shop',
+    SOUK_S3_ENDPOINT: `http://127.0.0.1:${port}`,
+    SOUK_S3_CREDENTIALS_FILE: credentials,
+  })
+  await c.join(token)
+  expect(requests.filter((method) => method !== 'GET')).toEqual([])
 })
 
 test('init restores a backup once, and never over a shop', requirements, async () => {

@@ -1,9 +1,12 @@
 import { spawn, type ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
+import { mkdirSync } from 'node:fs'
+import { createServer } from 'node:net'
 import { userInfo } from 'node:os'
 import { join } from 'node:path'
 import { Host } from '../../../cli/host/host.ts'
 import type { Machine } from '../../../cli/host/machine.ts'
+import { receiveChange } from '../../../cli/host/receive.ts'
 import type { Variables } from '../../../node/process/command-line.ts'
 import { soukCommand } from '../../fixtures/bundle.ts'
 
@@ -11,6 +14,7 @@ import { soukCommand } from '../../fixtures/bundle.ts'
 export class LoopbackMachine implements Machine {
   readonly configDirectory: string
   readonly dataDirectory: string
+  readonly configureSocket: string
   /** The same on all, as on hosts from one image. */
   readonly hostName = 'debian'
   /** None, as behind NAT. */
@@ -19,13 +23,34 @@ export class LoopbackMachine implements Machine {
   readonly resolve: Machine['resolve']
   readonly reports: string[] = []
   starts = 0
+  /** The node exits at its start if it has this variable. */
+  fatalVariable = ''
+  /** Stands in for souk-configure.socket. */
+  readonly #receiver = createServer((socket) => void receiveChange(socket, this.configureSocket, () => this))
+  #startMs = 0
   #node: { readonly child: ChildProcess; readonly settings: Variables } | null = null
   #log = ''
 
   constructor(directory: string, resolve: Machine['resolve']) {
     this.configDirectory = join(directory, 'etc')
     this.dataDirectory = join(directory, 'data')
+    this.configureSocket = join(directory, 'socket')
     this.resolve = resolve
+    mkdirSync(directory)
+    this.#receiver.listen(this.configureSocket)
+  }
+
+  /** Stops accepting changes from other hosts. */
+  closeSocket(): void {
+    this.#receiver.close()
+  }
+
+  readStartMs(): number {
+    return this.#startMs
+  }
+
+  readLog(): string {
+    return this.#log.slice(-2_000)
   }
 
   isClockSynchronized(): boolean {
@@ -45,7 +70,10 @@ export class LoopbackMachine implements Machine {
 
   #start(): void {
     const { settings } = new Host(this)
-    const child = spawn(soukCommand, ['start'], { env: { ...process.env, ...settings } })
+    this.#startMs = Date.now() + 1
+    const child = spawn(soukCommand, this.fatalVariable in settings ? ['start', '--fatal'] : ['start'], {
+      env: { ...process.env, ...settings },
+    })
     for (const output of [child.stdout, child.stderr])
       output.on('data', (text) => (this.#log += String(text)))
     child.on('exit', () => (this.#node = null))

@@ -1,0 +1,156 @@
+/** Changes the settings of one host, and goes back if its node does not start with them. */
+
+import { readBackupKey } from '../../node/process/backup-key.ts'
+import { UsageError, type Variables } from '../../node/process/command-line.ts'
+import { splitHostPort } from '../../node/process/flag-values.ts'
+import { isHostSpecific } from '../../node/process/host-settings.ts'
+import { Keyring } from '../../node/process/keyring.ts'
+import { isSoukError } from '../../node/util/errors.ts'
+import { fetchClusterStatus } from '../client.ts'
+import { CliError, ConfirmationRequiredError, getErrorMessage } from '../errors.ts'
+import type { HostCall } from './flags.ts'
+import type { Changes, Host } from './host.ts'
+import { Preflight, findDomain, withPortOf } from './preflight.ts'
+import { activate, isOutdated, waitUntilServing } from './service.ts'
+import { readIfPresent, toLocalUrl } from './settings-file.ts'
+
+/** How long a node may take to serve again. The restart lease covers this, and the way back. */
+const serveTimeoutMs = 60_000
+
+/** How a host is changed. `isUndo` skips all checks, because the host has had these settings before. */
+export type ChangeOptions = Pick<HostCall['flags'], 'skipChecks' | 'yes'> & { readonly isUndo?: boolean }
+
+/** A change that a host has made. */
+export type AppliedChange = {
+  /** The changes that take it back. */
+  readonly undo: Changes
+  /** Restores the previous files, and runs the node with them. @throws CliError */
+  readonly goBack: () => Promise<void>
+}
+
+/** Returns whether a new cluster secret has none of the host's keys. A malformed file has none to lose. */
+function dropsAllKeys({ settings }: Host, secret: string): boolean {
+  try {
+    const current = new Keyring(readIfPresent(settings['SOUK_SECRET_FILE'] ?? '') ?? '')
+    return !current.verify('hello', '', new Keyring(secret).sign('hello', ''))
+  } catch (error) {
+    if (isSoukError(error)) return false
+    throw error
+  }
+}
+
+/** Returns the announced address for a new `--p2p`. What NAT maps from another port or IP address stays. */
+function followListener({ SOUK_P2P = '', SOUK_P2P_PUBLIC }: Variables, p2p: string | undefined): Changes {
+  if (p2p === undefined || !SOUK_P2P_PUBLIC) return {}
+  const [announced, before] = [splitHostPort(SOUK_P2P_PUBLIC), splitHostPort(SOUK_P2P)]
+  const host =
+    announced.host === before.host && isHostSpecific('SOUK_P2P', p2p) ? splitHostPort(p2p) : announced
+  const port = announced.port === before.port ? p2p || ':9080' : SOUK_P2P_PUBLIC
+  return { SOUK_P2P_PUBLIC: withPortOf(host.host, port) }
+}
+
+/**
+ * Returns the aliases with the former domain, so that old links keep working after a change of
+ * `--public-url`.
+ */
+function keepFormerDomain(settings: Variables, { SOUK_PUBLIC_URL = '' }: Changes): Changes {
+  const [former, next] = [findDomain(settings), URL.parse(SOUK_PUBLIC_URL)?.hostname]
+  // The operator's own certificate may not cover it.
+  if (former === null || next === undefined || next === former || settings['SOUK_TLS_CERT_FILE']) return {}
+  const aliases = new Set([...(settings['SOUK_ALIAS']?.split(',') ?? []), former])
+  aliases.delete(next)
+  return { SOUK_ALIAS: [...aliases].join(',') }
+}
+
+/** `isCopy` is null while the node does not say. */
+async function check(host: Host, changes: Changes, options: ChangeOptions, isCopy: boolean | null) {
+  const { stored, machine } = host
+  const current = host.read(Object.keys(changes))
+  const isChanged = (pattern: RegExp): boolean =>
+    Object.entries(changes).some(([name, value]) => pattern.test(name) && value !== current[name])
+  if (isChanged(/^SOUK_(CURRENCY|NAME|CAPACITY|NOT_ELIGIBLE)$/))
+    throw new UsageError(
+      '--currency, --name, --capacity and --not-eligible apply only to a new shop or member',
+    )
+  using preview = host.preview(changes)
+  if (options.isUndo === true) return
+  const key = changes['SOUK_BACKUP_KEY_FILE']
+  const oldKey = readBackupKey(stored['SOUK_BACKUP_KEY_FILE'] ?? null)
+  if (oldKey !== null && key?.includes(oldKey.identity) === false && !options.yes)
+    throw new ConfirmationRequiredError(
+      'the existing backups can be read only with the current key. Keep the current recovery file, ' +
+        'give the new key a new --backup-to, and add --yes',
+    )
+  await using preflight = new Preflight(machine, preview.settings, options.skipChecks)
+  await preflight.holdPorts()
+  if (changes['SOUK_SECRET_FILE'] && dropsAllKeys(host, changes['SOUK_SECRET_FILE']))
+    preflight.fail(
+      'peers',
+      'the new cluster secret has none of the current keys, so this host would lose ' +
+        'its peers and sessions. First give a file with both keys.',
+    )
+  // An outage of a service that is not being changed must not block the command.
+  if (isChanged(/^SOUK_PUBLIC_URL$/)) await preflight.checkDomain()
+  if (isChanged(/^SOUK_(ACME_URL|TLS_)/)) await preflight.checkAcme(preview.flags)
+  if (isChanged(/^SOUK_(BACKUP_TO|BACKUP_KEY|S3_)/))
+    await preflight.checkBackups(preview.flags, { isNewShop: false, mayWrite: isCopy === false })
+  preflight.finish()
+}
+
+/** Runs the node with the files that were restored after it had failed to start. */
+async function recover(host: Host): Promise<void> {
+  const { machine, settings, url } = host
+  const running = machine.readRunningSettings()
+  if (running !== null && !isOutdated(host, running) && (await fetchClusterStatus(url)) !== null)
+    await machine.control('reload')
+  // This host still has the restart lease, which the restart releases.
+  else await machine.restart(settings, settings, true)
+}
+
+/**
+ * Checks, saves and applies settings on a host that has a shop.
+ * @throws CliError or UsageError. The host then has its previous settings, unless its node was down before.
+ */
+export async function changeHost(host: Host, given: Changes, options: ChangeOptions): Promise<AppliedChange> {
+  const { machine, settings } = host
+  const changes = {
+    ...followListener(settings, given['SOUK_P2P']),
+    ...keepFormerDomain(settings, given),
+    ...given,
+  }
+  const view = await fetchClusterStatus(toLocalUrl(machine.readRunningSettings() ?? settings))
+  await check(host, changes, options, view?.isCopy ?? null)
+  const undo = host.read(Object.keys(changes))
+  const restore = host.snapshot()
+  // A node that takes no orders now may need more than this change, such as the same on other hosts.
+  const wasServing = view !== null && view.condition.state !== 'waiting'
+  const apply = async (): Promise<void> => {
+    await activate(host, options.yes)
+    if (wasServing) await waitUntilServing(host, serveTimeoutMs, { waitsForData: false })
+  }
+  try {
+    await host.save(changes)
+    await apply()
+  } catch (error) {
+    if (error instanceof ConfirmationRequiredError) {
+      await restore()
+      if (view !== null) await machine.control('reload')
+      const reason = error.message.replace(/\.?\s*To restart anyway.*/, '')
+      throw new ConfirmationRequiredError(
+        `this change needs a restart, but ${reason}. To restart anyway, add --yes`,
+      )
+    }
+    if (view === null) throw error
+    const [reason = ''] = getErrorMessage(error).split(/ Its log ends| See: |\n/)
+    const failure = `${reason}\nThe node's log ends with:\n${machine.readLog()}`
+    machine.report('The node does not run with these settings. Going back.')
+    await restore()
+    await recover(host).catch((second: unknown) => {
+      throw new CliError(
+        `${failure}\nIt does not run with its previous settings either: ${getErrorMessage(second)}`,
+      )
+    })
+    throw new CliError(`${failure}\n${view.node} runs with its previous settings again.`)
+  }
+  return { undo, goBack: () => restore().then(apply) }
+}

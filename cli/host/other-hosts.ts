@@ -1,0 +1,94 @@
+/** Changes the shared settings of the other members' hosts, through their nodes. */
+
+import { randomBytes } from 'node:crypto'
+import { requestEnrollment } from '../../node/main.ts'
+import type { Keyring } from '../../node/process/keyring.ts'
+import { ChangeClient, type Progress } from '../../node/process/setting-changes.ts'
+import type { MemberStatus } from '../../node/shop/monitoring/status.ts'
+import { isSoukError } from '../../node/util/errors.ts'
+import { CliError, ConfirmationRequiredError, getErrorMessage } from '../errors.ts'
+import { slowPollIntervalMs, waitUntil } from '../wait.ts'
+import type { ChangeOptions } from './change.ts'
+import type { Changes } from './host.ts'
+import type { Machine } from './machine.ts'
+
+/** How long a host may be silent. It covers the wait for the lease, a start that fails, and the way back. */
+const silenceMsMax = 6 * 60_000
+/** How long a host whose node responds may take to begin. */
+const beginMsMax = 60_000
+
+/** The hosts of the other members. */
+export class OtherHosts {
+  readonly #machine: Machine
+  readonly #client: ChangeClient
+  /** Returns a member's current record, because a change may move it to another port. */
+  readonly #locate: (member: MemberStatus) => Promise<MemberStatus>
+
+  constructor(
+    machine: Machine,
+    keyrings: readonly Keyring[],
+    locate: (member: MemberStatus) => Promise<MemberStatus>,
+  ) {
+    this.#machine = machine
+    this.#client = new ChangeClient(keyrings, requestEnrollment)
+    this.#locate = locate
+  }
+
+  /** Returns why a member's host can't be changed from here, or null if it can. */
+  async findObstacle(member: MemberStatus): Promise<string | null> {
+    try {
+      await this.#client.request(member, { kind: 'probe' })
+      return null
+    } catch (error) {
+      if (!isSoukError(error)) throw error
+      return member.alive ? error.message : 'it is down'
+    }
+  }
+
+  /**
+   * Changes a member's host, and returns the changes that take that back.
+   * @throws CliError or ConfirmationRequiredError, which name the member.
+   */
+  async change(member: MemberStatus, changes: Changes, options: ChangeOptions): Promise<Changes> {
+    const { isUndo = false, skipChecks, yes } = options
+    const change = { id: randomBytes(16).toString('hex'), changes, isUndo, skipChecks: skipChecks ?? [], yes }
+    try {
+      await this.#client.request(await this.#locate(member), { kind: 'submit', change })
+    } catch (error) {
+      if (!isSoukError(error) || error.code !== 'outcome-unknown')
+        throw new CliError(`${member.node}: ${getErrorMessage(error)}`)
+    }
+    const { state, lines, undo } = await this.#follow(member, change.id)
+    if (state === 'done') return undo
+    const message = `${member.node}: ${lines.at(-1)}`
+    throw state === 'needs-confirmation' ? new ConfirmationRequiredError(message) : new CliError(message)
+  }
+
+  /** Shows a host's progress until it ends. Its node does not respond while it restarts. */
+  async #follow(member: MemberStatus, id: string): Promise<Progress> {
+    let progress = null as Progress | null
+    let heardAtMs = performance.now()
+    const poll = async (): Promise<boolean> => {
+      const request = this.#client.request(await this.#locate(member), { kind: 'poll', id })
+      const next = await request.catch((error: unknown) => {
+        if (!isSoukError(error)) throw error
+      })
+      const silentMs = performance.now() - heardAtMs
+      if (!next) return silentMs > (next === null ? beginMsMax : silenceMsMax)
+      // They come from another machine, and go to a terminal.
+      const lines = next.lines.map((line) => line.replaceAll(/(?!\n)\p{Cc}/gu, ' '))
+      const hasFailed = next.state !== 'running' && next.state !== 'done'
+      const news = lines.slice(progress?.lines.length ?? 0, hasFailed ? -1 : undefined)
+      for (const line of news) this.#machine.report(`${member.node}: ${line}`)
+      if (news.length > 0) heardAtMs = performance.now()
+      progress = { ...next, lines }
+      return next.state !== 'running' || (news.length === 0 && silentMs > silenceMsMax)
+    }
+    await waitUntil(poll, 4 * silenceMsMax, 2 * slowPollIntervalMs)
+    if (progress !== null && progress.state !== 'running') return progress
+    throw new CliError(
+      `${member.node} has not said what came of the change, so it may have either settings. ` +
+        "There, see: sudo journalctl -u souk -u 'souk-configure@*'",
+    )
+  }
+}

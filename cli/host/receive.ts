@@ -1,0 +1,96 @@
+/** `souk configure --receive`: applies, as root, a change that the unprivileged node has passed on. */
+
+import { chmodSync, globSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { dirname, join } from 'node:path'
+import { addAbortSignal, type Readable } from 'node:stream'
+import { splitHostPort } from '../../node/process/flag-values.ts'
+import { filterVariables, isHostSpecific, isShared, toFileName } from '../../node/process/host-settings.ts'
+import {
+  changeSchema,
+  getProgressPath,
+  type Change,
+  type Progress,
+} from '../../node/process/setting-changes.ts'
+import { requestSizeBytesMax } from '../../node/util/host-services.ts'
+import { tryParseJson } from '../../node/util/json.ts'
+import { CliError, ConfirmationRequiredError, getErrorMessage } from '../errors.ts'
+import { changeHost } from './change.ts'
+import { checkNames } from './flags.ts'
+import { Host, type Changes } from './host.ts'
+import type { Machine } from './machine.ts'
+import { withPortOf } from './preflight.ts'
+
+const readTimeoutMs = 10_000
+const progressFilesMax = 20
+/** A host that is busy must still take a change back. Two new changes must not wait for each other. */
+const undoLockWaitMs = 300_000
+
+async function readChange(input: Readable): Promise<Change> {
+  let bytes = Buffer.alloc(0)
+  for await (const chunk of addAbortSignal(AbortSignal.timeout(readTimeoutMs), input)) {
+    bytes = Buffer.concat([bytes, Buffer.from(chunk as Buffer)])
+    if (bytes.length > requestSizeBytesMax.configure) throw new CliError('the change is too large')
+  }
+  const { data } = changeSchema.safeParse(tryParseJson(bytes.toString()))
+  // The parser's message could quote a secret.
+  if (data === undefined) throw new CliError('the change is malformed')
+  return data
+}
+
+/** Returns the changes for this host. No shared setting names a path that root reads or writes. */
+function accept({ settings }: Host, changes: Changes): Changes {
+  const entries = Object.entries(changes).map(([name, value]) => {
+    if (!isShared(name)) throw new CliError(`${JSON.stringify(name)} is not a shared setting of this release`)
+    if (toFileName(name) === null && /\p{Cc}/u.test(value))
+      throw new CliError(`${name} has a control character`)
+    const own = settings[name] ?? ''
+    // A host that listens at one of its IP addresses keeps that, and takes only the port.
+    return [
+      name,
+      value !== '' && isHostSpecific(name, own) ? withPortOf(splitHostPort(own).host, value) : value,
+    ]
+  })
+  return Object.fromEntries(entries) as Changes
+}
+
+function deleteOldProgress(directory: string): void {
+  const files = globSync('*.json', { cwd: directory }).map((name) => {
+    const path = join(directory, name)
+    return { path, writtenMs: statSync(path, { throwIfNoEntry: false })?.mtimeMs ?? 0 }
+  })
+  for (const { path } of files.sort((one, other) => other.writtenMs - one.writtenMs).slice(progressFilesMax))
+    rmSync(path, { force: true })
+}
+
+/**
+ * Applies the change in `input`, and writes its progress next to the socket. Returns the final progress.
+ * @param open Returns the machine, after waiting up to `lockWaitMs` for other host commands.
+ * @throws CliError if the input is no change.
+ */
+export async function receiveChange(
+  input: Readable,
+  socketPath: string,
+  open: (options: { readonly lockWaitMs: number; readonly report: Machine['report'] }) => Machine,
+): Promise<Progress> {
+  const { id, changes, isUndo, skipChecks, yes } = await readChange(input)
+  const path = getProgressPath(socketPath, id)
+  let progress: Progress = { state: 'running', lines: [], undo: {} }
+  const update = (lines: readonly string[], change: Partial<Progress> = {}): Progress => {
+    progress = { ...progress, ...change, lines: [...progress.lines, ...lines] }
+    writeFileSync(`${path}.part`, JSON.stringify(progress), { mode: 0o600 })
+    chmodSync(`${path}.part`, 0o640)
+    renameSync(`${path}.part`, path)
+    return progress
+  }
+  deleteOldProgress(dirname(path))
+  update([])
+  try {
+    const host = new Host(open({ lockWaitMs: isUndo ? undoLockWaitMs : 0, report: (line) => update([line]) }))
+    const options = { isUndo, yes, skipChecks: checkNames.filter((name) => skipChecks.includes(name)) }
+    const { undo } = await changeHost(host, accept(host, changes), options)
+    return update([], { state: 'done', undo: filterVariables(undo, isShared) })
+  } catch (error) {
+    const state = error instanceof ConfirmationRequiredError ? 'needs-confirmation' : 'failed'
+    return update([getErrorMessage(error)], { state })
+  }
+}

@@ -1,0 +1,44 @@
+/** What root accepts from a node, which an attacker may control. */
+
+import { readdirSync } from 'node:fs'
+import { join } from 'node:path'
+import { Readable } from 'node:stream'
+import { expect, test } from 'vitest'
+import type { Machine } from '../../cli/host/machine.ts'
+import { receiveChange } from '../../cli/host/receive.ts'
+import { temporaryDirectory } from '../fixtures/stores.ts'
+
+const change = { id: 'a'.repeat(32), changes: {}, isUndo: true, skipChecks: [], yes: true }
+
+function receive(body: object, directory = temporaryDirectory()) {
+  // It has no methods, so a change that gets as far as the service fails with another message.
+  const machine = { configDirectory: join(directory, 'etc') } as Machine
+  return receiveChange(Readable.from([JSON.stringify(body)]), join(directory, 'socket'), () => machine)
+}
+
+test.for([
+  [{ NODE_OPTIONS: '--require /tmp/x' }, 'is not a shared setting'],
+  [{ SOUK_DATA: '/etc' }, 'is not a shared setting'],
+  [{ SOUK_THEME: '/root' }, 'is not a shared setting'],
+  [{ SOUK_RECOVERY_FILE: 'x' }, 'is not a shared setting'],
+  [{ SOUK_SMTP_URL: 'smtp://a\nSOUK_DATA=/etc' }, 'has a control character'],
+] as const)('it refuses %o', async ([changes, message]) => {
+  expect(await receive({ ...change, changes })).toEqual({
+    state: 'failed',
+    lines: [expect.stringContaining(message)],
+    undo: {},
+  })
+})
+
+test('an id is no path, and a change has a size limit', async () => {
+  await expect(receive({ ...change, id: '../etc/passwd' })).rejects.toThrow('malformed')
+  const changes = { SOUK_TLS_CERT_FILE: 'x'.repeat(2 ** 20) }
+  await expect(receive({ ...change, changes })).rejects.toThrow('too large')
+})
+
+test('old progress is deleted', async () => {
+  const directory = temporaryDirectory()
+  for (let count = 0; count < 30; count += 1)
+    await receive({ ...change, id: String(count).padStart(32, '0'), changes: { A: '' } }, directory)
+  expect(readdirSync(directory)).toHaveLength(21)
+})

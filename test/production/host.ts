@@ -13,7 +13,7 @@ const linkDelayMs = 10
 /** One host. Its user `admin` may run `sudo`. */
 export class Host {
   readonly name: string
-  readonly address: string
+  address: string
   readonly #cgroup: string
 
   constructor(name: string, index: number) {
@@ -97,6 +97,16 @@ export class Host {
   /** Connects or disconnects the link at its far end, so that packets vanish without notice. */
   async setPlugged(isPlugged: boolean): Promise<void> {
     await sh(`ip link set ${this.name}-far ${isPlugged ? 'master internet' : 'nomaster'}`)
+  }
+
+  /** Gives it another IP address, as a provider may. */
+  async move(address: string): Promise<void> {
+    const { name } = this
+    await sh(`
+      ip -n ${name} addr del ${this.address}/24 dev eth0
+      ip -n ${name} addr add ${address}/24 dev eth0
+      ip neigh add ${address} dev internet lladdr $(ip netns exec ${name} cat /sys/class/net/eth0/address)`)
+    this.address = address
   }
 
   /** Kills every process at once. */

@@ -166,8 +166,8 @@ await step('The guide gives a shop on three hosts', async () => {
   assert.match(await a.run('sudo souk restart || echo $?'), /^souk: a is the only node[^?]*--yes\n3$/)
   await a.run('sudo souk restart --yes')
   await joinOthers(output)
-  await onAll(saveCredentials)
-  for (const host of hosts) await follow(host, 'Back up to S3')
+  await saveCredentials(b)
+  await follow(b, 'Back up to S3')
   await follow(b, 'Check the shop')
   await onAll(waitForHttps)
   await a.run('sudo souk import sample-catalog.csv')
@@ -179,6 +179,78 @@ await step('The guide gives a shop on three hosts', async () => {
     const { ok } = await fetch(shop + path, { redirect: 'manual' })
     assert(!ok, `${path} is public`)
   }
+})
+
+const readSettings = () => onAll((host) => host.run('sudo cat /etc/souk/souk.env /etc/souk/recovery-file'))
+
+await step('One command changes a setting on all hosts, while orders arrive', async () => {
+  const gapMs = await orderDuring(() => follow(b, 'Change settings'))
+  console.log(`The longest time without an order was ${formatSeconds(gapMs)}.`)
+  assert(gapMs < upgradeGapMsMax)
+  for (const text of await readSettings())
+    assert.match(text, /^SOUK_ALERT_AFTER=10m$[^]*^# SOUK_ALERT_AFTER="10m"$/m)
+  await waitUntilHealthy()
+  await onAll((host) => host.run('souk status'))
+  assert.deepEqual(await listLostPurchases(), [])
+})
+
+await step('All hosts go back from a setting with which one node does not start', async () => {
+  const before = await readSettings()
+  await c.run(`sudo mkdir /run/systemd/system/souk.service.d
+    printf '%s\\n' [Service] 'ExecStartPre=/bin/sh -c "! env | grep SOUK_ORDER_WAIT"' |
+      sudo tee /run/systemd/system/souk.service.d/fault.conf
+    sudo systemctl daemon-reload`)
+  const gapMs = await orderDuring(async () => {
+    const output = await a.run('sudo souk configure --order-wait 7s || echo $?')
+    console.log(output)
+    assert.match(output, /^souk: c: [^]*SOUK_ORDER_WAIT=7s[^]*back on b\.\n.*back on this host\.\n1$/m)
+  })
+  assert(gapMs < upgradeGapMsMax)
+  assert.deepEqual(await readSettings(), before)
+  await c.run('sudo rm -r /run/systemd/system/souk.service.d; sudo systemctl daemon-reload')
+  await waitUntilHealthy()
+  await onAll((host) => host.run('souk status'))
+  assert.deepEqual(await listLostPurchases(), [])
+})
+
+await step('A difference that was made by hand is named, and its remedy ends it', async () => {
+  await c.run('echo SOUK_PAYMENT_URL=https://pay.example | sudo tee -a /etc/souk/souk.env; sudo souk restart')
+  await until('the status names it', async () =>
+    /^c differs from a and b in --payment-url\.\n.*configure --sync[^]*\n1$/.test(
+      await a.run('souk status || echo $?'),
+    ),
+  )
+  await follow(a, 'When hosts differ')
+  await waitUntilHealthy()
+  await onAll((host) => host.run('souk status'))
+})
+
+await step('A change goes on when its terminal is lost, and keeps a second one out', async () => {
+  await a.run(`head -c 32 /dev/urandom | base64 >token
+    setsid --fork sudo souk configure --admin-token-file token --alert-after 5m >output 2>&1`)
+  await until('it is at the next host', async () => /^b: /m.test(await a.run('cat output')))
+  await a.run(`sudo kill -HUP $(pgrep -f '[m]ain.js configure')`)
+  await assert.rejects(a.run('sudo souk configure --alert-after 6m'), /wait until it ends/)
+  await until('it has ended', async () => /a, b, and c run with/.test(await a.run('cat output')), 180_000)
+  const tokens = await onAll((host) => host.run('sudo cat /etc/souk/admin-token'))
+  assert.deepEqual(new Set(tokens), new Set([await a.run('cat token')]))
+  await waitUntilHealthy()
+})
+
+await step('A host joins after a member has got another IP address', async () => {
+  await c.run('sudo souk remove c; sudo systemctl stop souk; sudo mv /var/lib/souk /var/lib/souk.removed')
+  await a.powerOff()
+  // Clients prefer addresses that share a longer prefix with their own, so it must be next to the others.
+  await a.move('10.77.0.15')
+  internet.listFirst(a)
+  await a.powerOn()
+  await until('the members know the new address', async () =>
+    /10\.77\.0\.15:9080/.test(await b.run('souk status || true')),
+  )
+  await joinOthers(await a.run('sudo souk token create'), [c])
+  await waitUntilHealthy()
+  await onAll(waitForHttps)
+  assert.deepEqual(await listLostPurchases(), [])
 })
 
 const failures = {
@@ -266,10 +338,8 @@ await step('Three hosts that install a release that does not start go back in tu
 })
 
 await step('The owner gets a test alert, and stores the recovery file', async () => {
-  for (const host of hosts) {
-    await sh(`cp smtp-url ${host.name}.root/home/admin`)
-    await host.run('sudo souk configure --smtp-url-file smtp-url')
-  }
+  await sh('cp smtp-url c.root/home/admin')
+  await c.run('sudo souk configure --smtp-url-file smtp-url')
   const addresses = { senderAddress: `shop@${domain}`, merchantAddress: `owner@${domain}` }
   await callApi(a, 'PUT', 'mail/settings', { ...addresses, unverifiedPerHourMax: 10_000 })
   await a.run('sudo souk alerts test')
@@ -298,7 +368,7 @@ await step('A rehearsal beside the live shop sends nothing', async () => {
   await sh('cp smtp-url d.root/home/admin')
   await spare.run(
     `sudo souk configure --yes --smtp-url-file smtp-url --backup-to ${s3.url}/shop --s3-endpoint ${s3.endpoint} \
-      --s3-credentials-file s3-credentials --skip-checks backup`,
+      --s3-credentials-file s3-credentials`,
   )
   assert.deepEqual(await listLostPurchases(spare), [])
   assert.match(await (await fetch(`https://${copyDomain}`)).text(), /noindex[^]*copy-banner/)

@@ -40,8 +40,8 @@ function expectLikeModel(story: Story): void {
     // Each change rounds once.
     expect(Math.abs(owed - model.owed), 'what is owed').toBeLessThan(order.history.length + all.length)
     expect(paid - refunded, 'the money').toBe(model.held)
-    if (shop.listDocuments(order.id).length > (order.voidedDocuments ?? 0))
-      expect(sum(Object.values(shop.sumDocuments(order.id))), 'the documents').toBe(owed)
+    const isInvoiced = shop.listDocuments(order.id).length > (order.voidedDocuments ?? 0)
+    expect(sum(Object.values(shop.sumDocuments(order.id))), 'the documents').toBe(isInvoiced ? owed : 0)
     expectBounds(order)
   }
   const ledgers = all.map(({ order }) => ({ total: order.total, ...getLedger(order) }))
@@ -79,7 +79,7 @@ test('money, goods and documents follow the model, and what has happened is neve
     }
   }
   // The few runs of the gate may miss some.
-  expect(missed.size, [...missed].join()).toBeLessThanOrEqual(cases(0, 3))
+  expect([...missed].slice(cases(0, 3))).toEqual([])
 })
 
 test('an event of money and one of goods give the same balances in either sequence', () => {

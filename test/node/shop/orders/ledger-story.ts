@@ -1,6 +1,6 @@
 /** Draws the events of one order and its exchanges, and applies each to the state machine and to the model. */
 
-import { expect } from 'vitest'
+import assert from 'node:assert/strict'
 import { getExpectedLedger, getRemainder, isOpenStatus } from '../../../../node/shop/orders/ledger.ts'
 import type { OrderChange } from '../../../../node/shop/orders/order-change.ts'
 import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
@@ -113,7 +113,8 @@ export class Story {
       this.applied.push(command)
       if (result.ok) continue
       // A command that throws is a conflict too, but names no status.
-      expect([isFact, 'status' in result.data, read()], result.message).toEqual([false, true, before])
+      assert.ok(!isFact && 'status' in result.data, result.message)
+      assert.deepEqual(read(), before)
       this.applied.pop()
       return false
     }

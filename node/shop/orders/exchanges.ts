@@ -28,7 +28,7 @@ function findFirst(read: ReadOrder, order: OrderRecord): OrderRecord {
 }
 
 /** Returns an order with its exchanges, and theirs. */
-export function listWithExchanges(read: ReadOrder, order: OrderRecord): OrderRecord[] {
+function listWithExchanges(read: ReadOrder, order: OrderRecord): OrderRecord[] {
   return [order, ...listExchanges(order).flatMap((one) => listWithExchanges(read, read(one.order)))]
 }
 

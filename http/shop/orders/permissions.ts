@@ -12,6 +12,7 @@ const permissions = {
   'payment-voided': 'payments:write',
   'refund-voided': 'payments:write',
   'written-off': 'payments:write',
+  voided: 'payments:write',
   shipped: 'shipments:write',
   'shipment-cancelled': 'shipments:write',
   cancelled: 'orders:write',

@@ -355,6 +355,7 @@ export const orderResponse = responseObject('Order', {
         ),
       isChargeback: z.literal(true).optional().describe('A bank took the money back, or has reversed that'),
       credit: creditResponse.optional(),
+      voids: z.int().optional().describe('The index of the entry whose credit or write-off no longer counts'),
       exchange: orderReferenceField.describe(
         'The other order of an exchange. `amount` is offset between the two, and no money moved',
       ),

@@ -25,4 +25,5 @@ export const staffOrderMails: readonly MailRule[] = [
   { on: 'order.payment-requested', to: 'customer', draft: askToPay },
   // The customer was told that the money had arrived.
   { on: 'order.payment-voided', to: 'customer', draft: askToPay },
+  { on: 'order.voided', to: 'customer', draft: askToPay },
 ]

@@ -10,7 +10,7 @@ import { insert, isErased, orderChanged } from './apply.ts'
 import { listExchanges, listRelated, planOffsets, sumHeld } from './exchanges.ts'
 import { isReadyToComplete } from './fulfillment.ts'
 import { isInReview, withHold } from './holds.ts'
-import { issueDocuments, listDocuments, listDueDocuments } from './invoicing.ts'
+import { countDocuments, issueDocuments, listDocuments, listDueDocuments } from './invoicing.ts'
 import {
   countRestocked,
   findImpliedStatus,
@@ -26,8 +26,8 @@ import type { OrderRows } from './orders-table.ts'
 import { findAccess } from './owner.ts'
 import { completeErasure } from './pending-erasure.ts'
 import { findByReference } from './references.ts'
-import { reissueIfPaid } from './reissue.ts'
-import { checkReopening, reopen, restartDeadline } from './reopening.ts'
+import { findReissueProblem, reissueIfPaid, reissueInvoice } from './reissue.ts'
+import { checkCustomer, checkReopening, reopen, restartDeadline } from './reopening.ts'
 import { isShipmentUnchanged, withTracking } from './shipment-rules.ts'
 import { countOvershipped, hasShipment, isShipment } from './shipments.ts'
 import {
@@ -235,7 +235,8 @@ function findRepeat(change: TransitionBody, order: OrderRecord): Changed | null 
     (user !== undefined && status === 'cancelled') ||
     isShipmentUnchanged(change, order) ||
     (to === 'reopened' && isSale(status) && history.some((entry) => entry.status === to)) ||
-    (to === 'written-off' && order.payment === to)
+    (to === 'written-off' && order.payment === to) ||
+    (to === 'voided' && history.some(({ voids }) => voids === (change.entry ?? 0)))
   return isDone ? toOutcome(order, null) : null
 }
 
@@ -274,9 +275,36 @@ function toReopened(
 }
 
 /** Returns whether a change records a parcel that has left for a canceled order, which it reopens. */
-function reopensToShip({ to, hasLeft }: TransitionBody, order: OrderRecord): boolean {
+function reopensToShip(tables: OrderRows, { to, hasLeft }: TransitionBody, order: OrderRecord): boolean {
   if (to !== 'shipped' || hasLeft !== true || !canReopen(order)) return false
-  return !('problem' in planTransition({ to: 'reopened', hasLeft }, order))
+  const plan = planTransition({ to: 'reopened', hasLeft }, order)
+  return !('problem' in plan) && checkCustomer(tables, order) === null
+}
+
+function voidsCredit({ history }: OrderRecord, { voids }: Plan): boolean {
+  return voids !== undefined && history[voids]!.credit !== undefined
+}
+
+/** Returns why an order's customer or its documents don't allow voiding a credit, or null. */
+function checkCreditVoid(tables: OrderRows, before: OrderRecord, { voids }: Plan): Rejection | null {
+  const after = withHistory(before, [...before.history, { status: 'voided', at: '', by: 'admin', voids }])
+  const [invoice] = listDocuments(tables, before)
+  const problem = invoice === undefined ? null : findReissueProblem(tables, after, invoice)
+  if (problem !== null) return { problem }
+  return isOpenStatus(after.status) && !isOpenStatus(before.status) ? checkCustomer(tables, before) : null
+}
+
+/** Returns an order whose credit was just voided, with documents that no longer count it. */
+function restoreCredited(
+  tables: OrderRows,
+  before: OrderRecord,
+  after: OrderRecord,
+  position: EntryPosition,
+): OrderRecord {
+  if (!isSale(before.status)) return restartDeadline(tables, reopen(tables, before, after), position.atMs)
+  if (listDocuments(tables, before).length > 0) return reissueInvoice(tables, after, position)
+  const withheldDocuments = after.withheldDocuments?.filter((one) => one < countDocuments(after))
+  return { ...after, ...omitUndefined({ withheldDocuments }) }
 }
 
 /** Appends the entry of a planned transition, and stores what belongs to its kind. */
@@ -296,12 +324,14 @@ function commitTransition(
     ...plan,
   }
   let after = withHistory(before, [...before.history, entry])
-  // No tracking is stored for an erased account.
-  if (to === 'shipped' && !isErased(tables, before.user)) {
+  // No tracking is stored for an erased account, nor for a closed order that an erasure left without a contact.
+  const isGone = isErased(tables, before.user) || (!isSale(before.status) && before.contact === undefined)
+  if (to === 'shipped' && !isGone) {
     after = withTracking(after, entry, change.shipment)
     tables.orders.setTracking(after)
   }
-  if (to === 'reopened') after = reopen(tables, after, position.atMs)
+  if (to === 'reopened') after = restartDeadline(tables, reopen(tables, before, after), position.atMs)
+  if (voidsCredit(before, plan)) after = restoreCredited(tables, before, after, position)
   if (to === 'payment-voided')
     after = reissueIfPaid(tables, restartDeadline(tables, after, position.atMs), position)
   return update(tables, before, after, position)
@@ -320,7 +350,7 @@ export function applyTransition(tables: OrderRows, change: TransitionBody, posit
   if (user !== undefined && isInReview(before)) return reject({ problem: inReviewProblem }, before)
   if (revision !== undefined && revision !== before.history.length)
     return failed('precondition-failed', 'the order has changed since', { status: before.status })
-  const reopened = reopensToShip(change, before) ? toReopened(before, change, position.atMs) : null
+  const reopened = reopensToShip(tables, change, before) ? toReopened(before, change, position.atMs) : null
   const plan = planTransition(change, reopened ?? before)
   if ('problem' in plan) return reject(plan, before)
   if (user !== undefined && before.packedAt !== undefined)
@@ -328,9 +358,11 @@ export function applyTransition(tables: OrderRows, change: TransitionBody, posit
   const rejection =
     to === 'reopened'
       ? checkReopening(tables, before, toReopened(before, change, position.atMs), change.ignoreLimits)
-      : checkHeld(tables, before, change, plan)
+      : voidsCredit(before, plan)
+        ? checkCreditVoid(tables, before, plan)
+        : checkHeld(tables, before, change, plan)
   if (rejection !== null) return reject(rejection, before)
-  const current = reopened && recordChange(tables, before, reopen(tables, reopened, position.atMs), position)
+  const current = reopened && recordChange(tables, before, reopen(tables, before, reopened), position)
   return commitTransition(tables, current ?? before, change, plan, position)
 }
 

@@ -102,6 +102,11 @@ function listParts(order: OrderRecord): Credit[] {
   ]
 }
 
+/** Returns how many documents an order needs: its invoice, and its credit notes. */
+export function countDocuments(order: OrderRecord): number {
+  return listParts(order).length
+}
+
 /** Returns the numbers of an order's current invoice and its credit notes. */
 export function listDocuments({ invoices }: OrderRows, order: OrderRecord): string[] {
   return invoices.listNumbers(order.id).slice(order.voidedDocuments ?? 0)

@@ -68,9 +68,20 @@ export function isByStaff({ history }: Pick<OrderRecord, 'history'>): boolean {
   return history[0]?.by === 'admin'
 }
 
-/** Returns the entries that refer to an order's current lines. */
+/** Returns a history without the credits and the write-offs that were voided. Every entry keeps its index. */
+export function omitVoided(history: HistoryEntry[]): HistoryEntry[] {
+  const voided = history.flatMap(({ voids }) => voids ?? [])
+  if (voided.length === 0) return history
+  return history.map((entry, index) => {
+    if (!voided.includes(index)) return entry
+    const { credit: _credit, ...rest } = entry
+    return entry.status === 'written-off' ? { status: 'voided', at: entry.at, by: entry.by } : rest
+  })
+}
+
+/** Returns the entries that refer to an order's current lines, without what was voided. */
 export function listCurrentEntries({ history }: Pick<OrderRecord, 'history'>): HistoryEntry[] {
-  return history.slice(findFirstCurrent(history))
+  return omitVoided(history).slice(findFirstCurrent(history))
 }
 
 function replacesLines({ status, keepsLines }: HistoryEntry): boolean {
@@ -126,10 +137,10 @@ function deriveStatus(order: LedgerOrder, step: Omit<Step, 'status'>, creditedUn
 }
 
 function replay(order: LedgerOrder): Step[] {
-  const { history } = order
+  const history = omitVoided(order.history)
   const versions = [...history.flatMap(({ previous }) => previous ?? []), order]
   const reopened = history.findLastIndex(({ status }) => status === 'reopened')
-  let [paid, refunded, refunding, credited, givenUp, zeroPayments, creditedUnits] = [0, 0, 0, 0, 0, 0, 0]
+  let [paid, refunded, refunding, credited, writtenOff, zeroPayments, creditedUnits] = [0, 0, 0, 0, 0, 0, 0]
   let status: OrderStatus = 'pending'
   return history.map((stored, index) => {
     // A cancellation that was undone has no effect, so the money after it counts like any other.
@@ -146,7 +157,7 @@ function replay(order: LedgerOrder): Step[] {
     if (name === 'payment-voided') paid -= amount
     if (name === 'refunded') refunded += amount
     if (name === 'refund-requested') refunding += amount
-    if (name === 'written-off') givenUp += amount
+    if (name === 'written-off') writtenOff += amount
     if (entry.wasPending === true) refunding -= amount
     else if (name === 'refund-failed') refunded -= amount
     if (entry.amount === 0) zeroPayments += name === 'paid' || name === 'refund-failed' ? 1 : -1
@@ -156,7 +167,8 @@ function replay(order: LedgerOrder): Step[] {
     const sums = { paid, refunded, refunding, credited, writtenOff: 0, balance, zeroPayments }
     const step = { entry, index, items, before: status, ...sums }
     status = deriveStatus(order, step, creditedUnits)
-    const writtenOff = isOpenStatus(status) ? 0 : Math.min(givenUp, Math.max(0, balance))
+    // What a payment or a credit has replaced of a write-off is used up, so a new debt needs a new one.
+    writtenOff = isOpenStatus(status) ? 0 : Math.min(writtenOff, Math.max(0, balance))
     return { ...step, status, writtenOff, balance: balance - writtenOff }
   })
 }
@@ -169,7 +181,8 @@ function replayCurrent(order: LedgerOrder): Step[] {
 /** Returns the status that the latest entry led to by canceling or settling the order, if it is not named after it. */
 export function findImpliedStatus(order: LedgerOrder): 'cancelled' | 'paid' | null {
   const { entry, before, status } = replay(order).at(-1)!
-  const isNew = entry.status === 'reopened' || (isOpenStatus(before) && status !== before)
+  const isNew =
+    entry.status === 'reopened' || entry.voids !== undefined || (isOpenStatus(before) && status !== before)
   return isNew && status !== entry.status && (status === 'cancelled' || status === 'paid') ? status : null
 }
 

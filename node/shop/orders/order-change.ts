@@ -28,6 +28,7 @@ export const transitionBody = z.object({
     'payment-voided',
     'refund-voided',
     'written-off',
+    'voided',
   ]),
   /** Set if a shopper makes the request. Shoppers can only cancel, even an order that is not in the log yet. */
   user: userIdSchema.optional(),
@@ -79,6 +80,12 @@ export const transitionBody = z.object({
   hasLeft: z.boolean().optional(),
   /** For `reopened`: takes the stock and the code although too little of them is left. */
   ignoreLimits: z.boolean().optional(),
+  /** For `shipment-cancelled`: only the overshipped units are back, and the rest of the shipment stands. */
+  onlyOvershipped: z.boolean().optional(),
+  /** For `refund-voided`: the customer is still owed the money. */
+  keepsCredit: z.boolean().optional(),
+  /** For `voided`: the index of the history entry with the credit or the write-off. */
+  entry: z.int().min(0).optional(),
 })
 /** The body of `order.transition`. */
 export type TransitionBody = z.infer<typeof transitionBody>
@@ -88,7 +95,15 @@ export type OrderChange = Omit<TransitionBody, 'order' | 'user'>
 export type Plan = Partial<
   Pick<
     HistoryEntry,
-    'amount' | 'credit' | 'isReturn' | 'status' | 'lines' | 'overshipped' | 'shipment' | 'isChargeback'
+    | 'amount'
+    | 'credit'
+    | 'isReturn'
+    | 'status'
+    | 'lines'
+    | 'overshipped'
+    | 'shipment'
+    | 'isChargeback'
+    | 'voids'
   >
 >
 /** Why a transition is not allowed. `path` names the field at fault, and `max` its limit, in units or minor units. */

@@ -132,7 +132,8 @@ const shippedUnpaidFilter: Filter = {
   check: `${isShippedUnpaid} AND (instr(orders.json, '"status":"refunded"') OR orders.json ->> 'total' >
     (SELECT total(value ->> '$.credit.total') FROM json_each(orders.json, '$.history')
     WHERE key >= (SELECT ifnull(max(key), 0) FROM json_each(orders.json, '$.history')
-      WHERE value ->> 'status' = 'edited' AND value ->> 'keepsLines' IS NULL)))`,
+      WHERE value ->> 'status' = 'edited' AND value ->> 'keepsLines' IS NULL)
+    AND key NOT IN (SELECT ifnull(value ->> 'voids', -1) FROM json_each(orders.json, '$.history'))))`,
   values: [],
 }
 

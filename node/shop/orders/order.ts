@@ -177,6 +177,7 @@ const historyEntrySchema = z.object({
     'overshipped',
     'payment-voided',
     'written-off',
+    'voided',
   ]),
   at: text(),
   by: z.enum(['system', 'user', 'admin']),
@@ -195,11 +196,13 @@ const historyEntrySchema = z.object({
   lines: unitsSchema.optional(),
   /**
    * The further units in a shipment, which were credited or had shipped already. A `shipment-cancelled` has them
-   * if its shipment had no others.
+   * if it takes back only those.
    */
   overshipped: unitsSchema.optional(),
   /** The number of the shipment that the entry cancels, or whose tracking it has `changed`. */
   shipment: z.int().optional(),
+  /** For `voided`, and a refund's void: the index of the entry whose credit or write-off no longer counts. */
+  voids: z.int().optional(),
   /** Set if the entry is the outcome of a `refund-requested` entry. */
   wasPending: z.literal(true).optional(),
   /** Set on money that a bank took back, which credits nothing, and on the `refund-failed` that reverses it. */

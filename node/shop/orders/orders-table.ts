@@ -55,6 +55,7 @@ export const orderEventTypes = [
   'order.overshipped',
   'order.payment-voided',
   'order.written-off',
+  'order.voided',
 ] as const
 
 /** What an event of an order is named after. */

@@ -34,7 +34,8 @@ export function findByReference(
   const index = targets.lastIndexOf(to)
   const undoes = (later: Target | null): boolean =>
     later !== null && (later === voids[to] || voids[later] === to)
-  return { index, isUndone: index >= 0 && targets.slice(index + 1).some(undoes) }
+  const isUndone = targets.slice(index + 1).some(undoes) || history.some((entry) => entry.voids === index)
+  return { index, isUndone: index >= 0 && isUndone }
 }
 
 /** Returns whether staff have voided the entry at an index. */

@@ -1,4 +1,4 @@
-/** Gives a canceled order its stock, its code and a time to pay again. */
+/** Gives an order whose end is undone its stock, its code and a time to pay again. */
 
 import { sumByVariant } from '../../../crdt/lines.ts'
 import { omitUndefined } from '../../util/id-schemas.ts'
@@ -6,9 +6,11 @@ import { canSell } from '../stock/stock.ts'
 import { isErased, startConfirmation, startDeadline, toCustomer } from './apply.ts'
 import { withBackorders } from './fulfillment.ts'
 import { isInReview } from './holds.ts'
-import { canExpire, countRestocked, getLedger, isByStaff } from './ledger.ts'
+import { countDocuments, listDueDocuments } from './invoicing.ts'
+import { canExpire, countRestocked, getLedger, isByStaff, isOpenStatus } from './ledger.ts'
 import type { OrderRecord } from './order.ts'
 import type { OrderRows } from './orders-table.ts'
+import { hasShipment } from './shipments.ts'
 import type { Rejection } from './state-machine.ts'
 
 /** Returns an order's discount, unless it was deleted. The order keeps its price then, as it does after the code's end. */
@@ -18,6 +20,14 @@ function findDiscount({ discounts }: OrderRows, { quote }: OrderRecord) {
   return discount?.id === used?.id ? discount : null
 }
 
+/** Returns why an order can't be open again for lack of a customer, or null. */
+export function checkCustomer(tables: OrderRows, order: OrderRecord): Rejection | null {
+  if (isErased(tables, order.user) || order.erasure !== undefined)
+    return { problem: 'the customer was erased' }
+  // Nothing else is left of the erasure of a guest.
+  return order.contact === undefined ? { problem: 'the order has no contact, or it was erased' } : null
+}
+
 /** Returns why an order can't take back what its cancellation gave away, or null. `after` is the reopened order. */
 export function checkReopening(
   tables: OrderRows,
@@ -25,10 +35,8 @@ export function checkReopening(
   after: OrderRecord,
   ignoreLimits = false,
 ): Rejection | null {
-  if (isErased(tables, before.user) || before.erasure !== undefined)
-    return { problem: 'the customer was erased' }
-  // Nothing else is left of the erasure of a guest.
-  if (before.contact === undefined) return { problem: 'the order has no contact, or it was erased' }
+  const rejection = checkCustomer(tables, before)
+  if (rejection !== null) return rejection
   // The order would count as paid, and ship, while its money is on the way back.
   if (getLedger(before).refunding > 0) return { problem: 'a refund of the order is still in progress' }
   if (ignoreLimits) return null
@@ -70,19 +78,33 @@ export function restartDeadline(
   return { ...order, ...omitUndefined({ confirmBy }) }
 }
 
+/** Returns a reopened order whose documents start anew, unless the credit note for its end was never issued. */
+function restartDocuments(
+  tables: OrderRows,
+  before: OrderRecord,
+  { withheldDocuments = [], ...order }: OrderRecord,
+): OrderRecord {
+  const lacking = [...withheldDocuments, ...listDueDocuments(tables, before, false)]
+  if (!lacking.includes(countDocuments(before) - 1))
+    return { ...order, voidedDocuments: tables.invoices.listNumbers(order.id).length }
+  const withheld = withheldDocuments.filter((position) => position < countDocuments(order))
+  return withheld.length === 0 ? order : { ...order, withheldDocuments: withheld }
+}
+
 /**
- * Counts a reopened order's code again, and returns the order with its new deadline. Its stock follows from its history. Staff
- * decided this, so it does not count toward its client's limits on unpaid orders.
+ * Counts the code of an order whose end is undone again, and returns the order without a deadline. Its stock
+ * follows from its history. Staff decided this, so it does not count toward its client's limits on unpaid orders.
  */
 export function reopen(
   tables: OrderRows,
-  { withheldDocuments: _withheld, confirmBy: _confirmBy, ...order }: OrderRecord,
-  atMs: number,
+  before: OrderRecord,
+  { payBy: _payBy, confirmBy: _confirmBy, ...after }: OrderRecord,
 ): OrderRecord {
+  const order = restartDocuments(tables, before, after)
+  // An order that has shipped keeps its code when it ends.
+  if (!isOpenStatus(order.status) || hasShipment(order)) return order
   const discount = findDiscount(tables, order)
   if (discount !== null)
     tables.discounts.use(discount, order.id, discount.isOncePerCustomer ? toCustomer(tables, order) : null)
-  const voidedDocuments = tables.invoices.listNumbers(order.id).length
-  const lines = withBackorders(tables, order.lines)
-  return restartDeadline(tables, { ...order, lines, voidedDocuments }, atMs)
+  return { ...order, lines: withBackorders(tables, order.lines) }
 }

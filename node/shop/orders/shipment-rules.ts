@@ -33,9 +33,13 @@ function findLive(order: OrderRecord, number: number | null | undefined): Shipme
   return listShipments(order).find((shipment) => shipment.number === number) ?? { problem }
 }
 
-/** Returns the units that a shipment has by default: those to ship, or of a parcel that has left, all that never shipped. */
+/**
+ * Returns the units that a shipment has by default: those to ship. If there are none, a parcel that has left
+ * has all that never shipped.
+ */
 export function countShippedByDefault(order: OrderRecord, hasLeft: boolean): number[] {
-  if (!hasLeft || isOpenStatus(order.status)) return countUnshipped(order)
+  const unshipped = countUnshipped(order)
+  if (!hasLeft || unshipped.some((units) => units > 0)) return unshipped
   const [shipped, overshipped] = [countShipped(order), countOvershipped(order)]
   return order.lines.map(({ quantity, requiresShipping }, line) =>
     requiresShipping === false ? 0 : Math.max(0, quantity - shipped[line]! - overshipped[line]!),
@@ -85,11 +89,11 @@ function planNew(change: OrderChange, order: OrderRecord): Plan | Rejection {
   return { status, lines, ...(overshipped.length > 0 && { overshipped }) }
 }
 
-function planCancellation({ shipmentNumber }: OrderChange, order: OrderRecord): Plan | Rejection {
-  const shipment = findLive(order, shipmentNumber)
+function planCancellation(change: OrderChange, order: OrderRecord): Plan | Rejection {
+  const shipment = findLive(order, change.shipmentNumber)
   if ('problem' in shipment) return shipment
-  if (shipment.lines.length === 0)
-    return { shipment: shipment.number, overshipped: [...shipment.overshipped!] }
+  if (shipment.lines.length === 0 || change.onlyOvershipped === true)
+    return { shipment: shipment.number, overshipped: [...(shipment.overshipped ?? [])] }
   if (!isSale(order.status))
     return { problem: `an order that is ${order.status} can't become shipment-cancelled` }
   // Shipping closes an order, which completes an erasure.
@@ -118,7 +122,12 @@ function describeTracking(tracking: Tracking): string {
 export function isShipmentUnchanged(change: OrderChange, order: OrderRecord): boolean {
   const find = (number?: number | null) =>
     listAllShipments(order).find((shipment) => shipment.number === number)
-  if (change.to === 'shipment-cancelled') return find(change.shipmentNumber)?.isCancelled === true
+  if (change.to === 'shipment-cancelled') {
+    const named = find(change.shipmentNumber)
+    return (
+      named !== undefined && (named.isCancelled || (change.onlyOvershipped === true && !named.overshipped))
+    )
+  }
   if (change.to !== 'shipped' || !isSale(order.status)) return false
   const corrected = find(findCorrected(change, order))
   // An integration may report every paid order as shipped.

@@ -31,10 +31,10 @@ export function isUnshipping({ status, overshipped }: HistoryEntry): boolean {
 export function listAllShipments({ history, tracking = {} }: Order): Shipment[] {
   return history.filter(isShipment).map(({ at, lines = [], overshipped }, index) => {
     const number = index + 1
-    const isCancelled = history.some(
-      (entry) => entry.status === 'shipment-cancelled' && entry.shipment === number,
-    )
-    return { number, at, lines, ...(overshipped && { overshipped }), isCancelled, ...tracking[number] }
+    const undoings = history.filter((one) => one.status === 'shipment-cancelled' && one.shipment === number)
+    const isCancelled = undoings.some((entry) => lines.length === 0 || isUnshipping(entry))
+    const isOut = overshipped !== undefined && (isCancelled || undoings.length === 0)
+    return { number, at, lines, ...(isOut && { overshipped }), isCancelled, ...tracking[number] }
   })
 }
 

@@ -30,9 +30,9 @@ import {
 } from './ledger.ts'
 import type { OrderChange, Plan, Rejection } from './order-change.ts'
 import { omitPersonalData, type OrderItems, type OrderRecord, type OrderStatus } from './order.ts'
-import { listVoidable } from './references.ts'
 import { checkReturn, planShipment } from './shipment-rules.ts'
 import { hasShipment } from './shipments.ts'
+import { planEntryVoid, planMoneyVoid } from './voids.ts'
 
 type History = OrderRecord['history']
 type Derived = Pick<OrderRecord, 'status' | 'payment'>
@@ -182,7 +182,7 @@ function planWholeRefund(order: OrderRecord, ledger: Ledger): Plan {
 /** Returns the amount and credit of a refund, or why it is not allowed. It ignores the limit on changes. */
 export function planRefund(change: OrderChange, order: OrderRecord): Plan | Rejection {
   const ledger = getExpectedLedger(order)
-  const { paid, refunded, balance, zeroPayments } = ledger
+  const { paid, refunded, balance, writtenOff, zeroPayments } = ledger
   const max = Math.max(0, paid - refunded)
   const isWhole = change.amount === undefined && !namesGoods(change)
   if ((max === 0 && !(isWhole && zeroPayments > 0)) || (change.amount ?? 0) > max)
@@ -194,7 +194,8 @@ export function planRefund(change: OrderChange, order: OrderRecord): Plan | Reje
   const createCredit = prepareCredit(change, order)
   if ('problem' in createCredit) return createCredit
   if (isWhole) return planWholeRefund(order, ledger)
-  const due = createCredit(0).total - balance
+  // A credit lowers a debt that was written off before anything is paid out.
+  const due = createCredit(0).total - balance - writtenOff
   const amount = change.amount ?? due
   if (amount <= 0)
     return { problem: 'no refund is due for these items; credit them without a refund', path: 'lines' }
@@ -209,7 +210,8 @@ function computeGoodwill(refund: number, due: number): number {
 
 /** Plans a refund that a provider has made. It counts in full, even if that is more than the order holds. */
 export function planReportedRefund(amount: number, order: OrderRecord): Plan {
-  const goodwill = computeGoodwill(amount, -getExpectedLedger(order).balance)
+  const { balance, writtenOff } = getExpectedLedger(order)
+  const goodwill = computeGoodwill(amount, -balance - writtenOff)
   const request = { quantities: [], shipping: null, amount: goodwill }
   const credit = computeCredit(getQuote(order), getRemainder(order), request)
   return credit.total === 0 ? { amount } : { amount, credit }
@@ -224,20 +226,6 @@ function planChargeback({ amount }: OrderChange, order: OrderRecord): Plan | Rej
   if (max > 0 && (amount ?? max) <= max)
     return { status: 'refunded', amount: amount ?? max, isChargeback: true }
   return { problem: `at most ${max} minor units can be charged back: what was paid`, path: 'amount', max }
-}
-
-function planVoid({ to, reference }: OrderChange, order: OrderRecord): Plan | Rejection {
-  const name = to === 'payment-voided' ? 'paid' : 'refunded'
-  const entry = listVoidable(order).find((one) => one.status === name && one.reference === reference)
-  if (entry === undefined)
-    return { problem: 'staff have recorded no such payment or refund for this order', path: 'reference' }
-  const { amount = 0, isChargeback } = entry
-  if (name === 'refunded') return { status: 'refund-failed', amount, ...omitUndefined({ isChargeback }) }
-  const { paid, refunded } = getCashLedger(order, getExpectedLedger(order))
-  const isKept = amount === 0 ? getLedger(order).zeroPayments > 0 : amount <= paid - refunded
-  return isKept
-    ? { amount }
-    : { problem: 'this payment was refunded; void the refund, or record a chargeback' }
 }
 
 /** Gives up what is owed for an order that is no longer open. Its documents and its tax stay. */
@@ -286,6 +274,7 @@ export function planTransition(change: OrderChange, order: OrderRecord): Plan | 
     'payment-voided': isMoney,
     'refund-voided': isMoney,
     'written-off': number !== null && !isOpenStatus(status),
+    voided: number !== null,
     shipped: number !== null,
     'shipment-cancelled': number !== null,
     cancelled: isOpenStatus(status),
@@ -302,7 +291,8 @@ export function planTransition(change: OrderChange, order: OrderRecord): Plan | 
   if (to === 'shipped' || to === 'shipment-cancelled') return planShipment(change, order)
   if (to === 'paid') return planPayment(change, order)
   if (to === 'charged-back') return planChargeback(change, order)
-  if (to === 'payment-voided' || to === 'refund-voided') return planVoid(change, order)
+  if (to === 'payment-voided' || to === 'refund-voided') return planMoneyVoid(change, order)
+  if (to === 'voided') return planEntryVoid(change.entry ?? 0, order)
   if (to === 'written-off') return planWriteOff(order)
   const plan = to === 'credited' ? planCredit(change, order) : planRefund(change, order)
   return 'problem' in plan || !isReturn(change, order) ? plan : { ...plan, isReturn: true }

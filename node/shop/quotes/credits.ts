@@ -268,8 +268,11 @@ export function restate(totals: Totals, { lines, shipping }: Pick<Totals, 'lines
   return withSums(totals, { lines, shipping, taxes: toTaxLines(kept, amounts) })
 }
 
-/** Returns the totals of an exchange, with the tax of `credit` if its lines have the same net value at each rate. */
-export function roundLike(totals: Totals, { taxes, unassigned = [] }: Credit): Totals {
+/**
+ * Returns the totals of an exchange, with the tax of `credit` if its lines have the same net value at each
+ * rate. If earlier credits have shortened it, its total decides, and may differ by one minor unit.
+ */
+export function roundLike(totals: Totals, { taxes, total, unassigned = [] }: Credit): Totals {
   const returned = subtract(
     toAmounts({ ...totals, taxes }, taxes),
     toAmounts({ ...totals, taxes }, unassigned),
@@ -280,9 +283,11 @@ export function roundLike(totals: Totals, { taxes, unassigned = [] }: Credit): T
       .flatMap(({ rate, net }) => (net === 0 ? [] : `${net} at ${rate}`))
       .sort()
       .join()
+  const amount = total - sumGross(goods)
   const isEven =
-    describe(goods) === describe(taxes.map(({ rate }, at) => ({ rate, net: returned[at]!.at(-1)! })))
-  const amount = sumAll(returned) - sumGross(goods)
+    total === sumAll(returned)
+      ? describe(goods) === describe(taxes.map(({ rate }, at) => ({ rate, net: returned[at]!.at(-1)! })))
+      : Math.abs(amount) <= 1
   if (totals.pricesIncludeTax || !isEven || amount === 0) return totals
   const { rate } = goods.reduce((one, other) => (other.tax > one.tax ? other : one))
   return restate({ ...totals, taxRounding: { rate, amount } }, totals)

@@ -4,8 +4,9 @@ import { countReturnable, getQuote, getRemainder } from '../orders/ledger.ts'
 import type { OrderRecord } from '../orders/order.ts'
 import type { OrderRows } from '../orders/orders-table.ts'
 import { sumByLine } from '../orders/shipments.ts'
-import { valueKept } from '../quotes/credits.ts'
+import { computeCredit, valueKept } from '../quotes/credits.ts'
 import { scale } from '../quotes/rounding.ts'
+import { sumGross } from '../quotes/totals.ts'
 import type { Draft } from './draft.ts'
 
 /** What becomes of a line of a draft. Amounts are in minor units. */
@@ -41,9 +42,19 @@ function findOrigins({ lines }: Draft, order: OrderRecord, kept: readonly number
 }
 
 /** Returns a function that hands out the units that go of a line, with their discount and their reduction. */
-function createTaker(order: OrderRecord, going: readonly number[]) {
+function createTaker(order: OrderRecord, going: readonly number[], isExchange: boolean) {
   const [quote, remainder] = [getQuote(order), getRemainder(order)]
   const taken = going.map(() => 0)
+  // After a credit that named nothing, less may be left of the order than the returned units are worth.
+  const { total, unassigned = [] } = computeCredit(quote, remainder, {
+    quantities: going,
+    shipping: null,
+    amount: 0,
+  })
+  const shortfall = isExchange ? -sumGross(unassigned) : 0
+  const sumMissing = (value: number): number =>
+    shortfall > 0 ? scale(value, shortfall, total + shortfall) : 0
+  let handedOut = 0
   const measure = (line: number) => {
     const { amount, discount, reduction = 0, quantity } = quote.lines[line]!
     const listed = scale(amount - discount + reduction, remainder.quantities[line]! - taken[line]!, quantity)
@@ -55,7 +66,10 @@ function createTaker(order: OrderRecord, going: readonly number[]) {
     taken[line]! += units
     const after = measure(line)
     const [listed, value] = [before.listed - after.listed, before.value - after.value]
-    return { units, discount: units * order.lines[line]!.unitPrice - listed, reduction: listed - value }
+    const missing = sumMissing(handedOut + value) - sumMissing(handedOut)
+    handedOut += value
+    const discount = units * order.lines[line]!.unitPrice - listed
+    return { units, discount, reduction: listed - value + missing }
   }
 }
 
@@ -66,7 +80,9 @@ function isEven(
   line: OrderRecord['lines'][number],
 ) {
   const [wanted, old] = [variants.get(variant), variants.get(line.variant)]
-  if (wanted === null || old?.handle !== wanted.handle) return false
+  // The product of a deleted variant is unknown, so its price alone decides.
+  if (wanted === null || old === null) return wanted?.price === line.unitPrice
+  if (old.handle !== wanted.handle) return false
   return wanted.price === old.price || wanted.price === line.unitPrice
 }
 
@@ -77,7 +93,7 @@ function matchReplacements(
   draft: Draft,
   { moves, going }: Moves,
 ): Move[] {
-  const take = createTaker(order, going)
+  const take = createTaker(order, going, draft.edit === undefined)
   const repriced = moves.map((move) => {
     if (move.origin < 0 || !move.isNew) return move
     return { ...move, reduction: take(move.origin, move.coming).reduction }

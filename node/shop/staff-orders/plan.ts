@@ -46,11 +46,21 @@ function checkBase(tables: OrderRows, subject: Subject): Rejection | null {
 }
 
 /** Returns why a draft's lines don't fit the order that it edits, or null. */
-function checkOrigins(order: OrderRecord, { lines }: Draft, { going, items }: PricedDraft): Rejection | null {
-  for (const [index, { variant, line }] of lines.entries()) {
+function checkOrigins(
+  order: OrderRecord,
+  { lines }: Draft,
+  { moves, going, items }: PricedDraft,
+): Rejection | null {
+  for (const [index, { variant, line, unitPrice }] of lines.entries()) {
     const isTwice = lines.findIndex((other) => other.line === line) < index
     if (line !== undefined && (order.lines[line]?.variant !== variant || isTwice))
       return { problem: `line ${line} has another variant, or is named twice`, path: `lines.${index}.line` }
+    const { origin, coming } = moves[index]!
+    const old = order.lines[origin]
+    if (old !== undefined && coming === 0 && (unitPrice ?? old.unitPrice) !== old.unitPrice) {
+      const problem = `${old.title} has shipped; keep its price here, and refund or credit an amount`
+      return { problem, path: `lines.${index}.unitPrice` }
+    }
   }
   const kept = getRemainder(order).quantities
   for (const [line, shipped] of countReturnable(order).entries())

@@ -8,7 +8,14 @@ import { getQuote, getRemainder, listCredits, listCurrentEntries } from '../orde
 import type { OrderItems, OrderRecord } from '../orders/order.ts'
 import type { OrderRows } from '../orders/orders-table.ts'
 import { hasRates } from '../quotes/checkout-settings.ts'
-import { addCharge, computeCredit, computeRemainder, restate, type Credit } from '../quotes/credits.ts'
+import {
+  addCharge,
+  computeCredit,
+  computeRemainder,
+  restate,
+  type Credit,
+  type Remainder,
+} from '../quotes/credits.ts'
 import type { Quote, QuoteResult } from '../quotes/quote.ts'
 import { allocate, parsePercent, scale, sum, wholePercent } from '../quotes/rounding.ts'
 import { computeDiscount, computeTotals, totalsSchema, type Totals } from '../quotes/totals.ts'
@@ -100,9 +107,21 @@ function divideDiscount(
   )
   const subtotal = sum(amounts) + sum(staying.map(({ listed }) => listed))
   const value = computeDiscount(subtotal, code?.value.type === 'free-shipping' ? undefined : code?.value)
-  const left = value - sum([...staying, ...moves].map(({ discount }) => discount))
+  const rest = value - sum([...staying, ...moves].map(({ discount }) => discount))
+  // A percentage is only for the units that come. Others may have shipped before the code was added.
+  const own = code?.value.type === 'percent' ? computeDiscount(sum(weights), code.value) : rest
+  const left = Math.abs(rest - own) <= 1 ? rest : own
   const shares = allocate(Math.max(0, Math.min(left, sum(weights))), weights)
   return carried.map((amount, index) => amount + shares[index]!)
+}
+
+/**
+ * Returns whether units can join a line, because they cost what its other units are worth. Otherwise they would
+ * take a part of its discount with them when they go.
+ */
+function canJoin({ values, quantities }: Remainder, { origin, coming }: Move, value: number): boolean {
+  const [kept, units] = [values[origin]!, quantities[origin]!]
+  return Math.abs(kept - scale(kept + value, units, units + coming)) <= Math.min(units, coming)
 }
 
 /** Returns the totals that a draft adds to. Their prices include tax as those of a taxed order did. */
@@ -200,7 +219,12 @@ function chargeDraft(tables: OrderRows, subject: Subject, code: AppliedDiscount 
   )
   const discounts = divideDiscount(edited, moves, prices, code)
   let count = start.lines.length
-  const targets = moves.map(({ origin, isNew, coming }) => (isNew && coming > 0 ? count++ : origin))
+  const targets = moves.map((move, index) => {
+    const { origin, isNew, coming } = move
+    if (coming === 0) return origin
+    const value = coming * prices[index]! - discounts[index]!
+    return !isNew && canJoin(getRemainder(edited!), move, value) ? origin : count++
+  })
   const lines = moves.flatMap(({ origin, coming: quantity }, index) => {
     const isTaxedAnew = origin < 0 || (isMoved && tables.variants.get(draft.lines[index]!.variant) !== null)
     const { rate } = isTaxedAnew ? rated.lines[index]! : start.lines[origin]!
@@ -240,7 +264,8 @@ function toItems(quote: Quote, lines: OrderRecord['lines']): PricedDraft['items'
 
 /**
  * Prices a draft with a discount code. It changes nothing. An edit charges the units that come, and credits those
- * that go. While no credit or shipment refers to the order's lines, the two are netted into new lines.
+ * that go. The two are netted into new lines, unless a credit, a shipment or a parcel that is being packed
+ * refers to the order's lines, or one of them gets units at another price.
  */
 export function priceDraft(
   tables: OrderRows,
@@ -255,7 +280,9 @@ export function priceDraft(
   const shippingShares = kept.shipping.map((share, index) => (index < endedShares ? share : 0))
   const shipping = sum(shippingShares) || null
   const credit = computeCredit(quote, kept, { quantities: going, shipping, shippingShares, amount: 0 })
-  if (listCurrentEntries(edited).some((entry) => (entry.credit ?? entry.lines) !== undefined)) {
+  const isSplit = charged.moves.some(({ origin, staying }, index) => staying > 0 && targets[index] !== origin)
+  const isNamed = listCurrentEntries(edited).some((entry) => (entry.credit ?? entry.lines) !== undefined)
+  if (isSplit || isNamed || edited.packedAt !== undefined) {
     const shippingMethod = quote.shippingMethod ?? edited.quote?.shippingMethod ?? null
     const items = toItems({ ...quote, shippingMethod }, appendLines(edited, quote, targets, lines))
     const isEmpty = credit.lines.length === 0 && shipping === null

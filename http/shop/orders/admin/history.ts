@@ -24,9 +24,14 @@ const historyLabels = {
   overshipped: msg('Overshipped'),
   'payment-voided': msg('Payment voided'),
   'written-off': msg('Written off'),
+  voided: msg('Credit voided'),
 } as const
 
-function nameEvent({ status, by, shipment, wasPending, isChargeback }: HistoryEntry): string {
+function nameEvent({ history }: OrderRecord, entry: HistoryEntry): string {
+  const { status, by, shipment, wasPending, isChargeback, overshipped, voids } = entry
+  if (status === 'shipment-cancelled' && overshipped !== undefined) return t('Overshipped items restocked')
+  if (voids !== undefined && history[voids]!.status === 'written-off') return t('Write-off voided')
+  if (voids !== undefined && status === 'refund-failed') return t('Refund and its credit voided')
   if (status === 'changed' && shipment !== undefined) return t('Tracking updated')
   if (isChargeback) return status === 'refunded' ? t('Charged back') : t('Chargeback reversed')
   if (status !== 'refund-failed' || by === 'system') return t(historyLabels[status])
@@ -43,8 +48,8 @@ function describeEvent(order: OrderRecord, entry: HistoryEntry): string {
     return hasShipment(order)
       ? t('Completed, with nothing left to ship')
       : t('Completed, with nothing to ship')
-  if (entry.isChargeback && by === 'system') return nameEvent(entry)
-  const event = entry.exchange ? t('Offset against {number}', entry.exchange) : nameEvent(entry)
+  if (entry.isChargeback && by === 'system') return nameEvent(order, entry)
+  const event = entry.exchange ? t('Offset against {number}', entry.exchange) : nameEvent(order, entry)
   if (by === 'system') return name === undefined ? event : t('{event} at {name}', { event, name })
   if (name !== undefined) return t('{event} by {name}', { event, name })
   return by === 'user' ? t('{event} by the customer', { event }) : t('{event} by staff', { event })

@@ -92,7 +92,7 @@ const holdTexts = {
   overshipped: [
     msg('Overshipped'),
     msg(
-      'A parcel has left with items that were credited or had shipped already. If they come back, cancel that shipment. To bill them, cancel it and create an order.',
+      'A parcel has left with items that were credited or had shipped already. If they come back, restock them on that shipment. To bill them, restock them and create an order for them.',
     ),
     msg('Let the customer keep them'),
   ],

@@ -33,7 +33,7 @@ import { alert, table } from '../../../core/ui/components.ts'
 import { formatEmail, toMailtoUrl } from '../../../core/ui/email.ts'
 import { toQueryString } from '../../../core/ui/format.ts'
 import { section, hasErrors, type FormValues } from '../../../core/ui/forms/fields.ts'
-import { t, tHtml, linkTo } from '../../../core/ui/i18n/admin.ts'
+import { msg, t, tHtml, linkTo } from '../../../core/ui/i18n/admin.ts'
 import { productImage } from '../../../core/ui/image.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
 import { buyerLines, hasBuyerDetails, vatIdWarning } from '../../addresses/billing.ts'
@@ -74,7 +74,7 @@ import {
 } from './components.ts'
 import { historyHtml } from './history.ts'
 import { holdCards, packingNotice } from './holds.ts'
-import { paymentCard, readMoney } from './payment.ts'
+import { disputedAdvice, paymentCard, readMoney } from './payment.ts'
 import { refundLinks, unassignedNotice } from './refund.ts'
 import { parseTracking } from './ship.ts'
 import { parcelLeftCard, readShipmentLines, selectInStock, shipCard, shipmentCards } from './shipments.ts'
@@ -154,9 +154,9 @@ function customerCard({ shop, staff }: AdminVisit, order: OrderRecord): Html {
 
 function cancelForm({ shop, staff }: AdminVisit, order: OrderRecord): Html | '' {
   if (!isOpenStatus(order.status) || hasShipment(order) || !canChange(staff, 'cancelled')) return ''
+  const advice = hasHold(order, 'disputed') ? disputedAdvice : msg('You will need to refund the payment.')
   const fields = html`<p>
-      ${t('The customer will see the order as canceled.')}
-      ${order.payment === undefined ? '' : t('You will need to refund the payment.')}
+      ${t('The customer will see the order as canceled.')} ${order.payment === undefined ? '' : t(advice)}
     </p>
     ${restockCheckbox({})}
     <button class="secondary">${t('Yes, cancel order')}</button>`
@@ -190,6 +190,7 @@ function neighborLinks({ id }: OrderRecord): Html {
 
 /** Returns the one card that asks for action: money that is due comes before goods, unless the order may ship unpaid. */
 function findNextStep(shop: AppContext, staff: Staff, order: OrderRecord): 'payment' | 'shipment' | null {
+  if (hasHold(order, 'cancellation-requested')) return null
   const canShip = canChange(staff, 'shipped') && isReadyToShip(shop, order)
   const isRefundDue = order.payment === 'refund-due' && !hasHold(order, 'disputed')
   const isMoneyDue = isRefundDue || order.payment === 'repayment-due' || (getAmountDue(order) > 0 && !canShip)
@@ -260,7 +261,10 @@ const formSchema = z.object({
     'payment-voided',
     'refund-voided',
     'written-off',
+    'voided',
   ]),
+  /** The index of the history entry to void. */
+  entry: z.coerce.number().pipe(z.int().min(0)).optional(),
   /** The number of the shipment to correct or cancel. */
   shipment: z.coerce.number().pipe(z.int().min(1)).optional(),
   /** The order's revision when the page was rendered, for optimistic concurrency control. */
@@ -271,6 +275,8 @@ const formSchema = z.object({
   ignoreHolds: z.stringbool().optional(),
   hasLeft: z.stringbool().optional(),
   ignoreLimits: z.stringbool().optional(),
+  onlyOvershipped: z.stringbool().optional(),
+  keepsCredit: z.stringbool().optional(),
   key: keyField.default(''),
   carrier: z.string().default(''),
   tracking: z.string().default(''),
@@ -327,6 +333,9 @@ async function change(visit: AdminVisit): Promise<View | Response> {
       ignoreHolds,
       hasLeft,
       ignoreLimits,
+      onlyOvershipped: form.onlyOvershipped,
+      keepsCredit: form.keepsCredit,
+      entry: form.entry,
       lines,
       shipmentNumber,
     })

@@ -16,11 +16,19 @@ import {
 } from '../../../../node/shop/orders/order.ts'
 import type { PaymentMethod } from '../../../../node/shop/orders/payment-methods.ts'
 import { listVoidable } from '../../../../node/shop/orders/references.ts'
+import { planEntryVoid, planMoneyVoid } from '../../../../node/shop/orders/voids.ts'
 import { isPaidAtStripe } from '../../../../node/shop/payments/payment.ts'
 import type { AppContext } from '../../../core/context.ts'
 import type { AdminVisit } from '../../../core/routes/admin-page.ts'
 import { hidden, factList } from '../../../core/ui/components.ts'
-import { field, type FormState, type Field, disclosure, pair } from '../../../core/ui/forms/fields.ts'
+import {
+  checkable,
+  field,
+  type FormState,
+  type Field,
+  disclosure,
+  pair,
+} from '../../../core/ui/forms/fields.ts'
 import { formatAmount, readAmount } from '../../../core/ui/forms/numbers.ts'
 import { msg, t, tHtml } from '../../../core/ui/i18n/admin.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
@@ -34,7 +42,7 @@ const paymentMessages = {
   'partially-refunded': msg('Part of the payment was refunded.'),
   'refund-due': msg('This order needs a refund.'),
   refunded: msg('The payment was refunded.'),
-  'repayment-due': msg('The customer has received more than they paid. Ask for it back, or write it off.'),
+  'repayment-due': msg('The customer owes money for this order. Ask for it, or write it off.'),
   'written-off': msg('What was still owed is written off.'),
 } as const satisfies { [payment in NonNullable<OrderRecord['payment']>]: string }
 
@@ -195,21 +203,39 @@ function voidForm(shop: AppContext, order: OrderRecord, entry: HistoryEntry): Ht
         ? t('Void chargeback of {amount} ({reference})', values)
         : t('Void refund of {amount} ({reference})', values)
   const button = html`<p><button class="secondary breakable">${label}</button></p>`
-  return stepForm(
-    shop,
-    order,
-    status === 'paid' ? 'payment-voided' : 'refund-voided',
-    hidden({ reference }),
-    button,
-  )
+  const to = status === 'paid' ? 'payment-voided' : 'refund-voided'
+  const owed = ['true', t('The customer is still owed this refund')] as const
+  const choice =
+    'voids' in planMoneyVoid({ to, reference }, order) && checkable('checkbox', 'keepsCredit', owed, false)
+  return stepForm(shop, order, to, hidden({ reference }), choice || '', button)
+}
+
+/** Renders a form for each credit and write-off that can be voided. That of a refund needs money to be due. */
+function entryVoidForms(shop: AppContext, order: OrderRecord): Html[] {
+  return order.history.flatMap(({ status, at, amount = 0, credit }, entry) => {
+    const isOffered = ['credited', 'written-off'].includes(status) || order.payment === 'refund-due'
+    if (!isOffered || 'problem' in planEntryVoid(entry, order)) return []
+    const values = {
+      amount: shop.i18n.money(credit?.total ?? amount, order.currency),
+      time: shop.branding.admin.time(at),
+    }
+    const label = credit
+      ? t('Void credit of {amount} ({time})', values)
+      : t('Void write-off of {amount} ({time})', values)
+    const button = html`<p><button class="secondary breakable">${label}</button></p>`
+    return [stepForm(shop, order, 'voided', hidden({ entry: String(entry) }), button)]
+  })
 }
 
 /** Renders the forms for money that a bank took back, that was recorded by mistake, or that will never arrive. */
 function correctionsHtml(shop: AppContext, order: OrderRecord, failed: FormState): Html {
   const { paid, balance } = getCashLedger(order)
-  const voids = listVoidable(order).map((entry) => voidForm(shop, order, entry))
+  const voids = [
+    ...listVoidable(order).map((one) => voidForm(shop, order, one)),
+    ...entryVoidForms(shop, order),
+  ]
   const mistake = html`<p>
-      ${t('Use this only for money that never moved. An invoice that counts a voided payment is issued anew.')}
+      ${t('Void money only if it never moved. An invoice that counts a voided payment or credit is issued anew.')}
     </p>
     ${voids}`
   const writeOff = stepForm(

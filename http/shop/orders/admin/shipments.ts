@@ -243,14 +243,23 @@ function shipmentForms(
     'shipment-cancelled',
     number,
     html`<p>
-        ${shipment.lines.length === 0 ? '' : t('Its items are then to ship again. The customer gets no email, and the invoice stays. This can’t be undone.')}
+        ${t('Its items are then to ship again. The customer gets no email, and the invoice stays. This can’t be undone.')}
         ${shipment.overshipped && t('The overshipped items go back into stock.')}
       </p>
       <button class="secondary">${t('Yes, cancel shipment')}</button>`,
   )
+  const restocking = stepForm(
+    shop,
+    order,
+    'shipment-cancelled',
+    number,
+    hidden({ onlyOvershipped: 'true' }),
+    html`<p><button class="secondary">${t('Restock overshipped items')}</button></p>`,
+  )
   const plan = planShipment({ to: 'shipment-cancelled', shipmentNumber: shipment.number }, order)
-  return html`${isPickup(order) || !isSale(order.status) ? '' : disclosure(t('Edit tracking'), correction, isTyped)}
-  ${'problem' in plan ? '' : disclosure(t('Cancel shipment'), cancellation)}`
+  return html`${shipment.overshipped && restocking}
+  ${isPickup(order) || !isSale(order.status) ? '' : disclosure(t('Edit tracking'), correction, isTyped)}
+  ${'problem' in plan || shipment.lines.length === 0 ? '' : disclosure(t('Cancel shipment'), cancellation)}`
 }
 
 /** Renders a card for each shipment that is not canceled. */

@@ -115,6 +115,13 @@ const chargebackBody = requestObject('NewChargeback', {
 const voidBody = requestObject('Void', {
   reference: referenceBody.describe('The reference that it was recorded with'),
 })
+const refundVoidBody = requestObject('RefundVoid', {
+  ...voidBody.shape,
+  keepsCredit: z.boolean().optional().describe('The customer is still owed the money, so its credit stays'),
+})
+const entryVoidBody = requestObject('EntryVoid', {
+  entry: z.int().min(0).describe('An index into the order’s `history`, from 0'),
+})
 const reopenBody = requestObject('Reopening', {
   ignoreLimits: z
     .boolean()
@@ -186,9 +193,15 @@ export const orderChangeRoutes = [
   }),
   administrator('payments:write').post('/api/admin/orders/{id}/refunds/void', {
     ...orderChangeSpec,
-    summary: 'Void a refund or a chargeback that staff recorded by mistake. A refund’s credit stays',
-    body: voidBody,
-    handler: (request) => commit(request, { to: 'refund-voided', ...request.body }),
+    summary: 'Void a refund or a chargeback that staff recorded by mistake, with the refund’s credit',
+    body: refundVoidBody,
+    handler: (request) => commit(request, { to: 'refund-voided', ...omitUndefined(request.body) }),
+  }),
+  administrator('payments:write').post('/api/admin/orders/{id}/history/void', {
+    ...orderChangeSpec,
+    summary: 'Void a credit or a write-off. An invoice is issued anew without the credit',
+    body: entryVoidBody,
+    handler: (request) => commit(request, { to: 'voided', ...request.body }),
   }),
   administrator('payments:write').post('/api/admin/orders/{id}/write-off', {
     ...orderChangeSpec,

@@ -134,6 +134,14 @@ export const shipmentRoutes = [
     handler: (request) =>
       commit(request, { to: 'shipment-cancelled', shipmentNumber: pathShipment(request.context) }),
   }),
+  packer.post('/api/admin/orders/{id}/shipments/{number}/restock-overshipped', {
+    ...orderChangeSpec,
+    summary: 'Put a shipment’s overshipped units back into stock. Its other units stay shipped',
+    handler: (request) => {
+      const shipmentNumber = pathShipment(request.context)
+      return commit(request, { to: 'shipment-cancelled', shipmentNumber, onlyOvershipped: true })
+    },
+  }),
   packer.get('/api/admin/shipments/pick-list', {
     summary: 'Sum the units that are left to ship, by variant, and mark their orders as being packed',
     query: selectionQuery,

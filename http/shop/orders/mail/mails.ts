@@ -59,10 +59,10 @@ import {
 
 type Compose = (shop: AppContext, order: OrderRecord, number: string) => Content | null
 
-/** Says that the shop owes the customer money, if it does. */
+/** Says that the shop owes the customer money, if it does. During a dispute, their bank may return it instead. */
 export function refundDue(i18n: I18n, order: OrderRecord): Block[] {
   const { balance } = getLedger(order)
-  if (balance >= 0) return []
+  if (balance >= 0 || hasHold(order, 'disputed')) return []
   return paragraph(i18n.t('mail.refundDue', { amount: i18n.money(-balance, order.currency) }))
 }
 

@@ -191,6 +191,7 @@ export function orderHistory(i18n: I18n, order: OrderRecord): Html {
   const { history } = order
   const shown = history
     .filter(({ status, shipment }) => status !== 'changed' || shipment === undefined)
+    .filter(({ status, overshipped }) => status !== 'shipment-cancelled' || overshipped === undefined)
     // The credit of what was left to ship sends nothing.
     .filter((entry) => entry.status !== 'shipped' || isShipment(entry) || !hasParcel(order))
     // A credit of nothing only says what an earlier one was for.

@@ -102,6 +102,8 @@ function explainRefund(refund: Refund, order: OrderRecord, { disputes }: StripeR
   if (status === 'requested' && isInReview(order))
     return t('It is sent when you release the order, unless Stripe has it already.')
   if (status === 'requested') return t('It is sent as soon as Stripe responds. Don’t send it again.')
+  if (status === 'succeeded' && refund.recorded === null)
+    return t('The order’s balance does not count it yet.')
   return isPending(refund) ? t('Stripe is processing it. If your Stripe balance is too low, add funds.') : ''
 }
 

@@ -1,6 +1,7 @@
 /** What has happened can be recorded in every state, and a mistake can be reversed. */
 
 import { describe, expect, test } from 'vitest'
+import { toReviewed } from '../../../../node/shop/orders/holds.ts'
 import type { OrderChange } from '../../../../node/shop/orders/order-change.ts'
 import { dayMs } from '../../../../node/util/durations.ts'
 import type { OrderId } from '../../../../node/util/ids.ts'
@@ -9,6 +10,7 @@ import { LedgerShop } from '../../../fixtures/ledger-shop.ts'
 import { user } from '../../../fixtures/stores.ts'
 
 const hasLeft: OrderChange = { to: 'shipped', hasLeft: true }
+const unit = (line: number) => ({ line, quantity: 1 })
 
 function listUnresolved({ voter }: LedgerShop): OrderId[] {
   return voter.shop.orders.page({ open: 'unresolved', limit: 10 }).items.map(({ id }) => id)
@@ -70,6 +72,42 @@ describe('a parcel', () => {
     shop.run({ kind: 'order.release-hold', order: open, hold: 'overshipped' })
     expect([listUnresolved(shop), shop.get(ended).status, shop.stock('mug')]).toEqual([[], 'refunded', 10])
   })
+
+  test('whose overshipped units come back keeps its others shipped', () => {
+    const shop = new LedgerShop()
+    const id = shop.change(shop.create({ vase: 1, mug: 1 }), 'paid', { to: 'refunded', lines: [unit(1)] })
+    shop.change(id, { ...hasLeft, lines: [unit(0), unit(1)] })
+    for (const _ of [1, 2])
+      shop.change(id, { to: 'shipment-cancelled', shipmentNumber: 1, onlyOvershipped: true })
+    const { status, holds, history } = shop.get(id)
+    expect([status, holds, history.length]).toEqual(['shipped', undefined, 6])
+    expect([shop.stock('vase'), shop.stock('mug')]).toEqual([9, 10])
+  })
+
+  test('that has left is overshipped if only the shipping is still charged, or an edit took its units off', () => {
+    const shop = new LedgerShop()
+    const refunded = shop.change(
+      shop.create({ book: 1 }),
+      'paid',
+      { to: 'refunded', lines: [unit(0)] },
+      hasLeft,
+    )
+    const edited = shop.create({ vase: 1, mug: 1 })
+    shop.run({ kind: 'order.pack', orders: [edited] })
+    shop.edit(edited, { vase: 1 }, { ignorePacking: true })
+    shop.change(edited, { ...hasLeft, lines: [unit(0), unit(1)] })
+    for (const id of [refunded, edited]) expect(shop.get(id).holds).toContain('overshipped')
+    expect([shop.stock('book'), shop.stock('mug')]).toEqual([9, 9])
+  })
+
+  test('that has left does not reopen an order whose customer was erased', () => {
+    const shop = new LedgerShop()
+    const id = shop.change(shop.create({ mug: 2 }), 'cancelled')
+    shop.run({ kind: 'orders.erase', orders: [id] })
+    shop.change(id, { ...hasLeft, lines: [unit(0)], shipment: { tracking: '1Z' } })
+    const { status, holds, tracking } = shop.get(id)
+    expect([status, holds, tracking, shop.stock('mug')]).toEqual(['cancelled', ['overshipped'], undefined, 9])
+  })
 })
 
 describe('money', () => {
@@ -97,7 +135,7 @@ describe('money', () => {
     shop.change(id, { to: 'refunded', amount: 100, reference: 'b' })
     const voiding = { to: 'payment-voided', reference: 'a' } as const
     expect(() => shop.change(id, voiding)).toThrow('was refunded')
-    shop.change(id, { to: 'refund-voided', reference: 'b' }, voiding)
+    shop.change(id, { to: 'refund-voided', reference: 'b', keepsCredit: true }, voiding)
     expect(shop.balance(id)).toBe(1_580)
   })
 
@@ -118,6 +156,73 @@ describe('money', () => {
     shop.change(id, { to: 'refund-voided', reference: 'a' })
     expect([shop.get(id).payment, shop.balance(id)]).toEqual(['refunded', 0])
   })
+})
+
+describe('a credit', () => {
+  const voidRefund = { to: 'refund-voided', reference: 'b' } as const
+
+  test('goes with its mistaken refund, and the invoice is issued anew', () => {
+    const shop = new LedgerShop()
+    const id = shop.change(shop.create({ vase: 1 }), 'paid', 'shipped')
+    shop.change(id, { to: 'refunded', amount: 9_000, reference: 'b' }, voidRefund, {
+      to: 'refunded',
+      amount: 900,
+    })
+    expect([shop.balance(id), shop.sumDocuments(id)]).toEqual([0, { 19: 9_590 }])
+  })
+
+  test('that ended the wrong order gives it its stock, its code and an invoice again', () => {
+    const shop = new LedgerShop()
+    const id = shop.change(shop.create({ vase: 1 }, { discountCode: 'TEN' }), 'paid')
+    shop.change(id, { to: 'refunded', reference: 'b' }, voidRefund)
+    expect([shop.get(id).status, shop.stock('vase'), shop.sumDocuments(id)]).toEqual([
+      'paid',
+      9,
+      { 19: 9_490 },
+    ])
+    expect(shop.voter.shop.discounts.get('TEN')!.uses).toBe(1)
+  })
+
+  test.for([3_000, 10_490])('counts once if staff void their copy of a refund of %i at Stripe', (amount) => {
+    const shop = new LedgerShop()
+    const order = shop.create({ vase: 1 })
+    const session = { id: 'cs_1', amount: 10_490, isLive: false, status: 'paid', payment: 'pi_1' } as const
+    shop.run({ kind: 'stripe.session', order, session })
+    shop.change(order, 'shipped', { to: 'refunded', amount, reference: 'b' })
+    const refund = { id: 're_1', token: null, amount, status: 'succeeded', failure: null } as const
+    shop.run({ kind: 'stripe.refunds', order, payment: 'pi_1', refunds: [refund] })
+    shop.change(order, voidRefund)
+    expect([shop.balance(order), shop.sumDocuments(order)]).toEqual([0, { 19: 10_490 - amount }])
+  })
+
+  test('is voided once, unless a later change builds on it', () => {
+    const shop = new LedgerShop()
+    const id = shop.change(shop.create({ vase: 1 }), 'shipped', { to: 'credited', amount: 10_490 })
+    for (const _ of [1, 2]) shop.change(id, { to: 'voided', entry: 3 })
+    const unpaid = shop.voter.shop.orders.page({ open: 'shipped-unpaid', limit: 10 }).items
+    expect([shop.balance(id), unpaid.length]).toEqual([10_490, 1])
+    shop.change(id, { to: 'credited', amount: 3_000 }, { to: 'credited', lines: [unit(0)] })
+    expect(() => shop.change(id, { to: 'voided', entry: 5 })).toThrow('builds on this credit')
+  })
+})
+
+test('a write-off can be voided, pays nothing out, and does not cover a later debt', () => {
+  const shop = new LedgerShop()
+  const id = shop.change(shop.create({ vase: 2 }), { to: 'paid', amount: 10_000 }, 'shipped', 'written-off')
+  expect(() => shop.change(id, { to: 'refunded', lines: [unit(0)] })).toThrow('no refund is due')
+  shop.change(id, { to: 'voided', entry: 4 })
+  expect(shop.balance(id)).toBe(10_490)
+  shop.change(id, 'written-off', { to: 'paid', amount: 10_490 }, { to: 'charged-back', amount: 10_490 })
+  expect(shop.balance(id)).toBe(10_490)
+})
+
+test('an order that is canceled and reopened in review keeps its one invoice', () => {
+  const shop = new LedgerShop()
+  const order = shop.change(shop.create({ vase: 1 }), 'paid')
+  shop.voter.shop.orders.rewrite(toReviewed(shop.get(order)), null)
+  shop.change(order, 'cancelled', 'reopened')
+  shop.run({ kind: 'order.release', order, issueDocuments: true, notify: false })
+  expect(shop.listDocuments(order).map(({ total }) => total)).toEqual([10_490])
 })
 
 test('a dispute keeps the customer’s data, until staff end its hold', () => {

@@ -74,8 +74,7 @@ export class ModelOrder {
         const even = gone.findIndex(
           (one) => one.name === name || [one.name, name].every((size) => sizes.includes(size)),
         )
-        const listed = this.toGross(prices[name as keyof typeof prices] * this.#share, name)
-        line.value += isNew && even >= 0 ? gone.splice(even, 1)[0]!.each : listed
+        line.value += isNew && even >= 0 ? gone.splice(even, 1)[0]!.each : this.#getListed(name)
         line.units += 1
       }
     }
@@ -91,6 +90,16 @@ export class ModelOrder {
     })
     this.add(added, gone)
     this.addGoodwill(0)
+  }
+
+  /** Returns whether more units of a variant would cost what those of its line are worth. */
+  isAtListPrice(name: string): boolean {
+    const { units, value } = this.lines.get(name)!
+    return Math.abs(value / units - this.#getListed(name)) < 0.001
+  }
+
+  #getListed(name: string): number {
+    return this.toGross(prices[name as keyof typeof prices] * this.#share, name)
   }
 
   /** Returns the units of a variant that are out of stock for this order. */

@@ -1,9 +1,10 @@
 /** Draws the events of one order and its exchanges, and applies each to the state machine and to the model. */
 
 import assert from 'node:assert/strict'
-import { getExpectedLedger, getRemainder, isOpenStatus } from '../../../../node/shop/orders/ledger.ts'
+import { getExpectedLedger, getRemainder, isOpenStatus, isSale } from '../../../../node/shop/orders/ledger.ts'
 import type { OrderChange } from '../../../../node/shop/orders/order-change.ts'
 import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
+import { hasShipment } from '../../../../node/shop/orders/shipments.ts'
 import type { Draft } from '../../../../node/shop/staff-orders/draft.ts'
 import type { OrderId } from '../../../../node/util/ids.ts'
 import { exportingSettings } from '../../../fixtures/invoices.ts'
@@ -28,6 +29,7 @@ export const otherEvents = [
   'reopen',
   'recordParcel',
   'writeOff',
+  'slip',
 ] as const
 type Name = (typeof moneyEvents | typeof goodsEvents | typeof otherEvents)[number]
 
@@ -148,6 +150,7 @@ export class Story {
         record,
       }
     }
+    if (name === 'slip') return this.#planSlip(scene)
     if (name === 'writeOff') return { commands: transition(scene, { to: 'written-off' }) }
     if (name !== 'refund') return undefined
     const due = -getExpectedLedger(order).balance
@@ -156,6 +159,23 @@ export class Story {
       commands: transition(scene, { to: 'refunded', amount: due }),
       record: () => void (model.held -= due),
     }
+  }
+
+  /** Plans a credit of an amount or of a unit that is voided at once, and so changes nothing. */
+  #planSlip(scene: Scene): Plan {
+    const { order, amount } = scene
+    // A credit that completes an order, or moves an offset, is followed by more entries.
+    if (this.models.size > 1 || hasShipment(order) === isOpenStatus(order.status) || !isSale(order.status))
+      return impossible
+    const lines = [{ line: this.#random.below(order.lines.length), quantity: 1 }]
+    const credit = this.#random.pick([{ amount }, { lines, restock: true }])
+    const voiding = {
+      kind: 'order.transition',
+      order: order.id,
+      to: 'voided',
+      entry: order.history.length,
+    } as const
+    return { commands: [...transition(scene, { to: 'credited', ...credit }), voiding] }
   }
 
   #planStripe(name: Name, { order: before, model, key, amount }: Scene): Plan | undefined {
@@ -254,9 +274,11 @@ export class Story {
       const stay = [...model.lines].map(
         ([one, { units, shipped }]) => [one, random.pick([units, units, shipped])] as const,
       )
-      const items = Object.fromEntries(
-        [...stay, ...Object.entries(this.#drawItems()).slice(0, 1)].filter(([, units]) => units > 0),
-      )
+      // Units at another price would get a second line for their variant, which the model has no place for.
+      const come = Object.entries(this.#drawItems())
+        .slice(0, 1)
+        .filter(([one]) => !model.lines.has(one) || model.isAtListPrice(one))
+      const items = Object.fromEntries([...stay, ...come].filter(([, units]) => units > 0))
       const draft = { lines: toLines(items), edit: { order: order.id } }
       return { commands: [{ kind: 'order.edit', hash: key, draft }], record: () => model.edit(items) }
     }
@@ -264,8 +286,10 @@ export class Story {
     const draft: Draft = { lines: toLines(items), exchange: { order: order.id, lines, restock: true } }
     const record = (): void => {
       const exchange = new ModelOrder(this.#isNet)
-      exchange.add(items, [{ name: variant, each: model.remove(variant, 1, true) }])
+      const { owed } = model
+      model.remove(variant, 1, true)
       model.addGoodwill(0)
+      exchange.add(items, [{ name: variant, each: owed - model.owed }])
       this.models.set(id, exchange)
     }
     return { commands: [{ kind: 'order.create', id, hash: key, draft }], record }

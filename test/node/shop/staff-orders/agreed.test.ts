@@ -5,7 +5,7 @@ import { countUnshipped } from '../../../../node/shop/orders/fulfillment.ts'
 import type { OrderChange } from '../../../../node/shop/orders/order-change.ts'
 import { exportingSettings } from '../../../fixtures/invoices.ts'
 import { LedgerShop, toLines } from '../../../fixtures/ledger-shop.ts'
-import { orderId, remove, variantId } from '../../../fixtures/stores.ts'
+import { orderId, remove, replace, variant, variantId } from '../../../fixtures/stores.ts'
 
 const free = { shippingPrice: 0 }
 const priced = (name: string, unitPrice: number, quantity = 1) => ({
@@ -39,6 +39,28 @@ describe('an edit', () => {
     expect(shop.balance(id)).toBe(6_000)
     shop.edit(id, { book: 1 }, { discountCode: 'TEN' })
     expect(shop.balance(id)).toBe(5_000)
+  })
+
+  test('and its undo cost nothing, although the line had an amount off', () => {
+    const shop = new LedgerShop()
+    const coded = shop.change(shop.create({ vase: 1 }, { discountCode: 'TEN' }), 'paid')
+    const reduction: OrderChange = { to: 'refunded', lines: [{ line: 0, quantity: 0, amount: 3_000 }] }
+    const reduced = shop.change(shop.create({ book: 1 }), 'paid', reduction)
+    for (const units of [10, 1]) shop.edit(coded, { vase: units })
+    for (const units of [2, 1]) shop.edit(reduced, { book: units })
+    expect([shop.balance(coded), shop.balance(reduced), shop.stock('vase')]).toEqual([0, 0, 9])
+  })
+
+  test('leaves the price of what has shipped, and says so', () => {
+    const shop = new LedgerShop()
+    const id = shop.change(shop.create({ vase: 1, S: 1 }), 'paid', {
+      to: 'shipped',
+      lines: [{ line: 0, quantity: 1 }],
+    })
+    const lines = [priced('vase', 9_000), ...toLines({ S: 1 })]
+    expect(() => shop.edit(id, {}, { lines })).toThrow('keep its price')
+    shop.edit(id, { vase: 1, S: 1 }, { discountCode: 'QUARTER' })
+    expect(shop.balance(id)).toBe(-1_000)
   })
 
   test('needs neither today’s catalog nor today’s rates for what stays', () => {
@@ -88,11 +110,30 @@ describe('an edit', () => {
     shop.run({ kind: 'order.pack', orders: [id] })
     expect(() => shop.edit(id, { M: 1 })).toThrow('being packed')
     shop.edit(id, { M: 1 }, { ignorePacking: true })
-    expect(shop.get(id).lines).toMatchObject([{ variant: 'M' }])
+    expect(countUnshipped(shop.get(id))).toEqual([0, 1])
   })
 })
 
 describe('an exchange', () => {
+  test.for([true, false])(
+    'is even after a refund that named nothing, with gross prices: %s',
+    (pricesIncludeTax) => {
+      const shop = new LedgerShop({ pricesIncludeTax })
+      for (let amount = 1_000; amount < 1_005; amount += 1) {
+        const id = shop.change(shop.create({ S: 1 }), 'paid', 'shipped', { to: 'refunded', amount })
+        expect([shop.balance(shop.exchange(id, { M: 1 })), shop.balance(id)]).toEqual([0, 0])
+      }
+    },
+  )
+
+  test('is even for a size that was deleted', () => {
+    const shop = new LedgerShop()
+    const id = shop.change(shop.create({ S: 1 }, { discountCode: 'QUARTER' }), 'paid', 'shipped')
+    const changes = [replace('shirt', { variants: [variant('M', 4_000)] })]
+    shop.run({ kind: 'catalog.write', changes, by: 'test' })
+    expect([shop.balance(shop.exchange(id, { M: 1 })), shop.balance(id)]).toEqual([0, 0])
+  })
+
   test.for([
     ['M', [0, 0], 'paid'],
     ['XL', [0, 500], 'placed'],

@@ -61,6 +61,7 @@ async function disturb(
         to: random.pick(['paid', 'shipped', 'cancelled', 'reopened', 'written-off', 'charged-back']),
       }),
     () => change({ to: random.pick(['payment-voided', 'refund-voided']), reference }),
+    () => change({ to: 'voided', entry: random.below(history.length) }),
     () => change({ to: 'shipped', hasLeft: true }),
     () => node.orders.pack([order]).then(() => node.orders.cancel(order.user, id)),
     () => host.parts.log.submit(recordDisputes, { order: id, disputes: [dispute] }).then(() => order),

@@ -339,10 +339,11 @@ export function applyOrderPlace(tables: OrderRows, intent: OrderIntent, position
   const { discount, ...amounts } = priced
   const base = baseRecord(tables, intent)
   const pending = { status: 'pending', at: base.createdAt, by: 'user' } as const
-  const unpaidItems = listUnpaidItems(tables, intent, discount)
+  const { client, paymentMethod } = intent.terms
+  const isOnDelivery = paymentMethod === 'on-delivery'
+  const unpaidItems = isOnDelivery || client !== undefined ? listUnpaidItems(tables, intent, discount) : []
   // It costs its shopper nothing to keep such an order, and what it takes from everybody else.
-  const needsConfirmation =
-    intent.terms.paymentMethod === 'on-delivery' && priced.total > 0 && unpaidItems.length > 0
+  const needsConfirmation = isOnDelivery && priced.total > 0 && unpaidItems.length > 0
   const placed: OrderRecord = {
     ...base,
     ...planFulfillment(tables, withQuotedPrices(base.lines, amounts.quote)),
@@ -362,7 +363,6 @@ export function applyOrderPlace(tables: OrderRows, intent: OrderIntent, position
   for (const { variant, quantity } of sumByVariant(intent.lines)) tables.stock.add(variant, -quantity, index)
   if (discount !== undefined)
     tables.discounts.use(discount, order.id, discount.isOncePerCustomer ? toCustomer(tables, order) : null)
-  const { client } = intent.terms
   if (client !== undefined) tables.unpaid.put(index, client, unpaidItems)
   return result
 }

@@ -20,7 +20,7 @@ function recordStatements(nodes: readonly OpenedStores[]): () => string[] {
   return () => spies.flatMap(({ mock }) => mock.calls.map(([sql]) => sql))
 }
 
-test('applying an order takes thirteen statements, three of them for its event, and a batch writes the counters once', () => {
+test('applying an order takes fourteen statements, and a batch writes the counters once', () => {
   const stores = memoryStores()
   const { shop } = stores
   const stateMachine = new TestStateMachine(shop).begin()
@@ -35,7 +35,8 @@ test('applying an order takes thirteen statements, three of them for its event, 
       applyEntry(application.commands, shop, command, stateMachine.index + number)
     }
   })
-  expect(statements()).toHaveLength(10 * 13 + 2)
+  // Three are for its event, and one for its balance.
+  expect(statements()).toHaveLength(10 * 14 + 2)
   expect(shop.orders.newestNumber()).toBe('S-000011')
 })
 
@@ -85,7 +86,7 @@ test('stock, shipping, tax and a code add five statements to an order', () => {
     }
   })
   // The one order that leaves five units or fewer also marks the stock as low, with four statements.
-  expect(statements()).toHaveLength(10 * (13 + 5) + 2 + 4)
+  expect(statements()).toHaveLength(10 * (14 + 5) + 2 + 4)
   expect([shop.stock.get(variant)?.quantity, shop.discounts.get('FLASH')?.uses]).toEqual([1, 11])
 })
 

@@ -4,7 +4,7 @@
  */
 
 import { expect, test } from 'vitest'
-import { getCashLedger, getLedger, isOpenStatus } from '../../../../node/shop/orders/ledger.ts'
+import { getCashLedger, getLedger, isOpenStatus, omitVoided } from '../../../../node/shop/orders/ledger.ts'
 import type { OrderPageQuery, OrderRecord } from '../../../../node/shop/orders/order.ts'
 import { sum } from '../../../../node/shop/quotes/rounding.ts'
 import { cases, seed } from '../../../harness/settings.ts'
@@ -19,7 +19,7 @@ const workLists: Partial<OrderPageQuery>[] = [
 
 /** Property 1: no line and no rate returns more than it was charged. */
 function expectBounds({ history, quote }: OrderRecord): void {
-  const credits = history.flatMap(({ credit }) => credit ?? [])
+  const credits = omitVoided(history).flatMap(({ credit }) => credit ?? [])
   for (const [line, { amount, discount, quantity }] of quote!.lines.entries()) {
     const own = credits.flatMap(({ lines }) => lines).filter((one) => one.line === line)
     expect(sum(own.map((one) => one.amount))).toBeLessThanOrEqual(amount - discount)

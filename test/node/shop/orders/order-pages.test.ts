@@ -41,7 +41,7 @@ function createOrder(number: number): OrderRecord {
     total: number % 7,
     catalogVersion: 1,
     createdAt: at(number % 11),
-    history: [],
+    history: [{ status: 'placed', at: at(0), by: 'system' }],
   }
 }
 

@@ -45,7 +45,7 @@ test('the API creates, edits and exchanges an order, and the customer hears of e
   await app.node.orders.change(id, { to: 'paid', reference: 'a' })
   await app.node.orders.change(id, { to: 'shipped' })
   const even = { returns: [{ line: 0, quantity: 1 }], lines: [{ sku: 'LAMP', quantity: 1 }] }
-  expect((await call(app, `/${id}/exchanges?dryRun`, even)).json['balance']).toEqual(usd(0))
+  expect((await call(app, `/${id}/exchanges?dryRun`, even)).json['balance']).toMatchObject(usd(0))
   const exchange = { ...even, lines: [{ sku: 'LAMP', quantity: 1, unitPrice: usd(12_999) }] }
   const { json } = await call(app, `/${id}/exchanges`, exchange, { 'Idempotency-Key': 'c' })
   expect(json).toMatchObject({

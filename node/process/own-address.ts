@@ -53,7 +53,9 @@ export class OwnAddress {
     }
   }
 
-  /** Checks the address now, and every 15 seconds. A name follows its host through DNS, and needs no check. */
+  /**
+   * Checks the address now, and every 15 seconds. A name follows its host through DNS, and needs no check.
+   */
   start(context: { readonly clock: Clock; readonly logger: Logger }): void {
     const { nodeConfig, p2pListen } = this.#flags
     if (isIP(splitHostPort(nodeConfig.p2p).host) === 0 || !isWildcard(p2pListen)) return

@@ -149,7 +149,10 @@ function roundSalePrice({ node }: AppContext, variant: Variant, amount: number, 
   return removeTax(roundToEnding(addTax(amount, rate), ending, step), rate)
 }
 
-/** Returns a variant's patch, or null if its price is out of range. A second sale replaces the first one's discount. */
+/**
+ * Returns a variant's patch, or null if its price is out of range. A second sale replaces the first one's
+ * discount.
+ */
 function changeVariant(shop: AppContext, variant: Variant, change: VariantChange) {
   if (change.kind === 'tax-class') return { taxClass: change.taxClass }
   if (change.kind === 'taxable') return { taxable: change.taxable }

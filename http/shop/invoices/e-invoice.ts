@@ -136,7 +136,10 @@ function toAddress({ address = '', postalCode, city, region, country }: Address)
   }
 }
 
-/** Returns a party's legal entity. In France, its SIREN identifies it, and is its electronic address (BR-FR-10 to 13). */
+/**
+ * Returns a party's legal entity. In France, its SIREN identifies it, and is its electronic address (BR-FR-10
+ * to 13).
+ */
 function toLegalEntity(source: Source, name: string | undefined, siren: string | undefined) {
   const entity = { 'cbc:RegistrationName': name }
   if (siren === undefined || !isFrench(source)) return { 'cac:PartyLegalEntity': entity }
@@ -175,14 +178,17 @@ function toBuyer(source: Source) {
   }
 }
 
-/** Returns when the order was delivered, if it was. One that needs no shipping is delivered by its payment. */
+/**
+ * Returns when the order was delivered, if it was. One that needs no shipping is delivered by its payment.
+ */
 function findDeliveredAt({ formatVersion, shippedAt, requiresShipping, paidAt }: Source): string | null {
   return shippedAt ?? (formatVersion !== undefined && requiresShipping === false ? paidAt : null)
 }
 
 /**
- * Returns the type from UNTDID 1001. A German document without a date of delivery must be a prepayment invoice or have a
- * period (BR-FX-EN-04). A credit note can't be the former, so it covers the time from the order to its own date.
+ * Returns the type from UNTDID 1001. A German document without a date of delivery must be a prepayment
+ * invoice or have a period (BR-FX-EN-04). A credit note can't be the former, so it covers the time from the
+ * order to its own date.
  */
 function toType(source: Source) {
   const { formatVersion, kind, sellerCountry, orderedAt, issuedAt, timeZone } = source
@@ -192,7 +198,10 @@ function toType(source: Source) {
   return { 'cbc:InvoiceTypeCode': '381', ...(isUndated && { 'cac:InvoicePeriod': period }) }
 }
 
-/** Returns the notes and the due date, and in France the billing mode. There, a paid invoice was due when it was paid (BR-FR-CO-09). */
+/**
+ * Returns the notes and the due date, and in France the billing mode. There, a paid invoice was due when it
+ * was paid (BR-FR-CO-09).
+ */
 function toTerms(source: Source, sheet: Sheet) {
   const terms = listFrenchTerms(source.i18n, source).filter(({ text }) => prune(text) !== undefined)
   const mode = isFrench(source) ? toBillingMode(source) : undefined

@@ -1,4 +1,7 @@
-/** What France asks of an invoice between companies. Sources: Code de commerce, L441-9 and L441-10; XP Z12-012. */
+/**
+ * What France asks of an invoice between companies. Sources: Code de commerce, L441-9 and L441-10; XP
+ * Z12-012.
+ */
 
 import type { Invoice } from '../../../node/shop/invoices/invoice.ts'
 import type { I18n } from '../../core/ui/i18n/messages.ts'
@@ -18,7 +21,9 @@ export function listFrenchTerms(i18n: I18n, invoice: Invoice): { subject: string
   ]
 }
 
-/** Returns the billing mode (BR-FR-08): `B` for goods or `S` for services, and 2 for an invoice that is paid. */
+/**
+ * Returns the billing mode (BR-FR-08): `B` for goods or `S` for services, and 2 for an invoice that is paid.
+ */
 export function toBillingMode({ kind, requiresShipping, paidAt, amountDue }: Invoice): string {
   const isPaid = kind === 'invoice' && paidAt !== null && amountDue === 0
   return `${requiresShipping === false ? 'S' : 'B'}${isPaid ? 2 : 1}`

@@ -69,7 +69,10 @@ function seriesInput(input: InputTypes, kind: string) {
   return input.group(parts, ({ prefix, firstNumber }) => pair(prefix, firstNumber))
 }
 
-/** The admin page that edits the numbering. It shows the next numbers, so that a slip is seen while it can be undone. */
+/**
+ * The admin page that edits the numbering. It shows the next numbers, so that a slip is seen while it can be
+ * undone.
+ */
 export const numberingPages = editPages({
   route: {
     path: '/admin/checkout/invoice-numbers',

@@ -12,7 +12,10 @@ import { resolveQuery } from './summary.ts'
 type Rate = Omit<MonthSummary['taxes'][number], 'name'>
 type Open = BalancePage['items'][number]
 
-/** Returns the two tables of a month or a year as CSV. They have no row of totals, so that each column of amounts can be summed. */
+/**
+ * Returns the two tables of a month or a year as CSV. They have no row of totals, so that each column of
+ * amounts can be summed.
+ */
 export function formatSums({ node }: AppContext, summary: MonthSummary, decimalMark: DecimalMark) {
   const { code, digits } = node.catalog.currency()
   const money = (amount: number) => toMoneyCell(amount, digits)
@@ -64,7 +67,10 @@ async function formatBalances(shop: AppContext, asOf: string, before: string, de
   return formatPages(await read(0), read, format, formatHeader(columns, decimalMark))
 }
 
-/** Responds with one table of a month or a year as CSV. @throws `invalid-request`, `no-primary`, `overloaded` */
+/**
+ * Responds with one table of a month or a year as CSV.
+ * @throws `invalid-request`, `no-primary`, `overloaded`
+ */
 export async function exportSums(
   { shop, context }: AppRequest,
   { table, decimalMark, ...query }: z.output<typeof sumsExportQuery>,

@@ -43,7 +43,10 @@ export function resolveQuery(shop: AppContext, { month, year, asOf: chosen }: Mo
   return { period, from, to, asOf, before }
 }
 
-/** Reads the sums of a month or a year, and the open balances. @throws `invalid-request`, `no-primary`, `overloaded` */
+/**
+ * Reads the sums of a month or a year, and the open balances.
+ * @throws `invalid-request`, `no-primary`, `overloaded`
+ */
 export async function loadMonthEnd(shop: AppContext, query: MonthEndQuery): Promise<MonthEnd> {
   const { period, asOf, ...instants } = resolveQuery(shop, query)
   const [summary, balances] = await Promise.all([

@@ -92,7 +92,10 @@ export function createValues(shop: AppContext, { kind, order }: Task, contact: C
   ) as FormValues
 }
 
-/** Selects a unit of the same product as coming back, unless one is selected. The shop's rules then price the exchange. */
+/**
+ * Selects a unit of the same product as coming back, unless one is selected. The shop's rules then price the
+ * exchange.
+ */
 function prefillExchange({ node }: AppContext, order: OrderRecord, typed: FormValues, variant: VariantId) {
   const toHandle = (id: VariantId) => node.catalog.variant(id)?.handle
   const alike = countExchangeable(order).flatMap((units, line) =>

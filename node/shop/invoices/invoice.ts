@@ -16,7 +16,10 @@ export const invoiceKindSchema = z.enum(['invoice', 'credit-note'])
 export const invoiceSchema = z.object({
   /** Such as `INV-000123` or `CN-000004`. After a restore or recovery it also names the series: `INV-3FA85F64-000001`. */
   number: text(),
-  /** Absent in the documents of 1.0.0-rc.1. They must render as they did, so what was added since depends on it. */
+  /**
+   * Absent in the documents of 1.0.0-rc.1. They must render as they did, so what was added since depends on
+   * it.
+   */
   formatVersion: z.literal(2).optional(),
   kind: invoiceKindSchema,
   /** For a credit note: the number of the invoice that it corrects. */

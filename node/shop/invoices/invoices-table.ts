@@ -178,7 +178,10 @@ export class InvoiceTable {
     this.#rows.settings.put({ name: numberingName, revision: index, json: JSON.stringify(numbering) })
   }
 
-  /** Returns the series that a prefix has in this timeline, and its first and last issued number. Both are 0 without any. */
+  /**
+   * Returns the series that a prefix has in this timeline, and its first and last issued number. Both are 0
+   * without any.
+   */
   findSeries(prefix: string): { series: string; first: number; last: number } {
     const timeline = this.#rows.timelines.current()?.id.slice(0, seriesDigits).toUpperCase()
     const series = timeline === undefined ? prefix : `${prefix}-${timeline}`

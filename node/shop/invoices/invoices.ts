@@ -98,7 +98,10 @@ export class InvoiceService {
     return await this.#context.log.query(pageQuery, { query: wanted })
   }
 
-  /** Returns the sums of the documents whose printed date is in a month (`YYYY-MM`) or a year (`YYYY`). @throws `no-primary`, `overloaded` */
+  /**
+   * Returns the sums of the documents whose printed date is in a month (`YYYY-MM`) or a year (`YYYY`).
+   * @throws `no-primary`, `overloaded`
+   */
   async summarizeMonth(month: string): Promise<MonthSummary> {
     return await this.#context.log.query(monthQuery, { month }, { isReport: true })
   }

@@ -38,7 +38,10 @@ function findPeriods(reader: Reader, monthOrYear: string): string {
   return JSON.stringify(own.map(({ period, zone }) => [period, zone]))
 }
 
-/** Sums the documents whose printed date is in a `month` (`YYYY-MM`), or a year (`YYYY`). All its sums are read in one step, so they agree. */
+/**
+ * Sums the documents whose printed date is in a `month` (`YYYY-MM`), or a year (`YYYY`). All its sums are
+ * read in one step, so they agree.
+ */
 export const monthReport: Report<{ readonly month: string }, MonthSummary> = {
   url: import.meta.url,
   *read(reader, request) {

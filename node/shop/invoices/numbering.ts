@@ -39,7 +39,9 @@ export const numberingStateSchema = z.object({
 /** The numbering with its revision, and the numbers that the next documents get. */
 export type NumberingState = z.infer<typeof numberingStateSchema>
 
-/** Returns a document's number. Only digits follow its last hyphen, so no two series have a number in common. */
+/**
+ * Returns a document's number. Only digits follow its last hyphen, so no two series have a number in common.
+ */
 export function formatNumber(series: string, sequence: number): string {
   return `${series}-${String(sequence).padStart(sequenceDigits, '0')}`
 }

@@ -116,7 +116,10 @@ function recordChange(
   return after
 }
 
-/** Stores a changed order, completes it if nothing is left to do, and erases what was pending if that closes it. */
+/**
+ * Stores a changed order, completes it if nothing is left to do, and erases what was pending if that closes
+ * it.
+ */
 export function storeChange(
   tables: OrderRows,
   before: OrderRecord,
@@ -150,7 +153,9 @@ export function settleExchanges(tables: OrderRows, order: OrderRecord, position:
   }
 }
 
-/** Stores a changed order with all that follows from the change, also for the orders that share its balance. */
+/**
+ * Stores a changed order with all that follows from the change, also for the orders that share its balance.
+ */
 export function update(
   tables: OrderRows,
   before: OrderRecord,
@@ -214,7 +219,9 @@ export function createEntry(
   return { status, at: formatInstant(atMs), by: actor, ...omitUndefined({ name: by }) } as const
 }
 
-/** Returns the result of a change that has been made before, or why it can't be made again. Null if it is new. */
+/**
+ * Returns the result of a change that has been made before, or why it can't be made again. Null if it is new.
+ */
 function findRepeat(change: TransitionBody, order: OrderRecord): Changed | null {
   const { to, user, revision } = change
   const { history, status } = order
@@ -247,7 +254,10 @@ function requestCancellation(tables: OrderRows, before: OrderRecord, index: LogI
   return toOutcome(after, null)
 }
 
-/** Returns why money can't leave the orders that share a balance, or null. An offset may not have been paid yet. */
+/**
+ * Returns why money can't leave the orders that share a balance, or null. An offset may not have been paid
+ * yet.
+ */
 function checkHeld(
   tables: OrderRows,
   order: OrderRecord,
@@ -324,7 +334,8 @@ function commitTransition(
     ...plan,
   }
   let after = withHistory(before, [...before.history, entry])
-  // No tracking is stored for an erased account, nor for a closed order that an erasure left without a contact.
+  // No tracking is stored for an erased account, nor for a closed order that an erasure left without a
+  // contact.
   const isGone = isErased(tables, before.user) || (!isSale(before.status) && before.contact === undefined)
   if (to === 'shipped' && !isGone) {
     after = withTracking(after, entry, change.shipment)

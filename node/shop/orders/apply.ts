@@ -316,7 +316,10 @@ export function startDeadline(
   return withinMs === null || total === 0 ? {} : { payBy: putDeadline(tables, id, withinMs, atMs) }
 }
 
-/** Starts the time within which staff must confirm or ship an order that is paid on delivery: that of a transfer. */
+/**
+ * Starts the time within which staff must confirm or ship an order that is paid on delivery: that of a
+ * transfer.
+ */
 export function startConfirmation(
   tables: OrderRows,
   id: OrderId,

@@ -4,7 +4,8 @@ import type { BalancePage, BalancePageQuery } from './balances.ts'
 
 /** A page ends with the batch that reaches this length. */
 const pageLengthMin = 2_000
-const headSql = `SELECT json ->> 'number' AS number, json ->> 'createdAt' AS createdAt FROM orders WHERE log_index = ?`
+const headSql = `SELECT json ->> 'number' AS number, json ->> 'createdAt' AS createdAt
+  FROM orders WHERE log_index = ?`
 
 /** Lists the orders behind the sums of `balanceReport`. */
 export const balancePageReport: Report<BalancePageQuery, BalancePage> = {

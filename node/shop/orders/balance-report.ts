@@ -11,7 +11,8 @@ const stepEndSql = `SELECT ${createdAt} AS at FROM orders INDEXED BY orders_by_c
 /** Most orders have an invoice as their latest document, which spares reading their JSON. */
 const uninvoicedSql = `SELECT id, json ->> 'number' AS number, json ->> 'total' AS total FROM orders INDEXED BY orders_by_created
   WHERE ${createdAt} >= ? AND ${createdAt} < ? AND CASE
-    WHEN (SELECT kind = 'invoice' AND total > 0 FROM invoices WHERE "order" = orders.id ORDER BY id DESC LIMIT 1) THEN 0
+    WHEN (SELECT kind = 'invoice' AND total > 0 FROM invoices WHERE "order" = orders.id
+      ORDER BY id DESC LIMIT 1) THEN 0
     ELSE status IN ('paid', 'shipped') AND json ->> 'total' > 0
       AND (SELECT count(*) FROM invoices WHERE "order" = orders.id) <= ifnull(json ->> 'voidedDocuments', 0)
   END

@@ -41,5 +41,7 @@ export const balancePageSchema = z.object({
   items: z.array(z.object({ number: text(), createdAt: text(), kind: kindSchema, balance: z.int() })),
   next: z.int().nullable(),
 })
-/** A page of orders with an open balance, oldest first. Above 0 the customer owes, and below 0 the shop does. */
+/**
+ * A page of orders with an open balance, oldest first. Above 0 the customer owes, and below 0 the shop does.
+ */
 export type BalancePage = z.infer<typeof balancePageSchema>

@@ -41,7 +41,10 @@ function checkShipping({ pricing }: OrderRows, order: OrderRecord, contact: Cont
   }
 }
 
-/** Replaces an order's contact, unless it is the same. The order keeps its quote, so the new address must have the same tax. */
+/**
+ * Replaces an order's contact, unless it is the same. The order keeps its quote, so the new address must have
+ * the same tax.
+ */
 export function applyCorrection(
   tables: OrderRows,
   correction: CorrectionBody,

@@ -49,8 +49,8 @@ export function sumHeld(orders: readonly OrderRecord[]): number {
 /**
  * Returns the offsets that differ from what the related orders' sums demand.
  *
- * A return pays for its exchange even if its own payment has yet to arrive, which stays due. It does not if that
- * money has left again. Beyond that, what the shop owes for one order pays what is due for the other.
+ * A return pays for its exchange even if its own payment has yet to arrive, which stays due. It does not if
+ * that money has left again. Beyond that, what the shop owes for one order pays what is due for the other.
  */
 export function planOffsets(read: ReadOrder, changed: OrderRecord): OffsetChange[] {
   const changes: OffsetChange[] = []

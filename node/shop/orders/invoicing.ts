@@ -64,7 +64,9 @@ function toPayment({ settings }: OrderRows, order: OrderRecord): Pick<InvoiceDra
   }
 }
 
-/** Returns when an unpaid invoice is due: at its order's payment deadline, or else after the seller's term. */
+/**
+ * Returns when an unpaid invoice is due: at its order's payment deadline, or else after the seller's term.
+ */
 function toDueDate(order: OrderRecord, seller: Seller, issuedAt: string): Pick<InvoiceDraft, 'due'> {
   if (!isUnpaid(order)) return {}
   const deadline = order.paymentMethod === 'on-delivery' ? null : getDeadline(order)

@@ -41,7 +41,9 @@ export type Ledger = {
   readonly credited: number
   /** What the shop has given up, as far as it is still owed. Money that arrives later takes its place. */
   readonly writtenOff: number
-  /** total − credited − paid + refunded − writtenOff. Above 0 the shopper owes money, and below 0 the shop. */
+  /**
+   * total − credited − paid + refunded − writtenOff. Above 0 the shopper owes money, and below 0 the shop.
+   */
   readonly balance: number
   /** The payments of 0 that are not refunded. Only a free order has them, and they are counted because no sum shows them. */
   readonly zeroPayments: number
@@ -178,7 +180,10 @@ function replayCurrent(order: LedgerOrder): Step[] {
   return replay(order).slice(findFirstCurrent(order.history))
 }
 
-/** Returns the status that the latest entry led to by canceling or settling the order, if it is not named after it. */
+/**
+ * Returns the status that the latest entry led to by canceling or settling the order, if it is not named
+ * after it.
+ */
 export function findImpliedStatus(order: LedgerOrder): 'cancelled' | 'paid' | null {
   const { entry, before, status } = replay(order).at(-1)!
   const isNew =
@@ -275,7 +280,10 @@ export function isFullyCredited(order: LedgerOrder): boolean {
   )
 }
 
-/** Returns whether an order can expire. A shipment ends that even if it is canceled, and a payment unless it is voided. */
+/**
+ * Returns whether an order can expire. A shipment ends that even if it is canceled, and a payment unless it
+ * is voided.
+ */
 export function canExpire({ status, history }: OrderRecord): boolean {
   const count = (name: HistoryEntry['status']): number => history.filter((one) => one.status === name).length
   return status === 'placed' && count('paid') === count('payment-voided') && !history.some(isShipment)

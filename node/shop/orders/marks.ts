@@ -20,7 +20,10 @@ function setHold(tables: OrderRows, before: OrderRecord, hold: Hold, isHeld: boo
   completeErasure(tables, after, index)
 }
 
-/** Holds an order while it `hasReason`, or the order that it replaces has the hold. The same goes for its exchanges. */
+/**
+ * Holds an order while it `hasReason`, or the order that it replaces has the hold. The same goes for its
+ * exchanges.
+ */
 export function updateHold(
   tables: OrderRows,
   id: OrderId,
@@ -34,7 +37,9 @@ export function updateHold(
   for (const exchange of listExchanges(order)) updateHold(tables, exchange.order, hold, hasReason, index)
 }
 
-/** Ends a hold because staff have dealt with its reason. News of a dispute or a withdrawal can start it again. */
+/**
+ * Ends a hold because staff have dealt with its reason. News of a dispute or a withdrawal can start it again.
+ */
 export function applyHoldRelease(
   tables: OrderRows,
   { order: id, hold }: HoldBody,

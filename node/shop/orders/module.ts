@@ -92,18 +92,22 @@ export const ordersModule = defineModule({
         DELETE FROM discount_uses WHERE "order" = (SELECT id FROM orders WHERE log_index = old.log_index);
       END;`,
       `CREATE INDEX unresolved_orders ON orders (json_type(json, '$.number'))
-        WHERE status IN ('shipped', 'cancelled', 'refunded') AND (json_extract(json, '$.payment') = 'repayment-due'
-          OR instr(json_extract(json, '$.holds'), 'disputed') OR instr(json_extract(json, '$.holds'), 'overshipped'));`,
+        WHERE status IN ('shipped', 'cancelled', 'refunded')
+        AND (json_extract(json, '$.payment') = 'repayment-due'
+          OR instr(json_extract(json, '$.holds'), 'disputed')
+          OR instr(json_extract(json, '$.holds'), 'overshipped'));`,
       `CREATE TABLE order_balances (
-        log_index INTEGER PRIMARY KEY, placed_at TEXT NOT NULL, changed_at TEXT NOT NULL, status TEXT NOT NULL,
-        balance INTEGER
+        log_index INTEGER PRIMARY KEY, placed_at TEXT NOT NULL, changed_at TEXT NOT NULL,
+        status TEXT NOT NULL, balance INTEGER
       );
       -- Only the plain cases are settled here. A null balance makes a report ask the ledger.
-      INSERT INTO order_balances SELECT log_index, ifnull(json ->> '$.history[1].at', json ->> '$.history[0].at'),
+      INSERT INTO order_balances SELECT log_index,
+        ifnull(json ->> '$.history[1].at', json ->> '$.history[0].at'),
         json ->> '$.history[#-1].at', status,
         CASE
           WHEN EXISTS (SELECT 1 FROM json_each(json, '$.history') WHERE value ->> 'status'
-            NOT IN ('pending', 'placed', 'paid', 'shipped', 'partially-shipped', 'changed', 'cancelled', 'refused')
+            NOT IN ('pending', 'placed', 'paid', 'shipped', 'partially-shipped', 'changed',
+              'cancelled', 'refused')
             OR value ->> 'exchange' IS NOT NULL) THEN NULL
           WHEN json ->> 'payment' = 'paid' THEN 0
           WHEN json ->> 'payment' IS NULL THEN iif(status IN ('cancelled', 'refused'), 0, json ->> 'total')

@@ -1,6 +1,6 @@
 /**
- * Writes the table `order_balances`: each order's latest status and balance, and when it was placed and last changed. For
- * the balances at an instant, a report so replays only the orders whose history spans it.
+ * Writes the table `order_balances`: each order's latest status and balance, and when it was placed and last
+ * changed. For the balances at an instant, a report so replays only the orders whose history spans it.
  */
 
 import type { Connection } from '../../core/sqlite/connection.ts'

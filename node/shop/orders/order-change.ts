@@ -35,8 +35,8 @@ export const transitionBody = z.object({
   /** The name of the administrator or API key. */
   by: text().max(staffNameLengthMax).optional(),
   /**
-   * The provider's id of the money that moved, required for `paid`, `refunded` and `charged-back`. Repeating an id
-   * has no effect. For `payment-voided` and `refund-voided`, it names the entry to void.
+   * The provider's id of the money that moved, required for `paid`, `refunded` and `charged-back`. Repeating
+   * an id has no effect. For `payment-voided` and `refund-voided`, it names the entry to void.
    */
   reference: text().max(referenceLengthMax).optional(),
   /** Precondition: the order's current revision (optimistic concurrency). */
@@ -74,8 +74,8 @@ export const transitionBody = z.object({
   /** For `shipped`: records the shipment although the order has a hold. */
   ignoreHolds: z.boolean().optional(),
   /**
-   * For `shipped`: the parcel has left, so it is recorded in any state. A canceled order is reopened, and units
-   * that are not to ship are overshipped.
+   * For `shipped`: the parcel has left, so it is recorded in any state. A canceled order is reopened, and
+   * units that are not to ship are overshipped.
    */
   hasLeft: z.boolean().optional(),
   /** For `reopened`: takes the stock and the code although too little of them is left. */

@@ -137,7 +137,8 @@ const shippedUnpaidFilter: Filter = {
   values: [],
 }
 
-const isUnresolved = `status IN ('shipped', 'cancelled', 'refunded') AND (json_extract(json, '$.payment') = 'repayment-due'
+const isUnresolved = `status IN ('shipped', 'cancelled', 'refunded')
+  AND (json_extract(json, '$.payment') = 'repayment-due'
   OR instr(json_extract(json, '$.holds'), 'disputed') OR instr(json_extract(json, '$.holds'), 'overshipped'))`
 /** All orders in the index have a number, so it lists them in log order. */
 const unresolvedFilter: Filter = {

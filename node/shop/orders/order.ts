@@ -112,8 +112,8 @@ export type OpenOrders = z.infer<typeof openOrdersSchema>
 /**
  * Schema of the reasons why an order must not ship. `restored`: it is in review after a restore or recovery. `disputed`: a
  * dispute of its payment is open or lost. `withdrawn`: a withdrawal is open. `credited`: all its items are credited, or all
- * its money is to be refunded. `cancellation-requested`: the shopper wants to cancel it while it is being packed.
- * `overshipped`: a parcel has left with units that the order no longer had.
+ * its money is to be refunded. `cancellation-requested`: the shopper wants to cancel it while it is being
+ * packed. `overshipped`: a parcel has left with units that the order no longer had.
  */
 export const holdSchema = z.enum([
   'restored',
@@ -195,8 +195,8 @@ const historyEntrySchema = z.object({
   /** The units in a shipment. No other entry has them. */
   lines: unitsSchema.optional(),
   /**
-   * The further units in a shipment, which were credited or had shipped already. A `shipment-cancelled` has them
-   * if it takes back only those.
+   * The further units in a shipment, which were credited or had shipped already. A `shipment-cancelled` has
+   * them if it takes back only those.
    */
   overshipped: unitsSchema.optional(),
   /** The number of the shipment that the entry cancels, or whose tracking it has `changed`. */
@@ -205,13 +205,21 @@ const historyEntrySchema = z.object({
   voids: z.int().optional(),
   /** Set if the entry is the outcome of a `refund-requested` entry. */
   wasPending: z.literal(true).optional(),
-  /** Set on money that a bank took back, which credits nothing, and on the `refund-failed` that reverses it. */
+  /**
+   * Set on money that a bank took back, which credits nothing, and on the `refund-failed` that reverses it.
+   */
   isChargeback: z.literal(true).optional(),
   /** For `edited`: what the order was until then. */
   previous: itemsSchema.optional(),
-  /** For `edited`: set if it only added to the lines and credits. Otherwise it replaced the lines, and ended all credits. */
+  /**
+   * For `edited`: set if it only added to the lines and credits. Otherwise it replaced the lines, and ended
+   * all credits.
+   */
   keepsLines: z.literal(true).optional(),
-  /** The other order of an exchange. The entry's `amount` is offset between the two, and is no money that arrived or left. */
+  /**
+   * The other order of an exchange. The entry's `amount` is offset between the two, and is no money that
+   * arrived or left.
+   */
   exchange: orderReferenceSchema.optional(),
 })
 /** One change of an order. A cancellation by `system` is the expiry of an unpaid order. */
@@ -386,7 +394,10 @@ export type SummaryQuery = z.infer<typeof summaryQuerySchema>
 const orderHourSchema = z.object({ hour: text(), placed: z.int(), refused: z.int(), total: z.int() })
 /** Schema of the sales summary on the admin dashboard. */
 export const orderSummarySchema = z.object({
-  /** The numbers of orders in the lists `to-ship`, `awaiting-payment`, `on-hold`, `unresolved` and `refund-due`. */
+  /**
+   * The numbers of orders in the lists `to-ship`, `awaiting-payment`, `on-hold`, `unresolved` and
+   * `refund-due`.
+   */
   toShip: z.int(),
   onHold: z.int(),
   unresolved: z.int(),

@@ -401,7 +401,10 @@ export class OrderService {
     return orders.filter((order) => !changed.has(order))
   }
 
-  /** Keeps an order that is paid on delivery from expiring. Idempotent. @throws `conflict` unless it is open */
+  /**
+   * Keeps an order that is paid on delivery from expiring. Idempotent.
+   * @throws `conflict` unless it is open
+   */
   async confirm(id: OrderId): Promise<void> {
     await this.#context.log.submit(confirmOrder, { order: id })
   }

@@ -45,7 +45,10 @@ export function isVoided({ history }: Pick<OrderRecord, 'history'>, index: numbe
   return history.slice(index + 1).some((one) => one.reference === entry.reference && toTarget(one) === target)
 }
 
-/** Returns the payments, refunds and chargebacks that staff have recorded and not voided. A provider's are facts. */
+/**
+ * Returns the payments, refunds and chargebacks that staff have recorded and not voided. A provider's are
+ * facts.
+ */
 export function listVoidable(order: Pick<OrderRecord, 'history'>): HistoryEntry[] {
   return order.history.filter(
     ({ status, by, exchange }, index) =>

@@ -62,7 +62,9 @@ export function reissueInvoice(
   return after
 }
 
-/** Issues an order's invoice anew if it counts a payment that the latest entry has voided. Returns the order. */
+/**
+ * Issues an order's invoice anew if it counts a payment that the latest entry has voided. Returns the order.
+ */
 export function reissueIfPaid(tables: OrderRows, order: OrderRecord, position: EntryPosition): OrderRecord {
   const [number] = listDocuments(tables, order)
   if (number === undefined || findReissueProblem(tables, order, number) !== null) return order

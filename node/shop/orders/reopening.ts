@@ -28,7 +28,10 @@ export function checkCustomer(tables: OrderRows, order: OrderRecord): Rejection 
   return order.contact === undefined ? { problem: 'the order has no contact, or it was erased' } : null
 }
 
-/** Returns why an order can't take back what its cancellation gave away, or null. `after` is the reopened order. */
+/**
+ * Returns why an order can't take back what its cancellation gave away, or null. `after` is the reopened
+ * order.
+ */
 export function checkReopening(
   tables: OrderRows,
   before: OrderRecord,
@@ -58,7 +61,10 @@ export function checkReopening(
   return isUsedUp ? { problem: `the code ${discount.code} was used up by other orders`, path } : null
 }
 
-/** Gives an order that awaits its first payment a whole new time to pay or be confirmed, unless it is in review. */
+/**
+ * Gives an order that awaits its first payment a whole new time to pay or be confirmed, unless it is in
+ * review.
+ */
 export function restartDeadline(
   tables: OrderRows,
   { payBy: _payBy, confirmBy, ...order }: OrderRecord,
@@ -78,7 +84,9 @@ export function restartDeadline(
   return { ...order, ...omitUndefined({ confirmBy }) }
 }
 
-/** Returns a reopened order whose documents start anew, unless the credit note for its end was never issued. */
+/**
+ * Returns a reopened order whose documents start anew, unless the credit note for its end was never issued.
+ */
 function restartDocuments(
   tables: OrderRows,
   before: OrderRecord,
@@ -93,7 +101,8 @@ function restartDocuments(
 
 /**
  * Counts the code of an order whose end is undone again, and returns the order without a deadline. Its stock
- * follows from its history. Staff decided this, so it does not count toward its client's limits on unpaid orders.
+ * follows from its history. Staff decided this, so it does not count toward its client's limits on unpaid
+ * orders.
  */
 export function reopen(
   tables: OrderRows,

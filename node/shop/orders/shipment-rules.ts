@@ -46,7 +46,10 @@ export function countShippedByDefault(order: OrderRecord, hasLeft: boolean): num
   )
 }
 
-/** Returns the most units of each line in a new shipment. A parcel that has left may have all that were ordered. */
+/**
+ * Returns the most units of each line in a new shipment. A parcel that has left may have all that were
+ * ordered.
+ */
 export function countShippable(order: OrderRecord, hasLeft: boolean): number[] {
   if (!hasLeft) return countUnshipped(order)
   return order.lines.map(({ quantity, requiresShipping }) => (requiresShipping === false ? 0 : quantity))

@@ -40,7 +40,9 @@ export type { Rejection }
 
 /** The most changes per order, which stops an API client that is stuck in a loop. */
 export const changesMax = 100
-/** The limit for what has happened anyway, and for what ends an order. A refund of a whole payment has none. */
+/**
+ * The limit for what has happened anyway, and for what ends an order. A refund of a whole payment has none.
+ */
 const factsMax = 2 * changesMax
 /** The most that is recorded as paid for an order, in minor units. Even the largest order may be paid twice. */
 const paidMax = 2 * orderTotalMax
@@ -217,7 +219,10 @@ export function planReportedRefund(amount: number, order: OrderRecord): Plan {
   return credit.total === 0 ? { amount } : { amount, credit }
 }
 
-/** Plans money that a bank has taken back, by default all. Refunds don't limit it, because the bank ignores them. */
+/**
+ * Plans money that a bank has taken back, by default all. Refunds don't limit it, because the bank ignores
+ * them.
+ */
 function planChargeback({ amount }: OrderChange, order: OrderRecord): Plan | Rejection {
   const taken = order.history.map(({ isChargeback, status, amount: part = 0 }) =>
     isChargeback ? (status === 'refunded' ? part : -part) : 0,

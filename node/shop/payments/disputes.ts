@@ -20,7 +20,10 @@ export function mergeDisputes(record: StripeRecord, reports: readonly Dispute[])
   return news.length === 0 ? null : { ...record, disputes: [...disputes.values()] }
 }
 
-/** Returns the entry with which a lost dispute takes its money back, in full, or with which a late win returns it. */
+/**
+ * Returns the entry with which a lost dispute takes its money back, in full, or with which a late win returns
+ * it.
+ */
 function planChargeback(
   order: OrderRecord,
   { id, status, amount }: Dispute,
@@ -48,7 +51,8 @@ export function applyDisputes(
   if (before === null || record === null) return succeeded(false)
   const isDisputed = (order: OrderId): boolean =>
     (order === id ? record : tables.stripe.get(order)).disputes.some(({ status }) => status !== 'won')
-  // The hold covers the entries: a chargeback must not close the order, nor a release precede a refund that is due.
+  // The hold covers the entries: a chargeback must not close the order, nor a release precede a refund that
+  // is due.
   if (isDisputed(id)) updateHold(tables, id, 'disputed', isDisputed, position.index)
   for (const dispute of record.disputes.filter((one) => !known.disputes.includes(one))) {
     const order = tables.orders.get(id)!

@@ -53,7 +53,10 @@ const refundSchema = refundReportSchema.extend({
   payment: stripeIdSchema,
   /** `requested` until Stripe has responded. */
   status: z.enum(['requested', ...outcomeSchema.options]),
-  /** The status that the order's history reflects. Null if it failed unrecorded, or waits for the outcome of another. */
+  /**
+   * The status that the order's history reflects. Null if it failed unrecorded, or waits for the outcome of
+   * another.
+   */
   recorded: outcomeSchema.nullable(),
   /** The index of the request in the order's history, and all that it asked for. Null if the history has none. */
   request: z.object({ entry: z.int(), total: z.int() }).nullable(),

@@ -1,4 +1,7 @@
-/** The arithmetic of credits and of later charges. A credit belongs to lines, to the shipping, or to nothing. `test/cases/totals.json` states the rules. */
+/**
+ * The arithmetic of credits and of later charges. A credit belongs to lines, to the shipping, or to nothing.
+ * `test/cases/totals.json` states the rules.
+ */
 
 import { z } from 'zod'
 import { allocate, scale, sum } from './rounding.ts'
@@ -124,8 +127,8 @@ export function computeRemainder(totals: Totals, credits: readonly Credit[]): Re
 }
 
 /**
- * Returns the value of each line once these units have come back. What earlier reductions and charges have changed
- * of it is spread evenly over the units.
+ * Returns the value of each line once these units have come back. What earlier reductions and charges have
+ * changed of it is spread evenly over the units.
  */
 export function valueKept(totals: Totals, remainder: Remainder, returned: readonly number[]): number[] {
   return totals.lines.map(({ amount, discount, quantity }, line) => {
@@ -226,8 +229,8 @@ function withSums(totals: Totals, parts: Pick<Totals, 'lines' | 'shipping' | 'ta
 }
 
 /**
- * Adds a charge to an order that has these credits. Like that of a credit, its tax is the difference between what
- * is kept before and after it, so a charge and a credit of the same value cancel exactly.
+ * Adds a charge to an order that has these credits. Like that of a credit, its tax is the difference between
+ * what is kept before and after it, so a charge and a credit of the same value cancel exactly.
  */
 export function addCharge(totals: Totals, credits: readonly Credit[], charge: Charge): Totals {
   const lines = [...totals.lines]
@@ -255,7 +258,9 @@ export function addCharge(totals: Totals, credits: readonly Credit[], charge: Ch
   return withSums(totals, { lines, shipping, taxes: toTaxLines(grown, amounts) })
 }
 
-/** Returns the totals of an order that has only these lines and this shipping, which nothing was credited of. */
+/**
+ * Returns the totals of an order that has only these lines and this shipping, which nothing was credited of.
+ */
 export function restate(totals: Totals, { lines, shipping }: Pick<Totals, 'lines' | 'shipping'>): Totals {
   const taxes = totals.taxes.filter(({ rate }) => [...lines, ...shipping].some((one) => one.rate === rate))
   const kept = { ...totals, lines, shipping, taxes }

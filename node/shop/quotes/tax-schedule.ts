@@ -10,8 +10,8 @@ import { isDue } from './tax-rate.ts'
 const pollIntervalMs = 1_000
 
 /**
- * While this node is the primary, writes the settings again when a scheduled tax rate is due, which starts it.
- * The write is a compare-and-set, so one that is late or repeated does no harm.
+ * While this node is the primary, writes the settings again when a scheduled tax rate is due, which starts
+ * it. The write is a compare-and-set, so one that is late or repeated does no harm.
  */
 export function startScheduledRates(context: Core<QuoteRows>): void {
   const { clusterTime, log, shop } = context
@@ -21,7 +21,8 @@ export function startScheduledRates(context: Core<QuoteRows>): void {
     const now = formatInstant(getTrustedMs(clusterTime))
     if (!settings.taxRates.some((rate) => isDue(rate, now))) return
     await log.submit(configureCheckout, { settings, revision }).catch((error: unknown) => {
-      // The next poll repeats a command that failed for a conflict, or for lack of a primary or of disk space.
+      // The next poll repeats a command that failed for a conflict, or for lack of a primary or of disk
+      // space.
       if (!isSoukError(error)) throw error
     })
   }

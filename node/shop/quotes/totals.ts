@@ -35,7 +35,10 @@ export const totalsSchema = z.object({
   /** The price of shipping, split by tax rate. */
   shipping: z.array(z.object({ rate: text(), amount: z.int() })),
   taxes: z.array(taxLineSchema),
-  /** The minor units by which the tax at one rate is rounded otherwise, so that an even exchange costs nothing. */
+  /**
+   * The minor units by which the tax at one rate is rounded otherwise, so that an even exchange costs
+   * nothing.
+   */
   taxRounding: z.object({ rate: text(), amount: z.int() }).optional(),
   total: z.int(),
 })

@@ -122,7 +122,10 @@ function toNewOrder(
   }
 }
 
-/** Credits the returned items, and returns the exchange with its offset. A withdrawal holds it like the first order. */
+/**
+ * Credits the returned items, and returns the exchange with its offset. A withdrawal holds it like the first
+ * order.
+ */
 function payByReturn(
   tables: OrderRows,
   placed: OrderRecord,
@@ -246,7 +249,10 @@ function applyEdit(
   return update(tables, { ...after, status: before.status }, after, position)
 }
 
-/** Changes the items of an order that have not shipped, and its documents. It is idempotent per `hash`, forever. */
+/**
+ * Changes the items of an order that have not shipped, and its documents. It is idempotent per `hash`,
+ * forever.
+ */
 export const editOrder = command('order.edit', {
   level: 1,
   body: editBody,

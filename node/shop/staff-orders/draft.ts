@@ -25,7 +25,10 @@ export const draftSchema = z.object({
       z.object({
         variant: variantIdSchema,
         quantity: z.int().min(1).max(lineQuantityMax),
-        /** By default that of the edited order's line, or of the units that it replaces evenly, or else the catalog's. */
+        /**
+         * By default that of the edited order's line, or of the units that it replaces evenly, or else the
+         * catalog's.
+         */
         unitPrice: priceAmountSchema.optional(),
         /** By default that of the edited line, or of a returned one with the variant. */
         metadata: metadataSchema.optional(),

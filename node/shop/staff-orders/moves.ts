@@ -1,4 +1,6 @@
-/** Compares a draft with its order: which units stay, which go, and what the new ones take over from those. */
+/**
+ * Compares a draft with its order: which units stay, which go, and what the new ones take over from those.
+ */
 
 import { countReturnable, getQuote, getRemainder } from '../orders/ledger.ts'
 import type { OrderRecord } from '../orders/order.ts'
@@ -86,7 +88,10 @@ function isEven(
   return wanted.price === old.price || wanted.price === line.unitPrice
 }
 
-/** Lets each new line without a price of its own take over what is left of the price of the units that it replaces. */
+/**
+ * Lets each new line without a price of its own take over what is left of the price of the units that it
+ * replaces.
+ */
 function matchReplacements(
   tables: OrderRows,
   order: OrderRecord,

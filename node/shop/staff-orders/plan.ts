@@ -19,7 +19,10 @@ import type { Draft, Preview } from './draft.ts'
 import { getEdited, priceDraft, type PricedDraft, type Subject } from './pricing.ts'
 import { findEditProblem, findExchangeProblem } from './problems.ts'
 
-/** A priced draft, with what the state machine needs to apply it. Of an exchange, `credit` is for the returned items. */
+/**
+ * A priced draft, with what the state machine needs to apply it. Of an exchange, `credit` is for the returned
+ * items.
+ */
 export type DraftPlan = PricedDraft &
   Pick<Preview, 'credited' | 'balance'> & {
     readonly rejection: Rejection | null

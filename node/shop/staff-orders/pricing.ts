@@ -1,4 +1,7 @@
-/** Prices what a draft adds to its order, and credits what it takes off. The other lines stay as they were agreed. */
+/**
+ * Prices what a draft adds to its order, and credits what it takes off. The other lines stay as they were
+ * agreed.
+ */
 
 import { omitUndefined } from '../../util/id-schemas.ts'
 import { fullTitle } from '../catalog/product.ts'
@@ -45,7 +48,10 @@ export type PricedDraft = Moves &
 export const getEdited = ({ draft, base }: Subject): OrderRecord | null =>
   draft.edit === undefined ? null : base
 
-/** Returns whether an edit leaves its order's shipping as it is. An order that shipped free without a method goes on so. */
+/**
+ * Returns whether an edit leaves its order's shipping as it is. An order that shipped free without a method
+ * goes on so.
+ */
 function keepsShipping({ pricing }: OrderRows, subject: Subject): boolean {
   const [order, { lines, shippingMethod, shippingPrice }] = [getEdited(subject), subject.draft]
   if (order === null || !hasParcel(order)) return false
@@ -58,7 +64,10 @@ function keepsShipping({ pricing }: OrderRows, subject: Subject): boolean {
   return needsParcel && (shippingMethod ?? name) === name && (shippingPrice ?? price) === price
 }
 
-/** Quotes all lines of a draft at today's rates. A price for which no method has a name is a `shippingProblem`. */
+/**
+ * Quotes all lines of a draft at today's rates. A price for which no method has a name is a
+ * `shippingProblem`.
+ */
 function quoteDraft(
   tables: OrderRows,
   subject: Subject,
@@ -85,7 +94,10 @@ function quoteDraft(
   return pricing.quote(lines, { ...choices, ownShipping: { ...method, price } })
 }
 
-/** Returns the discount of the units that come: what they take over, and what the others leave of the code's value. */
+/**
+ * Returns the discount of the units that come: what they take over, and what the others leave of the code's
+ * value.
+ */
 function divideDiscount(
   edited: OrderRecord | null,
   moves: readonly Move[],
@@ -116,8 +128,8 @@ function divideDiscount(
 }
 
 /**
- * Returns whether units can join a line, because they cost what its other units are worth. Otherwise they would
- * take a part of its discount with them when they go.
+ * Returns whether units can join a line, because they cost what its other units are worth. Otherwise they
+ * would take a part of its discount with them when they go.
  */
 function canJoin({ values, quantities }: Remainder, { origin, coming }: Move, value: number): boolean {
   const [kept, units] = [values[origin]!, quantities[origin]!]
@@ -189,7 +201,10 @@ function appendLines(
 
 const isPickup = (quote: Quote | undefined): boolean => quote?.shippingMethod?.pickup !== undefined
 
-/** Returns a draft's moves and today's quote of it. `isMoved` says that it changes between pickup and delivery. */
+/**
+ * Returns a draft's moves and today's quote of it. `isMoved` says that it changes between pickup and
+ * delivery.
+ */
 function planAndQuote(tables: OrderRows, subject: Subject, code: AppliedDiscount | undefined) {
   const edited = getEdited(subject)
   const plan = (isAllRepriced: boolean) => {
@@ -263,9 +278,9 @@ function toItems(quote: Quote, lines: OrderRecord['lines']): PricedDraft['items'
 }
 
 /**
- * Prices a draft with a discount code. It changes nothing. An edit charges the units that come, and credits those
- * that go. The two are netted into new lines, unless a credit, a shipment or a parcel that is being packed
- * refers to the order's lines, or one of them gets units at another price.
+ * Prices a draft with a discount code. It changes nothing. An edit charges the units that come, and credits
+ * those that go. The two are netted into new lines, unless a credit, a shipment or a parcel that is being
+ * packed refers to the order's lines, or one of them gets units at another price.
  */
 export function priceDraft(
   tables: OrderRows,

@@ -32,7 +32,7 @@ function createMember(socketPath: string | null) {
   return { handle, connect, sent }
 }
 
-test('only the cluster secret changes a host, and only on the connection for which it has signed', async () => {
+test('only the cluster secret changes a host, and only on the connection that it signed', async () => {
   const socketPath = join(temporaryDirectory(), 's')
   const server = createServer().listen(socketPath)
   onTestFinished(() => void server.close())

@@ -27,8 +27,8 @@ type SentDispute = Pick<Dispute, 'id' | 'amount'> & {
 }
 
 /**
- * Acts as payment provider, bank and warehouse: pays, ships, credits, refunds and disputes orders, and checks that
- * each applies once (P2, P21).
+ * Acts as payment provider, bank and warehouse: pays, ships, credits, refunds and disputes orders, and checks
+ * that each applies once (P2, P21).
  */
 export class Cashier {
   /** The invoices and credit notes as they were read during the run. */
@@ -76,7 +76,10 @@ export class Cashier {
     if (await this.send(order, { to: 'paid' })) await this.send(order, { to: 'payment-voided', reference })
   }
 
-  /** Pays an order and disputes that. Staff go on changing it meanwhile, and the reports may come in any sequence. */
+  /**
+   * Pays an order and disputes that. Staff go on changing it meanwhile, and the reports may come in any
+   * sequence.
+   */
   async dispute(order: OrderRecord): Promise<void> {
     const random = this.#random
     if (!(await this.send(order.id, { to: 'paid' }))) return

@@ -1,4 +1,6 @@
-/** What an order's page says about its holds, its packing and its cancellation, with the forms that end them. */
+/**
+ * What an order's page says about its holds, its packing and its cancellation, with the forms that end them.
+ */
 
 import { html } from 'hono/html'
 import { hasHold, isInReview } from '../../../../node/shop/orders/holds.ts'
@@ -130,7 +132,10 @@ export function packingNotice(shop: AppContext, { packedAt, status }: OrderRecor
   return html`<p class="notice">${text}</p>`
 }
 
-/** Renders what keeps an order from going its usual way. `isLimited` says that a reopening has just lacked stock or its code. */
+/**
+ * Renders what keeps an order from going its usual way. `isLimited` says that a reopening has just lacked
+ * stock or its code.
+ */
 export function holdCards({ shop, staff }: AdminVisit, order: OrderRecord, isLimited: boolean): Html {
   const isWriter = hasPermission(staff, 'orders:write')
   const credited = t(

@@ -210,7 +210,9 @@ function voidForm(shop: AppContext, order: OrderRecord, entry: HistoryEntry): Ht
   return stepForm(shop, order, to, hidden({ reference }), choice || '', button)
 }
 
-/** Renders a form for each credit and write-off that can be voided. That of a refund needs money to be due. */
+/**
+ * Renders a form for each credit and write-off that can be voided. That of a refund needs money to be due.
+ */
 function entryVoidForms(shop: AppContext, order: OrderRecord): Html[] {
   return order.history.flatMap(({ status, at, amount = 0, credit }, entry) => {
     const isOffered = ['credited', 'written-off'].includes(status) || order.payment === 'refund-due'
@@ -227,7 +229,9 @@ function entryVoidForms(shop: AppContext, order: OrderRecord): Html[] {
   })
 }
 
-/** Renders the forms for money that a bank took back, that was recorded by mistake, or that will never arrive. */
+/**
+ * Renders the forms for money that a bank took back, that was recorded by mistake, or that will never arrive.
+ */
 function correctionsHtml(shop: AppContext, order: OrderRecord, failed: FormState): Html {
   const { paid, balance } = getCashLedger(order)
   const voids = [

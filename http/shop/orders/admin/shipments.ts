@@ -110,7 +110,10 @@ function quantitiesHtml(order: OrderRecord, state: FormState): Html | '' {
   return disclosure(t('Select items for a partial shipment'), unitsTable(order, state, false), isOpen)
 }
 
-/** Renders the form for a parcel that has left although its units were canceled or credited, if the order has such units. */
+/**
+ * Renders the form for a parcel that has left although its units were canceled or credited, if the order has
+ * such units.
+ */
 export function parcelLeftCard(
   { shop, staff }: AdminVisit,
   order: OrderRecord,

@@ -59,7 +59,9 @@ import {
 
 type Compose = (shop: AppContext, order: OrderRecord, number: string) => Content | null
 
-/** Says that the shop owes the customer money, if it does. During a dispute, their bank may return it instead. */
+/**
+ * Says that the shop owes the customer money, if it does. During a dispute, their bank may return it instead.
+ */
 export function refundDue(i18n: I18n, order: OrderRecord): Block[] {
   const { balance } = getLedger(order)
   if (balance >= 0 || hasHold(order, 'disputed')) return []

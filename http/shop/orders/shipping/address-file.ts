@@ -69,7 +69,8 @@ const columns: Columns<ReturnType<typeof toRow>> = {
 }
 
 /**
- * Streams a row for each order that needs a label, among the selected orders or else all, and marks them as being packed.
+ * Streams a row for each order that needs a label, among the selected orders or else all, and marks them as
+ * being packed.
  * @throws `no-primary`, `conflict` if a selected order has changed meanwhile
  */
 export async function exportAddresses(

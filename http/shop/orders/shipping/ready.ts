@@ -78,8 +78,8 @@ export type PickList = {
 }
 
 /**
- * Sums the unshipped units of each variant over the selected orders, or else over all orders to ship, and marks
- * those as being packed. It is sorted by SKU.
+ * Sums the unshipped units of each variant over the selected orders, or else over all orders to ship, and
+ * marks those as being packed. It is sorted by SKU.
  */
 export async function createPickList(shop: AppContext, selected?: OrderRecord[]): Promise<PickList> {
   const items = new Map<VariantId, PickItem>()

@@ -158,7 +158,10 @@ export function lineList(
   </ul>`
 }
 
-/** Returns for each line what follows its quantity and price: how many units were removed, and how many returned. */
+/**
+ * Returns for each line what follows its quantity and price: how many units were removed, and how many
+ * returned.
+ */
 export function describeCredited(i18n: I18n, order: OrderRecord): string[] {
   if (sumCredits(order) === 0 || order.status === 'cancelled') return order.lines.map(() => '')
   const [kept, credited] = [countFulfillable(order), countReturned(order)]

@@ -172,7 +172,10 @@ function issue({ pricesIncludeTax, tax: drawn, shipping, goods, ...choices }: Sa
   }))
 }
 
-/** Returns at least `count` documents of random orders. Countries, buyer, account and exemption are added afterward. */
+/**
+ * Returns at least `count` documents of random orders. Countries, buyer, account and exemption are added
+ * afterward.
+ */
 export function issueRandomDocuments(count: number, seed: number): Invoice[] {
   const documents: Invoice[] = []
   for (const one of fc.sample(sale, { seed, numRuns: count, unbiased: true }))

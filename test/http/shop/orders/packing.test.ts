@@ -1,4 +1,7 @@
-/** An order that is being packed can only be asked to cancel, and a parcel that has left can always be recorded. */
+/**
+ * An order that is being packed can only be asked to cancel, and a parcel that has left can always be
+ * recorded.
+ */
 
 import { expect, test } from 'vitest'
 import { asAdmin, fetchFrom, guest, type TestNode } from '../../../fixtures/shop.ts'
@@ -63,7 +66,7 @@ test('the form of an edit warns, and the API refuses one that has not confirmed 
   expect((await edit({ ignorePacking: true })).status).toBe(200)
 })
 
-test('the carrier’s file records the parcel of a canceled order only if staff say that it has left', async () => {
+test('a carrier’s file records a canceled order’s parcel only if staff say that it left', async () => {
   const { app, id, number, cancel } = await start()
   expect((await cancel()).status).toBe(200)
   const upload = async (query: string) => {

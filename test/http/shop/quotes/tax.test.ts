@@ -281,7 +281,7 @@ describe('a rate with a first day', () => {
   const firstDay = '2099-07-01'
   const scheduled = { rate: '21', firstDay, startsAt: '2099-06-30T22:00:00.000Z' }
 
-  test('leaves the current rate in place, by the form, the table, an import, the presets and the API', async () => {
+  test('leaves the current rate in place, by form, table, import, presets and API', async () => {
     const { clerk, call, fill, ratePaths, settings, importRates, findRate } = await openShop()
     const expectRates = (current: string) => {
       const german = settings().taxRates.filter(({ country }) => country === 'DE')

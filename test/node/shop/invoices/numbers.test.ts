@@ -115,7 +115,7 @@ test('a survivor that lacks the newest invoice does not reuse its number', async
   ])
 })
 
-test('a series begins at its first number, and then only continues, whatever is set or restored', async () => {
+test('a series begins at its first number, and only continues, whatever is set or restored', async () => {
   let cluster = await stockedCluster(1)
   await setInvoicing(cluster)
   const set = (prefix: string, firstNumber: number, creditNotes = { prefix: 'CN', firstNumber: 1 }) =>

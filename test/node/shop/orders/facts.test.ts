@@ -46,7 +46,7 @@ describe('a parcel', () => {
     ])
   })
 
-  test('that has left reopens its canceled order, although the unit was sold again and the money refunded', () => {
+  test('that has left reopens its canceled order, although it was refunded and sold again', () => {
     const shop = new LedgerShop()
     const id = shop.change(shop.create({ mug: 1 }), 'paid', 'cancelled', 'refunded')
     shop.create({ mug: 10 })
@@ -84,7 +84,7 @@ describe('a parcel', () => {
     expect([shop.stock('vase'), shop.stock('mug')]).toEqual([9, 10])
   })
 
-  test('that has left is overshipped if only the shipping is still charged, or an edit took its units off', () => {
+  test('that has left is overshipped if only shipping is charged, or an edit took its units off', () => {
     const shop = new LedgerShop()
     const refunded = shop.change(
       shop.create({ book: 1 }),

@@ -1,4 +1,6 @@
-/** Draws the events of one order and its exchanges, and applies each to the state machine and to the model. */
+/**
+ * Draws the events of one order and its exchanges, and applies each to the state machine and to the model.
+ */
 
 import assert from 'node:assert/strict'
 import { getExpectedLedger, getRemainder, isOpenStatus, isSale } from '../../../../node/shop/orders/ledger.ts'

@@ -75,13 +75,16 @@ test.for([
 test.for([
   { unitPrice: price, result: { ok: true } },
   { unitPrice: price - 1, result: { message: expect.stringContaining('below the minimum') } },
-])('an edit to $unitPrice keeps a code, but adds it only if it reaches the minimum', ({ unitPrice, result }) => {
-  const { voter, order } = place({}, { subtotalMin: price })
-  const lines = [{ variant: order.lines[0]!.variant, quantity: 1, unitPrice }]
-  const edit = (discountCode: string | null) => {
-    const draft = { lines, discountCode, edit: { order: order.id } }
-    return voter.run({ kind: 'order.edit', hash: `${voter.index}`, draft }).result
-  }
-  expect([edit('ONE').ok, edit(null).ok]).toEqual([true, true])
-  expect(edit('ONE')).toMatchObject(result)
-})
+])(
+  'an edit to $unitPrice keeps a code, but adds it only if it reaches the minimum',
+  ({ unitPrice, result }) => {
+    const { voter, order } = place({}, { subtotalMin: price })
+    const lines = [{ variant: order.lines[0]!.variant, quantity: 1, unitPrice }]
+    const edit = (discountCode: string | null) => {
+      const draft = { lines, discountCode, edit: { order: order.id } }
+      return voter.run({ kind: 'order.edit', hash: `${voter.index}`, draft }).result
+    }
+    expect([edit('ONE').ok, edit(null).ok]).toEqual([true, true])
+    expect(edit('ONE')).toMatchObject(result)
+  },
+)

@@ -49,7 +49,7 @@ test('an edit ends the session for the earlier amount, and a payment that was fa
   expect(getLedger(shop.order)).toMatchObject({ paid: 3_000, balance: 1_000 })
 })
 
-test('a dispute holds the exchanges that its money has paid for, and its loss is owed until it is won after all', async () => {
+test('a dispute holds the exchanges that it paid for, and its loss is owed until a late win', async () => {
   const { shop, payment, last, get, listBalances } = await exchangeTwice()
   shop.account.dispute(payment)
   await notify(shop)

@@ -8,7 +8,7 @@ const standard = invoicingSettings.taxRates[0]!
 const schedule = (rates: TaxRate[], timeZone = 'Europe/Berlin') =>
   normalizeSettings({ ...invoicingSettings, pricesIncludeTax: false, timeZone, taxRates: rates })
 
-test('a rate starts at midnight in the shop’s time zone, and replaces only that of its place and class', () => {
+test('a rate starts at the shop’s midnight, and replaces only that of its place and class', () => {
   const reduced = { ...standard, taxClass: 'reduced', rate: '7' }
   const { taxRates } = schedule([
     { ...standard, rate: '22', firstDay: '2031-01-01' },
@@ -23,7 +23,7 @@ test('a rate starts at midnight in the shop’s time zone, and replaces only tha
   expect(schedule(taxRates, 'America/New_York').taxRates[0]!.startsAt).toBe('2031-01-01T05:00:00.000Z')
 })
 
-test('every node switches after a failover, and no order has a total that its shopper did not see', async () => {
+test('every node switches after a failover, and each order has the total that its shopper saw', async () => {
   const cluster = await stockedCluster(3)
   const [primary, guest] = [cluster.primary!, cluster.guest()]
   const startsAt = new Date(primary.api.clusterTime.calendarMs() + 15_000).toISOString()

@@ -126,7 +126,10 @@ function convertAttributes({ currency, errors, storedById }: Conversion, [index,
   return patch as VariantPatch
 }
 
-/** Returns the end of a variant's sale, if the patch must name it. A new variant takes it with the price of its base. */
+/**
+ * Returns the end of a variant's sale, if the patch must name it. A new variant takes it with the price of
+ * its base.
+ */
 function convertSaleEnd(conversion: Conversion, [index, variant]: Row, patch: VariantPatch): VariantPatch {
   const { shop, errors, storedById, baseById } = conversion
   const base = baseById.get(variant.id)

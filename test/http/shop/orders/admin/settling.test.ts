@@ -71,7 +71,10 @@ async function disturb(
   return (await random.pick(events)().catch(ignoreExpected))?.id ?? id
 }
 
-/** Submits the form on an order's page that a merchant prefers, with the amounts that it offers. Returns its label. */
+/**
+ * Submits the form on an order's page that a merchant prefers, with the amounts that it offers. Returns its
+ * label.
+ */
 async function press(admin: AdminClient, id: OrderId, habit: RegExp, reference: string): Promise<string> {
   const { text } = await admin.get(`/admin/orders/${id}`)
   expect(text).not.toMatch(/undefined|NaN/)

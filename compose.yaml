@@ -75,7 +75,8 @@ configs:
         parse-resolv-conf
       frontend shop
         bind :8080,:8090
-        option forwardfor
+        # The nodes trust all private addresses, so a client's own header must not reach them.
+        http-request set-header X-Forwarded-For %[src]
         default_backend nodes
       backend nodes
         balance roundrobin

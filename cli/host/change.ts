@@ -5,20 +5,26 @@ import { UsageError, type Variables } from '../../node/process/command-line.ts'
 import { splitHostPort } from '../../node/process/flag-values.ts'
 import { isHostSpecific } from '../../node/process/host-settings.ts'
 import { Keyring } from '../../node/process/keyring.ts'
+import { readRecoveryCode } from '../../node/process/recovery-file.ts'
 import { isSoukError } from '../../node/util/errors.ts'
 import { fetchClusterStatus } from '../client.ts'
 import { CliError, ConfirmationRequiredError, getErrorMessage } from '../errors.ts'
 import type { HostCall } from './flags.ts'
 import type { Changes, Host } from './host.ts'
 import { Preflight, findDomain, withPortOf } from './preflight.ts'
-import { activate, isOutdated, waitUntilServing } from './service.ts'
+import { activate, isOutdated, servesHttps, waitForCertificate, waitUntilServing } from './service.ts'
 import { readIfPresent, toLocalUrl } from './settings-file.ts'
 
 /** How long a node may take to serve again. The restart lease covers this, and the way back. */
 const serveTimeoutMs = 60_000
+/** How long a node gets to open HTTPS again, however short `--wait` is. */
+const httpsTimeoutMsMin = 10_000
 
 /** How a host is changed. `isUndo` skips all checks, because the host has had these settings before. */
-export type ChangeOptions = Pick<HostCall['flags'], 'skipChecks' | 'yes'> & { readonly isUndo?: boolean }
+export type ChangeOptions = Pick<HostCall['flags'], 'skipChecks' | 'yes'> & {
+  readonly isUndo?: boolean
+  readonly wait?: number
+}
 
 /** A change that a host has made. */
 export type AppliedChange = {
@@ -62,9 +68,23 @@ function keepFormerDomain(settings: Variables, { SOUK_PUBLIC_URL = '' }: Changes
   return { SOUK_ALIAS: [...aliases].join(',') }
 }
 
+function replacesBackupKey({ stored }: Host, { SOUK_BACKUP_KEY_FILE: key }: Changes): boolean {
+  const old = readBackupKey(stored['SOUK_BACKUP_KEY_FILE'] ?? null)
+  return old !== null && key?.includes(old.identity) === false
+}
+
+/** Keeps a copy of the recovery file, because `--yes` may have been meant for a restart only. */
+async function keepRecoveryFile(host: Host): Promise<void> {
+  const path = host.stored['SOUK_RECOVERY_FILE'] ?? null
+  const code = readRecoveryCode(path)
+  if (path === null || code === null) return
+  await host.writeFile(`recovery-file.${code}`, readIfPresent(path)!)
+  host.machine.report(`Only the former key reads the existing backups. Keep ${path}.${code}, which has it.`)
+}
+
 /** `isCopy` is null while the node does not say. */
 async function check(host: Host, changes: Changes, options: ChangeOptions, isCopy: boolean | null) {
-  const { stored, machine } = host
+  const { machine } = host
   const current = host.read(Object.keys(changes))
   const isChanged = (pattern: RegExp): boolean =>
     Object.entries(changes).some(([name, value]) => pattern.test(name) && value !== current[name])
@@ -74,9 +94,7 @@ async function check(host: Host, changes: Changes, options: ChangeOptions, isCop
     )
   using preview = host.preview(changes)
   if (options.isUndo === true) return
-  const key = changes['SOUK_BACKUP_KEY_FILE']
-  const oldKey = readBackupKey(stored['SOUK_BACKUP_KEY_FILE'] ?? null)
-  if (oldKey !== null && key?.includes(oldKey.identity) === false && !options.yes)
+  if (replacesBackupKey(host, changes) && !options.yes)
     throw new ConfirmationRequiredError(
       'the existing backups can be read only with the current key. Keep the current recovery file, ' +
         'give the new key a new --backup-to, and add --yes',
@@ -91,7 +109,7 @@ async function check(host: Host, changes: Changes, options: ChangeOptions, isCop
     )
   // An outage of a service that is not being changed must not block the command.
   if (isChanged(/^SOUK_PUBLIC_URL$/)) await preflight.checkDomain()
-  if (isChanged(/^SOUK_(ACME_URL|TLS_)/)) await preflight.checkAcme(preview.flags)
+  if (isChanged(/^SOUK_(PUBLIC_URL|ACME_URL|TLS_)/)) await preflight.checkAcme(preview.flags)
   if (isChanged(/^SOUK_(BACKUP_TO|BACKUP_KEY|S3_)/))
     await preflight.checkBackups(preview.flags, { isNewShop: false, mayWrite: isCopy === false })
   preflight.finish()
@@ -118,19 +136,28 @@ export async function changeHost(host: Host, given: Changes, options: ChangeOpti
     ...keepFormerDomain(settings, given),
     ...given,
   }
-  const view = await fetchClusterStatus(toLocalUrl(machine.readRunningSettings() ?? settings))
+  const running = machine.readRunningSettings() ?? settings
+  const view = await fetchClusterStatus(toLocalUrl(running))
   await check(host, changes, options, view?.isCopy ?? null)
   const undo = host.read(Object.keys(changes))
   const restore = host.snapshot()
   // A node that takes no orders now may need more than this change, such as the same on other hosts.
   const wasServing = view !== null && view.condition.state !== 'waiting'
+  const hadHttps = wasServing && (await servesHttps(running))
   const apply = async (): Promise<void> => {
     await activate(host, options.yes)
     if (wasServing) await waitUntilServing(host, serveTimeoutMs, { waitsForData: false })
+    if (!hadHttps || findDomain(host.settings) === null) return
+    // Without a certificate for a new domain, the node is closed to shoppers under the old one too.
+    const blocker = await waitForCertificate(host, Math.max(httpsTimeoutMsMin, options.wait ?? Infinity))
+    if (blocker !== null) throw new CliError(`HTTPS did not open again: ${blocker}`)
   }
   try {
-    await host.save(changes)
+    if (options.isUndo !== true && replacesBackupKey(host, changes)) await keepRecoveryFile(host)
+    await host.write(changes)
     await apply()
+    // The node's reload still reads the files that it was started with.
+    host.deleteFiles(changes)
   } catch (error) {
     if (error instanceof ConfirmationRequiredError) {
       await restore()

@@ -156,8 +156,26 @@ export class Host {
     }
   }
 
-  /** Stores the changes. The settings file comes after the files that it names, so an interruption leaves it usable. */
+  /** Stores the changes, and deletes the files of the settings that they remove. */
   async save(changes: Changes): Promise<void> {
+    await this.write(changes)
+    this.deleteFiles(changes)
+  }
+
+  /** Deletes the files of the settings that the stored changes have removed. */
+  deleteFiles(changes: Changes): void {
+    const { settings, machine } = this
+    for (const variable of Object.keys(filterVariables(changes, (name) => !(name in settings)))) {
+      const name = toFileName(variable)
+      if (name !== null) rmSync(join(machine.configDirectory, name), { force: true })
+    }
+  }
+
+  /**
+   * Stores the changes, and deletes nothing. The settings file comes after the files that it names, so an
+   * interruption leaves it usable.
+   */
+  async write(changes: Changes): Promise<void> {
     const { configDirectory } = this.machine
     const files = new Map<string, string>()
     const theme = changes['SOUK_THEME'] ? { SOUK_THEME: await this.#copyTheme(changes['SOUK_THEME']) } : {}
@@ -172,10 +190,6 @@ export class Host {
       editSettings(text, await this.#saveRecoveryFile(parseSettings(text))),
     )
     const { settings } = this
-    for (const variable of Object.keys(filterVariables(changes, (name) => !(name in settings)))) {
-      const name = toFileName(variable)
-      if (name !== null) rmSync(join(configDirectory, name), { force: true })
-    }
     if (settings['SOUK_BACKUP_TO']?.startsWith(backupDirectory) === true && !existsSync(backupDirectory)) {
       mkdirSync(backupDirectory, { recursive: true, mode: 0o700 })
       chownSync(backupDirectory, this.machine.owner.uid, this.machine.owner.gid)
@@ -190,7 +204,8 @@ export class Host {
     if (stored['SOUK_BACKUP_KEY_FILE'] === undefined) return { SOUK_RECOVERY_FILE: '' }
     const shared = toPortable(this.#withDefaults(stored))
     const name = toFileName('SOUK_RECOVERY_FILE')!
-    await this.writeFile(name, formatRecoveryFile(mapFiles(shared, (path) => readFileSync(path, 'utf8'))))
+    // The settings file may also hold the bucket's key under the names of AWS.
+    await this.writeFile(name, formatRecoveryFile(toChanges(shared, stored)))
     return { SOUK_RECOVERY_FILE: join(this.machine.configDirectory, name) }
   }
 

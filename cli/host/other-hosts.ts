@@ -41,7 +41,7 @@ export class OtherHosts {
       return null
     } catch (error) {
       if (!isSoukError(error)) throw error
-      return member.alive ? error.message : 'it is down'
+      return member.alive ? error.message : `it is out of contact, and ${error.message}`
     }
   }
 

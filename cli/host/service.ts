@@ -73,15 +73,33 @@ export type Outcome = {
   readonly failure: string | null
 }
 
+function isListening(settings: Variables, variable: string): Promise<boolean> {
+  return canConnect(deriveNodeUrl(settings[variable] ?? '', '127.0.0.1:0').replace('http://', ''))
+}
+
+/** Returns whether a node that runs with these settings has its HTTPS port open. */
+export async function servesHttps(settings: Variables): Promise<boolean> {
+  return findDomain(settings) !== null && (await isListening(settings, 'SOUK_HTTPS'))
+}
+
+/** Waits until the node serves HTTPS, for two minutes at most. Returns why it does not, or null. */
+export function waitForCertificate({ settings, url }: Host, timeoutMs: number): Promise<string | null> {
+  return waitWithProgress(
+    async () => {
+      if (await servesHttps(settings)) return null
+      return (await fetchClusterStatus(url))?.certificate?.error ?? 'waiting for the certificate'
+    },
+    Math.min(timeoutMs, certificateTimeoutMs),
+  )
+}
+
 /** Waits for HTTPS, unless the certificate may be waiting for hosts that have not joined. */
 async function waitForHttps(host: Host, timeoutMs: number): Promise<Omit<Outcome, 'view'>> {
   const { machine, settings, url } = host
   const domain = findDomain(settings)
   if (domain === null) return { notes: [], failure: null }
-  const isOpen = (variable: string): Promise<boolean> =>
-    canConnect(deriveNodeUrl(settings[variable] ?? '', '127.0.0.1:0').replace('http://', ''))
   const variable = settings['SOUK_HTTP_REDIRECT'] ? 'SOUK_HTTP_REDIRECT' : 'SOUK_HTTPS'
-  await waitUntil(() => isOpen(variable), openTimeoutMs)
+  await waitUntil(() => isListening(settings, variable), openTimeoutMs)
   const addresses = (await machine.resolve(domain)).map((one) => withPortOf(one, settings[variable]))
   const missing = (await findUnreachable(addresses)).join(', ')
   const remedy = 'Join those hosts, open that port in their firewalls, or delete their DNS records.'
@@ -90,13 +108,7 @@ async function waitForHttps(host: Host, timeoutMs: number): Promise<Omit<Outcome
     if (missing !== '') return { notes: [note], failure: null }
     machine.report(`Getting the certificate for ${domain}.`)
   }
-  const blocker = await waitWithProgress(
-    async () => {
-      if (await isOpen('SOUK_HTTPS')) return null
-      return (await fetchClusterStatus(url))?.certificate?.error ?? 'waiting for the certificate'
-    },
-    Math.min(timeoutMs, certificateTimeoutMs),
-  )
+  const blocker = await waitForCertificate(host, timeoutMs)
   return {
     notes: missing === '' ? [] : [`Some addresses of ${domain} don't respond: ${missing}. ${remedy}`],
     failure: blocker && `HTTPS is not open yet, and the node keeps trying: ${blocker}`,

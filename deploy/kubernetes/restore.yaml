@@ -32,8 +32,8 @@ spec:
         - name: restore
           image: example.com/souk:1.0.0-rc.1
           # To go back, add '--to=2027-01-31T14:05:00Z'. The job then lists the orders that would be lost, and fails without --yes.
-          # For a rehearsal, replace --take-over with --copy. A shop that was taken over stops for good.
-          args: [restore, $(SOUK_BACKUP_TO), --data, /var/lib/souk, --take-over]
+          # This makes a copy, for a rehearsal. With --take-over instead, the old shop stops for good.
+          args: [restore, $(SOUK_BACKUP_TO), --data, /var/lib/souk, --copy]
           envFrom: [{ secretRef: { name: souk-backup } }]
           resources:
             requests: { cpu: 500m, memory: 1Gi }

@@ -102,7 +102,9 @@ export function toVariables(flags: FlagTable, args: readonly string[], environme
   const { values } = splitCommandLine<FlagTable>(flags, args)
   const given = Object.entries(flags).flatMap(([name, { typed }]) => {
     const value = values[name] ?? environment[environmentName(name)]
-    return value === undefined || typed === true ? [] : [[environmentName(name), String(value)] as const]
+    return value === undefined || typed === true
+      ? []
+      : [[environmentName(name), String(value || '')] as const]
   })
   return Object.fromEntries(given)
 }
@@ -113,7 +115,10 @@ type RawFlags<Table extends FlagSyntax> = {
   readonly [Name in keyof Table]?: Table[Name] extends { readonly value: string } ? string : boolean
 }
 
-/** Separates flags from operands without validating their values. @throws UsageError */
+/**
+ * Separates flags from operands without validating their values. A boolean with an empty value is false.
+ * @throws UsageError
+ */
 export function splitCommandLine<Table extends FlagSyntax>(
   flags: Table,
   args: readonly string[],
@@ -123,9 +128,10 @@ export function splitCommandLine<Table extends FlagSyntax>(
     const multiple = value?.endsWith('[,…]') === true
     return [name, short === undefined ? { type, multiple } : { type, multiple, short }] as const
   })
+  const cleared = Object.keys(flags).filter((name) => !flags[name]!.value && args.includes(`--${name}=`))
   try {
     const parsed = parseArgs({
-      args: [...args],
+      args: args.filter((arg) => !cleared.some((name) => arg === `--${name}=`)),
       allowPositionals: true,
       options: Object.fromEntries(options),
     })
@@ -133,6 +139,7 @@ export function splitCommandLine<Table extends FlagSyntax>(
       name,
       Array.isArray(value) ? value.join(',') : value,
     ])
+    values.push(...cleared.map((name) => [name, false]))
     return { values: Object.fromEntries(values) as RawFlags<Table>, positionals: parsed.positionals }
   } catch (error) {
     // Keep the first sentence only, dropping Node's advice about arguments that begin with a dash.
@@ -155,7 +162,8 @@ function checkOperands(wanted: readonly string[], given: readonly string[]): voi
 
 /** Parses a boolean flag strictly, so that a typo in `SOUK_NOT_ELIGIBLE` can't turn a node into a voter. */
 function parseBoolean(name: string, given: RawValue, fromEnvironment: string | undefined): boolean {
-  if (given === true || ['1', 'true'].includes(fromEnvironment ?? '')) return true
+  if (typeof given === 'boolean') return given
+  if (['1', 'true'].includes(fromEnvironment ?? '')) return true
   if (['', '0', 'false'].includes(fromEnvironment ?? '')) return false
   throw new UsageError(`${environmentName(name)}: 1 or true, 0 or false`)
 }

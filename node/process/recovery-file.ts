@@ -8,12 +8,13 @@ import { UsageError, type Variables } from './command-line.ts'
 
 const title = '# Souk recovery file'
 /**
- * The settings without which a restored shop is not the same shop. A change of one gives the file a new code.
+ * The settings that a restored shop can do without, or that may differ by host. A change of any other gives
+ * the file a new code, because a restore would silently bring its old value back.
  */
-const essentialPattern = /_FILE$|^SOUK_(BACKUP_TO|S3_|SMTP_|PUBLIC_URL|PAYMENT_URL)/
+const incidentalPattern = /^SOUK_(LOG_LEVEL|HTTP|HTTPS|HTTP_REDIRECT|P2P)$/
 
 function computeCode(settings: Variables): string {
-  const names = Object.keys(settings).filter((name) => essentialPattern.test(name))
+  const names = Object.keys(settings).filter((name) => !incidentalPattern.test(name))
   const digits = hash('sha256', JSON.stringify(settings, names.toSorted()))
   return `${digits.slice(0, 4)}-${digits.slice(4, 8)}`
 }

@@ -70,7 +70,7 @@ export async function testKubernetes(): Promise<void> {
   await sh('podman rm --all --force --time 0')
   await useNamespace('restored')
   await createSecrets()
-  await follow('kubectl apply -f deploy/kubernetes/restore.yaml')
+  await follow("sed 's/--copy]/--take-over]/' deploy/kubernetes/restore.yaml")
   console.log(await runPod('job-name=souk-restore'))
   await orderDuring(waitForOrders, await startNodes())
   await checkOrders('souk-1')

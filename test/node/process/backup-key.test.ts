@@ -105,7 +105,7 @@ test('a bucket restores only with its key, and with a key nothing that somebody 
   expect(plain.objects.size).toBe(0)
 })
 
-test('a recovery file survives an editor, but no change, and has a new code for a new secret', () => {
+test('a recovery file survives an editor, but no change, and has a new code for a new setting', () => {
   const text = formatRecoveryFile(settings)
   expect(readRecoveryFile(save(`\uFEFF\n${text.replaceAll('\n', '\r\n')}`))).toEqual(settings)
   expect(() => readRecoveryFile(save(text.replace(/^# SOUK_SECRET.*\n/m, '')))).toThrow(
@@ -113,6 +113,6 @@ test('a recovery file survives an editor, but no change, and has a new code for 
   )
   const readCode = (more: object) => readRecoveryCode(save(formatRecoveryFile({ ...settings, ...more })))
   expect(readCode({ SOUK_LOG_LEVEL: 'debug' })).toBe(readCode({}))
-  for (const name of ['SOUK_SMTP_URL_FILE', 'SOUK_S3_ENDPOINT', 'SOUK_BACKUP_TO'])
+  for (const name of ['SOUK_SMTP_URL_FILE', 'SOUK_BACKUP_TO', 'SOUK_BACKUP_KEEP_DAYS', 'SOUK_ADMIN_HTTP'])
     expect(readCode({ [name]: 'new' })).not.toBe(readCode({}))
 })

@@ -10,6 +10,7 @@ import { ClusterClient, fetchClusterStatus } from '../../../cli/client.ts'
 import type { CliCommand } from '../../../cli/command.ts'
 import { loadCommand, loadCommands } from '../../../cli/commands.ts'
 import { configure } from '../../../cli/host/configure.ts'
+import type { CheckName } from '../../../cli/host/flags.ts'
 import { Host } from '../../../cli/host/host.ts'
 import { init } from '../../../cli/host/init.ts'
 import { join } from '../../../cli/host/join.ts'
@@ -33,7 +34,7 @@ const flags = {
   takeOver: false,
   copy: false,
   recoveryFile: null as string | null,
-  skipChecks: null,
+  skipChecks: null as CheckName[] | null,
   wait: 90_000,
   yes: false,
   local: false,
@@ -224,7 +225,7 @@ test('configure changes all hosts, or none', requirements, async () => {
   const before = readAll()
   c.machine.fatalVariable = 'SOUK_SMTP_URL_FILE'
   await expect(a.configure(smtp)).rejects.toThrow(
-    /^debian-127-0-42-3: the node has exited[^]*--fatal[^]*previous settings again[^]*back on debian-127-0-42-2/,
+    /^debian-127-0-42-3: the node has exited[^]*--fatal[^]*settings again[^]*back on debian-127-0-42-2/,
   )
   expect(readAll()).toEqual(before)
   expect([a, b, c].map(({ machine }) => machine.starts)).toEqual([3, 3, 3])
@@ -233,6 +234,12 @@ test('configure changes all hosts, or none', requirements, async () => {
   c.machine.fatalVariable = ''
   await expect(a.configure(smtp, {}, AbortSignal.abort())).rejects.toThrow('interrupted')
   expect(readAll()).toEqual(before)
+
+  // No certificate authority responds, so HTTPS would close on one host after the other.
+  const acme = { SOUK_TLS_CERT_FILE: '', SOUK_TLS_KEY_FILE: '', SOUK_ACME_URL: 'https://127.0.0.1:1/' }
+  await expect(a.configure(acme, { skipChecks: ['acme'], wait: 0 })).rejects.toThrow('HTTPS did not open')
+  expect(readAll()).toEqual(before)
+  await waitForTroubles()
 
   // More than one window of the connection.
   const large = { NODE_EXTRA_CA_CERTS: write('ca', a.files.readFile('tls-cert')!.padEnd(300_000, ' ')) }
@@ -257,11 +264,13 @@ test('configure rotates secrets, and brings a host in line that it had to skip',
   expect([a.machine.starts, b.machine.starts]).toEqual([1, 1])
   await c.machine.control('start')
   await waitForTroubles('debian-127-0-42-3 differs from debian and debian-127-0-42-2 in --admin-token-file.')
+  const former = b.files.readFile('recovery-file')!
   await b.configure(
     { SOUK_BACKUP_KEY_FILE: write('key', await createBackupKey()) },
     { sync: true, yes: true },
   )
   expect([a, b, c].map(({ machine }) => machine.starts)).toEqual([2, 2, 3])
+  expect(b.files.readFile(`recovery-file.${former.trim().slice(-9)}`)).toBe(former)
   expect(c.files.settings['SOUK_HTTPS']).toMatch(/^127\.0\.42\.3:/)
   await waitForTroubles()
 })

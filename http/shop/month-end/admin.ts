@@ -115,6 +115,7 @@ function figuresHtml(shop: AppContext, { total, documents }: MonthEnd): Html {
   return html`<dl class="figures">
     ${figureHtml(t('Sales, net'), money(total.sales), t('{count, plural, one {# invoice} other {# invoices}}', { count: documents.sales }))}
     ${figureHtml(t('Refunds, net'), money(total.refunds), t('{count, plural, one {# credit note} other {# credit notes}}', { count: documents.refunds }))}
+    ${total.reissues === 0 ? '' : figureHtml(t('Reissues, net'), money(total.reissues), t('from edits and voided credits'))}
     ${figureHtml(t('Tax'), money(total.tax), t('on {amount}', { amount: money(total.net) }))}
     ${figureHtml(t('Gross'), money(total.gross), t('after refunds'))}
   </dl>`

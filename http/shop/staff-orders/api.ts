@@ -2,6 +2,7 @@
 
 import { z } from '@hono/zod-openapi'
 import { orderLinesMax } from '../../../node/shop/carts/cart.ts'
+import type { OrderRecord } from '../../../node/shop/orders/order.ts'
 import { toErrorData } from '../../../node/shop/orders/state-machine.ts'
 import { lineQuantityMax, type Draft } from '../../../node/shop/staff-orders/draft.ts'
 import { SoukError } from '../../../node/util/errors.ts'
@@ -114,14 +115,17 @@ const createResponses = { 200: previewResponse, 201: orderResponse }
 
 type Lines = z.output<typeof editBody>['lines']
 
-/** @throws `not-found`, `conflict` for an ambiguous SKU, `invalid-request` */
-function toLines(shop: AppContext, lines: Lines): Draft['lines'] {
+/**
+ * Resolves SKUs, first among the `agreed` lines, whose products may have been deleted.
+ * @throws `not-found`, `conflict` for an ambiguous SKU, `invalid-request`
+ */
+function toLines(shop: AppContext, lines: Lines, agreed: OrderRecord['lines'] = []): Draft['lines'] {
   return lines.map(({ variant, sku, ...line }, index) => {
     const named = toSelector({ variant, sku })
-    return {
-      ...line,
-      variant: 'sku' in named ? findBySku(shop, named.sku, `lines.${index}.sku`).id : named.variant,
-    }
+    if (!('sku' in named)) return { ...line, variant: named.variant }
+    const [own, other] = new Set(agreed.filter((one) => one.sku === named.sku).map((one) => one.variant))
+    const isKnown = own !== undefined && other === undefined
+    return { ...line, variant: isKnown ? own : findBySku(shop, named.sku, `lines.${index}.sku`).id }
   })
 }
 
@@ -196,7 +200,8 @@ export const staffOrderRoutes = [
     handler: async (request) => {
       const { shop, body, query, staff } = request
       const { order, revision } = readBase(request)
-      const draft = { ...body, lines: toLines(shop, body.lines) }
+      const { lines: agreed } = (await shop.node.orders.get(order)).order
+      const draft = { ...body, lines: toLines(shop, body.lines, agreed) }
       if (query.dryRun === true) return await preview(shop, { ...draft, edit: { order } })
       if (revision === undefined)
         throw invalidField('If-Match', 'missing', 'an edit needs the ETag of the order')

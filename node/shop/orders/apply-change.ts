@@ -27,7 +27,7 @@ import { findAccess } from './owner.ts'
 import { completeErasure } from './pending-erasure.ts'
 import { findByReference } from './references.ts'
 import { findReissueProblem, reissueIfPaid, reissueInvoice } from './reissue.ts'
-import { checkCustomer, checkReopening, reopen, restartDeadline } from './reopening.ts'
+import { checkCustomer, checkLimits, checkReopening, reopen, restartDeadline } from './reopening.ts'
 import { isShipmentUnchanged, withTracking } from './shipment-rules.ts'
 import { countOvershipped, hasShipment, isShipment } from './shipments.ts'
 import {
@@ -102,8 +102,9 @@ function recordChange(
   const changed = withMarks(given)
   const { status, withheldDocuments: withheld = [] } = changed
   const { seller } = tables.pricing.settings().value
+  const isRevived = isSale(status) && !isSale(before.status)
   const isBillable =
-    (isShipment(changed.history.at(-1)!) && hasShipment(changed)) ||
+    ((isShipment(changed.history.at(-1)!) || isRevived) && hasShipment(changed)) ||
     (status !== before.status && (status === 'paid' || (status === 'shipped' && isPaidOrShipped(changed))))
   const due = listDueDocuments(tables, changed, isBillable && seller !== null)
   // A credit note needs the number of its invoice.
@@ -295,13 +296,20 @@ function voidsCredit({ history }: OrderRecord, { voids }: Plan): boolean {
   return voids !== undefined && history[voids]!.credit !== undefined
 }
 
-/** Returns why an order's customer or its documents don't allow voiding a credit, or null. */
-function checkCreditVoid(tables: OrderRows, before: OrderRecord, { voids }: Plan): Rejection | null {
-  const after = withHistory(before, [...before.history, { status: 'voided', at: '', by: 'admin', voids }])
+/** Returns why an order's customer, documents, stock or code don't allow voiding a credit, or null. */
+function checkCreditVoid(
+  tables: OrderRows,
+  before: OrderRecord,
+  { ignoreLimits }: TransitionBody,
+  plan: Plan,
+): Rejection | null {
+  const after = withHistory(before, [...before.history, { status: 'voided', at: '', by: 'admin', ...plan }])
   const [invoice] = listDocuments(tables, before)
   const problem = invoice === undefined ? null : findReissueProblem(tables, after, invoice)
   if (problem !== null) return { problem }
-  return isOpenStatus(after.status) && !isOpenStatus(before.status) ? checkCustomer(tables, before) : null
+  if (!isOpenStatus(after.status)) return null
+  const rejection = isOpenStatus(before.status) ? null : checkCustomer(tables, before)
+  return rejection ?? (ignoreLimits === true ? null : checkLimits(tables, before, after))
 }
 
 /** Returns an order whose credit was just voided, with documents that no longer count it. */
@@ -370,7 +378,7 @@ export function applyTransition(tables: OrderRows, change: TransitionBody, posit
     to === 'reopened'
       ? checkReopening(tables, before, toReopened(before, change, position.atMs), change.ignoreLimits)
       : voidsCredit(before, plan)
-        ? checkCreditVoid(tables, before, plan)
+        ? checkCreditVoid(tables, before, change, plan)
         : checkHeld(tables, before, change, plan)
   if (rejection !== null) return reject(rejection, before)
   const current = reopened && recordChange(tables, before, reopen(tables, before, reopened), position)

@@ -78,7 +78,10 @@ export const transitionBody = z.object({
    * units that are not to ship are overshipped.
    */
   hasLeft: z.boolean().optional(),
-  /** For `reopened`: takes the stock and the code although too little of them is left. */
+  /**
+   * For `reopened` and the void of a credit: takes the stock and the code although too little of them is
+   * left.
+   */
   ignoreLimits: z.boolean().optional(),
   /** For `shipment-cancelled`: only the overshipped units are back, and the rest of the shipment stands. */
   onlyOvershipped: z.boolean().optional(),
@@ -104,6 +107,7 @@ export type Plan = Partial<
     | 'shipment'
     | 'isChargeback'
     | 'voids'
+    | 'isUnshipping'
   >
 >
 /** Why a transition is not allowed. `path` names the field at fault, and `max` its limit, in units or minor units. */

@@ -203,6 +203,8 @@ const historyEntrySchema = z.object({
   shipment: z.int().optional(),
   /** For `voided`, and a refund's void: the index of the entry whose credit or write-off no longer counts. */
   voids: z.int().optional(),
+  /** Set if the units of the voided credit are to ship again. */
+  isUnshipping: z.literal(true).optional(),
   /** Set if the entry is the outcome of a `refund-requested` entry. */
   wasPending: z.literal(true).optional(),
   /**

@@ -34,7 +34,8 @@ export function findByReference(
   const index = targets.lastIndexOf(to)
   const undoes = (later: Target | null): boolean =>
     later !== null && (later === voids[to] || voids[later] === to)
-  const isUndone = targets.slice(index + 1).some(undoes) || history.some((entry) => entry.voids === index)
+  const isCreditVoided = to === 'credited' && history.some((entry) => entry.voids === index)
+  const isUndone = isCreditVoided || targets.slice(index + 1).some(undoes)
   return { index, isUndone: index >= 0 && isUndone }
 }
 

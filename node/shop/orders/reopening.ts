@@ -7,7 +7,7 @@ import { isErased, startConfirmation, startDeadline, toCustomer } from './apply.
 import { withBackorders } from './fulfillment.ts'
 import { isInReview } from './holds.ts'
 import { countDocuments, listDueDocuments } from './invoicing.ts'
-import { canExpire, countRestocked, getLedger, isByStaff, isOpenStatus } from './ledger.ts'
+import { canExpire, countRestocked, getLedger, isByStaff, isOpenStatus, isSale } from './ledger.ts'
 import type { OrderRecord } from './order.ts'
 import type { OrderRows } from './orders-table.ts'
 import { hasShipment } from './shipments.ts'
@@ -42,7 +42,11 @@ export function checkReopening(
   if (rejection !== null) return rejection
   // The order would count as paid, and ship, while its money is on the way back.
   if (getLedger(before).refunding > 0) return { problem: 'a refund of the order is still in progress' }
-  if (ignoreLimits) return null
+  return ignoreLimits ? null : checkLimits(tables, before, after)
+}
+
+/** Returns why too little stock, or of its code, is left for what an order takes back, or null. */
+export function checkLimits(tables: OrderRows, before: OrderRecord, after: OrderRecord): Rejection | null {
   const path = 'ignoreLimits'
   const [earlier, later] = [countRestocked(before), countRestocked(after)]
   const needed = before.lines.map((line, index) => ({ ...line, quantity: earlier[index]! - later[index]! }))
@@ -51,7 +55,7 @@ export function checkReopening(
       return { problem: `the order needs ${units} × ${title}, and fewer are in stock`, path }
   }
   const discount = findDiscount(tables, before)
-  if (discount === null) return null
+  if (discount === null || isSale(before.status) || hasShipment(before)) return null
   const { discounts } = tables
   const customer = toCustomer(tables, before)
   const isUsedUp =

@@ -22,9 +22,11 @@ export function isShipment({ lines }: HistoryEntry): boolean {
   return lines !== undefined
 }
 
-/** Returns whether a history entry cancels a shipment, and so leaves units to ship again. */
-export function isUnshipping({ status, overshipped }: HistoryEntry): boolean {
-  return status === 'shipment-cancelled' && overshipped === undefined
+/**
+ * Returns whether a history entry cancels a shipment or voids a credit, and so leaves units to ship again.
+ */
+export function isUnshipping(entry: HistoryEntry): boolean {
+  return entry.isUnshipping ?? (entry.status === 'shipment-cancelled' && entry.overshipped === undefined)
 }
 
 /** Returns all shipments of an order, oldest first. */

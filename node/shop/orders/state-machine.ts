@@ -32,7 +32,7 @@ import type { OrderChange, Plan, Rejection } from './order-change.ts'
 import { omitPersonalData, type OrderItems, type OrderRecord, type OrderStatus } from './order.ts'
 import { checkReturn, planShipment } from './shipment-rules.ts'
 import { hasShipment } from './shipments.ts'
-import { planEntryVoid, planMoneyVoid } from './voids.ts'
+import { planEntryVoid, planMoneyVoid, sumChargedBack } from './voids.ts'
 
 type History = OrderRecord['history']
 type Derived = Pick<OrderRecord, 'status' | 'payment'>
@@ -224,10 +224,7 @@ export function planReportedRefund(amount: number, order: OrderRecord): Plan {
  * them.
  */
 function planChargeback({ amount }: OrderChange, order: OrderRecord): Plan | Rejection {
-  const taken = order.history.map(({ isChargeback, status, amount: part = 0 }) =>
-    isChargeback ? (status === 'refunded' ? part : -part) : 0,
-  )
-  const max = Math.max(0, getCashLedger(order).paid - sum(taken))
+  const max = Math.max(0, getCashLedger(order).paid - sumChargedBack(order))
   if (max > 0 && (amount ?? max) <= max)
     return { status: 'refunded', amount: amount ?? max, isChargeback: true }
   return { problem: `at most ${max} minor units can be charged back: what was paid`, path: 'amount', max }

@@ -20,6 +20,7 @@ import { reissueInvoice } from '../orders/reissue.ts'
 import { restartDeadline } from '../orders/reopening.ts'
 import { getOrderAtRevision, toErrorData, withHistory, withItems } from '../orders/state-machine.ts'
 import { draftSchema, type Draft } from './draft.ts'
+import { spreadOverLines } from './moves.ts'
 import { planDraft, type DraftPlan } from './plan.ts'
 import { toStoredItems, type Subject } from './pricing.ts'
 import { findRequestProblem } from './problems.ts'
@@ -34,7 +35,8 @@ type Outcome = ApplyOutcome<OrderRecord>
 export function loadSubject(tables: OrderRows, draft: Draft, id?: OrderId): Subject | null {
   const named = draft.edit ?? draft.exchange
   const base = named === undefined ? null : tables.orders.get(named.order)
-  if (base !== null) return { draft, base, user: base.user, contact: base.contact }
+  if (base !== null)
+    return { draft: spreadOverLines(draft, base), base, user: base.user, contact: base.contact }
   const user = createGuestId(tables.clusterTimeMs(), Buffer.from(id?.slice(1) ?? '', 'hex'))
   return named === undefined ? { draft, base, user, contact: draft.contact } : null
 }

@@ -32,6 +32,30 @@ export type Move = {
 /** The moves of a draft's lines, and the units that go of each line of its order. */
 export type Moves = { readonly moves: readonly Move[]; readonly going: readonly number[] }
 
+/** Returns an edit in which a variant that is named once continues all of its lines, the oldest first. */
+export function spreadOverLines(draft: Draft, order: OrderRecord): Draft {
+  if (draft.edit === undefined) return draft
+  const kept = getRemainder(order).quantities
+  const further: Draft['lines'] = []
+  const lines = draft.lines.map((wanted) => {
+    const { variant, line, unitPrice } = wanted
+    const own = [...kept.keys()].filter(
+      (index) => kept[index]! > 0 && order.lines[index]!.variant === variant,
+    )
+    const isSole = draft.lines.every((other) => other === wanted || other.variant !== variant)
+    if (!isSole || (line ?? unitPrice) !== undefined || own.length < 2) return wanted
+    let left = wanted.quantity
+    const [first, ...rest] = own.flatMap((index) => {
+      const quantity = index === own.at(-1) ? left : Math.min(left, kept[index]!)
+      left -= quantity
+      return quantity === 0 ? [] : { ...wanted, line: index, quantity }
+    })
+    further.push(...rest)
+    return first ?? wanted
+  })
+  return { ...draft, lines: [...lines, ...further] }
+}
+
 /** Returns the index of the edited order's line that each line continues, or -1. */
 function findOrigins({ lines }: Draft, order: OrderRecord, kept: readonly number[]): number[] {
   const used = new Set(lines.map(({ line }) => line))

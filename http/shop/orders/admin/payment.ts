@@ -193,7 +193,7 @@ function formsHtml(
   ${surplus}`
 }
 
-function voidForm(shop: AppContext, order: OrderRecord, entry: HistoryEntry): Html {
+function voidForm(shop: AppContext, order: OrderRecord, entry: HistoryEntry, anyway: Html | ''): Html {
   const { status, reference = '', amount = 0, isChargeback } = entry
   const values = { amount: shop.i18n.money(amount, order.currency), reference }
   const label =
@@ -205,15 +205,16 @@ function voidForm(shop: AppContext, order: OrderRecord, entry: HistoryEntry): Ht
   const button = html`<p><button class="secondary breakable">${label}</button></p>`
   const to = status === 'paid' ? 'payment-voided' : 'refund-voided'
   const owed = ['true', t('The customer is still owed this refund')] as const
-  const choice =
-    'voids' in planMoneyVoid({ to, reference }, order) && checkable('checkbox', 'keepsCredit', owed, false)
-  return stepForm(shop, order, to, hidden({ reference }), choice || '', button)
+  const plan = planMoneyVoid({ to, reference }, order)
+  const isAsked = to === 'refund-voided' && ('voids' in plan || 'problem' in plan)
+  const choice = isAsked ? [checkable('checkbox', 'keepsCredit', owed, false), anyway] : ''
+  return stepForm(shop, order, to, hidden({ reference }), html`${choice}`, button)
 }
 
 /**
  * Renders a form for each credit and write-off that can be voided. That of a refund needs money to be due.
  */
-function entryVoidForms(shop: AppContext, order: OrderRecord): Html[] {
+function entryVoidForms(shop: AppContext, order: OrderRecord, anyway: Html | ''): Html[] {
   return order.history.flatMap(({ status, at, amount = 0, credit }, entry) => {
     const isOffered = ['credited', 'written-off'].includes(status) || order.payment === 'refund-due'
     if (!isOffered || 'problem' in planEntryVoid(entry, order)) return []
@@ -225,7 +226,7 @@ function entryVoidForms(shop: AppContext, order: OrderRecord): Html[] {
       ? t('Void credit of {amount} ({time})', values)
       : t('Void write-off of {amount} ({time})', values)
     const button = html`<p><button class="secondary breakable">${label}</button></p>`
-    return [stepForm(shop, order, 'voided', hidden({ entry: String(entry) }), button)]
+    return [stepForm(shop, order, 'voided', hidden({ entry: String(entry) }), anyway, button)]
   })
 }
 
@@ -234,9 +235,12 @@ function entryVoidForms(shop: AppContext, order: OrderRecord): Html[] {
  */
 function correctionsHtml(shop: AppContext, order: OrderRecord, failed: FormState): Html {
   const { paid, balance } = getCashLedger(order)
+  const isLimited = 'ignoreLimits' in (failed.errors ?? {})
+  const label = ['true', t('Void it although its stock is sold or its code is used up')] as const
+  const anyway = isLimited ? checkable('checkbox', 'ignoreLimits', label, false) : ''
   const voids = [
-    ...listVoidable(order).map((one) => voidForm(shop, order, one)),
-    ...entryVoidForms(shop, order),
+    ...listVoidable(order).map((one) => voidForm(shop, order, one, anyway)),
+    ...entryVoidForms(shop, order, anyway),
   ]
   const mistake = html`<p>
       ${t('Void money only if it never moved. An invoice that counts a voided payment or credit is issued anew.')}
@@ -258,7 +262,7 @@ function correctionsHtml(shop: AppContext, order: OrderRecord, failed: FormState
     ({ status, by, exchange }) => status === 'paid' && by === 'admin' && !exchange,
   )
   return html`${paid > 0 && isManual ? disclosure(t('Record a chargeback or a returned debit'), chargeback, failed.typed['status'] === 'charged-back') : ''}
-  ${voids.length > 0 ? disclosure(t('Recorded by mistake?'), mistake) : ''}
+  ${voids.length > 0 ? disclosure(t('Recorded by mistake?'), mistake, failed.typed['status']?.endsWith('voided') === true) : ''}
   ${balance > 0 && !isOpenStatus(order.status) ? disclosure(t('Will it never be paid?'), writeOff) : ''}`
 }
 

@@ -115,18 +115,17 @@ const chargebackBody = requestObject('NewChargeback', {
 const voidBody = requestObject('Void', {
   reference: referenceBody.describe('The reference that it was recorded with'),
 })
+const reopenBody = requestObject('Reopening', {
+  ignoreLimits: z.boolean().optional().describe('Proceed although its stock is sold, or its code is used up'),
+})
 const refundVoidBody = requestObject('RefundVoid', {
   ...voidBody.shape,
+  ...reopenBody.shape,
   keepsCredit: z.boolean().optional().describe('The customer is still owed the money, so its credit stays'),
 })
 const entryVoidBody = requestObject('EntryVoid', {
+  ...reopenBody.shape,
   entry: z.int().min(0).describe('An index into the order’s `history`, from 0'),
-})
-const reopenBody = requestObject('Reopening', {
-  ignoreLimits: z
-    .boolean()
-    .optional()
-    .describe('Reopen it although its stock is sold, or its code is used up'),
 })
 
 const previewResponse = responseObject('RefundPreview', {
@@ -201,7 +200,7 @@ export const orderChangeRoutes = [
     ...orderChangeSpec,
     summary: 'Void a credit or a write-off. An invoice is issued anew without the credit',
     body: entryVoidBody,
-    handler: (request) => commit(request, { to: 'voided', ...request.body }),
+    handler: (request) => commit(request, { to: 'voided', ...omitUndefined(request.body) }),
   }),
   administrator('payments:write').post('/api/admin/orders/{id}/write-off', {
     ...orderChangeSpec,

@@ -15,6 +15,17 @@ function call(app: TestNode, path: string, json: object, headers = {}, more: Tes
   return fetchFrom(app, `/api/admin/orders${path}`, { json, headers: { ...asAdmin, ...headers }, ...more })
 }
 
+test('an edit finds a deleted product by its SKU among the order’s lines', async () => {
+  const app = await mailingShop()
+  const body = { lines: [{ sku: 'LAMP', quantity: 2, unitPrice: usd(4_000) }], contact }
+  const { json } = await call(app, '', body, { 'Idempotency-Key': 'a' })
+  const deletion = { method: 'DELETE', headers: { ...asAdmin, 'If-Match': '*' } }
+  expect((await fetchFrom(app, '/api/admin/products/lamp', deletion)).status).toBeLessThan(300)
+  const lines = [{ sku: 'LAMP', quantity: 1 }]
+  const edited = await call(app, `/${String(json['id'])}/lines?dryRun`, { lines }, {}, { method: 'PUT' })
+  expect(edited.json).toMatchObject({ total: usd(4_000) })
+})
+
 test('the API creates, edits and exchanges an order, and the customer hears of each step once', async () => {
   const app = await mailingShop()
   await configure(app.node)

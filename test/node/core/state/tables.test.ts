@@ -132,7 +132,7 @@ describe.each(storageBackends)('ShopStore tables in %s', (_kind, createBackend) 
       total: 0,
       catalogVersion: 1,
       createdAt: '2026-01-01T00:00:00.000Z',
-      history: [],
+      history: [{ status: 'placed', at: '2026-01-01T00:00:00.000Z', by: 'system' }],
       ...more,
     })
     const private_ = { contact: { name: 'Ada', email: 'ada@example.com' }, note: 'ring twice' }
@@ -204,7 +204,7 @@ describe.each(storageBackends)('ShopStore tables in %s', (_kind, createBackend) 
       total: 5,
       catalogVersion: 1,
       createdAt: at(number),
-      history: [],
+      history: [{ status: 'placed', at: '2026-01-01T00:00:00.000Z', by: 'system' }],
       ...(number === 30 ? { note: 'Ring "twice" 100%_' } : {}),
       ...(number === 31 ? { contact: { email: 'Ada@Example.test' } } : {}),
     })

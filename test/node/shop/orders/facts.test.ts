@@ -1,6 +1,7 @@
 /** What has happened can be recorded in every state, and a mistake can be reversed. */
 
 import { describe, expect, test } from 'vitest'
+import { countUnshipped } from '../../../../node/shop/orders/fulfillment.ts'
 import { toReviewed } from '../../../../node/shop/orders/holds.ts'
 import type { OrderChange } from '../../../../node/shop/orders/order-change.ts'
 import { dayMs } from '../../../../node/util/durations.ts'
@@ -193,6 +194,37 @@ describe('a credit', () => {
     shop.run({ kind: 'stripe.refunds', order, payment: 'pi_1', refunds: [refund] })
     shop.change(order, voidRefund)
     expect([shop.balance(order), shop.sumDocuments(order)]).toEqual([0, { 19: 10_490 - amount }])
+  })
+
+  test('of what was left to ship makes it to ship again, if its stock is still there', () => {
+    const shop = new LedgerShop()
+    const id = shop.change(shop.create({ mug: 1, vase: 1 }), 'paid', { to: 'shipped', lines: [unit(0)] })
+    shop.change(id, { to: 'refunded', lines: [unit(1)], reference: 'b' })
+    shop.create({ vase: 10 })
+    expect(() => shop.change(id, voidRefund)).toThrow('fewer are in stock')
+    shop.change(id, { ...voidRefund, ignoreLimits: true })
+    expect([shop.get(id).status, countUnshipped(shop.get(id)), shop.stock('vase')]).toEqual([
+      'paid',
+      [0, 1],
+      -1,
+    ])
+    expect([shop.get(shop.change(id, 'shipped')).status, shop.balance(id)]).toEqual(['shipped', 0])
+  })
+
+  test('does not make units to ship that have left', () => {
+    const shop = new LedgerShop()
+    const refund = { to: 'refunded', amount: 10_490, reference: 'b' } as const
+    const id = shop.change(shop.create({ vase: 1 }), 'paid', refund, hasLeft)
+    expect(() => shop.change(id, voidRefund)).toThrow('restock the overshipped')
+    shop.change(id, { to: 'shipment-cancelled', shipmentNumber: 1 }, voidRefund, 'shipped')
+    expect([shop.get(id).status, shop.balance(id), shop.stock('vase')]).toEqual(['shipped', 0, 9])
+  })
+
+  test('goes with its refund also after a chargeback', () => {
+    const shop = new LedgerShop()
+    const id = shop.change(shop.create({ vase: 1 }), 'paid', 'shipped')
+    shop.change(id, { to: 'refunded', amount: 3_000, reference: 'b' }, 'charged-back', voidRefund)
+    expect(shop.balance(id)).toBe(10_490)
   })
 
   test('is voided once, unless a later change builds on it', () => {

@@ -6,7 +6,7 @@ import assert from 'node:assert/strict'
 import { getExpectedLedger, getRemainder, isOpenStatus, isSale } from '../../../../node/shop/orders/ledger.ts'
 import type { OrderChange } from '../../../../node/shop/orders/order-change.ts'
 import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
-import { hasShipment } from '../../../../node/shop/orders/shipments.ts'
+import { countOvershipped } from '../../../../node/shop/orders/shipments.ts'
 import type { Draft } from '../../../../node/shop/staff-orders/draft.ts'
 import type { OrderId } from '../../../../node/util/ids.ts'
 import { exportingSettings } from '../../../fixtures/invoices.ts'
@@ -166,15 +166,17 @@ export class Story {
   /** Plans a credit of an amount or of a unit that is voided at once, and so changes nothing. */
   #planSlip(scene: Scene): Plan {
     const { order, amount } = scene
-    // A credit that completes an order, or moves an offset, is followed by more entries.
-    if (this.models.size > 1 || hasShipment(order) === isOpenStatus(order.status) || !isSale(order.status))
-      return impossible
-    const lines = [{ line: this.#random.below(order.lines.length), quantity: 1 }]
+    // The offset that a credit moves would be a later change.
+    if (this.models.size > 1 || !isSale(order.status)) return impossible
+    const line = this.#random.below(order.lines.length)
+    if (countOvershipped(order)[line]! > 0) return impossible
+    const lines = [{ line, quantity: 1 }]
     const credit = this.#random.pick([{ amount }, { lines, restock: true }])
     const voiding = {
       kind: 'order.transition',
       order: order.id,
       to: 'voided',
+      ignoreLimits: true,
       entry: order.history.length,
     } as const
     return { commands: [...transition(scene, { to: 'credited', ...credit }), voiding] }

@@ -24,7 +24,7 @@ const order: OrderRecord = {
   total: 1_000,
   catalogVersion: 1,
   createdAt: '2026-01-01T00:00:00.000Z',
-  history: [],
+  history: [{ status: 'placed', at: '2026-01-01T00:00:00.000Z', by: 'system' }],
 }
 
 /** Returns the user's home server and another node. */

@@ -46,7 +46,8 @@ describe('an edit', () => {
     const coded = shop.change(shop.create({ vase: 1 }, { discountCode: 'TEN' }), 'paid')
     const reduction: OrderChange = { to: 'refunded', lines: [{ line: 0, quantity: 0, amount: 3_000 }] }
     const reduced = shop.change(shop.create({ book: 1 }), 'paid', reduction)
-    for (const units of [10, 1]) shop.edit(coded, { vase: units })
+    for (const units of [10, 10, 1]) shop.edit(coded, { vase: units })
+    expect(shop.get(coded).history.filter(({ status }) => status === 'edited')).toHaveLength(2)
     for (const units of [2, 1]) shop.edit(reduced, { book: units })
     expect([shop.balance(coded), shop.balance(reduced), shop.stock('vase')]).toEqual([0, 0, 9])
   })

@@ -23,7 +23,7 @@ test('an edit finds a deleted product by its SKU among the order’s lines', asy
   expect((await fetchFrom(app, '/api/admin/products/lamp', deletion)).status).toBeLessThan(300)
   const lines = [{ sku: 'LAMP', quantity: 1 }]
   const edited = await call(app, `/${String(json['id'])}/lines?dryRun`, { lines }, {}, { method: 'PUT' })
-  expect(edited.json).toMatchObject({ total: usd(4_000) })
+  expect(edited.json).toMatchObject({ total: usd(4_900) })
 })
 
 test('the API creates, edits and exchanges an order, and the customer hears of each step once', async () => {

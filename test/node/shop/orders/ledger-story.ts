@@ -207,7 +207,8 @@ export class Story {
       model.held -= taken
       model.taken += taken
     }
-    const due = -getExpectedLedger(before).balance
+    const { balance, writtenOff } = getExpectedLedger(before)
+    const due = -balance - writtenOff
     if (name === 'refundAtStripe') {
       // The refund is not made, so the money is due again.
       if (due <= 0) return impossible

@@ -182,6 +182,8 @@ export const pureFiles = [
   'shop/orders/invoicing',
   'shop/orders/outbox-plan',
   'shop/orders/pending-erasure',
+  'shop/orders/correction',
+  'shop/orders/marks',
   'shop/orders/reissue',
   'shop/orders/reopening',
   'shop/orders/state-machine',

@@ -44,7 +44,8 @@ function expectSums({ voter: { shop }, orders }: RandomShop): void {
   expect(runReport(shop, balanceReport, { from: '2026', to: '2027', before: '2027' })).toMatchObject({
     unpaid: total(owing('placed')),
     shippedUnpaid: total(owing('shipped')),
-    refundsDue: total(all.filter(({ payment }) => payment === 'refund-due')),
+    cancelledUnpaid: total([...owing('cancelled'), ...owing('refunded')]),
+    refundsDue: total(all.filter(({ balance }) => balance < 0)),
     uninvoiced: { orders: 0 },
   })
   const listed = shop.orders.page({ open: 'shipped-unpaid', limit: 200 }).items

@@ -63,11 +63,16 @@ test('a revocation takes effect at once on the receiving node and soon on all, a
     type: 'application/jsonl',
     headers: { prefer: 'respond-async' },
   })
-  const stream = fetchFrom(one, `${String(job.headers.get('location'))}/events`, { token })
+  // The stream must be open before the revocation, so this waits for its headers.
+  const events = new URL(`${String(job.headers.get('location'))}/events`, one.url)
+  const stream = await one.app.fetch(
+    new Request(events, { headers: { authorization: `Bearer ${token}` } }),
+    {},
+  )
   expect((await fetchFrom(other, `${keys}/clerk`, { method: 'DELETE', headers: asAdmin })).status).toBe(204)
   expect(await statusAt(other)).toBe(401)
   await expect.poll(() => statusAt(one), polling).toBe(401)
-  expect((await stream).text).toContain('event: progress')
+  expect(await stream.text()).toContain('event: progress')
 })
 
 test('a node that is partitioned from the primary rejects API keys, but accepts the admin token', async () => {

@@ -78,7 +78,9 @@ for (const kind of s3Kinds)
 
     /** Runs the container's command of a Kubernetes manifest, with the variables of the guide's secret. */
     const runJob = (name: string, url: string, data: string) => {
-      const manifest = readFileSync(join(root, `deploy/kubernetes/${name}.yaml`), 'utf8')
+      const shipped = readFileSync(join(root, `deploy/kubernetes/${name}.yaml`), 'utf8')
+      // As the guide does.
+      const manifest = shipped.replace('--copy]', '--take-over]')
       const args = /args: (.*)/
         .exec(manifest)![1]!
         .replace('$(SOUK_BACKUP_TO)', url)

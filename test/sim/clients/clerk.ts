@@ -188,17 +188,22 @@ function findProblem(request: Sent, results: readonly Result[]): string | null {
   const max = Number(outcomes.some(({ kind }) => kind !== 'refused'))
   if (results.length < min || results.length > max)
     return `was ${outcomes.map(({ kind }) => kind).join(' and ')}, and has applied ${results.length} times`
+  // An edit that names a variant without a price continues all of its lines. The further ones come last.
+  const isSpread = (variant: string): boolean =>
+    draft.edit !== undefined &&
+    draft.lines.some((sent) => sent.variant === variant && sent.unitPrice === undefined)
   const hasSameLines = ({ lines }: Items): boolean =>
-    lines.length === draft.lines.length &&
-    draft.lines.every((sent, index) => {
-      const { variant, quantity, unitPrice } = lines[index]!
-      return (
-        variant === sent.variant && quantity === sent.quantity && unitPrice === (sent.unitPrice ?? unitPrice)
-      )
+    lines.length >= draft.lines.length &&
+    lines.every(({ variant, quantity, unitPrice }, index) => {
+      const sent = draft.lines[index]
+      if (sent === undefined) return isSpread(variant)
+      const isCounted = quantity === sent.quantity || isSpread(variant)
+      return variant === sent.variant && isCounted && unitPrice === (sent.unitPrice ?? unitPrice)
     })
   const isAsSent = (items: Items): boolean =>
     items.id === (results[0]?.id ?? items.id) &&
-    (items.credits === undefined ? hasSameLines(items) : hasSameUnits(items, draft))
+    hasSameUnits(items, draft) &&
+    (items.credits !== undefined || hasSameLines(items))
   const versions =
     draft.edit === undefined
       ? done.map(toUnedited)

@@ -142,8 +142,9 @@ test('an emptied directory is a trouble until a new backup is written', async ()
   storage.files = []
   storage.isFull = true
   await waitForKind(cluster, 'backup-damaged')
-  await cluster.waitFor('a repair has failed', () => storage.attempts === 2 && BackupDisk.writing === 0)
+  await cluster.waitFor('each node has failed', () => storage.attempts >= 4 && BackupDisk.writing === 0)
   storage.isFull = false
+  await cluster.until(() => storage.files.length > 0, 11 * 60_000)
   await waitForKind(cluster, 'backup-repaired')
   expect(storage.files).toHaveLength(1)
 })

@@ -20,7 +20,7 @@ export type EnrollmentHandler = (
 ) => Promise<string>
 
 async function readLine(stream: Stream, sizeBytesMax: number): Promise<string> {
-  // It doubles, so that a stranger who sends single bytes costs neither much copying nor much memory.
+  // It doubles, so that a non-member that sends single bytes costs little copying and memory.
   let bytes = Buffer.alloc(0)
   let length = 0
   for await (const chunk of stream) {

@@ -51,7 +51,7 @@ test('only the cluster secret changes a host, and only on the connection that it
 
 test('nothing is sent to another node at the address of a member', async () => {
   const { connect, sent } = createMember(null)
-  const request = connect([toKeyring('k1')], 'command stranger').request(member, { kind: 'submit', change })
+  const request = connect([toKeyring('k1')], 'command other').request(member, { kind: 'submit', change })
   await expect(request).rejects.toThrow('another node has that address')
   expect(sent).toEqual([])
 })

@@ -170,7 +170,12 @@ export class Cluster {
 
   /** Returns the CPU time that all nodes have used. */
   cpuMs(): number {
-    return tickMs * sum(this.#readStats().flatMap((all) => all.slice(11, 13).map(Number)))
+    return sum(this.cpuByNodeMs())
+  }
+
+  /** Returns the CPU time that each node has used, in the order of `urls`. */
+  cpuByNodeMs(): number[] {
+    return this.#readStats().map((all) => tickMs * sum(all.slice(11, 13).map(Number)))
   }
 
   /** Returns the CPU time that the main thread of each node has used. */

@@ -1,6 +1,6 @@
 /** `npm run bench`: measures this tree and another side by side. See docs/measurements.md. */
 
-import { readFileSync, writeFileSync } from 'node:fs'
+import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { cpus } from 'node:os'
 import { join } from 'node:path'
 import { UsageError } from '../node/process/command-line.ts'
@@ -9,7 +9,7 @@ import type { Variables } from './cluster.ts'
 import { runLarge, type LargeOptions } from './large/run.ts'
 import { parseOptions, usage, type Options } from './options.ts'
 import { evaluate, renderTable, replaceTable } from './report.ts'
-import { runScenario, type Scenario } from './scenario.ts'
+import { runScenario, type Pair, type Scenario } from './scenario.ts'
 import { scenarios } from './scenarios.ts'
 import { findBase, findHead, type Tree } from './trees.ts'
 
@@ -46,13 +46,13 @@ async function measureLarge(large: LargeOptions, options: Options): Promise<stri
 async function measure(
   name: string,
   scenario: Scenario,
-  { base, head, bundle }: { base: Tree; head: Tree; bundle: Variables | null },
+  { base, head, bundles }: Pair<Tree> & { bundles: Pair<Variables | null> },
   options: Options,
 ) {
-  const samples = await runScenario(scenario, { base: base.root, head: head.root }, bundle, options.isQuick)
+  const samples = await runScenario(scenario, { base: base.root, head: head.root }, bundles, options.isQuick)
   const names = {
     base: scenario.ownBase ?? base.name,
-    head: bundle === null ? `${head.name}, sources` : head.name,
+    head: bundles.head === null ? `${head.name}, sources` : head.name,
   }
   const judged = evaluate(scenario.figures, samples, names.base)
   const rows = options.isQuick ? judged.map((row) => ({ ...row, aim: null })) : judged
@@ -69,11 +69,12 @@ async function measure(
 async function measureAll(options: Options): Promise<string[]> {
   if (process.platform !== 'linux') throw new UsageError('the benchmarks read /proc, so they need Linux')
   if (options.large !== undefined) return await measureLarge(options.large, options)
-  const trees = {
-    base: findBase(options.against),
-    head: findHead(),
-    bundle: options.usesCheckout ? null : buildBundle('.bench/package'),
-  }
+  const [base, head] = [findBase(options.against), findHead()]
+  const bundle = ({ root }: Tree): Variables | null =>
+    options.usesCheckout || !existsSync(join(root, 'scripts/package/main.ts'))
+      ? null
+      : buildBundle('.bench/package', root)
+  const trees = { base, head, bundles: { base: bundle(base), head: bundle(head) } }
   const problems: string[] = []
   for (const [name, scenario] of scenarios) {
     if (!options.names.includes(name)) continue

@@ -9,7 +9,7 @@ const flags = {
     value: 'COMMIT',
     help: `the commit to compare with (default ${fixedBase}), or a directory that holds another Souk`,
   },
-  checkout: { help: 'measure the sources of this tree instead of its packaged bundle' },
+  checkout: { help: 'measure the sources of both trees instead of their packaged bundles' },
   'print-only': { help: 'leave docs/measurements.md unchanged' },
   quick: { help: 'only check that the scenarios work: meaningless figures, no aims, and --print-only' },
   orders: { value: 'N', help: 'with large: the size of the shop (default 1000000); implies --print-only' },

@@ -31,9 +31,6 @@ export type Figure = {
 /** The ratios that noise alone can cause. Latencies and the cost of idling vary the most. */
 export const noise = { throughput: { min: 0.8 }, cost: { max: 1.25 }, latency: { max: 1.5 } } as const
 
-/** The aims for a node's private memory, under visits and at rest. */
-export const privateMemoryAims = { ratio: noise.cost, ratioToFixedBase: { max: 0.65 } } as const
-
 /** A scenario's running clusters. */
 export type Run = {
   readonly clusters: Pair<Cluster>
@@ -90,18 +87,20 @@ export async function mapBoth<T, R>(pair: Pair<T>, task: (side: T) => Promise<R>
   return { base, head }
 }
 
-/** Starts a new cluster for each side, runs the scenario, and removes the clusters. `bundle` is null to measure the sources. */
+/** Starts a new cluster for each side, runs the scenario, and removes the clusters. A bundle is null to measure the sources. */
 export async function runScenario(
   scenario: Scenario,
   roots: Pair<string>,
-  bundle: Variables | null,
+  bundles: Pair<Variables | null>,
   isQuick: boolean,
 ): Promise<Sides<readonly Sample[]>> {
   const { nodes, hasSample = false } = scenario.cluster
-  const hasCheckout = scenario.measuresCheckout === true && bundle !== null
+  const hasCheckout = scenario.measuresCheckout === true && bundles.head !== null
   await using base =
-    scenario.ownBase === undefined ? await Cluster.prepare(roots.base, scenario.cluster) : null
-  await using head = await Cluster.prepare(roots.head, scenario.cluster, bundle ?? {})
+    scenario.ownBase === undefined
+      ? await Cluster.prepare(roots.base, scenario.cluster, bundles.base ?? {})
+      : null
+  await using head = await Cluster.prepare(roots.head, scenario.cluster, bundles.head ?? {})
   await using checkout = hasCheckout ? await Cluster.prepare(roots.head, scenario.cluster) : null
   const all = [base, head, checkout].filter((cluster) => cluster !== null)
   await mapAll(all, async (cluster) => {

@@ -5,6 +5,7 @@ import { failover } from './scenarios/failover.ts'
 import { flashSale } from './scenarios/flash-sale.ts'
 import { overload } from './scenarios/overload.ts'
 import { reads } from './scenarios/reads.ts'
+import { realOrders } from './scenarios/real-orders.ts'
 import { rest } from './scenarios/rest.ts'
 import { scaleout } from './scenarios/scaleout.ts'
 import { scaling } from './scenarios/scaling.ts'
@@ -19,6 +20,7 @@ export const scenarios: ReadonlyMap<string, Scenario> = new Map(
   Object.entries({
     visit,
     additions,
+    'real-orders': realOrders,
     orders,
     start,
     search,

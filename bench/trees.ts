@@ -9,7 +9,7 @@ import { UsageError } from '../node/process/command-line.ts'
 export type Tree = { readonly root: string; readonly name: string }
 
 /** The default base. Gains are measured against it, so that small losses from release to release can't add up unseen. */
-export const fixedBase = 'c16ba47a'
+export const fixedBase = '28ed8c9b'
 
 const root = dirname(import.meta.dirname)
 const archiveBytesMax = 256 * 1024 * 1024

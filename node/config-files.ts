@@ -11,7 +11,7 @@ import { Keyring } from './process/keyring.ts'
 import { createSmtpClient } from './process/smtp-client.ts'
 import { parseSmtpUrl } from './process/smtp-url.ts'
 import { parseStripeSecrets, type StripeSecrets } from './process/stripe.ts'
-import type { SendMail } from './shop/mail/port.ts'
+import type { SmtpClient } from './shop/mail/port.ts'
 import { isSoukError } from './util/errors.ts'
 import { logLevels, type LogLevel } from './util/log-level.ts'
 
@@ -54,7 +54,7 @@ function loadTheme(directory: string): ThemeDirectory {
   }
 }
 
-function loadSmtpClient({ smtpUrl, smtpUrlFile }: NodeFlags): SendMail | null {
+function loadSmtpClient({ smtpUrl, smtpUrlFile }: NodeFlags): SmtpClient | null {
   const flag = smtpUrlFile === null ? 'smtp-url' : 'smtp-url-file'
   const url = (smtpUrlFile === null ? (smtpUrl ?? '') : readFile(smtpUrlFile, flag)).trim()
   return url === '' ? null : createSmtpClient(parseSmtpUrl(url, flag))

@@ -54,7 +54,7 @@ import {
 import { Watchdog } from './process/watchdog.ts'
 import type { SharedSettings } from './shop/agreement/agreement.ts'
 import type { Certificate } from './shop/certificates/port.ts'
-import type { SendMail } from './shop/mail/port.ts'
+import type { SmtpClient } from './shop/mail/port.ts'
 import { application, type ShopStores } from './shop/modules.ts'
 import type { Clock, Random } from './util/clock.ts'
 import { closing } from './util/closing.ts'
@@ -124,7 +124,7 @@ class NodeProcess {
   readonly #address: OwnAddress
   readonly #readSharedSettings: () => SharedSettings
   #sharedSettings: SharedSettings
-  #smtp: SendMail | null
+  #smtp: SmtpClient | null
   #heartbeatUrl: string | null
   #certificate: Certificate | null
   #stopping = false

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Cluster } from '../cluster.ts'
-import { defineScenario, mapBoth, noise, privateMemoryAims, type Run } from '../scenario.ts'
+import { defineScenario, mapBoth, noise, type Run } from '../scenario.ts'
 import { timeBroadcast } from '../shop.ts'
 import { median } from '../statistics.ts'
 
@@ -22,7 +22,7 @@ export const scaling = defineScenario({
   cluster: { nodes: 3 },
   figures: {
     cpuPercent: { name: 'CPU of an idle node, 3 nodes', unit: '% of a core', ratio: noise.latency },
-    memoryMib: { name: 'private memory of an idle node, 3 nodes', unit: 'MiB', ...privateMemoryAims },
+    memoryMib: { name: 'private memory of an idle node, 3 nodes', unit: 'MiB', ratio: noise.cost },
     cpuGrowth: { name: 'CPU of an idle node, 10 nodes / 3 nodes', unit: '×', value: { max: 2 } },
     memoryGrowth: {
       name: 'private memory of an idle node, 10 nodes / 3 nodes',

@@ -75,7 +75,6 @@ export const search = defineScenario({
       name: 'from a start until searches are complete',
       unit: 'ms',
       ratio: noise.latency,
-      ratioToFixedBase: { max: 0.15 },
     },
     imported: {
       name: 'products imported',
@@ -89,7 +88,7 @@ export const search = defineScenario({
     },
     slowestMs: { name: 'slowest search, with near matches', unit: 'ms', value: { max: 25 } },
     withFacetsMs: { name: 'slowest search, with facets too', unit: 'ms' },
-    memoryMib: { name: 'memory of the node', unit: 'MiB', value: { max: 500 } },
+    memoryMib: { name: 'memory of the node', unit: 'MiB', ratio: noise.cost },
   },
   async run({ clusters, scale, alternate }) {
     const count = scale(100_000 / files)

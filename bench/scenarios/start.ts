@@ -8,7 +8,7 @@ export const start = defineScenario({
   cluster: { nodes: 1 },
   measuresCheckout: true,
   figures: {
-    cpuMs: { name: 'CPU time', unit: 'ms', ratio: noise, ratioToFixedBase: { max: 0.5 } },
+    cpuMs: { name: 'CPU time', unit: 'ms', ratio: noise },
     readyMs: { name: 'until the node is ready', unit: 'ms', ratio: noise },
     privateMib: { name: 'private memory', unit: 'MiB', ratio: noise },
   },

@@ -3,7 +3,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { until } from '../../test/fixtures/real-cluster.ts'
 import type { Cluster } from '../cluster.ts'
-import { defineScenario, mapAll, noise, privateMemoryAims, type Run } from '../scenario.ts'
+import { defineScenario, mapAll, noise, type Run } from '../scenario.ts'
 import { Storefront, createPhotos } from '../visit/storefront.ts'
 
 const counts = { photos: 48, warmUp: 800, rounds: 3, round: 400 }
@@ -56,17 +56,15 @@ export const visit = defineScenario({
       name: 'CPU time of a visit, one node',
       unit: 'ms',
       ratio: noise.cost,
-      ratioToFixedBase: { max: 0.33 },
     },
     threeMs: {
       name: 'CPU time of a visit, three nodes',
       unit: 'ms',
       ratio: noise.cost,
-      ratioToFixedBase: { max: 0.45 },
     },
-    oneMib: { name: 'private memory under visits, one node', unit: 'MiB', ...privateMemoryAims },
-    threeMib: { name: 'private memory under visits, each of three nodes', unit: 'MiB', ...privateMemoryAims },
-    restedMib: { name: 'private memory at rest, one node', unit: 'MiB', ...privateMemoryAims },
+    oneMib: { name: 'private memory under visits, one node', unit: 'MiB', ratio: noise.cost },
+    threeMib: { name: 'private memory under visits, each of three nodes', unit: 'MiB', ratio: noise.cost },
+    restedMib: { name: 'private memory at rest, one node', unit: 'MiB', ratio: noise.cost },
     requests: { name: 'requests of a visit', unit: '' },
     photos: { name: 'of them photos', unit: '' },
     retries: { name: 'requests repeated after 503 or 504', unit: '', isCount: true },

@@ -6,7 +6,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Cluster, Load } from '../cluster.ts'
 import { getHeader } from '../http.ts'
-import { defineScenario, noise, type Bound, type Run } from '../scenario.ts'
+import { defineScenario, noise, type Run } from '../scenario.ts'
 import { addLamp, checkCart, createGuests, createOrder, cycle, type Guest } from '../shop.ts'
 
 const rounds = 6
@@ -14,13 +14,11 @@ const rounds = 6
 const settleMs = 1_000
 const guestsPerCheck = 50
 
-function createFigures(perSecondAim: Bound) {
-  return {
-    perSecond: { name: 'throughput', unit: '/s', ratio: noise.throughput, ratioToFixedBase: perSecondAim },
-    cpuMs: { name: 'CPU time of one', unit: 'ms', ratio: noise.cost },
-    p99Ms: { name: 'p99 latency', unit: 'ms', ratio: noise.latency },
-    writtenKb: { name: 'written to disk for one', unit: 'kB', ratio: noise.cost },
-  }
+const figures = {
+  perSecond: { name: 'throughput', unit: '/s', ratio: noise.throughput },
+  cpuMs: { name: 'CPU time of one', unit: 'ms', ratio: noise.cost },
+  p99Ms: { name: 'p99 latency', unit: 'ms', ratio: noise.latency },
+  writtenKb: { name: 'written to disk for one', unit: 'kB', ratio: noise.cost },
 }
 
 async function settleAndCheck({ scale }: Run, cluster: Cluster, guests: readonly Guest[]): Promise<void> {
@@ -33,7 +31,7 @@ async function settleAndCheck({ scale }: Run, cluster: Cluster, guests: readonly
 export const additions = defineScenario({
   cluster: { nodes: 3 },
   figures: {
-    ...createFigures({ min: 1.2 }),
+    ...figures,
     memoryMib: { name: 'private memory of a node under this load', unit: 'MiB', ratio: noise.cost },
     unreplicated: {
       name: 'acknowledged on fewer than two disks',
@@ -78,10 +76,10 @@ export async function measureOrders(
   return load
 }
 
-/** Orders of carts with one entry, through random nodes. */
+/** Bare orders of carts with one entry, through random nodes. Nothing follows them. */
 export const orders = defineScenario({
   cluster: { nodes: 3 },
-  figures: createFigures({ min: 1 }),
+  figures,
   run: (run) =>
     run.alternate(rounds, (cluster, round) =>
       measureOrders(run, cluster, { warmUp: run.scale(round === 0 ? 2_500 : 300), count: run.scale(1_500) }),

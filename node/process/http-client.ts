@@ -11,14 +11,12 @@ import { Agent as HttpsAgent, request as httpsRequest } from 'node:https'
 import { isIP, type LookupFunction } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
 import ipaddr from 'ipaddr.js'
-import type { CheckUrl, OutgoingPost, Post } from '../shop/webhooks/port.ts'
+import { postTimeoutMs, type CheckUrl, type OutgoingPost, type Post } from '../shop/webhooks/port.ts'
 
-/** Timeout of one webhook request. The Standard Webhooks specification recommends 15 to 30 seconds. */
-const timeoutMs = 15_000
 /** Only this much of a response body is read, for diagnostics. */
 const responseSizeBytesMax = 1_024
 /** Connection pool limits per receiver. */
-const agentOptions = { keepAlive: true, maxSockets: 16, maxFreeSockets: 4, timeout: 2 * timeoutMs }
+const agentOptions = { keepAlive: true, maxSockets: 16, maxFreeSockets: 8, timeout: 2 * postTimeoutMs }
 const dnsTimeoutMs = 3_000
 const dnsCacheTtlMs = 30_000
 
@@ -156,7 +154,7 @@ export function createHttpPoster({ toPrivate }: { toPrivate: boolean }, findHost
   const send = createSender(toPrivate, findHost)
   return async ({ url, headers, body }) => {
     try {
-      return await withDeadline(timeoutMs, async (signal) => {
+      return await withDeadline(postTimeoutMs, async (signal) => {
         const response = await send(new URL(url), { method: 'POST', headers, body, signal })
         return { status: response.statusCode ?? null, text: await readBodyPrefix(response) }
       })

@@ -1,7 +1,7 @@
 import { hostname } from 'node:os'
 import { domainToASCII } from 'node:url'
 import type { NodemailerError } from 'nodemailer'
-import type { OutgoingMail, SendMail, SmtpResponse } from '../shop/mail/port.ts'
+import { sendTimeoutMs, type OutgoingMail, type SmtpClient, type SmtpResponse } from '../shop/mail/port.ts'
 import type { SmtpServer } from './smtp-url.ts'
 
 /** Time limits for connecting, for the greeting and for silence. */
@@ -11,8 +11,15 @@ const timeouts = {
   greetingTimeout: 15_000,
   socketTimeout: 45_000,
 }
-/** The time limit for one e-mail, which also ends a server that keeps sending a byte at a time. */
-const sendTimeoutMs = 60_000
+const poolOptions = {
+  pool: true,
+  /** Postfix's limit for one client. The dispatcher exceeds `connectionsMax` only for slow e-mails. */
+  maxConnections: 50,
+  /** Short, because providers count idle connections too. It also closes those of a former sender. */
+  idleTimeout: 5_000,
+  /** For a connection that the server has closed meanwhile. No byte of the message was sent on it. */
+  maxRequeues: 2,
+} as const
 
 /**
  * Returns the name for EHLO (RFC 5321, section 4.1.1.1): the machine's if it is fully qualified, and otherwise the sender's
@@ -23,7 +30,7 @@ function chooseClientName(machine: string, from: string): string {
   return isQualified ? machine : domainToASCII(from.slice(from.lastIndexOf('@') + 1))
 }
 
-async function connect({ host, port, tls, auth }: SmtpServer, name: string) {
+async function createPool({ host, port, tls, auth }: SmtpServer, name: string) {
   // Imported here, so that a node without an SMTP server never loads it.
   const { createTransport } = await import('nodemailer')
   return createTransport({
@@ -37,6 +44,7 @@ async function connect({ host, port, tls, auth }: SmtpServer, name: string) {
     tls: { rejectUnauthorized: tls !== 'opportunistic' },
     ...(auth === null ? {} : { auth }),
     ...timeouts,
+    ...poolOptions,
     disableFileAccess: true,
     disableUrlAccess: true,
   })
@@ -75,18 +83,28 @@ function redactPassword(text: string, { auth }: SmtpServer): string {
   return [...encoded, auth.pass].reduce((rest, secret) => rest.replaceAll(secret, '[password]'), text)
 }
 
-/** Returns a client that sends each e-mail over a connection of its own. `machine` is this machine's host name. */
-export function createSmtpClient(server: SmtpServer, machine = hostname()): SendMail {
-  return async (mail) => {
-    try {
-      const transport = await connect(server, chooseClientName(machine, mail.from))
-      // With one recipient, a refusal always rejects, so `rejected` needs no check.
-      const { response } = await transport.sendMail(toMessage(mail))
-      return { failedAt: null, status: 250, text: redactPassword(response ?? '', server) }
-    } catch (caught) {
-      const error = caught as NodemailerError
-      const text = redactPassword(error.response ?? error.message, server)
-      return { failedAt: findFailedStep(error), status: error.responseCode ?? null, text }
-    }
+/** Returns a client that reuses its connections while e-mails follow. `machine` is this machine's host name. */
+export function createSmtpClient(server: SmtpServer, machine = hostname()): SmtpClient {
+  /** A pool that is replaced needs no closing, because its connections end when they are idle. */
+  let current: { readonly name: string; readonly pool: ReturnType<typeof createPool> } | null = null
+  return {
+    connectionsMax: server.connectionsMax,
+    async send(mail) {
+      const name = chooseClientName(machine, mail.from)
+      if (current?.name !== name) current = { name, pool: createPool(server, name) }
+      const used = current
+      try {
+        // With one recipient, a refusal always rejects, so `rejected` needs no check.
+        const { response } = await (await used.pool).sendMail(toMessage(mail))
+        return { failedAt: null, status: 250, text: redactPassword(response ?? '', server) }
+      } catch (caught) {
+        const error = caught as NodemailerError
+        const failedAt = findFailedStep(error)
+        // The refusal may concern this session alone, as when its login or its quota of messages has ended.
+        if (failedAt === 'sender' && current === used) current = null
+        const text = redactPassword(error.response ?? error.message, server)
+        return { failedAt, status: error.responseCode ?? null, text }
+      }
+    },
   }
 }

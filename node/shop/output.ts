@@ -1,7 +1,7 @@
 /** Keeps a cluster that is not the live shop from sending e-mails and HTTP requests. */
 
 import type { TimelineFence } from '../core/cluster/timelines/fencing.ts'
-import type { MailPorts, SendMail } from './mail/port.ts'
+import { smtpConnections, type MailPorts, type SmtpClient } from './mail/port.ts'
 import type { WebhookPorts } from './webhooks/port.ts'
 
 type OutputPorts = Pick<MailPorts, 'smtp'> & Pick<WebhookPorts, 'post'>
@@ -11,24 +11,28 @@ const refusals = {
   replaced: 'not sent, because another cluster has replaced this one',
 }
 
-const refuseMail: SendMail = async () => ({ failedAt: 'copy', status: null, text: refusals.copy })
+const refusingClient: SmtpClient = {
+  connectionsMax: smtpConnections.standard,
+  send: async () => ({ failedAt: 'copy', status: null, text: refusals.copy }),
+}
 
 /** Returns the ports behind the node's fence, which `getFence` returns once the node exists. */
 export function guardOutput({ smtp, post }: OutputPorts, getFence: () => TimelineFence): OutputPorts {
   // The mailer notices a reload by the identity of the client.
-  const guarded = new WeakMap<SendMail, SendMail>()
-  const guard =
-    (send: SendMail): SendMail =>
-    async (mail) => {
+  const guarded = new WeakMap<SmtpClient, SmtpClient>()
+  const guard = ({ connectionsMax, send }: SmtpClient): SmtpClient => ({
+    connectionsMax,
+    async send(mail) {
       const refusal = await getFence().permit()
       return refusal === null
         ? await send(mail)
         : { failedAt: 'connection', status: null, text: refusals[refusal] }
-    }
+    },
+  })
   return {
     smtp() {
-      const send = smtp()
-      return getFence().isCopy() ? refuseMail : send && guarded.getOrInsertComputed(send, guard)
+      const client = smtp()
+      return getFence().isCopy() ? refusingClient : client && guarded.getOrInsertComputed(client, guard)
     },
     async post(request) {
       const refusal = await getFence().permit()

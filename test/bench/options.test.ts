@@ -10,7 +10,7 @@ const parse = (line: string) => parseOptions(line.split(' ').filter((word) => wo
 
 test('runs every scenario on the bundle against the fixed base, and writes the report', () => {
   expect(parse('')).toEqual({
-    against: 'c16ba47a',
+    against: '28ed8c9b',
     usesCheckout: false,
     names: [...scenarios.keys()],
     isQuick: false,

@@ -32,7 +32,7 @@ describe('an aim', () => {
   })
 
   test.each([
-    ['c16ba47a', 'ratio ≥ 1.7', false],
+    ['28ed8c9b', 'ratio ≥ 1.7', false],
     ['1.0.0', 'ratio ≥ 0.8', true],
     ['6533446', 'ratio ≥ 0.8', true],
   ])('against %s is "%s"', (baseName, text, isMet) => {
@@ -51,16 +51,13 @@ describe('an aim', () => {
     expect(measure(figure, base, head, '1.0.0')[0]?.aim?.isMet).toBe(isMet)
   })
 
-  test.each([
-    ['visit', ['≤ 0.33', '≤ 0.45', '≤ 0.65', '≤ 0.65', '≤ 0.65']],
-    ['additions', ['≥ 1.2']],
-    ['orders', ['≥ 1']],
-    ['start', ['≤ 0.5']],
-    ['search', ['≤ 0.15']],
-  ])('of %s against the fixed base is a gain', (name, aims) => {
-    const rows = evaluate(scenarios.get(name)?.figures ?? {}, { base: [], head: [] }, 'c16ba47a')
-    expect(rows.slice(0, aims.length).map(({ aim }) => aim?.text.replace('ratio ', ''))).toEqual(aims)
-  })
+  test.each([['real-orders', ['≥ 2.22', '≤ 0.45', '≤ 0.25']]])(
+    'of %s against the fixed base is a gain',
+    (name, aims) => {
+      const rows = evaluate(scenarios.get(name)?.figures ?? {}, { base: [], head: [] }, '28ed8c9b')
+      expect(rows.slice(0, aims.length).map(({ aim }) => aim?.text.replace('ratio ', ''))).toEqual(aims)
+    },
+  )
 
   test('is not applied to the rows of the sources, which follow those of the bundle', () => {
     const [base, head, checkout] = [[{ cost: 2, wait: 1 }], [{ cost: 1, wait: 1 }], [{ cost: 4, wait: 1 }]]

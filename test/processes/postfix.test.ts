@@ -55,7 +55,7 @@ test(
   'a local Postfix that requires TLS accepts mail from a machine without a domain',
   needs(linux, root, program('postfix'), program('openssl')),
   async () => {
-    const send = createSmtpClient(
+    const { send } = createSmtpClient(
       parseSmtpUrl(`smtp://localhost:${await startPostfix()}`, 'smtp-url'),
       'web1',
     )

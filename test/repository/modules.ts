@@ -169,6 +169,7 @@ export const pureFiles = [
   'shop/certificates/schedule',
   'shop/events/delivery/deferred',
   'shop/events/delivery/queue',
+  'shop/events/delivery/sender-choice',
   'shop/mail/classify',
   'shop/monitoring/event-messages',
   'shop/monitoring/health',

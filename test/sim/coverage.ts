@@ -39,6 +39,7 @@ const requiredMetrics = [
   'orders_paid_total',
   'orders_refunded_total',
   'orders_pending_total',
+  'delivery_attempts_reassigned_total',
   'mail_attempts_total',
   'mail_attempts_failed_total',
   'webhook_attempts_total',

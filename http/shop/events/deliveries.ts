@@ -34,10 +34,10 @@ export function readerStateHtml(shop: AppContext, state: ReaderState | null, nou
       ${pending}${oldestAt === null ? '' : html`, ${tHtml('oldest: {time}', { time: relativeTime(shop, oldestAt) })}`}`
 }
 
-function responseCell({ status, answer, durationMs }: Delivery): Html {
+function responseCell({ status, answer, durationMs, node }: Delivery): Html {
   const isSuccess = status !== null && status >= 200 && status < 300
   return html`<span class="badge ${isSuccess ? 'active' : 'dead'}">${status ?? t('no response')}</span>
-    <small class="nowrap">${t('after {durationMs, number} ms', { durationMs })}</small>
+    <small class="nowrap">${t('after {durationMs, number} ms, at {node}', { durationMs, node })}</small>
     <span class="answer muted breakable">${answer}</span>`
 }
 

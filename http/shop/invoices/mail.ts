@@ -1,3 +1,4 @@
+import { noPrimary } from '../../../node/util/timing.ts'
 import type { MailRule } from '../../core/ui/mail/content.ts'
 import { orderLink } from '../orders/mail/blocks.ts'
 import { formatPdfName, renderInvoicePdf } from './pdf/file.ts'
@@ -7,7 +8,9 @@ import { formatInvoiceTitle } from './sheet.ts'
 const describeDocument: MailRule['draft'] = async (shop, { invoice }) => {
   if (invoice === undefined) return null
   const { i18n, node } = shop
-  const { order } = await node.orders.get(invoice.order)
+  const { order, stale } = await node.orders.get(invoice.order)
+  // A voter that lags may still have an address that was erased or corrected.
+  if (stale) throw noPrimary('no quorum confirmed the order’s address')
   const { number, corrects, replaces, isReversal, orderNumber } = invoice
   const title = formatInvoiceTitle(i18n, invoice)
   const text = isReversal ? 'withdrawn' : corrects !== null ? 'corrected' : replaces ? 'replaced' : 'text'

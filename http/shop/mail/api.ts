@@ -38,6 +38,7 @@ const deliveryResponse = responseObject('MailDelivery', {
   audience: audienceField,
   problem: problemField.describe('Null if the SMTP server accepted the email'),
   status: z.int().nullable().describe('The SMTP reply code; null if there was no reply'),
+  node: z.string().describe('The node that made the attempt'),
   durationMs: z.number(),
   answer: z.string().describe('The start of the reply without email addresses, or the error'),
 })

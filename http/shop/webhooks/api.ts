@@ -37,6 +37,7 @@ const deliveryResponseSchema = responseObject('WebhookDelivery', {
   type: z.string(),
   subject: z.string().describe('The order, the account, or the handle of the product'),
   status: z.int().nullable().describe('Null if there was no response'),
+  node: z.string().describe('The node that made the attempt'),
   durationMs: z.number(),
   answer: z.string().describe('The start of the response body, or the error'),
 })

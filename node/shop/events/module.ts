@@ -44,5 +44,9 @@ export const eventsModule = defineModule({
     }),
   },
   digest: ({ events }) => events.newest(),
+  counters: {
+    delivery_attempts_reassigned_total:
+      'E-mails and webhook requests that this node, as primary, took back from a sender.',
+  },
   create: (core) => ({ feed: new EventFeed(core) }),
 })

@@ -1,14 +1,14 @@
 import { hash } from 'node:crypto'
-import { formatInstant } from '../../core/log/outcome.ts'
 import type { Core } from '../../core/wiring.ts'
 import { dayMs, hourMs } from '../../util/durations.ts'
 import { isSoukError } from '../../util/errors.ts'
 import type { OrderId, UserId } from '../../util/ids.ts'
 import { runSchema, type Checkpoint, type Run } from '../events/delivery/delivery.ts'
-import type { Channel, Reader } from '../events/delivery/dispatcher.ts'
-import { DeliveryHistory, sanitizeResponse } from '../events/delivery/history.ts'
+import type { Attempt, Channel, Reader } from '../events/delivery/dispatcher.ts'
+import { DeliveryHistory, sanitizeResponse, timeAttempt } from '../events/delivery/history.ts'
 import type { ProgressTable } from '../events/delivery/progress-table.ts'
 import type { DeliveryOutcome, NextStep, QueuePolicy } from '../events/delivery/queue.ts'
+import type { Prepared } from '../events/delivery/senders.ts'
 import { matchesTypeFilter, type FeedEvent } from '../events/event.ts'
 import type { FeedRows } from '../events/events-table.ts'
 import type { EventFeed } from '../events/feed.ts'
@@ -20,10 +20,11 @@ import type { SettingsService } from '../settings/settings.ts'
 import { classifyResponse, outcomes, redactAddresses } from './classify.ts'
 import { saveMailProgress } from './commands.ts'
 import { MailLimiter } from './limiter.ts'
-import { mailSetting, type Audience, type Mail } from './mail.ts'
-import type { MailPorts } from './port.ts'
+import { mailSetting, type Mail } from './mail.ts'
+import { mailSenderRpcs } from './messages.ts'
+import { sendTimeoutMs, smtpConnections, type MailPorts } from './port.ts'
 import { mailReaders, toAudience, toReader } from './readers.ts'
-import { failedMailsMax, type MailDelivery } from './status.ts'
+import { failedMailsMax, type MailDelivery, type MailResult } from './status.ts'
 
 /** The run of both audiences, or null while e-mail is off. As a setting it is known to every node. */
 export const mailRunSetting: Setting<Run | null> = {
@@ -32,9 +33,9 @@ export const mailRunSetting: Setting<Run | null> = {
   initial: null,
 }
 
-/** How e-mails are scheduled. Providers allow only a few connections per account. */
+/** How e-mails are scheduled. The readers also share the connections that the SMTP server allows. */
 export const mailPolicy: QueuePolicy = {
-  connectionsMax: 3,
+  connectionsMax: 12,
   receiverBackoff: { minMs: 200, maxMs: 200_000 },
   droppedEventsMax: failedMailsMax,
   outlastsOutages: true,
@@ -48,16 +49,13 @@ export type MailContext = Core<
 > &
   MailPorts & { readonly feed: EventFeed; readonly settings: SettingsService }
 
-/** `delivery` is null if the event has no e-mail for the audience. */
-type Attempt = { readonly delivery: MailDelivery | null }
-type Result = Pick<MailDelivery, 'problem' | 'status' | 'answer'>
-type Source = Pick<MailDelivery, 'event' | 'type' | 'subject' | 'audience'>
-
 /** Connects the audiences to a dispatcher: renders each e-mail, and hands it to the SMTP server. */
-export class MailChannel implements Channel<Attempt> {
+export class MailChannel implements Channel<MailResult> {
   readonly name = 'mail'
   readonly policy = mailPolicy
-  /** Rendering and encoding an e-mail takes the primary's time, so a backlog must not go out all at once. */
+  readonly rpcs = mailSenderRpcs
+  readonly transmitTimeoutMs = sendTimeoutMs
+  /** Rendering and encoding an e-mail takes the sender's time, so a backlog must not go out all at once. */
   readonly attemptsPerTick = 40 * mailReaders.length
   readonly history = new DeliveryHistory<MailDelivery>()
   readonly #context: MailContext
@@ -92,56 +90,97 @@ export class MailChannel implements Channel<Attempt> {
     return this.#context.log.submit(saveMailProgress, checkpoint, { waitLocal: true })
   }
 
-  async send(reader: string, event: FeedEvent): Promise<Attempt & { readonly outcome: DeliveryOutcome }> {
-    const { composeMail, settings, clock, logger } = this.#context
+  connectionsMax(): number {
+    return this.#context.smtp()?.connectionsMax ?? smtpConnections.standard
+  }
+
+  canSend(): boolean {
+    return this.#context.smtp() !== null
+  }
+
+  async prepare(reader: string, event: FeedEvent): Promise<Prepared<MailResult> | MailResult | 'skipped'> {
+    const { composeMail, settings, logger } = this.#context
     const audience = toAudience(reader)
-    const source = { event: event.number, type: event.type, subject: event.subject, audience }
     // The run's id is random, and a restored shop numbers its new events differently, so no other e-mail has this key.
     const key = `${settings.read(mailRunSetting).value?.id} ${event.number} ${audience}`
-    const startedAtMs = clock.monotonicMs()
-    let result: Result
     try {
       const mail = await composeMail(event, audience)
-      if (mail === null) return { outcome: 'skipped', delivery: null }
-      result = await this.#transmitLimited(event, audience, mail, key)
+      return mail === null ? 'skipped' : await this.#complete(mail, key)
     } catch (error) {
       const answer = sanitizeResponse(redactAddresses(String(error)))
       if (!isSoukError(error))
         logger.error({ event: event.number, reason: answer }, 'failed to render an e-mail')
-      result = { problem: 'content', status: null, answer }
+      return { problem: 'content', status: null, answer }
     }
-    const delivery = this.#record(source, result, startedAtMs)
+  }
+
+  /**
+   * Refuses an e-mail that is free to cause and exceeds a limit. The receipts of withdrawals have limits of
+   * their own, and an invoice takes a payment or staff.
+   */
+  admit(reader: string, event: FeedEvent, to: string): MailResult | null {
+    const { settings, clock } = this.#context
+    const order = this.#findOrder(event)
+    const isCopy = toAudience(reader) === 'merchant'
+    const isExempt =
+      order === null
+        ? !isCopy && matchesTypeFilter(['withdrawal', 'invoice'], event.type)
+        : isPaidOrShipped(order) || isByStaff(order) || event.type === 'order.payment-requested'
+    if (isExempt) {
+      // It was a customer's order after all, so a sale does not use up the limits.
+      if (order !== null)
+        for (const kind of ['order', 'orderCopy'] as const) this.#limiters[kind].release(order.id, to)
+      return null
+    }
+    // The merchant's copies all go to one address, and use up the same quota at the provider.
+    const limits = {
+      ...settings.read(mailSetting).value,
+      ...(isCopy && { unverifiedPerAddressMax: Infinity }),
+    }
+    const { limiter, id } = this.#findLimiter(reader, event)
+    if (limiter.acquire(id, to, limits, clock.monotonicMs(), this.#findClient(event))) return null
+    return { problem: 'limit', status: null, answer: 'over the limit on emails to unverified addresses' }
+  }
+
+  conclude({ reader, event, recipient, delivery }: Attempt<MailResult>): DeliveryOutcome {
+    const audience = toAudience(reader)
+    this.history.add(audience, { ...delivery, audience })
+    if (delivery.problem === null) return 'accepted'
+    const { limiter, id } = this.#findLimiter(reader, event)
+    if (recipient !== null) limiter.release(id, recipient)
     // The rest of a flood would otherwise use up the limits for days.
-    if (result.problem === 'limit' && this.#isVoidOrder(event)) return { outcome: 'skipped', delivery }
-    return { outcome: result.problem === null ? 'accepted' : outcomes[result.problem], delivery }
+    return delivery.problem === 'limit' && this.#isVoidOrder(event) ? 'skipped' : outcomes[delivery.problem]
   }
 
   /** Sends an e-mail that belongs to no event, once. */
   async sendTest(mail: Mail): Promise<MailDelivery> {
-    const startedAtMs = this.#context.clock.monotonicMs()
+    const { clock, nodeConfig } = this.#context
+    const startedAtMs = clock.monotonicMs()
     const result = await this.sendOnce(mail)
-    return this.#record(
-      { event: null, type: 'mail.test', subject: '', audience: 'merchant' },
-      result,
-      startedAtMs,
-    )
+    const source = { event: null, type: 'mail.test', subject: '', audience: 'merchant' } as const
+    const timing = timeAttempt(this.#context, startedAtMs)
+    const delivery = { ...source, node: nodeConfig.node, ...timing, ...result }
+    this.history.add(source.audience, delivery)
+    return delivery
   }
 
   /**
    * Makes one attempt to send an e-mail that belongs to no event. Without a `key`, its Message-ID is random.
    */
-  async sendOnce(mail: Mail, key?: string): Promise<Result> {
-    return await this.#transmit(mail, key ?? Buffer.from(this.#context.random.bytes(16)).toString('hex'))
+  async sendOnce(mail: Mail, key?: string): Promise<MailResult> {
+    const { random } = this.#context
+    const prepared = await this.#complete(mail, key ?? Buffer.from(random.bytes(16)).toString('hex'))
+    return 'transmit' in prepared ? await prepared.transmit() : prepared
   }
 
-  onAttempt(_reader: string, { delivery }: Attempt, next: NextStep): void {
-    if (delivery === null) return
+  onAttempt({ reader, delivery }: Attempt<MailResult>, next: NextStep): void {
     const { metrics, logger } = this.#context
     const isLimited = delivery.problem === 'limit'
     metrics.add(isLimited ? 'mail_attempts_limited_total' : 'mail_attempts_total')
     if (next !== 'done' && !isLimited) metrics.add('mail_attempts_failed_total')
     if (next !== 'drop') return
-    const { audience, event, type, answer } = delivery
+    const { event, type, answer } = delivery
+    const audience = toAudience(reader)
     metrics.add('mails_undeliverable_total')
     logger.warn({ audience, event, type, reason: answer }, 'an e-mail is undeliverable; see /admin/mail')
   }
@@ -163,57 +202,37 @@ export class MailChannel implements Channel<Attempt> {
     return type.startsWith('order.') ? unpaid.getClient(subject as OrderId) : null
   }
 
-  /** Sends an e-mail, unless it is free to cause and exceeds a limit. The receipts of withdrawals have limits of their own, and an invoice takes a payment or staff. */
-  async #transmitLimited(event: FeedEvent, audience: Audience, mail: Mail, key: string): Promise<Result> {
-    const { settings, clock } = this.#context
-    const order = this.#findOrder(event)
-    const isCopy = audience === 'merchant'
-    const isExempt =
-      order === null
-        ? !isCopy && matchesTypeFilter(['withdrawal', 'invoice'], event.type)
-        : isPaidOrShipped(order) || isByStaff(order) || event.type === 'order.payment-requested'
-    if (isExempt) {
-      // It was a customer's order after all, so a sale does not use up the limits.
-      if (order !== null)
-        for (const kind of ['order', 'orderCopy'] as const) this.#limiters[kind].release(order.id, mail.to)
-      return await this.#transmit(mail, key)
-    }
-    const [ofOrder, other] = isCopy
-      ? (['orderCopy', 'withdrawalCopy'] as const)
-      : (['order', 'account'] as const)
-    const limiter = this.#limiters[order === null ? other : ofOrder]
-    // The merchant's copies all go to one address, and use up the same quota at the provider.
-    const limits = {
-      ...settings.read(mailSetting).value,
-      ...(isCopy && { unverifiedPerAddressMax: Infinity }),
-    }
-    const id = event.type === 'order.placed' ? event.subject : String(event.number)
-    if (!limiter.acquire(id, mail.to, limits, clock.monotonicMs(), this.#findClient(event)))
-      return { problem: 'limit', status: null, answer: 'over the limit on emails to unverified addresses' }
-    const result = await this.#transmit(mail, key)
-    if (result.problem !== null) limiter.release(id, mail.to)
-    return result
+  /** Returns the limiter that may count an e-mail, and the id under which it does. */
+  #findLimiter(reader: string, { type, subject, number }: FeedEvent): { limiter: MailLimiter; id: string } {
+    const { order, account, orderCopy, withdrawalCopy } = this.#limiters
+    const [ofOrder, other] =
+      toAudience(reader) === 'merchant' ? [orderCopy, withdrawalCopy] : [order, account]
+    const id = type === 'order.placed' ? subject : String(number)
+    return { limiter: type.startsWith('order.') ? ofOrder : other, id }
   }
 
-  /** Sends an e-mail under a Message-ID that is derived from `key`. It is a hash, so it does not reveal the shop's volume. */
-  async #transmit({ documents = [], ...mail }: Mail, key: string): Promise<Result> {
-    const send = this.#context.smtp()
+  /**
+   * Renders an e-mail's documents, and derives its Message-ID from `key`. That is a hash, so it does not
+   * reveal the shop's volume.
+   */
+  async #complete(
+    { documents = [], ...mail }: Mail,
+    key: string,
+  ): Promise<Prepared<MailResult> | MailResult> {
+    const client = this.#context.smtp()
     const from = this.#context.settings.read(mailSetting).value.senderAddress
-    if (send === null) return { problem: 'no-smtp', status: null, answer: 'no SMTP server is configured' }
+    if (client === null) return { problem: 'no-smtp', status: null, answer: 'no SMTP server is configured' }
     if (from === null) return { problem: 'no-sender', status: null, answer: 'no sender address is set' }
     const messageId = `<${hash('sha256', key).slice(0, 32)}${from.slice(from.lastIndexOf('@'))}>`
     const attachments = [...mail.attachments]
     for (const { render, ...file } of documents) attachments.push({ ...file, content: await render() })
-    const response = await send({ ...mail, attachments, from, messageId })
-    const answer = sanitizeResponse(redactAddresses(response.text))
-    return { problem: classifyResponse(response), status: response.status, answer }
-  }
-
-  #record(source: Source, result: Result, startedAtMs: number): MailDelivery {
-    const { clock, clusterTime } = this.#context
-    const durationMs = Math.round(clock.monotonicMs() - startedAtMs)
-    const delivery = { ...source, ...result, at: formatInstant(clusterTime.calendarMs()), durationMs }
-    this.history.add(source.audience, delivery)
-    return delivery
+    return {
+      recipient: mail.to,
+      async transmit() {
+        const response = await client.send({ ...mail, attachments, from, messageId })
+        const answer = sanitizeResponse(redactAddresses(response.text))
+        return { problem: classifyResponse(response), status: response.status, answer }
+      },
+    }
   }
 }

@@ -8,23 +8,23 @@ import { MailChannel, mailRunSetting, type MailContext } from './channel.ts'
 import { outcomes } from './classify.ts'
 import { audiences, mailSetting, type Audience, type Mail } from './mail.ts'
 import { mailReportRpc, resendMailRpc } from './messages.ts'
-import type { SendMail } from './port.ts'
+import type { SmtpClient } from './port.ts'
 import { MailPreviews } from './previews.ts'
 import { mergeStates, toAudience, toReader } from './readers.ts'
-import type { MailDelivery, MailProblem, MailStatus } from './status.ts'
+import type { MailDelivery, MailProblem, MailResult, MailStatus } from './status.ts'
 
 /** Timeout for the primary to queue an e-mail again and commit that. */
 const resendTimeoutMs = 5_000
 const testText = 'This is a test email from your shop. Its SMTP server and sender address work.'
 
-/** Sends the shop's e-mails from the primary, and reports on them from any node. */
+/** Sends the shop's e-mails when the primary says so, and reports on them from any node. */
 export class MailService {
   readonly previews: MailPreviews
   readonly #context: MailContext
   readonly #channel: MailChannel
-  readonly #dispatcher: Dispatcher<{ readonly delivery: MailDelivery | null }>
+  readonly #dispatcher: Dispatcher<MailResult>
   /** The configuration at the last tick. */
-  #configuration: { readonly smtp: SendMail | null; readonly revision: number } | null = null
+  #configuration: { readonly smtp: SmtpClient | null; readonly revision: number } | null = null
   #isSwitchingOn = false
 
   constructor(context: MailContext) {
@@ -84,13 +84,14 @@ export class MailService {
     const reports = [this.#report(), ...(await collectReports(this.#context, mailReportRpc, {}))]
     const isOn = this.isOn()
     const primary = isOn ? reports.find(({ queues }) => queues.length > 0) : undefined
+    const hasSmtp = reports.some((report) => report.hasSmtp)
     return {
       isOn,
       nodes: reports
-        .map(({ node, hasSmtp }) => ({ node, hasSmtp }))
+        .map((report) => ({ node: report.node, hasSmtp: report.hasSmtp }))
         .toSorted((one, other) => (one.node < other.node ? -1 : 1)),
       queues: primary?.queues ?? [],
-      problem: primary === undefined ? null : this.#findProblem(primary),
+      problem: primary === undefined ? null : hasSmtp ? this.#findProblem(primary) : 'no-smtp',
       deliveries: mergeDeliveries(reports),
     }
   }
@@ -186,7 +187,6 @@ export class MailService {
   }
 
   #findProblem(primary: ResponseOf<typeof mailReportRpc>): MailProblem | null {
-    if (!primary.hasSmtp) return 'no-smtp'
     if (!this.isConfigured()) return 'no-sender'
     const failing = primary.queues.filter(({ state }) => state.failingSince !== null)
     const latest = mergeDeliveries([primary]).find(

@@ -3,9 +3,10 @@ import { query } from '../../core/module.ts'
 import { rpc } from '../../core/network/messages.ts'
 import { text } from '../../util/id-schemas.ts'
 import { readerStateSchema, recentDeliveriesMax } from '../events/delivery/delivery.ts'
+import { defineSenderRpcs } from '../events/delivery/senders.ts'
 import type { FeedEvent } from '../events/event.ts'
 import { audiences } from './mail.ts'
-import { mailDeliverySchema } from './status.ts'
+import { mailDeliverySchema, mailResultSchema } from './status.ts'
 
 /** Requests whether a member has an SMTP server, its queues (none unless it is the primary), and its recent attempts. */
 export const mailReportRpc = rpc('mail-report', {
@@ -19,6 +20,9 @@ export const mailReportRpc = rpc('mail-report', {
     deliveries: z.array(mailDeliverySchema).max(recentDeliveriesMax * audiences.length),
   }),
 })
+
+/** The RPCs by which other members render and send e-mails for the primary. */
+export const mailSenderRpcs = defineSenderRpcs('mail', mailResultSchema)
 
 /** Asks the primary to queue an e-mail again. */
 export const resendMailRpc = rpc('mail-resend', {

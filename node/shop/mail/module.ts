@@ -5,7 +5,7 @@ import { ordersModule } from '../orders/module.ts'
 import { settingsModule } from '../settings/module.ts'
 import { saveMailProgress } from './commands.ts'
 import { MailService } from './mailer.ts'
-import { mailReportRpc, resendMailRpc } from './messages.ts'
+import { mailReportRpc, mailSenderRpcs, resendMailRpc } from './messages.ts'
 import type { MailPorts } from './port.ts'
 
 /** At-least-once delivery of e-mails about the event feed. */
@@ -14,11 +14,11 @@ export const mailModule = defineModule({
   needs: [settingsModule, eventsModule, ordersModule],
   meta: { mail_progress: 'voters' },
   rows: ({ connection, meta }) => ({ mail: new ProgressTable(connection, meta, 'mail_progress') }),
-  rpcs: [mailReportRpc, resendMailRpc],
+  rpcs: [mailReportRpc, resendMailRpc, mailSenderRpcs.assign, mailSenderRpcs.permit],
   commands: [saveMailProgress],
   digest: null,
   counters: {
-    mail_attempts_total: 'E-mail deliveries that this node attempted as primary.',
+    mail_attempts_total: 'E-mail deliveries that were attempted while this node was primary.',
     mail_attempts_failed_total: 'E-mail deliveries that failed.',
     mail_attempts_limited_total: 'E-mail deliveries that a limit on unverified addresses prevented.',
     mails_undeliverable_total: 'E-mails that the SMTP server refused for good.',

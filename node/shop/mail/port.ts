@@ -13,13 +13,23 @@ export type SmtpResponse = {
   readonly text: string
 }
 
-/** Hands one e-mail to the SMTP server. Never rejects, and resolves within a bounded time. */
-export type SendMail = (mail: OutgoingMail) => Promise<SmtpResponse>
+/** The time limit for one e-mail, which also ends a server that keeps sending a byte at a time. */
+export const sendTimeoutMs = 60_000
+/** How many connections the whole cluster uses by default, and at most. Postmark allows ten. */
+export const smtpConnections = { standard: 9, max: 30 } as const
+
+/** The client of an SMTP server. */
+export type SmtpClient = {
+  /** How many e-mails the server takes from this shop at once. */
+  readonly connectionsMax: number
+  /** Hands one e-mail to the server. Never rejects, and resolves within `sendTimeoutMs`. */
+  readonly send: (mail: OutgoingMail) => Promise<SmtpResponse>
+}
 
 /** What the process injects into the mail module. */
 export type MailPorts = {
   /** Returns the client of this node's SMTP server, or null without one. After a reload it returns a new client. */
-  readonly smtp: () => SendMail | null
+  readonly smtp: () => SmtpClient | null
   /** The event types for which each audience may get an e-mail, as a filter for `matchesTypeFilter`. */
   readonly mailedEvents: { readonly [audience in Audience]: readonly string[] }
   readonly composeMail: ComposeMail

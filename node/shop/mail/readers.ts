@@ -1,14 +1,19 @@
-/** The readers of the feed. Customers have a second one for invoices, because a backlog of PDFs would delay their other e-mails. */
+/**
+ * The readers of the feed. Customers have three, so that no e-mail waits behind a backlog of PDFs, and no
+ * password reset behind a sale.
+ */
 
 import type { ReaderState } from '../events/delivery/delivery.ts'
 import { audiences, type Audience } from './mail.ts'
 
 /** The names of the readers. */
-export const mailReaders = [...audiences, 'invoices'] as const
+export const mailReaders = [...audiences, 'invoices', 'accounts'] as const
 
 /** Returns the reader that sends an audience's e-mails about a type of event. */
 export function toReader(audience: Audience, type: string): string {
-  return audience === 'customer' && type === 'invoice.issued' ? 'invoices' : audience
+  if (audience === 'merchant') return audience
+  if (type === 'invoice.issued') return 'invoices'
+  return type.startsWith('account.') ? 'accounts' : audience
 }
 
 /** Returns who gets a reader's e-mails. */

@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { deliverySchema, type ReaderState } from '../events/delivery/delivery.ts'
+import { deliverySchema, responseSchema, type ReaderState } from '../events/delivery/delivery.ts'
 import { audiences, type Audience } from './mail.ts'
 
 /** How many undeliverable e-mails are remembered per reader, so that staff can send them again. */
@@ -23,10 +23,15 @@ export const mailProblems = [
 /** The reason why an attempt failed. */
 export type MailProblem = (typeof mailProblems)[number]
 
-/** One attempt to send an e-mail. It contains no e-mail address. `problem` is null if the server accepted it. */
+/** How an attempt ended. It contains no e-mail address. `problem` is null if the server accepted it. */
+export const mailResultSchema = responseSchema.extend({ problem: z.enum(mailProblems).nullable() })
+/** How an attempt ended. */
+export type MailResult = z.infer<typeof mailResultSchema>
+
+/** One attempt to send an e-mail. */
 export const mailDeliverySchema = deliverySchema.extend({
+  ...mailResultSchema.shape,
   audience: z.enum(audiences),
-  problem: z.enum(mailProblems).nullable(),
 })
 /** One attempt to send an e-mail. */
 export type MailDelivery = z.infer<typeof mailDeliverySchema>

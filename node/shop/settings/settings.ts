@@ -105,6 +105,11 @@ export class SettingsService {
     return next
   }
 
+  /** Returns the revision of the latest change that the local replica has. */
+  newestRevision(): LogIndex {
+    return this.#context.stores.shop.settings.newestIndex()
+  }
+
   /** Waits up to two seconds for the local replica to have a committed revision. */
   async waitForRevision(revision: LogIndex): Promise<void> {
     this.#puller.pullThrough(revision)

@@ -1,17 +1,20 @@
 import type { Core } from '../../core/wiring.ts'
 import { ignoreExpected } from '../../util/errors.ts'
-import type { Checkpoint, Delivery } from '../events/delivery/delivery.ts'
-import type { Channel, Reader } from '../events/delivery/dispatcher.ts'
+import type { Checkpoint, Delivery, ReceiverResponse } from '../events/delivery/delivery.ts'
+import type { Attempt, Channel, Reader } from '../events/delivery/dispatcher.ts'
+import { DeliveryHistory } from '../events/delivery/history.ts'
 import type { ProgressTable } from '../events/delivery/progress-table.ts'
 import type { DeliveryOutcome, NextStep, QueuePolicy } from '../events/delivery/queue.ts'
+import type { Prepared } from '../events/delivery/senders.ts'
 import type { FeedEvent } from '../events/event.ts'
 import type { FeedRows } from '../events/events-table.ts'
 import type { EventFeed } from '../events/feed.ts'
 import type { SettingsService } from '../settings/settings.ts'
 import { saveProgress } from './commands.ts'
-import type { WebhookPorts } from './port.ts'
-import { classifyDelivery, type WebhookSender } from './sender.ts'
-import { droppedEventsMax, webhookSetting, type Webhook } from './webhook.ts'
+import { webhookSenderRpcs } from './messages.ts'
+import { postTimeoutMs, type WebhookPorts } from './port.ts'
+import { classifyDelivery, postEvent } from './sender.ts'
+import { droppedEventsMax, findWebhook, webhookSetting } from './webhook.ts'
 
 /** How webhook deliveries are scheduled. The low cap on the backoff lets them resume soon after an outage. */
 export const webhookPolicy: QueuePolicy = {
@@ -26,17 +29,17 @@ export const webhookPolicy: QueuePolicy = {
 export type WebhookContext = Core<FeedRows & { readonly webhooks: ProgressTable }> &
   WebhookPorts & { readonly feed: EventFeed; readonly settings: SettingsService }
 
-type ChannelContext = WebhookContext & {
-  readonly sender: WebhookSender
-  readonly disable: (name: string, why: string) => Promise<void>
-}
+type ChannelContext = WebhookContext & { readonly disable: (name: string, why: string) => Promise<void> }
 
 /** Connects the webhooks to a dispatcher, and disables those whose receiver is gone. */
-export class WebhookChannel implements Channel<Delivery> {
+export class WebhookChannel implements Channel<ReceiverResponse> {
   readonly name = 'webhooks'
   readonly policy = webhookPolicy
-  /** This many take about 10% of the primary's time. */
+  readonly rpcs = webhookSenderRpcs
+  readonly transmitTimeoutMs = postTimeoutMs
+  /** This many take about 10% of a sender's time. */
   readonly attemptsPerTick = 400
+  readonly history = new DeliveryHistory<Delivery>()
   readonly #context: ChannelContext
   /** Webhooks that are being disabled. Nothing is sent to them while that change commits. */
   readonly #disabling = new Set<string>()
@@ -65,16 +68,28 @@ export class WebhookChannel implements Channel<Delivery> {
     return this.#context.log.submit(saveProgress, checkpoint, { waitLocal: true })
   }
 
-  async send(name: string, event: FeedEvent): Promise<Delivery & { readonly outcome: DeliveryOutcome }> {
-    const { settings, sender } = this.#context
-    // The dispatcher got `name` from `readers` in this same turn of the event loop.
-    const webhook = settings.read(webhookSetting).value[name] as Webhook
-    const delivery = await sender.send(name, webhook, event)
-    const outcome = classifyDelivery(delivery)
-    return { ...delivery, outcome: outcome === 'gone' ? 'rejected' : outcome }
+  /** Each webhook has its own receiver, so they share no limit. */
+  connectionsMax(): number {
+    return Infinity
   }
 
-  onAttempt(name: string, delivery: Delivery, next: NextStep): void {
+  canSend(): boolean {
+    return true
+  }
+
+  async prepare(name: string, event: FeedEvent): Promise<Prepared<ReceiverResponse> | 'skipped'> {
+    const webhook = findWebhook(this.#context.settings.read(webhookSetting).value, name)
+    if (webhook === null) return 'skipped'
+    return { recipient: '', transmit: () => postEvent(this.#context, webhook, event) }
+  }
+
+  conclude({ reader, delivery }: Attempt<ReceiverResponse>): DeliveryOutcome {
+    this.history.add(reader, delivery)
+    const outcome = classifyDelivery(delivery)
+    return outcome === 'gone' ? 'rejected' : outcome
+  }
+
+  onAttempt({ reader: name, delivery }: Attempt<ReceiverResponse>, next: NextStep): void {
     const { metrics, logger } = this.#context
     metrics.add('webhook_attempts_total')
     if (next !== 'done') metrics.add('webhook_attempts_failed_total')

@@ -1,7 +1,13 @@
 import { z } from 'zod'
 import { rpc } from '../../core/network/messages.ts'
 import { text } from '../../util/id-schemas.ts'
-import { deliverySchema, readerStateSchema, recentDeliveriesMax } from '../events/delivery/delivery.ts'
+import {
+  deliverySchema,
+  readerStateSchema,
+  recentDeliveriesMax,
+  responseSchema,
+} from '../events/delivery/delivery.ts'
+import { defineSenderRpcs } from '../events/delivery/senders.ts'
 import { webhookNamePattern, webhooksMax } from './webhook.ts'
 
 /** Requests the state of all webhooks (null unless the member is the primary), and its recent deliveries to `name`. */
@@ -15,3 +21,6 @@ export const webhookReportRpc = rpc('webhook-report', {
     deliveries: z.array(deliverySchema).max(recentDeliveriesMax),
   }),
 })
+
+/** The RPCs by which other members send webhook requests for the primary. */
+export const webhookSenderRpcs = defineSenderRpcs('webhook', responseSchema)

@@ -3,7 +3,7 @@ import { ProgressTable } from '../events/delivery/progress-table.ts'
 import { eventsModule } from '../events/module.ts'
 import { settingsModule } from '../settings/module.ts'
 import { saveProgress } from './commands.ts'
-import { webhookReportRpc } from './messages.ts'
+import { webhookReportRpc, webhookSenderRpcs } from './messages.ts'
 import type { WebhookPorts } from './port.ts'
 import { WebhookService } from './webhooks.ts'
 
@@ -13,11 +13,11 @@ export const webhooksModule = defineModule({
   needs: [settingsModule, eventsModule],
   meta: { webhook_progress: 'voters' },
   rows: ({ connection, meta }) => ({ webhooks: new ProgressTable(connection, meta, 'webhook_progress') }),
-  rpcs: [webhookReportRpc],
+  rpcs: [webhookReportRpc, webhookSenderRpcs.assign, webhookSenderRpcs.permit],
   commands: [saveProgress],
   digest: null,
   counters: {
-    webhook_attempts_total: 'Webhook deliveries that this node attempted as primary.',
+    webhook_attempts_total: 'Webhook deliveries that were attempted while this node was primary.',
     webhook_attempts_failed_total: 'Webhook deliveries that failed.',
     webhook_events_given_up_total: 'Events that a webhook rejected for three days.',
   },

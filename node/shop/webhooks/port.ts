@@ -10,7 +10,10 @@ export type OutgoingPost = {
 /** The status and the start of the response body. If there was no response, `status` is null and `text` is the error. */
 export type PostResponse = { readonly status: number | null; readonly text: string }
 
-/** Sends an HTTP POST. Never rejects, and resolves within a bounded time. */
+/** The time limit of one request. The Standard Webhooks specification recommends 15 to 30 seconds. */
+export const postTimeoutMs = 15_000
+
+/** Sends an HTTP POST. Never rejects, and resolves within `postTimeoutMs`. */
 export type Post = (request: OutgoingPost) => Promise<PostResponse>
 
 /** Returns why `Post` would refuse the URL, or null if it is allowed. Never rejects, and resolves within a bounded time. */

@@ -69,3 +69,8 @@ export type WebhookView = Pick<Webhook, 'url' | 'events' | 'disabled'> & {
 
 /** The editable fields of a webhook. */
 export type WebhookInput = Pick<Webhook, 'url' | 'events'> & { readonly isOn: boolean }
+
+/** Returns the named webhook, or null. It uses `hasOwn`, because `constructor` is a valid webhook name. */
+export function findWebhook(all: { readonly [name: string]: Webhook }, name: string): Webhook | null {
+  return Object.hasOwn(all, name) ? (all[name] ?? null) : null
+}

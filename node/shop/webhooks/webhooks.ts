@@ -3,14 +3,15 @@ import type { ResponseOf } from '../../core/network/messages.ts'
 import { SoukError } from '../../util/errors.ts'
 import { omitUndefined } from '../../util/id-schemas.ts'
 import { every } from '../../util/timing.ts'
-import type { Delivery } from '../events/delivery/delivery.ts'
+import type { Delivery, ReceiverResponse } from '../events/delivery/delivery.ts'
 import { Dispatcher, tickIntervalMs } from '../events/delivery/dispatcher.ts'
-import { collectReports, mergeDeliveries } from '../events/delivery/history.ts'
+import { collectReports, mergeDeliveries, timeAttempt } from '../events/delivery/history.ts'
 import { WebhookChannel, type WebhookContext } from './channel.ts'
 import { webhookReportRpc } from './messages.ts'
-import { WebhookSender } from './sender.ts'
+import { postEvent } from './sender.ts'
 import { generateSecret } from './signature.ts'
 import {
+  findWebhook,
   webhookSetting,
   webhookSecretsMax,
   webhooksMax,
@@ -27,21 +28,18 @@ type Report = ResponseOf<typeof webhookReportRpc>
 /** Manages webhooks from any node. Methods may also throw `no-primary` or `outcome-unknown`. */
 export class WebhookService {
   readonly #context: WebhookContext
-  readonly #sender: WebhookSender
-  readonly #dispatcher: Dispatcher<Delivery>
+  readonly #channel: WebhookChannel
+  readonly #dispatcher: Dispatcher<ReceiverResponse>
 
   constructor(context: WebhookContext) {
     this.#context = context
-    this.#sender = new WebhookSender(context)
     const disable = async (name: string, why: string): Promise<void> => {
       const disabled = { at: formatInstant(context.clusterTime.calendarMs()), why }
       await this.#update(name, (webhook) => (webhook === null ? null : { ...webhook, disabled }))
     }
-    this.#dispatcher = new Dispatcher<Delivery>(
-      context,
-      new WebhookChannel({ ...context, sender: this.#sender, disable }),
-    )
-    context.settings.onChange(() => this.#sender.history.retainOnly(new Set(Object.keys(this.#all()))))
+    this.#channel = new WebhookChannel({ ...context, disable })
+    this.#dispatcher = new Dispatcher(context, this.#channel)
+    context.settings.onChange(() => this.#channel.history.retainOnly(new Set(Object.keys(this.#all()))))
     context.rpc.handle(webhookReportRpc, async (_from, { name }) => this.#report(name))
   }
 
@@ -49,7 +47,7 @@ export class WebhookService {
     every(this.#context.clock, tickIntervalMs, () => this.#dispatcher.tick())
   }
 
-  counts(): ReturnType<Dispatcher<Delivery>['counts']> {
+  counts(): ReturnType<Dispatcher<ReceiverResponse>['counts']> {
     return this.#dispatcher.counts()
   }
 
@@ -138,7 +136,7 @@ export class WebhookService {
   async test(name: string): Promise<Delivery> {
     const webhook = this.#get(name)
     if (webhook === null) throw notFoundError(name)
-    const { random, clusterTime } = this.#context
+    const { random, clusterTime, clock, nodeConfig } = this.#context
     const event = {
       number: 0,
       at: formatInstant(clusterTime.calendarMs()),
@@ -146,7 +144,12 @@ export class WebhookService {
       subject: name,
     }
     const id = `test-${Buffer.from(random.bytes(8)).toString('hex')}`
-    return await this.#sender.send(name, webhook, event, id)
+    const startedAtMs = clock.monotonicMs()
+    const response = await postEvent(this.#context, webhook, event, id)
+    const source = { event: null, type: event.type, subject: name, node: nodeConfig.node }
+    const delivery = { ...source, ...timeAttempt(this.#context, startedAtMs), ...response }
+    this.#channel.history.add(name, delivery)
+    return delivery
   }
 
   #all(): { readonly [name: string]: Webhook } {
@@ -188,7 +191,7 @@ export class WebhookService {
   #report(name: string | null): Report {
     return {
       states: this.#dispatcher.states(),
-      deliveries: name === null ? [] : [...this.#sender.history.list(name)],
+      deliveries: name === null ? [] : [...this.#channel.history.list(name)],
     }
   }
 
@@ -201,11 +204,6 @@ export class WebhookService {
 function toView(name: string, { url, events, disabled }: Webhook, reports: readonly Report[]): WebhookView {
   const states = reports.find((report) => report.states !== null)?.states
   return { name, url, events, disabled, state: states?.find((known) => known.name === name)?.state ?? null }
-}
-
-/** Returns the named webhook, or null. It uses `hasOwn`, because `constructor` is a valid webhook name. */
-function findWebhook(all: { readonly [name: string]: Webhook }, name: string): Webhook | null {
-  return Object.hasOwn(all, name) ? (all[name] ?? null) : null
 }
 
 function notFoundError(name: string): SoukError {

@@ -6,7 +6,7 @@ import { openStores } from '../../../node/core/state/databases.ts'
 import type { SerializedStores } from '../../../node/core/state/storage.ts'
 import { SoukNode, type NodeOptions } from '../../../node/node.ts'
 import type { ScheduleSettings } from '../../../node/shop/backup/schedule.ts'
-import type { SendMail } from '../../../node/shop/mail/port.ts'
+import { smtpConnections, type SmtpClient } from '../../../node/shop/mail/port.ts'
 import { application } from '../../../node/shop/modules.ts'
 import type { Logger } from '../../../node/util/clock.ts'
 import { StaleDataError } from '../../../node/util/errors.ts'
@@ -232,7 +232,10 @@ export class Host {
       signer: this.#keyring,
       logger,
     })
-    const sendMail: SendMail = (mail) => network.sendMail(mail, clock)
+    const smtp: SmtpClient = {
+      connectionsMax: smtpConnections.standard,
+      send: (mail) => network.sendMail(mail, clock),
+    }
     const replica = new SoukNode({
       nodeConfig: this.nodeConfig,
       release: this.release,
@@ -253,7 +256,7 @@ export class Host {
       resizeImage: (bytes) => network.imageHosts.resize(bytes),
       serializeEvent: (event): object =>
         featureParts.events.serialize(event, replica.api.catalog.currency(), null),
-      smtp: () => (network.hasSmtp(this.name) ? sendMail : null),
+      smtp: () => (network.hasSmtp(this.name) ? smtp : null),
       mailedEvents: featureParts.mailedEvents,
       composeMail: (event, audience) => this.composeMail(event, audience),
       alertAfterMs: this.alertAfterMs,

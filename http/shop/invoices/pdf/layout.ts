@@ -112,7 +112,7 @@ function drawLogo(pdf: PDFKit.PDFDocument, logo: PdfLogo): void {
       ...logoBox,
       assumePt: true,
       preserveAspectRatio: 'xMinYMin meet',
-      fontCallback: (_family, isBold) => fonts[isBold ? 'bold' : 'regular'],
+      fontCallback: (_family, isBold) => fonts[isBold ? 'bold' : 'regular'] as never,
       // Any other link would be read from this node's disk.
       imageCallback: (link) => (link.startsWith('data:image/') ? link.replaceAll(/\s/g, '') : ''),
       warningCallback: () => {},

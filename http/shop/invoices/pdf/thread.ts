@@ -1,6 +1,7 @@
 import { once } from 'node:events'
 import { Worker } from 'node:worker_threads'
 import type { Invoice as Ubl } from '@e-invoice-eu/core'
+import { dayMs } from '../../../../node/util/durations.ts'
 import { SoukError } from '../../../../node/util/errors.ts'
 import { Semaphore } from '../../../../node/util/semaphore.ts'
 import type { Sheet } from '../sheet.ts'
@@ -25,7 +26,8 @@ export type PdfRequest = {
 export type PdfCaller = keyof typeof waitingMax
 
 const waitingMax = { shopper: 8, staff: 64, mail: 64 }
-const defaultTimeouts = { renderMs: 40_000, idleMs: 30_000 }
+/** Starting the thread costs as much as 50 PDFs, so even a shop with few orders keeps it. */
+const defaultTimeouts = { renderMs: 40_000, idleMs: 3 * dayMs }
 const heapSizeMbMax = 256
 
 /** Renders PDFs one at a time on a worker thread, which starts with the first, and ends when it is idle or fails. */

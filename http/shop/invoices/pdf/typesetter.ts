@@ -2,20 +2,24 @@
 
 import { fileURLToPath } from 'node:url'
 import bidiPackage from 'bidi-js'
+import { openSync, type Font } from 'fontkit'
 
-/** The paths of the fonts. They have Latin, Greek, Cyrillic, Armenian, Georgian, Hebrew and Arabic letters. */
+/** A parsed font. PDFKit takes it in the place of a font file, although its types don't say so. */
+type Face = Font & Uint8Array
+
+/**
+ * The fonts, parsed once for all documents. They have Latin, Greek, Cyrillic, Armenian, Georgian, Hebrew and
+ * Arabic letters.
+ */
 export const fonts = {
-  regular: fileURLToPath(import.meta.resolve('dejavu-fonts-ttf/ttf/DejaVuSans.ttf')),
-  bold: fileURLToPath(import.meta.resolve('dejavu-fonts-ttf/ttf/DejaVuSans-Bold.ttf')),
+  regular: openSync(fileURLToPath(import.meta.resolve('dejavu-fonts-ttf/ttf/DejaVuSans.ttf'))) as Face,
+  bold: openSync(fileURLToPath(import.meta.resolve('dejavu-fonts-ttf/ttf/DejaVuSans-Bold.ttf'))) as Face,
 }
 
 /** How a text looks. `size` is in points. */
 export type Style = { readonly font: keyof typeof fonts; readonly size: number; readonly color: string }
 /** A line that fits its column. */
 export type Line = { readonly text: string; readonly style: Style }
-
-/** The part of fontkit's font that PDFKit does not expose. */
-type Face = { hasGlyphForCodePoint(code: number): boolean; layout(text: string): { direction: string } }
 
 // Its types describe an ES module, but Node.js loads it as CommonJS.
 const bidi = (bidiPackage as unknown as typeof bidiPackage.default)()
@@ -71,7 +75,7 @@ export class Typesetter {
 
   #use({ font, size }: Style): Face {
     this.#pdf.font(fonts[font]).fontSize(size)
-    return (this.#pdf as unknown as { _font: { font: Face } })._font.font
+    return fonts[font]
   }
 
   #toPrintable(text: string, face: Face): string {

@@ -25,7 +25,7 @@ async function render(request: PdfRequest): Promise<Uint8Array> {
     size: paper,
     margin: 0,
     lang: locale,
-    font: fonts.regular,
+    font: fonts.regular as never,
     // The output of zlib depends on the build of Node.js.
     compress: false,
     bufferPages: true,

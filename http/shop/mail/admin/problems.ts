@@ -28,7 +28,7 @@ export const remedies: { readonly [problem in MailProblem]: string } = {
   deferred: msg(
     'The SMTP server asked to try again later. If this lasts, check its response on the Email page.',
   ),
-  content: msg('An email could not be rendered. If this lasts, check the primary’s log.'),
+  content: msg('An email could not be rendered. If this lasts, check the logs of the nodes.'),
   recipient: msg('The SMTP server refused the recipient. Check the address.'),
   limit: msg(
     'Too many emails went to unverified addresses. Delete spam orders, or raise the limits on the Email page.',
@@ -60,7 +60,7 @@ export function listMailProblems({ isOn, nodes, queues, problem }: MailStatus, n
   if (without.length > 0 && without.length < nodes.length)
     findings.push({
       title: t('No SMTP server on {nodes}', { nodes: without.join(', ') }),
-      remedy: t('Emails wait while such a node is the primary. Give every node the same --smtp-url.'),
+      remedy: t('Such a node sends no emails. Give every node the same --smtp-url.'),
     })
   const failed = queues.flatMap(({ state }) => state.givenUp).filter(({ at }) => ageMs(at) < recentMs)
   if (failed.length > 0)

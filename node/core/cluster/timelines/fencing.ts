@@ -8,7 +8,7 @@ import type { Dependencies } from '../dependencies.ts'
 /** How long a check that found no fencing record permits output. */
 const checkLifetimeMs = 10_000
 /** How long output waits for a check. */
-const checkTimeoutMs = 5_000
+export const checkTimeoutMs = 5_000
 /** How often the primary checks although it has nothing to send. Storage providers charge per request. */
 const pollIntervalMs = 30_000
 

@@ -59,19 +59,27 @@ export type ReaderCheckpoint = Checkpoint['readers'][number]
 /** How far a reader has come. */
 export type Progress = ReaderCheckpoint['progress']
 
+/** What the receiver said to an attempt. */
+export const responseSchema = z.object({
+  /** The HTTP or SMTP status, or null if there was no response. */
+  status: z.int().nullable(),
+  /** The start of the response, or the error if there was no response. */
+  answer: text().max(1_000),
+})
+/** What the receiver said to an attempt. */
+export type ReceiverResponse = z.infer<typeof responseSchema>
+
 /** One delivery attempt and its response. */
-export const deliverySchema = z.object({
+export const deliverySchema = responseSchema.extend({
   at: text().max(40),
   /** The event number, or null for a test. */
   event: z.int().nullable(),
   type: text().max(60),
   /** The order id, account id or product handle. */
   subject: text(),
-  /** The HTTP or SMTP status, or null if there was no response. */
-  status: z.int().nullable(),
+  /** The name of the node that made the attempt. */
+  node: text().max(100),
   durationMs: z.number(),
-  /** The start of the response, or the error if there was no response. */
-  answer: text().max(1_000),
 })
 /** One delivery attempt and its response. */
 export type Delivery = z.infer<typeof deliverySchema>

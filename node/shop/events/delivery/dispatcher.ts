@@ -1,20 +1,25 @@
 import { formatInstant } from '../../../core/log/outcome.ts'
 import type { Core } from '../../../core/wiring.ts'
 import { ignoreExpected } from '../../../util/errors.ts'
+import type { MemberId } from '../../../util/ids.ts'
 import { CoalescedTask, noPrimary, overloaded } from '../../../util/timing.ts'
 import { matchesTypeFilter, type FeedEvent } from '../event.ts'
 import type { EventRow, FeedRows } from '../events-table.ts'
-import type { EventFeed } from '../feed.ts'
-import type { Checkpoint, Progress, ReaderState, Run } from './delivery.ts'
+import type { Checkpoint, Delivery, Progress, ReaderState, ReceiverResponse, Run } from './delivery.ts'
+import { timeAttempt } from './history.ts'
 import type { ProgressTable } from './progress-table.ts'
 import { DeliveryQueue, type DeliveryOutcome, type NextStep, type QueuePolicy } from './queue.ts'
+import { SenderChoice } from './sender-choice.ts'
+import { Senders, type SenderContext, type SendingChannel } from './senders.ts'
 
 /** How often deliveries are retried and their progress is saved to the log, where a new primary resumes. */
 export const tickIntervalMs = 1_000
 /** How soon a delivery is saved. A failover repeats those that are not, so they don't wait for the tick. */
 const checkpointDelayMs = 100
-/** Feed rows read at once for one reader, which takes about 1 ms. */
-const rowsPerRead = 500
+/** Feed rows read at once for one reader, which takes about 0.2 ms. */
+const rowsPerRead = 100
+/** The share of a channel's connections that one reader may use. The rest is for the others' new events. */
+const connectionShareMax = 2 / 3
 
 /** A reader of the feed that has its own cursor and queue: a webhook, or an audience of e-mails. */
 export type Reader = {
@@ -26,31 +31,52 @@ export type Reader = {
   readonly mode: 'on' | 'paused' | 'off'
 }
 
-/** A way to deliver events, such as HTTP or SMTP. `Attempt` is what it reports about one delivery. */
-export type Channel<Attempt> = {
+/** An attempt that has a result. `recipient` is null unless the primary has permitted the transmission. */
+export type Attempt<Result> = {
+  readonly reader: string
+  readonly event: FeedEvent
+  readonly recipient: string | null
+  readonly delivery: Delivery & Result
+}
+
+/** A way to deliver events, such as HTTP or SMTP. `Result` is what it reports about one attempt. */
+export type Channel<Result extends ReceiverResponse> = SendingChannel<Result> & {
   readonly name: string
   readonly policy: QueuePolicy
-  /** The most delivery attempts per `tickIntervalMs`, for all readers together. */
+  /** The most attempts per `tickIntervalMs` and sender, for all readers together. */
   readonly attemptsPerTick: number
+  /** Returns the most concurrent attempts of all readers and senders together, not counting slow ones. */
+  connectionsMax(): number
   readers(): readonly Reader[]
   table(): ProgressTable
   /** Commits a checkpoint to the log, and waits until this node has applied it. Returns the result of `ProgressTable.put`. */
   saveCheckpoint(checkpoint: Checkpoint): Promise<boolean>
-  /** Makes one attempt. Never rejects, and resolves within a bounded time. */
-  send(reader: string, event: FeedEvent): Promise<Attempt & { readonly outcome: DeliveryOutcome }>
-  /** Called after each attempt, unless the reader's run has ended or another primary has taken over meanwhile. */
-  onAttempt(reader: string, attempt: Attempt, next: NextStep): void
+  /** Records an attempt on the node that assigned it, and returns what it means for the queue. */
+  conclude(attempt: Attempt<Result>): DeliveryOutcome
+  /** Called after `conclude`, unless the reader's run has ended or another primary has taken over. */
+  onAttempt(attempt: Attempt<Result>, next: NextStep): void
 }
 
-type DispatcherContext = Core<FeedRows> & { readonly feed: EventFeed }
+type DispatcherContext = Core<FeedRows> & SenderContext
 
-/** The dispatch state of one reader. `attemptsLeft` is how many more deliveries it may try in the current tick. */
-type Subscription = { readonly run: string; readonly queue: DeliveryQueue; attemptsLeft: number }
+/** The dispatch state of one reader. */
+type Subscription = {
+  readonly name: string
+  readonly run: string
+  readonly queue: DeliveryQueue
+  readonly choice: SenderChoice
+  /** How many attempts it has started in the current tick. */
+  attemptCount: number
+}
 
-/** Runs on the primary: delivers feed events to each reader at least once, and checkpoints its progress in the log. */
-export class Dispatcher<Attempt> {
+/**
+ * Runs on the primary: has senders deliver feed events to each reader at least once, and checkpoints the
+ * progress in the log.
+ */
+export class Dispatcher<Result extends ReceiverResponse> {
   readonly #context: DispatcherContext
-  readonly #channel: Channel<Attempt>
+  readonly #channel: Channel<Result>
+  readonly #senders: Senders<Result>
   /** They outlast a pause, and even a term: until another node saves a checkpoint, they are newer than the saved progress. */
   readonly #subscriptions = new Map<string, Subscription>()
   readonly #dispatchTask: CoalescedTask
@@ -64,9 +90,10 @@ export class Dispatcher<Attempt> {
   #isCheckpointScheduled = false
   #checkpointing: Promise<void> | null = null
 
-  constructor(context: DispatcherContext, channel: Channel<Attempt>) {
+  constructor(context: DispatcherContext, channel: Channel<Result>) {
     this.#context = context
     this.#channel = channel
+    this.#senders = new Senders(context, channel)
     this.#writer = Buffer.from(context.random.bytes(8)).toString('hex')
     this.#dispatchTask = new CoalescedTask(context.clock, async () => this.#dispatch())
     context.raftDriver.applied.on(() => this.#scheduleDispatch())
@@ -74,8 +101,8 @@ export class Dispatcher<Attempt> {
 
   /** Retries what is due, and saves the progress. The owner calls it every `tickIntervalMs`. */
   tick(): void {
-    for (const subscription of this.#subscriptions.values())
-      subscription.attemptsLeft = Math.ceil(this.#channel.attemptsPerTick / this.#subscriptions.size)
+    for (const subscription of this.#subscriptions.values()) subscription.attemptCount = 0
+    this.#senders.expire()
     this.#dispatchAndCheckpoint()
   }
 
@@ -171,12 +198,16 @@ export class Dispatcher<Attempt> {
     this.#syncSubscriptions(readers)
     // Otherwise another node may be sending already, or still.
     if (!log.isExclusivePrimary()) return
+    const active: Subscription[] = []
     for (const reader of readers) {
       const subscription = this.#subscriptions.get(reader.name)
       if (subscription === undefined) continue
-      if (reader.mode === 'on') this.#deliverDue(reader, subscription)
-      else if (reader.mode === 'off') subscription.queue.resetFailures()
+      if (reader.mode === 'off') subscription.queue.resetFailures()
+      if (reader.mode !== 'on') continue
+      this.#fillQueue(reader, subscription.queue)
+      if (subscription.queue.pendingCount > 0) active.push(subscription)
     }
+    if (active.length > 0) this.#deliverDue(active)
   }
 
   /** Drops the queues if another dispatcher has saved a checkpoint. They are then loaded from it. */
@@ -206,7 +237,7 @@ export class Dispatcher<Attempt> {
   }
 
   #syncSubscriptions(readers: readonly Reader[]): void {
-    const { policy, attemptsPerTick } = this.#channel
+    const { policy } = this.#channel
     const names = new Set(readers.map(({ name }) => name))
     for (const name of this.#subscriptions.keys()) if (!names.has(name)) this.#subscriptions.delete(name)
     for (const { name, run } of readers) {
@@ -215,16 +246,17 @@ export class Dispatcher<Attempt> {
       const progress = this.#loadProgress(name, run)
       const rows = this.#channel.table().deferredRows(progress)
       const queue = new DeliveryQueue(policy, progress, rows, findSubject)
-      const attemptsLeft = Math.ceil(attemptsPerTick / names.size)
-      this.#subscriptions.set(name, { run: run.id, queue, attemptsLeft })
+      this.#subscriptions.set(name, { name, run: run.id, queue, choice: new SenderChoice(), attemptCount: 0 })
     }
   }
 
   #loadProgress(name: string, { id, after }: Run): Progress {
     const { progress } = this.#channel.table().get()
     const empty = { active: [], deferredCount: 0, failingSinceMs: 0, windowStartMs: 0, dropped: [] }
-    const saved = progress.find((reader) => reader.name === name && reader.run === id)
-    return saved ?? { name, run: id, cursor: after, ...empty }
+    const ofRun = progress.filter(({ run }) => run === id)
+    // A reader that a release adds to a run must not repeat all that the others have delivered.
+    const cursor = ofRun.length === 0 ? after : Math.min(...ofRun.map((reader) => reader.cursor))
+    return ofRun.find((reader) => reader.name === name) ?? { name, run: id, cursor, ...empty }
   }
 
   #findEventRow(number: number): EventRow | undefined {
@@ -232,13 +264,24 @@ export class Dispatcher<Attempt> {
     return row?.number === number ? row : undefined
   }
 
-  #deliverDue(reader: Reader, subscription: Subscription): void {
-    this.#fillQueue(reader, subscription.queue)
-    while (subscription.attemptsLeft > 0) {
-      const number = subscription.queue.next(this.#context.clusterTime.nowMs())
-      if (number === null) return
-      subscription.attemptsLeft -= 1
-      this.#send(reader.name, subscription.queue, number)
+  /** Starts attempts while connections are free. Each goes to the reader that has the fewest. */
+  #deliverDue(subscriptions: readonly Subscription[]): void {
+    const nowMs = this.#context.clusterTime.nowMs()
+    const others = this.#senders.listOthers()
+    const connectionsMax = this.#channel.connectionsMax()
+    const attemptsMax = (this.#channel.attemptsPerTick * (others.length || 1)) / this.#subscriptions.size
+    const waiting = subscriptions.map((own) => ({ own, busyCount: own.queue.countBusy(nowMs) }))
+    let freeCount = waiting.reduce((free, { busyCount }) => free - busyCount, connectionsMax)
+    while (freeCount > 0 && waiting.length > 0) {
+      waiting.sort((a, b) => a.busyCount - b.busyCount || a.own.attemptCount - b.own.attemptCount)
+      const { own, busyCount } = waiting.shift()!
+      if (busyCount >= connectionsMax * connectionShareMax || own.attemptCount >= attemptsMax) continue
+      const number = own.queue.next(nowMs)
+      if (number === null) continue
+      own.attemptCount += 1
+      freeCount -= 1
+      waiting.push({ own, busyCount: busyCount + 1 })
+      void this.#attempt(own, number, others)
     }
   }
 
@@ -247,7 +290,8 @@ export class Dispatcher<Attempt> {
     const { shop, logger } = this.#context
     const { events } = shop
     const { capacity } = queue
-    if (capacity === 0 || queue.cursor >= events.newest()) return
+    // A queue with a backlog is filled in batches, because each read costs as much as several events.
+    if (capacity < this.#channel.policy.connectionsMax || queue.cursor >= events.newest()) return
     const before = events.oldest() - 1
     if (queue.cursor < before) {
       const data = { channel: this.#channel.name, reader: name }
@@ -262,26 +306,47 @@ export class Dispatcher<Attempt> {
       if (matchesTypeFilter(types, row.type)) wanted.push(row)
     }
     queue.enqueue(wanted, cursor)
-    if (queue.capacity > 0) this.#scheduleDispatch()
+    if (queue.capacity > 0 && cursor < events.newest()) this.#scheduleDispatch()
   }
 
-  #send(name: string, queue: DeliveryQueue, number: number): void {
-    const { feed, clusterTime, random, clock, logger } = this.#context
+  async #attempt(subscription: Subscription, number: number, others: readonly MemberId[]): Promise<void> {
+    const { feed, clusterTime, clock, logger, members, metrics, selfId } = this.#context
+    const { name: reader, queue, choice } = subscription
     const row = this.#findEventRow(number)
     if (row === undefined) {
-      const data = { channel: this.#channel.name, reader: name, event: number }
+      const data = { channel: this.#channel.name, reader, event: number }
       logger.error(data, 'an event expired from the feed before it was delivered')
       return void queue.recordOutcome(number, 'skipped', clusterTime.nowMs(), 0)
     }
-    void this.#channel.send(name, feed.toEvent(row)).then((attempt) => {
-      if (clock.isStopped) return
-      this.#dropOutdatedQueues()
-      if (this.#subscriptions.get(name)?.queue !== queue) return
-      const next = queue.recordOutcome(number, attempt.outcome, clusterTime.nowMs(), random.next())
-      this.#channel.onAttempt(name, attempt, next)
-      this.#scheduleDispatch()
-      if (attempt.outcome === 'accepted') this.#scheduleCheckpoint()
-    })
+    const [event, startedAtMs] = [feed.toEvent(row), clock.monotonicMs()]
+    const sender = choice.choose(others, selfId, (id) => this.#senders.countAttempts(id), startedAtMs)
+    const node = members.get(sender)?.node ?? sender
+    const { ending, recipient } = await this.#senders.run(sender, reader, event)
+    if (clock.isStopped) return
+    this.#dropOutdatedQueues()
+    this.#scheduleDispatch()
+    if (ending === 'skipped') return void queue.recordOutcome(number, 'skipped', clusterTime.nowMs(), 0)
+    if (typeof ending === 'string') {
+      if (ending === 'lost') choice.record(sender, ending, clock.monotonicMs())
+      metrics.add('delivery_attempts_reassigned_total')
+      return queue.putBack(number)
+    }
+    const source = { event: number, type: row.type, subject: row.subject, node }
+    const delivery = { ...source, ...timeAttempt(this.#context, startedAtMs), ...ending }
+    this.#conclude(subscription, sender, { reader, event, recipient, delivery })
+  }
+
+  #conclude(subscription: Subscription, sender: MemberId, attempt: Attempt<Result>): void {
+    const { clusterTime, random, clock } = this.#context
+    const { name, queue, choice } = subscription
+    const outcome = this.#channel.conclude(attempt)
+    if (this.#subscriptions.get(name) !== subscription) return
+    if (outcome === 'accepted') choice.record(sender, outcome, clock.monotonicMs())
+    else if (outcome === 'rejected' || outcome === 'unavailable')
+      choice.record(sender, 'failed', clock.monotonicMs())
+    const next = queue.recordOutcome(attempt.event.number, outcome, clusterTime.nowMs(), random.next())
+    this.#channel.onAttempt(attempt, next)
+    if (outcome === 'accepted') this.#scheduleCheckpoint()
   }
 
   /** Commits the progress of all readers, unless a checkpoint is in flight. Call `#dispatch` first, which updates the queues. */

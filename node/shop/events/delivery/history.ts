@@ -1,3 +1,4 @@
+import { formatInstant } from '../../../core/log/outcome.ts'
 import type { Rpc } from '../../../core/network/messages.ts'
 import type { Core } from '../../../core/wiring.ts'
 import { recentDeliveriesMax, type Delivery } from './delivery.ts'
@@ -24,6 +25,15 @@ export class DeliveryHistory<Attempt extends Delivery> {
   retainOnly(names: ReadonlySet<string>): void {
     for (const name of this.#attempts.keys()) if (!names.has(name)) this.#attempts.delete(name)
   }
+}
+
+/** Returns the `at` and `durationMs` of an attempt that ends now. `startedAtMs` is monotonic time. */
+export function timeAttempt(
+  { clock, clusterTime }: Pick<Core, 'clock' | 'clusterTime'>,
+  startedAtMs: number,
+): Pick<Delivery, 'at' | 'durationMs'> {
+  const durationMs = Math.round(clock.monotonicMs() - startedAtMs)
+  return { at: formatInstant(clusterTime.calendarMs()), durationMs }
 }
 
 /** Truncates a response to one line of well-formed text without control characters. */

@@ -170,6 +170,19 @@ export class DeliveryQueue {
     return event?.number ?? null
   }
 
+  /** Returns how many attempts are in flight, without the slow ones. */
+  countBusy(nowMs: number): number {
+    const isBusy = ({ startedAtMs }: ActiveEvent) =>
+      startedAtMs !== null && nowMs - startedAtMs < slowAttemptMs
+    return this.#active.values().reduce((count, event) => count + Number(isBusy(event)), 0)
+  }
+
+  /** Makes an event due again, because its attempt has ended without an outcome. */
+  putBack(number: number): void {
+    const event = this.#active.get(number)
+    if (event !== undefined) event.startedAtMs = null
+  }
+
   /** Returns whether a first attempt or a retry has a free connection. */
   #canStart(isRetry: boolean, connectionsMax: number, nowMs: number): boolean {
     const startTimes = [...this.#active.values()].flatMap((event) =>

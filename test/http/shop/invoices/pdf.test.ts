@@ -1,3 +1,4 @@
+import { hash } from 'node:crypto'
 import PDFDocument from 'pdfkit'
 import sharp from 'sharp'
 import { expect, test, vi } from 'vitest'
@@ -170,6 +171,28 @@ test(
     await expect.poll(() => thread.isRunning).toBe(false)
   },
 )
+
+test('the bytes of a PDF do not depend on those that the thread rendered before', scale, async () => {
+  // Each pair reaches one glyph from other characters, or as a part of another glyph.
+  const names = [
+    '\uFB01 \uFB02',
+    'fi fl',
+    'É é Å',
+    'E e A \u00B4',
+    '\uFEE3\uFEA4\uFEE4\uFEAA',
+    'محمد',
+    'й ї',
+    'и ı',
+  ]
+  const requests = names.map((name) => ({ ...toPdfRequest({ buyer: { name } }), eInvoice: null }))
+  const renderAll = async (sequence: typeof requests) => {
+    const thread = new PdfThread()
+    const files = await Array.fromAsync(sequence, (request) => thread.render(request, 'staff'))
+    await thread.stop()
+    return files.map((bytes) => hash('sha256', bytes))
+  }
+  expect((await renderAll(requests.toReversed())).toReversed()).toEqual(await renderAll(requests))
+})
 
 test('wide amounts leave room for the tax rate', scale, () => {
   const request = toPdfRequest()

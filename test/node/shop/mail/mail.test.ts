@@ -57,17 +57,18 @@ test('previews are paged without gaps or repeats', async () => {
   expect([mails.map(({ event }) => event.subject), two.next]).toEqual([placed, null])
 })
 
-test('a primary without SMTP loses nothing, and the next one sends each e-mail once', async () => {
+test('a cluster without SMTP loses nothing, and the next primary sends each e-mail once', async () => {
   const cluster = await switchOn(await stockedCluster(3))
   const before = await order(cluster)
   await cluster.runFor(3_000)
   const primary = cluster.primary as Host
-  cluster.network.hasSmtp = (node) => node !== primary.name
+  cluster.network.hasSmtp = () => false
   const waiting = await order(cluster)
   await cluster.runFor(10_000)
   expect(received(cluster)).toEqual([before])
   expect(await status(cluster)).toMatchObject({ problem: 'no-smtp' })
   primary.kill()
+  cluster.network.hasSmtp = () => true
   await cluster.runFor(10_000)
   expect(received(cluster)).toEqual([before, waiting])
   expect(await status(cluster)).toMatchObject({ problem: null })
@@ -120,6 +121,9 @@ test(
   async () => {
     const cluster = await switchOn(await stockedCluster(3))
     const { mailServer } = cluster.network
+    // Otherwise some of the merchant's copies are held, and given up too.
+    const unlimited = { ...addresses, unverifiedPerHourMax: 1_000 }
+    await cluster.run(first(cluster).api.settings.update(mailSetting, () => unlimited))
     mailServer.refuse = ({ to }) =>
       to.endsWith('@full.test') ? { failedAt: 'recipient', status: 450, text: '450 4.2.2 later' } : null
     for (let count = 0; count < 260; count += 1) {

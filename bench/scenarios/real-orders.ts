@@ -1,0 +1,174 @@
+/** Orders with all that follows them: payment, invoice, shipment, five e-mails and three webhooks. */
+
+import { randomUUID } from 'node:crypto'
+import { once } from 'node:events'
+import { createServer as createHttpServer } from 'node:http'
+import { connect, createServer, type AddressInfo, type Server, type Socket } from 'node:net'
+import { until } from '../../test/fixtures/real-cluster.ts'
+import { TestSmtpServer } from '../../test/fixtures/smtp-server.ts'
+import { runLoad, type Cluster } from '../cluster.ts'
+import { defineScenario, noise, type Run } from '../scenario.ts'
+import { createGuests, createPost, cycle, putLamp, type Guest } from '../shop.ts'
+import { sum } from '../statistics.ts'
+
+const [mailsPerOrder, webhooksPerOrder] = [5, 3]
+/** The round trip to the SMTP server and to the webhook's receiver. */
+const roundTripMs = 30
+const deliveryTimeoutMs = 300_000
+const connections = 16
+const skus = ['SKU-0', 'SKU-1']
+const address = { address: '1 Main Street', city: 'Albany', region: 'NY', postalCode: '12207', country: 'US' }
+const checkoutSettings = {
+  country: 'US',
+  seller: { name: 'Kiln', address: '2 Market Street\nAlbany, NY 12207' },
+  taxRates: [{ country: 'US', region: 'NY', rate: '8' }],
+  shippingRates: [{ name: 'Parcel', countries: ['US'], price: { amount: 595, currency: 'USD' } }],
+}
+
+/** A cluster, and the ids of the e-mails and webhook requests that it has sent. */
+type Shop = { readonly cluster: Cluster; readonly mails: TestSmtpServer; readonly webhooks: Set<unknown> }
+
+async function listen(server: Server, cleanup: AsyncDisposableStack): Promise<number> {
+  await once(server.listen(0, '127.0.0.1'), 'listening')
+  cleanup.defer(() => void server.close())
+  return (server.address() as AddressInfo).port
+}
+
+/** Returns a TCP proxy that delays all bytes by half a round trip. */
+function createDistantProxy(port: number): Server {
+  const forward = (from: Socket, to: Socket): void => {
+    from.on('data', (bytes) => setTimeout(() => to.writable && to.write(bytes), roundTripMs / 2))
+    from.on('close', () => setTimeout(() => to.end(), roundTripMs / 2))
+    from.on('error', () => to.destroy())
+  }
+  return createServer({ noDelay: true }, (client) => {
+    const upstream = connect({ port, host: '127.0.0.1', noDelay: true })
+    forward(client, upstream)
+    forward(upstream, client)
+  })
+}
+
+async function callAdmin<Body>(cluster: Cluster, method: string, path: string, json?: object, url?: string) {
+  const request = { method, headers: cluster.adminHeaders, json }
+  const { status, body } = await cluster.http.send(
+    url ?? cycle(cluster.urls, 0),
+    `/api/admin/${path}`,
+    request,
+  )
+  if (status >= 300) throw new Error(`${path} responded with ${status}: ${body.slice(0, 500)}`)
+  return JSON.parse(body) as Body
+}
+
+async function openShop(tree: Cluster, nodes: number, cleanup: AsyncDisposableStack): Promise<Shop> {
+  const mails = cleanup.adopt(await new TestSmtpServer({}).listen(), (server) => server.close())
+  mails.password = 'bench'
+  const webhooks = new Set<unknown>()
+  const receiver = createHttpServer((request, response) => {
+    webhooks.add(request.headers['webhook-id'])
+    request.resume().on('end', () => response.end())
+  })
+  const smtpPort = await listen(createDistantProxy(mails.port), cleanup)
+  const webhookPort = await listen(createDistantProxy(await listen(receiver, cleanup)), cleanup)
+  const env = {
+    SOUK_SMTP_URL: `smtp://shop:${mails.password}@127.0.0.1:${smtpPort}`,
+    SOUK_WEBHOOKS_TO_PRIVATE_ADDRESSES: 'true',
+  }
+  const cluster = cleanup.use(await tree.prepareAnother({ nodes, env, disablesBudgets: true }))
+  await cluster.launch('up', String(nodes), '--no-sample')
+  await putLamp(cluster)
+  const changes = skus.map((sku) => ({ sku, quantity: 100_000, expectedQuantity: '*' }))
+  await callAdmin(cluster, 'POST', 'stock', { changes })
+  await callAdmin(cluster, 'PUT', 'checkout-settings', checkoutSettings)
+  await callAdmin(cluster, 'PUT', 'mail/settings', {
+    senderAddress: 'shop@example.org',
+    merchantAddress: 'owner@example.org',
+    unverifiedPerHourMax: 100_000,
+    revision: (await callAdmin<{ revision: number }>(cluster, 'GET', 'mail/settings')).revision,
+  })
+  await callAdmin(cluster, 'PUT', 'webhooks/books', {
+    url: `http://127.0.0.1:${webhookPort}/`,
+    events: ['order'],
+  })
+  await until(
+    'e-mail is on',
+    async () => (await callAdmin<{ enabled: boolean }>(cluster, 'GET', 'mail')).enabled,
+  )
+  return { cluster, mails, webhooks }
+}
+
+async function orderPayAndShip(cluster: Cluster, guest: Guest, url: string): Promise<void> {
+  const name = randomUUID().slice(0, 8)
+  const contact = { ...address, name: `Ada ${name}`, email: `${name}@example.org` }
+  const { body } = await cluster.http.expect(
+    201,
+    url,
+    '/api/orders',
+    createPost(guest, { hash: '*', contact }),
+  )
+  const { id, total } = JSON.parse(body) as { id: string; total: { amount: number } }
+  const payment = { reference: name, amount: { amount: total.amount, currency: 'USD' } }
+  await callAdmin(cluster, 'POST', `orders/${id}/payments`, payment, url)
+  await callAdmin(cluster, 'POST', `orders/${id}/shipments`, { reference: name, tracking: name }, url)
+}
+
+/** Measures `count` orders from the first request until the last delivery. */
+async function sell({ cluster, mails, webhooks }: Shop, count: number) {
+  const guests = await createGuests(cluster, count)
+  await runLoad({ count, connections }, async (number) => {
+    const guest = cycle(guests, number)
+    for (const sku of skus)
+      await cluster.http.expect(200, guest.home, '/api/cart/items', createPost(guest, { sku, quantity: 1 }))
+  })
+  mails.mails.length = 0
+  webhooks.clear()
+  const primary = cluster.urls.indexOf((await cluster.primary()).url)
+  const [before, startedMs] = [cluster.cpuByNodeMs(), performance.now()]
+  await runLoad({ count, connections }, (number) =>
+    orderPayAndShip(cluster, cycle(guests, number), cluster.randomUrl()),
+  )
+  const isDelivered = () =>
+    new Set(mails.mails.map(({ messageId }) => messageId)).size >= mailsPerOrder * count &&
+    webhooks.size >= webhooksPerOrder * count
+  await until('all e-mails and webhooks have arrived', isDelivered, deliveryTimeoutMs)
+  const perSecond = (1_000 * count) / (performance.now() - startedMs)
+  const usedMs = cluster.cpuByNodeMs().map((totalMs, node) => (totalMs - before[node]!) / count)
+  return { perSecond, cpuMs: sum(usedMs), primaryMs: usedMs[primary]! }
+}
+
+/** Opens a shop of `nodes` for each side, and returns the rounds that follow one to warm up. */
+async function measure(run: Run, nodes: number, rounds: number, count: number) {
+  await using cleanup = new AsyncDisposableStack()
+  const shops = new Map<Cluster, Shop>()
+  for (const tree of run.all) shops.set(tree, await openShop(tree, nodes, cleanup))
+  for (const shop of shops.values()) await sell(shop, run.scale(count))
+  return await run.alternate(rounds, (tree) => sell(shops.get(tree)!, run.scale(count)))
+}
+
+/** Real orders on three nodes, and the primary's share of them on six. */
+export const realOrders = defineScenario({
+  cluster: { nodes: 1 },
+  figures: {
+    perSecond: {
+      name: 'throughput, until the last e-mail',
+      unit: '/s',
+      ratio: noise.throughput,
+      ratioToFixedBase: { min: 1 / 0.45 },
+    },
+    cpuMs: { name: 'CPU time of one', unit: 'ms', ratio: noise.cost, ratioToFixedBase: { max: 0.45 } },
+    primaryMs: {
+      name: 'of that, at the primary',
+      unit: 'ms',
+      ratio: noise.cost,
+      ratioToFixedBase: { max: 0.25 },
+    },
+    primaryPercent: { name: 'the primary’s share on six nodes', unit: '%', value: { max: 100 / 3 } },
+  },
+  async run(run) {
+    const [three, six] = [await measure(run, 3, 2, 100), await measure(run, 6, 1, 100)]
+    const combine = (side: 'base' | 'head') => {
+      const primaryPercent = (100 * six[side][0]!.primaryMs) / six[side][0]!.cpuMs
+      return three[side].map((round) => ({ ...round, primaryPercent }))
+    }
+    return { base: combine('base'), head: combine('head') }
+  },
+})

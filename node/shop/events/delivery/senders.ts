@@ -1,0 +1,198 @@
+/** Runs the attempts of a channel on other members, so that the primary only decides what is due. */
+
+import { z } from 'zod'
+import { checkTimeoutMs as fenceTimeoutMs } from '../../../core/cluster/timelines/fencing.ts'
+import { rpc } from '../../../core/network/messages.ts'
+import type { Core } from '../../../core/wiring.ts'
+import { isSoukError, SoukError } from '../../../util/errors.ts'
+import { compiled, text } from '../../../util/id-schemas.ts'
+import type { LogIndex, MemberId } from '../../../util/ids.ts'
+import { feedEventSchema, type FeedEvent } from '../event.ts'
+import type { EventFeed } from '../feed.ts'
+import { readerNamePattern } from './delivery.ts'
+
+/** How long a sender may take to render. A PDF can wait behind others. */
+const prepareTimeoutMs = 120_000
+/** A sender uses a permit only this long after it asked for it. */
+const permitLifetimeMs = 3_000
+
+/** Defines the two RPCs of a channel's attempts. `result` is what a sender reports about a transmission. */
+export function defineSenderRpcs<Result extends object>(channel: string, result: z.ZodType<Result>) {
+  const id = text().max(60)
+  return {
+    /** From the primary to a sender. It ends with the attempt. */
+    assign: rpc(`${channel}-assign`, {
+      request: z.object({
+        id,
+        reader: text().regex(readerNamePattern),
+        /** The sender validates the fields that modules add. */
+        event: feedEventSchema.loose(),
+        settingsRevision: z.int().min(0),
+      }),
+      response: z.object({ result: z.union([z.enum(['skipped', 'declined']), result]) }),
+    }),
+    /** From the sender to the primary, once the message is rendered. */
+    permit: rpc(`${channel}-permit`, {
+      request: z.object({ id, recipient: text().max(1_000) }),
+      response: z.object({ isGranted: z.boolean() }),
+    }),
+  }
+}
+
+/** A message that is ready to leave. `transmit` never rejects. `recipient` is what the limits count. */
+export type Prepared<Result> = { readonly recipient: string; transmit(): Promise<Result> }
+
+/** The part of a channel that makes attempts. */
+export type SendingChannel<Result extends object> = {
+  readonly rpcs: ReturnType<typeof defineSenderRpcs<Result>>
+  /** The longest that `transmit` takes. */
+  readonly transmitTimeoutMs: number
+  /** Returns whether this node has what it needs to send for the primary. */
+  canSend(): boolean
+  /** Renders a message on the sender, without any effect. A result ends the attempt there. */
+  prepare(reader: string, event: FeedEvent): Promise<Prepared<Result> | Result | 'skipped'>
+  /** Runs on the primary before a transmission. Returns null to allow it, or the result of the attempt. */
+  admit?(reader: string, event: FeedEvent, recipient: string): Result | null
+}
+
+/** The dependencies of `Senders`. */
+export type SenderContext = Core & {
+  readonly feed: EventFeed
+  readonly settings: { newestRevision(): LogIndex; waitForRevision(revision: LogIndex): Promise<void> }
+}
+
+/**
+ * How an attempt ended. With `skipped` there was nothing to send. With `lost` the sender has declined or
+ * disappeared, and with `revoked` the primary has refused the permit; the event then needs another attempt.
+ */
+export type Ending<Result> = Result | 'skipped' | 'lost' | 'revoked'
+
+type Assignment<Result> = {
+  readonly sender: MemberId
+  readonly reader: string
+  readonly event: FeedEvent
+  /** The value of `#readVersion` when the event was loaded. */
+  readonly version: string
+  /** `endsAtMs` is the monotonic time after which the sender transmits no more. */
+  permit: { readonly recipient: string; readonly endsAtMs: number } | null
+  readonly resolve: (ending: Ending<Result>) => void
+}
+
+/** Both sides of an attempt: the primary's assignment and permit, and the sender's work. */
+export class Senders<Result extends object> {
+  readonly #context: SenderContext
+  readonly #channel: SendingChannel<Result>
+  readonly #assignments = new Map<string, Assignment<Result>>()
+  #assignedCount = 0
+
+  constructor(context: SenderContext, channel: SendingChannel<Result>) {
+    this.#context = context
+    this.#channel = channel
+    context.rpc.handle(channel.rpcs.assign, async (from, { id, reader, event, settingsRevision }) => {
+      if (from === context.selfId) return { result: await this.#attempt(from, id, reader, event) }
+      const { data } = compiled(context.feed.eventSchema).safeParse(event)
+      if (data === undefined) throw new SoukError('invalid-request', 'not a valid event')
+      const isReady = await this.#prepareToSend(settingsRevision)
+      return { result: isReady ? await this.#attempt(from, id, reader, data) : 'declined' }
+    })
+    context.rpc.handle(channel.rpcs.permit, async (from, { id, recipient }) => ({
+      isGranted: this.#decide(from, id, recipient),
+    }))
+  }
+
+  /** Returns the other members that may send, always in the same order. */
+  listOthers(): MemberId[] {
+    const { failureDetector, members } = this.#context
+    return failureDetector.livePeers().filter((id) => members.get(id)?.draining === false)
+  }
+
+  /** Returns how many attempts a member is making. */
+  countAttempts(sender: MemberId): number {
+    return this.#assignments.values().reduce((count, one) => count + Number(one.sender === sender), 0)
+  }
+
+  /** Has a member make one attempt. Load the event in the same turn. `recipient` is null without a permit. */
+  async run(sender: MemberId, reader: string, event: FeedEvent) {
+    const { rpc: router, settings, incarnationId } = this.#context
+    const { rpcs, transmitTimeoutMs } = this.#channel
+    const id = `${incarnationId} ${(this.#assignedCount += 1)}`
+    const { promise, resolve, reject } = Promise.withResolvers<Ending<Result>>()
+    const version = this.#readVersion()
+    const assignment: Assignment<Result> = { sender, reader, event, version, permit: null, resolve }
+    this.#assignments.set(id, assignment)
+    const request = { id, reader, event, settingsRevision: settings.newestRevision() }
+    const options = { timeoutMs: prepareTimeoutMs + transmitTimeoutMs, lane: 'bulk' } as const
+    router.request(sender, rpcs.assign, request, options).then(
+      ({ result }) => this.#end(id, result === 'declined' ? 'lost' : result),
+      (error: unknown) => {
+        if (!isSoukError(error)) reject(error)
+        // A sender with a permit may still be transmitting, so `expire` decides.
+        else if (assignment.permit === null) this.#end(id, 'lost')
+      },
+    )
+    return { ending: await promise, recipient: assignment.permit?.recipient ?? null }
+  }
+
+  /**
+   * Ends the attempts of senders that have disappeared. One with a permit ends only when its sender can't be
+   * transmitting any more. Otherwise its message could arrive after a later one of the same subject.
+   */
+  expire(): void {
+    const { failureDetector, clock } = this.#context
+    for (const [id, { sender, permit }] of this.#assignments) {
+      const absence = failureDetector.absence(sender)
+      const hasExited = absence === 'dead' || absence === 'stopped'
+      const isLost = permit === null ? absence !== null : hasExited || clock.monotonicMs() > permit.endsAtMs
+      if (isLost) this.#end(id, 'lost')
+    }
+  }
+
+  #end(id: string, ending: Ending<Result>): void {
+    this.#assignments.get(id)?.resolve(ending)
+    this.#assignments.delete(id)
+  }
+
+  /** Returns a value that changes when what a sender has rendered may no longer be sent. */
+  #readVersion(): string {
+    const { log, stores, settings } = this.#context
+    return `${log.primaryTerm()} ${stores.shop.erasedIndex()} ${settings.newestRevision()}`
+  }
+
+  #decide(from: MemberId, id: string, recipient: string): boolean {
+    const { log, clock } = this.#context
+    const assignment = this.#assignments.get(id)
+    if (assignment?.sender !== from || assignment.permit !== null) return false
+    const { reader, event, version } = assignment
+    const isCurrent = log.isExclusivePrimary() && version === this.#readVersion()
+    const refusal = isCurrent ? (this.#channel.admit?.(reader, event, recipient) ?? null) : 'revoked'
+    const durationMs = permitLifetimeMs + fenceTimeoutMs + this.#channel.transmitTimeoutMs
+    if (refusal === null) assignment.permit = { recipient, endsAtMs: clock.monotonicMs() + durationMs }
+    else this.#end(id, refusal)
+    return refusal === null
+  }
+
+  /** Returns whether this node can render as the primary would. It waits briefly for newer settings. */
+  async #prepareToSend(settingsRevision: LogIndex): Promise<boolean> {
+    const { readiness, settings } = this.#context
+    if (readiness.reason() !== null || !this.#channel.canSend()) return false
+    if (settings.newestRevision() < settingsRevision) await settings.waitForRevision(settingsRevision)
+    return settings.newestRevision() >= settingsRevision
+  }
+
+  async #attempt(
+    primary: MemberId,
+    id: string,
+    reader: string,
+    event: FeedEvent,
+  ): Promise<Result | 'skipped' | 'declined'> {
+    const { rpc: router, clock } = this.#context
+    const prepared = await this.#channel.prepare(reader, event)
+    if (prepared === 'skipped' || !('transmit' in prepared)) return prepared
+    const askedAtMs = clock.monotonicMs()
+    const [request, options] = [{ id, recipient: prepared.recipient }, { timeoutMs: permitLifetimeMs }]
+    const permit = await router.tryRequest(primary, this.#channel.rpcs.permit, request, options)
+    // After a pause, the response can come before the timer.
+    const isValid = permit?.isGranted === true && clock.monotonicMs() - askedAtMs < permitLifetimeMs
+    return isValid ? await prepared.transmit() : 'declined'
+  }
+}

@@ -1,0 +1,195 @@
+// @module-tag quick
+
+/** Other members render and send for the primary, and no failure of theirs breaks P11, P15 or P22. */
+
+import { expect, test } from 'vitest'
+import { mailSetting } from '../../../../node/shop/mail/mail.ts'
+import { smtpConnections } from '../../../../node/shop/mail/port.ts'
+import type { OrderId, UserId } from '../../../../node/util/ids.ts'
+import { pause } from '../../../../node/util/timing.ts'
+import { stockedCluster, type SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
+import { WebhookReceiver } from '../../../sim/clients/webhook-receiver.ts'
+import type { Host } from '../../../sim/machines/host.ts'
+import { composePlainMail } from '../../../sim/machines/mail-server.ts'
+
+const addresses = { senderAddress: 'shop@sim.test', merchantAddress: null }
+const scale = { tags: 'scale' } as const
+
+async function openShop(nodes: number) {
+  const cluster = await stockedCluster(nodes)
+  const primary = cluster.primary!
+  cluster.network.hasSmtp = () => true
+  await cluster.run(primary.api.settings.update(mailSetting, () => addresses))
+  await cluster.waitFor('e-mail is on', () => cluster.up.every(({ api }) => api.mail.isConfigured()))
+  const others = cluster.up.filter((host) => host !== primary)
+  return { cluster, primary, others, mails: cluster.network.mailServer.mails }
+}
+
+async function order(cluster: SimulatedCluster, primary: Host, email = 'ada@sim.test'): Promise<OrderId> {
+  const user = cluster.guest()
+  await cluster.add(user, primary)
+  const request = { key: 'k', hash: '*', contact: { email } }
+  return (await cluster.run(primary.api.orders.place(user, request))).order.id
+}
+
+/**
+ * Calls `interrupt` once, at the first sender that gets to this step, which then waits for `delayMs`.
+ * The merchant gets no e-mails.
+ */
+function interceptOnce(
+  hosts: readonly Host[],
+  step: 'renders' | 'has its permit',
+  interrupt: (host: Host) => void,
+  delayMs = 100,
+): void {
+  let isFirst = true
+  for (const host of hosts) {
+    const { clock, fence } = host.parts
+    const intercept = async (): Promise<void> => {
+      if (!isFirst) return
+      isFirst = false
+      clock.timer(0, () => interrupt(host))
+      await pause(clock, delayMs)
+    }
+    if (step === 'has its permit') fence.checkStorage = intercept
+    host.composeMail = async (event, audience) => {
+      if (audience === 'merchant') return null
+      if (step === 'renders') await intercept()
+      return await composePlainMail(event, audience)
+    }
+  }
+}
+
+/** Places 36 orders whose e-mails take half a second each, and only start when all are placed. */
+async function startSale({ cluster, primary }: Awaited<ReturnType<typeof openShop>>) {
+  const start = Promise.withResolvers<void>()
+  const [running, peaks] = [new Map<string, number>(), new Map<string, number>()]
+  for (const host of cluster.up)
+    host.composeMail = async (event, audience) => {
+      const { name, parts } = host
+      running.set(name, (running.get(name) ?? 0) + 1)
+      peaks.set(name, Math.max(peaks.get(name) ?? 0, running.get(name)!))
+      if (event.type.startsWith('order.')) await start.promise.then(() => pause(parts.clock, 500))
+      running.set(name, running.get(name)! - 1)
+      return await composePlainMail(event, audience)
+    }
+  const users = Array.from({ length: 36 }, () => cluster.guest())
+  for (const user of users) await cluster.add(user, primary)
+  const place = (user: UserId, number: number) =>
+    primary.api.orders.place(user, { key: 'k', hash: '*', contact: { email: `${number}@sim.test` } })
+  await cluster.run(Promise.all(users.map(place)))
+  start.resolve()
+  return peaks
+}
+
+test('all other members share a sale, within the connections of the SMTP server', scale, async () => {
+  const shop = await openShop(6)
+  const peaks = await startSale(shop)
+  await shop.cluster.waitFor('all have arrived', () => shop.mails.length === 72)
+  expect([...peaks.keys()].toSorted()).toEqual(shop.others.map(({ name }) => name))
+  expect(peaks.values().reduce((sum, peak) => sum + peak)).toBe(smtpConnections.standard)
+})
+
+test('a password reset does not wait behind a sale', scale, async () => {
+  const shop = await openShop(3)
+  const { cluster, primary, mails } = shop
+  await cluster.run(primary.api.users.register({ email: 'ada@sim.test', password: 'correct horse' }))
+  await startSale(shop)
+  await cluster.run(primary.api.users.requestPasswordReset({ email: 'ada@sim.test' }))
+  await cluster.waitFor('it arrives', () => mails.some(({ to }) => to === 'ada@sim.test'))
+  expect(mails.length).toBeLessThanOrEqual(smtpConnections.standard + 1)
+})
+
+const faults = {
+  killed: (_cluster, host) => host.kill(),
+  paused: ({ network }, { id }) => network.pause(id),
+  'cut off': ({ network, up }, { id }) =>
+    network.partition([[id], up.map((host) => host.id).filter((other) => other !== id)]),
+} satisfies Record<string, (cluster: SimulatedCluster, host: Host) => void>
+
+test.for([
+  { fault: 'killed', step: 'renders', meanwhile: 2 },
+  { fault: 'paused', step: 'renders', meanwhile: 2 },
+  { fault: 'cut off', step: 'renders', meanwhile: 2 },
+  { fault: 'killed', step: 'has its permit', meanwhile: 2 },
+  { fault: 'paused', step: 'has its permit', meanwhile: 0 },
+  { fault: 'cut off', step: 'has its permit', meanwhile: 1 },
+] as const)('a sender that is $fault while it $step loses and reorders nothing', async (given) => {
+  const { cluster, primary, others, mails } = await openShop(3)
+  interceptOnce(others, given.step, (host) => faults[given.fault](cluster, host))
+  const id = await order(cluster, primary)
+  await cluster.run(primary.api.orders.change(id, { to: 'paid', reference: 'p' }))
+  await cluster.runFor(6_000)
+  const listOwn = () => mails.filter(({ to }) => to === 'ada@sim.test')
+  expect(listOwn()).toHaveLength(given.meanwhile)
+  await order(cluster, primary, 'other@sim.test')
+  await cluster.runFor(500)
+  expect(mails.some(({ to }) => to === 'other@sim.test')).toBe(true)
+  cluster.network.heal()
+  for (const host of others) cluster.network.resume(host.id)
+  await cluster.until(() => listOwn().some(({ subject }) => subject.startsWith('order.paid')), 90_000)
+  await cluster.runFor(1_000)
+  const types = listOwn().map(({ subject }) => subject.split(' ')[0])
+  expect(types.join()).toMatch(
+    given.step === 'renders' ? /^order.placed,order.paid$/ : /^(order.placed,)+order.paid$/,
+  )
+  expect(new Set(listOwn().map(({ messageId }) => messageId)).size).toBe(2)
+})
+
+test('a webhook request whose sender stays cut off is repeated by another, before the next', async () => {
+  const cluster = await stockedCluster(3)
+  const primary = cluster.primary!
+  const receiver = new WebhookReceiver(cluster, cluster.random.fork('receiver'))
+  await cluster.run(primary.api.webhooks.save('books', { url: receiver.url, events: ['order'], isOn: true }))
+  interceptOnce(cluster.up, 'has its permit', (host) => faults['cut off'](cluster, host), 4_500)
+  const id = await order(cluster, primary)
+  await cluster.run(primary.api.orders.change(id, { to: 'paid', reference: 'p' }))
+  await cluster.waitFor('both have arrived', () => receiver.received.size === 2)
+  const types = receiver.requests.map(({ body }) => (JSON.parse(body) as { type: string }).type)
+  expect(types).toEqual(['order.placed', 'order.placed', 'order.paid'])
+})
+
+test('what was rendered before an erasure is not sent after it', async () => {
+  const { cluster, primary, others, mails } = await openShop(3)
+  await cluster.run(primary.api.users.register({ email: 'ada@sim.test', password: 'correct horse' }))
+  interceptOnce(others, 'renders', () => void primary.api.erasures.erase('ada@sim.test'), 2_000)
+  await cluster.run(primary.api.users.requestPasswordReset({ email: 'ada@sim.test' }))
+  await cluster.runFor(5_000)
+  expect([primary.parts.metrics.value('delivery_attempts_reassigned_total'), mails]).toEqual([1, []])
+})
+
+test('what was rendered before staff discarded it is not sent', async () => {
+  const { cluster, primary, others, mails } = await openShop(3)
+  const discard = () => void primary.api.mail.discard()
+  interceptOnce(others, 'renders', discard, 2_000)
+  await order(cluster, primary)
+  await cluster.runFor(5_000)
+  expect(mails).toEqual([])
+})
+
+test('a primary that has lost its lease permits nothing', async () => {
+  const { cluster, primary, mails } = await openShop(5)
+  const isolate = ({ id }: Host) => {
+    const rest = cluster.up.map((host) => host.id).filter((other) => other !== id && other !== primary.id)
+    cluster.network.partition([[id, primary.id], rest])
+  }
+  interceptOnce(cluster.up, 'renders', isolate, 8_000)
+  await order(cluster, primary)
+  await cluster.runFor(12_000)
+  expect(mails).toHaveLength(1)
+})
+
+test('members that can’t send are avoided, and the primary sends if no other can', async () => {
+  const { cluster, primary, others, mails } = await openShop(3)
+  const [without, broken] = others as [Host, Host]
+  cluster.network.hasSmtp = (node) => node !== without.name
+  broken.composeMail = () => Promise.reject(new Error('bug'))
+  cluster.mayLog = /failed to render an e-mail/
+  const ids = []
+  for (let count = 0; count < 6; count += 1) ids.push(await order(cluster, primary, `${count}@sim.test`))
+  await cluster.waitFor('all have arrived', () => mails.length === 2 * ids.length)
+  await cluster.runFor(100)
+  const { deliveries, problem } = await cluster.run(without.api.mail.status())
+  const outcomes = new Set(deliveries.map((delivery) => `${delivery.node} ${delivery.problem}`))
+  expect([outcomes, problem]).toEqual([new Set([`${broken.name} content`, `${primary.name} null`]), null])
+})

@@ -4,8 +4,9 @@ import { zlibSync } from 'fflate'
 import drawSvg from 'svg-to-pdfkit'
 import { sum } from '../../../../node/shop/quotes/rounding.ts'
 import { toQrPath, type Party, type Sheet, type SheetRow } from '../sheet.ts'
+import { fonts } from './fonts.ts'
 import type { PdfLogo, PdfRequest } from './thread.ts'
-import { fonts, getLineHeight, Typesetter, type Line, type Style } from './typesetter.ts'
+import { getLineHeight, Typesetter, type Line, type Style } from './typesetter.ts'
 
 const margin = 56
 const gap = 14

@@ -1,20 +1,7 @@
 /** Breaks text into lines and draws them. PDFKit alone would print blanks for missing characters, and Arabic words in reverse order. */
 
-import { fileURLToPath } from 'node:url'
 import bidiPackage from 'bidi-js'
-import { openSync, type Font } from 'fontkit'
-
-/** A parsed font. PDFKit takes it in the place of a font file, although its types don't say so. */
-type Face = Font & Uint8Array
-
-/**
- * The fonts, parsed once for all documents. They have Latin, Greek, Cyrillic, Armenian, Georgian, Hebrew and
- * Arabic letters.
- */
-export const fonts = {
-  regular: openSync(fileURLToPath(import.meta.resolve('dejavu-fonts-ttf/ttf/DejaVuSans.ttf'))) as Face,
-  bold: openSync(fileURLToPath(import.meta.resolve('dejavu-fonts-ttf/ttf/DejaVuSans-Bold.ttf'))) as Face,
-}
+import { fonts, type Face } from './fonts.ts'
 
 /** How a text looks. `size` is in points. */
 export type Style = { readonly font: keyof typeof fonts; readonly size: number; readonly color: string }

@@ -7,9 +7,9 @@ import { parentPort } from 'node:worker_threads'
 import PDFDocument from 'pdfkit'
 import { assert } from '../../../../node/util/errors.ts'
 import { attachEInvoice } from './factur-x.ts'
+import { fonts } from './fonts.ts'
 import { drawSheet } from './layout.ts'
 import type { PdfRequest } from './thread.ts'
-import { fonts } from './typesetter.ts'
 
 // Orders come first. Only Linux has per-thread priorities.
 if (process.platform === 'linux')

@@ -1,0 +1,39 @@
+/** The fonts of all PDFs. Parsing them and shaping each word would take four fifths of a document's time. */
+
+import { fileURLToPath } from 'node:url'
+import { openSync, type Font, type GlyphRun } from 'fontkit'
+import { LruMap } from '../../../../node/util/lru.ts'
+
+/** A parsed font. PDFKit takes it in the place of a font file, although its types don't say so. */
+export type Face = Font & Uint8Array
+
+const wordsMax = 2_000
+/** How long shaped words are kept. They include names, which must not outlast an erasure. */
+const wordLifetimeMs = 60_000
+
+/** Returns a copy whose positions PDFKit can scale in place. */
+function copyRun(run: GlyphRun): GlyphRun {
+  const positions = run.positions.map((position) => ({ ...position }))
+  return Object.assign(Object.create(Reflect.getPrototypeOf(run)) as GlyphRun, run, { positions })
+}
+
+/** Parses a font, and makes it remember the words that it has shaped. */
+function openFont(url: string): Face {
+  const font = openSync(fileURLToPath(url)) as Font
+  let words: LruMap<string, GlyphRun> | null = null
+  const layout: Font['layout'] = (text, features, ...rest) => {
+    if (typeof text !== 'string' || features !== undefined) return font.layout(text, features, ...rest)
+    if (words === null) setTimeout(() => (words = null), wordLifetimeMs).unref()
+    words ??= new LruMap(wordsMax)
+    const run = words.get(text) ?? font.layout(text)
+    words.set(text, run)
+    return copyRun(run)
+  }
+  return Object.assign(Object.create(font) as Face, { layout })
+}
+
+/** The fonts. They have Latin, Greek, Cyrillic, Armenian, Georgian, Hebrew and Arabic letters. */
+export const fonts = {
+  regular: openFont(import.meta.resolve('dejavu-fonts-ttf/ttf/DejaVuSans.ttf')),
+  bold: openFont(import.meta.resolve('dejavu-fonts-ttf/ttf/DejaVuSans-Bold.ttf')),
+}

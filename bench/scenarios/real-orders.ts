@@ -2,8 +2,12 @@
 
 import { randomUUID } from 'node:crypto'
 import { once } from 'node:events'
+import { mkdtempDisposableSync, readFileSync } from 'node:fs'
 import { createServer as createHttpServer } from 'node:http'
 import { connect, createServer, type AddressInfo, type Server, type Socket } from 'node:net'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { makeCertificate } from '../../test/fixtures/certificate.ts'
 import { until } from '../../test/fixtures/real-cluster.ts'
 import { TestSmtpServer } from '../../test/fixtures/smtp-server.ts'
 import { runLoad, type Cluster } from '../cluster.ts'
@@ -60,7 +64,9 @@ async function callAdmin<Body>(cluster: Cluster, method: string, path: string, j
 }
 
 async function openShop(tree: Cluster, nodes: number, cleanup: AsyncDisposableStack): Promise<Shop> {
-  const mails = cleanup.adopt(await new TestSmtpServer({}).listen(), (server) => server.close())
+  const files = makeCertificate(cleanup.use(mkdtempDisposableSync(join(tmpdir(), 'souk-'))).path, 'localhost')
+  const tls = { key: readFileSync(files.key), cert: readFileSync(files.certificate) }
+  const mails = cleanup.adopt(await new TestSmtpServer(tls).listen(), (server) => server.close())
   mails.password = 'bench'
   const webhooks = new Set<unknown>()
   const receiver = createHttpServer((request, response) => {

@@ -37,14 +37,18 @@ test('twelve seconds of chaos violate no guarantee', async ({ task }) => {
     nodes,
     minutes,
     shoppers,
+    // On a busy machine, paced clients would do too little in so short a run.
+    isPaced: false,
     patience,
     only: [...kinds, ...more],
-    abilities: () => true,
+    // The nodes must not take the cores from other tests.
+    abilities: (name) => name !== 'priority',
     command: `npm run chaos -- --nodes ${nodes} --minutes ${minutes} --seed ${seed}`,
     print: () => undefined,
   })
   task.meta.missing = missing
   if (violations.length > 0) console.error(`${renderMarkdown(summary)}\nhistory and logs are in ${directory}`)
+  // Whether the run is conclusive on latency depends on the machine, so only `npm run chaos` requires it.
   expect(violations).toEqual([])
   expect(findShortfalls(history)).toEqual([])
   expect(summary.operations).toBeGreaterThan(operationsMin)

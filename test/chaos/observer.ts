@@ -4,6 +4,7 @@ import { readFileSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { ChaosCluster } from './harness/cluster.ts'
 import type { Host } from './harness/host.ts'
+import type { Pace } from './workload/pace.ts'
 
 const pollIntervalMs = 500
 const pollTimeoutMs = 1_000
@@ -13,8 +14,8 @@ const stallMinMs = 200
 /** Shorter run-queue waits are normal on two cores. */
 const waitedMinMs = 50
 
-/** Records the nodes' status until the run is over. */
-export async function observe(cluster: ChaosCluster, isOver: () => boolean): Promise<void> {
+/** Records the nodes' status, and adapts the clients' pace, until the run is over. */
+export async function observe(cluster: ChaosCluster, pace: Pace, isOver: () => boolean): Promise<void> {
   const { recorder } = cluster
   const waits = new RunQueueMonitor()
   while (!isOver()) {
@@ -28,6 +29,7 @@ export async function observe(cluster: ChaosCluster, isOver: () => boolean): Pro
     const lastedMs = waits.longest(cluster.hosts)
     if (lastedMs > waitedMinMs)
       recorder.add({ type: 'stall', who: 'nodes', atMs: recorder.nowMs(), lastedMs })
+    pace.adapt(lastedMs > waitedMinMs)
     await sleep(pollIntervalMs)
   }
 }
@@ -36,9 +38,14 @@ export async function observe(cluster: ChaosCluster, isOver: () => boolean): Pro
 class RunQueueMonitor {
   readonly #waitedMs = new Map<number, number>()
 
-  /** Returns the longest wait of any host since the last call, or 0 if the kernel does not report it. */
+  /**
+   * Returns the longest wait of any host since the last call, or 0 if the kernel does not report it.
+   * A host that is starting is left out: the checkers take it for down, so its waits excuse nothing.
+   */
   longest(hosts: readonly Host[]): number {
-    const waits = hosts.flatMap(({ pid }) => (pid === null ? [] : [this.#since(pid)]))
+    const waits = hosts.flatMap(({ pid, condition }) =>
+      pid === null || condition === 'starting' ? [] : [this.#since(pid)],
+    )
     return Math.round(Math.max(0, ...waits))
   }
 

@@ -29,6 +29,7 @@ import { Hoarder, hoarded } from './workload/hoarder.ts'
 import { ImageUploader } from './workload/images.ts'
 import { intrude } from './workload/intruder.ts'
 import { Mailboxes } from './workload/mailboxes.ts'
+import { Pace } from './workload/pace.ts'
 import { Payer } from './workload/payer.ts'
 import { ChaosShopper } from './workload/shopper.ts'
 import { StoreManager, type StaffOptions } from './workload/store-manager.ts'
@@ -39,6 +40,8 @@ type RunOptions = {
   readonly nodes: number
   readonly minutes: number
   readonly shoppers: number
+  /** Whether the clients slow down while nodes wait for a core. */
+  readonly isPaced: boolean
   /** The multiplier for latency limits. */
   readonly patience: number
   /** The kinds of faults to inject, or null for all that this machine supports. */
@@ -69,6 +72,7 @@ class Run {
   readonly #options: RunOptions
   readonly #cluster: ChaosCluster
   readonly #random
+  readonly #pace: Pace
   readonly #shoppers: ChaosShopper[] = []
   readonly #wares = new ChaosCatalog()
   readonly #programs: EventConsumers
@@ -86,6 +90,7 @@ class Run {
     this.#options = options
     this.#cluster = cluster
     this.#random = seededRandom(options.seed)
+    this.#pace = new Pace({ isPaced: options.isPaced, isOver: this.#over })
     this.#programs = new EventConsumers(cluster, this.#random.fork('programs'))
     this.#images = new ImageUploader(cluster, this.#random.fork('images'))
     this.#manager = new StoreManager(this.#staff('manager'))
@@ -105,7 +110,7 @@ class Run {
   #client(name: string): Client {
     const { recorder } = this.#cluster
     const random = this.#random.fork(`client ${name}`)
-    return new Client({ cluster: this.#cluster, recorder, random, isOver: this.#over })
+    return new Client({ cluster: this.#cluster, recorder, pace: this.#pace, random, isOver: this.#over })
   }
 
   #staff(name: string): StaffOptions {
@@ -162,7 +167,8 @@ class Run {
     })
     const timer = setTimeout(() => (this.#isOver = true), minutes * 60_000)
     const progress = setInterval(() => {
-      print(`${scene.faults} faults, ${this.#cluster.recorder.operations} operations`)
+      const slowdown = this.#pace.slowdown.toFixed(1)
+      print(`${scene.faults} faults, ${this.#cluster.recorder.operations} operations, slowdown ${slowdown}`)
     }, progressIntervalMs)
     try {
       await this.#work(administrators, new Nemesis(scene, only))
@@ -206,16 +212,16 @@ class Run {
     const works = [
       ...this.#shoppers.map((shopper) => shopper.shop()),
       ...administrators.map((administrator) => administrator.work()),
-      this.#hoarder.work(this.#over),
+      this.#hoarder.work(this.#pace, this.#over),
       this.#manager.work(),
       this.#cashier.work(),
       this.#clerk.work(),
       this.#payer.work(),
       this.#stripe.work(this.#over),
       intrude(intruder),
-      observe(this.#cluster, this.#over),
-      this.#programs.work(this.#over),
-      this.#images.work(this.#over),
+      observe(this.#cluster, this.#pace, this.#over),
+      this.#programs.work(this.#pace, this.#over),
+      this.#images.work(this.#pace, this.#over),
       nemesis.run(),
     ]
     const watched = works.map(async (work) => {

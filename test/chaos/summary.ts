@@ -1,6 +1,7 @@
 /** Summarizes a run and its effect on shoppers, as Markdown and JSON. */
 
 import { cartChanges, lateOrders } from './checkers/availability.ts'
+import { measureCountedTime, type CountedTime } from './checkers/counted-time.ts'
 import type { Violation } from './checkers/violation.ts'
 import type { Abilities } from './harness/abilities.ts'
 import { cartChangeKinds, type History, type Operation } from './history.ts'
@@ -27,7 +28,7 @@ export type Summary = {
   /** What Stripe and the SMTP server saw, by name. */
   readonly providers: Row
   readonly shopFaults: Row
-  readonly stalledSeconds: number
+  readonly latency: CountedTime
   readonly violations: readonly Violation[]
 }
 
@@ -139,7 +140,7 @@ export function summarize(history: History, abilities: Abilities | null, violati
     lateOrders: lateOrders(history, timeline).length,
     providers: providerRow(history),
     shopFaults: countShopFaults(history),
-    stalledSeconds: Math.round(history.stalls.reduce((sum, { lastedMs }) => sum + lastedMs, 0) / 1_000),
+    latency: measureCountedTime(history),
     violations,
   }
 }
@@ -154,9 +155,21 @@ function table(rows: readonly Row[]): string[] {
   ]
 }
 
+function formatVerdict({ violations, latency }: Summary): string {
+  if (violations.length > 0)
+    return `${violations.length} violations${latency.isConclusive ? '' : ', and inconclusive on latency'}`
+  return latency.isConclusive ? 'clean' : 'no violations, but inconclusive on latency'
+}
+
+function formatCountedTime({ totalMs, countedMs }: CountedTime): string {
+  const [counted, total] = [countedMs, totalMs].map((ms) => Math.round(ms / 1_000))
+  const percent = Math.floor((100 * countedMs) / totalMs)
+  return `${counted} of the ${total} s with faults count for latency (${percent}%)`
+}
+
 /** Renders the summary as Markdown. */
 export function renderMarkdown(summary: Summary): string {
-  const { command, seconds, faults, operations, attempts, violations, stalledSeconds } = summary
+  const { command, seconds, faults, operations, attempts, violations, latency } = summary
   const { counted, late } = summary.cartChanges
   const abilities = Object.entries(summary.abilities).map(([name, what]) => `- ${name}: ${what}`)
   const found = violations
@@ -164,13 +177,13 @@ export function renderMarkdown(summary: Summary): string {
     .map(({ guarantee, text, atMs }) => `- **${guarantee}** at ${(atMs / 1_000).toFixed(1)} s: ${text}`)
   const more = violations.length - found.length
   return [
-    `# Chaos: ${violations.length === 0 ? 'clean' : `${violations.length} violations`}`,
+    `# Chaos: ${formatVerdict(summary)}`,
     '',
     `\`${command}\``,
     '',
     `${faults} faults, ${operations} operations (${attempts} requests) in ${seconds} s.`,
     `${late} of ${counted} covered cart changes missed their deadline, and ${summary.lateOrders} orders.`,
-    `For ${stalledSeconds} s a node or the clients were starved of CPU; that time is not counted.`,
+    `${formatCountedTime(latency)}. In the rest, a node or the clients waited for a core.`,
     '',
     '## What this machine allowed',
     '',

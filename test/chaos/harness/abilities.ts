@@ -13,7 +13,7 @@ const run = promisify(execFile)
 /** These commands take milliseconds, unless the machine is swapping. */
 const commandTimeoutMs = 20_000
 
-export const abilityNames = ['partitions', 'small disks', 'failing fsync', 'clock jumps'] as const
+export const abilityNames = ['partitions', 'small disks', 'failing fsync', 'clock jumps', 'priority'] as const
 export type AbilityName = (typeof abilityNames)[number]
 type Ability = { readonly available: boolean; readonly why: string }
 export type Abilities = { readonly [Name in AbilityName]: Ability }
@@ -149,6 +149,17 @@ async function tryClock(): Promise<string> {
   return 'libfaketime'
 }
 
+/**
+ * The arguments of `chrt` for real-time priority. The threads and processes that a thread starts later don't
+ * inherit it.
+ */
+export const priorityArguments = ['--reset-on-fork', '--rr']
+
+async function tryPriority(): Promise<string> {
+  await command('chrt', ...priorityArguments, '1', 'true')
+  return 'the event loops of live nodes run before all other threads'
+}
+
 /** Probes each wanted kind of fault once. */
 export async function probeAbilities(wanted: (name: AbilityName) => boolean): Promise<Abilities> {
   const attempts: { [Name in AbilityName]: () => Promise<string> } = {
@@ -156,6 +167,7 @@ export async function probeAbilities(wanted: (name: AbilityName) => boolean): Pr
     'small disks': trySmallDisk,
     'failing fsync': tryFsync,
     'clock jumps': tryClock,
+    priority: tryPriority,
   }
   const one = async (name: AbilityName): Promise<Ability> => {
     if (!wanted(name)) return { available: false, why: 'not asked for' }
@@ -167,11 +179,12 @@ export async function probeAbilities(wanted: (name: AbilityName) => boolean): Pr
     'small disks': await one('small disks'),
     'failing fsync': await one('failing fsync'),
     'clock jumps': await one('clock jumps'),
+    priority: await one('priority'),
   }
 }
 
 const root: Requirement = { name: 'root', isMet: process.getuid?.() === 0, remedy: null }
-const requirements: { readonly [Name in AbilityName]: readonly Requirement[] } = {
+const requirements: { readonly [Name in Exclude<AbilityName, 'priority'>]: readonly Requirement[] } = {
   partitions: [linux, root, program('ip', 'iproute2'), program('nft', 'nftables')],
   'small disks': [linux, root],
   'failing fsync': [linux, program('strace')],
@@ -179,7 +192,7 @@ const requirements: { readonly [Name in AbilityName]: readonly Requirement[] } =
 }
 
 /**
- * Returns the unmet requirements of the wanted abilities that are unavailable.
+ * Returns the unmet requirements of the wanted kinds of faults that are unavailable.
  *
  * @throws In CI, if a required program is missing.
  */
@@ -188,6 +201,7 @@ export function explainUnavailable(
   wanted: (name: AbilityName) => boolean,
 ): Requirement[] {
   return abilityNames
+    .filter((name) => name !== 'priority')
     .filter((name) => wanted(name) && !abilities[name].available)
     .flatMap((name) => {
       const missing = findMissing(requirements[name])

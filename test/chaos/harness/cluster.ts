@@ -110,6 +110,7 @@ export class ChaosCluster {
       // Only some hosts get a small disk or an adjustable clock, so that the others run at full speed.
       hasSmallDisk: this.abilities['small disks'].available && index % 3 === 2,
       hasOwnClock: this.abilities['clock jumps'].available && index % 2 === 1,
+      hasPriority: this.abilities.priority.available,
     })
     await host.format()
     list.push(host)

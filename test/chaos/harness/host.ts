@@ -19,7 +19,7 @@ import { runtimeFlags } from '../../../node/process/runtime-flags.ts'
 import type { NodeCondition } from '../history.ts'
 import type { Recorder } from '../recorder.ts'
 import { sendRequest } from '../workload/http.ts'
-import { clockEnvironment, command, fsyncArguments } from './abilities.ts'
+import { clockEnvironment, command, fsyncArguments, priorityArguments } from './abilities.ts'
 import type { NodeAddress } from './network.ts'
 
 /** Generous for a busy machine. A node is usually ready within two seconds. */
@@ -56,6 +56,11 @@ export type HostOptions = {
   readonly clients: string
   readonly hasSmallDisk: boolean
   readonly hasOwnClock: boolean
+  /**
+   * Whether the main thread gets real-time priority once the node is ready. A node that starts takes two cores
+   * for seconds, at any pace of the clients. On hosts of their own, the others would not notice that.
+   */
+  readonly hasPriority: boolean
 }
 
 export class Host {
@@ -167,6 +172,7 @@ export class Host {
         throw new Error(`${this.name} does not become ready:\n${this.logTail()}`)
       await sleep(readyPollMs)
     }
+    if (this.#options.hasPriority) await command('chrt', ...priorityArguments, '--pid', '1', String(this.pid))
     this.set('live')
   }
 

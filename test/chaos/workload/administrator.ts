@@ -1,6 +1,5 @@
 /** An admin client that changes prices with and without preconditions, deletes and recreates products, and ships orders. */
 
-import { setTimeout as sleep } from 'node:timers/promises'
 import type { SeededRandom } from '../../sim/machines/random.ts'
 import type { RecordedRequest, Kind } from '../history.ts'
 import type { ChaosCatalog } from './catalog.ts'
@@ -35,7 +34,7 @@ export class Administrator {
   async work(): Promise<void> {
     const { random, isOver } = this.#options
     while (!isOver()) {
-      await sleep(random.between(thinkMinMs, thinkMaxMs))
+      await this.#options.client.pace.pause(random.between(thinkMinMs, thinkMaxMs))
       const draw = random.next()
       if (draw < 0.55) await this.#reprice()
       else if (draw < 0.7) await this.#patch(this.#anyHandle(), undefined)

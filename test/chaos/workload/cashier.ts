@@ -1,6 +1,5 @@
 /** An admin client that pays, ships in parts, credits and refunds the newest orders, and reads their invoices. */
 
-import { setTimeout as sleep } from 'node:timers/promises'
 import type { OrderChange } from '../../../node/shop/orders/order-change.ts'
 import type { BookedDocument } from '../../sim/checkers/books.ts'
 import { drawTransition } from '../../sim/clients/transitions.ts'
@@ -52,7 +51,7 @@ export class Cashier {
   async work(): Promise<void> {
     const { random, isOver } = this.#options
     while (!isOver()) {
-      await sleep(random.between(thinkMinMs, thinkMaxMs))
+      await this.#options.client.pace.pause(random.between(thinkMinMs, thinkMaxMs))
       const { attempt } = await this.#send('order.list', '/api/admin/orders?limit=20', {}, 'orders')
       const placed = omitHoarded(attempt.output.orders).filter(({ number }) => number !== null)
       if (placed.length === 0) continue

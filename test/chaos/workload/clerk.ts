@@ -1,6 +1,5 @@
 /** An admin client that creates, edits and exchanges orders. Each request is a double click, and is retried at other nodes. */
 
-import { setTimeout as sleep } from 'node:timers/promises'
 import type { Draft } from '../../../node/shop/staff-orders/draft.ts'
 import type { OrderId, VariantId } from '../../../node/util/ids.ts'
 import { drawDraft, drawEdit, drawExchange, type Range } from '../../sim/clients/drafts.ts'
@@ -58,7 +57,7 @@ export class Clerk {
   async work(): Promise<void> {
     const { random, isOver } = this.#options
     while (!isOver()) {
-      await sleep(random.between(thinkMinMs, thinkMaxMs))
+      await this.#options.client.pace.pause(random.between(thinkMinMs, thinkMaxMs))
       let id = await this.#findOrCreate()
       for (let left = 1 + random.below(3); left > 0 && id !== undefined && !isOver(); left -= 1)
         if (random.chance(0.5)) await this.#edit(id, (order) => drawEdit(random, this.#getRange(), order))

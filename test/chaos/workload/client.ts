@@ -10,6 +10,7 @@ import type { Host } from '../harness/host.ts'
 import { combineOutcomes, type RecordedRequest, type Attempt, type Kind, type Outcome } from '../history.ts'
 import type { Recorder } from '../recorder.ts'
 import { sendRequest, timeoutDefaultMs, type HttpResponse, type Request } from './http.ts'
+import type { Pace } from './pace.ts'
 import { toRecordedResponse, type BodyKind } from './responses.ts'
 
 /** The deadline of an operation, including its retries. */
@@ -45,6 +46,7 @@ export type OperationResult = {
 export type ClientOptions = {
   readonly cluster: ChaosCluster
   readonly recorder: Recorder
+  readonly pace: Pace
   readonly random: SeededRandom
   readonly isOver: () => boolean
 }
@@ -62,6 +64,10 @@ export class Client {
 
   constructor(options: ClientOptions) {
     this.#options = options
+  }
+
+  get pace(): Pace {
+    return this.#options.pace
   }
 
   /**

@@ -9,6 +9,7 @@ import type { SeededRandom } from '../../sim/machines/random.ts'
 import { until, type ChaosCluster } from '../harness/cluster.ts'
 import type { ReceivedEvent } from '../history.ts'
 import { sendRequest } from './http.ts'
+import type { Pace } from './pace.ts'
 
 const failsEvery = 3
 const path = '/api/admin/webhooks/books'
@@ -61,10 +62,10 @@ export class EventConsumers {
     return (json as { secret: string }).secret
   }
 
-  async work(isOver: () => boolean): Promise<void> {
+  async work(pace: Pace, isOver: () => boolean): Promise<void> {
     const read = async (): Promise<void> => {
       while (!isOver()) {
-        await sleep(this.#random.between(pauseMinMs, pauseMaxMs))
+        await pace.pause(this.#random.between(pauseMinMs, pauseMaxMs))
         await this.#readPage()
       }
     }

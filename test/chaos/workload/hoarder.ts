@@ -1,6 +1,6 @@
 /** A client that tries to reserve all stock of a product without paying, and the customers who buy it meanwhile (P23). */
 
-import { setTimeout as sleep } from 'node:timers/promises'
+import type { Pace } from './pace.ts'
 import type { ChaosShopper } from './shopper.ts'
 
 /** The product that only the hoarder and the customers order, and its initial stock. */
@@ -27,18 +27,21 @@ export class Hoarder {
 
   /** Hoards once, so that even a short run does. Call it before the faults begin. */
   async open(): Promise<void> {
-    await this.#hoard(0, () => false)
+    await this.#hoard(
+      async () => undefined,
+      () => false,
+    )
   }
 
-  async work(isOver: () => boolean): Promise<void> {
-    while (!isOver()) await this.#hoard(thinkMs, isOver)
+  async work(pace: Pace, isOver: () => boolean): Promise<void> {
+    while (!isOver()) await this.#hoard(() => pace.pause(thinkMs), isOver)
   }
 
   /** Orders all stock, then half of it, and so on. Then a customer in another network orders one unit. */
-  async #hoard(pauseMs: number, isOver: () => boolean): Promise<void> {
+  async #hoard(pause: () => Promise<void>, isOver: () => boolean): Promise<void> {
     for (let quantity = hoarded.quantity; quantity > 1 && !isOver(); quantity >>= 1) {
       await this.#self.buyAsNewGuest(hoarded.sku, quantity)
-      await sleep(pauseMs)
+      await pause()
     }
     this.#customers += 1
     const customer = this.#createShopper(`customer${this.#customers}`, `2001:db8:${this.#customers}::1`)

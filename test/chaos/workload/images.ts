@@ -1,11 +1,11 @@
 /** Uploads images through any node. No product refers to them, so only image replication preserves them. */
 
-import { setTimeout as sleep } from 'node:timers/promises'
 import sharp from 'sharp'
 import type { UploadedImage } from '../../../http/shop/images/uploads.ts'
 import type { SeededRandom } from '../../sim/machines/random.ts'
 import type { ChaosCluster } from '../harness/cluster.ts'
 import { sendRequest } from './http.ts'
+import type { Pace } from './pace.ts'
 
 const [pauseMinMs, pauseMaxMs] = [300, 1_500]
 const raw = { width: 16, height: 16, channels: 3 } as const
@@ -22,7 +22,7 @@ export class ImageUploader {
     this.#random = random
   }
 
-  async work(isOver: () => boolean): Promise<void> {
+  async work(pace: Pace, isOver: () => boolean): Promise<void> {
     while (!isOver()) {
       const pixels = this.#random.bytes(raw.width * raw.height * raw.channels)
       const png = await sharp(pixels, { raw }).png().toBuffer()
@@ -37,7 +37,7 @@ export class ImageUploader {
       )
       const uploaded = json as UploadedImage
       if (status === 201 && uploaded.acks >= uploaded.wanted) this.#acknowledged.push(uploaded.src)
-      await sleep(this.#random.between(pauseMinMs, pauseMaxMs))
+      await pace.pause(this.#random.between(pauseMinMs, pauseMaxMs))
     }
   }
 

@@ -1,6 +1,5 @@
 /** Sends malformed and unauthorized requests, which must be rejected (P9, P10). */
 
-import { setTimeout as sleep } from 'node:timers/promises'
 import type { SeededRandom } from '../../sim/machines/random.ts'
 import type { Client } from './client.ts'
 import type { Request } from './http.ts'
@@ -134,7 +133,7 @@ export async function intrude({
   token,
 }: IntruderOptions): Promise<void> {
   while (!isOver()) {
-    await sleep(random.between(thinkMinMs, thinkMaxMs))
+    await client.pace.pause(random.between(thinkMinMs, thinkMaxMs))
     const session = token()
     if (session === null) continue
     const isIntrusion = random.chance(0.5)

@@ -44,7 +44,7 @@ export class Payer {
     const repeat = async (act: () => Promise<unknown>): Promise<void> => {
       while (!isOver()) {
         await act()
-        await sleep(random.between(thinkMinMs, thinkMaxMs))
+        await this.#options.client.pace.pause(random.between(thinkMinMs, thinkMaxMs))
       }
     }
     await Promise.all([

@@ -121,9 +121,9 @@ export class ChaosShopper {
   }
 
   async shop(): Promise<void> {
-    const { isOver, random } = this.#options
+    const { client, isOver, random } = this.#options
     while (!isOver()) {
-      await sleep(random.between(thinkMinMs, thinkMaxMs))
+      await client.pace.pauseShopper(random.between(thinkMinMs, thinkMaxMs))
       if (this.#isLost) this.#forget()
       if (this.#token === null) await this.#arrive()
       else await this.#act(random.pick(actions) as Action)

@@ -1,6 +1,5 @@
 /** An admin client that changes shipping and tax, keeps some variants scarce, and creates limited codes. */
 
-import { setTimeout as sleep } from 'node:timers/promises'
 import { drawCheckoutSettings, drawDiscountValue } from '../../sim/clients/checkout-settings.ts'
 import type { SeededRandom } from '../../sim/machines/random.ts'
 import type { ChaosCluster } from '../harness/cluster.ts'
@@ -55,7 +54,7 @@ export class StoreManager {
   async work(): Promise<void> {
     const { random, isOver } = this.#options
     while (!isOver()) {
-      await sleep(random.between(thinkMinMs, thinkMaxMs))
+      await this.#options.client.pace.pause(random.between(thinkMinMs, thinkMaxMs))
       const draw = random.next()
       if (draw < 0.3) await this.#send(this.#drawSettings())
       else if (draw < 0.45) await this.#send(this.#drawCode())

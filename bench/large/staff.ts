@@ -16,7 +16,7 @@ export class Staff {
     this.#cluster = cluster
   }
 
-  /** Requests a page, or with `json` posts to the API. The response must contain `expected`. */
+  /** Requests a page, or with `json` posts to the API. It or a later page must contain `expected`. */
   async open(
     path: string,
     { expected = '', json }: { expected?: string; json?: object } = {},
@@ -24,8 +24,11 @@ export class Staff {
     const request = json === undefined ? {} : { method: 'POST', body: JSON.stringify(json) }
     const response = await this.#fetch(path, { ...request, signal: AbortSignal.timeout(timeoutMs) })
     const text = await response.text()
+    const next = /href="([^"]*cursor=[^"]*)"/.exec(text)?.[1]?.replaceAll('&amp;', '&')
     if (!response.ok) this.failures.push(`${path} responded with ${response.status}: ${text.slice(0, 300)}`)
-    else if (!text.includes(expected)) this.failures.push(`${path} did not find ${expected}`)
+    else if (text.includes(expected)) return
+    else if (next === undefined) this.failures.push(`${path} did not find ${expected}`)
+    else await this.open(next, { expected })
   }
 
   /** Like `open`, for many pages, with as many at once as there are nodes. */

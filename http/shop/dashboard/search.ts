@@ -24,11 +24,24 @@ async function findOrderByNumber(shop: AppContext, q: string): Promise<OrderReco
   return number === null ? undefined : (await shop.node.orders.list({ number, limit: 1 })).items[0]
 }
 
+/** Returns the address of a list. If the search has found nothing yet, the list continues it. */
+function listHref(
+  path: string,
+  q: string,
+  { items, next }: { items: readonly unknown[]; next: string | null },
+): string {
+  return `${path}${toQueryString(items.length === 0 && next !== null ? { q, cursor: next } : { q })}`
+}
+
 function section(title: string, rows: (Html | string)[][], href: string, more: string | null): Html {
+  const [empty, link] =
+    rows.length === 0 && more !== null
+      ? [t('Nothing so far. The next page searches older entries.'), t('Next page')]
+      : [t('No results.'), more]
   return html`<section class="box">
     <h2>${title}</h2>
-    ${listTable('list brief amounts', [], rows, t('No results.'))}
-    ${more === null ? '' : html`<p><a href="${href}">${more}</a></p>`}
+    ${listTable('list brief amounts', [], rows, empty)}
+    ${link === null ? '' : html`<p><a href="${href}">${link}</a></p>`}
   </section>`
 }
 
@@ -36,14 +49,14 @@ async function ordersSection(shop: AppContext, q: string): Promise<Html> {
   const orders = await shop.node.orders.list({ q, limit: shownMax })
   const rows = orders.items.map((order) => orderCells(shop, order))
   const more = orders.next === null ? null : t('View all orders')
-  return section(t('Orders'), rows, `/admin/orders${toQueryString({ q })}`, more)
+  return section(t('Orders'), rows, listHref('/admin/orders', q, orders), more)
 }
 
 async function customersSection(shop: AppContext, q: string): Promise<Html> {
   const { items, next } = await shop.node.customers.list({ q, limit: shownMax })
   const rows = items.map((customer) => customerCells(shop, customer))
   const more = next === null ? null : t('View all customers')
-  return section(t('Customers'), rows, `/admin/customers${toQueryString({ q })}`, more)
+  return section(t('Customers'), rows, listHref('/admin/customers', q, { items, next }), more)
 }
 
 /** Does not wait for a search index that is being built, so that the orders appear at once. */

@@ -20,9 +20,8 @@ import {
   type Note,
 } from './customer.ts'
 
-/** The contacts or accounts that one step examines (about 20 ms), and the most such steps of a page. */
-const sliceLength = 5_000
-const slicesMax = 250
+/** The contacts or accounts that one step examines (about 20 ms). */
+export const sliceLength = 5_000
 const addressesMax = 10
 const shownNotesMax = 200
 /** Notes are looked for at this many of a customer's latest orders. */
@@ -185,7 +184,7 @@ function* readPage(reader: Reader, { id, q, limit, cursor }: CustomerQuery): Ste
   let position: Position | null =
     cursor === undefined ? start : (decodeCursor(cursorList, 'number', cursor) as Position)
   const items: Customer[] = []
-  for (let slices = 0; position !== null && slices < slicesMax; slices += 1) {
+  do {
     const { found, end }: Slice =
       position.key > 0
         ? scanContacts(reader, position, matches, limit + 1)
@@ -196,11 +195,11 @@ function* readPage(reader: Reader, { id, q, limit, cursor }: CustomerQuery): Ste
         return { items, next: encodeCursor(cursorList, position) }
       if (customer !== null) items.push(customer)
       position = place
-      if ((customer?.orderCount ?? 0) > 50) yield
+      if ((customer?.orderCount ?? 0) > 50 && (yield))
+        return { items, next: encodeCursor(cursorList, position) }
     }
     position = end
-    yield
-  }
+  } while (position !== null && !(yield))
   return { items, next: position && encodeCursor(cursorList, position) }
 }
 

@@ -36,9 +36,8 @@ export const personOrdersReport: Report<Request, Page> = {
       ids.push(...found.flatMap((index) => reader.one<{ id: OrderId }>(idSql, index)?.id ?? []))
       if (ids.length === limit) return { ids, next: found.at(-1) ?? last }
       if (slice.length < contactsPerStep) return { ids, next: null }
-      if (steps === stepsMax) return { ids, next: last }
+      if (steps === stepsMax || (yield)) return { ids, next: last }
       after = last
-      yield
     }
   },
 }

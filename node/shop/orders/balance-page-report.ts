@@ -7,16 +7,15 @@ const pageLengthMin = 2_000
 const headSql = `SELECT json ->> 'number' AS number, json ->> 'createdAt' AS createdAt
   FROM orders WHERE log_index = ?`
 
-/** Lists the orders behind the sums of `balanceReport`. */
+/** Lists the orders behind the sums of `balanceReport`. A page may be empty and still have a `next`. */
 export const balancePageReport: Report<BalancePageQuery, BalancePage> = {
   url: import.meta.url,
   *read(reader, { before, after }) {
     const items: BalancePage['items'] = []
-    for (const batch of scanBalances(reader, before, after)) {
+    for (const { batch, after: next } of scanBalances(reader, before, after)) {
       for (const { index, ...open } of batch)
         items.push({ ...reader.one<{ number: string; createdAt: string }>(headSql, index)!, ...open })
-      if (items.length >= pageLengthMin) return { items, next: batch.at(-1)!.index }
-      yield
+      if (items.length >= pageLengthMin || (yield)) return { items, next }
     }
     return { items, next: null }
   },

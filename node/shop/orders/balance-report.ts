@@ -41,7 +41,7 @@ export const balanceReport: Report<BalancePeriod, Balances> = {
     const uninvoiced = yield* findUninvoiced(reader, period)
     const none = () => ({ orders: 0, amount: 0 })
     const sums = { unpaid: none(), shippedUnpaid: none(), cancelledUnpaid: none(), refundsDue: none() }
-    for (const batch of scanBalances(reader, period.before)) {
+    for (const { batch } of scanBalances(reader, period.before)) {
       for (const { kind, balance } of batch) {
         sums[kind].orders += 1
         sums[kind].amount += Math.abs(balance)

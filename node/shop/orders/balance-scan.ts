@@ -37,8 +37,13 @@ function classify(status: OrderStatus, balance: number): BalanceKind {
 /**
  * Yields the orders that had a balance just before an instant, oldest first, in batches that each fit a step
  * of a report. It goes by log index, so an order that changes meanwhile is neither missed nor repeated.
+ * `after` is the log index from which a later scan can continue.
  */
-export function* scanBalances(reader: Reader, before: string, afterIndex = 0): Generator<OpenBalance[]> {
+export function* scanBalances(
+  reader: Reader,
+  before: string,
+  afterIndex = 0,
+): Generator<{ batch: OpenBalance[]; after: LogIndex }> {
   let after = afterIndex
   for (;;) {
     const { last } = reader.one<{ last: LogIndex | null }>(stepEndSql, after)!
@@ -46,10 +51,11 @@ export function* scanBalances(reader: Reader, before: string, afterIndex = 0): G
     while (after < last) {
       const rows = reader.all<Row>(candidatesSql, before, after, last, before, before)
       after = rows.length === candidatesPerStep ? rows.at(-1)!.index : last
-      yield rows.flatMap(({ index, ...stored }) => {
+      const batch = rows.flatMap(({ index, ...stored }) => {
         const { status, balance } = stored.balance === null ? replayUntil(reader, index, before) : stored
         return balance ? { index, kind: classify(status, balance), balance } : []
       })
+      yield { batch, after }
     }
   }
 }

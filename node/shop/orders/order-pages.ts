@@ -345,7 +345,8 @@ function findStart({ q, cursor }: Query): Position {
 }
 
 /**
- * Returns the next `query.limit` matching orders, or fewer if they are large or a search takes long. It yields after each slice.
+ * Returns the next `query.limit` matching orders, or fewer if they are large, a search takes long, or the
+ * report is overdue. It yields after each slice.
  *
  * @throws `invalid-request` for a cursor of another list.
  */
@@ -379,7 +380,7 @@ function* readPage(reader: Reader, query: Query): Steps<CommittedPage> {
       const isLong = search !== null && pass === 'rest' && slices >= searchSlicesMax
       if (isLong || slices === query.slicesMax) return { items, next: toNext(end, pass) }
       cursor = encodeCursorAfter(reader, query, end)
-      yield
+      if (yield) return { items, next: toNext(end, pass) }
     } else if (pass === 'rest') return { items, next: null }
     else [pass, cursor, slices] = ['rest', undefined, 0]
   }

@@ -239,7 +239,7 @@ async function ordersView(visit: AdminVisit): Promise<View | Response> {
   const filter = Object.fromEntries(filterNames.flatMap((name) => (given[name] ? [[name, given[name]]] : [])))
   const isInTab = tabParams.some((name) => name in filter)
   const everywhere = filter['q'] !== undefined && isInTab ? listHref(filter, noTab) : null
-  if (everywhere !== null && found.items.length === 0 && given['cursor'] === undefined)
+  if (everywhere !== null && found.items.length === 0 && found.next === null && given['cursor'] === undefined)
     return seeOther(shop, everywhere)
   // Only one payment state has a tab. The others narrow down the current tab.
   const tabFilter: Partial<FormValues> =

@@ -3,8 +3,11 @@ import type { Connection } from '../../sqlite/connection.ts'
 /** The part of a connection that a report may use. */
 export type Reader = Pick<Connection, 'one' | 'all' | 'numbers' | 'filter'>
 
-/** Work that yields between its steps, and returns a `Result`. */
-export type Steps<Result> = Generator<void, Result, void>
+/**
+ * Work that yields between its steps, and returns a `Result`. A `yield` evaluates to whether the report is
+ * overdue. One that reads a page must then return what it has found, with a cursor.
+ */
+export type Steps<Result> = Generator<void, Result, boolean>
 
 /**
  * A read of `shop.db` that may be too slow for the event loop. A file exports at most one. A worker thread loads that file,
@@ -27,6 +30,7 @@ export type StepExecutor = {
     id: number,
     report: Report<Request, Result>,
     request: Request,
+    isOverdue: boolean,
   ): Promise<IteratorResult<void, Result>>
   /** Frees the state of a run, whether or not it is complete. */
   end(id: number): void
@@ -38,8 +42,8 @@ export type StepExecutor = {
 export function createInlineExecutor(reader: Reader): StepExecutor {
   const runs = new Map<number, Steps<unknown>>()
   return {
-    step: async (id, report, request) =>
-      runs.getOrInsertComputed(id, () => report.read(reader, request)).next() as never,
+    step: async (id, report, request, isOverdue) =>
+      runs.getOrInsertComputed(id, () => report.read(reader, request)).next(isOverdue) as never,
     end: (id) => void runs.delete(id),
     release: () => runs.clear(),
   }

@@ -7,6 +7,11 @@ import type { Report } from './report.ts'
 
 /** The most reports that are in progress at once. They take turns, one step each. */
 export const reportsMax = 16
+/**
+ * A report is overdue after this long. A limit on rows could not prevent a timeout, because the time for a
+ * row depends on the disk, the load and the other reports.
+ */
+export const overdueMs = reportTimeoutMs / 2
 /** How long the thread outlives the last report. */
 export const idleMs = 10_000
 
@@ -51,11 +56,12 @@ export class ReportRunner {
     const { clock, shop } = this.#options
     const id = (this.#lastId += 1)
     const replacements = this.#replacements
+    const overdueAtMs = clock.monotonicMs() + overdueMs
     const runStep = async () => {
       signal.throwIfAborted()
       if (shop.isClosed) throw new SoukError('internal', 'this node is stopping')
       if (replacements !== this.#replacements) throw overloaded('a snapshot has replaced the rows')
-      return await shop.reportSteps.step(id, report, request)
+      return await shop.reportSteps.step(id, report, request, clock.monotonicMs() >= overdueAtMs)
     }
     this.#running += 1
     this.#cancelRelease()

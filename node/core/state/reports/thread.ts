@@ -4,7 +4,12 @@ import type { Connection } from '../../sqlite/connection.ts'
 import type { Report, StepExecutor } from './report.ts'
 
 /** Makes the report thread run the next step of a run. */
-export type StepRequest = { readonly id: number; readonly url: string; readonly request: unknown }
+export type StepRequest = {
+  readonly id: number
+  readonly url: string
+  readonly request: unknown
+  readonly isOverdue: boolean
+}
 /** A message to the report thread. Only a step has a response. */
 export type ThreadRequest = StepRequest | { readonly end: number } | 'exit'
 /** The outcome of a step. `corrupt` and `bug` stand for errors that are no `SoukError`. */
@@ -21,12 +26,17 @@ export class ReportThread implements StepExecutor {
     this.#connection = connection
   }
 
-  async step<Request, Result>(id: number, { url }: Report<Request, Result>, request: Request) {
+  async step<Request, Result>(
+    id: number,
+    { url }: Report<Request, Result>,
+    request: Request,
+    isOverdue: boolean,
+  ) {
     // The thread opens the file by its path, so the path must refer to this database before and after the step.
     this.#connection.verifyFiles()
     const thread = (this.#thread ??= this.#start())
     thread.pending = Promise.withResolvers()
-    thread.worker.postMessage({ id, url, request } satisfies ThreadRequest)
+    thread.worker.postMessage({ id, url, request, isOverdue } satisfies ThreadRequest)
     const response = await thread.pending.promise.finally(() => (thread.pending = null))
     if (this.#thread !== thread) throw new SoukError('internal', 'the report thread has stopped')
     this.#connection.verifyFiles()

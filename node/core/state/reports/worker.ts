@@ -21,7 +21,7 @@ async function loadReport(url: string): Promise<Report<unknown, unknown>> {
   return report
 }
 
-async function runStep({ id, url, request }: StepRequest): Promise<IteratorResult<void, unknown>> {
+async function runStep({ id, url, request, isOverdue }: StepRequest): Promise<IteratorResult<void, unknown>> {
   const report = await loadReport(url)
   using database = closing(new Database(file, { readonly: true }))
   limitPageCache(database)
@@ -29,7 +29,7 @@ async function runStep({ id, url, request }: StepRequest): Promise<IteratorResul
   database.exec('PRAGMA temp_store = MEMORY; BEGIN')
   connection?.replace(database)
   const reader = (connection ??= new Connection(file, database))
-  return runs.getOrInsertComputed(id, () => report.read(reader, request)).next()
+  return runs.getOrInsertComputed(id, () => report.read(reader, request)).next(isOverdue)
 }
 
 function toResponse(thrown: unknown): StepResponse {

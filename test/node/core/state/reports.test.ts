@@ -3,7 +3,7 @@
 import { readFileSync, rmSync } from 'node:fs'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { reportTimeoutMs } from '../../../../node/core/log/limits.ts'
-import { ReportRunner, idleMs, reportsMax } from '../../../../node/core/state/reports/runner.ts'
+import { ReportRunner, idleMs, overdueMs, reportsMax } from '../../../../node/core/state/reports/runner.ts'
 import { SnapshotThreads } from '../../../../node/core/state/snapshots/thread.ts'
 import type { Clock } from '../../../../node/util/clock.ts'
 import { UnlinkedFileError, type StorageError } from '../../../../node/util/errors.ts'
@@ -15,7 +15,9 @@ function setUp() {
   const stores = fileBackend().open({ onFailure: (failure) => failures.push(failure) })
   setCluster(stores)
   const timers = new Set<{ delayMs: number; callback: () => void }>()
+  const time = { nowMs: 0 }
   const clock = {
+    monotonicMs: () => time.nowMs,
     defer: setImmediate,
     timer: (delayMs: number, callback: () => void) => {
       const timer = { delayMs, callback }
@@ -30,7 +32,7 @@ function setUp() {
   const endless = (sql?: string) => run(sql, Infinity).catch((error: unknown) => error)
   const connection = stores.connections.shop
   const put = (name: string) => connection.run("INSERT INTO settings VALUES (?, 1, '{}')", name)
-  return { stores, connection, failures, fire, run, endless, put }
+  return { stores, connection, failures, time, fire, run, endless, put }
 }
 
 test('a report sees every earlier commit, cannot write, and its thread ends when idle', async () => {
@@ -54,6 +56,17 @@ test('reports take turns, are limited in number, and time out', async () => {
   fire(reportTimeoutMs)
   for (const error of await Promise.all(running)) expect(error).toMatchObject({ code: 'overloaded' })
   await expect.poll(() => run()).toMatchObject({ rows: [] })
+})
+
+test('a report is told when it is overdue, and can then return instead of timing out', async () => {
+  const { run, time } = setUp()
+  let hasEnded = false
+  const running = run(undefined, Infinity).finally(() => (hasEnded = true))
+  time.nowMs = overdueMs - 1
+  await run(undefined, 4)
+  expect(hasEnded).toBe(false)
+  time.nowMs = overdueMs
+  expect(await running).toMatchObject({ rows: [] })
 })
 
 test('a wipe takes one step per pause while reports run, and closing ends them', async () => {

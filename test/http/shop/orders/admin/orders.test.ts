@@ -206,6 +206,18 @@ test('the admin search finds products, and orders by number, name and email', as
   expect((await find('x'.repeat(300))).status).toBe(400)
 })
 
+test('a search that has found nothing so far says so, and links to its continuation', async () => {
+  const { app, clerk } = await setUp()
+  app.node.orders.list = async () => ({ items: [], next: 'c_later', stale: false })
+  app.node.customers.list = async () => ({ items: [], next: 'later' })
+  const everything = (await clerk.get('/admin/search?q=ada')).text
+  expect(everything.match(/Nothing so far/g)).toHaveLength(2)
+  expect(everything).toContain('href="/admin/orders?q=ada&amp;cursor=c_later"')
+  expect(everything).toContain('href="/admin/customers?q=ada&amp;cursor=later"')
+  const inTab = (await clerk.get('/admin/orders?status=shipped&q=ada')).text
+  expect(inTab).toMatch(/No orders found so far.*status=shipped.*cursor=c_later/s)
+})
+
 test('known carriers have a tracking URL', () => {
   expect(trackingUrl({ carrier: ' ups ', tracking: '1Z 99' })).toBe('https://www.ups.com/track?tracknum=1Z99')
   expect(trackingUrl({ carrier: 'My cousin', tracking: '1' })).toBeNull()

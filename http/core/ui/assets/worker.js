@@ -52,6 +52,8 @@ function isRetryable({ url, method, headers, referrer }) {
 async function handleFetch(event) {
   const { request, clientId } = event
   const response = await fetchWithRetry(event)
+  // The page may be gone before it has read the body, which then would not reach the cache.
+  if (request.keepalive && response !== null) event.waitUntil(response.clone().blob())
   if (request.mode !== 'navigate') return response ?? Response.error()
   // A snippet can turn the preload off. Only with it does the admin see a navigation (`isolation.ts`).
   if (response?.status === 403) await registration.navigationPreload?.enable()
@@ -92,21 +94,30 @@ async function fetchWithRetry({ request, preloadResponse }) {
  * So if the server is gone, the request is sent again, and the first response wins.
  */
 async function fetchWithFailover(request, preloaded) {
-  const first = Promise.resolve(preloaded).then((early) => early ?? fetchWithTimeout(request.clone()))
+  const first = send(request, request.cache, preloaded)
   // On a slow network, images wait for each other. Sending them twice would make that worse.
-  if (request.mode !== 'navigate' && request.destination !== '') return await first
-  const node = lastNode
-  const whileWaiting = (promise) => Promise.race([first.then(() => null), promise])
+  if (request.mode !== 'navigate' && request.destination !== '') return await first.response
   const attempts = [first]
-  if ((await whileWaiting(sleep(probeDelayMs))) !== null) {
-    const nodes = await whileWaiting((probing ??= probeConnections().finally(() => (probing = null))))
-    // The cache would make the copy wait for the first request.
-    if (nodes?.includes(node) === false && canOverlap(request))
-      attempts.push(fetchWithTimeout(request.clone(), 'no-store'))
-  }
-  const response = await Promise.race(attempts)
+  // The cache would make the copy wait for the first request.
+  if ((await seemsLost(first.response)) && canOverlap(request)) attempts.push(send(request, 'no-store'))
+  const [winner, response] = await Promise.race(attempts.map(async (one) => [one, await one.response]))
+  // The other one would keep its connection, and later requests for its URL would wait for it in the cache.
+  for (const attempt of attempts) if (attempt !== winner) attempt.abort()
   lastNode = response.headers.get('souk-node') ?? lastNode
   return response
+}
+
+/** Resolves to true once a pending response is unlikely to arrive, or to false when it does. */
+async function seemsLost(response) {
+  const node = lastNode
+  const whileWaiting = (promise) => Promise.race([response.then(() => null), promise])
+  if ((await whileWaiting(sleep(probeDelayMs))) === null) return false
+  const nodes = await whileWaiting((probing ??= probeConnections().finally(() => (probing = null))))
+  if (nodes === null) return false
+  // A node may respond on a new connection although the old ones are dead, as after a change of the network.
+  if (nodes.length < probeCount || !nodes.includes(node)) return true
+  // The only dead connection may be that of the request, and a navigation preload has no timeout.
+  return (await whileWaiting(sleep(attemptTimeoutMs))) !== null
 }
 
 /** An admin form may just be slow, and its copy would then be refused as a conflicting edit. It waits for its timeout. */
@@ -123,12 +134,13 @@ async function probeConnections() {
   return probes.flatMap(({ value }) => value?.headers.get('souk-node') ?? [])
 }
 
-async function fetchWithTimeout(request, cache = request.cache) {
+/** Sends a request with a timeout, unless the browser has preloaded it. */
+function send(request, cache, preloaded) {
   const controller = new AbortController()
-  const timer = setTimeout(() => controller.abort(), attemptTimeoutMs)
-  try {
-    return await fetch(request, { cache, signal: controller.signal })
-  } finally {
-    clearTimeout(timer)
+  const abort = () => controller.abort()
+  const fetchWithTimeout = () => {
+    const timer = setTimeout(abort, attemptTimeoutMs)
+    return fetch(request.clone(), { cache, signal: controller.signal }).finally(() => clearTimeout(timer))
   }
+  return { response: Promise.resolve(preloaded).then((early) => early ?? fetchWithTimeout()), abort }
 }

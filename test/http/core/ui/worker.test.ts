@@ -1,0 +1,84 @@
+/** The service worker's failover, with a fake network and clock. */
+
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { runInNewContext } from 'node:vm'
+import { afterEach, beforeEach, expect, test, vi } from 'vitest'
+import { root } from '../../../repository/sources.ts'
+
+const source = readFileSync(join(root, 'http/core/ui/assets/worker.js'), 'utf8')
+const origin = 'https://shop.test'
+const respond = (text: string): Response => new Response(text, { headers: { 'souk-node': 'n1' } })
+
+beforeEach(() => void vi.useFakeTimers())
+afterEach(() => void vi.useRealTimers())
+
+/** Starts a worker that has had a response from n1. Its next `deadCount` fetches get none, and all others one from n1. */
+async function startWorker(deadCount: number) {
+  const listeners = new Map<string, (event: object) => void>()
+  /** The signals of the fetches that got no response. */
+  const silent: AbortSignal[] = []
+  const timeout = (durationMs: number): AbortSignal => {
+    const controller = new AbortController()
+    setTimeout(() => controller.abort(), durationMs)
+    return controller.signal
+  }
+  const fetch = async (_: unknown, { signal }: { signal: AbortSignal }): Promise<Response> => {
+    if (silent.length === deadCount) return respond('copy')
+    silent.push(signal)
+    return await new Promise((_resolve, reject) => signal.addEventListener('abort', reject))
+  }
+  const globals = { AbortController, Response, URL, performance, setTimeout, clearTimeout, fetch }
+  const addEventListener = listeners.set.bind(listeners)
+  runInNewContext(source, { ...globals, addEventListener, AbortSignal: { timeout }, location: { origin } })
+  /** Returns the text of the response and the wait for it, or null if there is none within a minute. */
+  const get = async (mode: 'navigate' | 'cors', preloadResponse?: Promise<Response>, keepalive = false) => {
+    const startMs = Date.now()
+    const request = { url: `${origin}/`, method: 'GET', mode, destination: '', headers: new Headers() }
+    const results: { response: Response; waitMs: number }[] = []
+    const read: Blob[] = []
+    listeners.get('fetch')?.({
+      request: { ...request, keepalive, clone: () => request },
+      waitUntil: async (body: Promise<Blob>) => read.push(await body),
+      preloadResponse,
+      respondWith: async (pending: Promise<Response>) =>
+        results.push({ response: await pending, waitMs: Date.now() - startMs }),
+    })
+    await vi.advanceTimersByTimeAsync(5_000)
+    const openCount = silent.filter(({ aborted }) => !aborted).length
+    await vi.advanceTimersByTimeAsync(55_000)
+    const [result] = results
+    return result ? { text: await result.response.text(), waitMs: result.waitMs, openCount, read } : null
+  }
+  await get('navigate', Promise.resolve(respond('first')))
+  return get
+}
+
+const never = new Promise<Response>(() => {})
+
+test.each([5, 4, 1])('a page is requested again if %i of five probes get no response', async (deadCount) => {
+  const get = await startWorker(deadCount)
+  expect(await get('navigate', never)).toMatchObject({ text: 'copy', waitMs: 3_500 })
+})
+
+test('a page is requested again if only its own connection is dead', async () => {
+  const get = await startWorker(0)
+  expect(await get('navigate', never)).toMatchObject({ text: 'copy', waitMs: 17_000 })
+})
+
+test('a slow page of a node that responds to all probes is not requested again', async () => {
+  const get = await startWorker(0)
+  const slow = new Promise<Response>((resolve) => setTimeout(() => resolve(respond('slow')), 10_000))
+  expect(await get('navigate', slow)).toMatchObject({ text: 'slow', waitMs: 10_000 })
+})
+
+test('a request is aborted once its copy has a response', async () => {
+  const get = await startWorker(6)
+  expect(await get('cors')).toMatchObject({ text: 'copy', waitMs: 3_500, openCount: 0 })
+})
+
+test('the worker reads a response to its end if the request outlives its page', async () => {
+  const get = await startWorker(0)
+  expect(await get('cors')).toMatchObject({ text: 'copy', read: [] })
+  expect(await get('cors', undefined, true)).toMatchObject({ text: 'copy', read: [{ size: 4 }] })
+})

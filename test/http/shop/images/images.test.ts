@@ -4,7 +4,7 @@ import sharp from 'sharp'
 import type { Sharp } from 'sharp'
 import { expect, test } from 'vitest'
 import { productImage } from '../../../../http/core/ui/image.ts'
-import { parseImageUrl } from '../../../../node/shop/images/image.ts'
+import { imageWidths, parseImageUrl } from '../../../../node/shop/images/image.ts'
 import {
   asAdmin,
   fetchFrom,
@@ -58,6 +58,15 @@ test('every node serves a photo in all widths, rotated upright and without EXIF 
     expect(red > 200 && blue < 60).toBe(true)
     const small = await served(node, src.replace(/[^/]+$/, '160.webp'))
     expect((await sharp(small.bytes).metadata()).width).toBe(160)
+  }
+})
+
+test('the widest photo is served in each width', async () => {
+  const { app } = await startShop()
+  const { json } = await upload(app, await photo(2_048, 200).jpeg().toBuffer())
+  for (const width of imageWidths) {
+    const { bytes } = await served(app, String(json['src']).replace(/[^/]+$/, `${width}.webp`))
+    expect((await sharp(bytes).metadata()).width).toBe(width)
   }
 })
 
@@ -128,7 +137,7 @@ test('pages provide a srcset and the image dimensions', async () => {
   await fetchFrom(app, '/api/admin/products/lamp', { method: 'PUT', headers: asAdmin, json: change })
   const { text } = await fetchFrom(app, '/products/lamp')
   const name = parseImageUrl(src)?.name ?? ''
-  const set = [160, 320, 640, 800].map((width) => `/pictures/${name}/${width}.webp ${width}w`).join(', ')
+  const set = [160, 320, 640, 768, 800].map((width) => `/pictures/${name}/${width}.webp ${width}w`).join(', ')
   expect(text).toContain(`srcset="${set}"`)
   expect(text).toMatch(/width="800"\s+height="400"/)
   expect(text).toContain('data-placeholder="/drawings/placeholder.svg"')

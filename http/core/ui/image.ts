@@ -11,9 +11,10 @@ import type { Html } from './layouts/layout.ts'
 const shownWidths = {
   thumbnail: '6rem',
   card: '(max-width: 768px) 50vw, 18rem',
-  page: '(max-width: 768px) 100vw, 50vw',
+  // catalog.js computes the same width.
+  page: '(max-width: 768px) calc(100vw - 32px), 50vw',
   banner: '100vw',
-  slide: '(max-width: 768px) 100vw, 50vw',
+  slide: '(max-width: 768px) calc(100vw - 32px), 50vw',
 } as const
 /** A card may crop a landscape photo, which is then wider than the card. That shows on a coarse screen. */
 const landscapeCardWidths = '(max-width: 768px) 50vw, (max-resolution: 1.3x) 30rem, 18rem'

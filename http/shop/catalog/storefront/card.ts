@@ -13,6 +13,8 @@ import { productPath } from '../paths.ts'
 import { cardPrice } from '../prices.ts'
 import { toShownProduct } from '../shown-prices.ts'
 import { isColorOption, swatch } from './colors.ts'
+import { createPhotoFinder } from './gallery.ts'
+import { findDefaultVariant } from './options.ts'
 import { listNotes } from './price-notes.ts'
 
 /** As many as fit beside their count on a phone. */
@@ -40,8 +42,20 @@ function findSecondPhoto({ images, variants }: Product, shown: string | null): s
   return next === undefined || isOther ? null : findImageUrl(next)
 }
 
-/** Renders a product of a list. Put it into an item of a `product-grid`. */
-export function card(shop: SharedContext, { product: stored, variant, image }: ListedProduct): Html {
+/** Returns whether a card shows the main photo of the page that it opens, which catalog.js then loads early. */
+function showsMainPhoto({ node }: SharedContext, { product, variant, image }: ListedProduct): boolean {
+  const opened =
+    product.variants.find(({ id }) => id === variant) ??
+    findDefaultVariant(product, ({ id }) => node.stock.isSoldOut(id))
+  return (createPhotoFinder(product)(opened)?.src ?? null) === image
+}
+
+/**
+ * Renders a product of a list. Put it into an item of a `product-grid`. With `isAtTop`, its photo loads
+ * before the other photos of the page.
+ */
+export function card(shop: SharedContext, listed: ListedProduct, isAtTop = false): Html {
+  const { product: stored, variant, image } = listed
   const { i18n, node } = shop
   const product = toShownProduct(node, stored)
   const { variants } = product
@@ -55,8 +69,9 @@ export function card(shop: SharedContext, { product: stored, variant, image }: L
     : isOnSale && html`<span class="badge sale">${i18n.t('product.sale')}</span>`
   const second = findSecondPhoto(product, image)
   const hover = second && html`data-photo="${second}"`
-  return html`<a class="product-card" href="${productPath(product.handle, variant)}" ${hover}>
-    ${productImage(image, '')}
+  const other = showsMainPhoto(shop, listed) ? '' : 'data-other-photo'
+  return html`<a class="product-card" href="${productPath(product.handle, variant)}" ${hover} ${other}>
+    ${productImage(image, '', 'card', isAtTop)}
     <span class="card-title">${product.title}</span>
     <span class="card-details"
       ><span class="card-price">${cardPrice(i18n, product)} ${listNotes(shop, product)}</span>

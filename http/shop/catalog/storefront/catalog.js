@@ -9,6 +9,22 @@
     card.append(image)
   })
 
+  // A card lists the sizes of the main photo of its product's page, so the photo can load together with that
+  // page. Unlike a prefetch link, `keepalive` works in Safari. A touch that scrolls causes no click.
+  document.addEventListener('click', ({ target }) => {
+    const srcset = target.closest?.('.product-card:not([data-other-photo])')?.querySelector('img').srcset
+    if (!srcset || navigator.connection?.saveData) return
+    // The `sizes` of that photo (image.ts).
+    const shownWidth = matchMedia('(max-width: 768px)').matches ? innerWidth - 32 : innerWidth / 2
+    const sources = srcset.split(', ').map((source) => source.split(' '))
+    const isSharp = ([, width]) => Number.parseInt(width, 10) >= shownWidth * devicePixelRatio
+    const [url] = sources.find(isSharp) ?? sources.at(-1)
+    // After a failure, the next page requests the photo itself.
+    fetch(url, { keepalive: true })
+      .then((response) => response.blob())
+      .catch(() => {})
+  })
+
   // A product's page is the same for everybody, so it has a hidden link to each of its collections.
   const from = document.referrer
   for (const link of document.querySelectorAll('.breadcrumbs [hidden] a'))

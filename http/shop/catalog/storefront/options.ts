@@ -78,6 +78,11 @@ function choose(
   return { variant: remaining[0] as Variant, isExact, options: choices }
 }
 
+/** Returns the first variant that is not sold out, or else the first. */
+export function findDefaultVariant({ variants }: Product, isSoldOut: IsSoldOut): Variant {
+  return variants.find((one) => !isSoldOut(one)) ?? (variants[0] as Variant)
+}
+
 /**
  * Resolves form or query fields to a variant. Option fields take precedence over `variant`, and that over `sku`.
  * Without any, it selects the first variant that is not sold out.
@@ -91,7 +96,7 @@ export function selectVariant(
   const byId = product.variants.find(({ id }) => id === wanted)
   const bySku = product.variants.find(({ sku }) => sku === wanted)
   const named = fields['variant'] === undefined ? (bySku ?? byId) : (byId ?? bySku)
-  const variant = named ?? product.variants.find((one) => !isSoldOut(one)) ?? (product.variants[0] as Variant)
+  const variant = named ?? findDefaultVariant(product, isSoldOut)
   const isExact = named !== undefined || wanted === undefined
   if (!hasUniqueOptions(product)) return { variant, isExact, options: null }
   const typed = product.options.map((_, index) => fields[optionFieldName(index)])

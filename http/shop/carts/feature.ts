@@ -10,7 +10,7 @@ export const cartsFeature = defineFeature({
   routes: [tagged('cart', cartRoutes), cartPages],
   assets: [
     appendTo('shop.css', new URL('./storefront/cart.css', import.meta.url)),
-    appendTo('personal.css', new URL('./storefront/page.css', import.meta.url)),
+    appendTo('shop.css', new URL('./storefront/page.css', import.meta.url)),
     appendTo('shop.js', new URL('./storefront/cart.js', import.meta.url)),
   ],
   problemFields: cartProblemFields,

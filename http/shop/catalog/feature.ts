@@ -11,8 +11,7 @@ import { feedPages } from './feed/admin.ts'
 import { productFeed } from './feed/feed.ts'
 import { productEvents } from './serializers.ts'
 import { catalogRoutes } from './store-api.ts'
-import { filterStyles } from './storefront/filters.ts'
-import { galleryScript, galleryStyles } from './storefront/gallery.ts'
+import { galleryScript } from './storefront/gallery.ts'
 import { catalogPages } from './storefront/pages.ts'
 import { searchEngineFiles } from './storefront/sitemap.ts'
 
@@ -44,9 +43,10 @@ export const catalogFeature = defineFeature({
   assets: [
     productFormScript,
     galleryScript,
-    galleryStyles,
-    filterStyles,
     appendTo('shop.css', new URL('./storefront/catalog.css', import.meta.url)),
+    appendTo('shop.css', new URL('./storefront/filters.css', import.meta.url)),
+    appendTo('shop.css', new URL('./storefront/gallery.css', import.meta.url)),
+    appendTo('shop.css', new URL('./storefront/product.css', import.meta.url)),
     appendTo('shop.js', new URL('./storefront/catalog.js', import.meta.url)),
     appendTo('admin.css', new URL('./admin/list.css', import.meta.url)),
     appendTo('admin.css', new URL('./admin/editor/product-form.css', import.meta.url)),

@@ -5,7 +5,7 @@ import { msg } from '../../core/ui/i18n/admin.ts'
 import { memberPages } from './admin.ts'
 import { clusterRoutes } from './api/routes.ts'
 import { systemRoutes } from './api/system.ts'
-import { consoleScript, consoleStyles } from './console/console.ts'
+import { consoleScript } from './console/console.ts'
 import { clusterPages } from './console/pages.ts'
 
 /** What operators use: the console, membership, backups, probes, metrics and the API reference. */
@@ -29,7 +29,7 @@ export const clusterFeature = defineFeature({
   ],
   assets: [
     consoleScript,
-    consoleStyles,
+    appendTo('admin.css', new URL('./console/cluster.css', import.meta.url)),
     appendTo('admin.css', new URL('./console/docs.css', import.meta.url)),
   ],
 })

@@ -3,7 +3,6 @@ import { tagged } from '../../core/routes/endpoint.ts'
 import { appendTo } from '../../core/ui/assets/sources.ts'
 import { msg } from '../../core/ui/i18n/admin.ts'
 import { adminCollectionRoutes } from './admin-api.ts'
-import { adminCollectionStyles } from './admin/components.ts'
 import { collectionFormPages } from './admin/form.ts'
 import { collectionListPages } from './admin/list.ts'
 import { collectionProductPages } from './admin/products.ts'
@@ -30,7 +29,7 @@ export const collectionsFeature = defineFeature({
     },
   ],
   assets: [
-    adminCollectionStyles,
+    appendTo('admin.css', new URL('./admin/collections.css', import.meta.url)),
     appendTo('shop.css', new URL('./storefront/collections.css', import.meta.url)),
   ],
 })

@@ -1,6 +1,6 @@
 import { defineFeature } from '../../core/feature.ts'
+import { appendTo } from '../../core/ui/assets/sources.ts'
 import { msg } from '../../core/ui/i18n/admin.ts'
-import { mailStyles } from './admin/message.ts'
 import { mailPages } from './admin/page.ts'
 import { mailRoutes } from './api.ts'
 
@@ -8,5 +8,5 @@ import { mailRoutes } from './api.ts'
 export const mailFeature = defineFeature({
   routes: [mailRoutes, mailPages],
   menu: [{ section: 'settings', position: 90, href: '/admin/mail', label: msg('Email') }],
-  assets: [mailStyles],
+  assets: [appendTo('admin.css', new URL('./admin/mail.css', import.meta.url))],
 })

@@ -45,8 +45,8 @@ export const ordersFeature = defineFeature({
   ],
   assets: [
     checkoutScript,
-    appendTo('personal.css', new URL('./checkout/checkout.css', import.meta.url)),
-    appendTo('personal.css', new URL('./checkout/checkout-form.css', import.meta.url)),
+    appendTo('shop.css', new URL('./checkout/checkout.css', import.meta.url)),
+    appendTo('shop.css', new URL('./checkout/checkout-form.css', import.meta.url)),
     appendTo('admin.css', new URL('./admin/orders.css', import.meta.url)),
     appendTo('admin.css', new URL('./admin/print.css', import.meta.url)),
   ],

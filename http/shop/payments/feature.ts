@@ -11,5 +11,5 @@ import { payPages } from './storefront.ts'
 export const paymentsFeature = defineFeature({
   routes: [tagged('orders', paymentRoutes), stripeRoutes, paymentMethodRoutes, payPages, paymentPages],
   menu: [{ section: 'settings', position: 50, href: '/admin/payments', label: msg('Payments') }],
-  assets: [appendTo('personal.css', new URL('./storefront.css', import.meta.url))],
+  assets: [appendTo('shop.css', new URL('./storefront.css', import.meta.url))],
 })

@@ -10,7 +10,6 @@ import { canSell, type StockItem } from '../../../node/shop/stock/stock.ts'
 import type { AppContext } from '../../core/context.ts'
 import { queryTextLengthMax } from '../../core/limits.ts'
 import { breadcrumb } from '../../core/ui/admin-components.ts'
-import { defineAsset } from '../../core/ui/assets/sources.ts'
 import { alert, factList, hidden, itemList } from '../../core/ui/components.ts'
 import {
   checkable,
@@ -30,9 +29,6 @@ import { packingNotice } from '../orders/admin/holds.ts'
 import { lineMetadataHtml } from '../orders/metadata.ts'
 import { totalsHtml } from '../quotes/totals.ts'
 import { createDraftInputs, formatPriceField, type Task } from './form.ts'
-
-/** The styles of the form. */
-export const draftStyles = defineAsset('staff-orders.css', new URL('./admin.css', import.meta.url))
 
 /** What the form shows. */
 export type DraftPage = {
@@ -247,5 +243,5 @@ export function draftView(page: DraftPage): View {
         ${summaryHtml(page)}
       </div>
     </form>`
-  return { title, body, styles: [draftStyles] }
+  return { title, body }
 }

@@ -1,7 +1,8 @@
 import { defineFeature } from '../../core/feature.ts'
+import { appendTo } from '../../core/ui/assets/sources.ts'
 import { msg } from '../../core/ui/i18n/admin.ts'
 import { backorderPages, backorderRoutes } from './admin/backorders.ts'
-import { stockPages, stockStyles, stockScript } from './admin/page.ts'
+import { stockPages, stockScript } from './admin/page.ts'
 import { stockRoutes, stockEvents, stockProblemFields } from './api.ts'
 
 /** The stock of variants. */
@@ -11,7 +12,7 @@ export const stockFeature = defineFeature({
     { section: 'products', position: 30, href: '/admin/stock', label: msg('Stock') },
     { section: 'settings', position: 80, href: '/admin/backorders', label: msg('Backorders') },
   ],
-  assets: [stockStyles, stockScript],
+  assets: [appendTo('admin.css', new URL('./admin/stock.css', import.meta.url)), stockScript],
   events: stockEvents,
   problemFields: stockProblemFields,
 })

@@ -1,9 +1,10 @@
 import { defineFeature } from '../../core/feature.ts'
 import { tagged } from '../../core/routes/endpoint.ts'
+import { appendTo } from '../../core/ui/assets/sources.ts'
 import { msg } from '../../core/ui/i18n/admin.ts'
 import { archivePages } from './admin/archive.ts'
 import { cssPages } from './admin/css.ts'
-import { editorScript, editorStyles, publishPages } from './admin/frame.ts'
+import { editorScript, publishPages } from './admin/frame.ts'
 import { menuPages } from './admin/menus.ts'
 import { previewPages } from './admin/preview.ts'
 import { sectionPages } from './admin/sections.ts'
@@ -11,7 +12,6 @@ import { stylePages } from './admin/style.ts'
 import { homeRoutes, themeRoutes } from './api.ts'
 import { navigation } from './storefront/navigation.ts'
 import { storefrontPages } from './storefront/pages.ts'
-import { sectionStyles } from './storefront/sections.ts'
 
 /** The look of the storefront: its style, menus, sections and custom CSS, with a draft and its preview. */
 export const themeFeature = defineFeature({
@@ -32,6 +32,10 @@ export const themeFeature = defineFeature({
     { section: 'store', position: 20, href: '/admin/home', label: msg('Home page') },
     { section: 'store', position: 25, href: '/admin/menus', label: msg('Menus') },
   ],
-  assets: [sectionStyles, editorStyles, editorScript],
+  assets: [
+    appendTo('shop.css', new URL('./storefront/sections.css', import.meta.url)),
+    appendTo('admin.css', new URL('./admin/editor.css', import.meta.url)),
+    editorScript,
+  ],
   storefront: navigation,
 })

@@ -1,12 +1,13 @@
 import { defineFeature } from '../../core/feature.ts'
 import { tagged } from '../../core/routes/endpoint.ts'
+import { appendTo } from '../../core/ui/assets/sources.ts'
 import { msg } from '../../core/ui/i18n/admin.ts'
 import { adminWithdrawalRoutes } from './admin-api.ts'
 import { adminWithdrawalPages } from './admin.ts'
 import { withdrawalMails } from './mail.ts'
 import { withdrawalEvents } from './schemas.ts'
 import { withdrawalRoutes } from './store-api.ts'
-import { withdrawalPages, withdrawalStyles, withdrawalButton } from './storefront.ts'
+import { withdrawalPages, withdrawalButton } from './storefront.ts'
 
 /** The withdrawal function of EU consumer law. */
 export const withdrawalsFeature = defineFeature({
@@ -20,7 +21,7 @@ export const withdrawalsFeature = defineFeature({
       count: (node) => node.withdrawals.countOpen(),
     },
   ],
-  assets: [withdrawalStyles],
+  assets: [appendTo('shop.css', new URL('./storefront.css', import.meta.url))],
   storefront: withdrawalButton,
   events: withdrawalEvents,
   mails: withdrawalMails,

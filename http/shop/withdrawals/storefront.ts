@@ -11,7 +11,6 @@ import { checkForm } from '../../core/routes/input.ts'
 import { bestEffort, loadProfile, readForm, visitors, type Visit } from '../../core/routes/page.ts'
 import { keyField } from '../../core/routes/request-schemas.ts'
 import { costs } from '../../core/server/rate-limits/costs.ts'
-import { defineAsset } from '../../core/ui/assets/sources.ts'
 import { alert, hidden, narrowView, definitions } from '../../core/ui/components.ts'
 import { formatEmail, toMailtoUrl } from '../../core/ui/email.ts'
 import { toQueryString } from '../../core/ui/format.ts'
@@ -27,13 +26,10 @@ import { listSellerAddress } from '../invoices/seller.ts'
 import { findOrderNumber, submitWithdrawal, type Receipt } from './actions.ts'
 import { statementBody } from './schemas.ts'
 
-/** The styles of the withdrawal function. */
-export const withdrawalStyles = defineAsset('withdrawal.css', new URL('./storefront.css', import.meta.url))
-
 const receiptTime = { dateStyle: 'long', timeStyle: 'long' } as const
 
 function view(title: string, content: Html): View {
-  return { ...narrowView(title, content, 'narrow withdrawal'), styles: [withdrawalStyles] }
+  return { ...narrowView(title, content, 'narrow withdrawal') }
 }
 
 type Sources = Pick<AppContext, 'i18n' | 'node' | 'branding'>

@@ -6,6 +6,7 @@ import { logoExtensions, logoFiles, type LogoField } from '../theme/brand.ts'
 import type { Look } from '../theme/branding.ts'
 import { drawFavicon, linkFonts, logoPreviewStyles, themeStyles, toFontAssetName } from '../theme/styles.ts'
 import type { Theme } from '../theme/theme.ts'
+import { dropLayout, minifyCss, trimPico } from './minify.ts'
 import type { AssetSource } from './sources.ts'
 import { waitingPage } from './waiting-page.ts'
 
@@ -52,29 +53,20 @@ type Files = ReadonlyMap<string, Asset>
 
 const builtIn = new WeakMap<readonly AssetSource[], Files>()
 
-/** Matches Pico's selectors for the components that no page has. Every visitor would download them. */
-const unusedSelector = /data-tooltip|^\[type=range\]|\[role=switch\](?!\))|details\.dropdown/
+const isOwnCss = (url: string): boolean => /(?<!\.min)\.css$/.test(url)
 
-function dropUnusedRules(css: string): string {
-  return css.replaceAll(/(?<=[{}])([^{}@]+)\{[^{}]*\}/g, (rule, selectors: string) =>
-    selectors.split(',').every((selector) => unusedSelector.test(selector)) ? '' : rule,
-  )
-}
-
-/** Reads a source file. Souk's own scripts and styles lose their whole-line comments and layout, which every visitor would download. */
-function readSource(url: string): Buffer {
+/** Reads a source file, and minifies scripts and styles. `ownCss` is the source of all of Souk's styles. */
+function readSource(url: string, ownCss: string): Buffer {
   const bytes = readFileSync(fileURLToPath(url))
-  if (url.endsWith('pico.min.css')) return Buffer.from(dropUnusedRules(bytes.toString()))
-  if (!/(?<!\.min)\.(js|css)$/.test(url)) return bytes
-  const code = bytes.toString().replaceAll(/^ *(\/\/.*|\/\*((?!\*\/)[^])*\*\/)\n/gm, '')
-  const flat = code.replaceAll(/\n\s+/g, '\n')
-  return Buffer.from(
-    url.endsWith('.css') ? flat.replaceAll(/ ?([{},;])\n/g, '$1').replaceAll(';}', '}') : flat,
-  )
+  if (url.endsWith('pico.min.css')) return Buffer.from(trimPico(bytes.toString(), ownCss))
+  if (isOwnCss(url)) return Buffer.from(minifyCss(bytes.toString()))
+  return /(?<!\.min)\.js$/.test(url) ? Buffer.from(dropLayout(bytes.toString())) : bytes
 }
 
 function readAssets(sources: readonly AssetSource[]): Files {
-  const read = ({ files }: AssetSource): Buffer[] => files.map(String).map(readSource)
+  const styleUrls = sources.flatMap(({ files }) => files.map(String)).filter(isOwnCss)
+  const ownCss = styleUrls.map((url) => readFileSync(fileURLToPath(url), 'utf8')).join('')
+  const read = ({ files }: AssetSource): Buffer[] => files.map((url) => readSource(String(url), ownCss))
   const byName = [...Map.groupBy(sources, ({ name }) => name)]
   return new Map(byName.map(([name, parts]) => [name, new Asset(name, Buffer.concat(parts.flatMap(read)))]))
 }

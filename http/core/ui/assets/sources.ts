@@ -13,11 +13,8 @@ export function defineAsset(name: string, ...files: AssetSource['files']): Asset
   return asset
 }
 
-/** Appends files to an asset that every page loads, every page that is not shared, or every admin page. Features append in their order. */
-export function appendTo(
-  name: 'shop.css' | 'personal.css' | 'shop.js' | 'admin.css',
-  ...files: readonly URL[]
-): AssetSource {
+/** Appends files to an asset that every page or every admin page loads. Features append in their order. */
+export function appendTo(name: 'shop.css' | 'shop.js' | 'admin.css', ...files: readonly URL[]): AssetSource {
   return { name, files }
 }
 
@@ -34,8 +31,6 @@ export const coreAssets = {
     new URL('../components.css', import.meta.url),
     new URL('../description/description.css', import.meta.url),
   ),
-  /** Only features fill it. A first visit does not need it. */
-  personalStyles: defineAsset('personal.css'),
   adminStyles: defineAsset(
     'admin.css',
     ...['admin', 'admin-menu'].map(css),

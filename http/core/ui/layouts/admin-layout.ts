@@ -111,7 +111,7 @@ export function adminLayout(
     header,
     // Only the pages for operators name the server.
     footer: staff === null ? footer : '',
-    styles: [coreAssets.personalStyles, coreAssets.adminStyles],
+    styles: [coreAssets.adminStyles],
     scripts: [coreAssets.adminScript],
   }
 }

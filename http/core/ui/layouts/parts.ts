@@ -51,7 +51,7 @@ export type ViewParts = {
   readonly headers?: HeaderList
   /** Scripts besides htmx and shop.js. */
   readonly scripts?: readonly AssetSource[]
-  /** Styles besides those of all pages. */
+  /** Styles besides those of all pages. They delay the first paint by a round trip, so prefer `appendTo`. */
   readonly styles?: readonly AssetSource[]
   /** Further elements of the head. */
   readonly head?: ReturnType<typeof html>

@@ -1,7 +1,6 @@
 import { html } from 'hono/html'
 import type { SharedContext } from '../../context.ts'
 import { queryTextLengthMax } from '../../limits.ts'
-import { coreAssets } from '../assets/sources.ts'
 import { itemList } from '../components.ts'
 import type { Link } from '../theme/sections.ts'
 import { findFontAsset, getColorScheme } from '../theme/styles.ts'
@@ -151,7 +150,6 @@ export function storefrontLayout(shop: SharedContext, accountName?: AccountName,
     skip: i18n.t('frame.skip'),
     head: (view) => seoHead(shop, view),
     header: header(shop, shown, accountName, parts),
-    styles: accountName === undefined ? [] : [coreAssets.personalStyles],
     lastStyles: theme.css.trim() === '' ? [] : [{ name: 'theme.css' }],
     footer: footer(shop, shown, parts),
   }

@@ -25,14 +25,7 @@ import { toProductQuery, parseProducts } from '../actions.ts'
 import { productHref } from '../paths.ts'
 import { adminProductsQuery } from '../schemas.ts'
 import { limitToPriorPrices } from '../shown-prices.ts'
-import {
-  filterStyles,
-  activeFilters,
-  facetPanel,
-  parseFilterParams,
-  removalLink,
-  toFilter,
-} from '../storefront/filters.ts'
+import { activeFilters, facetPanel, parseFilterParams, removalLink, toFilter } from '../storefront/filters.ts'
 import { bulkActions } from './bulk-page.ts'
 import { formatSaleEnd } from './sale-end.ts'
 import { formatProductStatus } from './status.ts'
@@ -145,7 +138,7 @@ async function productsView({ shop, context }: AdminVisit): Promise<View> {
     ${activeFilters(panel, isUntaxed ? [removalLink(panel.i18n, toggled, t('Untaxed'))] : [])}
     ${saveFilterLink(filter)} ${rows.length === 0 ? emptyState(t('No products found.')) : form}
     ${nextPageLink(path, filter, found.next)}`
-  return { title: t('Products'), body, styles: [filterStyles] }
+  return { title: t('Products'), body }
 }
 
 /** The admin product list, with search, facets and bulk actions. */

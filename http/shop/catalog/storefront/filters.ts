@@ -5,7 +5,6 @@ import { html, raw } from 'hono/html'
 import type { FacetCount, ProductFacets } from '../../../../node/shop/search/product-query.ts'
 import type { Currency } from '../../../../node/util/currencies.ts'
 import { invalidField } from '../../../../node/util/field-errors.ts'
-import { defineAsset } from '../../../core/ui/assets/sources.ts'
 import { hidden, itemList } from '../../../core/ui/components.ts'
 import { toQueryString, type QueryValues } from '../../../core/ui/format.ts'
 import type { FormValues } from '../../../core/ui/forms/fields.ts'
@@ -160,6 +159,3 @@ export function activeFilters(panel: FacetPanel, others: readonly Html[] = []): 
   links.push(...others)
   return links.length === 0 ? '' : html`<p class="active-filters breakable">${links}</p>`
 }
-
-/** The styles of the filters and the sort order of a list. */
-export const filterStyles = defineAsset('filters.css', new URL('./filters.css', import.meta.url))

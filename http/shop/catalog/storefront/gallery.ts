@@ -8,13 +8,6 @@ import type { I18n } from '../../../core/ui/i18n/messages.ts'
 import { findImageSize, fullImageUrl, productImage } from '../../../core/ui/image.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
 
-/** The styles of the gallery and of the rest of the product's page. */
-export const galleryStyles = defineAsset(
-  'gallery.css',
-  new URL('./gallery.css', import.meta.url),
-  new URL('./product.css', import.meta.url),
-)
-
 /** The script of the gallery. */
 export const galleryScript = defineAsset('gallery.js', new URL('./gallery.js', import.meta.url))
 

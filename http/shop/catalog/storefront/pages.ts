@@ -26,7 +26,6 @@ import { productsQuery } from '../schemas.ts'
 import { toEnteredBounds, toShownFacets } from '../shown-prices.ts'
 import { card } from './card.ts'
 import {
-  filterStyles,
   activeFilters,
   facetPanel,
   removalLink,
@@ -37,6 +36,9 @@ import {
 import { activeOptionFilters, optionFilters } from './option-filters.ts'
 import { listShippingLink } from './price-notes.ts'
 import { productPage } from './product-page.ts'
+
+/** The cards of a list that every screen shows first: one row on a phone. */
+const topCardsCount = 2
 
 const suggestedCategoriesMax = 12
 
@@ -179,7 +181,7 @@ export function productList(visit: SharedVisit, collection: Collection | null, t
     </div>
     ${found.total === 0 && found.nearest?.fits !== 'partial' ? noResults(shop, wanted, panel) : ''}
     <ul class="product-grid plain-list">
-      ${products.map((product, index) => html`<li id="product-${index}">${card(shop, product)}</li>`)}
+      ${products.map((product, index) => html`<li id="product-${index}">${card(shop, product, index < topCardsCount)}</li>`)}
     </ul>
     ${found.total === 0 ? '' : [pagination(panel, found, wanted), listShippingLink(shop)]}`
   // Only whole lists and categories are indexed by search engines, not searches or other filters.
@@ -189,7 +191,7 @@ export function productList(visit: SharedVisit, collection: Collection | null, t
   const headers: HeaderList = isWhole ? {} : { 'X-Robots-Tag': 'noindex, nofollow' }
   const canonical = isIndexable ? { canonical: path + toQueryString(filter) } : {}
   const menuPath = collection !== null || (q === '' && named === undefined) ? { menuPath: listPath } : {}
-  const view = { title, q, headers, styles: [filterStyles], ...canonical, ...menuPath }
+  const view = { title, q, headers, ...canonical, ...menuPath }
   return { view, heading, results, products }
 }
 

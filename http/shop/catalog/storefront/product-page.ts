@@ -24,7 +24,7 @@ import { toShownProduct } from '../shown-prices.ts'
 import { card } from './card.ts'
 import { isColorOption, swatch } from './colors.ts'
 import { deliveryNotes, stockNote } from './delivery.ts'
-import { gallery, listPhotos, zoomDialog, galleryScript, galleryStyles } from './gallery.ts'
+import { gallery, listPhotos, zoomDialog, galleryScript } from './gallery.ts'
 import {
   selectVariant,
   formatSelection,
@@ -234,7 +234,6 @@ export function productPage({ shop, query }: Omit<SharedVisit, 'params'>, stored
     image: fullImageUrl(photos[0]?.src),
     structuredData: isChoice ? [] : toStructuredData(shop, product, variant),
     scripts: [galleryScript],
-    styles: [galleryStyles],
   }
 }
 

@@ -10,9 +10,6 @@ import { descriptionList } from '../../../core/ui/components.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
 import { chartsHtml } from './charts.ts'
 
-/** The styles of the console. */
-export const consoleStyles = defineAsset('cluster.css', new URL('./cluster.css', import.meta.url))
-
 /** The script of the console. */
 export const consoleScript = defineAsset('cluster.js', new URL('./cluster.js', import.meta.url))
 
@@ -211,5 +208,5 @@ export function consoleView(shop: AppContext): View {
     <h2>Details</h2>
     ${detailsHtml(view)}
   </section>`
-  return { title: 'Cluster', body, scripts: [consoleScript], styles: [consoleStyles] }
+  return { title: 'Cluster', body, scripts: [consoleScript] }
 }

@@ -4,17 +4,10 @@ import { html } from 'hono/html'
 import type { Collection } from '../../../../node/shop/collections/collection.ts'
 import { breadcrumb, tabs } from '../../../core/ui/admin-components.ts'
 import { pageHead } from '../../../core/ui/admin-lists.ts'
-import { defineAsset } from '../../../core/ui/assets/sources.ts'
-import { settingsView, confirmButton } from '../../../core/ui/forms/form-page.ts'
+import { confirmButton } from '../../../core/ui/forms/form-page.ts'
 import { t } from '../../../core/ui/i18n/admin.ts'
-import type { Html, View } from '../../../core/ui/layouts/layout.ts'
+import type { Html } from '../../../core/ui/layouts/layout.ts'
 import { collectionPath } from '../actions.ts'
-
-/** The styles of these pages. */
-export const adminCollectionStyles = defineAsset(
-  'admin-collections.css',
-  new URL('./collections.css', import.meta.url),
-)
 
 /** The path of the list of collections. */
 export const listPath = '/admin/collections'
@@ -24,11 +17,6 @@ export const addPath = '/admin/add-collection'
 /** Returns the path of a collection's admin page. */
 export function editHref({ handle }: Pick<Collection, 'handle'>): string {
   return `${listPath}/${encodeURIComponent(handle)}`
-}
-
-/** Returns the view of one of these pages. */
-export function toView(title: string, body: Html): View {
-  return { ...settingsView(title, body), styles: [adminCollectionStyles] }
 }
 
 /** Renders the heading and the tabs of a collection's pages. */

@@ -30,7 +30,7 @@ import type { Html } from '../../../core/ui/layouts/layout.ts'
 import { productsQuery } from '../../catalog/schemas.ts'
 import { imageFormLimits } from '../../images/uploads.ts'
 import { deleteCollection } from '../../theme/draft.ts'
-import { addPath, collectionHead, editHref, listPath, adminCollectionStyles } from './components.ts'
+import { addPath, collectionHead, editHref, listPath } from './components.ts'
 import { coverInput } from './cover.ts'
 
 function listSorts(): Choice<Collection['sort']>[] {
@@ -177,6 +177,5 @@ export const collectionFormPages = editPages({
     ${section(t('Products'), [fields.type, fields.filter, fields.sort])}
     ${section(t('Image'), fields.image, t('Without an image, lists of collections show that of the first product.'))}
     ${section(t('Visibility'), [fields.published, fields.inMenu])}`,
-    styles: [adminCollectionStyles],
   }),
 })

@@ -10,7 +10,7 @@ import { adminPage, type AdminVisit } from '../../../core/routes/admin-page.ts'
 import { readForm, seeOther } from '../../../core/routes/page.ts'
 import { capitalize } from '../../../core/ui/admin-components.ts'
 import { pageHead, addLink, listTable, moveButtons } from '../../../core/ui/admin-lists.ts'
-import { doneNotice } from '../../../core/ui/forms/form-page.ts'
+import { doneNotice, settingsView } from '../../../core/ui/forms/form-page.ts'
 import { formatMoney } from '../../../core/ui/forms/numbers.ts'
 import { attempt } from '../../../core/ui/forms/submission.ts'
 import { linkTo, msg, t, tHtml } from '../../../core/ui/i18n/admin.ts'
@@ -18,7 +18,7 @@ import { productImage } from '../../../core/ui/image.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
 import { listSectionCollections } from '../../../core/ui/theme/sections.ts'
 import { collectionPath } from '../actions.ts'
-import { addPath, editHref, listPath, toView } from './components.ts'
+import { addPath, editHref, listPath } from './components.ts'
 
 function listAlternatives(values: readonly string[]): string {
   return values.map((value) => t('“{value}”', { value })).join(` ${t('or')} `)
@@ -65,7 +65,7 @@ function listView(shop: AppContext, message: Html | ''): View {
       ${tHtml('A collection groups products on a page of its own. The shop’s header lists collections in this order, and you can feature them on the <a>home page</a>.', { a: linkTo('/admin/home') })}
     </p>
     ${listTable('list members', ['', t('Collection'), t('Shown in'), ''], rows, t('No collections yet.'))}`
-  return toView(t('Collections'), body)
+  return settingsView(t('Collections'), body)
 }
 
 async function moveCollection({ shop, context }: AdminVisit): Promise<View | Response> {

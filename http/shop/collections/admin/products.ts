@@ -25,7 +25,7 @@ import {
 import { hidden, nextPageLink, table } from '../../../core/ui/components.ts'
 import { toQueryString } from '../../../core/ui/format.ts'
 import { type FormValues, section } from '../../../core/ui/forms/fields.ts'
-import { doneNotice } from '../../../core/ui/forms/form-page.ts'
+import { doneNotice, settingsView } from '../../../core/ui/forms/form-page.ts'
 import { attempt, assignErrors } from '../../../core/ui/forms/submission.ts'
 import { msg, t } from '../../../core/ui/i18n/admin.ts'
 import { productImage } from '../../../core/ui/image.ts'
@@ -35,7 +35,7 @@ import { formatProductStatus } from '../../catalog/admin/status.ts'
 import { productLink } from '../../catalog/paths.ts'
 import { productsQuery } from '../../catalog/schemas.ts'
 import { toScopedQuery } from '../actions.ts'
-import { collectionHead, editHref, listPath, toView } from './components.ts'
+import { collectionHead, editHref, listPath } from './components.ts'
 import { describeMembers } from './list.ts'
 
 const path = `${listPath}/:handle/products`
@@ -162,7 +162,10 @@ function productsView(visit: AdminVisit, message: Html | '', typed: FormValues =
     collection.filter === null
       ? [chosenProducts(shop, collection, place, typed), productPicker(shop, collection, place, typed)]
       : matchingProducts(shop, collection, place)
-  return toView(collection.title, html`${collectionHead(collection, 'Products')} ${message} ${products}`)
+  return settingsView(
+    collection.title,
+    html`${collectionHead(collection, 'Products')} ${message} ${products}`,
+  )
 }
 
 /** Applies a form to the chosen products. It names each change by handle, so it keeps the changes of others. */

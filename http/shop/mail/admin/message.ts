@@ -7,7 +7,6 @@ import { adminPage, type AdminVisit } from '../../../core/routes/admin-page.ts'
 import { seeOther } from '../../../core/routes/page.ts'
 import { breadcrumb, relativeTime } from '../../../core/ui/admin-components.ts'
 import { pageHead } from '../../../core/ui/admin-lists.ts'
-import { defineAsset } from '../../../core/ui/assets/sources.ts'
 import { descriptionList } from '../../../core/ui/components.ts'
 import { formatEmail } from '../../../core/ui/email.ts'
 import { type Content, disclosure } from '../../../core/ui/forms/fields.ts'
@@ -16,9 +15,6 @@ import { attempt } from '../../../core/ui/forms/submission.ts'
 import { t } from '../../../core/ui/i18n/admin.ts'
 import type { View } from '../../../core/ui/layouts/layout.ts'
 import { inlineAttachments, pathMail, requireMail } from '../actions.ts'
-
-/** The styles of the email pages. */
-export const mailStyles = defineAsset('admin-mail.css', new URL('./mail.css', import.meta.url))
 
 /** The URL of an e-mail's page. */
 export function mailHref(event: number, audience: Audience): string {
@@ -53,7 +49,7 @@ async function messageView({ shop, context, staff }: AdminVisit, message: Conten
     <p class="intro">${t('The preview uses the shop’s current branding and settings.')}</p>
     ${disclosure(t('Plain text'), html`<pre>${mail.text}</pre>`)}
   </div>`
-  return { title: t('Email preview'), body, styles: [mailStyles] }
+  return { title: t('Email preview'), body }
 }
 
 /** The admin pages that show an e-mail and send it again. */

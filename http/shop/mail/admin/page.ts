@@ -24,7 +24,7 @@ import { msg, t, tHtml } from '../../../core/ui/i18n/admin.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
 import { deliveriesHtml, readerStateHtml } from '../../events/deliveries.ts'
 import { eventIdField, mayReadMail } from '../actions.ts'
-import { mailHref, mailMessagePages, mailStyles } from './message.ts'
+import { mailHref, mailMessagePages } from './message.ts'
 import { listMailProblems, remedies } from './problems.ts'
 
 const path = '/admin/mail'
@@ -200,7 +200,6 @@ const editor = new Editor({
       buttons: html`<button>${t('Save')}</button>
         ${overview.status.nodes.some(({ hasSmtp }) => hasSmtp) ? test : ''}`,
       body: (...parts) => mailHtml(visit, overview, ...parts),
-      styles: [mailStyles],
     }
   },
 })

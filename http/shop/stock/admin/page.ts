@@ -23,9 +23,6 @@ import { checkRows, readRows, rowsMax, stockTable, toRow, withConflicts, type St
 /** The script of the stock form. */
 export const stockScript = defineAsset('admin-stock.js', new URL('./stock.js', import.meta.url))
 
-/** The styles of the stock form. */
-export const stockStyles = defineAsset('admin-stock.css', new URL('./stock.css', import.meta.url))
-
 const path = '/admin/stock'
 
 /** Returns the value of each tab, its label, and the text of its empty list. */
@@ -91,7 +88,7 @@ function stockView(visit: AdminVisit, { rows, message, next = null, key = random
       ${nextPageLink(path, filter, next)}
       ${cursor === undefined ? '' : html`<a href="${path}${toQueryString(filter)}">${t('First page')}</a>`}
     </p>`
-  return { title: t('Stock'), body, styles: [stockStyles], scripts: [stockScript] }
+  return { title: t('Stock'), body, scripts: [stockScript] }
 }
 
 async function showStock(visit: AdminVisit): Promise<View> {

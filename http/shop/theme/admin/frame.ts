@@ -15,8 +15,6 @@ import type { Html, View } from '../../../core/ui/layouts/layout.ts'
 import { discardDraft, mayChange, publishDraft, readDraft } from '../draft.ts'
 import { toPreviewHref } from './preview.ts'
 
-/** The styles of the theme's pages. */
-export const editorStyles = defineAsset('theme-editor.css', new URL('./editor.css', import.meta.url))
 /** The script that adds and reorders rows. */
 export const editorScript = defineAsset('theme-editor.js', new URL('./editor.js', import.meta.url))
 
@@ -119,7 +117,6 @@ export function editorView(visit: AdminVisit, tab: Tab, content: Content, path =
   return {
     title: `${t(tabTitles[tab])} · ${t('Theme')}`,
     body,
-    styles: [editorStyles],
     scripts: [editorScript],
   }
 }
@@ -133,7 +130,6 @@ export function editorForm(
 ): Omit<FormPage, 'fields'> {
   return {
     title: `${t(tabTitles[tab])} · ${t('Theme')}`,
-    styles: [editorStyles],
     scripts: [editorScript],
     buttons: html`<button>${t('Save draft')}</button>`,
     body: (form, message) => editorView(visit, tab, [message, intro, form], path).body,

@@ -26,13 +26,12 @@ import {
   sectionsMax,
   withIds,
 } from '../../../core/ui/theme/sections.ts'
-import { adminCollectionStyles } from '../../collections/admin/components.ts'
 import { contentPageHref } from '../../content/storefront.ts'
 import { imageFormLimits } from '../../images/uploads.ts'
 import { editDraft, readDraft, withRevision } from '../draft.ts'
 import { listSectionProblems } from '../problems.ts'
 import { getSections } from '../storefront/pages.ts'
-import { editorForm, editorStyles, editorView, notices, warningList } from './frame.ts'
+import { editorForm, editorView, notices, warningList } from './frame.ts'
 import { linkTargets } from './links.ts'
 import { sectionInputs, sectionNames } from './section-inputs.ts'
 
@@ -196,7 +195,6 @@ function sectionForm(listPath: string, read: Permission, write: Permission): Pag
           breadcrumb(page.listPath, page.title),
           `${page.href}#section-${section.id}`,
         ),
-        styles: [editorStyles, adminCollectionStyles],
         ...(edit.stored === null ? { action: `${page.listPath}/add?type=${section.type}` } : {}),
         buttons: html`<button>${t('Save draft')}</button> ${edit.stored && remove}`,
         fields: [

@@ -17,7 +17,7 @@ import { productsQuery } from '../../catalog/schemas.ts'
 import { browse } from '../../catalog/storefront/pages.ts'
 import { toShopData } from '../../catalog/storefront/structured-data.ts'
 import { contentPageHref } from '../../content/storefront.ts'
-import { heroSection, isList, renderSections, sectionStyles } from './sections.ts'
+import { heroSection, isList, renderSections } from './sections.ts'
 
 /** The query parameters that make `/` the product list. */
 const listParameters = [...Object.keys(productsQuery.shape), 'from', 'to']
@@ -64,7 +64,6 @@ function homePage(visit: SharedVisit): View {
     description: description || plainText(hero?.text ?? ''),
     ...toImage(hero),
     structuredData: toShopData(shop),
-    styles: [sectionStyles],
   }
 }
 
@@ -86,7 +85,6 @@ function contentPage({ shop, params }: SharedVisit): View {
     menuPath: path,
     description: plainText(text || (hero?.text ?? '')),
     ...toImage(hero),
-    styles: sections.length === 0 ? [] : [sectionStyles],
   }
 }
 

@@ -5,7 +5,6 @@ import { type Collection, toCollectionQuery } from '../../../../node/shop/collec
 import type { ProductPage } from '../../../../node/shop/search/product-query.ts'
 import type { Handle } from '../../../../node/util/ids.ts'
 import type { SharedContext } from '../../../core/context.ts'
-import { defineAsset } from '../../../core/ui/assets/sources.ts'
 import { itemList } from '../../../core/ui/components.ts'
 import { safeDescription } from '../../../core/ui/description/sanitize.ts'
 import { productImage } from '../../../core/ui/image.ts'
@@ -16,9 +15,6 @@ import { collectionPath } from '../../collections/actions.ts'
 import { collectionTiles, toTile } from '../../collections/storefront/pages.ts'
 import { type ListedProduct, listShownProducts } from '../../search/actions.ts'
 import { findTarget } from './navigation.ts'
-
-/** The styles of sections. */
-export const sectionStyles = defineAsset('sections.css', new URL('./sections.css', import.meta.url))
 
 function frame({ type, id }: Section, classes: string, content: Html): Html {
   return html`<section class="section section-${type} ${classes}" id="section-${id}">${content}</section>`

@@ -140,15 +140,7 @@ describe('storefront', () => {
 
   test('assets have an ETag and a long cache lifetime; placeholders are generated from names', async () => {
     const { get, app } = await shop()
-    for (const name of [
-      'shop.css',
-      'admin.css',
-      'shop.js',
-      'worker.js',
-      'cluster.js',
-      'cluster.css',
-      'souk.svg',
-    ]) {
+    for (const name of ['shop.css', 'admin.css', 'shop.js', 'worker.js', 'cluster.js', 'souk.svg']) {
       const { status, headers } = await get(`/assets/${name}`)
       expect([name, status, headers.get('cache-control')]).toEqual([name, 200, 'public, max-age=86400'])
       const seen = { 'if-none-match': headers.get('etag') ?? '' }

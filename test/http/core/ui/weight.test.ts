@@ -5,6 +5,7 @@ import { request, type IncomingHttpHeaders } from 'node:http'
 import { join } from 'node:path'
 import { brotliDecompressSync } from 'node:zlib'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { definedAssets } from '../../../../http/core/ui/assets/sources.ts'
 import { presets } from '../../../../http/core/ui/theme/presets.ts'
 import { legalPageLabels } from '../../../../http/shop/content/legal.ts'
 import { contentPagesSetting } from '../../../../node/shop/content/content-page.ts'
@@ -80,6 +81,12 @@ test.each(pagePaths)(
     await expectFirstVisit(pagePath, 60_000)
   },
 )
+
+test('no link in the storefront or within the admin leads to another stylesheet', () => {
+  // An invoice is a document to print. The styles of snippets are on every page at which a visitor lands.
+  const names = definedAssets.map(({ name }) => name).filter((name) => name.endsWith('.css'))
+  expect(names.toSorted()).toEqual(['admin.css', 'invoice.css', 'shop.css', 'snippets.css'])
+})
 
 test('each client gets an encoding that it accepts', async () => {
   const plain = await get('/api/products', 'identity')

@@ -23,7 +23,6 @@ import { confirmButton } from '../../../../core/ui/forms/form-page.ts'
 import { linkTo, t, tHtml } from '../../../../core/ui/i18n/admin.ts'
 import type { Html, View } from '../../../../core/ui/layouts/layout.ts'
 import { imageFormLimits } from '../../../images/uploads.ts'
-import { stockStyles } from '../../../stock/admin/page.ts'
 import { productStock, readProductStock, saveProductStock } from '../../../stock/admin/product-stock.ts'
 import type { StockRow } from '../../../stock/admin/rows.ts'
 import { requireProduct, toHandles } from '../../actions.ts'
@@ -110,7 +109,7 @@ async function editView(visit: AdminVisit, product: Product, state: FormState, i
     </header>
     ${isSaved ? notice(t('Saved.')) : ''} ${alert(state.message ?? null)}
     ${productForm(shop, handle, state, stock)} ${history}`
-  return { title, body, scripts, styles: [stockStyles], status: state.status ?? 200 }
+  return { title, body, scripts, status: state.status ?? 200 }
 }
 
 function newView(shop: AppContext, state: FormState): View {

@@ -1,0 +1,51 @@
+/** Removes from styles and scripts what every visitor would download without using it. */
+
+/** Matches Pico's selectors for what no page has. It is tested without the arguments of pseudo-classes. */
+const unusedSelector = new RegExp(
+  [
+    String.raw`\[(data-tooltip|aria-busy|aria-invalid=false|role=(switch|group|link)|type=(range|reset))`,
+    String.raw`\.(contrast|dropdown|modal-is|container-fluid)|dialog>article|^:host`,
+  ].join('|'),
+)
+const unusedAtRule = /@keyframes (tooltip|modal)[^{]*\{([^{}]*\{[^{}]*\})*\}|@media[^{]*\{\}/g
+/** Matches a pair of parentheses with up to two levels inside. */
+const parentheses = /\((?:[^()]|\((?:[^()]|\([^()]*\))*\))*\)/g
+/** Matches each selector of a list. */
+const selector = new RegExp(`(?:[^,()]|${parentheses.source})+`, 'g')
+const rootDeclarations = /(?<=:root|:root:not\([^)]*\)|\[data-theme=\w+\])\{[^}]*\}/g
+const customProperty = /(?<=[{;])(--pico-[\w-]+):(?:"[^"]*"|[^;}"])*;?/g
+
+function dropUnusedRules(css: string): string {
+  const isUsed = (one: string): boolean => !unusedSelector.test(one.replaceAll(parentheses, ''))
+  const filterRule = (_: string, list: string, declarations: string): string => {
+    const used = (list.match(selector) ?? []).filter(isUsed)
+    return used.length === 0 ? '' : used.join(',') + declarations
+  }
+  return css.replaceAll(/(?<=[{}])([^{}@]+)(\{[^{}]*\})/g, filterRule).replaceAll(unusedAtRule, '')
+}
+
+/**
+ * Returns Pico without the rules that no page needs, and without the custom properties that nothing reads or
+ * that `:root:root` in base.css overrides. `ownCss` is the source of all other styles.
+ */
+export function trimPico(pico: string, ownCss: string): string {
+  const rules = dropUnusedRules(pico)
+  const read = new Set(`${rules}${ownCss}`.match(/(?<=var\(\s*)--pico-[\w-]+/g))
+  const overridden = new Set(/^:root:root \{[^}]*/m.exec(ownCss)?.[0].match(/--pico-[\w-]+(?=:)/g))
+  const filterProperty = (declaration: string, name: string): string =>
+    read.has(name) && !overridden.has(name) ? declaration : ''
+  return rules.replaceAll(rootDeclarations, (block) => block.replaceAll(customProperty, filterProperty))
+}
+
+/** Returns one of Souk's own scripts or styles without its whole-line comments and its indentation. */
+export function dropLayout(source: string): string {
+  return source.replaceAll(/^ *(\/\/.*|\/\*((?!\*\/)[^])*\*\/)\n/gm, '').replaceAll(/\n\s+/g, '\n')
+}
+
+/** Like `dropLayout`, and also removes the spaces and line breaks that only format CSS. */
+export function minifyCss(source: string): string {
+  return dropLayout(source)
+    .replaceAll(/ ?([{},;])\n/g, '$1')
+    .replaceAll(';}', '}')
+    .replaceAll(/(?<=[{;][\w-]+:) /g, '')
+}

@@ -1,0 +1,17 @@
+/** What is left of Pico. */
+
+import { expect, test } from 'vitest'
+import { trimPico } from '../../../../http/core/ui/assets/minify.ts'
+
+test('an unused selector goes, and those that share its rule or only mention it stay', () => {
+  const pico =
+    'a{b:c}[type=reset],:is(p,[type=reset]),input:not([type=range]){d:e}@media print{.contrast{f:g}}'
+  expect(trimPico(pico, '')).toBe('a{b:c}:is(p,[type=reset]),input:not([type=range]){d:e}')
+})
+
+test('the root keeps the custom properties that a style reads and that Souk does not override', () => {
+  const others = 'a{--pico-c:5;top:var(--pico-a) var(--pico-c)}'
+  const pico = `:root{--pico-a:1;--pico-b:url("x;y");--pico-c:3;--pico-d:4}${others}`
+  const own = ':root:root {\n  --pico-c: 0;\n}\np {\n  top: var(\n    --pico-d\n  );\n}\n'
+  expect(trimPico(pico, own)).toBe(`:root{--pico-a:1;--pico-d:4}${others}`)
+})

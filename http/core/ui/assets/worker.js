@@ -94,12 +94,13 @@ async function fetchWithRetry({ request, preloadResponse }) {
  * So if the server is gone, the request is sent again, and the first response wins.
  */
 async function fetchWithFailover(request, preloaded) {
-  const first = send(request, request.cache, preloaded)
+  const first = startAttempt(request, request.cache, preloaded)
   // On a slow network, images wait for each other. Sending them twice would make that worse.
   if (request.mode !== 'navigate' && request.destination !== '') return await first.response
   const attempts = [first]
   // The cache would make the copy wait for the first request.
-  if ((await seemsLost(first.response)) && canOverlap(request)) attempts.push(send(request, 'no-store'))
+  if ((await seemsLost(first.response)) && canOverlap(request))
+    attempts.push(startAttempt(request, 'no-store'))
   const [winner, response] = await Promise.race(attempts.map(async (one) => [one, await one.response]))
   // The other one would keep its connection, and later requests for its URL would wait for it in the cache.
   for (const attempt of attempts) if (attempt !== winner) attempt.abort()
@@ -135,7 +136,7 @@ async function probeConnections() {
 }
 
 /** Sends a request with a timeout, unless the browser has preloaded it. */
-function send(request, cache, preloaded) {
+function startAttempt(request, cache, preloaded) {
   const controller = new AbortController()
   const abort = () => controller.abort()
   const fetchWithTimeout = () => {

@@ -27,6 +27,8 @@ const htmlHeaders = { 'Content-Type': 'text/html; charset=utf-8' }
 /** The node that responded last, and the check of its connections that is in progress. */
 let lastNode = null
 let probing = null
+/** The URL and the pending response of the last file that a page has fetched for the next one. */
+let prefetched = null
 
 const sleep = (durationMs) => new Promise((resolve) => setTimeout(resolve, durationMs))
 
@@ -51,10 +53,8 @@ function isRetryable({ url, method, headers, referrer }) {
 
 async function handleFetch(event) {
   const { request, clientId } = event
+  if (request.mode !== 'navigate') return (await fetchResource(event)) ?? Response.error()
   const response = await fetchWithRetry(event)
-  // The page may be gone before it has read the body, which then would not reach the cache.
-  if (request.keepalive && response !== null) event.waitUntil(response.clone().blob())
-  if (request.mode !== 'navigate') return response ?? Response.error()
   // A snippet can turn the preload off. Only with it does the admin see a navigation (`isolation.ts`).
   if (response?.status === 403) await registration.navigationPreload?.enable()
   // A response without the Souk-Node header means that another application now serves this origin.
@@ -67,6 +67,26 @@ async function handleFetch(event) {
   page?.postMessage({ problem: response === null ? null : await response.text() })
   // A 204 keeps the browser on the current page, with its form input.
   return new Response(null, { status: 204 })
+}
+
+/**
+ * Fetches anything but a page. An image gets the response that the previous page has fetched with `keepalive`,
+ * because a browser's cache may not share a response that is still arriving.
+ */
+async function fetchResource(event) {
+  const { url, method, destination, keepalive } = event.request
+  if (destination === 'image' && prefetched?.url === url) {
+    const { response } = prefetched
+    prefetched = null
+    return (await response) ?? (await fetchWithRetry(event))
+  }
+  const pending = fetchWithRetry(event)
+  if (keepalive && method === 'GET') {
+    prefetched = { url, response: pending.then((response) => (response?.ok ? response.clone() : null)) }
+    // Keeps the worker and the download running when the page is gone.
+    event.waitUntil(prefetched.response.then((response) => response?.clone().blob()))
+  }
+  return await pending
 }
 
 /**

@@ -18,12 +18,14 @@ async function startWorker(deadCount: number) {
   const listeners = new Map<string, (event: object) => void>()
   /** The signals of the fetches that got no response. */
   const silent: AbortSignal[] = []
+  let fetchCount = 0
   const timeout = (durationMs: number): AbortSignal => {
     const controller = new AbortController()
     setTimeout(() => controller.abort(), durationMs)
     return controller.signal
   }
   const fetch = async (_: unknown, { signal }: { signal: AbortSignal }): Promise<Response> => {
+    fetchCount += 1
     if (silent.length === deadCount) return respond('copy')
     silent.push(signal)
     return await new Promise((_resolve, reject) => signal.addEventListener('abort', reject))
@@ -32,14 +34,13 @@ async function startWorker(deadCount: number) {
   const addEventListener = listeners.set.bind(listeners)
   runInNewContext(source, { ...globals, addEventListener, AbortSignal: { timeout }, location: { origin } })
   /** Returns the text of the response and the wait for it, or null if there is none within a minute. */
-  const get = async (mode: 'navigate' | 'cors', preloadResponse?: Promise<Response>, keepalive = false) => {
+  const get = async (mode: 'navigate' | 'cors', preloadResponse?: Promise<Response>, fields = {}) => {
     const startMs = Date.now()
     const request = { url: `${origin}/`, method: 'GET', mode, destination: '', headers: new Headers() }
     const results: { response: Response; waitMs: number }[] = []
-    const read: Blob[] = []
     listeners.get('fetch')?.({
-      request: { ...request, keepalive, clone: () => request },
-      waitUntil: async (body: Promise<Blob>) => read.push(await body),
+      request: { ...request, ...fields, clone: () => request },
+      waitUntil: () => {},
       preloadResponse,
       respondWith: async (pending: Promise<Response>) =>
         results.push({ response: await pending, waitMs: Date.now() - startMs }),
@@ -48,7 +49,9 @@ async function startWorker(deadCount: number) {
     const openCount = silent.filter(({ aborted }) => !aborted).length
     await vi.advanceTimersByTimeAsync(55_000)
     const [result] = results
-    return result ? { text: await result.response.text(), waitMs: result.waitMs, openCount, read } : null
+    return result
+      ? { text: await result.response.text(), waitMs: result.waitMs, openCount, fetchCount }
+      : null
   }
   await get('navigate', Promise.resolve(respond('first')))
   return get
@@ -77,8 +80,12 @@ test('a request is aborted once its copy has a response', async () => {
   expect(await get('cors')).toMatchObject({ text: 'copy', waitMs: 3_500, openCount: 0 })
 })
 
-test('the worker reads a response to its end if the request outlives its page', async () => {
+test('an image gets the response that the previous page has fetched for it, once', async () => {
   const get = await startWorker(0)
-  expect(await get('cors')).toMatchObject({ text: 'copy', read: [] })
-  expect(await get('cors', undefined, true)).toMatchObject({ text: 'copy', read: [{ size: 4 }] })
+  const early = await get('cors', undefined, { keepalive: true })
+  expect(early).toMatchObject({ text: 'copy', fetchCount: 1 })
+  const image = { destination: 'image' }
+  expect(await get('cors', undefined, { ...image, url: `${origin}/other` })).toMatchObject({ fetchCount: 2 })
+  expect(await get('cors', undefined, image)).toMatchObject({ text: 'copy', fetchCount: 2 })
+  expect(await get('cors', undefined, image)).toMatchObject({ text: 'copy', fetchCount: 3 })
 })

@@ -27,6 +27,8 @@ const htmlHeaders = { 'Content-Type': 'text/html; charset=utf-8' }
 /** The node that responded last, and the check of its connections that is in progress. */
 let lastNode = null
 let probing = null
+/** The URL and the pending response of the last file that a page has fetched for the next one. */
+let prefetched = null
 
 const sleep = (durationMs) => new Promise((resolve) => setTimeout(resolve, durationMs))
 
@@ -51,8 +53,8 @@ function isRetryable({ url, method, headers, referrer }) {
 
 async function handleFetch(event) {
   const { request, clientId } = event
+  if (request.mode !== 'navigate') return (await fetchResource(event)) ?? Response.error()
   const response = await fetchWithRetry(event)
-  if (request.mode !== 'navigate') return response ?? Response.error()
   // A snippet can turn the preload off. Only with it does the admin see a navigation (`isolation.ts`).
   if (response?.status === 403) await registration.navigationPreload?.enable()
   // A response without the Souk-Node header means that another application now serves this origin.
@@ -65,6 +67,26 @@ async function handleFetch(event) {
   page?.postMessage({ problem: response === null ? null : await response.text() })
   // A 204 keeps the browser on the current page, with its form input.
   return new Response(null, { status: 204 })
+}
+
+/**
+ * Fetches anything but a page. An image gets the response that the previous page has fetched with `keepalive`,
+ * because a browser's cache may not share a response that is still arriving.
+ */
+async function fetchResource(event) {
+  const { url, method, destination, keepalive } = event.request
+  if (destination === 'image' && prefetched?.url === url) {
+    const { response } = prefetched
+    prefetched = null
+    return (await response) ?? (await fetchWithRetry(event))
+  }
+  const pending = fetchWithRetry(event)
+  if (keepalive && method === 'GET') {
+    prefetched = { url, response: pending.then((response) => (response?.ok ? response.clone() : null)) }
+    // Keeps the worker and the download running when the page is gone.
+    event.waitUntil(prefetched.response.then((response) => response?.clone().blob()))
+  }
+  return await pending
 }
 
 /**
@@ -92,21 +114,31 @@ async function fetchWithRetry({ request, preloadResponse }) {
  * So if the server is gone, the request is sent again, and the first response wins.
  */
 async function fetchWithFailover(request, preloaded) {
-  const first = Promise.resolve(preloaded).then((early) => early ?? fetchWithTimeout(request.clone()))
+  const first = startAttempt(request, request.cache, preloaded)
   // On a slow network, images wait for each other. Sending them twice would make that worse.
-  if (request.mode !== 'navigate' && request.destination !== '') return await first
-  const node = lastNode
-  const whileWaiting = (promise) => Promise.race([first.then(() => null), promise])
+  if (request.mode !== 'navigate' && request.destination !== '') return await first.response
   const attempts = [first]
-  if ((await whileWaiting(sleep(probeDelayMs))) !== null) {
-    const nodes = await whileWaiting((probing ??= probeConnections().finally(() => (probing = null))))
-    // The cache would make the copy wait for the first request.
-    if (nodes?.includes(node) === false && canOverlap(request))
-      attempts.push(fetchWithTimeout(request.clone(), 'no-store'))
-  }
-  const response = await Promise.race(attempts)
+  // The cache would make the copy wait for the first request.
+  if ((await seemsLost(first.response)) && canOverlap(request))
+    attempts.push(startAttempt(request, 'no-store'))
+  const [winner, response] = await Promise.race(attempts.map(async (one) => [one, await one.response]))
+  // The other one would keep its connection, and later requests for its URL would wait for it in the cache.
+  for (const attempt of attempts) if (attempt !== winner) attempt.abort()
   lastNode = response.headers.get('souk-node') ?? lastNode
   return response
+}
+
+/** Resolves to true once a pending response is unlikely to arrive, or to false when it does. */
+async function seemsLost(response) {
+  const node = lastNode
+  const whileWaiting = (promise) => Promise.race([response.then(() => null), promise])
+  if ((await whileWaiting(sleep(probeDelayMs))) === null) return false
+  const nodes = await whileWaiting((probing ??= probeConnections().finally(() => (probing = null))))
+  if (nodes === null) return false
+  // A node may respond on a new connection although the old ones are dead, as after a change of the network.
+  if (nodes.length < probeCount || !nodes.includes(node)) return true
+  // The only dead connection may be that of the request, and a navigation preload has no timeout.
+  return (await whileWaiting(sleep(attemptTimeoutMs))) !== null
 }
 
 /** An admin form may just be slow, and its copy would then be refused as a conflicting edit. It waits for its timeout. */
@@ -123,12 +155,13 @@ async function probeConnections() {
   return probes.flatMap(({ value }) => value?.headers.get('souk-node') ?? [])
 }
 
-async function fetchWithTimeout(request, cache = request.cache) {
+/** Sends a request with a timeout, unless the browser has preloaded it. */
+function startAttempt(request, cache, preloaded) {
   const controller = new AbortController()
-  const timer = setTimeout(() => controller.abort(), attemptTimeoutMs)
-  try {
-    return await fetch(request, { cache, signal: controller.signal })
-  } finally {
-    clearTimeout(timer)
+  const abort = () => controller.abort()
+  const fetchWithTimeout = () => {
+    const timer = setTimeout(abort, attemptTimeoutMs)
+    return fetch(request.clone(), { cache, signal: controller.signal }).finally(() => clearTimeout(timer))
   }
+  return { response: Promise.resolve(preloaded).then((early) => early ?? fetchWithTimeout()), abort }
 }

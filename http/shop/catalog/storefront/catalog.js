@@ -9,6 +9,30 @@
     card.append(image)
   })
 
+  // A card lists the sizes of the main photo of its product's page, so the photo can load together with that
+  // page. Unlike a prefetch link, `keepalive` works in Safari.
+  let [fetchedUrl, pressTimer] = [null, undefined]
+  const fetchPhoto = ({ target }) => {
+    const srcset = target.closest?.('.product-card:not([data-other-photo])')?.querySelector('img').srcset
+    if (!srcset || navigator.connection?.saveData) return
+    // The `sizes` of that photo (image.ts).
+    const shownWidth = matchMedia('(max-width: 768px)').matches ? innerWidth - 32 : innerWidth / 2
+    const sources = srcset.split(', ').map((source) => source.split(' '))
+    const isSharp = ([, width]) => Number.parseInt(width, 10) >= shownWidth * devicePixelRatio
+    const [url] = sources.find(isSharp) ?? sources.at(-1)
+    if (url === fetchedUrl) return
+    fetchedUrl = url
+    // After a failure, the next page requests the photo itself.
+    fetch(url, { keepalive: true })
+      .then((response) => response.blob())
+      .catch(() => {})
+  }
+  document.addEventListener('click', fetchPhoto)
+  // A finger that rests for 40 ms is likely to tap. One that scrolls moves at once.
+  document.addEventListener('pointerdown', (event) => (pressTimer = setTimeout(fetchPhoto, 40, event)))
+  for (const type of ['pointermove', 'pointercancel'])
+    document.addEventListener(type, () => clearTimeout(pressTimer))
+
   // A product's page is the same for everybody, so it has a hidden link to each of its collections.
   const from = document.referrer
   for (const link of document.querySelectorAll('.breadcrumbs [hidden] a'))

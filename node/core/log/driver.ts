@@ -88,7 +88,8 @@ export class RaftDriver {
     })
     this.#ticks = new Ticker({
       ...options,
-      wake: (isLate) => this.#wake(isLate),
+      isPrimary: () => this.#raft.role === 'primary',
+      wake: (ticks) => this.#wake(ticks),
       onStall: (lastedMs) => this.stalled.emit(lastedMs),
     })
     this.#applier = options.applier
@@ -243,15 +244,14 @@ export class RaftDriver {
     this.input({ kind: 'snapshot-installed', index, term, config })
   }
 
-  #wake(isLate: boolean): void {
+  #wake(ticks: readonly RaftInput[]): void {
     if (this.#stopped) return
-    // After this process stalled, a follower discards the missed ticks, so that it does not campaign against a healthy
-    // primary. A primary keeps them, so that it sends heartbeats at once.
-    if (isLate && this.#raft.role !== 'primary') this.#ticks.discardElapsed()
     this.#updateCanLead()
     if (this.#needsSnapshot()) this.stateWanted.emit()
-    this.#inbox.push(...this.#ticks.takeDue())
-    this.#cycleTask.schedule()
+    this.#inbox.push(...ticks)
+    // On a busy node, one more event loop iteration can take much of the election timeout.
+    if (this.#raft.role === 'primary') this.#cycleTask.runNow()
+    else this.#cycleTask.schedule()
   }
 
   #needsSnapshot(): boolean {
@@ -300,7 +300,8 @@ export class RaftDriver {
       this.#inbox = []
       const effects = inputs.length === 0 ? null : this.#raft.step(inputs, this.#options.clock.monotonicMs())
       this.#sender.sendDeferred(effects?.messages ?? [])
-      if (effects !== null) await this.#perform(effects)
+      const hasTick = inputs.some(({ kind }) => kind === 'tick')
+      if (effects !== null) await this.#perform(effects, hasTick)
       if (this.#stopped) return
       this.#batcher.releaseIfIdle()
       this.#apply()
@@ -368,13 +369,14 @@ export class RaftDriver {
     this.#waiters.rollBack(effects, error, sentThrough)
   }
 
-  async #perform(effects: RaftEffects): Promise<void> {
+  /** With `hasTick`, a heartbeat among the messages may be the periodic one, which must not be held back. */
+  async #perform(effects: RaftEffects, hasTick = false): Promise<void> {
     // A primary whose term and vote are durable may replicate in parallel with its own write (dissertation 10.2.1).
     const isPrimary = this.#raft.role === 'primary' && effects.hardState === null
     const [early, late] = isPrimary ? partitionAppends(effects.messages) : [[], effects.messages]
     const sentThrough = this.#sender.sendAppends(early)
     if (hasWrites(effects) && !(await this.#persist(effects, sentThrough))) return
-    this.#sender.send(late, effects.commitIndex > this.#commitIndex)
+    this.#sender.send(late, !hasTick && effects.commitIndex > this.#commitIndex)
     this.#commitIndex = effects.commitIndex
     this.#waiters.settle(effects)
     for (const member of effects.snapshotsWanted) this.snapshotWanted.emit(member)

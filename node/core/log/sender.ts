@@ -62,13 +62,13 @@ export class RaftSender {
     return Math.max(0, ...through)
   }
 
-  /** Sends and flushes the messages. With `hasCommitted` (the commit index advanced), heartbeats are held back. */
-  send(messages: RaftEffects['messages'], hasCommitted: boolean): void {
+  /** Sends and flushes the messages. With `defersHeartbeats`, heartbeats are held back. */
+  send(messages: RaftEffects['messages'], defersHeartbeats: boolean): void {
     const receivers = new Set<MemberId>()
     for (const outgoing of messages) {
       // Raft takes the append as lost. The compactor then drops the entry, so that the member gets a snapshot.
       if (outgoing.message.kind === 'append' && outgoing.message.entries.some(isDamaged)) continue
-      if (hasCommitted && outgoing.message.kind === 'heartbeat') this.#deferred.push(outgoing)
+      if (defersHeartbeats && outgoing.message.kind === 'heartbeat') this.#deferred.push(outgoing)
       else {
         this.#transport.send(outgoing.to, outgoing.message)
         receivers.add(outgoing.to)

@@ -35,8 +35,12 @@ export function toRaftTiming(nodeConfig: NodeConfig): RaftTiming {
 }
 
 type TickerOptions = Environment & {
-  /** Called when the scheduled tick is due, after pending messages were read. `isLate` indicates a stall. */
-  readonly wake: (isLate: boolean) => void
+  readonly isPrimary: () => boolean
+  /**
+   * Called with the elapsed ticks when the scheduled one is due. A primary is called at once, because its
+   * heartbeat is due. Any other member first reads its pending messages, which may prevent a timeout.
+   */
+  readonly wake: (ticks: readonly RaftInput[]) => void
   /** Called after a stall that was long enough for an election. */
   readonly onStall: (lastedMs: number) => void
 }
@@ -68,11 +72,12 @@ export class Ticker {
     this.#expectedMs = this.#countedMs + Math.min(ticks, sleepTicksMax) * this.#tickMs
     // Keep the current timer if it fires less than two ticks early. Every message postpones the wake-up, and resetting the
     // timer each time would dominate the CPU time of a busy node.
-    const earlyTicks = (this.#expectedMs - this.#timerMs) / this.#tickMs
-    if (earlyTicks >= 0 && earlyTicks < 2) return
-    this.#cancel()
+    // An overdue timer is kept too, because a new one would fire an event loop iteration later.
     const nowMs = clock.monotonicMs()
-    this.#timerMs = Math.max(nowMs, this.#expectedMs)
+    const dueMs = Math.max(nowMs, this.#expectedMs)
+    if (this.#timerMs <= dueMs && this.#expectedMs - this.#timerMs < 2 * this.#tickMs) return
+    this.#cancel()
+    this.#timerMs = dueMs
     this.#cancel = clock.timer(this.#timerMs - nowMs, () => this.#wakeUp())
   }
 
@@ -82,16 +87,19 @@ export class Ticker {
   }
 
   /** Returns the elapsed ticks, including the one that is due at the scheduled wake-up. */
-  takeDue(): readonly RaftInput[] {
+  #takeDue(): readonly RaftInput[] {
     return this.#countThrough(this.#expectedMs)
   }
 
   /** Skips the ticks that have elapsed but not reached the Raft core, rounded down to whole heartbeat intervals if that is safe. */
   discardElapsed(): void {
     const { clock, nodeConfig } = this.#options
-    const nowMs = clock.monotonicMs()
     // After a missed wake-up, a queued heartbeat precedes ticks that are older. They would end stickiness before the lease.
-    const unitMs = nowMs > this.#expectedMs ? this.#tickMs : nodeConfig.heartbeatMs
+    this.#discard(clock.monotonicMs() > this.#expectedMs ? this.#tickMs : nodeConfig.heartbeatMs)
+  }
+
+  #discard(unitMs: number): void {
+    const nowMs = this.#options.clock.monotonicMs()
     // Truncate toward zero: the last tick may have been delivered early, and must not be delivered twice.
     this.#countedMs += Math.trunc((nowMs - this.#countedMs) / unitMs) * unitMs
   }
@@ -105,12 +113,23 @@ export class Ticker {
   }
 
   #wakeUp(): void {
-    const { clock, wake } = this.#options
+    const { clock, nodeConfig, isPrimary, wake } = this.#options
     const lateMs = clock.monotonicMs() - this.#timerMs
     this.#timerMs = Number.POSITIVE_INFINITY
     const isLate = lateMs > lateTicksMax * this.#tickMs
     if (isLate) this.#reportStall(lateMs)
-    clock.defer(() => wake(isLate))
+    if (isPrimary()) {
+      const ticks = this.#takeDue()
+      // Missed heartbeats are not made up for. They would leave faster than replies can return, and the
+      // primary would conclude that it has lost its quorum.
+      this.#discard(nodeConfig.heartbeatMs)
+      return wake(ticks)
+    }
+    clock.defer(() => {
+      // A follower that has stalled must not campaign against a healthy primary.
+      if (isLate) this.discardElapsed()
+      wake(this.#takeDue())
+    })
   }
 
   /** Logs that this process stalled. It warns only if the stall was long enough for an election to take place. */

@@ -14,10 +14,10 @@ import { SoukError, StorageError } from '../../../../node/util/errors.ts'
 import type { CommandId, MemberId } from '../../../../node/util/ids.ts'
 import { Metrics } from '../../../../node/util/metrics.ts'
 import type { NodeConfig } from '../../../../node/util/node-config.ts'
-import { pause } from '../../../../node/util/timing.ts'
 import { options, replace, setCluster } from '../../../fixtures/stores.ts'
 import { seededRandom, type SeededRandom } from '../../../sim/machines/random.ts'
-import { Scheduler, SimClock } from '../../../sim/machines/scheduler.ts'
+import { Scheduler } from '../../../sim/machines/scheduler.ts'
+import { BusyClock } from './busy-clock.ts'
 
 const delayMs = 1
 const nodeConfig = {
@@ -44,7 +44,7 @@ export class DriverNode {
   readonly raftDriver: RaftDriver
   readonly stores: Stores
   readonly metrics = new Metrics()
-  readonly clock: SimClock
+  readonly clock: BusyClock
   log: DiskState = 'fine'
   shop: DiskState = 'fine'
   isCut = false
@@ -59,7 +59,7 @@ export class DriverNode {
   constructor(cluster: DriverCluster, id: MemberId, voters: readonly MemberId[]) {
     this.#cluster = cluster
     this.id = id
-    this.clock = new SimClock(cluster.scheduler)
+    this.clock = new BusyClock(cluster.scheduler)
     const opened = openStores({ memory: {} }, options())
     setCluster(opened)
     opened.log.resetTo(0, 0, { voters: [...voters], learners: [] })
@@ -110,11 +110,17 @@ export class DriverNode {
         if (typeof value !== 'function') return value
         return (...values: unknown[]): unknown => {
           if (writes.has(String(name)) && state() !== 'fine') this.#refuse(state())
-          if (name === 'flushed') return pause(this.clock, this.flushMs)
+          if (name === 'flushed') return this.#flush()
           return (value as (...values: unknown[]) => unknown).apply(target, values)
         }
       },
     })
+  }
+
+  #flush(): Promise<void> {
+    return new Promise(
+      (resolve) => void this.#cluster.scheduler.after(this.flushMs, () => this.clock.onIo(resolve)),
+    )
   }
 
   #refuse(state: DiskState): never {
@@ -157,7 +163,7 @@ export class DriverCluster {
     const target = this.nodes.find(({ id }) => id === to)
     if (target === undefined || from.isCut) return
     this.scheduler.after(delayMs, () => {
-      if (!target.isCut && !from.isCut) target.raftDriver.receive(from.id, message)
+      if (!target.isCut && !from.isCut) target.clock.onIo(() => target.raftDriver.receive(from.id, message))
     })
   }
 

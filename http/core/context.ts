@@ -26,7 +26,6 @@ import { computeBudgets, type Budgets } from './server/rate-limits/budgets.ts'
 import { computeIpLimits } from './server/rate-limits/ip-limits.ts'
 import { RateLimiter } from './server/rate-limits/rate-limiter.ts'
 import { ResponseCache } from './server/response-cache.ts'
-import { TimeSlicer } from './server/time-slicer.ts'
 import { Assets } from './ui/assets/assets.ts'
 import type { AssetSource } from './ui/assets/sources.ts'
 import type { I18n } from './ui/i18n/messages.ts'
@@ -196,10 +195,8 @@ export function createServices(
     attempts: new AttemptLimiter(limits),
     limiter,
     cache: new ResponseCache({ node, clientIps, limiter }),
-    /** Spreads product lists and searches over event loop ticks, so that they do not block other requests. */
-    searches: new TimeSlicer(),
     metrics,
-    loadShedder: new LoadShedder(node, metrics, logger),
+    loadShedder: new LoadShedder({ node, metrics, clientIps, logger }),
     timeouts,
     /** The services of features, by the function that creates them. */
     instances: new Map<object, unknown>(),

@@ -17,6 +17,11 @@ export type RouteFacts = {
    * results, and with `either` the parameter `nearest` decides.
    */
   readonly search?: 'exact' | 'nearest' | 'either'
+  /**
+   * Whether a request waits behind carts, orders and consensus while the node is busy. Set it for a public
+   * page that a crawler may ask for in many variations. Shared pages and endpoints have it.
+   */
+  readonly isDeferrable?: boolean
   /** Whether an admin page belongs to no menu item. */
   readonly isUnlisted?: boolean
 }

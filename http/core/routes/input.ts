@@ -338,7 +338,11 @@ export function matchesEtag(ifNoneMatch: string | undefined, etag: string | unde
 /** The parts of Node's request that identify the client. */
 export type Incoming = {
   readonly headers: IncomingHttpHeaders
-  readonly socket: { readonly remoteAddress?: string | undefined; readonly encrypted?: boolean }
+  readonly socket: {
+    readonly remoteAddress?: string | undefined
+    readonly encrypted?: boolean
+    readonly writable?: boolean
+  }
 }
 
 /** Returns the Node request behind a Hono context, or undefined for an in-process request. */

@@ -44,12 +44,19 @@ function serve(shop: AppContext, spec: Route): void {
   // Admin routes and routes on the `search` budget might list products, so they wait until the lists are in memory.
   const mayList =
     spec.search !== undefined || (cost === 'free' ? permission !== undefined : cost.budget === 'search')
-  const respond = atVersion(shop, mayList ? afterListsPrepared(shop, spec, charged) : charged)
+  const prepared = mayList ? afterListsPrepared(shop, spec, charged) : charged
+  // The rate limit applies after the wait, because its error page is rendered too.
+  const respond = atVersion(shop, spec.isDeferrable === true ? deferred(shop, prepared) : prepared)
   shop.routes.push(route)
   shop.app.on(recorder.method, toRouterPath(path), (context: Context<{ Bindings: RequestEnv }>) => {
     context.env.route = route
     return respond(context)
   })
+}
+
+/** Wraps a handler, so that it yields to all other work, and is skipped if the client leaves meanwhile. */
+export function deferred({ loadShedder }: AppContext, handler: Handler): Handler {
+  return (context) => loadShedder.defer(context, handler)
 }
 
 /** Wraps a handler, so that it waits for the catalog version in the request's Souk-Catalog-Version header. */

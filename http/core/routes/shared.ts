@@ -72,7 +72,14 @@ export function sharedPage(path: string, facts: PageFacts, handler: SharedHandle
       return toHtmlRepresentation(pageHtml(shop, view, layout), { ...pageHeaders, ...view.headers })
     })
   }
-  return { method: 'get', path, ...facts, handler, respond: withErrorPage(orRedirect(serve)) }
+  return {
+    method: 'get',
+    path,
+    isDeferrable: true,
+    ...facts,
+    handler,
+    respond: withErrorPage(orRedirect(serve)),
+  }
 }
 
 /** Looks for a redirect only once a page is not found, so a live page always wins. */
@@ -135,6 +142,7 @@ export function sharedEndpoint<Query extends z.ZodObject = z.ZodObject<{}>>(
   { handler, responses, ...spec }: EndpointDefinition<Query>,
 ): Endpoint {
   return anybody.get(path, {
+    isDeferrable: true,
     ...spec,
     cacheControl: 'no-cache',
     responses: { ...responses, 304: 'Not modified since the ETag in If-None-Match' },

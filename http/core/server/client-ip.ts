@@ -43,14 +43,18 @@ function toNetwork(address: string): string {
   return `${[first, second, third, fourth & 0xff00].map((part) => part.toString(16)).join(':')}::/56`
 }
 
+/** Widens an IPv6 /56 to its /48, which tunnel brokers give away. An IPv4 address is unchanged. */
+export function toSite(network: string): string {
+  return network.replace(/[^:]+::\/56$/, ':/48')
+}
+
 /**
  * Returns the id under which the log counts what a client gets for free. Sessions, accounts and e-mail addresses cost nothing, so
- * it is a keyed hash of the address from `ClientIpResolver`. IPv6 counts by /48, which tunnel brokers give away.
+ * it is a keyed hash of the address from `ClientIpResolver`. IPv6 counts by /48.
  */
 export function computeClientId(signer: TokenSigner, network: string): string {
-  const site = network.replace(/[^:]+::\/56$/, ':/48')
   // Nodes may list their keys in any order.
-  return signer.sign('client', site).toSorted()[0]!.slice(0, clientIdLength)
+  return signer.sign('client', toSite(network)).toSorted()[0]!.slice(0, clientIdLength)
 }
 
 /** Determines a client's IP address and scheme, also behind trusted proxies. */

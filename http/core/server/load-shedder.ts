@@ -1,10 +1,12 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
-import type { NodeApi } from '../../../node/api.ts'
+import type { Context } from 'hono'
 import type { Logger } from '../../../node/util/clock.ts'
 import { SoukError } from '../../../node/util/errors.ts'
 import { ThrottledLog } from '../../../node/util/throttled-log.ts'
 import { throttledLogIntervalMs } from '../limits.ts'
-import type { RequestMetrics } from './metrics.ts'
+import { getIncoming } from '../routes/input.ts'
+import { type ClientIpResolver, toSite } from './client-ip.ts'
+import { RenderQueue } from './render-queue.ts'
 import { StaticError, type StaticErrorContext } from './static-errors.ts'
 
 /**
@@ -26,9 +28,18 @@ const overloaded = new StaticError(
   'Try again in a moment.',
 )
 
-/** Sheds load: rejects excess requests with 503 `overloaded`, so that the accepted requests stay fast. */
+/** The status that metrics and logs show for a request whose client has left, as in nginx. */
+const abandonedStatus = 499
+
+type Dependencies = StaticErrorContext & { readonly clientIps: ClientIpResolver; readonly logger: Logger }
+
+/**
+ * Keeps the requests that matter most fast: it defers rendering behind them, and rejects excess requests with
+ * 503 `overloaded`.
+ */
 export class LoadShedder {
-  readonly #context: StaticErrorContext
+  readonly #deps: Dependencies
+  readonly #renders: RenderQueue
   readonly #log: ThrottledLog
   readonly #nowMs: () => number
   #isInTick = false
@@ -37,15 +48,21 @@ export class LoadShedder {
   #inFlight = 0
 
   /** `nowMs` is monotonic. */
-  constructor(node: NodeApi, metrics: RequestMetrics, logger: Logger, nowMs = () => performance.now()) {
-    this.#context = { node, metrics }
-    this.#log = new ThrottledLog(logger, throttledLogIntervalMs, nowMs)
+  constructor(deps: Dependencies, nowMs = () => performance.now()) {
+    this.#deps = deps
+    this.#renders = new RenderQueue(nowMs)
+    this.#log = new ThrottledLog(deps.logger, throttledLogIntervalMs, nowMs)
     this.#nowMs = nowMs
   }
 
   /** The number of requests whose response has not begun. */
   get inFlight(): number {
     return this.#inFlight
+  }
+
+  /** The number of requests that wait to be rendered. */
+  get deferred(): number {
+    return this.#renders.size
   }
 
   /**
@@ -77,11 +94,32 @@ export class LoadShedder {
     }
   }
 
+  /** Calls `render` when the `RenderQueue` admits the request. Responds with 503 if it is shed. */
+  defer(
+    context: Context,
+    render: (context: Context) => Response | Promise<Response>,
+  ): Response | Promise<Response> {
+    const incoming = getIncoming(context)
+    const client = toSite(this.#deps.clientIps.resolve(incoming))
+    const waiting = this.#renders.enter(client, () => incoming?.socket.writable === false)
+    if (waiting === null) return render(context)
+    return waiting.then((admission) => {
+      if (admission === 'admitted') return render(context)
+      if (admission === 'abandoned') return new Response(null, { status: abandonedStatus })
+      this.#warn()
+      return overloaded.toResponse(this.#deps, context.req.header('accept'))
+    })
+  }
+
   reject(request: IncomingMessage, response: ServerResponse): void {
-    overloaded.send(this.#context, request, response)
+    overloaded.send(this.#deps, request, response)
+    this.#warn()
+  }
+
+  #warn(): void {
     this.#log.log(
       'warn',
-      { inFlight: this.#inFlight },
+      { inFlight: this.#inFlight, deferred: this.deferred },
       'shedding load: more requests arrive than this node can serve (503 overloaded)',
     )
   }

@@ -2,14 +2,15 @@ import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { NodeApi } from '../../../node/api.ts'
 import type { SoukError } from '../../../node/util/errors.ts'
 import { toProblem } from '../routes/problems.ts'
+import type { HeaderList } from '../routes/responses.ts'
 import type { RequestMetrics } from './metrics.ts'
 
 /** What `StaticError.send` needs for its headers and metrics. */
 export type StaticErrorContext = { readonly node: NodeApi; readonly metrics: RequestMetrics }
 
-type Representation = { readonly text: string; readonly headers: readonly string[] }
+type Representation = { readonly text: string; readonly headers: Readonly<HeaderList> }
 
-/** An error response that is sent before routing. It is serialized once, because under attack most responses are errors. */
+/** An error response that is serialized once, because under attack most responses are errors. */
 export class StaticError {
   readonly #code: SoukError['code']
   readonly #status: number
@@ -22,8 +23,8 @@ export class StaticError {
     const { status, body, headers } = toProblem(error)
     const title = String(body['title'])
     const represent = (type: string, text: string): Representation => {
-      const content = ['Content-Type', type, 'Content-Length', String(Buffer.byteLength(text))]
-      return { text, headers: [...content, 'Cache-Control', 'no-store', ...Object.entries(headers).flat()] }
+      const content = { 'Content-Type': type, 'Content-Length': String(Buffer.byteLength(text)) }
+      return { text, headers: { ...content, 'Cache-Control': 'no-store', ...headers } }
     }
     this.#code = error.code
     this.#status = status
@@ -35,13 +36,23 @@ export class StaticError {
     )
   }
 
-  send({ node, metrics }: StaticErrorContext, request: IncomingMessage, response: ServerResponse): void {
-    const { text, headers } =
-      request.headers.accept?.includes('text/html') === true ? this.#page : this.#problem
-    const own = ['Souk-Node', node.self.node, 'Souk-Catalog-Version', String(node.catalog.version())]
-    response.writeHead(this.#status, [...headers, ...own])
-    response.end(text)
+  /** Responds to a request that has not reached the router. */
+  send(context: StaticErrorContext, request: IncomingMessage, response: ServerResponse): void {
+    const { text, headers } = this.#report(context, request.headers.accept)
+    response.writeHead(this.#status, headers).end(text)
+    context.metrics.countRejection(this.#status)
+  }
+
+  /** Returns the response for a request that has reached the router, by its Accept header. */
+  toResponse(context: StaticErrorContext, accept: string | undefined): Response {
+    const { text, headers } = this.#report(context, accept)
+    return new Response(text, { status: this.#status, headers })
+  }
+
+  #report({ node, metrics }: StaticErrorContext, accept: string | undefined): Representation {
     metrics.countProblem(this.#code)
-    metrics.countRejection(this.#status)
+    const { text, headers } = accept?.includes('text/html') === true ? this.#page : this.#problem
+    const own = { 'Souk-Node': node.self.node, 'Souk-Catalog-Version': String(node.catalog.version()) }
+    return { text, headers: { ...headers, ...own } }
   }
 }

@@ -34,7 +34,8 @@ export function admit(shop: AppContext, context: Context, { budget, ms, counts }
 export function metered(shop: AppContext, cost: Cost, handler: Handler): Handler {
   const { limiter } = shop
   const { budget, failureMs = 0 } = cost
-  const run = (context: Context, client: Client): Response | Promise<Response> => {
+  return (context) => {
+    const client = admit(shop, context, cost)
     const chargeSize = (response: Response): Response => {
       limiter.chargeResponse(budget, client, textLength(response))
       return response
@@ -45,12 +46,5 @@ export function metered(shop: AppContext, cost: Cost, handler: Handler): Handler
       limiter.charge(budget, client, failureMs)
       throw error
     })
-  }
-  if (budget !== 'search') return (context) => run(context, admit(shop, context, cost))
-  return (context) => {
-    const client = admit(shop, context, cost)
-    if (!shop.searches.isFull) return shop.searches.runNow(() => run(context, client))
-    // Check the rate limit again after queuing, because the client's earlier searches may have exhausted it meanwhile.
-    return shop.searches.run(() => run(context, admit(shop, context, { budget, ms: 0 })))
   }
 }

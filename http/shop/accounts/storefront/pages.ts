@@ -94,7 +94,7 @@ function authPages(kind: 'login' | 'register'): Page[] {
     },
   })
   return [
-    visitors.get(`/${kind}`, { cost: costs.remote }, async (visit) => {
+    visitors.get(`/${kind}`, { cost: costs.remote, isDeferrable: true }, async (visit) => {
       const { next = '/', ended } = visit.context.req.query()
       const { name = '', email = '' } = await prefillIdentity(visit)
       const reason = visit.shop.i18n.t(ended === 'email' ? 'entry.endedEmail' : 'entry.ended')

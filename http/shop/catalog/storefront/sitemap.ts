@@ -1,13 +1,15 @@
 import type { Context } from 'hono'
 import { SoukError } from '../../../../node/util/errors.ts'
 import type { AppContext } from '../../../core/context.ts'
+import type { PublicFacts } from '../../../core/routes/facts.ts'
 import { type Page, publicFile } from '../../../core/routes/page.ts'
 import { markCompressible } from '../../../core/server/compression.ts'
-import { type Cost, costs } from '../../../core/server/rate-limits/costs.ts'
+import { costs } from '../../../core/server/rate-limits/costs.ts'
 import { escapeHtml, toQueryString } from '../../../core/ui/format.ts'
 import { collectionPath } from '../../collections/actions.ts'
 import { contentPageHref } from '../../content/storefront.ts'
 import { productPath } from '../paths.ts'
+import { productsQuery } from '../schemas.ts'
 
 /** The URLs per sitemap file. The protocol allows 50,000, but a smaller file renders in a few milliseconds. */
 const urlsPerPage = 10_000
@@ -28,6 +30,25 @@ const disallowedPaths = [
   '/forgot',
   '/new-password',
 ] as const
+
+/** The parameters that search, filter or sort a list. `from` and `to` are the typed prices. */
+const filterParameters = [
+  ...Object.keys(productsQuery.shape).filter((name) => !['limit', 'cursor', 'category'].includes(name)),
+  'from',
+  'to',
+]
+
+/**
+ * Searches and filtered lists, whose combinations have no end, as patterns of RFC 9309. Whole categories,
+ * whole collections and their further pages lead to every product.
+ */
+const disallowedLists = [
+  ...['/', '/products', '/collections/*'].flatMap((path) =>
+    filterParameters.map((name) => `${path}?*${name}=`),
+  ),
+  '/collections/*?*category=',
+  '/collections/*/*+',
+]
 
 /** Returns the configured public URL, or else the origin of the request. */
 export function getBaseUrl({ publicUrl }: AppContext, context: Context): string {
@@ -76,14 +97,14 @@ function sitemap(shop: AppContext, context: Context): string {
 }
 
 function robots(shop: AppContext, context: Context): string {
-  const rules = disallowedPaths.map((path) => `Disallow: ${path}\n`).join('')
+  const rules = [...disallowedPaths, ...disallowedLists].map((path) => `Disallow: ${path}\n`).join('')
   // A copy is not closed to crawlers, because they must read its pages' `noindex`.
   if (shop.node.isCopy()) return `User-agent: *\n${rules}`
   return `User-agent: *\n${rules}\nSitemap: ${getBaseUrl(shop, context)}/sitemap.xml\n`
 }
 
-function textFile(path: string, cost: Cost, type: string, render: typeof sitemap): Page {
-  return publicFile(path, { cost, cacheControl: 'public, max-age=3600' }, (shop, context) => {
+function textFile(path: string, facts: PublicFacts, type: string, render: typeof sitemap): Page {
+  return publicFile(path, { ...facts, cacheControl: 'public, max-age=3600' }, (shop, context) => {
     const headers = { 'Content-Type': `${type}; charset=utf-8`, Vary: 'Accept-Encoding' }
     const body = render(shop, context)
     return markCompressible(shop.responses.raw(body, 200, headers), body)
@@ -92,6 +113,6 @@ function textFile(path: string, cost: Cost, type: string, render: typeof sitemap
 
 /** The files for search engines. The sitemap becomes a sitemap index for a large catalog. */
 export const searchEngineFiles = [
-  textFile('/sitemap.xml', costs.search, 'application/xml', sitemap),
-  textFile('/robots.txt', costs.file, 'text/plain', robots),
+  textFile('/sitemap.xml', { cost: costs.search, isDeferrable: true }, 'application/xml', sitemap),
+  textFile('/robots.txt', { cost: costs.file }, 'text/plain', robots),
 ]

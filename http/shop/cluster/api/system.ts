@@ -25,6 +25,7 @@ function httpCollector(shop: AppContext): Collector {
     gauge('http_bodies_coming', 'Requests whose body is still arriving.', bodies.size)
     gauge('http_event_streams', 'Open event streams.', streams.size)
     gauge('http_requests_in_flight', 'Requests without a response yet.', loadShedder.inFlight)
+    gauge('http_requests_deferred', 'Requests that wait to be rendered.', loadShedder.deferred)
     counter('logged_errors_total', 'Log lines of level error.', logger.errorCount)
   }
 }
@@ -93,6 +94,7 @@ export const systemRoutes = [
   anybody.get('/openapi.json', {
     summary: 'Get this document',
     cost: costs.system,
+    isDeferrable: true,
     responses: { 200: z.looseObject({ openapi: z.string() }) },
     handler: ({ shop }) => shop.openApiDocument(),
   }),

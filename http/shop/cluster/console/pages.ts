@@ -39,9 +39,9 @@ function problemView(name: string): View {
 /** The operations console, the API reference and the documentation of the problem types. */
 export const clusterPages = [
   operators.get('/cluster', { cost: costs.system }, ({ shop }) => consoleView(shop)),
-  operators.get('/docs', { cost: costs.system }, ({ shop }) => docsView(shop)),
-  operators.get('/problems', { cost: costs.system }, problemsView),
-  operators.get('/problems/:name', { cost: costs.system }, ({ context }) =>
+  operators.get('/docs', { cost: costs.system, isDeferrable: true }, ({ shop }) => docsView(shop)),
+  operators.get('/problems', { cost: costs.system, isDeferrable: true }, problemsView),
+  operators.get('/problems/:name', { cost: costs.system, isDeferrable: true }, ({ context }) =>
     problemView(context.req.param('name') ?? ''),
   ),
 ]

@@ -1,8 +1,9 @@
 /** Load shedding: which requests an overloaded node rejects, and which it never does. */
 
 import { once } from 'node:events'
-import { connect } from 'node:net'
+import { BlockList, connect } from 'node:net'
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
+import { ClientIpResolver } from '../../../../http/core/server/client-ip.ts'
 import {
   requestsInFlightMax,
   tickBudgetMs,
@@ -22,7 +23,11 @@ describe('the load shedder', () => {
     const { node } = (await startShop()).app
     const quiet = () => undefined
     const logger = { debug: quiet, info: quiet, warn: quiet, error: quiet }
-    load = new LoadShedder(node, new RequestMetrics(node), logger, () => nowMs)
+    const clientIps = new ClientIpResolver(
+      { trustedProxies: new BlockList(), isPublicUrlSecure: false },
+      logger,
+    )
+    load = new LoadShedder({ node, metrics: new RequestMetrics(node), clientIps, logger }, () => nowMs)
   })
 
   /** Simulates `count` requests in the current tick, and asserts that none is shed. */

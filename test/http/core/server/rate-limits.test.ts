@@ -6,7 +6,6 @@ import type { ServedRoute } from '../../../../http/core/routes/facts.ts'
 import { computeBudgets, type Budgets } from '../../../../http/core/server/rate-limits/budgets.ts'
 import { RateLimiter } from '../../../../http/core/server/rate-limits/rate-limiter.ts'
 import type { Rate } from '../../../../http/core/server/rate-limits/token-buckets.ts'
-import { TimeSlicer } from '../../../../http/core/server/time-slicer.ts'
 import { trustedProxies } from '../../../../node/process/flag-values.ts'
 import type { UserId } from '../../../../node/util/ids.ts'
 import {
@@ -154,15 +153,6 @@ describe('a flood of searches', () => {
     expect(responses.map(({ status }) => status)).toEqual([200, 200, 200, 200])
     expect(steps.indexOf('turn')).toBeGreaterThan(0)
     expect(steps.indexOf('turn')).toBeLessThan(3)
-  })
-
-  test('waits in a bounded queue, and runs in order', async () => {
-    let nowMs = 0
-    const slicer = new TimeSlicer(() => nowMs)
-    const job = (): number => (nowMs += 50)
-    const ended = Array.from({ length: 257 }, async () => await slicer.run(job))
-    expect(() => slicer.run(job)).toThrow('too many searches')
-    expect(await Promise.all(ended)).toEqual(ended.map((_, index) => 50 * (index + 1)))
   })
 })
 

@@ -22,6 +22,36 @@ test('the sitemap lists every active product and category under the public URL',
   expect((await fetchFrom(app, '/sitemap.xml?page=2')).status).toBe(404)
 })
 
+test('robots.txt closes searches and filters, but no product and no page of a whole list', async () => {
+  const { app } = await stockedShop()
+  const { text } = await fetchFrom(app, '/robots.txt')
+  const rules = [...text.matchAll(/^Disallow: (.+)$/gm)].map(
+    ([, pattern = '']) => new RegExp(`^${pattern.replace(/[?+.]/g, '\\$&').replaceAll('*', '.*')}`),
+  )
+  const open = [
+    '/',
+    '/products?limit=48',
+    '/products?category=lamps&cursor=abc&limit=100',
+    '/products/shirt?variant=1&utm_tag=x',
+    '/collections?page=2',
+    '/collections/sale?cursor=abc',
+    '/collections/sale/products/shirt',
+    '/sitemap.xml?page=2',
+  ]
+  const closed = [
+    '/?q=lamp',
+    '/products?q=lamp',
+    '/products?category=lamps&tag=brass',
+    '/products?sort=price',
+    '/products?from=10',
+    '/collections/sale?category=lamps',
+    '/collections/sale?limit=48&option=Size%3AM',
+    '/collections/sale/red+blue',
+    '/suggestions?q=la',
+  ]
+  expect([...open, ...closed].filter((path) => rules.some((rule) => rule.test(path)))).toEqual(closed)
+})
+
 test('a large catalog gets one sitemap page per 10,000 products', async () => {
   const { app } = await stockedShop()
   const { search } = app.node

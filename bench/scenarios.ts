@@ -1,6 +1,7 @@
 import type { Scenario } from './scenario.ts'
 import { backup } from './scenarios/backup.ts'
 import { catalog } from './scenarios/catalog.ts'
+import { crawl } from './scenarios/crawl.ts'
 import { failover } from './scenarios/failover.ts'
 import { flashSale } from './scenarios/flash-sale.ts'
 import { overload } from './scenarios/overload.ts'
@@ -30,6 +31,7 @@ export const scenarios: ReadonlyMap<string, Scenario> = new Map(
     'flash-sale': flashSale,
     backup,
     overload,
+    crawl,
     scaling,
     scaleout,
   }),

@@ -21,8 +21,8 @@ function copyRun(run: GlyphRun): GlyphRun {
 function openFont(url: string): Face {
   const font = openSync(fileURLToPath(url)) as Font
   let words: LruMap<string, GlyphRun> | null = null
-  const layout: Font['layout'] = (text, features, ...rest) => {
-    if (typeof text !== 'string' || features !== undefined) return font.layout(text, features, ...rest)
+  const layout = (text: string, features?: string[]): GlyphRun => {
+    if (features !== undefined) return font.layout(text, features)
     if (words === null) setTimeout(() => (words = null), wordLifetimeMs).unref()
     words ??= new LruMap(wordsMax)
     const run = words.get(text) ?? font.layout(text)

@@ -13,7 +13,7 @@ const timeouts = {
 }
 const poolOptions = {
   pool: true,
-  /** Postfix's limit for one client. The dispatcher exceeds `connectionsMax` only for slow e-mails. */
+  /** Postfix's limit for one client. The dispatcher keeps the whole cluster within a lower one. */
   maxConnections: 50,
   /** Short, because providers count idle connections too. It also closes those of a former sender. */
   idleTimeout: 5_000,

@@ -11,8 +11,8 @@ export type SmtpServer = {
    */
   readonly tls: 'implicit' | 'starttls' | 'opportunistic' | 'off'
   readonly auth: { readonly user: string; readonly pass: string } | null
-  /** How many e-mails the server takes from this shop at once. */
-  readonly connectionsMax: number
+  /** How many e-mails the server takes from this shop at once, or null if that is not known. */
+  readonly connectionsMax: number | null
 }
 
 const loopback = /^(localhost|127(\.\d{1,3}){3}|::1)$/i
@@ -47,8 +47,10 @@ export function parseSmtpUrl(text: string, flag: string): SmtpServer {
   const auth = user === '' ? null : { user, pass }
   const host = url.hostname.replace(/^\[|\]$/g, '')
   const isPlain = url.searchParams.has('tls')
-  const connectionsMax = Number(url.searchParams.get('connections') ?? smtpConnections.standard)
-  if (connectionsMax < 1 || connectionsMax > smtpConnections.max)
+  const connectionsMax = url.searchParams.has('connections')
+    ? Number(url.searchParams.get('connections'))
+    : null
+  if (connectionsMax !== null && (connectionsMax < 1 || connectionsMax > smtpConnections.max))
     throw invalid(`connections must be from 1 to ${smtpConnections.max}`)
   if (url.protocol === 'smtps:' || url.port === '465') {
     if (isPlain) throw invalid('smtps:// and port 465 always use TLS')

@@ -1,7 +1,7 @@
 /** Keeps a cluster that is not the live shop from sending e-mails and HTTP requests. */
 
 import type { TimelineFence } from '../core/cluster/timelines/fencing.ts'
-import { smtpConnections, type MailPorts, type SmtpClient } from './mail/port.ts'
+import type { MailPorts, SmtpClient } from './mail/port.ts'
 import type { WebhookPorts } from './webhooks/port.ts'
 
 type OutputPorts = Pick<MailPorts, 'smtp'> & Pick<WebhookPorts, 'post'>
@@ -12,7 +12,7 @@ const refusals = {
 }
 
 const refusingClient: SmtpClient = {
-  connectionsMax: smtpConnections.standard,
+  connectionsMax: null,
   send: async () => ({ failedAt: 'copy', status: null, text: refusals.copy }),
 }
 

@@ -17,7 +17,7 @@ import type { OrderRecord } from '../orders/order.ts'
 import type { OrderRows } from '../orders/orders-table.ts'
 import type { Setting } from '../settings/setting.ts'
 import type { SettingsService } from '../settings/settings.ts'
-import { classifyResponse, outcomes, redactAddresses } from './classify.ts'
+import { classifyResponse, findEnhancedCode, outcomes, redactAddresses } from './classify.ts'
 import { saveMailProgress } from './commands.ts'
 import { MailLimiter } from './limiter.ts'
 import { mailSetting, type Mail } from './mail.ts'
@@ -90,8 +90,10 @@ export class MailChannel implements Channel<MailResult> {
     return this.#context.log.submit(saveMailProgress, checkpoint, { waitLocal: true })
   }
 
-  connectionsMax(): number {
-    return this.#context.smtp()?.connectionsMax ?? smtpConnections.standard
+  /** A provider's limit holds for slow e-mails too. Without one, they must not delay the others. */
+  connectionLimit() {
+    const given = this.#context.smtp()?.connectionsMax ?? null
+    return { connectionsMax: given ?? smtpConnections.standard, countsSlow: given !== null }
   }
 
   canSend(): boolean {
@@ -142,12 +144,15 @@ export class MailChannel implements Channel<MailResult> {
     return { problem: 'limit', status: null, answer: 'over the limit on emails to unverified addresses' }
   }
 
-  conclude({ reader, event, recipient, delivery }: Attempt<MailResult>): DeliveryOutcome {
+  conclude({ reader, event, recipient, isConclusive, delivery }: Attempt<MailResult>): DeliveryOutcome {
     const audience = toAudience(reader)
     this.history.add(audience, { ...delivery, audience })
     if (delivery.problem === null) return 'accepted'
     const { limiter, id } = this.#findLimiter(reader, event)
     if (recipient !== null) limiter.release(id, recipient)
+    // Some servers refuse a host with the same reply as an address, so another member tries too.
+    if (delivery.problem === 'recipient' && !isConclusive && findEnhancedCode(delivery.answer) === undefined)
+      return 'rejected'
     // The rest of a flood would otherwise use up the limits for days.
     return delivery.problem === 'limit' && this.#isVoidOrder(event) ? 'skipped' : outcomes[delivery.problem]
   }

@@ -33,10 +33,15 @@ export function redactAddresses(text: string): string {
   return text.replaceAll(/\S+/g, (word) => (word.includes('@') ? '[address]' : word))
 }
 
+/** Returns the enhanced status code of a reply (RFC 3463), such as `5.1.1`, if it has one. */
+export function findEnhancedCode(text: string): string | undefined {
+  return /^\d{3}[ -](\d\.\d{1,3}\.\d{1,3})\b/.exec(text)?.[1]
+}
+
 /** Returns true only if the reply clearly blames the recipient. In doubt the e-mail is retried. */
 function isBadRecipient(status: number, text: string): boolean {
   if (blamesSender.test(redactAddresses(text))) return false
-  const code = /^\d{3}[ -](\d\.\d{1,3}\.\d{1,3})\b/.exec(text)?.[1]
+  const code = findEnhancedCode(text)
   return code === undefined ? badRecipientStatuses.has(status) : badRecipientCode.test(code)
 }
 

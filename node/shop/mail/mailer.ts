@@ -7,7 +7,7 @@ import { collectReports, mergeDeliveries } from '../events/delivery/history.ts'
 import { MailChannel, mailRunSetting, type MailContext } from './channel.ts'
 import { outcomes } from './classify.ts'
 import { audiences, mailSetting, type Audience, type Mail } from './mail.ts'
-import { mailReportRpc, resendMailRpc } from './messages.ts'
+import { mailReportRpc, resendMailRpc, retryMailRpc } from './messages.ts'
 import type { SmtpClient } from './port.ts'
 import { MailPreviews } from './previews.ts'
 import { mergeStates, toAudience, toReader } from './readers.ts'
@@ -33,6 +33,10 @@ export class MailService {
     this.#channel = new MailChannel(context)
     this.#dispatcher = new Dispatcher(context, this.#channel)
     context.rpc.handle(mailReportRpc, async () => this.#report())
+    context.rpc.handle(retryMailRpc, async () => {
+      this.#dispatcher.retryNow()
+      return {}
+    })
     context.rpc.handle(resendMailRpc, async (_from, { event, audience }) => {
       const [row] = context.stores.shop.events.after(event - 1, 1)
       await this.#dispatcher.redeliver(toReader(audience, row?.type ?? ''), event)
@@ -46,6 +50,10 @@ export class MailService {
       this.#retryIfReconfigured()
       this.#dispatcher.tick()
     })
+  }
+
+  async flushBeforeStop(): Promise<void> {
+    await this.#dispatcher.finishAttempts()
   }
 
   counts(): { readonly waiting: number; readonly failingMs: number } {
@@ -165,11 +173,14 @@ export class MailService {
   }
 
   #retryIfReconfigured(): void {
-    const smtp = this.#context.smtp()
-    const { revision } = this.#context.settings.read(mailSetting)
-    if (this.#configuration?.smtp === smtp && this.#configuration.revision === revision) return
+    const { log, rpc, settings } = this.#context
+    const [smtp, primary] = [this.#context.smtp(), log.primary()]
+    const { revision } = settings.read(mailSetting)
+    if (primary === null || (this.#configuration?.smtp === smtp && this.#configuration.revision === revision))
+      return
     this.#configuration = { smtp, revision }
-    this.#dispatcher.retryNow()
+    // If the request is lost, the backoff ends by itself.
+    if (smtp !== null) void rpc.tryRequest(primary.id, retryMailRpc, {}, { timeoutMs: resendTimeoutMs })
   }
 
   #report(): ResponseOf<typeof mailReportRpc> {

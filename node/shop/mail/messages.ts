@@ -30,6 +30,9 @@ export const resendMailRpc = rpc('mail-resend', {
   response: z.object({}),
 })
 
+/** Tells the primary that a member has a new SMTP client, so that it ends every backoff. */
+export const retryMailRpc = rpc('mail-retry', { request: z.object({}), response: z.object({}) })
+
 /** The most events in one response to the query `mail-events`, so that large orders fit in a network frame. */
 export const eventsPerQuery = 10
 

@@ -5,7 +5,7 @@ import { ordersModule } from '../orders/module.ts'
 import { settingsModule } from '../settings/module.ts'
 import { saveMailProgress } from './commands.ts'
 import { MailService } from './mailer.ts'
-import { mailReportRpc, mailSenderRpcs, resendMailRpc } from './messages.ts'
+import { mailReportRpc, mailSenderRpcs, resendMailRpc, retryMailRpc } from './messages.ts'
 import type { MailPorts } from './port.ts'
 
 /** At-least-once delivery of e-mails about the event feed. */
@@ -14,7 +14,7 @@ export const mailModule = defineModule({
   needs: [settingsModule, eventsModule, ordersModule],
   meta: { mail_progress: 'voters' },
   rows: ({ connection, meta }) => ({ mail: new ProgressTable(connection, meta, 'mail_progress') }),
-  rpcs: [mailReportRpc, resendMailRpc, mailSenderRpcs.assign, mailSenderRpcs.permit],
+  rpcs: [mailReportRpc, resendMailRpc, retryMailRpc, mailSenderRpcs.assign, mailSenderRpcs.permit],
   commands: [saveMailProgress],
   digest: null,
   counters: {

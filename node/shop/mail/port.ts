@@ -20,8 +20,8 @@ export const smtpConnections = { standard: 9, max: 30 } as const
 
 /** The client of an SMTP server. */
 export type SmtpClient = {
-  /** How many e-mails the server takes from this shop at once. */
-  readonly connectionsMax: number
+  /** How many e-mails the server takes from this shop at once, or null if that is not known. */
+  readonly connectionsMax: number | null
   /** Hands one e-mail to the server. Never rejects, and resolves within `sendTimeoutMs`. */
   readonly send: (mail: OutgoingMail) => Promise<SmtpResponse>
 }

@@ -69,8 +69,8 @@ export class WebhookChannel implements Channel<ReceiverResponse> {
   }
 
   /** Each webhook has its own receiver, so they share no limit. */
-  connectionsMax(): number {
-    return Infinity
+  connectionLimit() {
+    return { connectionsMax: Infinity, countsSlow: false }
   }
 
   canSend(): boolean {

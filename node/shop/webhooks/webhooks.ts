@@ -47,6 +47,10 @@ export class WebhookService {
     every(this.#context.clock, tickIntervalMs, () => this.#dispatcher.tick())
   }
 
+  async flushBeforeStop(): Promise<void> {
+    await this.#dispatcher.finishAttempts()
+  }
+
   counts(): ReturnType<Dispatcher<ReceiverResponse>['counts']> {
     return this.#dispatcher.counts()
   }

@@ -43,7 +43,7 @@ test.each([
   ['smtp://mail.test:465/', { port: 465, tls: 'implicit' }],
   ['smtp://[::1]:1025', { host: '::1', tls: 'opportunistic' }],
   ['smtp://localhost.evil.test:25', { tls: 'starttls' }],
-  ['smtp://relay:25?tls=off', { host: 'relay', tls: 'off', connectionsMax: 9 }],
+  ['smtp://relay:25?tls=off', { host: 'relay', tls: 'off', connectionsMax: null }],
   ['smtp://relay?connections=3&tls=off', { tls: 'off', connectionsMax: 3 }],
   ['smtps://mail.test/?connections=30', { tls: 'implicit', connectionsMax: 30 }],
 ])('parses %s', (url, server) => expect(parse(url)).toMatchObject(server))

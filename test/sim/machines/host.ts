@@ -6,7 +6,7 @@ import { openStores } from '../../../node/core/state/databases.ts'
 import type { SerializedStores } from '../../../node/core/state/storage.ts'
 import { SoukNode, type NodeOptions } from '../../../node/node.ts'
 import type { ScheduleSettings } from '../../../node/shop/backup/schedule.ts'
-import { smtpConnections, type SmtpClient } from '../../../node/shop/mail/port.ts'
+import type { SmtpClient } from '../../../node/shop/mail/port.ts'
 import { application } from '../../../node/shop/modules.ts'
 import type { Logger } from '../../../node/util/clock.ts'
 import { StaleDataError } from '../../../node/util/errors.ts'
@@ -233,7 +233,9 @@ export class Host {
       logger,
     })
     const smtp: SmtpClient = {
-      connectionsMax: smtpConnections.standard,
+      get connectionsMax() {
+        return network.mailServer.connectionsMax
+      },
       send: (mail) => network.sendMail(mail, clock),
     }
     const replica = new SoukNode({

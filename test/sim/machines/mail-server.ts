@@ -11,6 +11,8 @@ export class SimMailServer {
   isDown = false
   /** Returns the refusal of an e-mail, or null to accept it. */
   refuse: (mail: OutgoingMail) => SmtpResponse | null = () => null
+  /** The option `connections` of the SMTP URL. */
+  connectionsMax: number | null = null
   attempts = 0
 
   handle(mail: OutgoingMail): SmtpResponse {

@@ -36,6 +36,8 @@ export type Attempt<Result> = {
   readonly reader: string
   readonly event: FeedEvent
   readonly recipient: string | null
+  /** False if the result may be due to the sender's host, and other members remain to be tried. */
+  readonly isConclusive: boolean
   readonly delivery: Delivery & Result
 }
 
@@ -45,8 +47,8 @@ export type Channel<Result extends ReceiverResponse> = SendingChannel<Result> & 
   readonly policy: QueuePolicy
   /** The most attempts per `tickIntervalMs` and sender, for all readers together. */
   readonly attemptsPerTick: number
-  /** Returns the most concurrent attempts of all readers and senders together, not counting slow ones. */
-  connectionsMax(): number
+  /** Returns the most concurrent attempts of all readers and senders together, and whether slow ones count. */
+  connectionLimit(): { readonly connectionsMax: number; readonly countsSlow: boolean }
   readers(): readonly Reader[]
   table(): ProgressTable
   /** Commits a checkpoint to the log, and waits until this node has applied it. Returns the result of `ProgressTable.put`. */
@@ -112,6 +114,11 @@ export class Dispatcher<Result extends ReceiverResponse> {
       const data = { channel: this.#channel.name, reason: String(error) }
       this.#context.logger.debug(data, 'failed to checkpoint deliveries')
     })
+  }
+
+  /** Waits a few seconds for the attempts that this node is making, so that none needs repeating. */
+  async finishAttempts(): Promise<void> {
+    await this.#senders.finish()
   }
 
   /** Ends every backoff, because the cause of the failures may be gone. */
@@ -268,9 +275,9 @@ export class Dispatcher<Result extends ReceiverResponse> {
   #deliverDue(subscriptions: readonly Subscription[]): void {
     const nowMs = this.#context.clusterTime.nowMs()
     const others = this.#senders.listOthers()
-    const connectionsMax = this.#channel.connectionsMax()
+    const { connectionsMax, countsSlow } = this.#channel.connectionLimit()
     const attemptsMax = (this.#channel.attemptsPerTick * (others.length || 1)) / this.#subscriptions.size
-    const waiting = subscriptions.map((own) => ({ own, busyCount: own.queue.countBusy(nowMs) }))
+    const waiting = subscriptions.map((own) => ({ own, busyCount: own.queue.countBusy(nowMs, countsSlow) }))
     let freeCount = waiting.reduce((free, { busyCount }) => free - busyCount, connectionsMax)
     while (freeCount > 0 && waiting.length > 0) {
       waiting.sort((a, b) => a.busyCount - b.busyCount || a.own.attemptCount - b.own.attemptCount)
@@ -319,7 +326,12 @@ export class Dispatcher<Result extends ReceiverResponse> {
       return void queue.recordOutcome(number, 'skipped', clusterTime.nowMs(), 0)
     }
     const [event, startedAtMs] = [feed.toEvent(row), clock.monotonicMs()]
-    const sender = choice.choose(others, selfId, (id) => this.#senders.countAttempts(id), startedAtMs)
+    const countAttempts = (id: MemberId): number => this.#senders.countAttempts(id)
+    const sender = choice.choose(
+      { others, primary: selfId, countAttempts },
+      queue.hasFailed(number),
+      startedAtMs,
+    )
     const node = members.get(sender)?.node ?? sender
     const { ending, recipient } = await this.#senders.run(sender, reader, event)
     if (clock.isStopped) return
@@ -327,13 +339,14 @@ export class Dispatcher<Result extends ReceiverResponse> {
     this.#scheduleDispatch()
     if (ending === 'skipped') return void queue.recordOutcome(number, 'skipped', clusterTime.nowMs(), 0)
     if (typeof ending === 'string') {
-      if (ending === 'lost') choice.record(sender, ending, clock.monotonicMs())
+      if (ending === 'lost') choice.recordFailure(sender, clock.monotonicMs())
       metrics.add('delivery_attempts_reassigned_total')
       return queue.putBack(number)
     }
     const source = { event: number, type: row.type, subject: row.subject, node }
     const delivery = { ...source, ...timeAttempt(this.#context, startedAtMs), ...ending }
-    this.#conclude(subscription, sender, { reader, event, recipient, delivery })
+    const isConclusive = sender === selfId || choice.hasSucceeded(sender)
+    this.#conclude(subscription, sender, { reader, event, recipient, isConclusive, delivery })
   }
 
   #conclude(subscription: Subscription, sender: MemberId, attempt: Attempt<Result>): void {
@@ -341,9 +354,8 @@ export class Dispatcher<Result extends ReceiverResponse> {
     const { name, queue, choice } = subscription
     const outcome = this.#channel.conclude(attempt)
     if (this.#subscriptions.get(name) !== subscription) return
-    if (outcome === 'accepted') choice.record(sender, outcome, clock.monotonicMs())
-    else if (outcome === 'rejected' || outcome === 'unavailable')
-      choice.record(sender, 'failed', clock.monotonicMs())
+    if (outcome === 'accepted') choice.recordSuccess(sender)
+    else if (outcome !== 'held' && outcome !== 'skipped') choice.recordFailure(sender, clock.monotonicMs())
     const next = queue.recordOutcome(attempt.event.number, outcome, clusterTime.nowMs(), random.next())
     this.#channel.onAttempt(attempt, next)
     if (outcome === 'accepted') this.#scheduleCheckpoint()

@@ -170,11 +170,16 @@ export class DeliveryQueue {
     return event?.number ?? null
   }
 
-  /** Returns how many attempts are in flight, without the slow ones. */
-  countBusy(nowMs: number): number {
-    const isBusy = ({ startedAtMs }: ActiveEvent) =>
-      startedAtMs !== null && nowMs - startedAtMs < slowAttemptMs
+  /** Returns how many attempts are in flight. */
+  countBusy(nowMs: number, countsSlow: boolean): number {
+    const isBusy = ({ startedAtMs }: ActiveEvent): boolean =>
+      startedAtMs !== null && (countsSlow || nowMs - startedAtMs < slowAttemptMs)
     return this.#active.values().reduce((count, event) => count + Number(isBusy(event)), 0)
+  }
+
+  /** Returns whether an earlier attempt of an active event has failed. */
+  hasFailed(number: number): boolean {
+    return (this.#active.get(number)?.sinceMs ?? 0) > 0
   }
 
   /** Makes an event due again, because its attempt has ended without an outcome. */

@@ -7,6 +7,7 @@ import type { Core } from '../../../core/wiring.ts'
 import { isSoukError, SoukError } from '../../../util/errors.ts'
 import { compiled, text } from '../../../util/id-schemas.ts'
 import type { LogIndex, MemberId } from '../../../util/ids.ts'
+import { afterBurst, pause, yieldToEventLoop } from '../../../util/timing.ts'
 import { feedEventSchema, type FeedEvent } from '../event.ts'
 import type { EventFeed } from '../feed.ts'
 import { readerNamePattern } from './delivery.ts'
@@ -15,6 +16,8 @@ import { readerNamePattern } from './delivery.ts'
 const prepareTimeoutMs = 120_000
 /** A sender uses a permit only this long after it asked for it. */
 const permitLifetimeMs = 3_000
+/** How long a node that stops waits for its attempts. */
+const finishTimeoutMs = 2_000
 
 /** Defines the two RPCs of a channel's attempts. `result` is what a sender reports about a transmission. */
 export function defineSenderRpcs<Result extends object>(channel: string, result: z.ZodType<Result>) {
@@ -84,6 +87,9 @@ export class Senders<Result extends object> {
   readonly #channel: SendingChannel<Result>
   readonly #assignments = new Map<string, Assignment<Result>>()
   #assignedCount = 0
+  /** The attempts that this node is making for another. */
+  readonly #running = new Set<Promise<unknown>>()
+  #isStopping = false
 
   constructor(context: SenderContext, channel: SendingChannel<Result>) {
     this.#context = context
@@ -92,8 +98,10 @@ export class Senders<Result extends object> {
       if (from === context.selfId) return { result: await this.#attempt(from, id, reader, event) }
       const { data } = compiled(context.feed.eventSchema).safeParse(event)
       if (data === undefined) throw new SoukError('invalid-request', 'not a valid event')
-      const isReady = await this.#prepareToSend(settingsRevision)
-      return { result: isReady ? await this.#attempt(from, id, reader, data) : 'declined' }
+      if (!(await this.#prepareToSend(settingsRevision)) || this.#isStopping) return { result: 'declined' }
+      const attempt = this.#attempt(from, id, reader, data)
+      this.#running.add(attempt)
+      return { result: await attempt.finally(() => this.#running.delete(attempt)) }
     })
     context.rpc.handle(channel.rpcs.permit, async (from, { id, recipient }) => ({
       isGranted: this.#decide(from, id, recipient),
@@ -145,6 +153,17 @@ export class Senders<Result extends object> {
       const isLost = permit === null ? absence !== null : hasExited || clock.monotonicMs() > permit.endsAtMs
       if (isLost) this.#end(id, 'lost')
     }
+  }
+
+  /** Declines further attempts, and waits briefly for those that this node is making. */
+  async finish(): Promise<void> {
+    const { clock } = this.#context
+    this.#isStopping = true
+    if (this.#running.size === 0) return
+    await Promise.race([Promise.allSettled(this.#running), pause(clock, finishTimeoutMs)])
+    // The results are written before the connections close.
+    await yieldToEventLoop(clock)
+    await new Promise<void>((resolve) => afterBurst(clock, resolve))
   }
 
   #end(id: string, ending: Ending<Result>): void {

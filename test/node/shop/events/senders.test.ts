@@ -3,9 +3,10 @@
 /** Other members render and send for the primary, and no failure of theirs breaks P11, P15 or P22. */
 
 import { expect, test } from 'vitest'
+import { SenderChoice } from '../../../../node/shop/events/delivery/sender-choice.ts'
 import { mailSetting } from '../../../../node/shop/mail/mail.ts'
 import { smtpConnections } from '../../../../node/shop/mail/port.ts'
-import type { OrderId, UserId } from '../../../../node/util/ids.ts'
+import type { MemberId, OrderId, UserId } from '../../../../node/util/ids.ts'
 import { pause } from '../../../../node/util/timing.ts'
 import { stockedCluster, type SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
 import { WebhookReceiver } from '../../../sim/clients/webhook-receiver.ts'
@@ -15,9 +16,10 @@ import { composePlainMail } from '../../../sim/machines/mail-server.ts'
 const addresses = { senderAddress: 'shop@sim.test', merchantAddress: null }
 const scale = { tags: 'scale' } as const
 
-async function openShop(nodes: number) {
+async function openShop(nodes: number, connectionsMax: number | null = null) {
   const cluster = await stockedCluster(nodes)
   const primary = cluster.primary!
+  cluster.network.mailServer.connectionsMax = connectionsMax
   cluster.network.hasSmtp = () => true
   await cluster.run(primary.api.settings.update(mailSetting, () => addresses))
   await cluster.waitFor('e-mail is on', () => cluster.up.every(({ api }) => api.mail.isConfigured()))
@@ -88,6 +90,15 @@ test('all other members share a sale, within the connections of the SMTP server'
   await shop.cluster.waitFor('all have arrived', () => shop.mails.length === 72)
   expect([...peaks.keys()].toSorted()).toEqual(shop.others.map(({ name }) => name))
   expect(peaks.values().reduce((sum, peak) => sum + peak)).toBe(smtpConnections.standard)
+})
+
+test('a limit that the SMTP URL sets also holds for slow e-mails', async () => {
+  const { cluster, primary } = await openShop(3, 3)
+  let startedCount = 0
+  for (const host of cluster.up) host.composeMail = () => new Promise(() => void (startedCount += 1))
+  for (let count = 0; count < 4; count += 1) await order(cluster, primary)
+  await cluster.runFor(5_000)
+  expect(startedCount).toBe(3)
 })
 
 test('a password reset does not wait behind a sale', scale, async () => {
@@ -192,4 +203,62 @@ test('members that can’t send are avoided, and the primary sends if no other c
   const { deliveries, problem } = await cluster.run(without.api.mail.status())
   const outcomes = new Set(deliveries.map((delivery) => `${delivery.node} ${delivery.problem}`))
   expect([outcomes, problem]).toEqual([new Set([`${broken.name} content`, `${primary.name} null`]), null])
+})
+
+/** Makes the SMTP server refuse the e-mails of some members. */
+function refuseHosts(cluster: SimulatedCluster, isRefused: (name: string) => boolean, text: string): void {
+  for (const host of cluster.up)
+    host.composeMail = async (event, audience) =>
+      audience === 'merchant'
+        ? null
+        : { ...(await composePlainMail(event, audience))!, senderName: host.name }
+  cluster.network.mailServer.refuse = ({ senderName }) =>
+    isRefused(senderName) ? { failedAt: 'recipient', status: Number.parseInt(text), text } : null
+}
+
+test.for(['554 5.7.1 relay access denied', '550 Administrative prohibition', '421 go away'])(
+  'e-mails go out if only the primary does not get “%s”',
+  async (reply) => {
+    const { cluster, primary, mails } = await openShop(4)
+    refuseHosts(cluster, (name) => name !== primary.name, reply)
+    for (const count of [1, 2]) {
+      await order(cluster, primary)
+      await cluster.waitFor('it arrives', () => mails.length === count)
+    }
+    expect(primary.parts.metrics.value('mails_undeliverable_total')).toBe(0)
+  },
+)
+
+test('retries that are minutes apart still reach every member', () => {
+  const [primary, ...others] = ['n1', 'n2', 'n3'] as MemberId[] as [MemberId, ...MemberId[]]
+  const choice = new SenderChoice()
+  const chosen = Array.from({ length: 12 }, (_, turn) => {
+    const sender = choice.choose({ others, primary, countAttempts: () => 0 }, turn > 0, turn * 200_000)
+    choice.recordFailure(sender, turn * 200_000)
+    return sender
+  })
+  expect(chosen.slice(-3)).toEqual(['n2', 'n3', 'n1'])
+})
+
+test('a member that gets an SMTP server ends the backoff at the primary', async () => {
+  const { cluster, primary, others, mails } = await openShop(2)
+  cluster.network.hasSmtp = () => false
+  await order(cluster, primary)
+  await cluster.runFor(70_000)
+  cluster.network.hasSmtp = (name) => name === others[0]!.name
+  await cluster.runFor(3_000)
+  expect(mails).toHaveLength(2)
+})
+
+test('a sender that stops gracefully repeats no e-mail', async () => {
+  const { cluster, primary, others, mails } = await openShop(3)
+  refuseHosts(cluster, () => false, '')
+  cluster.network.mailServer.refuse = ({ senderName }) => {
+    if (mails.length === 0)
+      cluster.host(senderName).parts.clock.timer(0, () => void cluster.host(senderName).stop())
+    return null
+  }
+  await order(cluster, primary)
+  await cluster.runFor(5_000)
+  expect([mails.length, others.filter(({ isUp }) => isUp).length]).toEqual([1, 1])
 })

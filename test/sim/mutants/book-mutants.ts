@@ -115,13 +115,16 @@ const expiry: Scenario = {
     await openShop(simulation, 1)
     const id = await buy(simulation, 1, withCode)
     const { shop } = simulation.primary.stores
-    const dueMs = simulation.primary.parts.clusterTime.nowMs() + hourMs
-    for (let pauses = 0; simulation.primary.parts.clusterTime.nowMs() < dueMs; pauses += 1) {
+    const readTimeMs = (): number => simulation.primary.parts.clusterTime.nowMs()
+    const dueMs = readTimeMs() + hourMs
+    for (let pauses = 0; readTimeMs() < dueMs; pauses += 1) {
       assert(pauses < pausesMax, 'cluster time does not advance')
+      const beforeMs = readTimeMs()
       for (const host of cluster.hosts) cluster.network.pause(host.id)
       await cluster.runFor(pauseMs)
       for (const host of cluster.hosts) cluster.network.resume(host.id)
       await simulation.settle()
+      await simulation.poll('cluster time advances', () => readTimeMs() > beforeMs)
     }
     await simulation.poll('the order expires', () => shop.orders.get(id)?.status === 'cancelled')
     await check(simulation)

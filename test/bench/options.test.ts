@@ -43,7 +43,7 @@ test('--help needs no other argument', () => {
 test.each([
   ['--against=', /--against needs a commit/],
   ['--against', /--against.* missing/],
-  ['--against HEAD carts', /unknown scenario carts; there are visit, additions, orders/],
+  ['--against HEAD carts', /unknown scenario carts; there are visit, additions, real-orders, orders/],
   ['large orders', /large runs alone/],
   ['large --phases removal', /removal needs join/],
   ['large --orders many', /--orders must be a whole number/],

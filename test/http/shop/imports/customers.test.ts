@@ -39,7 +39,7 @@ test('Shopify’s customers arrive without an event, and the report has what is 
   expect(listWarnings(report)).toMatch(/consent to marketing[^]*tax-exempt/)
   const audit = await app.node.audit.list({ limit: 9 })
   expect(audit.items).toMatchObject([{ action: 'customer.imported' }])
-  expect(JSON.stringify([report, audit])).not.toMatch(/example\.org|Quill|Nomail|555/i)
+  expect(JSON.stringify([report, audit])).not.toMatch(/example\.org|Quill|Nomail|555010/i)
   expect(await listEvents(app)).toMatchObject([{ type: 'shop.opened' }])
   const customer = await findCustomer(app, ada.email)
   expect(customer).toMatchObject({

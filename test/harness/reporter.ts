@@ -14,6 +14,7 @@ import { formatMissing } from './requirements.ts'
 import { seed, tier } from './settings.ts'
 
 const slowestFilesCount = 5
+const messageLengthMax = 500
 
 type ProjectProgress = { files: number; filesLeft: number; startMs: number | null }
 
@@ -43,8 +44,13 @@ export class Reporter extends DefaultReporter {
   }
 
   protected override printTestModule(module: TestModule): void {
-    // The details follow at the end of the run.
-    if (module.state() === 'failed') this.log(` FAIL ${module.relativeModuleId}`)
+    if (module.state() !== 'failed') return
+    this.log(` FAIL ${module.relativeModuleId}`)
+    // The details follow at the end of the run, which can be an hour later.
+    for (const test of module.children.allTests('failed')) {
+      const message = test.result().errors?.[0]?.message.slice(0, messageLengthMax) ?? ''
+      this.log(`   ${test.fullName}: ${message}`)
+    }
   }
 
   override onTestRunEnd(

@@ -15,6 +15,8 @@ export class PrivacyOfficer {
   readonly #shoppers: readonly SimShopper[]
   readonly #tried = new Set<OrderId>()
   readonly #erased = new Set<OrderId>()
+  /** The orders that had no dispute when their erasure was requested. */
+  readonly #undisputed = new Set<OrderId>()
 
   constructor(cluster: Cluster, client: Client, random: SeededRandom, shoppers: readonly SimShopper[]) {
     this.#cluster = cluster
@@ -30,10 +32,17 @@ export class PrivacyOfficer {
       if (orders.length === 0) continue
       const { id, email } = this.#random.pick(orders)
       this.#tried.add(id)
+      if (!this.#isDisputed(id)) this.#undisputed.add(id)
       const { outcome } = await this.#client.callAnyNode((api) => api.erasures.erase(email))
       this.#client.count(`erasures ${outcome.kind}`)
       if (outcome.kind === 'done') this.#erased.add(id)
     }
+  }
+
+  #isDisputed(id: OrderId): boolean {
+    return voters(this.#cluster.incarnations()).some(({ incarnation }) =>
+      incarnation.stores.shop.orders.get(id)?.holds?.includes('disputed'),
+    )
   }
 
   /** Returns the decided orders that have a contact. Each has a unique e-mail. */
@@ -55,8 +64,9 @@ export class PrivacyOfficer {
       // An order that was canceled before it reached the log never had a contact.
       if (order === undefined || order.bodyHash === '') continue
       const state = order.contact === undefined ? 'erased' : (order.erasure ?? 'kept')
-      // A payment after cancellation reopens an erased order.
-      const mayBeErased = isClosed(order) || order.payment === 'refund-due'
+      // A payment after cancellation reopens an erased order, and so does a later dispute.
+      const mayBeErased =
+        isClosed(this.#undisputed.has(id) ? { ...order, holds: [] } : order) || order.payment === 'refund-due'
       const isRight = {
         kept: !this.#erased.has(id),
         pending: this.#tried.has(id) && !isClosed(order),

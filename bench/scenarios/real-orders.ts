@@ -20,6 +20,7 @@ const [mailsPerOrder, webhooksPerOrder] = [5, 3]
 const roundTripMs = 30
 const deliveryTimeoutMs = 300_000
 const connections = 16
+const ordersPerRound = 100
 const skus = ['SKU-0', 'SKU-1']
 const address = { address: '1 Main Street', city: 'Albany', region: 'NY', postalCode: '12207', country: 'US' }
 const checkoutSettings = {
@@ -78,6 +79,8 @@ async function openShop(tree: Cluster, nodes: number, cleanup: AsyncDisposableSt
   const env = {
     SOUK_SMTP_URL: `smtp://shop:${mails.password}@127.0.0.1:${smtpPort}`,
     SOUK_WEBHOOKS_TO_PRIVATE_ADDRESSES: 'true',
+    // Six cold nodes on few cores would leave orders pending, which can't be paid.
+    SOUK_ORDER_WAIT: '20s',
   }
   const cluster = cleanup.use(await tree.prepareAnother({ nodes, env, disablesBudgets: true }))
   await cluster.launch('up', String(nodes), '--no-sample')
@@ -141,13 +144,22 @@ async function sell({ cluster, mails, webhooks }: Shop, count: number) {
   return { perSecond, cpuMs: sum(usedMs), primaryMs: usedMs[primary]! }
 }
 
-/** Opens a shop of `nodes` for each side, and returns the rounds that follow one to warm up. */
-async function measure(run: Run, nodes: number, rounds: number, count: number) {
+/** Returns the rounds of each side on three nodes, after one to warm up. */
+async function compare(run: Run) {
   await using cleanup = new AsyncDisposableStack()
   const shops = new Map<Cluster, Shop>()
-  for (const tree of run.all) shops.set(tree, await openShop(tree, nodes, cleanup))
-  for (const shop of shops.values()) await sell(shop, run.scale(count))
-  return await run.alternate(rounds, (tree) => sell(shops.get(tree)!, run.scale(count)))
+  for (const tree of run.all) shops.set(tree, await openShop(tree, 3, cleanup))
+  for (const shop of shops.values()) await sell(shop, run.scale(ordersPerRound))
+  return await run.alternate(2, (tree) => sell(shops.get(tree)!, run.scale(ordersPerRound)))
+}
+
+/** Returns the primary's percentage of the CPU time of six nodes of this tree. */
+async function measureShare(run: Run): Promise<number> {
+  await using cleanup = new AsyncDisposableStack()
+  const shop = await openShop(run.clusters.head, 6, cleanup)
+  await sell(shop, run.scale(ordersPerRound))
+  const { primaryMs, cpuMs } = await sell(shop, run.scale(ordersPerRound))
+  return (100 * primaryMs) / cpuMs
 }
 
 /** Real orders on three nodes, and the primary's share of them on six. */
@@ -170,11 +182,10 @@ export const realOrders = defineScenario({
     primaryPercent: { name: 'the primary’s share on six nodes', unit: '%', value: { max: 100 / 3 } },
   },
   async run(run) {
-    const [three, six] = [await measure(run, 3, 2, 100), await measure(run, 6, 1, 100)]
-    const combine = (side: 'base' | 'head') => {
-      const primaryPercent = (100 * six[side][0]!.primaryMs) / six[side][0]!.cpuMs
-      return three[side].map((round) => ({ ...round, primaryPercent }))
+    const [{ base, head }, primaryPercent] = [await compare(run), await measureShare(run)]
+    return {
+      base: base.map((round) => ({ ...round, primaryPercent: Number.NaN })),
+      head: head.map((round) => ({ ...round, primaryPercent })),
     }
-    return { base: combine('base'), head: combine('head') }
   },
 })

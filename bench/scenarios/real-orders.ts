@@ -144,12 +144,12 @@ async function sell({ cluster, mails, webhooks }: Shop, count: number) {
   return { perSecond, cpuMs: sum(usedMs), primaryMs: usedMs[primary]! }
 }
 
-/** Returns the rounds of each side on three nodes, after one to warm up. */
+/** Returns the rounds of each side on three nodes, after a longer one to warm up. */
 async function compare(run: Run) {
   await using cleanup = new AsyncDisposableStack()
   const shops = new Map<Cluster, Shop>()
   for (const tree of run.all) shops.set(tree, await openShop(tree, 3, cleanup))
-  for (const shop of shops.values()) await sell(shop, run.scale(ordersPerRound))
+  for (const shop of shops.values()) await sell(shop, run.scale(2 * ordersPerRound))
   return await run.alternate(2, (tree) => sell(shops.get(tree)!, run.scale(ordersPerRound)))
 }
 

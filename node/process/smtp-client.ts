@@ -2,6 +2,7 @@ import { hostname } from 'node:os'
 import { domainToASCII } from 'node:url'
 import type { NodemailerError } from 'nodemailer'
 import { sendTimeoutMs, type OutgoingMail, type SmtpClient, type SmtpResponse } from '../shop/mail/port.ts'
+import { withDeadline } from './http-client.ts'
 import type { SmtpServer } from './smtp-url.ts'
 
 /** Time limits for connecting, for the greeting and for silence. */
@@ -60,7 +61,6 @@ function toMessage({ from, senderName, to, replyTo, attachments, ...content }: O
     attachments: attachments.map((one) => ({ ...one, content: Buffer.from(one.content) })),
     // RFC 3834: out-of-office assistants do not answer it.
     headers: { 'Auto-Submitted': 'auto-generated' },
-    signal: AbortSignal.timeout(sendTimeoutMs),
   }
 }
 
@@ -95,7 +95,9 @@ export function createSmtpClient(server: SmtpServer, machine = hostname()): Smtp
       const used = current
       try {
         // With one recipient, a refusal always rejects, so `rejected` needs no check.
-        const { response } = await (await used.pool).sendMail(toMessage(mail))
+        const { response } = await withDeadline(sendTimeoutMs, async (signal) =>
+          (await used.pool).sendMail({ ...toMessage(mail), signal }),
+        )
         return { failedAt: null, status: 250, text: redactPassword(response ?? '', server) }
       } catch (caught) {
         const error = caught as NodemailerError

@@ -16,6 +16,11 @@ import { Senders, type SenderContext, type SendingChannel } from './senders.ts'
 export const tickIntervalMs = 1_000
 /** How soon a delivery is saved. A failover repeats those that are not, so they don't wait for the tick. */
 const checkpointDelayMs = 100
+/**
+ * After a tick with this many deliveries, they are saved less often. Each checkpoint is a log entry, and ten a
+ * second would cost the voters as much as the orders of a sale.
+ */
+const sale = { deliveriesMin: 5, checkpointDelayMs: 500 }
 /** Feed rows read at once for one reader, which takes about 0.2 ms. */
 const rowsPerRead = 100
 /** The share of a channel's connections that one reader may use. The rest is for the others' new events. */
@@ -90,6 +95,8 @@ export class Dispatcher<Result extends ReceiverResponse> {
   #revision = 0
   #isTakingOver = false
   #isCheckpointScheduled = false
+  /** The deliveries of the current tick, and of the one before. */
+  #deliveryCounts = { current: 0, previous: 0 }
   #checkpointing: Promise<void> | null = null
 
   constructor(context: DispatcherContext, channel: Channel<Result>) {
@@ -104,6 +111,7 @@ export class Dispatcher<Result extends ReceiverResponse> {
   /** Retries what is due, and saves the progress. The owner calls it every `tickIntervalMs`. */
   tick(): void {
     for (const subscription of this.#subscriptions.values()) subscription.attemptCount = 0
+    this.#deliveryCounts = { current: 0, previous: this.#deliveryCounts.current }
     this.#senders.expire()
     this.#dispatchAndCheckpoint()
   }
@@ -184,9 +192,11 @@ export class Dispatcher<Result extends ReceiverResponse> {
   }
 
   #scheduleCheckpoint(): void {
+    this.#deliveryCounts.current += 1
     if (this.#isCheckpointScheduled) return
     this.#isCheckpointScheduled = true
-    this.#context.clock.timer(checkpointDelayMs, () => {
+    const isSale = this.#deliveryCounts.previous >= sale.deliveriesMin
+    this.#context.clock.timer(isSale ? sale.checkpointDelayMs : checkpointDelayMs, () => {
       this.#isCheckpointScheduled = false
       this.#dispatchAndCheckpoint()
     })

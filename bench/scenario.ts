@@ -87,7 +87,10 @@ export async function mapBoth<T, R>(pair: Pair<T>, task: (side: T) => Promise<R>
   return { base, head }
 }
 
-/** Starts a new cluster for each side, runs the scenario, and removes the clusters. A bundle is null to measure the sources. */
+/**
+ * Starts a new cluster for each side, runs the scenario, and removes the clusters. A bundle is null to
+ * measure the sources.
+ */
 export async function runScenario(
   scenario: Scenario,
   roots: Pair<string>,

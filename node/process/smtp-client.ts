@@ -83,7 +83,9 @@ function redactPassword(text: string, { auth }: SmtpServer): string {
   return [...encoded, auth.pass].reduce((rest, secret) => rest.replaceAll(secret, '[password]'), text)
 }
 
-/** Returns a client that reuses its connections while e-mails follow. `machine` is this machine's host name. */
+/**
+ * Returns a client that reuses its connections while e-mails follow. `machine` is this machine's host name.
+ */
 export function createSmtpClient(server: SmtpServer, machine = hostname()): SmtpClient {
   /** A pool that is replaced needs no closing, because its connections end when they are idle. */
   let current: { readonly name: string; readonly pool: ReturnType<typeof createPool> } | null = null

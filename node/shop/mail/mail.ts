@@ -38,8 +38,9 @@ export type Mail = {
 }
 
 /**
- * Renders the e-mail about an event, or returns null if the audience gets none. It has no side effects: a sender calls it
- * for each delivery attempt, and any node for a preview. If it rejects, the delivery is retried.
+ * Renders the e-mail about an event, or returns null if the audience gets none. It has no side effects: a
+ * sender calls it for each delivery attempt, and any node for a preview. If it rejects, the delivery is
+ * retried.
  */
 export type ComposeMail = (event: FeedEvent, audience: Audience) => Promise<Mail | null>
 

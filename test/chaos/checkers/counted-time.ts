@@ -12,7 +12,9 @@ export type CountedTime = {
   readonly isConclusive: boolean
 }
 
-/** Measures the time from the first poll of the nodes, with which the faults begin, until the clients stop. */
+/**
+ * Measures the time from the first poll of the nodes, with which the faults begin, until the clients stop.
+ */
 export function measureCountedTime({ run, views, stalls }: History): CountedTime {
   const totalMs = run.minutes * 60_000
   const fromMs = views[0]?.calledMs

@@ -1,7 +1,9 @@
 import { expect, test } from 'vitest'
 import { Pace, slowdownMax } from '../workload/pace.ts'
 
-/** Returns the pace after 200 polls of nodes that wait for a core below a slowdown, and how often they did. */
+/**
+ * Returns the pace after 200 polls of nodes that wait for a core below a slowdown, and how often they did.
+ */
 function runOn(neededSlowdown: number, isPaced = true) {
   const pace = new Pace({ isPaced, isOver: () => false })
   let starvedPolls = 0

@@ -57,8 +57,8 @@ export type HostOptions = {
   readonly hasSmallDisk: boolean
   readonly hasOwnClock: boolean
   /**
-   * Whether the main thread gets real-time priority once the node is ready. A node that starts takes two cores
-   * for seconds, at any pace of the clients. On hosts of their own, the others would not notice that.
+   * Whether the main thread gets real-time priority once the node is ready. A node that starts takes two
+   * cores for seconds, at any pace of the clients. On hosts of their own, the others would not notice that.
    */
   readonly hasPriority: boolean
 }

@@ -70,8 +70,8 @@ async function handleFetch(event) {
 }
 
 /**
- * Fetches anything but a page. An image gets the response that the previous page has fetched with `keepalive`,
- * because a browser's cache may not share a response that is still arriving.
+ * Fetches anything but a page. An image gets the response that the previous page has fetched with
+ * `keepalive`, because a browser's cache may not share a response that is still arriving.
  */
 async function fetchResource(event) {
   const { url, method, destination, keepalive } = event.request

@@ -42,7 +42,9 @@ function findSecondPhoto({ images, variants }: Product, shown: string | null): s
   return next === undefined || isOther ? null : findImageUrl(next)
 }
 
-/** Returns whether a card shows the main photo of the page that it opens, which catalog.js then loads early. */
+/**
+ * Returns whether a card shows the main photo of the page that it opens, which catalog.js then loads early.
+ */
 function showsMainPhoto({ node }: SharedContext, { product, variant, image }: ListedProduct): boolean {
   const opened =
     product.variants.find(({ id }) => id === variant) ??

@@ -17,8 +17,8 @@ export const tickIntervalMs = 1_000
 /** How soon a delivery is saved. A failover repeats those that are not, so they don't wait for the tick. */
 const checkpointDelayMs = 100
 /**
- * After a tick with this many deliveries, they are saved less often. Each checkpoint is a log entry, and ten a
- * second would cost the voters as much as the orders of a sale.
+ * After a tick with this many deliveries, they are saved less often. Each checkpoint is a log entry, and ten
+ * a second would cost the voters as much as the orders of a sale.
  */
 const sale = { deliveriesMin: 5, checkpointDelayMs: 500 }
 /** Feed rows read at once for one reader, which takes about 0.2 ms. */
@@ -52,7 +52,9 @@ export type Channel<Result extends ReceiverResponse> = SendingChannel<Result> & 
   readonly policy: QueuePolicy
   /** The most attempts per `tickIntervalMs` and sender, for all readers together. */
   readonly attemptsPerTick: number
-  /** Returns the most concurrent attempts of all readers and senders together, and whether slow ones count. */
+  /**
+   * Returns the most concurrent attempts of all readers and senders together, and whether slow ones count.
+   */
   connectionLimit(): { readonly connectionsMax: number; readonly countsSlow: boolean }
   readers(): readonly Reader[]
   table(): ProgressTable

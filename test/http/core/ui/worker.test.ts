@@ -13,7 +13,10 @@ const respond = (text: string): Response => new Response(text, { headers: { 'sou
 beforeEach(() => void vi.useFakeTimers())
 afterEach(() => void vi.useRealTimers())
 
-/** Starts a worker that has had a response from n1. Its next `deadCount` fetches get none, and all others one from n1. */
+/**
+ * Starts a worker that has had a response from n1. Its next `deadCount` fetches get none, and all others one
+ * from n1.
+ */
 async function startWorker(deadCount: number) {
   const listeners = new Map<string, (event: object) => void>()
   /** The signals of the fetches that got no response. */

@@ -65,7 +65,8 @@ test(`${updates} malformed carts from members`, async () => {
       assert.equal(isRefused, false, `refused and changed, ${where}`)
       const opened = CartDocument.load(after, { clientId: 1 })
       const previous = CartDocument.load(before, { clientId: 1 })
-      // A valid compaction drops the intents that have their outcome, and an older replica can bring them back.
+      // A valid compaction drops the intents that have their outcome, and an older replica can bring them
+      // back.
       const mayLack = opened.generation > 0 && previous.pendingIntents().length === 0
       assert.deepEqual(opened.intents(), mayLack && opened.intents().length === 0 ? [] : doc.intents(), where)
     }

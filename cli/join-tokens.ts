@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs'
-import type { JoinTokenResponse } from '../http/shop/cluster/api/schemas.ts'
+import type { JoinTokenResponse } from '../http/ops/cluster/api/schemas.ts'
 import { formatJoinToken } from '../node/process/enrollment.ts'
 import { Keyring } from '../node/process/keyring.ts'
 import type { ClusterClient } from './client.ts'

@@ -1,4 +1,4 @@
-/** Restarts this host's systemd service under the cluster's restart lease (node/shop/restarts). */
+/** Restarts this host's systemd service under the cluster's restart lease (node/ops/restarts). */
 
 import { spawnSync } from 'node:child_process'
 import { fetchClusterStatus, parseProblem, toCliError, tryFetch, type ClusterClient } from './client.ts'

@@ -1,5 +1,5 @@
+import type { BucketStatus } from '../node/ops/backup/bucket/progress.ts'
 import type { BackupDate } from '../node/process/backup-age.ts'
-import type { BucketStatus } from '../node/shop/backup/bucket/progress.ts'
 import { formatDuration } from '../node/util/durations.ts'
 
 /** What tells whether a backup is recent enough. */

@@ -2,8 +2,8 @@ import { createApi, type NodeApi } from './api.ts'
 import type { Combined } from './core/module.ts'
 import { ClusterNode } from './core/node.ts'
 import type { CoreOptions } from './core/options.ts'
-import { application } from './shop/modules.ts'
-import { guardOutput } from './shop/output.ts'
+import { application } from './modules.ts'
+import { guardOutput } from './output.ts'
 
 type Modules = typeof application.modules
 

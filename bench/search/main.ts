@@ -1,9 +1,10 @@
 /** `npm run bench:search`: compares search engines in one process, without a cluster. See docs/measurements.md. */
 
+import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import MiniSearch from 'minisearch'
-import type { ShopStores } from '../../node/shop/modules.ts'
+import type { ShopStores } from '../../node/modules.ts'
 import {
   measureQuality,
   toProduct,
@@ -25,7 +26,8 @@ async function loadShop({ root }: Tree): Promise<() => ShopStores['shop']> {
   const { openStores } = await load<typeof import('../../node/core/state/databases.ts')>(
     'node/core/state/databases.ts',
   )
-  const { application } = await load<typeof import('../../node/shop/modules.ts')>('node/shop/modules.ts')
+  const modules = existsSync(join(root, 'node/modules.ts')) ? 'node/modules.ts' : 'node/shop/modules.ts'
+  const { application } = await load<typeof import('../../node/modules.ts')>(modules)
   const identity = { memberId: 'bench' as never, privateKey: new Uint8Array(1) }
   const options = {
     application,

@@ -1,4 +1,4 @@
-import type { ClusterView } from '../../node/shop/monitoring/status.ts'
+import type { ClusterView } from '../../node/ops/monitoring/status.ts'
 import { formatCount } from '../../node/util/format-count.ts'
 import { ClusterClient, clusterFlags, timeFlag } from '../client.ts'
 import { defineCommand } from '../command.ts'

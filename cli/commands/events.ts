@@ -1,4 +1,4 @@
-import type { ClusterEvent } from '../../node/shop/monitoring/event.ts'
+import type { ClusterEvent } from '../../node/ops/monitoring/event.ts'
 import { Temporal } from '../../node/util/temporal.ts'
 import { ClusterClient, clusterFlags } from '../client.ts'
 import { defineCommand } from '../command.ts'

@@ -1,4 +1,4 @@
-import type { ClusterView, MemberStatus } from '../../node/shop/monitoring/status.ts'
+import type { ClusterView, MemberStatus } from '../../node/ops/monitoring/status.ts'
 import { formatDuration } from '../../node/util/durations.ts'
 import { timeFlag, tryFetch, ClusterClient, clusterFlags } from '../client.ts'
 import { defineCommand } from '../command.ts'

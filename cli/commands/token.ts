@@ -1,4 +1,4 @@
-import type { JoinTokenResponse } from '../../http/shop/cluster/api/schemas.ts'
+import type { JoinTokenResponse } from '../../http/ops/cluster/api/schemas.ts'
 import { UsageError } from '../../node/process/command-line.ts'
 import { duration } from '../../node/process/flag-values.ts'
 import { ClusterClient, clusterFlags } from '../client.ts'

@@ -1,3 +1,4 @@
+import type { MemberStatus } from '../../node/ops/monitoring/status.ts'
 import { UsageError } from '../../node/process/command-line.ts'
 import {
   filterVariables,
@@ -8,7 +9,6 @@ import {
 } from '../../node/process/host-settings.ts'
 import { Keyring } from '../../node/process/keyring.ts'
 import { readRecoveryCode } from '../../node/process/recovery-file.ts'
-import type { MemberStatus } from '../../node/shop/monitoring/status.ts'
 import { fetchClusterStatus } from '../client.ts'
 import type { CommandResult } from '../command.ts'
 import { CliError, ConfirmationRequiredError, getErrorMessage } from '../errors.ts'

@@ -2,9 +2,9 @@
 
 import { randomBytes } from 'node:crypto'
 import { requestEnrollment } from '../../node/main.ts'
+import type { MemberStatus } from '../../node/ops/monitoring/status.ts'
 import type { Keyring } from '../../node/process/keyring.ts'
 import { ChangeClient, type Progress } from '../../node/process/setting-changes.ts'
-import type { MemberStatus } from '../../node/shop/monitoring/status.ts'
 import { isSoukError } from '../../node/util/errors.ts'
 import { CliError, ConfirmationRequiredError, getErrorMessage } from '../errors.ts'
 import { slowPollIntervalMs, waitUntil } from '../wait.ts'

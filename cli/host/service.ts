@@ -1,10 +1,10 @@
 /** Brings the service in line with the stored settings, and waits until the node serves. */
 
 import { statSync } from 'node:fs'
+import type { ClusterView } from '../../node/ops/monitoring/status.ts'
 import type { Variables } from '../../node/process/command-line.ts'
 import { canConnect, findUnreachable } from '../../node/process/enrollment.ts'
 import { deriveNodeUrl } from '../../node/process/reachable.ts'
-import type { ClusterView } from '../../node/shop/monitoring/status.ts'
 import { fetchClusterStatus, tryFetch, type Problem } from '../client.ts'
 import { CliError } from '../errors.ts'
 import { waitUntil, waitWithProgress } from '../wait.ts'

@@ -50,7 +50,7 @@ export type Feature = {
 /** Routes, and lists of them. */
 type RouteLists = readonly (Page | TaggedEndpoint | Feature['routes'])[]
 
-/** Defines a feature. Add it to the list in `http/shop/features.ts`. */
+/** Defines a feature. Add it to the list in `http/features.ts`. */
 export function defineFeature(feature: Omit<Feature, 'routes'> & { readonly routes: RouteLists }): Feature {
   return { ...feature, routes: feature.routes.flat() }
 }

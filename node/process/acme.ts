@@ -9,7 +9,7 @@ import {
   type AcmeClient,
   type Certificate,
   type OrderFailure,
-} from '../shop/certificates/port.ts'
+} from '../ops/certificates/port.ts'
 import { parseCertificate } from './certificate.ts'
 import { describeError, withDeadline } from './http-client.ts'
 

@@ -1,9 +1,9 @@
 /** Finds out how old a backup is, for `souk backup verify`. */
 
 import { statSync } from 'node:fs'
-import { listBucket } from '../shop/backup/bucket/keys.ts'
-import { hashBucketUrl } from '../shop/backup/bucket/progress.ts'
-import { verifyBackup } from '../shop/backup/file.ts'
+import { listBucket } from '../ops/backup/bucket/keys.ts'
+import { hashBucketUrl } from '../ops/backup/bucket/progress.ts'
+import { verifyBackup } from '../ops/backup/file.ts'
 import { findNewestBackupAtMs } from './backup-directory.ts'
 import type { S3Flags } from './backup-flags.ts'
 import { openBackupFile, openSource } from './backup-source.ts'

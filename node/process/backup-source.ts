@@ -2,8 +2,8 @@
 
 import { closeSync, createReadStream, openSync, readSync } from 'node:fs'
 import { createFileReader } from '../core/state/snapshots/jobs.ts'
-import type { Bucket } from '../shop/backup/bucket/port.ts'
-import type { OpenFile } from '../shop/backup/file.ts'
+import type { Bucket } from '../ops/backup/bucket/port.ts'
+import type { OpenFile } from '../ops/backup/file.ts'
 import { SoukError } from '../util/errors.ts'
 import { parseBucketUrl, type S3Flags } from './backup-flags.ts'
 import { ageMagic, readBackupKey, type BackupKey } from './backup-key.ts'

@@ -1,15 +1,15 @@
 /** Opens what `--backup-to` names. */
 
 import { randomUUID } from 'node:crypto'
-import { checkEncryption, listBucket } from '../shop/backup/bucket/keys.ts'
-import { isRefused, type Bucket } from '../shop/backup/bucket/port.ts'
-import type { BackupPorts } from '../shop/backup/module.ts'
+import { checkEncryption, listBucket } from '../ops/backup/bucket/keys.ts'
+import { isRefused, type Bucket } from '../ops/backup/bucket/port.ts'
+import type { BackupPorts } from '../ops/backup/module.ts'
 import {
   compareWithBucket,
   toCovered,
   type BackupComparison,
   type SurvivorPosition,
-} from '../shop/bucket-catch-up.ts'
+} from '../ops/backup/restore/bucket-catch-up.ts'
 import { SoukError } from '../util/errors.ts'
 import { BackupDirectory, findAbandonedFiles, listBeaconClusters } from './backup-directory.ts'
 import type { S3Flags } from './backup-flags.ts'

@@ -1,7 +1,7 @@
 import { createPrivateKey, X509Certificate } from 'node:crypto'
 import { isIP } from 'node:net'
 import { createSecureContext } from 'node:tls'
-import type { Certificate } from '../shop/certificates/port.ts'
+import type { Certificate } from '../ops/certificates/port.ts'
 import { SoukError } from '../util/errors.ts'
 
 function invalid(message: string, cause?: unknown): SoukError {

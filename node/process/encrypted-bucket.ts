@@ -1,6 +1,6 @@
 import { buffer } from 'node:stream/consumers'
-import { isFencingKey, plainSuffix } from '../shop/backup/bucket/keys.ts'
-import type { Bucket, ListedObject } from '../shop/backup/bucket/port.ts'
+import { isFencingKey, plainSuffix } from '../ops/backup/bucket/keys.ts'
+import type { Bucket, ListedObject } from '../ops/backup/bucket/port.ts'
 import { isSoukError } from '../util/errors.ts'
 import { toPlainSize, type BackupKey } from './backup-key.ts'
 

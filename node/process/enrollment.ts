@@ -1,4 +1,4 @@
-/** Join tokens, and both sides of the exchange in which a new host gets the cluster's settings. See node/shop/join-tokens. */
+/** Join tokens, and both sides of the exchange in which a new host gets the cluster's settings. See node/ops/join-tokens. */
 
 import { createHmac, timingSafeEqual } from 'node:crypto'
 import { readFileSync } from 'node:fs'

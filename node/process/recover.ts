@@ -5,11 +5,15 @@ import { mergeIndexes, skipAhead, type ClusterIndexes } from '../core/cluster/ti
 import type { AppliedState } from '../core/log/rows.ts'
 import { Applier } from '../core/state/applier.ts'
 import type { RecoveryStores as CoreRecoveryStores } from '../core/state/recovery.ts'
-import { forkTimeline, skipOrderNumbers } from '../shop/backup/fork.ts'
-import type { BackupComparison, ImageTarget, SurvivorPosition } from '../shop/bucket-catch-up.ts'
+import { application, type ShopStores } from '../modules.ts'
+import { forkTimeline, skipOrderNumbers } from '../ops/backup/fork.ts'
+import type {
+  BackupComparison,
+  ImageTarget,
+  SurvivorPosition,
+} from '../ops/backup/restore/bucket-catch-up.ts'
+import { holdOldOrders } from '../ops/backup/restore/old-orders.ts'
 import type { ShopTimeline } from '../shop/events/timeline.ts'
-import { application, type ShopStores } from '../shop/modules.ts'
-import { holdOldOrders } from '../shop/old-orders.ts'
 import { formatOrderNumber } from '../shop/orders/order-number.ts'
 import { recoverStock } from '../shop/stock/recovery.ts'
 import type { Logger, Random } from '../util/clock.ts'

@@ -1,8 +1,8 @@
-/** The settings in which the nodes of a shop must agree. See node/shop/agreement. */
+/** The settings in which the nodes of a shop must agree. See node/ops/agreement. */
 
 import { readFileSync } from 'node:fs'
 import { BlockList } from 'node:net'
-import type { SharedSettings } from '../shop/agreement/agreement.ts'
+import type { SharedSettings } from '../ops/agreement/agreement.ts'
 import { readBackupKey } from './backup-key.ts'
 import { environmentName, toCamelCase, type Variables } from './command-line.ts'
 import { nodeFlags, type NodeFlags } from './flags.ts'

@@ -1,4 +1,4 @@
-import { isRefused, type Bucket, type ListedObject } from '../shop/backup/bucket/port.ts'
+import { isRefused, type Bucket, type ListedObject } from '../ops/backup/bucket/port.ts'
 import type { ObjectVersion, S3Bucket } from './s3-bucket.ts'
 
 /**

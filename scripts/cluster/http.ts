@@ -1,5 +1,5 @@
 import { tryFetch, ClusterClient, fetchClusterStatus } from '../../cli/client.ts'
-import type { ClusterView } from '../../node/shop/monitoring/status.ts'
+import type { ClusterView } from '../../node/ops/monitoring/status.ts'
 import { getClusterFiles, type LocalNode } from './directory.ts'
 
 /** Timeout of a health or status request. A local node responds in milliseconds, so a slower one is not ready. */

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import type { ClusterView } from '../../node/shop/monitoring/status.ts'
+import type { ClusterView } from '../../node/ops/monitoring/status.ts'
 import { until } from '../fixtures/real-cluster.ts'
 import { startS3Server } from '../fixtures/s3-server.ts'
 import { directory, sh } from '../production/shell.ts'

@@ -11,7 +11,7 @@ import { formatVersion, oldestBackupVersion } from '../../node/core/sqlite/forma
 import { openStores } from '../../node/core/state/databases.ts'
 import { openForRecovery } from '../../node/core/state/recovery.ts'
 import { openForRestore } from '../../node/core/state/restore.ts'
-import { application } from '../../node/shop/modules.ts'
+import { application } from '../../node/modules.ts'
 import { closing } from '../../node/util/closing.ts'
 import { newRecord, withMoreNodes, writeRecord } from '../../scripts/cluster/directory.ts'
 import { options, temporaryDirectory } from '../fixtures/stores.ts'

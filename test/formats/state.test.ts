@@ -2,7 +2,7 @@
 
 import { expect, test } from 'vitest'
 import { computeStateDigest } from '../../node/core/state/state-digest.ts'
-import { application } from '../../node/shop/modules.ts'
+import { application } from '../../node/modules.ts'
 import {
   TestStateMachine,
   intent,

@@ -57,7 +57,10 @@ const projects: readonly Project[] = [
 
 const tierFolders: readonly { readonly name: Tier; readonly folders: readonly string[] }[] = [
   { name: 'quick', folders: [''] },
-  { name: 'gate', folders: ['http/', 'node/shop/', 'chaos/checkers/', 'sim/faults/', 'sim/machines/'] },
+  {
+    name: 'gate',
+    folders: ['http/', 'node/shop/', 'node/ops/', 'chaos/checkers/', 'sim/faults/', 'sim/machines/'],
+  },
   { name: 'all', folders: ['processes/', 'browser/', 'chaos/', 'sim/'] },
 ]
 

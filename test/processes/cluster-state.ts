@@ -1,6 +1,6 @@
 /** Helpers that read and wait for the state of a test cluster. */
 
-import type { ClusterView } from '../../node/shop/monitoring/status.ts'
+import type { ClusterView } from '../../node/ops/monitoring/status.ts'
 import { until, type TestCluster } from '../fixtures/real-cluster.ts'
 import { ApiClient } from './api-client.ts'
 import { sampleSkus } from './busy-shopper.ts'

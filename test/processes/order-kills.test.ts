@@ -5,8 +5,8 @@
 
 import { randomUUID } from 'node:crypto'
 import { expect, test } from 'vitest'
-import type { ClusterView } from '../../node/shop/monitoring/status.ts'
-import { computeOrderId } from '../../node/shop/orders/checkout.ts'
+import type { ClusterView } from '../../node/ops/monitoring/status.ts'
+import { computeOrderId } from '../../node/shop/orders/placing/checkout.ts'
 import type { UserId } from '../../node/util/ids.ts'
 import { until, withCluster, type TestCluster } from '../fixtures/real-cluster.ts'
 import { ApiClient } from './api-client.ts'

@@ -3,7 +3,7 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
-import type { ClusterView } from '../../node/shop/monitoring/status.ts'
+import type { ClusterView } from '../../node/ops/monitoring/status.ts'
 import { withCluster, type TestCluster } from '../fixtures/real-cluster.ts'
 import { root } from '../repository/sources.ts'
 import { ApiClient } from './api-client.ts'

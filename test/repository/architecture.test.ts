@@ -39,7 +39,7 @@ test('every file that it names exists', () => {
 
 test('its table lists every module', () => {
   const folders = [...files].flatMap(
-    (path) => /^(http|crdt|node\/(?:process|(?:core|shop)\/[\w-]+))\/.*\.ts$/.exec(path)?.[1] ?? [],
+    (path) => /^(http|crdt|node\/(?:process|(?:core|shop|ops)\/[\w-]+))\/.*\.ts$/.exec(path)?.[1] ?? [],
   )
   const modules = new Set(folders)
   expect(modules).toContain('node/core/log')

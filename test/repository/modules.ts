@@ -1,8 +1,10 @@
 /** The layering rules: which module may import which, and which files may use clocks and randomness. */
 
+import { existsSync } from 'node:fs'
+import { join } from 'node:path'
 import type { Module } from '../../node/core/module.ts'
-import { application } from '../../node/shop/modules.ts'
-import { type SourceInfo, type Import, analyzeFile } from './sources.ts'
+import { application } from '../../node/modules.ts'
+import { type SourceInfo, type Import, analyzeFile, root } from './sources.ts'
 
 type Layer = {
   /** A file, or a folder that ends in a slash. A file belongs to the layer with the longest matching path. */
@@ -13,13 +15,22 @@ type Layer = {
   readonly usesNode?: true
 }
 
-const httpFolders = ['', 'shop/', 'core/', 'i18n/']
+const httpFolders = ['', 'ops/', 'shop/', 'core/', 'i18n/']
 const httpPackages = /^(?!better-sqlite3|yjs|libp2p|@libp2p\/|@chainsafe\/|@multiformats\/)/
 
-const shopExtras: { readonly [name: string]: Omit<Layer, 'path'> } = {
+const moduleExtras: { readonly [name: string]: Omit<Layer, 'path'> } = {
   backup: { usesNode: true },
   search: { packages: /^@orama\/stemmers\/.+$/ },
 }
+
+/** Returns the folder of a module, such as `node/shop/carts/`. */
+function findFolder(name: string): string {
+  return existsSync(join(root, 'node/ops', name)) ? `node/ops/${name}/` : `node/shop/${name}/`
+}
+
+const moduleLayers = application.modules
+  .toReversed()
+  .map(({ name }): Layer => ({ path: findFolder(name), ...moduleExtras[name] }))
 
 /** From top to bottom. A layer imports only from itself and from layers below it. Tests, scripts and benchmarks are exempt. */
 const layers: readonly Layer[] = [
@@ -33,10 +44,10 @@ const layers: readonly Layer[] = [
     usesNode: true,
   },
   { path: 'node/' },
-  { path: 'node/shop/' },
-  ...application.modules
-    .toReversed()
-    .map(({ name }) => ({ path: `node/shop/${name}/`, ...shopExtras[name] })),
+  { path: 'node/ops/backup/restore/' },
+  { path: 'node/modules.ts' },
+  ...moduleLayers.filter(({ path }) => path.startsWith('node/ops/')),
+  ...moduleLayers.filter(({ path }) => path.startsWith('node/shop/')),
   { path: 'crdt/', packages: /^yjs$/ },
   { path: 'node/core/' },
   { path: 'node/core/state/', packages: /^better-sqlite3$/, usesNode: true },
@@ -63,10 +74,10 @@ function listNeeds({ needs = [] }: Module): string[] {
 }
 
 /** Maps the folder of each shop module to the module folders that it may import: its own, and its transitive `needs`. */
-const shopImports = new Map(
+const moduleImports = new Map(
   application.modules.map((module) => [
-    `node/shop/${module.name}/`,
-    [module.name, ...listNeeds(module)].map((name) => `node/shop/${name}/`),
+    findFolder(module.name),
+    [module.name, ...listNeeds(module)].map(findFolder),
   ]),
 )
 
@@ -75,7 +86,7 @@ function nodeFiles(...names: readonly string[]): RegExp {
   return new RegExp(`^node/(${names.join('|')})\\.ts$`)
 }
 
-/** The value files outside `node/shop/`. */
+/** The value files outside the modules. */
 const baseValues = /^(node\/(util\/.+|core\/cluster\/(member|user-events))|crdt\/(order-details|lines))\.ts$/
 const values = new Map<string, boolean>()
 
@@ -84,7 +95,7 @@ const values = new Map<string, boolean>()
  * module does if it has no class, and loads only zod, hashing and other such files. That excludes services, tables, commands and RPCs.
  */
 function isValueFile(path: string): boolean {
-  if (!/^node\/shop\/.+\//.test(path)) return baseValues.test(path)
+  if (!/^node\/(shop|ops)\//.test(path)) return baseValues.test(path)
   if (!values.has(path)) {
     // Ends the recursion in an import cycle, which another test reports.
     values.set(path, false)
@@ -97,7 +108,7 @@ function isValueFile(path: string): boolean {
 }
 
 /** The files outside http/ that it may import, besides value files. */
-const knownToHttp = nodeFiles('api', 'shop/monitoring/status')
+const knownToHttp = nodeFiles('api', 'ops/monitoring/status')
 /** The files of node/ that the CLI may import. It reaches nodes over HTTP; only commands such as `start` load one. */
 const knownToCli = nodeFiles(
   'main',
@@ -154,7 +165,7 @@ export const pureFiles = [
   'core/state/scrubber/verdict',
   'core/state/state-digest',
   'shop/audit/diff',
-  'shop/backup/scheduler-choice',
+  'ops/backup/scheduler-choice',
   'shop/carts/guest-expiry',
   'shop/carts/pricing',
   'shop/catalog/apply-broadcast',
@@ -166,29 +177,29 @@ export const pureFiles = [
   'shop/catalog/unit-price',
   'shop/catalog/validation',
   'shop/catalog/variant-matching',
-  'shop/certificates/schedule',
+  'ops/certificates/schedule',
   'shop/events/delivery/deferred',
   'shop/events/delivery/queue',
   'shop/events/delivery/sender-choice',
   'shop/mail/classify',
-  'shop/monitoring/event-messages',
-  'shop/monitoring/health',
-  'shop/monitoring/replication-issues',
-  'shop/orders/apply-change',
-  'shop/orders/apply-metadata',
-  'shop/orders/apply-review',
-  'shop/orders/deletion',
-  'shop/orders/exchanges',
-  'shop/orders/intent',
-  'shop/orders/invoicing',
-  'shop/orders/outbox-plan',
-  'shop/orders/pending-erasure',
-  'shop/orders/correction',
-  'shop/orders/marks',
-  'shop/orders/reissue',
-  'shop/orders/reopening',
-  'shop/orders/state-machine',
-  'shop/orders/unpaid-limits',
+  'ops/monitoring/event-messages',
+  'ops/monitoring/health',
+  'ops/monitoring/replication-issues',
+  'shop/orders/changes/apply-change',
+  'shop/orders/changes/apply-metadata',
+  'shop/orders/review/apply-review',
+  'shop/orders/changes/deletion',
+  'shop/orders/ledger/exchanges',
+  'shop/orders/placing/intent',
+  'shop/orders/ledger/invoicing',
+  'shop/orders/placing/outbox-plan',
+  'shop/orders/changes/pending-erasure',
+  'shop/orders/changes/correction',
+  'shop/orders/changes/marks',
+  'shop/orders/changes/reissue',
+  'shop/orders/changes/reopening',
+  'shop/orders/ledger/state-machine',
+  'shop/orders/placing/unpaid-limits',
   'shop/payments/disputes',
   'shop/staff-orders/plan',
 ].map((name) => `node/${name}.ts`)
@@ -241,7 +252,7 @@ function checkFileImport(path: string, { target, typeOnly }: Import): string | n
   if (importsSharedTypes(path, { target, typeOnly })) return null
   if (to === undefined || layers.indexOf(to) < layers.indexOf(from))
     return `not in a layer below ${from.path}`
-  if (shopImports.has(to.path) && shopImports.get(from.path)?.includes(to.path) === false)
+  if (moduleImports.has(to.path) && moduleImports.get(from.path)?.includes(to.path) === false)
     return `${to.path} is not among the module's needs`
   if (path.startsWith('crdt/') && target.startsWith('node/core/')) return 'crdt/ is independent of the core'
   if (

@@ -14,8 +14,8 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import { CliError } from '../../cli/errors.ts'
+import type { ClusterView } from '../../node/ops/monitoring/status.ts'
 import { UsageError } from '../../node/process/command-line.ts'
-import type { ClusterView } from '../../node/shop/monitoring/status.ts'
 import {
   claimDirectory,
   deleteData,

@@ -7,8 +7,8 @@
  */
 
 import { parseArgs } from 'node:util'
-import { computeOrderId } from '../../node/shop/orders/checkout.ts'
 import type { OrderRecord, PlaceOrderResult } from '../../node/shop/orders/order.ts'
+import { computeOrderId } from '../../node/shop/orders/placing/checkout.ts'
 import type { OrderId, Sku, UserId } from '../../node/util/ids.ts'
 import { noPrimary } from '../../node/util/timing.ts'
 import { storedCart } from '../fixtures/stored-cart.ts'

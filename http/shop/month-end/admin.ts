@@ -2,7 +2,7 @@
 
 import { html } from 'hono/html'
 import { addMonths } from '../../../node/shop/invoices/month.ts'
-import type { Balances } from '../../../node/shop/orders/balances.ts'
+import type { Balances } from '../../../node/shop/orders/balances/balances.ts'
 import type { AppContext } from '../../core/context.ts'
 import { adminPage, nonEmptyQuery, type AdminVisit } from '../../core/routes/admin-page.ts'
 import { checkQuery } from '../../core/routes/input.ts'

@@ -1,6 +1,6 @@
 import type { z } from '@hono/zod-openapi'
 import type { MonthSummary } from '../../../node/shop/invoices/month.ts'
-import type { BalancePage } from '../../../node/shop/orders/balances.ts'
+import type { BalancePage } from '../../../node/shop/orders/balances/balances.ts'
 import type { AppContext, AppRequest } from '../../core/context.ts'
 import { formatPages } from '../../core/routes/responses.ts'
 import { toDay } from '../../core/ui/i18n/days.ts'

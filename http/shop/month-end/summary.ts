@@ -1,6 +1,6 @@
 import { addMonths, toMonths, type MonthSummary } from '../../../node/shop/invoices/month.ts'
 import { endOfTime } from '../../../node/shop/invoices/retention.ts'
-import type { Balances } from '../../../node/shop/orders/balances.ts'
+import type { Balances } from '../../../node/shop/orders/balances/balances.ts'
 import { invalidField } from '../../../node/util/field-errors.ts'
 import type { AppContext } from '../../core/context.ts'
 import { toDay, toLastDay, toStartOfDay } from '../../core/ui/i18n/days.ts'

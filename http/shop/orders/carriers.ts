@@ -1,5 +1,5 @@
 import type { Tracking } from '../../../node/shop/orders/order.ts'
-import { listTrackingNumbers } from '../../../node/shop/orders/shipments.ts'
+import { listTrackingNumbers } from '../../../node/shop/orders/shipments/shipments.ts'
 
 /** The tracking URL prefix of each known carrier. The tracking number is appended. */
 const trackingPages = {

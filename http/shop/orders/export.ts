@@ -1,14 +1,19 @@
 import type { z } from '@hono/zod-openapi'
-import { countReturned, getCashLedger, getQuote, listCredits } from '../../../node/shop/orders/ledger.ts'
+import {
+  countReturned,
+  getCashLedger,
+  getQuote,
+  listCredits,
+} from '../../../node/shop/orders/ledger/ledger.ts'
+import { isVoided } from '../../../node/shop/orders/ledger/references.ts'
 import { getStaffMetadata } from '../../../node/shop/orders/metadata.ts'
 import type { OrderPage, OrderRecord, OrderStep } from '../../../node/shop/orders/order.ts'
-import { isVoided } from '../../../node/shop/orders/references.ts'
 import {
   countShipped,
   findShippedAt,
   listShipments,
   listTrackingNumbers,
-} from '../../../node/shop/orders/shipments.ts'
+} from '../../../node/shop/orders/shipments/shipments.ts'
 import { sum } from '../../../node/shop/quotes/rounding.ts'
 import { allocateTaxes, type TaxLine } from '../../../node/shop/quotes/totals.ts'
 import type { Currency } from '../../../node/util/currencies.ts'

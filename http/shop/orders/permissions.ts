@@ -1,6 +1,6 @@
 /** Who may do what to an order, for the pages and endpoints that can do several things. */
 
-import type { OrderChange } from '../../../node/shop/orders/order-change.ts'
+import type { OrderChange } from '../../../node/shop/orders/changes/order-change.ts'
 import { SoukError } from '../../../node/util/errors.ts'
 import { hasPermission, type Permission, type Staff } from '../../core/auth/roles.ts'
 

@@ -1,11 +1,10 @@
-import { countUnshipped, isBackordered } from '../../../node/shop/orders/fulfillment.ts'
-import { hasHold } from '../../../node/shop/orders/holds.ts'
+import { hasHold } from '../../../node/shop/orders/ledger/holds.ts'
 import {
   countReturned,
   getConfirmationDeadline,
   getLedger,
   getQuote,
-} from '../../../node/shop/orders/ledger.ts'
+} from '../../../node/shop/orders/ledger/ledger.ts'
 import { getStaffMetadata } from '../../../node/shop/orders/metadata.ts'
 import type {
   OrderItems,
@@ -14,7 +13,12 @@ import type {
   OrderPage,
   Tracking,
 } from '../../../node/shop/orders/order.ts'
-import { countShipped, listAllShipments, listShipments } from '../../../node/shop/orders/shipments.ts'
+import { countUnshipped, isBackordered } from '../../../node/shop/orders/shipments/fulfillment.ts'
+import {
+  countShipped,
+  listAllShipments,
+  listShipments,
+} from '../../../node/shop/orders/shipments/shipments.ts'
 import { allocateTaxes } from '../../../node/shop/quotes/totals.ts'
 import type { Currency } from '../../../node/util/currencies.ts'
 import type { AppContext } from '../../core/context.ts'

@@ -1,5 +1,5 @@
 import { z } from '@hono/zod-openapi'
-import { getAmountDue } from '../../../node/shop/orders/ledger.ts'
+import { getAmountDue } from '../../../node/shop/orders/ledger/ledger.ts'
 import { omitPersonalData } from '../../../node/shop/orders/order.ts'
 import { paymentMethodSchema } from '../../../node/shop/orders/payment-methods.ts'
 import { SoukError } from '../../../node/util/errors.ts'

@@ -1,7 +1,7 @@
 /** Tells the shopper how to pay for an order, and forwards them to the payment provider. */
 
 import { html } from 'hono/html'
-import { getDeadline } from '../../../node/shop/orders/ledger.ts'
+import { getDeadline } from '../../../node/shop/orders/ledger/ledger.ts'
 import type { OrderRecord } from '../../../node/shop/orders/order.ts'
 import { isSoukError } from '../../../node/util/errors.ts'
 import type { AppContext } from '../../core/context.ts'

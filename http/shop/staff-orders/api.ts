@@ -2,8 +2,8 @@
 
 import { z } from '@hono/zod-openapi'
 import { orderLinesMax } from '../../../node/shop/carts/cart.ts'
+import { toErrorData } from '../../../node/shop/orders/ledger/state-machine.ts'
 import type { OrderRecord } from '../../../node/shop/orders/order.ts'
-import { toErrorData } from '../../../node/shop/orders/state-machine.ts'
 import { lineQuantityMax, type Draft } from '../../../node/shop/staff-orders/draft.ts'
 import { SoukError } from '../../../node/util/errors.ts'
 import { invalidField } from '../../../node/util/field-errors.ts'

@@ -1,4 +1,4 @@
-import { getAmountDue } from '../../../node/shop/orders/ledger.ts'
+import { getAmountDue } from '../../../node/shop/orders/ledger/ledger.ts'
 import { opening, type MailRule } from '../../core/ui/mail/content.ts'
 import { nextSteps, orderSummary } from '../orders/mail/blocks.ts'
 import { forOrder, refundDue } from '../orders/mail/mails.ts'

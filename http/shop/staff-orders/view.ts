@@ -1,9 +1,9 @@
 /** Renders the form with which staff create, edit or exchange an order. */
 
 import { html } from 'hono/html'
-import { hasParcel } from '../../../node/shop/orders/fulfillment.ts'
-import { getExpectedLedger } from '../../../node/shop/orders/ledger.ts'
+import { getExpectedLedger } from '../../../node/shop/orders/ledger/ledger.ts'
 import type { OrderRecord } from '../../../node/shop/orders/order.ts'
+import { hasParcel } from '../../../node/shop/orders/shipments/fulfillment.ts'
 import type { Preview } from '../../../node/shop/staff-orders/draft.ts'
 import { countExchangeable } from '../../../node/shop/staff-orders/problems.ts'
 import { canSell, type StockItem } from '../../../node/shop/stock/stock.ts'

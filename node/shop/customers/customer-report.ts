@@ -7,10 +7,10 @@ import type { Reader, Report, Steps } from '../../core/state/reports/report.ts'
 import { toComparableEmail, toStoredEmail } from '../../util/email.ts'
 import type { Address } from '../../util/postal-address.ts'
 import { isTrusted, type AccountRecord } from '../accounts/account.ts'
-import { getAmountDue, getLedger, isByStaff, isPaidOrShipped } from '../orders/ledger.ts'
-import { contactEmail, owner } from '../orders/order-pages.ts'
-import { createSearch } from '../orders/order-search.ts'
+import { getAmountDue, getLedger, isByStaff, isPaidOrShipped } from '../orders/ledger/ledger.ts'
 import type { OrderRecord } from '../orders/order.ts'
+import { contactEmail, owner } from '../orders/reads/order-pages.ts'
+import { createSearch } from '../orders/reads/order-search.ts'
 import { sum } from '../quotes/rounding.ts'
 import {
   examinedOrdersMax,

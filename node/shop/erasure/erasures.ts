@@ -10,7 +10,7 @@ import { repeatingTask } from '../../util/timing.ts'
 import type { UserService } from '../accounts/accounts.ts'
 import { accountByEmail } from '../accounts/queries.ts'
 import { getRetainedUntil, getRetentionCutoff } from '../invoices/retention.ts'
-import { isErasable } from '../orders/pending-erasure.ts'
+import { isErasable } from '../orders/changes/pending-erasure.ts'
 import { withdrawalsPerPageMax } from '../withdrawals/withdrawal.ts'
 import type { WithdrawalRows } from '../withdrawals/withdrawals-table.ts'
 import {

@@ -11,14 +11,11 @@ import {
   applyHeldInvoice,
   applyInvoice,
   applyTransition,
-} from './apply-change.ts'
-import { applyMetadata } from './apply-metadata.ts'
-import { applyRelease, applyReviewEnd } from './apply-review.ts'
-import { applyLateRefusal, applyOrderPlace, applyOrderRefuse, findPlaceResult } from './apply.ts'
-import { applyCorrection } from './correction.ts'
-import { applyDeletion } from './deletion.ts'
-import { orderIntentSchema } from './intent.ts'
-import { applyConfirmation, applyHoldRelease, applyPacking } from './marks.ts'
+} from './changes/apply-change.ts'
+import { applyMetadata } from './changes/apply-metadata.ts'
+import { applyCorrection } from './changes/correction.ts'
+import { applyDeletion } from './changes/deletion.ts'
+import { applyConfirmation, applyHoldRelease, applyPacking } from './changes/marks.ts'
 import {
   correctionBody,
   deletionBody,
@@ -27,11 +24,14 @@ import {
   packingBody,
   releaseBody,
   transitionBody,
-} from './order-change.ts'
+} from './changes/order-change.ts'
+import { applyReissue } from './changes/reissue.ts'
+import { getOrderAtRevision } from './ledger/state-machine.ts'
 import { orderRecordSchema, type OrderRecord } from './order.ts'
 import type { OrderRows } from './orders-table.ts'
-import { applyReissue } from './reissue.ts'
-import { getOrderAtRevision } from './state-machine.ts'
+import { applyLateRefusal, applyOrderPlace, applyOrderRefuse, findPlaceResult } from './placing/apply.ts'
+import { orderIntentSchema } from './placing/intent.ts'
+import { applyRelease, applyReviewEnd } from './review/apply-review.ts'
 
 const placeBody = z.object({ intent: orderIntentSchema as z.ZodType<OrderIntent> })
 const placeResult = orderRecordSchema.extend({ tags: z.array(tagSchema) })

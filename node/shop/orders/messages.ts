@@ -6,8 +6,8 @@ import { rpc } from '../../core/network/messages.ts'
 import { clientIdSchema, text, userIdSchema } from '../../util/id-schemas.ts'
 import { cartViewSchema, shownCartLengthMax } from '../carts/cart.ts'
 import { keySchema } from '../carts/messages.ts'
-import { choiceFields } from './intent.ts'
 import { orderRecordSchema, orderUpdateSchema } from './order.ts'
+import { choiceFields } from './placing/intent.ts'
 
 const index = z.int().min(0)
 

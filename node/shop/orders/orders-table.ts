@@ -12,12 +12,10 @@ import type { DiscountRows } from '../discounts/discounts-table.ts'
 import type { AppendEvent } from '../events/events-table.ts'
 import type { InvoiceRows } from '../invoices/invoices-table.ts'
 import type { StockRows } from '../stock/stock-table.ts'
-import type { DeadlineTable } from './deadlines-table.ts'
-import { isInReview, toReviewed } from './holds.ts'
-import { putBalance } from './order-balances.ts'
-import { addToHour } from './order-hours.ts'
+import { putBalance } from './balances/order-balances.ts'
+import type { DeadlineTable } from './changes/deadlines-table.ts'
+import { isInReview, toReviewed } from './ledger/holds.ts'
 import { formatOrderNumber } from './order-number.ts'
-import { contactEmail, hasNoAccount, readFirstSlice, toOrder, type OrderRow } from './order-pages.ts'
 import {
   pickPersonalData,
   omitPersonalData,
@@ -28,9 +26,11 @@ import {
   type OrderRecord,
   type OrderUpdate,
 } from './order.ts'
-import type { OutboxTable } from './outbox-table.ts'
-import { ReviewTable } from './review-table.ts'
-import type { UnpaidTable } from './unpaid-table.ts'
+import type { OutboxTable } from './placing/outbox-table.ts'
+import type { UnpaidTable } from './placing/unpaid-table.ts'
+import { addToHour } from './reads/order-hours.ts'
+import { contactEmail, hasNoAccount, readFirstSlice, toOrder, type OrderRow } from './reads/order-pages.ts'
+import { ReviewTable } from './review/review-table.ts'
 
 /** The events about an order. Their subject is its id, and their subject version is its revision: the length of its history. */
 export const orderEventTypes = [

@@ -9,19 +9,15 @@ import type { CommandId, OrderId, UserId } from '../../util/ids.ts'
 import { LruMap } from '../../util/lru.ts'
 import type { CartService } from '../carts/carts.ts'
 import type { Change } from '../carts/store.ts'
-import { inReviewProblem } from './apply-change.ts'
-import { orderChanged } from './apply.ts'
+import { inReviewProblem } from './changes/apply-change.ts'
+import { expireUnpaidOrders, issueHeldInvoices } from './changes/expiry.ts'
 import {
-  validateIntent,
-  createIntent,
-  isSameRequest,
-  keyReused,
-  computeOrderId,
-  toOrderOutcome,
-  pendingOrder,
-  withContact,
-  withIntentData,
-} from './checkout.ts'
+  packedOrdersMax,
+  type HoldBody,
+  type CorrectionBody,
+  type MetadataBody,
+  type OrderChange,
+} from './changes/order-change.ts'
 import {
   confirmOrder,
   correctOrder,
@@ -33,17 +29,9 @@ import {
   transitionOrder,
   updateOrderMetadata,
 } from './commands.ts'
-import { expireUnpaidOrders, issueHeldInvoices } from './expiry.ts'
-import { isInReview } from './holds.ts'
-import { findImpliedStatus, isOpenStatus } from './ledger.ts'
+import { isInReview } from './ledger/holds.ts'
+import { findImpliedStatus, isOpenStatus } from './ledger/ledger.ts'
 import { orderPlaceRpc, type RoutedOrderRequest } from './messages.ts'
-import {
-  packedOrdersMax,
-  type HoldBody,
-  type CorrectionBody,
-  type MetadataBody,
-  type OrderChange,
-} from './order-change.ts'
 import {
   orderEvent,
   type CommittedPage,
@@ -57,13 +45,25 @@ import {
   type SummaryQuery,
 } from './order.ts'
 import type { OrderContext } from './orders-table.ts'
-import { Outbox } from './outbox.ts'
-import { followOrderOutcomes } from './outcome-puller.ts'
-import { proposeOrder, type OrderResult } from './propose.ts'
-import { OrderReads } from './reads.ts'
-import { trimRefusedIntent } from './refusals.ts'
-import { checkSoldOut, handleSoldOutQuery, mayBeSoldOut, readAvailabilityIndex } from './sold-out.ts'
-import { OrderSubscriptions } from './subscriptions.ts'
+import { orderChanged } from './placing/apply.ts'
+import {
+  validateIntent,
+  createIntent,
+  isSameRequest,
+  keyReused,
+  computeOrderId,
+  toOrderOutcome,
+  pendingOrder,
+  withContact,
+  withIntentData,
+} from './placing/checkout.ts'
+import { Outbox } from './placing/outbox.ts'
+import { followOrderOutcomes } from './placing/outcome-puller.ts'
+import { proposeOrder, type OrderResult } from './placing/propose.ts'
+import { trimRefusedIntent } from './placing/refusals.ts'
+import { checkSoldOut, handleSoldOutQuery, mayBeSoldOut, readAvailabilityIndex } from './placing/sold-out.ts'
+import { OrderReads } from './reads/reads.ts'
+import { OrderSubscriptions } from './reads/subscriptions.ts'
 
 /** Size of the cache of the last revision that listeners were told about per order. It prevents duplicate events. */
 const notifiedOrdersMax = 10_000

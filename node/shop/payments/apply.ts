@@ -6,20 +6,20 @@ import { formatInstant, type ApplyOutcome } from '../../core/log/outcome.ts'
 import { failed, succeeded } from '../../core/module.ts'
 import { omitUndefined } from '../../util/id-schemas.ts'
 import type { OrderId } from '../../util/ids.ts'
-import { appendEntry, applyTransition } from '../orders/apply-change.ts'
-import { orderChanged } from '../orders/apply.ts'
-import { isInReview, toReviewed } from '../orders/holds.ts'
-import { getAmountDue, getLedger } from '../orders/ledger.ts'
-import type { TransitionBody } from '../orders/order-change.ts'
-import { omitPersonalData, type HistoryEntry, type OrderRecord } from '../orders/order.ts'
-import { findByReference } from '../orders/references.ts'
+import { appendEntry, applyTransition } from '../orders/changes/apply-change.ts'
+import type { TransitionBody } from '../orders/changes/order-change.ts'
+import { isInReview, toReviewed } from '../orders/ledger/holds.ts'
+import { getAmountDue, getLedger } from '../orders/ledger/ledger.ts'
+import { findByReference } from '../orders/ledger/references.ts'
 import {
   getOrderAtRevision,
   planRefund,
   planReportedRefund,
   planTransition,
   toErrorData,
-} from '../orders/state-machine.ts'
+} from '../orders/ledger/state-machine.ts'
+import { omitPersonalData, type HistoryEntry, type OrderRecord } from '../orders/order.ts'
+import { orderChanged } from '../orders/placing/apply.ts'
 import { sum } from '../quotes/rounding.ts'
 import {
   canWithdraw,

@@ -2,8 +2,8 @@ import { z } from 'zod'
 import { command } from '../../core/log/commands.ts'
 import { failed, succeeded } from '../../core/module.ts'
 import { orderIdSchema, text } from '../../util/id-schemas.ts'
+import { transitionBody } from '../orders/changes/order-change.ts'
 import { resultByReference } from '../orders/commands.ts'
-import { transitionBody } from '../orders/order-change.ts'
 import { referenceLengthMax } from '../orders/order.ts'
 import {
   applyRefundRequest,

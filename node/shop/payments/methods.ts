@@ -1,5 +1,5 @@
 import { invalidRequest } from '../../util/field-errors.ts'
-import { isUnpaid, getAmountDue, getDeadline } from '../orders/ledger.ts'
+import { isUnpaid, getAmountDue, getDeadline } from '../orders/ledger/ledger.ts'
 import type { OrderRecord } from '../orders/order.ts'
 import {
   type PaymentMethod,

@@ -2,7 +2,7 @@
 
 import { z } from 'zod'
 import { nodeNameSchema, orderIdSchema, text } from '../../util/id-schemas.ts'
-import { isInReview } from '../orders/holds.ts'
+import { isInReview } from '../orders/ledger/holds.ts'
 import type { OrderRecord } from '../orders/order.ts'
 
 /** Schema of the id of an object at Stripe. */

@@ -2,10 +2,10 @@
  * Compares a draft with its order: which units stay, which go, and what the new ones take over from those.
  */
 
-import { countReturnable, getQuote, getRemainder } from '../orders/ledger.ts'
+import { countReturnable, getQuote, getRemainder } from '../orders/ledger/ledger.ts'
 import type { OrderRecord } from '../orders/order.ts'
 import type { OrderRows } from '../orders/orders-table.ts'
-import { sumByLine } from '../orders/shipments.ts'
+import { sumByLine } from '../orders/shipments/shipments.ts'
 import { computeCredit, valueKept } from '../quotes/credits.ts'
 import { scale } from '../quotes/rounding.ts'
 import { sumGross } from '../quotes/totals.ts'

@@ -6,10 +6,10 @@
 import { omitUndefined } from '../../util/id-schemas.ts'
 import { fullTitle } from '../catalog/product.ts'
 import type { AppliedDiscount } from '../discounts/discount.ts'
-import { hasParcel, planFulfillment } from '../orders/fulfillment.ts'
-import { getQuote, getRemainder, listCredits, listCurrentEntries } from '../orders/ledger.ts'
+import { getQuote, getRemainder, listCredits, listCurrentEntries } from '../orders/ledger/ledger.ts'
 import type { OrderItems, OrderRecord } from '../orders/order.ts'
 import type { OrderRows } from '../orders/orders-table.ts'
+import { hasParcel, planFulfillment } from '../orders/shipments/fulfillment.ts'
 import { hasRates } from '../quotes/checkout-settings.ts'
 import {
   addCharge,

@@ -1,10 +1,10 @@
 /** Which orders can be edited, exchanged, or asked to be paid. */
 
-import { isDelivered } from '../orders/fulfillment.ts'
-import { hasHold, isInReview } from '../orders/holds.ts'
-import { countReturnable, getRemainder, isOpenStatus, isSale, isUnpaid } from '../orders/ledger.ts'
+import { hasHold, isInReview } from '../orders/ledger/holds.ts'
+import { countReturnable, getRemainder, isOpenStatus, isSale, isUnpaid } from '../orders/ledger/ledger.ts'
+import { changesMax } from '../orders/ledger/state-machine.ts'
 import type { OrderRecord } from '../orders/order.ts'
-import { changesMax } from '../orders/state-machine.ts'
+import { isDelivered } from '../orders/shipments/fulfillment.ts'
 import { sum } from '../quotes/rounding.ts'
 
 /** The most edits of an order. Each keeps the earlier lines in its history. */

@@ -4,7 +4,7 @@
  */
 
 import { cartHash } from '../../../node/shop/carts/pricing.ts'
-import { computeOrderId } from '../../../node/shop/orders/checkout.ts'
+import { computeOrderId } from '../../../node/shop/orders/placing/checkout.ts'
 import type { UserId } from '../../../node/util/ids.ts'
 import { seededRandom, type SeededRandom } from '../../sim/machines/random.ts'
 import type {

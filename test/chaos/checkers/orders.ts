@@ -3,7 +3,7 @@
  * rejected or unrequested order exists, and prices and totals are those that the shopper saw.
  */
 
-import { computeOrderId } from '../../../node/shop/orders/checkout.ts'
+import { computeOrderId } from '../../../node/shop/orders/placing/checkout.ts'
 import type { UserId } from '../../../node/util/ids.ts'
 import type { Attempt, History, Line, Operation, OrderSeen } from '../history.ts'
 import { listStaffOrders } from './staff-orders.ts'

@@ -1,7 +1,7 @@
 /** Checks that each order, exchange and edit of staff applies once if it was acknowledged, and never if it was refused (P4). */
 
 import { toTokenStaff } from '../../../http/core/auth/roles.ts'
-import { computeOrderId } from '../../../node/shop/orders/checkout.ts'
+import { computeOrderId } from '../../../node/shop/orders/placing/checkout.ts'
 import type { UserId } from '../../../node/util/ids.ts'
 import type { BookedOrder } from '../../sim/checkers/books.ts'
 import { combineOutcomes, type History, type Operation } from '../history.ts'

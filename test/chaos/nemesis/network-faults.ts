@@ -1,6 +1,6 @@
 /** Network faults between nodes. Clients can always reach every node. */
 
-import type { ClusterView } from '../../../node/shop/monitoring/status.ts'
+import type { ClusterView } from '../../../node/ops/monitoring/status.ts'
 import { until, type ChaosCluster } from '../harness/cluster.ts'
 import type { Host } from '../harness/host.ts'
 import type { Pair } from '../harness/network.ts'

@@ -1,5 +1,6 @@
 /** Applies the same logs with the rules of two trees, and compares results and rows after every entry. */
 
+import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { isDeepStrictEqual } from 'node:util'
@@ -43,7 +44,7 @@ const ignoredTables = ['command_results', 'idempotency_results']
 /** Loads the state machine of the tree in `root`. */
 export async function loadRules(root: string): Promise<Rules> {
   const files = [
-    'shop/modules',
+    existsSync(join(root, 'node/modules.ts')) ? 'modules' : 'shop/modules',
     'core/state/apply',
     'core/state/shop',
     'core/sqlite/open',

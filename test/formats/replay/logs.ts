@@ -15,7 +15,7 @@ export type RecordedLog = {
 
 /** The arguments of `npm run` for the runs that are recorded. */
 const runs = [
-  ['vitest', '--', 'test/node/shop', 'test/http', 'test/node/core/cluster'],
+  ['vitest', '--', 'test/node/shop', 'test/node/ops', 'test/http', 'test/node/core/cluster'],
   ['sim', '--', '--seeds', '3', '--quiet'],
 ]
 

@@ -3,7 +3,7 @@
 import { expect, test } from 'vitest'
 import { z } from 'zod'
 import { combineFeatures, type Feature } from '../../../http/core/feature.ts'
-import { featureParts, features } from '../../../http/shop/features.ts'
+import { featureParts, features } from '../../../http/features.ts'
 
 const add = (parts: Partial<Feature>) => combineFeatures([...features, { routes: [], ...parts }])
 const draft = () => null

@@ -7,7 +7,7 @@ import { anybody, shopper, tagged } from '../../../http/core/routes/endpoint.ts'
 import { visitors } from '../../../http/core/routes/page.ts'
 import { costs } from '../../../http/core/server/rate-limits/costs.ts'
 import { appendTo } from '../../../http/core/ui/assets/sources.ts'
-import { features } from '../../../http/shop/features.ts'
+import { features } from '../../../http/features.ts'
 import { fetchFrom, startShop } from '../../fixtures/shop.ts'
 
 const empty = (): Response => new Response()

@@ -1,7 +1,7 @@
 /** What visitors and staff see of a copy of the shop. */
 
 import { expect, test } from 'vitest'
-import { forkTimeline } from '../../../node/shop/backup/fork.ts'
+import { forkTimeline } from '../../../node/ops/backup/fork.ts'
 import type { ClusterId } from '../../../node/util/ids.ts'
 import { fetchFrom, stockedShop } from '../../fixtures/shop.ts'
 import { putSnippets } from '../../fixtures/snippets.ts'

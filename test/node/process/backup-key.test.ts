@@ -8,6 +8,8 @@ import { readFileSync, readdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { buffer } from 'node:stream/consumers'
 import { expect, onTestFinished, test } from 'vitest'
+import { checkEncryption, listBucket, listObjects } from '../../../node/ops/backup/bucket/keys.ts'
+import { listCompleteBackups } from '../../../node/ops/backup/bucket/retention.ts'
 import { BackupDirectory } from '../../../node/process/backup-directory.ts'
 import { BackupKey, createBackupKey, toPlainSize } from '../../../node/process/backup-key.ts'
 import { encryptBucket } from '../../../node/process/encrypted-bucket.ts'
@@ -16,15 +18,13 @@ import {
   readRecoveryCode,
   readRecoveryFile,
 } from '../../../node/process/recovery-file.ts'
-import { checkEncryption, listBucket, listObjects } from '../../../node/shop/backup/bucket/keys.ts'
-import { listCompleteBackups } from '../../../node/shop/backup/bucket/retention.ts'
 import { SoukError } from '../../../node/util/errors.ts'
 import type { NodeName } from '../../../node/util/ids.ts'
 import { restoreInMemory } from '../../fixtures/buckets.ts'
 import { clusterId, temporaryDirectory } from '../../fixtures/stores.ts'
 import { needs, program } from '../../harness/requirements.ts'
 import { SimBucket } from '../../sim/machines/bucket.ts'
-import { sellAndCopy, startShop } from '../shop/backup/bucket-shop.ts'
+import { sellAndCopy, startShop } from '../ops/backup/bucket-shop.ts'
 
 const [key, otherKey] = [new BackupKey(await createBackupKey()), new BackupKey(await createBackupKey())]
 const settings = {

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
+import type { Summary } from '../../../node/ops/backup/file.ts'
 import { describeBackup } from '../../../node/process/restore.ts'
-import type { Summary } from '../../../node/shop/backup/file.ts'
 
 test.for([
   [0, '0 minutes'],

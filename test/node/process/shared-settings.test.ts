@@ -1,11 +1,11 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
+import type { SharedSettings } from '../../../node/ops/agreement/agreement.ts'
 import type { Variables } from '../../../node/process/command-line.ts'
 import { parseFlags } from '../../../node/process/flags.ts'
 import { toPortable } from '../../../node/process/host-settings.ts'
 import { createSettingsReader } from '../../../node/process/shared-settings.ts'
-import type { SharedSettings } from '../../../node/shop/agreement/agreement.ts'
 import { temporaryDirectory } from '../../fixtures/stores.ts'
 
 const toKey = (id: string): string => `${id}:${Buffer.alloc(32, id).toString('base64')}\n`

@@ -1,7 +1,7 @@
 /** Checks on a healed cluster: it converges, and no order or cart entry is lost or duplicated. */
 
-import { computeOrderId } from '../../../node/shop/orders/checkout.ts'
 import type { OrderRecord } from '../../../node/shop/orders/order.ts'
+import { computeOrderId } from '../../../node/shop/orders/placing/checkout.ts'
 import type { OrderId, VariantId, UserId } from '../../../node/util/ids.ts'
 import { storedCart } from '../../fixtures/stored-cart.ts'
 import { isOfVariant } from '../clients/cart-model.ts'

@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util'
-import type { OrderChange } from '../../../node/shop/orders/order-change.ts'
+import type { OrderChange } from '../../../node/shop/orders/changes/order-change.ts'
 import type { OrderRecord } from '../../../node/shop/orders/order.ts'
 import { recordDisputes } from '../../../node/shop/payments/commands.ts'
 import type { Dispute } from '../../../node/shop/payments/payment.ts'

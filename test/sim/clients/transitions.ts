@@ -1,4 +1,4 @@
-import type { OrderChange } from '../../../node/shop/orders/order-change.ts'
+import type { OrderChange } from '../../../node/shop/orders/changes/order-change.ts'
 import type { SeededRandom } from '../machines/random.ts'
 
 /** The total of an order in minor units, and the quantities of its lines. */

@@ -15,7 +15,7 @@ import {
   sellAndCopy,
   startShop,
   waitForCopy,
-} from '../../node/shop/backup/bucket-shop.ts'
+} from '../../node/ops/backup/bucket-shop.ts'
 import type { SimBucket } from '../machines/bucket.ts'
 import type { Host } from '../machines/host.ts'
 

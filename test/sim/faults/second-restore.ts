@@ -1,7 +1,7 @@
 /** Restores backups into two isolated clusters with identical, rewound clocks, and keeps selling in all three shops (P13, P20). */
 
 import type { ShopEvent } from '../../../node/api.ts'
-import { isOpenStatus } from '../../../node/shop/orders/ledger.ts'
+import { isOpenStatus } from '../../../node/shop/orders/ledger/ledger.ts'
 import { hourMs } from '../../../node/util/durations.ts'
 import { isSoukError } from '../../../node/util/errors.ts'
 import { bootFromBackup } from '../../fixtures/backups.ts'

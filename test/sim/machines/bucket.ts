@@ -1,4 +1,4 @@
-import type { Bucket, ListedObject } from '../../../node/shop/backup/bucket/port.ts'
+import type { Bucket, ListedObject } from '../../../node/ops/backup/bucket/port.ts'
 import type { Clock } from '../../../node/util/clock.ts'
 import { SoukError } from '../../../node/util/errors.ts'
 import { pause } from '../../../node/util/timing.ts'

@@ -6,7 +6,7 @@
 import { hash } from 'node:crypto'
 import type { ProofSigner } from '../../../node/core/network/handshake.ts'
 import type { PeerRequest } from '../../../node/core/network/messages.ts'
-import type { BucketSettings } from '../../../node/shop/backup/bucket/port.ts'
+import type { BucketSettings } from '../../../node/ops/backup/bucket/port.ts'
 import type { OutgoingMail, SmtpResponse } from '../../../node/shop/mail/port.ts'
 import type { OutgoingPost, PostResponse } from '../../../node/shop/webhooks/port.ts'
 import type { Logger } from '../../../node/util/clock.ts'

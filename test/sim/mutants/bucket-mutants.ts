@@ -1,6 +1,6 @@
 /** Mutants whose bucket holds something other than a prefix of the committed log, with their scenarios. */
 
-import * as bucketContext from '../../../node/shop/backup/bucket/context.ts'
+import * as bucketContext from '../../../node/ops/backup/bucket/context.ts'
 import { attachBucket, isCopied } from '../../fixtures/buckets.ts'
 import { BucketChecker } from '../checkers/bucket-checks.ts'
 import { SimBucket } from '../machines/bucket.ts'

@@ -1,9 +1,9 @@
 /** Mutants of the orders that staff create, edit and exchange. */
 
 import assert from 'node:assert/strict'
-import * as changes from '../../../node/shop/orders/apply-change.ts'
-import * as checkout from '../../../node/shop/orders/checkout.ts'
-import * as stateMachine from '../../../node/shop/orders/state-machine.ts'
+import * as changes from '../../../node/shop/orders/changes/apply-change.ts'
+import * as stateMachine from '../../../node/shop/orders/ledger/state-machine.ts'
+import * as checkout from '../../../node/shop/orders/placing/checkout.ts'
 import * as payments from '../../../node/shop/payments/apply.ts'
 import * as plans from '../../../node/shop/staff-orders/plan.ts'
 import { checkShopBooks } from '../checkers/book-checks.ts'

@@ -2,8 +2,8 @@
 
 import { html } from 'hono/html'
 import type { Invoice, InvoiceHead } from '../../../../node/shop/invoices/invoice.ts'
-import { isInReview } from '../../../../node/shop/orders/holds.ts'
-import { isSale } from '../../../../node/shop/orders/ledger.ts'
+import { isInReview } from '../../../../node/shop/orders/ledger/holds.ts'
+import { isSale } from '../../../../node/shop/orders/ledger/ledger.ts'
 import type { OrderReadResult, OrderRecord } from '../../../../node/shop/orders/order.ts'
 import type { OrderId } from '../../../../node/util/ids.ts'
 import type { AppContext } from '../../../core/context.ts'

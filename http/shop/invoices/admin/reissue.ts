@@ -2,8 +2,8 @@
 
 import { isDeepStrictEqual } from 'node:util'
 import { html } from 'hono/html'
-import { toBuyer } from '../../../../node/shop/orders/invoicing.ts'
-import { isSale } from '../../../../node/shop/orders/ledger.ts'
+import { toBuyer } from '../../../../node/shop/orders/ledger/invoicing.ts'
+import { isSale } from '../../../../node/shop/orders/ledger/ledger.ts'
 import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
 import { ignoreExpected } from '../../../../node/util/errors.ts'
 import { omitUndefined } from '../../../../node/util/id-schemas.ts'

@@ -2,7 +2,7 @@
 
 import { html } from 'hono/html'
 import { pickAddress } from '../../../../crdt/order-details.ts'
-import { isSale } from '../../../../node/shop/orders/ledger.ts'
+import { isSale } from '../../../../node/shop/orders/ledger/ledger.ts'
 import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
 import { hasPermission, type Staff } from '../../../core/auth/roles.ts'
 import { adminPage } from '../../../core/routes/admin-page.ts'

@@ -3,14 +3,6 @@
 import { randomUUID } from 'node:crypto'
 import { html, raw } from 'hono/html'
 import {
-  hasParcel,
-  isBackordered,
-  isPartiallyShipped,
-  isPickup,
-  listParcelLines,
-  listUnshippedLines,
-} from '../../../../node/shop/orders/fulfillment.ts'
-import {
   countReturned,
   getAmountDue,
   getConfirmationDeadline,
@@ -20,9 +12,17 @@ import {
   isOpenStatus,
   isSale,
   listShippedLines,
-} from '../../../../node/shop/orders/ledger.ts'
+} from '../../../../node/shop/orders/ledger/ledger.ts'
 import type { Hold, OrderRecord, OrderStatus, Tracking } from '../../../../node/shop/orders/order.ts'
-import { listShipments } from '../../../../node/shop/orders/shipments.ts'
+import {
+  hasParcel,
+  isBackordered,
+  isPartiallyShipped,
+  isPickup,
+  listParcelLines,
+  listUnshippedLines,
+} from '../../../../node/shop/orders/shipments/fulfillment.ts'
+import { listShipments } from '../../../../node/shop/orders/shipments/shipments.ts'
 import { isSoukError } from '../../../../node/util/errors.ts'
 import { type FieldError, invalidRequest } from '../../../../node/util/field-errors.ts'
 import type { OrderId } from '../../../../node/util/ids.ts'

@@ -1,9 +1,13 @@
 /** Marks the selected orders as paid, or confirms, cancels or deletes them, after a confirmation. */
 
 import { html } from 'hono/html'
-import { getAmountDue, getConfirmationDeadline, isOpenStatus } from '../../../../node/shop/orders/ledger.ts'
+import {
+  getAmountDue,
+  getConfirmationDeadline,
+  isOpenStatus,
+} from '../../../../node/shop/orders/ledger/ledger.ts'
 import { findReasonToKeep, type OrderRecord } from '../../../../node/shop/orders/order.ts'
-import { hasShipment } from '../../../../node/shop/orders/shipments.ts'
+import { hasShipment } from '../../../../node/shop/orders/shipments/shipments.ts'
 import { sum } from '../../../../node/shop/quotes/rounding.ts'
 import { SoukError } from '../../../../node/util/errors.ts'
 import type { Permission } from '../../../core/auth/roles.ts'

@@ -1,6 +1,6 @@
 import { html } from 'hono/html'
 import type { HistoryEntry, OrderItems, OrderRecord } from '../../../../node/shop/orders/order.ts'
-import { hasShipment, listAllShipments } from '../../../../node/shop/orders/shipments.ts'
+import { hasShipment, listAllShipments } from '../../../../node/shop/orders/shipments/shipments.ts'
 import { sumGross } from '../../../../node/shop/quotes/totals.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { capitalize, relativeTime } from '../../../core/ui/admin-components.ts'

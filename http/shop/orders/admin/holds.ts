@@ -3,16 +3,16 @@
  */
 
 import { html } from 'hono/html'
-import { hasHold, isInReview } from '../../../../node/shop/orders/holds.ts'
+import type { HoldBody } from '../../../../node/shop/orders/changes/order-change.ts'
+import { hasHold, isInReview } from '../../../../node/shop/orders/ledger/holds.ts'
 import {
   getConfirmationDeadline,
   getLedger,
   isExpired,
   isOpenStatus,
-} from '../../../../node/shop/orders/ledger.ts'
-import type { HoldBody } from '../../../../node/shop/orders/order-change.ts'
+} from '../../../../node/shop/orders/ledger/ledger.ts'
+import { planTransition } from '../../../../node/shop/orders/ledger/state-machine.ts'
 import { releasableHoldSchema, type OrderRecord } from '../../../../node/shop/orders/order.ts'
-import { planTransition } from '../../../../node/shop/orders/state-machine.ts'
 import { hasPermission } from '../../../core/auth/roles.ts'
 import type { AppContext } from '../../../core/context.ts'
 import type { AdminVisit } from '../../../core/routes/admin-page.ts'

@@ -3,7 +3,7 @@
 import { randomUUID } from 'node:crypto'
 import { getCookie } from 'hono/cookie'
 import { html } from 'hono/html'
-import { getConfirmationDeadline, getDeadline } from '../../../../node/shop/orders/ledger.ts'
+import { getConfirmationDeadline, getDeadline } from '../../../../node/shop/orders/ledger/ledger.ts'
 import type { OrderPage, OrderRecord } from '../../../../node/shop/orders/order.ts'
 import { hasPermission, type Permission, type Staff } from '../../../core/auth/roles.ts'
 import type { AppContext } from '../../../core/context.ts'

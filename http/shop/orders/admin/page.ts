@@ -1,14 +1,14 @@
 import { html } from 'hono/html'
 import { z } from 'zod'
-import { countUnshipped, isPartiallyShipped } from '../../../../node/shop/orders/fulfillment.ts'
-import { hasHold } from '../../../../node/shop/orders/holds.ts'
+import { hasHold } from '../../../../node/shop/orders/ledger/holds.ts'
 import {
   countFulfillable,
   countReturned,
   getAmountDue,
   getQuote,
   isOpenStatus,
-} from '../../../../node/shop/orders/ledger.ts'
+} from '../../../../node/shop/orders/ledger/ledger.ts'
+import { getOrderAtRevision } from '../../../../node/shop/orders/ledger/state-machine.ts'
 import {
   orderStepSchema,
   referenceLengthMax,
@@ -16,8 +16,8 @@ import {
   trackingNumbersMax,
   type OrderRecord,
 } from '../../../../node/shop/orders/order.ts'
-import { countShipped, hasShipment } from '../../../../node/shop/orders/shipments.ts'
-import { getOrderAtRevision } from '../../../../node/shop/orders/state-machine.ts'
+import { countUnshipped, isPartiallyShipped } from '../../../../node/shop/orders/shipments/fulfillment.ts'
+import { countShipped, hasShipment } from '../../../../node/shop/orders/shipments/shipments.ts'
 import { isSoukError } from '../../../../node/util/errors.ts'
 import { omitUndefined } from '../../../../node/util/id-schemas.ts'
 import type { OrderId } from '../../../../node/util/ids.ts'

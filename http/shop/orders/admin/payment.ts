@@ -1,22 +1,22 @@
 /** The card with an order's money, where staff record payments and refunds, and send a refund through Stripe. */
 
 import { html } from 'hono/html'
-import { hasHold } from '../../../../node/shop/orders/holds.ts'
+import { hasHold } from '../../../../node/shop/orders/ledger/holds.ts'
 import {
   getAmountDue,
   getCashLedger,
   getDeadline,
   getExpectedLedger,
   isOpenStatus,
-} from '../../../../node/shop/orders/ledger.ts'
+} from '../../../../node/shop/orders/ledger/ledger.ts'
+import { listVoidable } from '../../../../node/shop/orders/ledger/references.ts'
+import { planEntryVoid, planMoneyVoid } from '../../../../node/shop/orders/ledger/voids.ts'
 import {
   referenceLengthMax,
   type HistoryEntry,
   type OrderRecord,
 } from '../../../../node/shop/orders/order.ts'
 import type { PaymentMethod } from '../../../../node/shop/orders/payment-methods.ts'
-import { listVoidable } from '../../../../node/shop/orders/references.ts'
-import { planEntryVoid, planMoneyVoid } from '../../../../node/shop/orders/voids.ts'
 import { isPaidAtStripe } from '../../../../node/shop/payments/payment.ts'
 import type { AppContext } from '../../../core/context.ts'
 import type { AdminVisit } from '../../../core/routes/admin-page.ts'

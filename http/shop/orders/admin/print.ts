@@ -1,9 +1,13 @@
 import { html } from 'hono/html'
 import { z } from 'zod'
-import { listUnshippedLines, pickLines } from '../../../../node/shop/orders/fulfillment.ts'
 import { withLineMetadata } from '../../../../node/shop/orders/metadata.ts'
 import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
-import { listContents, listShipments, type Shipment } from '../../../../node/shop/orders/shipments.ts'
+import { listUnshippedLines, pickLines } from '../../../../node/shop/orders/shipments/fulfillment.ts'
+import {
+  listContents,
+  listShipments,
+  type Shipment,
+} from '../../../../node/shop/orders/shipments/shipments.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { adminPage, type AdminVisit } from '../../../core/routes/admin-page.ts'
 import { check } from '../../../core/routes/input.ts'

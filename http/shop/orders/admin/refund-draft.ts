@@ -1,6 +1,6 @@
 /** Reads the refund form, and computes the credit and the refund that it asks for. */
 
-import { countUnshipped, isPartiallyShipped } from '../../../../node/shop/orders/fulfillment.ts'
+import type { OrderChange } from '../../../../node/shop/orders/changes/order-change.ts'
 import {
   countReturnable,
   getExpectedLedger,
@@ -8,9 +8,9 @@ import {
   getRemainder,
   isSale,
   sumOffset,
-} from '../../../../node/shop/orders/ledger.ts'
-import type { OrderChange } from '../../../../node/shop/orders/order-change.ts'
+} from '../../../../node/shop/orders/ledger/ledger.ts'
 import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
+import { countUnshipped, isPartiallyShipped } from '../../../../node/shop/orders/shipments/fulfillment.ts'
 import { computeCredit, valueKept, type Credit } from '../../../../node/shop/quotes/credits.ts'
 import { sum } from '../../../../node/shop/quotes/rounding.ts'
 import { sumGross } from '../../../../node/shop/quotes/totals.ts'

@@ -2,17 +2,17 @@
 
 import { randomUUID } from 'node:crypto'
 import { html } from 'hono/html'
-import { isPartiallyShipped } from '../../../../node/shop/orders/fulfillment.ts'
-import { hasHold } from '../../../../node/shop/orders/holds.ts'
+import { hasHold } from '../../../../node/shop/orders/ledger/holds.ts'
 import {
   getExpectedLedger,
   getQuote,
   getRemainder,
   isOpenStatus,
   sumOffset,
-} from '../../../../node/shop/orders/ledger.ts'
+} from '../../../../node/shop/orders/ledger/ledger.ts'
+import { getOrderAtRevision } from '../../../../node/shop/orders/ledger/state-machine.ts'
 import { referenceLengthMax, type OrderRecord } from '../../../../node/shop/orders/order.ts'
-import { getOrderAtRevision } from '../../../../node/shop/orders/state-machine.ts'
+import { isPartiallyShipped } from '../../../../node/shop/orders/shipments/fulfillment.ts'
 import { isPaidAtStripe } from '../../../../node/shop/payments/payment.ts'
 import type { Credit } from '../../../../node/shop/quotes/credits.ts'
 import { sum } from '../../../../node/shop/quotes/rounding.ts'

@@ -1,9 +1,9 @@
 /** The review after a restore or recovery: the orders that await release, and the payments whose order is gone. */
 
 import { html } from 'hono/html'
-import type { Release } from '../../../../node/shop/orders/order-change.ts'
+import type { Release } from '../../../../node/shop/orders/changes/order-change.ts'
 import type { OrderPage } from '../../../../node/shop/orders/order.ts'
-import { reviewCountMax, type Review } from '../../../../node/shop/orders/review-state.ts'
+import { reviewCountMax, type Review } from '../../../../node/shop/orders/review/review-state.ts'
 import type { UnmatchedPayment } from '../../../../node/shop/payments/payment.ts'
 import { orderIdSchema } from '../../../../node/util/id-schemas.ts'
 import { hasPermission } from '../../../core/auth/roles.ts'

@@ -1,7 +1,7 @@
 /** Ships the selected orders. */
 
 import { html } from 'hono/html'
-import { isOpenStatus, isSale } from '../../../../node/shop/orders/ledger.ts'
+import { isOpenStatus, isSale } from '../../../../node/shop/orders/ledger/ledger.ts'
 import type { OrderRecord, Tracking } from '../../../../node/shop/orders/order.ts'
 import { SoukError } from '../../../../node/util/errors.ts'
 import type { AppContext } from '../../../core/context.ts'

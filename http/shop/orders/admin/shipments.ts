@@ -1,27 +1,27 @@
 /** The cards of an order's page that make, correct and cancel shipments. */
 
 import { html } from 'hono/html'
+import { isInReview } from '../../../../node/shop/orders/ledger/holds.ts'
+import { canReopen, getDeadline, isOpenStatus, isSale } from '../../../../node/shop/orders/ledger/ledger.ts'
+import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
 import {
   countUnshipped,
   hasParcel,
   isBackordered,
   isPickup,
-} from '../../../../node/shop/orders/fulfillment.ts'
-import { isInReview } from '../../../../node/shop/orders/holds.ts'
-import { canReopen, getDeadline, isOpenStatus, isSale } from '../../../../node/shop/orders/ledger.ts'
-import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
+} from '../../../../node/shop/orders/shipments/fulfillment.ts'
 import {
   countShippable,
   countShippedByDefault,
   planShipment,
-} from '../../../../node/shop/orders/shipment-rules.ts'
+} from '../../../../node/shop/orders/shipments/shipment-rules.ts'
 import {
   countShipped,
   listShipments,
   listTrackingNumbers,
   type LineUnits,
   type Shipment,
-} from '../../../../node/shop/orders/shipments.ts'
+} from '../../../../node/shop/orders/shipments/shipments.ts'
 import type { AppContext } from '../../../core/context.ts'
 import type { AdminVisit } from '../../../core/routes/admin-page.ts'
 import { relativeTime } from '../../../core/ui/admin-components.ts'

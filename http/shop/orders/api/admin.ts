@@ -1,5 +1,5 @@
 import { z } from '@hono/zod-openapi'
-import type { OrderChange } from '../../../../node/shop/orders/order-change.ts'
+import type { OrderChange } from '../../../../node/shop/orders/changes/order-change.ts'
 import { orderStatusSchema, orderStepSchema, type OrderStep } from '../../../../node/shop/orders/order.ts'
 import { SoukError } from '../../../../node/util/errors.ts'
 import { invalidField } from '../../../../node/util/field-errors.ts'

@@ -2,10 +2,10 @@
 
 import { z } from '@hono/zod-openapi'
 import { orderLinesMax } from '../../../../node/shop/carts/cart.ts'
-import { getExpectedLedger, getLedger } from '../../../../node/shop/orders/ledger.ts'
-import type { OrderChange } from '../../../../node/shop/orders/order-change.ts'
+import type { OrderChange } from '../../../../node/shop/orders/changes/order-change.ts'
+import { getExpectedLedger, getLedger } from '../../../../node/shop/orders/ledger/ledger.ts'
+import { namesGoods, planTransition, toErrorData } from '../../../../node/shop/orders/ledger/state-machine.ts'
 import { releasableHoldSchema } from '../../../../node/shop/orders/order.ts'
-import { namesGoods, planTransition, toErrorData } from '../../../../node/shop/orders/state-machine.ts'
 import { SoukError, isSoukError } from '../../../../node/util/errors.ts'
 import { invalidField } from '../../../../node/util/field-errors.ts'
 import { omitUndefined } from '../../../../node/util/id-schemas.ts'

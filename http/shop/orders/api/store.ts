@@ -1,4 +1,4 @@
-import { isOpenStatus } from '../../../../node/shop/orders/ledger.ts'
+import { isOpenStatus } from '../../../../node/shop/orders/ledger/ledger.ts'
 import { invalidField } from '../../../../node/util/field-errors.ts'
 import { omitUndefined } from '../../../../node/util/id-schemas.ts'
 import { shopper, shopperOrAdministrator, JsonResult } from '../../../core/routes/endpoint.ts'

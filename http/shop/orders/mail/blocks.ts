@@ -1,6 +1,6 @@
 /** The parts that e-mails about an order share. */
 
-import { getDeadline, getQuote, sumCredits } from '../../../../node/shop/orders/ledger.ts'
+import { getDeadline, getQuote, sumCredits } from '../../../../node/shop/orders/ledger/ledger.ts'
 import { withLineMetadata } from '../../../../node/shop/orders/metadata.ts'
 import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
 import type { AppContext } from '../../../core/context.ts'

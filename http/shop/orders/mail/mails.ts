@@ -2,14 +2,7 @@
 
 import { orderDetailFields } from '../../../../crdt/order-details.ts'
 import type { ShopEvent } from '../../../../node/api.ts'
-import {
-  hasParcel,
-  isBackordered,
-  isPickup,
-  listUnshippedLines,
-  pickLines,
-} from '../../../../node/shop/orders/fulfillment.ts'
-import { hasHold } from '../../../../node/shop/orders/holds.ts'
+import { hasHold } from '../../../../node/shop/orders/ledger/holds.ts'
 import {
   getCashLedger,
   getConfirmationDeadline,
@@ -17,9 +10,16 @@ import {
   isAborted,
   isByStaff,
   sumOffset,
-} from '../../../../node/shop/orders/ledger.ts'
+} from '../../../../node/shop/orders/ledger/ledger.ts'
 import { withLineMetadata } from '../../../../node/shop/orders/metadata.ts'
 import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
+import {
+  hasParcel,
+  isBackordered,
+  isPickup,
+  listUnshippedLines,
+  pickLines,
+} from '../../../../node/shop/orders/shipments/fulfillment.ts'
 import {
   hasShipment,
   isShipment,
@@ -27,7 +27,7 @@ import {
   listContents,
   listTrackingNumbers,
   type Shipment,
-} from '../../../../node/shop/orders/shipments.ts'
+} from '../../../../node/shop/orders/shipments/shipments.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { formatEmail } from '../../../core/ui/email.ts'
 import type { I18n } from '../../../core/ui/i18n/messages.ts'

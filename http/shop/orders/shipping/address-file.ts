@@ -1,7 +1,7 @@
 /** The file of addresses from which a carrier's software prints labels. */
 
-import { isDelivered, listUnshippedLines } from '../../../../node/shop/orders/fulfillment.ts'
 import type { OrderPage, OrderRecord } from '../../../../node/shop/orders/order.ts'
+import { isDelivered, listUnshippedLines } from '../../../../node/shop/orders/shipments/fulfillment.ts'
 import { sum } from '../../../../node/shop/quotes/rounding.ts'
 import { SoukError } from '../../../../node/util/errors.ts'
 import type { AppContext, AppRequest } from '../../../core/context.ts'

@@ -1,9 +1,9 @@
 /** The orders that are ready to ship, and what to pick for them. */
 
-import { listUnshippedLines } from '../../../../node/shop/orders/fulfillment.ts'
-import { getAmountDue, isOpenStatus } from '../../../../node/shop/orders/ledger.ts'
+import { getAmountDue, isOpenStatus } from '../../../../node/shop/orders/ledger/ledger.ts'
 import type { OrderPage, OrderRecord } from '../../../../node/shop/orders/order.ts'
-import { listShipments } from '../../../../node/shop/orders/shipments.ts'
+import { listUnshippedLines } from '../../../../node/shop/orders/shipments/fulfillment.ts'
+import { listShipments } from '../../../../node/shop/orders/shipments/shipments.ts'
 import { SoukError } from '../../../../node/util/errors.ts'
 import { invalidRequest } from '../../../../node/util/field-errors.ts'
 import { orderIdSchema } from '../../../../node/util/id-schemas.ts'

@@ -1,15 +1,15 @@
 /** The file of tracking numbers that comes back from a carrier. A number that its order has already changes nothing. */
 
 import { Readable } from 'node:stream'
-import { isDelivered } from '../../../../node/shop/orders/fulfillment.ts'
-import type { OrderChange } from '../../../../node/shop/orders/order-change.ts'
+import type { OrderChange } from '../../../../node/shop/orders/changes/order-change.ts'
 import { parseOrderNumber } from '../../../../node/shop/orders/order-number.ts'
 import { trackingNumbersMax, type OrderRecord } from '../../../../node/shop/orders/order.ts'
+import { isDelivered } from '../../../../node/shop/orders/shipments/fulfillment.ts'
 import {
   listAllShipments,
   listShipments,
   listTrackingNumbers,
-} from '../../../../node/shop/orders/shipments.ts'
+} from '../../../../node/shop/orders/shipments/shipments.ts'
 import { isSoukError } from '../../../../node/util/errors.ts'
 import { isCleanText } from '../../../../node/util/ids.ts'
 import type { AppContext } from '../../../core/context.ts'

@@ -1,15 +1,7 @@
 /** Storefront components that display an order. */
 
 import { html } from 'hono/html'
-import {
-  hasParcel,
-  isBackordered,
-  isPartiallyShipped,
-  isPickup,
-  listUnshippedLines,
-  pickLines,
-} from '../../../../node/shop/orders/fulfillment.ts'
-import { hasHold, isInReview } from '../../../../node/shop/orders/holds.ts'
+import { hasHold, isInReview } from '../../../../node/shop/orders/ledger/holds.ts'
 import {
   countFulfillable,
   countReturned,
@@ -18,16 +10,24 @@ import {
   isExpired,
   isOpenStatus,
   sumCredits,
-} from '../../../../node/shop/orders/ledger.ts'
+} from '../../../../node/shop/orders/ledger/ledger.ts'
 import { withLineMetadata } from '../../../../node/shop/orders/metadata.ts'
 import type { HistoryEntry, OrderRecord } from '../../../../node/shop/orders/order.ts'
+import {
+  hasParcel,
+  isBackordered,
+  isPartiallyShipped,
+  isPickup,
+  listUnshippedLines,
+  pickLines,
+} from '../../../../node/shop/orders/shipments/fulfillment.ts'
 import {
   hasShipment,
   isShipment,
   listContents,
   listShipments,
   type Shipment,
-} from '../../../../node/shop/orders/shipments.ts'
+} from '../../../../node/shop/orders/shipments/shipments.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { notice, factList, itemList } from '../../../core/ui/components.ts'
 import { formatEmail } from '../../../core/ui/email.ts'

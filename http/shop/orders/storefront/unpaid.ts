@@ -2,10 +2,10 @@
 
 import { html } from 'hono/html'
 import type { CartView } from '../../../../node/shop/carts/cart.ts'
-import { isInReview } from '../../../../node/shop/orders/holds.ts'
-import { isUnpaid } from '../../../../node/shop/orders/ledger.ts'
+import { isInReview } from '../../../../node/shop/orders/ledger/holds.ts'
+import { isUnpaid } from '../../../../node/shop/orders/ledger/ledger.ts'
 import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
-import { hasShipment } from '../../../../node/shop/orders/shipments.ts'
+import { hasShipment } from '../../../../node/shop/orders/shipments/shipments.ts'
 import { isGuest, type OrderId, type VariantId } from '../../../../node/util/ids.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { bestEffort } from '../../../core/routes/page.ts'

@@ -1,8 +1,8 @@
 /** An order's sessions and refunds at Stripe, on its admin pages. */
 
 import { html } from 'hono/html'
-import { hasHold, isInReview } from '../../../../node/shop/orders/holds.ts'
-import { getExpectedLedger } from '../../../../node/shop/orders/ledger.ts'
+import { hasHold, isInReview } from '../../../../node/shop/orders/ledger/holds.ts'
+import { getExpectedLedger } from '../../../../node/shop/orders/ledger/ledger.ts'
 import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
 import {
   canWithdraw,

@@ -3,7 +3,7 @@
 /** Cursors, revisions and ETags from another timeline (before a restore) are detected over HTTP. */
 
 import { expect, test } from 'vitest'
-import { forkTimeline } from '../../../../node/shop/backup/fork.ts'
+import { forkTimeline } from '../../../../node/ops/backup/fork.ts'
 import type { ClusterId } from '../../../../node/util/ids.ts'
 import { asAdmin, fetchFrom, guest, stockedShop, type TestNode, type Json } from '../../../fixtures/shop.ts'
 

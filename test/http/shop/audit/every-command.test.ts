@@ -2,10 +2,10 @@
 
 import { expect, onTestFinished, test } from 'vitest'
 import { actingAs } from '../../../../http/core/auth/actor.ts'
+import { application } from '../../../../node/modules.ts'
 import { descriptions } from '../../../../node/shop/audit/describe.ts'
 import type { AuditEntry } from '../../../../node/shop/audit/entry.ts'
-import { application } from '../../../../node/shop/modules.ts'
-import { beginReview } from '../../../../node/shop/orders/apply-review.ts'
+import { beginReview } from '../../../../node/shop/orders/review/apply-review.ts'
 import { toRedirectId } from '../../../../node/shop/redirects/redirect.ts'
 import { configure, putCode, setStock } from '../../../fixtures/checkout.ts'
 import { asAdmin, fetchFrom, type TestNode } from '../../../fixtures/shop.ts'

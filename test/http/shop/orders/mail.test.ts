@@ -1,6 +1,6 @@
 import sharp from 'sharp'
 import { expect, test } from 'vitest'
-import { featureParts } from '../../../../http/shop/features.ts'
+import { featureParts } from '../../../../http/features.ts'
 import type { ShopEvent } from '../../../../node/api.ts'
 import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
 import { configure, putCode } from '../../../fixtures/checkout.ts'

@@ -1,7 +1,7 @@
 /** Entries from before an edit refer to other lines, and an exchange's to no money. Every view of an order must cope. */
 
 import { expect, test } from 'vitest'
-import { featureParts } from '../../../../http/shop/features.ts'
+import { featureParts } from '../../../../http/features.ts'
 import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
 import { ignoreExpected } from '../../../../node/util/errors.ts'
 import type { Sku } from '../../../../node/util/ids.ts'

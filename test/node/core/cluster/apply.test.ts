@@ -4,7 +4,7 @@ import { describe, expect, test } from 'vitest'
 import type { MemberRecord } from '../../../../node/core/cluster/member.ts'
 import { applyEntry } from '../../../../node/core/state/apply.ts'
 import { computeStateDigest } from '../../../../node/core/state/state-digest.ts'
-import { application } from '../../../../node/shop/modules.ts'
+import { application } from '../../../../node/modules.ts'
 import type { CommandId, MemberId } from '../../../../node/util/ids.ts'
 import { TestStateMachine, createStateMachine, memberJoin, memoryStores } from '../../../fixtures/stores.ts'
 

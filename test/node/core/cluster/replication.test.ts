@@ -1,7 +1,7 @@
 /** Every kind of data reports its backlog, and the status derives from the reports. */
 
 import { expect, test } from 'vitest'
-import { findReplicationIssues } from '../../../../node/shop/monitoring/replication-issues.ts'
+import { findReplicationIssues } from '../../../../node/ops/monitoring/replication-issues.ts'
 import type { Clock } from '../../../../node/util/clock.ts'
 import { LagTracker } from '../../../../node/util/lag.ts'
 import { changeCatalog, stockedCluster } from '../../../fixtures/simulated-cluster.ts'

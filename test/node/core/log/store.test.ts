@@ -4,7 +4,7 @@ import { describe, expect, test } from 'vitest'
 import type { LogEntry } from '../../../../node/core/raft/types.ts'
 import type { RevokedToken } from '../../../../node/shop/accounts/account.ts'
 import type { CartRow } from '../../../../node/shop/carts/carts-table.ts'
-import type { OutboxRow } from '../../../../node/shop/orders/outbox-table.ts'
+import type { OutboxRow } from '../../../../node/shop/orders/placing/outbox-table.ts'
 import { SoukError, InvariantError } from '../../../../node/util/errors.ts'
 import {
   createAccountId,

@@ -4,12 +4,12 @@
 
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { judgeFailure } from '../../../../node/core/state/failed-entries.ts'
-import { application } from '../../../../node/shop/modules.ts'
+import { application } from '../../../../node/modules.ts'
 import { stockedCluster, type SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
 import { handle, replace } from '../../../fixtures/stores.ts'
 import { Killed } from '../../../sim/machines/disk.ts'
 import type { Host } from '../../../sim/machines/host.ts'
-import { restore, sell, startShop, waitForCopy } from '../../shop/backup/bucket-shop.ts'
+import { restore, sell, startShop, waitForCopy } from '../../ops/backup/bucket-shop.ts'
 
 const bad = handle('bad')
 

@@ -11,7 +11,7 @@ import {
   type StorageDefinition,
 } from '../../../../node/core/state/layout.ts'
 import { computeStateDigest } from '../../../../node/core/state/state-digest.ts'
-import { application } from '../../../../node/shop/modules.ts'
+import { application } from '../../../../node/modules.ts'
 import { memoryStores, options } from '../../../fixtures/stores.ts'
 
 const createNotes = 'CREATE TABLE notes (id INTEGER PRIMARY KEY)'

@@ -2,8 +2,8 @@
 
 import { expect, test } from 'vitest'
 import { defineModule } from '../../../../node/core/module.ts'
+import { application } from '../../../../node/modules.ts'
 import { ordersPerCommandMax } from '../../../../node/shop/erasure/erasure.ts'
-import { application } from '../../../../node/shop/modules.ts'
 import type { OrderStep } from '../../../../node/shop/orders/order.ts'
 import type { UserId } from '../../../../node/util/ids.ts'
 import {

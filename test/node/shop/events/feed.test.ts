@@ -4,9 +4,9 @@
 
 import { expect, test } from 'vitest'
 import type { ShopEvent } from '../../../../node/api.ts'
-import { forkTimeline } from '../../../../node/shop/backup/fork.ts'
+import { forkTimeline } from '../../../../node/ops/backup/fork.ts'
 import type { FeedPage } from '../../../../node/shop/events/event.ts'
-import type { OrderChange } from '../../../../node/shop/orders/order-change.ts'
+import type { OrderChange } from '../../../../node/shop/orders/changes/order-change.ts'
 import type { ClusterId, OrderId, UserId } from '../../../../node/util/ids.ts'
 import { stockedCluster, type SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
 import { createStateMachine, replace, variant } from '../../../fixtures/stores.ts'

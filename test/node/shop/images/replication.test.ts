@@ -4,8 +4,8 @@
 
 import { expect, test } from 'vitest'
 import { createChunkReader } from '../../../../node/core/state/snapshots/format.ts'
+import { verifyBackup } from '../../../../node/ops/backup/file.ts'
 import { describeBackup } from '../../../../node/process/restore.ts'
-import { verifyBackup } from '../../../../node/shop/backup/file.ts'
 import { nextWindow } from '../../../../node/shop/images/fetch-window.ts'
 import { formatImageUrl, type ImageName } from '../../../../node/shop/images/image.ts'
 import { ImageInventory, type ImageContext } from '../../../../node/shop/images/inventory.ts'

@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { getLedger, getRemainder } from '../../../../node/shop/orders/ledger.ts'
+import { getLedger, getRemainder } from '../../../../node/shop/orders/ledger/ledger.ts'
 import { sum } from '../../../../node/shop/quotes/rounding.ts'
 import { sumGross } from '../../../../node/shop/quotes/totals.ts'
 import { invoicingSettings } from '../../../fixtures/invoices.ts'

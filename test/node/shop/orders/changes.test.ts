@@ -1,7 +1,7 @@
 /** Order transitions: no payment is lost, and none is applied twice. */
 
 import { describe, expect, test } from 'vitest'
-import type { OrderChange } from '../../../../node/shop/orders/order-change.ts'
+import type { OrderChange } from '../../../../node/shop/orders/changes/order-change.ts'
 import type { OrderStep } from '../../../../node/shop/orders/order.ts'
 import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
 import { summarize } from '../../../fixtures/reports.ts'

@@ -4,8 +4,8 @@
 
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import { getLedger } from '../../../../node/shop/orders/ledger.ts'
-import type { OrderChange } from '../../../../node/shop/orders/order-change.ts'
+import type { OrderChange } from '../../../../node/shop/orders/changes/order-change.ts'
+import { getLedger } from '../../../../node/shop/orders/ledger/ledger.ts'
 import {
   computeCredit,
   computeRemainder,

@@ -1,9 +1,9 @@
 /** What has happened can be recorded in every state, and a mistake can be reversed. */
 
 import { describe, expect, test } from 'vitest'
-import { countUnshipped } from '../../../../node/shop/orders/fulfillment.ts'
-import { toReviewed } from '../../../../node/shop/orders/holds.ts'
-import type { OrderChange } from '../../../../node/shop/orders/order-change.ts'
+import type { OrderChange } from '../../../../node/shop/orders/changes/order-change.ts'
+import { toReviewed } from '../../../../node/shop/orders/ledger/holds.ts'
+import { countUnshipped } from '../../../../node/shop/orders/shipments/fulfillment.ts'
 import { dayMs } from '../../../../node/util/durations.ts'
 import type { OrderId } from '../../../../node/util/ids.ts'
 import { buyer, buyerContact } from '../../../fixtures/invoices.ts'

@@ -4,7 +4,12 @@
  */
 
 import { expect, test } from 'vitest'
-import { getCashLedger, getLedger, isOpenStatus, omitVoided } from '../../../../node/shop/orders/ledger.ts'
+import {
+  getCashLedger,
+  getLedger,
+  isOpenStatus,
+  omitVoided,
+} from '../../../../node/shop/orders/ledger/ledger.ts'
 import type { OrderPageQuery, OrderRecord } from '../../../../node/shop/orders/order.ts'
 import { sum } from '../../../../node/shop/quotes/rounding.ts'
 import { cases, seed } from '../../../harness/settings.ts'

@@ -3,10 +3,15 @@
  */
 
 import assert from 'node:assert/strict'
-import { getExpectedLedger, getRemainder, isOpenStatus, isSale } from '../../../../node/shop/orders/ledger.ts'
-import type { OrderChange } from '../../../../node/shop/orders/order-change.ts'
+import type { OrderChange } from '../../../../node/shop/orders/changes/order-change.ts'
+import {
+  getExpectedLedger,
+  getRemainder,
+  isOpenStatus,
+  isSale,
+} from '../../../../node/shop/orders/ledger/ledger.ts'
 import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
-import { countOvershipped } from '../../../../node/shop/orders/shipments.ts'
+import { countOvershipped } from '../../../../node/shop/orders/shipments/shipments.ts'
 import type { Draft } from '../../../../node/shop/staff-orders/draft.ts'
 import type { OrderId } from '../../../../node/util/ids.ts'
 import { exportingSettings } from '../../../fixtures/invoices.ts'

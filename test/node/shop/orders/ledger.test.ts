@@ -4,16 +4,16 @@
 
 import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
+import type { OrderChange } from '../../../../node/shop/orders/changes/order-change.ts'
 import {
   countReturned,
   getLedger,
   getQuote,
   listCredits,
   listShippedLines,
-} from '../../../../node/shop/orders/ledger.ts'
-import type { OrderChange } from '../../../../node/shop/orders/order-change.ts'
+} from '../../../../node/shop/orders/ledger/ledger.ts'
+import { getOrderAtRevision } from '../../../../node/shop/orders/ledger/state-machine.ts'
 import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
-import { getOrderAtRevision } from '../../../../node/shop/orders/state-machine.ts'
 import { computeRemainder } from '../../../../node/shop/quotes/credits.ts'
 import { sum } from '../../../../node/shop/quotes/rounding.ts'
 import { allocateTaxes, type TotalsInput } from '../../../../node/shop/quotes/totals.ts'

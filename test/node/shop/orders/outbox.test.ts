@@ -1,7 +1,11 @@
 // @module-tag quick
 
 import { describe, expect, test } from 'vitest'
-import { planOutbox, sendsInFlightMax, type OutboxEntry } from '../../../../node/shop/orders/outbox-plan.ts'
+import {
+  planOutbox,
+  sendsInFlightMax,
+  type OutboxEntry,
+} from '../../../../node/shop/orders/placing/outbox-plan.ts'
 import { defaultBackoff, backoffMs } from '../../../../node/util/timing.ts'
 import { orderId } from '../../../fixtures/stores.ts'
 

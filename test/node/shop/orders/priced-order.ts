@@ -1,6 +1,6 @@
-import { insert } from '../../../../node/shop/orders/apply.ts'
-import type { OrderChange } from '../../../../node/shop/orders/order-change.ts'
+import type { OrderChange } from '../../../../node/shop/orders/changes/order-change.ts'
 import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
+import { insert } from '../../../../node/shop/orders/placing/apply.ts'
 import { computeTotals, type TotalsInput } from '../../../../node/shop/quotes/totals.ts'
 import type { OrderId } from '../../../../node/util/ids.ts'
 import {

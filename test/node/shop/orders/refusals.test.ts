@@ -3,7 +3,7 @@
 import { expect, test } from 'vitest'
 import { encodeCartToken } from '../../../../node/shop/carts/pricing.ts'
 import type { OrderRequest } from '../../../../node/shop/orders/order.ts'
-import { evidenceLinesMax } from '../../../../node/shop/orders/refusals.ts'
+import { evidenceLinesMax } from '../../../../node/shop/orders/placing/refusals.ts'
 import { merge, replace, variant } from '../../../fixtures/stores.ts'
 import type { Host } from '../../../sim/machines/host.ts'
 import { newCustomer, type Customer } from './customer.ts'

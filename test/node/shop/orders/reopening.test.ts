@@ -2,8 +2,8 @@
 
 import { expect, test } from 'vitest'
 import type { DiscountFields } from '../../../../node/shop/discounts/discount.ts'
-import { getLedger } from '../../../../node/shop/orders/ledger.ts'
-import type { OrderChange } from '../../../../node/shop/orders/order-change.ts'
+import type { OrderChange } from '../../../../node/shop/orders/changes/order-change.ts'
+import { getLedger } from '../../../../node/shop/orders/ledger/ledger.ts'
 import { hourMs } from '../../../../node/util/durations.ts'
 import type { OrderId } from '../../../../node/util/ids.ts'
 import { buyerContact } from '../../../fixtures/invoices.ts'

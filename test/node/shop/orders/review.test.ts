@@ -1,7 +1,7 @@
 /** After a restore or recovery, the shop does nothing by itself for older orders until staff release them. */
 
 import { expect, test } from 'vitest'
-import type { OrderChange } from '../../../../node/shop/orders/order-change.ts'
+import type { OrderChange } from '../../../../node/shop/orders/changes/order-change.ts'
 import { hourMs } from '../../../../node/util/durations.ts'
 import type { OrderId } from '../../../../node/util/ids.ts'
 import { restoredCluster, takeBackup } from '../../../fixtures/backups.ts'

@@ -3,10 +3,10 @@
 /** Orders that go out in parts (P25). */
 
 import { expect, test } from 'vitest'
-import { countUnshipped } from '../../../../node/shop/orders/fulfillment.ts'
-import { getDeadline } from '../../../../node/shop/orders/ledger.ts'
-import type { OrderChange } from '../../../../node/shop/orders/order-change.ts'
-import { countShipped, findShippedAt } from '../../../../node/shop/orders/shipments.ts'
+import type { OrderChange } from '../../../../node/shop/orders/changes/order-change.ts'
+import { getDeadline } from '../../../../node/shop/orders/ledger/ledger.ts'
+import { countUnshipped } from '../../../../node/shop/orders/shipments/fulfillment.ts'
+import { countShipped, findShippedAt } from '../../../../node/shop/orders/shipments/shipments.ts'
 import { createStateMachine } from '../../../fixtures/stores.ts'
 import { PricedOrder } from './priced-order.ts'
 

@@ -1,7 +1,7 @@
 /** Edits and exchanges of orders that are paid through Stripe. */
 
 import { expect, test } from 'vitest'
-import { getLedger } from '../../../../node/shop/orders/ledger.ts'
+import { getLedger } from '../../../../node/shop/orders/ledger/ledger.ts'
 import type { OrderId } from '../../../../node/util/ids.ts'
 import { variantId } from '../../../fixtures/stores.ts'
 import { StripeShop } from './stripe-shop.ts'

@@ -3,7 +3,7 @@
 /** Payments through Stripe: the real SDK and a fake account, on a simulated cluster. */
 
 import { expect, test } from 'vitest'
-import { getLedger } from '../../../../node/shop/orders/ledger.ts'
+import { getLedger } from '../../../../node/shop/orders/ledger/ledger.ts'
 import {
   canChargeAtStripe,
   fromStripeAmount,

@@ -1,7 +1,7 @@
 /** One object that Stripe fails to return must not hide the others. */
 
 import { expect, test } from 'vitest'
-import { getLedger } from '../../../../node/shop/orders/ledger.ts'
+import { getLedger } from '../../../../node/shop/orders/ledger/ledger.ts'
 import { StripeShop } from './stripe-shop.ts'
 
 test(

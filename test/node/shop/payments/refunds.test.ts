@@ -3,7 +3,7 @@
 /** Refunds at Stripe: the real SDK and a fake account, on a simulated cluster. */
 
 import { expect, test } from 'vitest'
-import { getLedger } from '../../../../node/shop/orders/ledger.ts'
+import { getLedger } from '../../../../node/shop/orders/ledger/ledger.ts'
 import { requestRefund } from '../../../../node/shop/payments/commands.ts'
 import { ignoreExpected } from '../../../../node/util/errors.ts'
 import { restoredCluster } from '../../../fixtures/backups.ts'

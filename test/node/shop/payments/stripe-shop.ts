@@ -1,4 +1,4 @@
-import type { OrderChange } from '../../../../node/shop/orders/order-change.ts'
+import type { OrderChange } from '../../../../node/shop/orders/changes/order-change.ts'
 import type { OrderRecord, OrderRequest } from '../../../../node/shop/orders/order.ts'
 import { initialCheckoutSettings } from '../../../../node/shop/quotes/checkout-settings.ts'
 import type { OrderId } from '../../../../node/util/ids.ts'

@@ -1,8 +1,8 @@
 /** An edit and an exchange keep what was agreed, and an even one costs nothing. */
 
 import { describe, expect, test } from 'vitest'
-import { countUnshipped } from '../../../../node/shop/orders/fulfillment.ts'
-import type { OrderChange } from '../../../../node/shop/orders/order-change.ts'
+import type { OrderChange } from '../../../../node/shop/orders/changes/order-change.ts'
+import { countUnshipped } from '../../../../node/shop/orders/shipments/fulfillment.ts'
 import { exportingSettings } from '../../../fixtures/invoices.ts'
 import { LedgerShop, toLines } from '../../../fixtures/ledger-shop.ts'
 import { orderId, remove, replace, variant, variantId } from '../../../fixtures/stores.ts'

@@ -1,11 +1,11 @@
 /** Random histories of orders that staff create, edit and exchange, checked by the simulator's books. */
 
 import { expect, test } from 'vitest'
-import { balanceReport } from '../../../../node/shop/orders/balance-report.ts'
-import { isReadyToComplete } from '../../../../node/shop/orders/fulfillment.ts'
-import { getLedger, isSale, sumOffset } from '../../../../node/shop/orders/ledger.ts'
+import { balanceReport } from '../../../../node/shop/orders/balances/balance-report.ts'
+import { getLedger, isSale, sumOffset } from '../../../../node/shop/orders/ledger/ledger.ts'
+import { getOrderAtRevision } from '../../../../node/shop/orders/ledger/state-machine.ts'
 import { omitPersonalData, type OrderRecord } from '../../../../node/shop/orders/order.ts'
-import { getOrderAtRevision } from '../../../../node/shop/orders/state-machine.ts'
+import { isReadyToComplete } from '../../../../node/shop/orders/shipments/fulfillment.ts'
 import { sum } from '../../../../node/shop/quotes/rounding.ts'
 import { RandomShop } from '../../../fixtures/random-shop.ts'
 import { runReport, summarize } from '../../../fixtures/reports.ts'

@@ -1,10 +1,10 @@
 /** Staff create, edit and exchange orders. The simulator checks the books after random sequences of these. */
 
 import { describe, expect, test } from 'vitest'
-import { countUnshipped } from '../../../../node/shop/orders/fulfillment.ts'
-import { getLedger } from '../../../../node/shop/orders/ledger.ts'
-import type { OrderChange } from '../../../../node/shop/orders/order-change.ts'
-import { getOrderAtRevision } from '../../../../node/shop/orders/state-machine.ts'
+import type { OrderChange } from '../../../../node/shop/orders/changes/order-change.ts'
+import { getLedger } from '../../../../node/shop/orders/ledger/ledger.ts'
+import { getOrderAtRevision } from '../../../../node/shop/orders/ledger/state-machine.ts'
+import { countUnshipped } from '../../../../node/shop/orders/shipments/fulfillment.ts'
 import type { CheckoutSettings } from '../../../../node/shop/quotes/checkout-settings.ts'
 import type { Draft } from '../../../../node/shop/staff-orders/draft.ts'
 import { hourMs } from '../../../../node/util/durations.ts'

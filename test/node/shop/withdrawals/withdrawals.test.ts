@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import type { Command } from '../../../../node/core/log/commands.ts'
 import { applyEntry } from '../../../../node/core/state/apply.ts'
-import { application } from '../../../../node/shop/modules.ts'
+import { application } from '../../../../node/modules.ts'
 import { receiveWithdrawal } from '../../../../node/shop/withdrawals/commands.ts'
 import type { Withdrawal } from '../../../../node/shop/withdrawals/withdrawal.ts'
 import { dayMs } from '../../../../node/util/durations.ts'

@@ -1,7 +1,7 @@
 /** The review after a restore, and the reopening of an order, through the admin and the API. */
 
 import { expect, test } from 'vitest'
-import { holdOldOrders } from '../../../../../node/shop/old-orders.ts'
+import { holdOldOrders } from '../../../../../node/ops/backup/restore/old-orders.ts'
 import { expireOrder } from '../../../../../node/shop/orders/commands.ts'
 import { hourMs } from '../../../../../node/util/durations.ts'
 import { buyLamps, configure } from '../../../../fixtures/invoices.ts'

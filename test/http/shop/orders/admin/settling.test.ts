@@ -1,9 +1,9 @@
 /** From every state of an order, the buttons on its page lead to a settled one. */
 
 import { expect, test } from 'vitest'
-import { listRelated } from '../../../../../node/shop/orders/exchanges.ts'
-import { getLedger, isOpenStatus } from '../../../../../node/shop/orders/ledger.ts'
-import type { OrderChange } from '../../../../../node/shop/orders/order-change.ts'
+import type { OrderChange } from '../../../../../node/shop/orders/changes/order-change.ts'
+import { listRelated } from '../../../../../node/shop/orders/ledger/exchanges.ts'
+import { getLedger, isOpenStatus } from '../../../../../node/shop/orders/ledger/ledger.ts'
 import type { OrderRecord } from '../../../../../node/shop/orders/order.ts'
 import { recordDisputes } from '../../../../../node/shop/payments/commands.ts'
 import { ignoreExpected } from '../../../../../node/util/errors.ts'

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import { prepareStores } from '../../../../../node/core/cluster/joining/crash-recovery.ts'
-import type { ShopStores } from '../../../../../node/shop/modules.ts'
+import type { ShopStores } from '../../../../../node/modules.ts'
 import {
   TestStateMachine,
   clusterId,

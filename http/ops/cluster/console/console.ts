@@ -1,0 +1,212 @@
+import { html } from 'hono/html'
+import type { ClusterEvent } from '../../../../node/ops/monitoring/event.ts'
+import { neverSeenMs, type ClusterView, type MemberStatus } from '../../../../node/ops/monitoring/status.ts'
+import { formatDuration } from '../../../../node/util/durations.ts'
+import { formatCount } from '../../../../node/util/format-count.ts'
+import type { AppContext } from '../../../core/context.ts'
+import { toVisibleAddress } from '../../../core/routes/audience.ts'
+import { defineAsset } from '../../../core/ui/assets/sources.ts'
+import { descriptionList } from '../../../core/ui/components.ts'
+import type { Html, View } from '../../../core/ui/layouts/layout.ts'
+import { chartsHtml } from './charts.ts'
+
+/** The script of the console. */
+export const consoleScript = defineAsset('cluster.js', new URL('./cluster.js', import.meta.url))
+
+const eventsMax = 50
+/** The console reports unreplicated carts only after this long, because a shorter delay is normal in a restart. */
+const backlogNoticeMs = 60_000
+const downKinds = new Set(['dead', 'silent', 'stopped'])
+
+type ConsoleState = {
+  readonly view: ClusterView
+  readonly events: readonly ClusterEvent[]
+  readonly nowMs: number
+}
+
+function healthHtml({ condition }: ClusterView): Html {
+  const [worst, ...lesser] = condition.troubles
+  // List a lesser problem only if it involves a node that the worst problem, shown as the headline, does not.
+  const others = lesser.filter(({ nodes }) => !nodes.every((node) => worst?.nodes.includes(node)))
+  return html`<div class="condition ${condition.state}" role="status">
+    <h1>${condition.sentence}</h1>
+    ${condition.remedy === null ? '' : html`<p>${condition.remedy}</p>`}
+    ${others.map(({ sentence, remedy }) => html`<p><strong>${sentence}</strong> ${remedy ?? ''}</p>`)}
+  </div>`
+}
+
+/** Returns how long the member has been down, or null if that is unknown. */
+function computeDowntimeMs({ events, nowMs }: ConsoleState, { node, lastSeenMs }: MemberStatus) {
+  const wentDown = events.findLast((event) => event.node === node && downKinds.has(event.kind))
+  if (wentDown !== undefined) return Math.max(0, nowMs - Date.parse(wentDown.at))
+  return lastSeenMs === neverSeenMs ? null : lastSeenMs
+}
+
+function stateText(snapshot: ConsoleState, member: MemberStatus): string {
+  if (member.alive) return member.draining ? 'draining' : 'healthy'
+  const downtimeMs = computeDowntimeMs(snapshot, member)
+  const kind = member.troubles.find(({ kind }) => downKinds.has(kind))?.kind
+  const state = kind === 'silent' ? 'unresponsive' : (kind ?? 'no heartbeat yet')
+  return downtimeMs === null ? state : `${state} for ${formatDuration(downtimeMs)}`
+}
+
+/** Renders a status icon inside a ring that shows the member's load. */
+function statusIconHtml({ alive, node, loadPercent, troubles }: MemberStatus): Html {
+  const load = alive ? Math.min(100, Math.round(loadPercent)) : 0
+  const mark = alive
+    ? troubles.length === 0
+      ? 'M16 24.5l6 6 11-12'
+      : 'M24 14v13M24 33v.5'
+    : 'M17 17l14 14M31 17l-14 14'
+  return html`<svg class="status-icon" viewBox="0 0 48 48" role="img" aria-label="Load of ${node}: ${load}%">
+    <circle class="ring" cx="24" cy="24" r="21" />
+    <circle
+      class="load"
+      cx="24"
+      cy="24"
+      r="21"
+      pathLength="100"
+      stroke-dasharray="${load} 100"
+      transform="rotate(-90 24 24)"
+    />
+    <circle class="disc" cx="24" cy="24" r="16" />
+    <path d="${mark}" />
+  </svg>`
+}
+
+function renderRoles(member: MemberStatus): Html[] {
+  const roles: [boolean, string, string][] = [
+    [member.primary, 'primary', 'Leads the Raft log'],
+    [member.voter, 'voter', 'Stores the log and votes in elections'],
+    [!member.voter && member.eligible, 'eligible', 'Can be promoted to voter'],
+    [member.draining, 'draining', 'Is moving its shoppers to other nodes'],
+    [member.replaceable, 'replaceable', 'A new node can replace this one under the same name'],
+  ]
+  return roles
+    .filter(([is]) => is)
+    .map(([, role, title]) => html`<span class="badge ${role}" title="${title}">${role}</span> `)
+}
+
+/** Renders the member's health problems with their remedies, then informational notes. */
+function renderNotes({ view }: ConsoleState, member: MemberStatus): Html[] {
+  const problems = member.troubles.map(
+    ({ kind, sentence, remedy }) =>
+      // If the member is down, show only the remedy, because the header of the member's card already says it is down.
+      html`<p class="error">
+        ${downKinds.has(kind) ? '' : html`<strong>${sentence}</strong>`} ${remedy ?? ''}
+      </p>`,
+  )
+  if (!member.alive) return problems
+  const { undeliveredCarts, oldestUndeliveredMs, capacity, capacityInUse, catalogVersion } = member
+  const carts =
+    undeliveredCarts === 1 ? '1 cart has been waiting' : `${undeliveredCarts} carts have been waiting`
+  const notes = [
+    oldestUndeliveredMs > backlogNoticeMs &&
+      `${carts} ${formatDuration(oldestUndeliveredMs)} to be replicated. Replication resumes when all nodes are back.`,
+    capacityInUse < capacity && `Weight temporarily reduced to ${capacityInUse} of ${capacity}.`,
+    catalogVersion < view.catalog.version &&
+      `Catalog is behind, at version ${catalogVersion} of ${view.catalog.version}.`,
+  ]
+  return [
+    ...problems,
+    ...notes.filter((note) => note !== false).map((note) => html`<p class="note">${note}</p>`),
+  ]
+}
+
+function renderActions(member: MemberStatus): Html[] {
+  const { node, alive, primary, voter, draining, replaceable, troubles } = member
+  const actions: [boolean, string, string][] = [
+    [alive && voter && !primary && !draining, 'primary', 'Make primary'],
+    [alive && !draining, 'drain', 'Drain'],
+    // No Undrain button for a member that stopped taking shoppers because of a health problem: it resumes automatically.
+    [draining && troubles.every(({ kind }) => kind === 'replicating'), 'take', 'Undrain'],
+    [!alive && !replaceable, 'succeed', 'Replace'],
+    [true, 'remove', 'Remove'],
+  ]
+  return actions
+    .filter(([is]) => is)
+    .map(([, action, label]) => html`<a href="/admin/cluster/${node}/${action}">${label}…</a> `)
+}
+
+function memberCard(snapshot: ConsoleState, member: MemberStatus, url: string): Html {
+  const { node, alive, users, carts, troubles } = member
+  return html`<article
+    id="member-${node}"
+    class="member panel ${alive ? '' : 'down'} ${troubles.length > 0 ? 'troubled' : ''}"
+    data-member="${node}"
+    data-url="${url}"
+  >
+    <header>
+      ${statusIconHtml(member)}
+      <h3>
+        <a href="${url}/cluster">${node}</a>
+        <small class="subline">${stateText(snapshot, member)}</small>
+      </h3>
+      <span class="roles chips">${renderRoles(member)}</span>
+    </header>
+    ${renderNotes(snapshot, member)}
+    <p class="counts muted">
+      ${alive ? html`${formatCount(users, 'shopper')} · ${formatCount(carts, 'cart')} · load ${Math.round(member.loadPercent)}%` : ''}
+    </p>
+    <nav aria-label="Actions for ${node}">${renderActions(member)}</nav>
+  </article>`
+}
+
+function eventHtml(nowMs: number, { at, kind, sentence }: ClusterEvent): Html {
+  const agoMs = Math.max(0, nowMs - Date.parse(at))
+  return html`<li class="${kind}">
+    <time class="muted" datetime="${at}">${at.slice(11, 19)}</time>
+    <span>${sentence}</span>
+    <small class="muted">${agoMs < 10_000 ? 'just now' : `${formatDuration(agoMs)} ago`}</small>
+  </li>`
+}
+
+function detailsHtml(view: ClusterView): Html {
+  const { primary, catalog, orders, certificate, upgrade } = view
+  return descriptionList({
+    Primary: primary?.node ?? 'none',
+    Orders: orders === null ? 'not a voter' : orders.count.toLocaleString('en'),
+    Catalog: `version ${catalog.version}`,
+    'Log applied': `${view.appliedIndex} of ${view.commitIndex}`,
+    Term: view.term,
+    'Fully replicated': view.settled ? 'yes' : 'not yet',
+    ...(upgrade.sentence !== null && { Release: upgrade.sentence }),
+    ...(certificate && { 'Certificate expires': certificate.expiresAt?.slice(0, 10) ?? 'none yet' }),
+  })
+}
+
+/** Renders the operations console: cluster health, members, charts and recent events. */
+export function consoleView(shop: AppContext): View {
+  const { node, now } = shop
+  const view = node.cluster.view()
+  const events = node.clusterEvents.after()
+  const snapshot = { view, events, nowMs: now() }
+  const aliveCount = view.members.filter(({ alive }) => alive).length
+  const body = html`<section
+    id="cluster"
+    hx-get="/cluster"
+    hx-trigger="refresh"
+    hx-select="#cluster"
+    hx-swap="outerMorph"
+  >
+    ${healthHtml(view)}
+    <h2>Nodes <small>${aliveCount} of ${view.members.length} up, as seen by ${view.node}</small></h2>
+    <div class="nodes">
+      ${view.members.map((member) => memberCard(snapshot, member, toVisibleAddress(shop, member).url))}
+    </div>
+    <h2>Last hour</h2>
+    ${chartsHtml(node.statsHistory.read())}
+    <h2>Events <small>times in UTC</small></h2>
+    <div role="log" aria-label="Events, newest first">
+      <ol id="events" class="events panel plain-list">
+        ${events
+          .slice(-eventsMax)
+          .toReversed()
+          .map((event) => eventHtml(snapshot.nowMs, event))}
+      </ol>
+    </div>
+    <h2>Details</h2>
+    ${detailsHtml(view)}
+  </section>`
+  return { title: 'Cluster', body, scripts: [consoleScript] }
+}

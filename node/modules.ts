@@ -1,0 +1,77 @@
+import { defineApplication } from './core/application.ts'
+import type { StoresOf } from './core/state/databases.ts'
+import { agreementModule } from './ops/agreement/module.ts'
+import { alertsModule } from './ops/alerts/module.ts'
+import { backupModule } from './ops/backup/module.ts'
+import { certificatesModule } from './ops/certificates/module.ts'
+import { joinTokensModule } from './ops/join-tokens/module.ts'
+import { monitoringModule } from './ops/monitoring/module.ts'
+import { restartsModule } from './ops/restarts/module.ts'
+import { accountsModule } from './shop/accounts/module.ts'
+import { auditModule } from './shop/audit/module.ts'
+import { cartsModule } from './shop/carts/module.ts'
+import { catalogModule } from './shop/catalog/module.ts'
+import { collectionsModule } from './shop/collections/module.ts'
+import { contentModule } from './shop/content/module.ts'
+import { currencyModule } from './shop/currency/module.ts'
+import { customersModule } from './shop/customers/module.ts'
+import { discountsModule } from './shop/discounts/module.ts'
+import { erasureModule } from './shop/erasure/module.ts'
+import { eventsModule } from './shop/events/module.ts'
+import { imagesModule } from './shop/images/module.ts'
+import { invoicesModule } from './shop/invoices/module.ts'
+import { mailModule } from './shop/mail/module.ts'
+import { ordersModule } from './shop/orders/module.ts'
+import { paymentsModule } from './shop/payments/module.ts'
+import { quotesModule } from './shop/quotes/module.ts'
+import { redirectsModule } from './shop/redirects/module.ts'
+import { remoteImagesModule } from './shop/remote-images/module.ts'
+import { searchModule } from './shop/search/module.ts'
+import { settingsModule } from './shop/settings/module.ts'
+import { staffOrdersModule } from './shop/staff-orders/module.ts'
+import { stockModule } from './shop/stock/module.ts'
+import { webhooksModule } from './shop/webhooks/module.ts'
+import { withdrawalsModule } from './shop/withdrawals/module.ts'
+import { featureLevel } from './util/feature-level.ts'
+
+/** The shop. To add a feature, append its module to this list. */
+export const application = defineApplication({
+  featureLevel,
+  modules: [
+    currencyModule,
+    settingsModule,
+    certificatesModule,
+    joinTokensModule,
+    eventsModule,
+    catalogModule,
+    stockModule,
+    searchModule,
+    collectionsModule,
+    imagesModule,
+    remoteImagesModule,
+    cartsModule,
+    accountsModule,
+    discountsModule,
+    quotesModule,
+    contentModule,
+    redirectsModule,
+    invoicesModule,
+    ordersModule,
+    staffOrdersModule,
+    customersModule,
+    withdrawalsModule,
+    paymentsModule,
+    erasureModule,
+    webhooksModule,
+    mailModule,
+    auditModule,
+    backupModule,
+    monitoringModule,
+    restartsModule,
+    alertsModule,
+    agreementModule,
+  ],
+})
+
+/** The databases of a node, with the tables of all modules. */
+export type ShopStores = StoresOf<typeof application.modules>

@@ -1,0 +1,183 @@
+import { formatInstant } from '../../core/log/outcome.ts'
+import { outcomes } from '../../shop/mail/classify.ts'
+import { mailSetting } from '../../shop/mail/mail.ts'
+import type { MailService } from '../../shop/mail/mailer.ts'
+import type { SettingsService } from '../../shop/settings/settings.ts'
+import { formatDuration, minuteMs } from '../../util/durations.ts'
+import { normalizeEmail } from '../../util/email.ts'
+import { isSoukError } from '../../util/errors.ts'
+import { omitUndefined } from '../../util/id-schemas.ts'
+import { every } from '../../util/timing.ts'
+import type { HealthIssue } from '../monitoring/health.ts'
+import { readReport } from './duty.ts'
+import { HeartbeatSender } from './heartbeat.ts'
+import { alertsHeartbeat, recipientsMax, type AlertsReport } from './messages.ts'
+import { Notifier, type NotifierContext } from './notifier.ts'
+import { alertSetting, alertTestSetting } from './settings.ts'
+import type { AlertStatus, AlertTest } from './status.ts'
+import { renderTest } from './text.ts'
+
+const tickMsMax = 5_000
+const ticksPerAlertMin = 10
+/** The shop's e-mails are a health issue once the SMTP server has been unusable for this long. */
+const mailOutageMsMin = 10 * minuteMs
+/** One failed request to a monitor is no health issue. */
+const heartbeatFailuresMin = 2
+const guide = 'docs/operating.md, “Alerts”'
+
+type AlertContext = Omit<NotifierContext, 'listRecipients' | 'tickMs'> & {
+  readonly mail: Pick<MailService, 'findOutage'>
+  readonly settings: SettingsService
+}
+
+/** Tells the owners of lasting troubles by e-mail, and a monitor that the shop is alive. See README.md. */
+export class AlertService {
+  readonly #context: AlertContext
+  readonly #tickMs: number
+  readonly #notifier: Notifier
+  readonly #heartbeat: HeartbeatSender
+  #mailOutage: AlertsReport['mailOutage']
+
+  constructor(context: AlertContext) {
+    this.#context = context
+    this.#tickMs = Math.min(tickMsMax, context.alertAfterMs / ticksPerAlertMin)
+    const listRecipients = (): string[] => this.#listRecipients()
+    this.#notifier = new Notifier({ ...context, listRecipients, tickMs: this.#tickMs })
+    this.#heartbeat = new HeartbeatSender(context)
+    context.fields.provide(alertsHeartbeat, () => ({
+      alerts: {
+        ...this.#notifier.report(),
+        ...omitUndefined({
+          mail: this.#notifier.duty.report(),
+          ping: this.#heartbeat.duty.report(),
+          mailOutage: this.#mailOutage,
+        }),
+      },
+    }))
+  }
+
+  start(): void {
+    const { clock, failureDetector, mail, members } = this.#context
+    every(clock, this.#tickMs, () => {
+      // Until every live member has sent a heartbeat, this node may not know of the last notice.
+      if (!members.selfIsMember() || !failureDetector.isWarmedUp() || this.#context.fence.isCopy()) return
+      const outage = mail.findOutage()
+      this.#mailOutage = outage !== null && outage.forMs >= mailOutageMsMin ? outage : undefined
+      this.#notifier.tick()
+      // If e-mail reaches nobody, the silence makes the monitor raise the alarm.
+      this.#heartbeat.poll(this.#notifier.isUnheard())
+    })
+  }
+
+  /** Returns whether this node or any live member sees a health issue now. */
+  hasTrouble(): boolean {
+    const { cluster, failureDetector } = this.#context
+    if (cluster.health().state !== 'well') return true
+    return failureDetector.livePeers().some((id) => readReport(this.#context, id)?.troubles !== undefined)
+  }
+
+  /** Returns the ways in which the shop can't reach people. */
+  listIssues(): HealthIssue[] {
+    const outage =
+      this.#mailOutage ??
+      this.#context.failureDetector
+        .livePeers()
+        .flatMap((id) => readReport(this.#context, id)?.mailOutage ?? [])[0]
+    const mailError = this.#notifier.duty.findError(1)
+    const pingError = this.#heartbeat.duty.findError(heartbeatFailuresMin)
+    const issue = (kind: HealthIssue['kind'], sentence: string, remedy: string): HealthIssue[] => [
+      { kind, nodes: [], sentence, remedy },
+    ]
+    return [
+      ...(outage === undefined
+        ? []
+        : issue(
+            'mail-failing',
+            `The shop’s e-mails have been waiting for ${formatDuration(outage.forMs)} (${outage.problem}).`,
+            'Open /admin/mail, which says what to correct. They are sent as soon as that is done.',
+          )),
+      ...(mailError === null
+        ? []
+        : issue(
+            'alerts-failing',
+            'An alert can’t be sent by e-mail.',
+            `Cause: ${mailError}. The nodes keep trying. To check a correction: souk alerts test.`,
+          )),
+      ...(pingError === null
+        ? []
+        : issue(
+            'heartbeat-failing',
+            `The heartbeat to your monitor fails: ${pingError}.`,
+            `Check --heartbeat-url. Until it works, the loss of all hosts may go unnoticed (${guide}).`,
+          )),
+    ]
+  }
+
+  /** Returns the state of alerting as this node knows it. It needs no primary. */
+  status(): AlertStatus {
+    const { alertAfterMs, settings, stores } = this.#context
+    const { notice, duty } = this.#notifier
+    const test = settings.read(alertTestSetting).value
+    return {
+      afterMs: alertAfterMs,
+      recipients: this.#listRecipients(),
+      mailNodes: duty.listReports().map(({ node }) => node),
+      heartbeatNodes: this.#heartbeat.duty.listReports().map(({ node }) => node),
+      testedAt: test?.cluster === stores.local.clusterId() ? test.at : null,
+      open: (notice?.open ?? []).map(({ key, sentence, remedy, sinceMs }) => ({
+        key,
+        sentence,
+        remedy,
+        since: formatInstant(sinceMs),
+      })),
+      lastNotice: notice && { at: formatInstant(notice.atMs), isSent: notice.isTold },
+    }
+  }
+
+  /** Sends a test alert to every recipient, and a heartbeat, from this node. */
+  async test(): Promise<AlertTest> {
+    const { alertAfterMs, heartbeatUrl, mail, nodeConfig, random, readShopProfile } = this.#context
+    const content = renderTest(readShopProfile(), nodeConfig.node, alertAfterMs)
+    const id = Buffer.from(random.bytes(16)).toString('hex')
+    const pinging = heartbeatUrl() === null ? null : this.#heartbeat.send()
+    const mails: AlertTest['mails'][number][] = []
+    for (const to of this.#listRecipients()) {
+      const previous = mails.at(-1)
+      // A server that is unusable would make each further address wait for its timeout too.
+      const isFutile =
+        previous !== undefined && previous.problem !== null && outcomes[previous.problem] === 'unavailable'
+      const { problem, answer } = isFutile
+        ? previous
+        : await mail.sendDirectly({ ...content, to }, `${id} ${to}`)
+      mails.push({ to, problem, answer })
+    }
+    const heartbeat = pinging && { error: await pinging }
+    const isSent = mails.length > 0 && mails.every(({ problem }) => problem === null)
+    return { node: nodeConfig.node, mails, heartbeat, isRecorded: isSent && (await this.#recordTest()) }
+  }
+
+  async #recordTest(): Promise<boolean> {
+    const { clusterTime, logger, settings, stores } = this.#context
+    const test = { at: formatInstant(clusterTime.calendarMs()), cluster: stores.local.clusterId() ?? '' }
+    try {
+      await settings.update(alertTestSetting, () => test)
+      return true
+    } catch (error) {
+      if (!isSoukError(error)) throw error
+      logger.warn({ reason: error.message }, 'a test alert was sent, but not recorded')
+      return false
+    }
+  }
+
+  /** A shop without an owner's account falls back to the address for the merchant's copies. */
+  #listRecipients(): string[] {
+    const { readShopProfile, settings } = this.#context
+    const { owners } = readShopProfile()
+    const { merchantAddress } = settings.read(mailSetting).value
+    const all = [
+      ...(owners.length > 0 || merchantAddress === null ? owners : [merchantAddress]),
+      ...settings.read(alertSetting).value.addresses,
+    ]
+    return [...Map.groupBy(all, normalizeEmail).values()].map(([first]) => first!).slice(0, recipientsMax)
+  }
+}

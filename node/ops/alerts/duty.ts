@@ -1,0 +1,90 @@
+import type { Core } from '../../core/wiring.ts'
+import { sanitizeResponse } from '../../shop/events/delivery/history.ts'
+import type { MemberId } from '../../util/ids.ts'
+import { backoffMs } from '../../util/timing.ts'
+import { alertsHeartbeat, type AlertsReport, type DutyReport } from './messages.ts'
+
+/** Returns the last report of a member, or null if it is down or its release has no alerts. */
+export function readReport({ failureDetector }: Core, id: MemberId): AlertsReport | null {
+  const heartbeat = failureDetector.alive(id) ? failureDetector.lastHeartbeat(id) : null
+  return alertsHeartbeat.read(heartbeat ?? {}).alerts ?? null
+}
+
+type DutyOptions = {
+  readonly name: 'mail' | 'ping'
+  /** Returns whether this node is configured for it. */
+  readonly isAble: () => boolean
+  readonly retryDelays: { readonly minMs: number; readonly maxMs: number }
+  readonly failureMessage: string
+}
+
+/**
+ * A job that one member does for all, without an election: the first live one that is able to. While it
+ * fails, it keeps retrying, and the next one tries too.
+ */
+export class Duty {
+  readonly #core: Core
+  readonly #options: DutyOptions
+  #report: DutyReport = { failures: 0 }
+  #retryAtMs = -Infinity
+  #isRunning = false
+
+  constructor(core: Core, options: DutyOptions) {
+    this.#core = core
+    this.#options = options
+  }
+
+  /** Returns this node's part of the heartbeat, or undefined if it is not able. */
+  report(): DutyReport | undefined {
+    return this.#options.isAble() ? this.#report : undefined
+  }
+
+  /** Returns the reports of the live members that are able, in the order in which they take the duty. */
+  listReports(): (DutyReport & { readonly id: MemberId; readonly node: string })[] {
+    const { members, selfId } = this.#core
+    return members.list().flatMap(({ id, node }) => {
+      const report = id === selfId ? this.report() : readReport(this.#core, id)?.[this.#options.name]
+      return report === undefined ? [] : { ...report, id, node }
+    })
+  }
+
+  /**
+   * Returns the error if every able member has failed at least `failuresMin` times in a row, or else null.
+   */
+  findError(failuresMin: number): string | null {
+    const reports = this.listReports()
+    return reports.every(({ failures }) => failures >= failuresMin) ? (reports[0]?.error ?? null) : null
+  }
+
+  /**
+   * Starts `work` if it `isNeeded`, and it is this node's turn. `work` resolves to an error text, or to null.
+   */
+  poll(isNeeded: boolean, work: () => Promise<string | null>): void {
+    const { clock, selfId } = this.#core
+    if (this.#isRunning) return
+    const first = this.listReports().find(({ id, failures }) => id === selfId || failures === 0)
+    if (!isNeeded || first?.id !== selfId) return this.#record(null)
+    if (clock.monotonicMs() < this.#retryAtMs) return
+    this.#isRunning = true
+    void work()
+      .catch(String)
+      .then((error) => {
+        this.#isRunning = false
+        if (!clock.isStopped) this.#record(error)
+      })
+  }
+
+  #record(error: string | null): void {
+    const { clock, logger, random } = this.#core
+    const { retryDelays, failureMessage } = this.#options
+    if (error === null) {
+      this.#report = { failures: 0 }
+      this.#retryAtMs = -Infinity
+      return
+    }
+    const reason = sanitizeResponse(error)
+    if (reason !== this.#report.error) logger.warn({ reason }, failureMessage)
+    this.#report = { failures: this.#report.failures + 1, error: reason }
+    this.#retryAtMs = clock.monotonicMs() + backoffMs(this.#report.failures, random.next(), retryDelays)
+  }
+}

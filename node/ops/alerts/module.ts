@@ -1,0 +1,45 @@
+import { defineModule } from '../../core/module.ts'
+import { mailModule } from '../../shop/mail/module.ts'
+import { settingsModule } from '../../shop/settings/module.ts'
+import { webhooksModule } from '../../shop/webhooks/module.ts'
+import { monitoringModule } from '../monitoring/module.ts'
+import { AlertService } from './alerts.ts'
+import { alertDetailsRpc, alertsHeartbeat } from './messages.ts'
+import type { NoticeRow } from './notifier.ts'
+import type { AlertPorts } from './port.ts'
+
+/** E-mails to the owners about lasting troubles, and a heartbeat to the operator's monitor. */
+export const alertsModule = defineModule({
+  name: 'alerts',
+  needs: [settingsModule, mailModule, monitoringModule, webhooksModule],
+  local: { tables: [], meta: ['alert_notice'] },
+  localRows: ({ meta }): { readonly alertNotice: NoticeRow } => ({
+    alertNotice: {
+      get: () => meta.get('alert_notice', null),
+      set: (notice) => meta.set('alert_notice', notice),
+    },
+  }),
+  fields: [alertsHeartbeat],
+  rpcs: [alertDetailsRpc],
+  digest: null,
+  counters: {
+    alerts_sent_total: 'E-mails about alerts that the SMTP server accepted from this node.',
+    alerts_failed_total: 'Attempts of this node to send an e-mail about alerts that failed.',
+    heartbeat_requests_failed_total: 'Requests of this node to --heartbeat-url that failed.',
+  },
+  create: (core, { settings, mail, cluster }, ports: AlertPorts) => {
+    const { post, alertAfterMs, heartbeatUrl, readShopProfile } = ports
+    const alerts = new AlertService({
+      ...core,
+      settings,
+      mail,
+      cluster,
+      post,
+      alertAfterMs,
+      heartbeatUrl,
+      readShopProfile,
+    })
+    cluster.addHealthCheck(() => alerts.listIssues())
+    return { alerts }
+  },
+})

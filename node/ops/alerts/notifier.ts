@@ -1,0 +1,201 @@
+import { getTrustedMs } from '../../core/log/calendar.ts'
+import { writeDurably } from '../../core/sqlite/group-commit.ts'
+import type { Core } from '../../core/wiring.ts'
+import { collectReports } from '../../shop/events/delivery/history.ts'
+import { outcomes } from '../../shop/mail/classify.ts'
+import type { MailService } from '../../shop/mail/mailer.ts'
+import type { Health } from '../monitoring/health.ts'
+import { Duty, readReport } from './duty.ts'
+import {
+  alertDetailsRpc,
+  noticeSchema,
+  troublesMax,
+  type AlertsReport,
+  type Notice,
+  type Trouble,
+} from './messages.ts'
+import { createNotice, isDeliveryDue, isLater, isNoticeDue, toVersion, type Situation } from './notice.ts'
+import type { AlertPorts } from './port.ts'
+import { renderNotice } from './text.ts'
+import { toTroubles, TroubleTracker } from './troubles.ts'
+
+/**
+ * Members take turns to make a notice that is due. Each waits this many ticks longer than the previous one.
+ */
+const staggerTicks = 3
+
+/** The row of `local.db` with the last notice. */
+export type NoticeRow = { get(): unknown; set(notice: Notice): void }
+
+/** The dependencies of the notifier. */
+export type NotifierContext = Core<unknown, { readonly alertNotice: NoticeRow }> &
+  AlertPorts & {
+    readonly mail: Pick<MailService, 'canSend' | 'sendDirectly'>
+    readonly cluster: { health(): Health }
+    readonly listRecipients: () => string[]
+    readonly tickMs: number
+  }
+
+/**
+ * Turns the troubles of all live members into notices, and sends each to the owners. It never uses the log.
+ */
+export class Notifier {
+  readonly duty: Duty
+  readonly #context: NotifierContext
+  readonly #tracker: TroubleTracker
+  /**
+   * The latest text of each trouble that this node has seen, and that the tracker follows. Most severe first.
+   */
+  #texts = new Map<string, Trouble>()
+  #ownKeys: string[] = []
+  #notice: Notice | null
+  #tickedAtMs: number
+  #dueTicks = 0
+  #isExchanging = false
+
+  constructor(context: NotifierContext) {
+    const { alertAfterMs, clock, mail, rpc, stores, tickMs } = context
+    this.#context = context
+    this.#tracker = new TroubleTracker(alertAfterMs)
+    this.#notice = noticeSchema.safeParse(stores.local.alertNotice.get()).data ?? null
+    this.#tickedAtMs = clock.monotonicMs()
+    this.duty = new Duty(context, {
+      name: 'mail',
+      isAble: () => mail.canSend(),
+      retryDelays: { minMs: 6 * tickMs, maxMs: alertAfterMs },
+      failureMessage: 'failed to send an alert; retrying',
+    })
+    rpc.handle(alertDetailsRpc, async () => ({
+      notice: this.#notice,
+      troubles: [...this.#texts.values()].slice(0, troublesMax),
+    }))
+  }
+
+  /** The last notice that this node knows of. */
+  get notice(): Notice | null {
+    return this.#notice
+  }
+
+  /** Returns this node's part of the heartbeat. */
+  report(): AlertsReport {
+    return {
+      ...(this.#ownKeys.length > 0 && { troubles: this.#ownKeys }),
+      ...(this.#notice !== null && { notice: toVersion(this.#notice) }),
+    }
+  }
+
+  /** Returns whether an open alert's trouble is present, and the last notice about it has reached nobody. */
+  isUnheard(): boolean {
+    const notice = this.#notice
+    return notice?.isTold === false && notice.open.some(({ key }) => this.#tracker.getState(key) !== 'ended')
+  }
+
+  /** Call it every `tickMs`, on a member that has heard from its live peers. */
+  tick(): void {
+    const { clock, logger, members, selfId } = this.#context
+    const reports = members.list().flatMap(({ id }) => {
+      const report = id === selfId ? {} : readReport(this.#context, id)
+      return report === null ? [] : { ...report, id }
+    })
+    this.#observe(reports.flatMap(({ troubles = [] }) => troubles))
+    const own = this.#notice && toVersion(this.#notice)
+    const isOutdated = reports.some(({ notice }) => notice !== undefined && isLater(notice, own))
+    this.#dueTicks = !isOutdated && isNoticeDue(this.#situation()) ? this.#dueTicks + 1 : 0
+    const isTurn = this.#dueTicks > staggerTicks * reports.findIndex(({ id }) => id === selfId)
+    if (this.#isExchanging) return
+    if (!isOutdated && !isTurn) return this.#pollDelivery()
+    this.#isExchanging = true
+    this.#exchange(isTurn)
+      .catch((error: unknown) => {
+        if (!clock.isStopped) logger.error({ reason: String(error) }, 'failed to prepare an alert')
+      })
+      .finally(() => (this.#isExchanging = false))
+  }
+
+  #observe(peerKeys: readonly string[]): void {
+    const { clock, cluster, nodeConfig, tickMs } = this.#context
+    const { state, troubles: issues } = cluster.health()
+    const troubles = toTroubles(issues, state === 'waiting', nodeConfig.node)
+    this.#ownKeys = troubles.map(({ key }) => key)
+    const nowMs = clock.monotonicMs()
+    // A process that was paused has not seen how long anything lasted.
+    const elapsedMs = Math.min(nowMs - this.#tickedAtMs, 2 * tickMs)
+    this.#tickedAtMs = nowMs
+    const open = this.#notice?.open.map(({ key }) => key) ?? []
+    this.#tracker.observe(new Set([...this.#ownKeys, ...peerKeys]), open, elapsedMs)
+    const earlier = [...this.#texts.values()].filter(
+      ({ key }) => this.#tracker.has(key) && !this.#ownKeys.includes(key),
+    )
+    this.#texts = new Map([...troubles, ...earlier].map((trouble) => [trouble.key, trouble]))
+  }
+
+  #situation(): Situation {
+    const { alertAfterMs: afterMs, clusterTime } = this.#context
+    return { last: this.#notice, tracker: this.#tracker, nowMs: getTrustedMs(clusterTime), afterMs }
+  }
+
+  /**
+   * Adopts the latest notice of the live peers. If it is this node's turn and one is still due, makes the
+   * next.
+   */
+  async #exchange(isTurn: boolean): Promise<void> {
+    const { listRecipients, logger, random } = this.#context
+    const details = await collectReports(this.#context, alertDetailsRpc, {})
+    for (const { notice } of details) if (notice !== null) this.#adopt(notice)
+    if (!isTurn || !isNoticeDue(this.#situation())) return
+    const troubles = new Map(this.#texts)
+    for (const trouble of details.flatMap((each) => each.troubles))
+      if (!troubles.has(trouble.key)) troubles.set(trouble.key, trouble)
+    const id = Buffer.from(random.bytes(16)).toString('hex')
+    const notice = createNotice(this.#situation(), troubles, { id, owed: listRecipients() })
+    if (notice === null) return
+    this.#adopt(notice)
+    const [open, ended] = [notice.open, notice.ended].map((alerts) => alerts.map(({ key }) => key))
+    if (notice.open.length === 0 || (notice.owed.length > 0 && this.duty.listReports().length > 0))
+      logger.info({ open, ended }, 'notifying the owners')
+    else
+      logger.warn(
+        { open },
+        'nobody is told of a lasting trouble, because alerts are not set up; see /admin/alerts',
+      )
+  }
+
+  #adopt(notice: Notice): void {
+    const { clock, failureDetector, logger, stores } = this.#context
+    if (clock.isStopped || !isLater(toVersion(notice), this.#notice && toVersion(this.#notice))) return
+    this.#notice = notice
+    failureDetector.announce()
+    // A full disk is a trouble that must be reported, so nothing waits for this write.
+    writeDurably(stores.local, () => stores.local.alertNotice.set(notice)).catch((error: unknown) => {
+      if (!clock.isStopped) logger.warn({ reason: String(error) }, 'an alert may be repeated after a restart')
+    })
+  }
+
+  #pollDelivery(): void {
+    this.duty.poll(isDeliveryDue(this.#situation()), () => this.#deliver(this.#notice!))
+  }
+
+  /** Makes one attempt for each address that is owed the notice. Returns the last error, or null. */
+  async #deliver(notice: Notice): Promise<string | null> {
+    const { listRecipients, logger, mail, metrics, readShopProfile } = this.#context
+    const content = renderNotice(notice, readShopProfile())
+    const recipients = listRecipients()
+    let error: string | null = null
+    for (const to of notice.owed) {
+      const { problem, answer } = recipients.includes(to)
+        ? await mail.sendDirectly({ ...content, to }, `alert ${notice.id} ${to}`)
+        : ({ problem: 'recipient', answer: 'the address no longer gets alerts' } as const)
+      metrics.add(problem === null ? 'alerts_sent_total' : 'alerts_failed_total')
+      if (problem === 'recipient')
+        logger.warn({ reason: answer }, 'an alert is undeliverable; see /admin/alerts')
+      const current = this.#notice
+      if (current?.id !== notice.id) return null
+      if (problem === null || problem === 'recipient') {
+        const owed = current.owed.filter((address) => address !== to)
+        this.#adopt({ ...current, owed, isTold: current.isTold || problem === null })
+      } else if (outcomes[problem] === 'unavailable') return answer
+      else error = answer
+    }
+    return error
+  }
+}

@@ -1,0 +1,24 @@
+import { z } from 'zod'
+import type { Setting } from '../../shop/settings/setting.ts'
+import { text } from '../../util/id-schemas.ts'
+
+/** The most addresses that get alerts besides those of the owners. */
+export const extraAddressesMax = 10
+
+const alertSettingsSchema = z.object({ addresses: z.array(text().max(254)).max(extraAddressesMax) })
+
+/** Who gets alerts besides the owners, such as whoever runs the hosts. */
+export const alertSetting: Setting<z.infer<typeof alertSettingsSchema>> = {
+  name: 'alerts',
+  schema: alertSettingsSchema,
+  initial: { addresses: [] },
+}
+
+const alertTestSchema = z.object({ at: text(), cluster: text() }).nullable()
+
+/** The last test alert that went out. It names its cluster, because a restored shop runs on other hosts. */
+export const alertTestSetting: Setting<z.infer<typeof alertTestSchema>> = {
+  name: 'alert-test',
+  schema: alertTestSchema,
+  initial: null,
+}

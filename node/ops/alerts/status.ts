@@ -1,0 +1,39 @@
+import type { MailProblem } from '../../shop/mail/status.ts'
+import type { Trouble } from './messages.ts'
+
+/** Who is told of troubles, and of which. */
+export type AlertStatus = {
+  /** `--alert-after`. */
+  readonly afterMs: number
+  readonly recipients: readonly string[]
+  /** The live nodes that can send e-mail. */
+  readonly mailNodes: readonly string[]
+  /** The live nodes that have `--heartbeat-url`. */
+  readonly heartbeatNodes: readonly string[]
+  /** When a test alert of this cluster last went out, or null. */
+  readonly testedAt: string | null
+  readonly open: readonly (Omit<Trouble, 'seenBy'> & { readonly since: string })[]
+  /**
+   * The last alert, reminder or resolution. It `isSent` once the SMTP server has accepted it for any address.
+   */
+  readonly lastNotice: { readonly at: string; readonly isSent: boolean } | null
+}
+
+/** What came of a test alert. */
+export type AlertTest = {
+  /** The node that sent it. */
+  readonly node: string
+  /** `problem` is null if the SMTP server accepted the e-mail. */
+  readonly mails: readonly {
+    readonly to: string
+    readonly problem: MailProblem | null
+    readonly answer: string
+  }[]
+  /** Null if the node has no `--heartbeat-url`. */
+  readonly heartbeat: { readonly error: string | null } | null
+  /**
+   * Whether it has completed the checklist's step. That takes an accepted e-mail for every address, and a
+   * primary.
+   */
+  readonly isRecorded: boolean
+}

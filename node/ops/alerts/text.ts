@@ -1,0 +1,129 @@
+/** The e-mails about alerts. They are English, like the status that they quote. */
+
+import { formatInstant } from '../../core/log/outcome.ts'
+import type { Mail } from '../../shop/mail/mail.ts'
+import { formatDuration } from '../../util/durations.ts'
+import type { Alert, Notice } from './messages.ts'
+import type { ShopProfile } from './port.ts'
+import { waitingKey } from './troubles.ts'
+
+/** An e-mail without its recipient. */
+export type AlertMail = Omit<Mail, 'to'>
+/** A paragraph. In HTML, the first of several lines is bold, and a URL that ends a single one is a link. */
+type Paragraph = readonly string[]
+
+const subjectLengthMax = 150
+const partitionAdvice = (node: string): string =>
+  `If ${node} is only cut off from the other hosts, they are still ` +
+  'selling. Check them before you recover anything.'
+
+function formatTime(atMs: number): string {
+  return `${formatInstant(atMs).slice(0, 16).replace('T', ' ')} UTC`
+}
+
+function escapeHtml(text: string): string {
+  return text.replaceAll(/[&<>"]/g, (character) => `&#${character.codePointAt(0)};`)
+}
+
+function toHtml([first = '', ...rest]: Paragraph): string {
+  if (rest.length === 0)
+    return `<p>${escapeHtml(first).replace(/https?:\/\/\S+$/, '<a href="$&">$&</a>')}</p>`
+  return `<p><strong>${escapeHtml(first)}</strong><br>${rest.map(escapeHtml).join('<br>')}</p>`
+}
+
+function render({ name }: ShopProfile, subject: string, paragraphs: readonly Paragraph[]): AlertMail {
+  const oneLine = (text: string): string => text.replaceAll(/[\p{Cc}\p{Zl}\p{Zp}]+/gu, ' ').trim()
+  const short = subject.length > subjectLengthMax ? `${subject.slice(0, subjectLengthMax)}…` : subject
+  return {
+    senderName: oneLine(name),
+    subject: oneLine(`[${name}] ${short}`).toWellFormed(),
+    text: `${paragraphs.map((lines) => lines.join('\n')).join('\n\n')}\n`,
+    html: `<!doctype html><html lang="en"><body>${paragraphs.map(toHtml).join('')}</body></html>`,
+    attachments: [],
+  }
+}
+
+function describeFooter({ url }: ShopProfile): Paragraph[] {
+  return [
+    [`To see the current state, run souk status on a host, or open ${url}/cluster`],
+    [`To choose who gets these e-mails, open ${url}/admin/alerts`],
+  ]
+}
+
+/** One issue can concern several nodes, and so be several alerts with the same sentence. */
+function groupBySentence<Item extends Alert>(alerts: readonly Item[]): (readonly [Item, ...Item[]])[] {
+  return [...Map.groupBy(alerts, ({ sentence }) => sentence).values()] as [Item, ...Item[]][]
+}
+
+/** Returns what a trouble is, without what follows from it, which may no longer be true. */
+function toHeadline({ sentence }: Alert): string {
+  return sentence.split(/\.(?: |$)/)[0]!
+}
+
+/** The nodes of one issue may come back one at a time. */
+function describeEnded(same: readonly [Alert, ...Alert[]], { open }: Notice): string {
+  const [family, node] = same[0].key.split(' ')
+  const isPartial = node !== undefined && open.some(({ key }) => key.startsWith(`${family} `))
+  const nodes = same.map(({ key }) => key.split(' ')[1]).join(', ')
+  return `${toHeadline(same[0])}${isPartial ? ` (over for ${nodes})` : ''}`
+}
+
+function describeSubject(notice: Notice): string {
+  const [open, ended] = [groupBySentence(notice.open), groupBySentence(notice.ended)]
+  const more = (count: number): string => (count > 1 ? ` (and ${count - 1} more)` : '')
+  const started = open.find((same) => same.some(({ isNew }) => isNew))
+  if (started !== undefined) return `Alert: ${toHeadline(started[0])}${more(open.length)}`
+  if (ended[0] === undefined) return `Reminder: ${toHeadline(notice.open[0]!)}${more(open.length)}`
+  const label = open.length === 0 ? 'Resolved' : 'Partly resolved'
+  return `${label}: ${describeEnded(ended[0], notice)}${more(ended.length)}`
+}
+
+/** Renders a notice. */
+export function renderNotice(notice: Notice, shop: ShopProfile): AlertMail {
+  const open = groupBySentence(notice.open).map((same): Paragraph => {
+    const [{ key, sentence, remedy, seenBy }] = same
+    const sinceMs = Math.min(...same.map((alert) => alert.sinceMs))
+    return [
+      sentence,
+      `What to do: ${remedy ?? `Read the log of ${seenBy}.`}`,
+      ...(key === waitingKey ? [partitionAdvice(seenBy)] : []),
+      `Since ${formatTime(sinceMs)} (${formatDuration(notice.atMs - sinceMs)}), as ${seenBy} sees it.`,
+    ]
+  })
+  const ended = groupBySentence(notice.ended).map((same): Paragraph => {
+    const [{ sinceMs, untilMs, seenBy }] = same
+    const duration = formatDuration(Math.max(0, untilMs - sinceMs))
+    return [
+      `Resolved: ${describeEnded(same, notice)}.`,
+      `It lasted from ${formatTime(sinceMs)} to ${formatTime(untilMs)} (${duration}), as ${seenBy} saw it.`,
+    ]
+  })
+  const closing =
+    open.length === 0
+      ? 'What to do: nothing, if you know the cause. Otherwise souk events and the logs show what happened.'
+      : 'You get a reminder every day, and an e-mail when it is over.'
+  const opening =
+    open.length === 0 ? `${shop.name} has no open alert any more.` : `${shop.name} needs your attention.`
+  return render(shop, describeSubject(notice), [
+    [opening],
+    ...open,
+    ...ended,
+    [closing],
+    ...describeFooter(shop),
+  ])
+}
+
+/** Renders the test alert. `afterMs` is `--alert-after`. */
+export function renderTest(shop: ShopProfile, node: string, afterMs: number): AlertMail {
+  return render(shop, 'Test alert', [
+    [`This is a test, sent by ${node}. You need to do nothing.`],
+    [
+      `When ${shop.name} has had a trouble for ${formatDuration(afterMs)}, ` +
+        'such as a dead host or a failing backup, ' +
+        'you get an e-mail like this one that says what to do. A reminder follows ' +
+        'every day, and an e-mail when it is over.',
+    ],
+    ['If this e-mail is in your spam folder, mark it as wanted.'],
+    ...describeFooter(shop),
+  ])
+}

@@ -1,0 +1,54 @@
+import type { Core } from '../../../core/wiring.ts'
+import type { AccountRows } from '../../../shop/accounts/accounts-table.ts'
+import type { ImageService } from '../../../shop/images/images.ts'
+import type { ImageInventory } from '../../../shop/images/inventory.ts'
+import { ignoreExpected } from '../../../util/errors.ts'
+import type { LogIndex } from '../../../util/ids.ts'
+import { pause } from '../../../util/timing.ts'
+import type { BackupService } from '../backups.ts'
+import type { BackupDamage } from '../damage.ts'
+import { createKey, type TimelineId } from './keys.ts'
+import type { BucketSettings } from './port.ts'
+import type { BucketProgress } from './progress.ts'
+
+/** Healthy servers fail a request now and then. That must not start a backup of thousands of parts over. */
+const retryDelaysMs = [200, 1_000]
+
+/** What the tasks of a writer depend on. */
+export type BucketContext = Core<AccountRows> &
+  BucketSettings & {
+    readonly progress: BucketProgress
+    readonly backups: Pick<BackupService, 'catchUp' | 'takeBase'>
+    readonly backupDamage: BackupDamage
+    readonly images: Pick<ImageService, 'file'>
+    readonly imageInventory: ImageInventory
+  }
+
+/** Returns the timeline of a node that has applied the start of its log. */
+export function getTimelineId({ stores: { shop } }: BucketContext): TimelineId {
+  return { origin: shop.timelines.origin()!, cluster: shop.clusterId()! }
+}
+
+/** Stores an object under a new key that begins with `stem`, and returns the key. */
+export async function upload(context: BucketContext, stem: string, bytes: Uint8Array): Promise<string> {
+  for (const delayMs of retryDelaysMs) {
+    const key = await uploadOnce(context, stem, bytes).catch(ignoreExpected)
+    if (key !== null) return key
+    await pause(context.clock, delayMs)
+  }
+  return await uploadOnce(context, stem, bytes)
+}
+
+async function uploadOnce(context: BucketContext, stem: string, bytes: Uint8Array): Promise<string> {
+  const key = createKey(stem, bytes, context.random)
+  await context.bucket.put(key, bytes)
+  context.metrics.add('backup_uploaded_bytes_total', bytes.byteLength)
+  return key
+}
+
+/** Returns the index through which this node's log is committed and worth shipping. Housekeeping waits for a change. */
+export function findEndIndex({ log, shop }: Core['stores']): LogIndex {
+  const { index, term } = shop.applied()
+  // Just after a snapshot is installed, the log may still hold entries that were never committed.
+  return log.termAt(index) === term ? shop.lastChange().index : 0
+}

@@ -1,0 +1,103 @@
+import { imageNameSchema, type ImageName } from '../../../shop/images/image.ts'
+import { TimeSlice, yieldToEventLoop } from '../../../util/timing.ts'
+import { getTimelineId, upload, type BucketContext } from './context.ts'
+import { formatImageStem, matchesKey, type StoredImage, type StoredObject } from './keys.ts'
+import { decodeObject, encodeBlock, encodeObject } from './objects.ts'
+import { forEachConcurrently } from './port.ts'
+
+const namesPerTurn = 2_000
+
+/** Uploads each image once, when it arrives at this node, which is usually before a product refers to it. */
+export class ImageShipper {
+  readonly #context: BucketContext
+  /** The images in the bucket, each with the monotonic time at which it was last known to be there. */
+  readonly #seenAtMs = new Map<ImageName, number>()
+  #cursor: string | null = null
+  #isRescanDue = false
+
+  constructor(context: BucketContext) {
+    this.#context = context
+  }
+
+  /** Adopts a listing that began at the monotonic time `listedAtMs`. Images that have left the bucket are uploaded again. */
+  async adopt(images: readonly StoredImage[], listedAtMs: number): Promise<void> {
+    const slice = new TimeSlice(this.#context.clock, namesPerTurn)
+    for (const { name, isWhole } of images) {
+      if (isWhole) this.#seenAtMs.set(name, listedAtMs)
+      await slice.step()
+    }
+    for (const [name, seenAtMs] of this.#seenAtMs) {
+      if (seenAtMs < listedAtMs) this.#isRescanDue = this.#seenAtMs.delete(name)
+      await slice.step()
+    }
+  }
+
+  /** Uploads the images that the bucket lacks. */
+  async ship(): Promise<void> {
+    const context = this.#context
+    const { imageInventory, images, clock, progress } = context
+    await imageInventory.load()
+    if (this.#isRescanDue) this.#cursor = null
+    this.#isRescanDue = false
+    if (this.#cursor === imageInventory.cursor()) return
+    progress.imagesSinceMs = clock.monotonicMs()
+    using cleanup = new DisposableStack()
+    cleanup.defer(() => void (progress.imagesSinceMs = Infinity))
+    while (this.#cursor !== imageInventory.cursor()) {
+      const page = imageInventory.page(this.#cursor)
+      const readAtMs = clock.monotonicMs()
+      await forEachConcurrently(new Set(page.images.map(({ name }) => name)), async (name) => {
+        // An image that no member has is listed again when it returns.
+        const file = this.#seenAtMs.has(name) ? null : await images.file(name)
+        if (file === null) return
+        await upload(context, formatImageStem(getTimelineId(context).origin, name), file)
+        this.#seenAtMs.set(name, clock.monotonicMs())
+      })
+      this.#cursor = page.cursor
+      if (page.isLast) progress.imagesSinceMs = readAtMs
+      await yieldToEventLoop(clock)
+      if (!progress.isWriter('images')) return
+    }
+  }
+
+  /** Returns the manifest of a full backup: the names of the shop's images, including those that wait for their upload. */
+  async encodeManifest(): Promise<Buffer> {
+    const { imageInventory, clock } = this.#context
+    await imageInventory.load()
+    const blocks: Buffer[] = []
+    const names: ImageName[] = []
+    for (const { name } of imageInventory.all()) {
+      names.push(name)
+      if (names.length < namesPerTurn) continue
+      blocks.push(encodeBlock(names.splice(0)))
+      await yieldToEventLoop(clock)
+    }
+    return encodeObject([...blocks, encodeBlock(names)])
+  }
+
+  /** Returns the images that only `expired` manifests name. One that no manifest names may be newer than this node knows. */
+  async findUnused(expired: readonly StoredObject[], kept: readonly StoredObject[]): Promise<Set<ImageName>> {
+    const { imageInventory } = this.#context
+    await imageInventory.load()
+    const unused = new Set<ImageName>()
+    for (const manifest of expired)
+      await this.#readManifest(manifest, (name) => imageInventory.has(name) || unused.add(name))
+    for (const manifest of kept)
+      if (unused.size > 0 && !(await this.#readManifest(manifest, (name) => unused.delete(name))))
+        unused.clear()
+    for (const name of unused) this.#seenAtMs.delete(name)
+    return unused
+  }
+
+  /** Returns false if the manifest is gone or damaged. */
+  async #readManifest({ key }: StoredObject, visit: (name: ImageName) => unknown): Promise<boolean> {
+    const bytes = await this.#context.bucket.get(key)
+    if (bytes === null || !matchesKey(key, bytes)) return false
+    const slice = new TimeSlice(this.#context.clock, namesPerTurn)
+    for (const name of decodeObject(bytes, imageNameSchema)) {
+      visit(name)
+      await slice.step()
+    }
+    return true
+  }
+}

@@ -1,0 +1,88 @@
+/** The contents of segments, manifests and erasure lists: the format version (1 byte), then JSON arrays in zstd blocks. */
+
+import { crc32, zstdCompressSync, zstdDecompressSync } from 'node:zlib'
+import { z } from 'zod'
+import type { LogEntry } from '../../../core/raft/types.ts'
+import {
+  checkBackupVersion,
+  describeMove,
+  formatVersion,
+  oldestBackupVersion,
+} from '../../../core/sqlite/format.ts'
+import type { AccountRows } from '../../../shop/accounts/accounts-table.ts'
+import { SoukError } from '../../../util/errors.ts'
+import { orderIdSchema, text, userIdSchema } from '../../../util/id-schemas.ts'
+import type { LogIndex } from '../../../util/ids.ts'
+
+const lengthSizeBytes = 4
+const blockSizeBytesMax = 64 * 1024 * 1024
+/** With up to 200 guests and orders each, a page has at most 1.5 MB. */
+const erasuresPerPageMax = 100
+
+/** Validates an item of a segment. */
+export const entrySchema = z.object({
+  index: z.int(),
+  term: z.int(),
+  kind: z.enum(['command', 'config', 'noop']),
+  data: text(),
+})
+
+/** Validates an item of an erasure list. */
+export const erasureSchema = z.object({ index: z.int(), ids: z.array(userIdSchema.or(orderIdSchema)) })
+/** The random ids of the accounts, guests and orders that one log entry erased. */
+export type Erasure = z.infer<typeof erasureSchema>
+
+/** Compresses items into one block. An object has several, so that no turn of the event loop compresses all of it. */
+export function encodeBlock(items: readonly unknown[]): Buffer {
+  const block = Buffer.concat([Buffer.alloc(lengthSizeBytes), zstdCompressSync(JSON.stringify(items))])
+  block.writeUInt32BE(block.byteLength - lengthSizeBytes)
+  return block
+}
+
+/** Joins blocks into an object. */
+export function encodeObject(blocks: readonly Uint8Array[]): Buffer {
+  return Buffer.concat([Buffer.of(formatVersion), ...blocks])
+}
+
+/** Yields the items of an object that matches its checksum. @throws `invalid-request` if it has another format. */
+export function* decodeObject<Item>(object: Uint8Array, schema: z.ZodType<Item>): Generator<Item> {
+  const bytes = Buffer.from(object.buffer, object.byteOffset, object.byteLength)
+  checkBackupVersion(bytes.readUInt8())
+  for (let offset = 1; offset < bytes.byteLength;) {
+    const start = offset + lengthSizeBytes
+    offset = start + bytes.readUInt32BE(offset)
+    const json = zstdDecompressSync(bytes.subarray(start, offset), { maxOutputLength: blockSizeBytesMax })
+    for (const item of JSON.parse(json.toString()) as unknown[]) yield schema.parse(item)
+  }
+}
+
+/**
+ * Returns the entries of a segment that matches its checksum.
+ * @throws `invalid-request` if it has another format.
+ */
+export function decodeSegment(object: Uint8Array): z.infer<typeof entrySchema>[] {
+  if (object[0] === oldestBackupVersion)
+    throw new SoukError(
+      'invalid-request',
+      `the log in this bucket was written by 1.0.0-rc.1, and nothing was changed. ${describeMove('restore the bucket and start the node')}`,
+    )
+  return [...decodeObject(object, entrySchema)]
+}
+
+/** Returns a checksum that tells an entry from another one with the same index. */
+export function computeEntryCrc({ term, data }: LogEntry): number {
+  return crc32(data, crc32(String(term)))
+}
+
+/** Yields the erasures after a log index, in pages. Some have no ids. */
+export function* readErasures(tables: AccountRows, afterIndex: LogIndex): Generator<Erasure[]> {
+  for (let after = afterIndex; ;) {
+    const rows = tables.erasures.since(after, erasuresPerPageMax)
+    if (rows.length === 0) return
+    after = rows.at(-1)!.index
+    yield rows.map(({ index, guests, orders }) => ({
+      index,
+      ids: [...tables.accounts.listErasedAt(index), ...guests, ...orders],
+    }))
+  }
+}

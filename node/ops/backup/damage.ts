@@ -1,0 +1,75 @@
+import { getTrustedMs } from '../../core/log/calendar.ts'
+import type { Core } from '../../core/wiring.ts'
+import { sanitizeResponse } from '../../shop/events/delivery/history.ts'
+import { hourMs } from '../../util/durations.ts'
+import { damageHeartbeat, type Damage } from './messages.ts'
+
+/**
+ * How long repaired damage stays a health issue. A repair may take seconds, and the owners must still be
+ * told.
+ */
+const repairedShownMs = hourMs
+const checkIntervalMsMax = 10 * 60_000
+
+/** Returns how often a backup that is taken every `everyMs` is verified. */
+export function getCheckIntervalMs(everyMs: number): number {
+  return Math.min(everyMs, checkIntervalMsMax)
+}
+
+function isLater(one: Damage, other: Damage): boolean {
+  if (one.foundAtMs !== other.foundAtMs) return one.foundAtMs > other.foundAtMs
+  return (one.repairedAtMs ?? 0) > (other.repairedAtMs ?? 0)
+}
+
+/**
+ * The latest damage that a member has found in the backup. Every member with `--backup-to` repeats it in its
+ * heartbeat, so that it outlives the member that found it, and another can repair it.
+ */
+export class BackupDamage {
+  readonly #core: Core
+  #own: Damage | null = null
+
+  constructor(core: Core, hasBackup: boolean) {
+    this.#core = core
+    if (!hasBackup) return
+    core.fields.provide(damageHeartbeat, () => {
+      this.#own = this.latest()
+      return this.#own === null ? {} : { backupDamage: this.#own }
+    })
+  }
+
+  /** Returns the latest damage, unless it was repaired more than an hour ago. */
+  latest(): Damage | null {
+    const { clusterTime, failureDetector } = this.#core
+    let latest = this.#own
+    for (const id of failureDetector.livePeers()) {
+      const { backupDamage } = damageHeartbeat.read(failureDetector.lastHeartbeat(id) ?? {})
+      if (backupDamage !== undefined && (latest === null || isLater(backupDamage, latest)))
+        latest = backupDamage
+    }
+    if (latest === null || latest.repairedAtMs === null) return latest
+    return Math.abs(getTrustedMs(clusterTime) - latest.repairedAtMs) < repairedShownMs ? latest : null
+  }
+
+  /** Returns the damage that awaits its repair, or null. */
+  unrepaired(): Damage | null {
+    const latest = this.latest()
+    return latest?.repairedAtMs === null ? latest : null
+  }
+
+  /** Records new damage. `name` is the damaged object or file, or null if something is missing. */
+  report(reason: string, name: string | null): void {
+    const { clusterTime, logger, metrics } = this.#core
+    const foundAtMs = Math.max(getTrustedMs(clusterTime), (this.latest()?.foundAtMs ?? 0) + 1)
+    this.#own = { reason: sanitizeResponse(reason), name, foundAtMs, repairedAtMs: null }
+    metrics.add('backup_damages_total')
+    logger.warn({ reason }, 'the backup is damaged')
+  }
+
+  /** Records that the newest state can be restored again, unless more was found since `damage`. */
+  markRepaired(damage: Damage): void {
+    if (this.unrepaired()?.foundAtMs !== damage.foundAtMs) return
+    this.#own = { ...damage, repairedAtMs: getTrustedMs(this.#core.clusterTime) }
+    this.#core.logger.info({}, 'the newest state can be restored from the backup again')
+  }
+}

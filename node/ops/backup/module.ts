@@ -1,0 +1,89 @@
+import { defineModule } from '../../core/module.ts'
+import { accountsModule } from '../../shop/accounts/module.ts'
+import { catalogModule } from '../../shop/catalog/module.ts'
+import { eventsModule } from '../../shop/events/module.ts'
+import { imagesModule } from '../../shop/images/module.ts'
+import { ordersModule } from '../../shop/orders/module.ts'
+import { BackupService } from './backups.ts'
+import { BeaconExchange } from './beacons.ts'
+import { guardBucket, watchBucket } from './bucket/fencing.ts'
+import type { BucketSettings } from './bucket/port.ts'
+import { BucketProgress } from './bucket/progress.ts'
+import { BucketWriter } from './bucket/writer.ts'
+import { BackupDamage } from './damage.ts'
+import {
+  backupCartsRpc,
+  backupHeartbeat,
+  backupOpenRpc,
+  bucketHeartbeat,
+  damageHeartbeat,
+} from './messages.ts'
+import { BackupScheduler, type ScheduleSettings } from './schedule.ts'
+
+/** Where this node backs up to: a directory (`schedule`), a bucket (`continuous`), or neither. */
+export type BackupPorts = {
+  readonly schedule?: ScheduleSettings | null
+  readonly continuous?: BucketSettings | null
+}
+
+/** Online backups of the whole shop: on demand, on a schedule, and continuously. */
+export const backupModule = defineModule({
+  name: 'backup',
+  needs: [catalogModule, imagesModule, accountsModule, ordersModule, eventsModule],
+  fields: [backupHeartbeat, bucketHeartbeat, damageHeartbeat],
+  rpcs: [backupOpenRpc, backupCartsRpc],
+  digest: null,
+  snapshotStats: {
+    changedIndex: "SELECT value ->> 'index' FROM meta WHERE key = 'last_change'",
+    changedAtMs: "SELECT value ->> 'atMs' FROM meta WHERE key = 'last_change'",
+    erasedIndex: 'SELECT max("index") FROM erasures',
+  },
+  counters: {
+    backup_uploaded_bytes_total: 'Bytes that this node uploaded to the backup bucket.',
+    backup_errors_total: 'Attempts of this node to use the backup bucket that failed.',
+    backup_verified_bytes_total: 'Bytes of backups that this node read again to verify them.',
+    backup_damages_total: 'Times that this node found the backup damaged, or objects missing.',
+    backups_taken_total: 'Scheduled backups (--backup-every) that this node took.',
+    backups_failed_total: 'Scheduled backups that failed.',
+    backups_incomplete_total: 'Backups that lack images, or the carts of an unresponsive member.',
+  },
+  create: (core, services, { schedule = null, continuous = null }: BackupPorts) => {
+    const backups = new BackupService({ ...core, ...services })
+    const backupDamage = new BackupDamage(core, schedule !== null || continuous !== null)
+    const backupScheduler = new BackupScheduler({
+      ...core,
+      backups,
+      backupDamage,
+      schedule,
+      erased: services.users.erased,
+    })
+    core.metrics.collect(({ gauge }) => {
+      const age = backupScheduler.age()
+      if (age === null) return
+      gauge('backup_age_seconds', 'Age of the newest scheduled backup of any member.', age.ageMs / 1_000)
+      gauge('backup_interval_seconds', 'Interval between scheduled backups.', age.everyMs / 1_000)
+    })
+    const beacons = new BeaconExchange({ ...core, store: schedule?.storage ?? null })
+    const progress = new BucketProgress(core, continuous?.bucket ?? null)
+    core.metrics.collect(({ gauge }) => {
+      const status = progress.status()
+      if (status === null) return
+      const { ageMs, lagMs, error } = status
+      if (ageMs !== null)
+        gauge('backup_copy_age_seconds', 'Age of the newest copy in the bucket.', ageMs / 1_000)
+      gauge(
+        'backup_lag_seconds',
+        'How long the oldest change that is not in the bucket has waited.',
+        lagMs / 1_000,
+      )
+      gauge('backup_failing', '1 if no voter can use the bucket.', Number(error !== null))
+    })
+    if (continuous !== null) watchBucket(core, continuous.bucket)
+    const guarded = continuous && { ...continuous, bucket: guardBucket(core, continuous.bucket) }
+    const bucketWriter =
+      guarded === null
+        ? {}
+        : new BucketWriter({ ...core, ...services, ...guarded, backups, backupDamage, progress })
+    return { backups, backupDamage, backupScheduler, beacons, bucketProgress: progress, bucketWriter }
+  },
+})

@@ -1,0 +1,119 @@
+/** Lets `souk recover` continue a survivor's log with the entries that only the bucket has. */
+
+import type { ClusterIndexes } from '../../../core/cluster/timelines/timeline.ts'
+import type { LogStore } from '../../../core/log/store.ts'
+import type { LogEntry } from '../../../core/raft/types.ts'
+import type { ImageName } from '../../../shop/images/image.ts'
+import type { LogIndex } from '../../../util/ids.ts'
+import { listRecords, readFencingRecords } from '../bucket/fencing.ts'
+import { listBucket, type TimelineId } from '../bucket/keys.ts'
+import { forEachConcurrently, type Bucket } from '../bucket/port.ts'
+import { BucketReader, describeTimeline, listClusters } from '../bucket/reader.ts'
+import { findReach, isAbandoned } from '../bucket/retention.ts'
+import { readSegments } from './bucket-replay.ts'
+
+/** A surviving node, as far as a comparison with its backup needs it. */
+export type SurvivorPosition = TimelineId & {
+  readonly appliedIndex: LogIndex
+  /** The last entry of its log that is known to be committed, or null if it does not store the log. */
+  readonly committedIndex: LogIndex | null
+  /** What its cluster has replaced. */
+  readonly replaces: ClusterIndexes | undefined
+}
+
+/** Where a recovery stores images. */
+export type ImageTarget = {
+  has(name: ImageName): boolean
+  store(name: ImageName, file: Uint8Array): void
+}
+
+/** What the shop's backup has that a survivor lacks. */
+export type BackupComparison = {
+  /** The last committed entry that the survivor has after `catchUp`. */
+  readonly reachIndex: LogIndex
+  /** The other clusters of the shop that the backup knows. */
+  readonly clusters: ClusterIndexes
+  /** One line for each history that goes beyond the survivor's: its own cluster's, or a later one's. */
+  readonly lacks: readonly string[]
+  /**
+   * Appends the entries through `reachIndex`, and stores the missing images. Returns damage that ends it
+   * early.
+   */
+  catchUp(log: LogStore, images: ImageTarget): Promise<LogDamage | null>
+}
+
+/** An object that can't be read, and the last committed entry before it. */
+export type LogDamage = { readonly description: string; readonly reachIndex: LogIndex }
+
+/** Returns what a backup may have without being a reason to restore it instead. Earlier clusters are none. */
+export function toCovered(
+  { cluster, replaces = {} }: SurvivorPosition,
+  reachIndex: LogIndex,
+): ClusterIndexes {
+  return { ...Object.fromEntries(Object.keys(replaces).map((one) => [one, Infinity])), [cluster]: reachIndex }
+}
+
+/** Stores committed entries as a follower does: they replace any that conflict (Raft, section 5.3). */
+function appendCommitted(log: LogStore, entries: readonly LogEntry[]): void {
+  const first = entries.findIndex(({ index, term }) => index > log.lastIndex() || log.termAt(index) !== term)
+  if (first < 0) return
+  const append = entries.slice(first)
+  const [{ index }, { term }] = [append[0]!, append.at(-1)!]
+  log.persist({
+    hardState: term > log.hardState().term ? { term, vote: null } : null,
+    truncateFrom: index <= log.lastIndex() ? index : null,
+    append,
+  })
+}
+
+/** Compares a survivor with the bucket. It changes neither. @throws `storage-failed` */
+export async function compareWithBucket(
+  bucket: Bucket,
+  survivor: SurvivorPosition,
+): Promise<BackupComparison> {
+  const { origin, cluster, appliedIndex, committedIndex } = survivor
+  const listing = await listBucket(bucket)
+  const records = listRecords(await readFencingRecords(bucket, origin))
+  const related = listing.timelines.filter((timeline) => timeline.origin === origin)
+  const own = related.find((timeline) => timeline.cluster === cluster)
+  const reachIndex =
+    own === undefined || committedIndex === null
+      ? (committedIndex ?? 0)
+      : findReach(own, { index: committedIndex, atMs: 0 }).index
+  const covered = toCovered(survivor, reachIndex)
+  const reader = new BucketReader(bucket)
+  const catchUpLog = async (log: LogStore): Promise<LogDamage | null> => {
+    // What the survivor only infers to be committed is compared too.
+    let index = appliedIndex
+    const needed = (own?.log ?? []).filter(({ from, through }) => through > index && from <= reachIndex)
+    let damage = 'the bucket has changed'
+    for await (const { from, through, entries } of readSegments(reader, needed)) {
+      if (typeof entries === 'string') damage = entries
+      else if (from <= Math.max(index, committedIndex!) + 1 && through > index) {
+        appendCommitted(log, entries.slice(Math.max(0, index + 1 - from)))
+        index = through
+      }
+    }
+    const reached = Math.max(index, committedIndex!)
+    return reached < reachIndex ? { description: damage, reachIndex: reached } : null
+  }
+  return {
+    reachIndex,
+    clusters: listClusters(related, records),
+    lacks: related
+      .filter((timeline) => isAbandoned(timeline, covered))
+      .map((timeline) => describeTimeline(timeline, records)),
+    async catchUp(log, images) {
+      const missing = listing.images.filter((image) => image.origin === origin && !images.has(image.name))
+      await forEachConcurrently(
+        Map.groupBy(missing, ({ name }) => name),
+        async ([name, copies]) => {
+          // The status names an image that is in use and that no member has.
+          const file = await reader.read(copies)
+          if (typeof file !== 'string') images.store(name, file)
+        },
+      )
+      return committedIndex === null ? null : await catchUpLog(log)
+    },
+  }
+}

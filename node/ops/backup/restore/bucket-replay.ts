@@ -1,0 +1,198 @@
+/** Rebuilds `shop.db` from a bucket: a full backup, and then the log. */
+
+import { collectEffects, formatInstant } from '../../../core/log/outcome.ts'
+import type { LogEntry } from '../../../core/raft/types.ts'
+import { Applier } from '../../../core/state/applier.ts'
+import { digestMismatch } from '../../../core/state/state-digest.ts'
+import { application } from '../../../modules.ts'
+import { findImageNames, imageNameSchema, type ImageName } from '../../../shop/images/image.ts'
+import { Emitter } from '../../../util/emitter.ts'
+import { SoukError, isSoukError } from '../../../util/errors.ts'
+import type { LogIndex } from '../../../util/ids.ts'
+import { Metrics } from '../../../util/metrics.ts'
+import { formatStem, type Stored, type StoredTimeline } from '../bucket/keys.ts'
+import { readEntryTimeMs } from '../bucket/log-shipper.ts'
+import { decodeObject, decodeSegment } from '../bucket/objects.ts'
+import type { BucketReader } from '../bucket/reader.ts'
+import { verifyBackup, type Backup, type OpenFile } from '../file.ts'
+import { openBackup, type RestorePorts, type RestoringStores } from './restore.ts'
+
+/** How many segments are downloaded at once. An hour has up to 1,800. */
+const readAhead = 8
+
+/** What a replay depends on. */
+export type ReplayPorts = Pick<RestorePorts, 'identity'> & {
+  /** Creates an empty file, which the caller deletes after the restore. */
+  readonly createFile: () => { append(bytes: Uint8Array): void; readonly open: OpenFile }
+}
+
+type Replay = {
+  readonly reader: BucketReader
+  readonly timeline: StoredTimeline
+  /** The replay ends before the first command after this time. */
+  readonly toMs: number
+  /** Null means in memory. */
+  readonly directory: string | null
+  /** Throws to refuse the restore. Otherwise it continues with what is intact, which ends at `intactMs` if that is given. */
+  readonly onDamage: (damage: string, intactMs?: number) => void
+}
+
+/** A full backup, which began to read the carts when the log was applied through `cartsIndex`. */
+type Base = { readonly backup: Backup; readonly images: readonly ImageName[]; readonly cartsIndex: LogIndex }
+
+/** Returns a full backup, or a text that names its damage. */
+async function download(
+  { reader, timeline }: Replay,
+  manifests: Stored<'full'>[],
+  ports: ReplayPorts,
+): Promise<Base | string> {
+  const manifest = await reader.read(manifests)
+  if (typeof manifest === 'string') return manifest
+  const { upload, parts, atMs } = manifests[0]!
+  const own = timeline.part.filter((part) => part.upload === upload)
+  const copies = Map.groupBy(own, ({ number }) => number)
+  const file = ports.createFile()
+  for (let number = 0; number < parts; number += 1) {
+    const stem = `${formatStem(timeline, 'part', {})}*-${atMs}-${upload}-${number}`
+    const bytes = await reader.read(copies.get(number) ?? [], stem)
+    if (typeof bytes === 'string') return bytes
+    file.append(bytes)
+  }
+  try {
+    const images = [...decodeObject(manifest, imageNameSchema)]
+    return { backup: verifyBackup(file.open), images, cartsIndex: own[0]!.index }
+  } catch (error) {
+    if (isSoukError(error) && error.code === 'conflict') throw error
+    // Its checksums are right, so somebody has planted it. It must not hide the older backups.
+    return `${reader.locate(manifests[0]!.key)} is no backup (${(error as Error).message})`
+  }
+}
+
+async function downloadBase(replay: Replay, ports: ReplayPorts): Promise<Base> {
+  const { reader, timeline, toMs, onDamage } = replay
+  const [oldest] = timeline.full
+  const candidates = timeline.full.filter(({ changedAtMs }) => changedAtMs <= toMs)
+  if (oldest !== undefined && candidates.length === 0)
+    throw new SoukError('not-found', `the backups go back only to ${formatInstant(oldest.changedAtMs)}`)
+  let damage = `${reader.locate(formatStem(timeline, 'full', {}))}* is missing`
+  const backups = [...Map.groupBy(candidates.toReversed(), ({ upload }) => upload).values()]
+  for (const manifests of backups) {
+    const base = await download(replay, manifests, ports)
+    if (typeof base !== 'string') return base
+    damage = base
+    if (manifests !== backups.at(-1)) onDamage(damage)
+  }
+  throw new SoukError('not-found', `${damage}, and cluster ${timeline.cluster} has no older full backup`, {
+    isDamage: true,
+  })
+}
+
+/** Returns the advice to restore with a release that has the rules of the next entry. */
+function adviseRelease({ shop }: RestoringStores): string {
+  const releases = new Set(shop.members.all().map(({ release }) => release))
+  return `restore with Souk ${[...releases].join(' or ')}, which the cluster ran then`
+}
+
+/** Applies consecutive entries exactly as a voter does. Returns false if this release lacks the rules for one. */
+function applyEntries(stores: RestoringStores, entries: readonly LogEntry[], replay: Replay): boolean {
+  const { shop } = stores
+  const before = shop.applied().index
+  const last = before + entries.length
+  const log = {
+    damageFound: new Emitter<[number]>(),
+    damagedIndex: () => 0,
+    snapshotIndex: () => before,
+    lastIndex: () => last,
+    entries: (from: number, through: number) => entries.slice(from - before - 1, through - before),
+  }
+  // The voters have logged the commands that they rejected.
+  const ignore = (): void => undefined
+  const logger = { debug: ignore, info: ignore, warn: ignore, error: ignore }
+  const applier = new Applier({ commands: application.commands, log, shop, logger, metrics: new Metrics() })
+  for (const { index } of collectEffects([...applier.replay(last)], digestMismatch))
+    replay.onDamage(
+      `replaying the log through entry ${index} gives other rows than the cluster had; ` +
+        `if a rule has changed since, ${adviseRelease(stores)}`,
+    )
+  if (applier.applied.index === last) return true
+  replay.onDamage(
+    `this release does not have the rules of log entry ${applier.applied.index + 1}; ${adviseRelease(stores)}`,
+    shop.lastChange().atMs,
+  )
+  return false
+}
+
+/** Yields each segment with its entries, or with a text that names its damage. */
+export async function* readSegments(reader: BucketReader, segments: readonly Stored<'log'>[]) {
+  for (let start = 0; start < segments.length; start += readAhead) {
+    const batch = segments.slice(start, start + readAhead)
+    const contents = await Promise.all(batch.map((segment) => reader.read([segment])))
+    for (const [position, bytes] of contents.entries())
+      yield {
+        ...batch[position]!,
+        entries: typeof bytes === 'string' ? bytes : decodeSegment(bytes),
+      }
+  }
+}
+
+/** Replays the segments, which may overlap, up to `toMs` or the first gap. */
+async function replayLog(stores: RestoringStores, replay: Replay): Promise<void> {
+  const { reader, timeline, toMs, onDamage } = replay
+  const { shop } = stores
+  const nextIndex = (): number => shop.applied().index + 1
+  const damaged: { through: number; damage: string }[] = []
+  const segments = timeline.log.filter(({ through }) => through >= nextIndex())
+  for await (const { from, through, entries } of readSegments(reader, segments)) {
+    if (from > nextIndex()) break
+    if (typeof entries === 'string') {
+      damaged.push({ through, damage: entries })
+      continue
+    }
+    const fresh = entries.slice(nextIndex() - from)
+    const end = toMs === Infinity ? -1 : fresh.findIndex((entry) => (readEntryTimeMs(entry) ?? 0) > toMs)
+    const isApplied = applyEntries(stores, end < 0 ? fresh : fresh.slice(0, end), replay)
+    if (!isApplied || end >= 0) return
+  }
+  const from = nextIndex()
+  const resumesAt = Math.min(
+    segments.find(({ through }) => through >= from)?.from ?? Infinity,
+    (timeline.full.find(({ changedIndex }) => changedIndex >= from)?.changedIndex ?? Infinity) + 1,
+  )
+  const { atMs } = shop.lastChange()
+  if (resumesAt === Infinity || atMs >= toMs) return
+  const name = reader.locate(formatStem(timeline, 'log', { from }))
+  const gap = `the log has a gap from entry ${from} to ${resumesAt - 1}: ${name}-* is missing`
+  const isExpired = toMs !== Infinity && timeline.log.every((segment) => segment.from > from)
+  const cause = isExpired ? `only full backups are kept of that time, because ${gap}` : gap
+  onDamage(damaged.find(({ through }) => through >= from)?.damage ?? cause, atMs)
+}
+
+/** Returns the images that products and settings refer to. */
+export function listUsedImages({ shop }: RestoringStores): Set<ImageName> {
+  const names = new Set<ImageName>()
+  const settings = shop.settings.since(0, Number.MAX_SAFE_INTEGER).map(({ json }) => json)
+  for (const texts of [settings, shop.products.texts()])
+    for (const text of texts) for (const name of findImageNames(text)) names.add(name)
+  return names
+}
+
+/**
+ * Creates databases with the rows that a timeline had at `toMs`. The caller closes them. `absentImages` are those that the
+ * shop used but did not have at the full backup.
+ * @throws `not-found` without an intact full backup from before that time.
+ */
+export async function replayTimeline(
+  replay: Replay,
+  ports: ReplayPorts,
+): Promise<Base & { stores: RestoringStores; absentImages: ReadonlySet<ImageName> }> {
+  const base = await downloadBase(replay, ports)
+  const stores = openBackup(base.backup, replay.directory, ports)
+  try {
+    const absentImages = listUsedImages(stores).difference(new Set(base.images))
+    await replayLog(stores, replay)
+    return { ...base, stores, absentImages }
+  } catch (error) {
+    stores.close(false)
+    throw error
+  }
+}

@@ -1,0 +1,359 @@
+/** Restores a shop from a bucket, as it was last or at a given time. */
+
+import { mergeIndexes } from '../../../core/cluster/timelines/timeline.ts'
+import { formatInstant } from '../../../core/log/outcome.ts'
+import type { EmailChangeId } from '../../../shop/accounts/email-changes-table.ts'
+import type { ImageName } from '../../../shop/images/image.ts'
+import { placeOrder } from '../../../shop/orders/commands.ts'
+import { SoukError, isSoukError } from '../../../util/errors.ts'
+import type { ClusterId, LogIndex, OrderId } from '../../../util/ids.ts'
+import { tryParseJson } from '../../../util/json.ts'
+import { listRecords, readFencingRecords } from '../bucket/fencing.ts'
+import {
+  describeEncryption,
+  formatImageStem,
+  formatStem,
+  listObjects,
+  plainSuffix,
+  type Listing,
+  type StoredObject,
+  type StoredTimeline,
+} from '../bucket/keys.ts'
+import { decodeObject, erasureSchema, readErasures, type Erasure } from '../bucket/objects.ts'
+import { forEachConcurrently, type Bucket } from '../bucket/port.ts'
+import { BucketReader, chooseTimeline, describeTimeline, listClusters } from '../bucket/reader.ts'
+import { findReach, isAbandoned, listCompleteBackups } from '../bucket/retention.ts'
+import type { Summary } from '../file.ts'
+import { listUsedImages, readSegments, replayTimeline, type ReplayPorts } from './bucket-replay.ts'
+import { finishRestore, type RestorePorts, type RestoringStores } from './restore.ts'
+
+/** What the operator asks for. */
+export type RestoreChoice = {
+  /** The time to go back to, or null for the newest state. */
+  readonly toMs: number | null
+  /** The start of a cluster id, or null for the cluster that ran at that time. */
+  readonly cluster: string | null
+  /** Whether to go on with what is intact if an object is missing or damaged. */
+  readonly allowIncomplete: boolean
+  /** Whether to check the objects that this restore does not need, too. */
+  readonly checksAll: boolean
+}
+
+/** What a restore from a bucket depends on. A null directory means in memory. */
+export type BucketRestorePorts = ReplayPorts &
+  Omit<RestorePorts, 'erased'> & {
+    readonly directory: string | null
+    /** Where the shop's newest state is rebuilt, to compare an earlier one with it. */
+    readonly headDirectory: string | null
+  }
+
+/** What a restore from a bucket contains and lacks. */
+export type BucketRestore = {
+  /** The first node of the new cluster. The caller closes it. */
+  readonly stores: RestoringStores
+  readonly summary: Summary
+  /** One line for each order that the bucket has and the restored shop does not, oldest first. */
+  readonly lostOrders: readonly string[]
+  readonly erasedCount: number
+  /** More statements for the operator. */
+  readonly notes: readonly string[]
+}
+
+/** Returns the orders of `head` that `stores` lack. Two timelines share the orders up to their fork, and no later ones. */
+export function listLostOrders(head: RestoringStores, { shop }: RestoringStores): string[] {
+  const lines: string[] = []
+  const { code = '', digits = 0 } = head.shop.currency.get() ?? {}
+  const sql = 'SELECT id FROM orders WHERE log_index < ? ORDER BY log_index DESC LIMIT 1'
+  for (let before = Number.MAX_SAFE_INTEGER; ;) {
+    const id = head.connections.shop.one<{ id: OrderId }>(sql, before)?.id
+    if (id === undefined) break
+    before = head.shop.orders.getHead(id)!.index
+    const own = shop.orders.getHead(id)
+    if (own?.index === before) break
+    const { number, createdAt, status, total } = head.shop.orders.get(id)!
+    if (number !== null && own === null)
+      lines.push(`${number}  ${createdAt}  ${(total / 10 ** digits).toFixed(digits)} ${code}  ${status}`)
+  }
+  return lines.reverse()
+}
+
+/** Returns the checkouts in the segments after a gap. Their numbers and outcomes depend on the missing entries. */
+export async function listUnreplayed(
+  reader: BucketReader,
+  { log }: StoredTimeline,
+  index: LogIndex,
+): Promise<string[]> {
+  const lines = new Map<string, string>()
+  for await (const { entries } of readSegments(
+    reader,
+    log.filter(({ through }) => through > index),
+  ))
+    for (const entry of typeof entries === 'string' ? [] : entries) {
+      const command = tryParseJson(entry.data) as
+        | { id: string; atMs: number; body?: { kind: string } }
+        | undefined
+      if (entry.index > index && command?.body?.kind === placeOrder.kind)
+        lines.set(command.id, `${command.id}  ${formatInstant(command.atMs)}  after the gap`)
+    }
+  return [...lines.values()]
+}
+
+/** Erases what `head` has erased and no list of ids names: previous addresses, and the contacts of orders that closed later. */
+function eraseLikeHead(head: RestoringStores, { shop, connections }: RestoringStores): void {
+  const pendingSql =
+    'SELECT id FROM order_contacts JOIN orders USING (log_index) WHERE is_erasure_pending = 1'
+  const changesSql = 'SELECT account, number FROM email_changes WHERE previous IS NULL'
+  const orders = connections.shop.all<{ id: OrderId }>(pendingSql).filter(({ id }) => {
+    const later = head.shop.orders.get(id)
+    return later !== null && later.erasure === undefined && !later.contact
+  })
+  const changes = head.connections.shop.all<EmailChangeId>(changesSql)
+  shop.transaction(() => {
+    for (const { id } of orders) {
+      shop.orders.erasePersonalData(id)
+      shop.invoices.eraseBuyers(id)
+    }
+    for (const change of changes) shop.emailChanges.erasePrevious(change)
+    // The row makes the node purge its files, and the bucket.
+    const { index } = shop.applied()
+    if (orders.length + changes.length > 0 && shop.erasures.newestIndex() < index)
+      shop.erasures.append({ index, guests: [], orders: [] })
+  })
+}
+
+function summarize({ shop, connections }: RestoringStores, base: Summary): Summary {
+  return {
+    ...base,
+    members: shop.members.all().map(({ id, node, p2p }) => ({ id, node, p2p })),
+    atMs: shop.lastChange().atMs,
+    index: shop.applied().index,
+    catalogVersion: shop.versions.current().version,
+    orders: shop.orders.state().count,
+    newestOrder: shop.orders.newestNumber(),
+    accounts: connections.shop.numbers('SELECT count(*) FROM accounts')[0]!,
+  }
+}
+
+class Restore {
+  readonly #reader: BucketReader
+  readonly #listing: Listing
+  readonly #choice: RestoreChoice
+  readonly #ports: BucketRestorePorts
+  readonly #notes: string[] = []
+
+  constructor(bucket: Bucket, listing: Listing, choice: RestoreChoice, ports: BucketRestorePorts) {
+    this.#reader = new BucketReader(bucket)
+    this.#listing = listing
+    this.#choice = choice
+    this.#ports = ports
+  }
+
+  async run(timeline: StoredTimeline, newest: StoredTimeline): Promise<BucketRestore> {
+    const [reader, ports, { toMs, checksAll }] = [this.#reader, this.#ports, this.#choice]
+    const onDamage = this.#onDamage.bind(this)
+    const { stores, backup, images, absentImages, cartsIndex } = await replayTimeline(
+      { reader, timeline, toMs: toMs ?? Infinity, directory: ports.directory, onDamage },
+      ports,
+    )
+    for (const { index, kind } of stores.shop.skippedEntries())
+      if (index > backup.summary.index)
+        this.#notes.push(`log entry ${index} (${kind}) fails, and was skipped`)
+    let head: RestoringStores | null = null
+    try {
+      head = toMs === null ? null : await this.#replayHead(newest)
+      const lostOrders = [
+        ...(head === null ? [] : listLostOrders(head, stores)),
+        ...(await listUnreplayed(reader, newest, (head ?? stores).shop.applied().index)),
+      ]
+      const erased = await this.#listErased(timeline, stores, head)
+      const summary = {
+        ...summarize(stores, backup.summary),
+        images: await this.#restoreImages(timeline, stores, images, absentImages),
+      }
+      if (checksAll) await this.#checkOlder(timeline)
+      // Going back gives up the orders that it lists, and with them what their cluster had given up.
+      const givenUp = head && {
+        ...head.shop.timelines.current()?.replaces,
+        [newest.cluster]: head.shop.applied().index,
+      }
+      const listReplaced = (origin: ClusterId) => mergeIndexes(ports.listReplaced?.(origin), givenUp ?? {})
+      finishRestore(stores, { ...backup, summary }, { ...ports, erased, listReplaced }, cartsIndex)
+      if (head !== null) eraseLikeHead(head, stores)
+      const notes = [
+        `carts are those of the full backup of ${formatInstant(backup.summary.atMs)}`,
+        ...this.#notes,
+      ]
+      return { stores, summary, lostOrders, erasedCount: erased.length, notes }
+    } catch (error) {
+      stores.close(false)
+      throw error
+    } finally {
+      head?.close(false)
+    }
+  }
+
+  #onDamage(damage: string, intactMs?: number): void {
+    if (this.#choice.allowIncomplete) return void this.#notes.push(`incomplete: ${damage}`)
+    const remedy =
+      intactMs === undefined
+        ? 'To get what is intact, restore with --allow-incomplete'
+        : `To get everything before it, restore with --to ${formatInstant(intactMs)}`
+    throw new SoukError('invalid-request', `${damage}. ${remedy}`, { isDamage: true })
+  }
+
+  /** Damage after the chosen time does not matter to the restore, only to the list of what it loses. */
+  async #replayHead(timeline: StoredTimeline): Promise<RestoringStores | null> {
+    const onDamage = (damage: string): void =>
+      void this.#notes.push(`more orders may be lost than are listed: ${damage}`)
+    const replay = {
+      reader: this.#reader,
+      timeline,
+      toMs: Infinity,
+      directory: this.#ports.headDirectory,
+      onDamage,
+    }
+    try {
+      return (await replayTimeline(replay, this.#ports)).stores
+    } catch (error) {
+      if (!isSoukError(error) || (error.code !== 'not-found' && error.code !== 'conflict')) throw error
+      const lacks = error.code === 'conflict' ? 'backups of a newer release' : 'no intact full backup'
+      onDamage(`cluster ${timeline.cluster} has ${lacks}`)
+      return null
+    }
+  }
+
+  /** Returns the ids that any timeline of the shop has erased, unless the restored rows already have that erasure. */
+  async #listErased(
+    { origin }: StoredTimeline,
+    { shop }: RestoringStores,
+    head: RestoringStores | null,
+  ): Promise<Erasure['ids']> {
+    const ids = new Set<Erasure['ids'][number]>()
+    const isApplied = (index: LogIndex): boolean => shop.erasures.since(index - 1, 1)[0]?.index === index
+    const add = (erasures: Iterable<Erasure>): void => {
+      for (const erasure of erasures) if (!isApplied(erasure.index)) for (const id of erasure.ids) ids.add(id)
+    }
+    const lists = this.#listing.timelines.flatMap((timeline) =>
+      timeline.origin === origin ? timeline.erased : [],
+    )
+    const { needed = [], plain = [] } = Object.groupBy(
+      lists.filter(({ through }) => !isApplied(through)),
+      ({ key }) => (key.endsWith(plainSuffix) ? 'plain' : 'needed'),
+    )
+    if (plain.length > 0)
+      this.#notes.push(
+        'erasures from before encryption was turned on are repeated only if this history has them',
+      )
+    await forEachConcurrently(
+      Map.groupBy(needed, ({ from, through }) => `${from}-${through}`).values(),
+      async (copies) => {
+        const bytes = await this.#reader.read(copies)
+        if (typeof bytes === 'string') this.#onDamage(`${bytes}, so erased people may come back`)
+        else add(decodeObject(bytes, erasureSchema))
+      },
+    )
+    if (head !== null) for (const page of readErasures(head.shop, 0)) add(page)
+    return [...ids]
+  }
+
+  /** Stores all images of the shop, because staff may be about to use one, and returns their number. */
+  async #restoreImages(
+    { origin }: StoredTimeline,
+    stores: RestoringStores,
+    listed: readonly ImageName[],
+    absent: ReadonlySet<ImageName>,
+  ): Promise<number> {
+    const copies = Map.groupBy(
+      this.#listing.images.filter((image) => image.origin === origin),
+      ({ name }) => name,
+    )
+    const used = listUsedImages(stores)
+    const names = new Set([...listed, ...copies.keys(), ...used.difference(absent)])
+    const { size } = used.difference(names)
+    if (size > 0) this.#notes.push(`images that are in use, and that the shop itself lacked: ${size}`)
+    const [listedNames, unusable] = [new Set(listed), [] as ImageName[]]
+    let count = 0
+    await forEachConcurrently(names, async (name) => {
+      const file = await this.#reader.read(copies.get(name) ?? [], formatImageStem(origin, name))
+      if (typeof file === 'string')
+        return used.has(name) || listedNames.has(name) ? this.#onDamage(file) : void unusable.push(name)
+      this.#ports.storeImage(name, file)
+      count += 1
+    })
+    if (unusable.length > 0)
+      this.#notes.push(`images that are not in use, and can't be read: ${unusable.length}`)
+    return count
+  }
+
+  /** Checks what only a restore to an earlier time reads. */
+  async #checkOlder(timeline: StoredTimeline): Promise<void> {
+    const reader = this.#reader
+    const related = this.#listing.timelines.filter(({ origin }) => origin === timeline.origin)
+    const refuse = (damage: string): never => {
+      throw new SoukError(
+        'invalid-request',
+        `${damage}. The newest state can be restored, but not every earlier one`,
+        { isDamage: true },
+      )
+    }
+    // What was written before encryption began waits only for its deletion.
+    const isReadable = ({ key }: StoredObject): boolean => describeEncryption(key) === null
+    await forEachConcurrently(related.flatMap(listObjects).filter(isReadable), async (object) => {
+      const bytes = reader.checked.has(object.key) ? null : await reader.read([object])
+      if (typeof bytes === 'string') refuse(bytes)
+    })
+    for (const each of related) {
+      const complete = new Set(listCompleteBackups(each).map(({ upload }) => upload))
+      for (const [position, backup] of each.full.entries()) {
+        if (!isReadable(backup)) continue
+        if (!complete.has(backup.upload)) refuse(`${reader.locate(backup.key)} lacks a part`)
+        // A long outage of the bucket leaves such a gap too, so it is no failure.
+        const [{ index, atMs }, next] = [findReach(each, backup), each.full[position + 1]]
+        if (
+          next !== undefined &&
+          index < next.changedIndex &&
+          (each.log.at(-1)?.from ?? 0) > index &&
+          each.log[0]!.from < next.changedIndex
+        )
+          this.#notes.push(
+            `no time between ${formatInstant(atMs)} and ${formatInstant(next.changedAtMs)} can be restored: ${reader.locate(formatStem(each, 'log', { from: index + 1 }))}-* is missing`,
+          )
+      }
+    }
+    this.#notes.push(
+      `objects checked: ${reader.checked.size}; the backups go back to ${formatInstant(timeline.full[0]!.changedAtMs)}`,
+    )
+  }
+}
+
+/**
+ * Creates the databases of a new cluster's first node from a bucket. They hold a prefix of the committed log.
+ * @throws SoukError, with `isDamage` in its data if an object is missing or damaged.
+ */
+export async function restoreFromBucket(
+  bucket: Bucket,
+  listing: Listing,
+  choice: RestoreChoice,
+  ports: BucketRestorePorts,
+): Promise<BucketRestore> {
+  const origins = new Set(listing.timelines.map(({ origin }) => origin))
+  const stored = await Promise.all([...origins].map((origin) => readFencingRecords(bucket, origin)))
+  const records = stored.flatMap(listRecords)
+  const wanted = { url: bucket.url, cluster: choice.cluster, toMs: choice.toMs ?? Infinity }
+  const { target, head, others } = chooseTimeline(listing, records, wanted)
+  const offer = (other: StoredTimeline): string =>
+    `also in the bucket, for --cluster: ${describeTimeline(other, records)}`
+  const related = others.filter(({ origin }) => origin === target.origin)
+  const listReplaced = () => listClusters(related, listRecords(stored[[...origins].indexOf(target.origin)]!))
+  try {
+    const restored = await new Restore(bucket, listing, choice, { ...ports, listReplaced }).run(target, head)
+    const covered = restored.stores.shop.timelines.current()!.replaces
+    const warnings = [target, ...related]
+      .filter((timeline) => isAbandoned(timeline, covered))
+      .map(({ cluster }) => `not in it: changes of cluster ${cluster}, which stay in the bucket`)
+    return { ...restored, notes: [...restored.notes, ...others.map(offer), ...warnings] }
+  } catch (error) {
+    if (!isSoukError(error) || error.code !== 'not-found') throw error
+    throw new SoukError(error.code, [error.message, ...others.map(offer)].join('\n'), error.data)
+  }
+}

@@ -1,0 +1,20 @@
+import { defineModule } from '../../core/module.ts'
+import { settingsModule } from '../../shop/settings/module.ts'
+import { CertificateService } from './certificates.ts'
+import { PortGate } from './port-gate.ts'
+import type { HttpsPorts } from './port.ts'
+
+/** The cluster's TLS certificate, and the decision whether this node's public ports are open. */
+export const certificatesModule = defineModule({
+  name: 'certificates',
+  needs: [settingsModule],
+  digest: null,
+  counters: {
+    certificate_orders_total: 'TLS certificates that this node ordered.',
+    certificate_orders_failed_total: 'Orders of TLS certificates that failed.',
+  },
+  create: (core, { settings }, { https = null }: { readonly https?: HttpsPorts | null }) => {
+    const certificates = new CertificateService({ ...core, settings, https })
+    return { certificates, portGate: new PortGate({ ...core, certificates, https }) }
+  },
+})

@@ -1,0 +1,85 @@
+import { z } from 'zod'
+import type { Setting } from '../../shop/settings/setting.ts'
+import { memberIdSchema, text } from '../../util/id-schemas.ts'
+
+/** The most names besides the domain. */
+export const aliasesMax = 4
+/** Nodes disagree about the names or the CA during a rolling restart, so each name may have two entries. */
+const entriesMax = 2 * (1 + aliasesMax)
+
+const ciphertexts = z.record(text(), text())
+
+const reachSchema = z.object({
+  /** The addresses that answer the challenge, or the members in service if they are more, as behind a NAT without hairpinning. */
+  count: z.int(),
+  /** Whether every address of the domain answers the challenge. */
+  isComplete: z.boolean(),
+})
+
+const attemptSchema = z.object({
+  /** Counts the attempts since the last success, from 1. */
+  number: z.int(),
+  /** The member that is ordering, or null once the attempt has failed. */
+  member: memberIdSchema.nullable(),
+  /** When it started or, once it has, failed. */
+  atMs: z.number(),
+  reach: reachSchema,
+  /** The most recent error. It stays while the next attempt runs. */
+  error: text().nullable(),
+  retryAfterMs: z.number(),
+  /** When the most recent validations failed. An attempt counts as one until its outcome is known. */
+  failedValidationsAtMs: z.array(z.number()),
+})
+
+const entrySchema = z.object({
+  name: text(),
+  directoryUrl: text(),
+  certificate: z
+    .object({
+      chain: text(),
+      key: ciphertexts,
+      notBeforeMs: z.number(),
+      notAfterMs: z.number(),
+      obtainedAtMs: z.number(),
+      /** When an operator asked to replace it. */
+      withdrawnAtMs: z.number().optional(),
+    })
+    .nullable(),
+  attempt: attemptSchema.nullable(),
+})
+
+const stateSchema = z.object({
+  account: z.object({ key: ciphertexts, thumbprint: text() }).nullable(),
+  entries: z.array(entrySchema),
+})
+
+/** How much of the domain the CA can be expected to reach. */
+export type Reach = z.infer<typeof reachSchema>
+/** The latest attempt to order a certificate, unless it succeeded. */
+export type Attempt = z.infer<typeof attemptSchema>
+/** The certificate of one domain from one CA. */
+export type Entry = z.infer<typeof entrySchema>
+/** What the cluster knows about ACME. Times are those of the calendar. */
+export type AcmeState = z.infer<typeof stateSchema>
+
+/** The replicated ACME state. Its private keys are encrypted. */
+export const acmeSetting: Setting<AcmeState> = {
+  name: 'acme',
+  schema: stateSchema,
+  initial: { account: null, entries: [] },
+}
+
+/** Returns the entry for a domain and a CA, or an empty one. */
+export function findEntry({ entries }: AcmeState, name: string, directoryUrl: string): Entry {
+  const found = entries.find((entry) => entry.name === name && entry.directoryUrl === directoryUrl)
+  return found ?? { name, directoryUrl, certificate: null, attempt: null }
+}
+
+/** Returns `state` with `entry` added or replaced. Over the limit, it drops an entry without a certificate first. */
+export function withEntry(state: AcmeState, entry: Entry): AcmeState {
+  const replaced = findEntry(state, entry.name, entry.directoryUrl)
+  const others = state.entries
+    .filter((other) => other !== replaced)
+    .toSorted((one, other) => Number(one.certificate === null) - Number(other.certificate === null))
+  return { ...state, entries: [entry, ...others].slice(0, entriesMax) }
+}

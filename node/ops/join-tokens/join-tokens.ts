@@ -1,0 +1,98 @@
+import { z } from 'zod'
+import type { Core } from '../../core/wiring.ts'
+import type { Setting } from '../../shop/settings/setting.ts'
+import type { SettingsService } from '../../shop/settings/settings.ts'
+import { SoukError } from '../../util/errors.ts'
+import { text } from '../../util/id-schemas.ts'
+
+const tokensMax = 100
+const addressesMax = 50
+const idSizeBytes = 6
+
+const recordSchema = z.object({
+  id: text(),
+  /** A restore or recovery begins another cluster, so it can't bring back a revoked token. */
+  cluster: text(),
+  expiresAtMs: z.number(),
+  /** The first IP addresses that have fetched the secrets with it. */
+  usedBy: z.array(text()),
+})
+/** A join token as it is stored. Its secret is not: that is derived from `id` and the cluster secret. */
+export type JoinTokenRecord = Readonly<z.infer<typeof recordSchema>>
+
+/** The join tokens that were created. */
+export const joinTokensSetting: Setting<readonly JoinTokenRecord[]> = {
+  name: 'join-tokens',
+  schema: z.array(recordSchema).readonly(),
+  initial: [],
+}
+
+/** Records which join tokens are valid. Each change throws the errors of a log proposal. */
+export class JoinTokenService {
+  readonly #core: Core
+  readonly #settings: SettingsService
+
+  constructor(core: Core, settings: SettingsService) {
+    this.#core = core
+    this.#settings = settings
+  }
+
+  /** Returns the tokens that are valid according to the local replica. */
+  list(): JoinTokenRecord[] {
+    return this.#filterValid(this.#settings.read(joinTokensSetting).value)
+  }
+
+  /** Creates a token, and forgets the expired ones. @throws `conflict` if 100 are valid. */
+  async create(ttlMs: number): Promise<JoinTokenRecord> {
+    const { random, clusterTime, stores } = this.#core
+    const token = {
+      id: Buffer.from(random.bytes(idSizeBytes)).toString('hex'),
+      cluster: stores.log.identity().clusterId ?? '',
+      expiresAtMs: Math.round(clusterTime.calendarMs() + ttlMs),
+      usedBy: [],
+    }
+    await this.#update((tokens) => {
+      if (tokens.length < tokensMax) return [...tokens, token]
+      throw new SoukError('conflict', `there are ${tokensMax} join tokens already; revoke some`)
+    })
+    return token
+  }
+
+  /** Revokes a token. Succeeds for an unknown id, so that a retry is idempotent. */
+  async revoke(id: string): Promise<void> {
+    await this.#update((tokens) => tokens.filter((token) => token.id !== id))
+  }
+
+  /**
+   * Records a use from an IP address. It goes through the log, so a node that has missed a revocation can't accept the token.
+   * @throws `forbidden` if the token is not valid.
+   */
+  async redeem(id: string, address: string): Promise<void> {
+    await this.#update((tokens) => {
+      const used = findToken(tokens, id)
+      const usedBy = [...new Set([...used.usedBy, address])].slice(0, addressesMax)
+      return tokens.map((token) => (token === used ? { ...token, usedBy } : token))
+    })
+  }
+
+  /** Checks a token against the local replica. @throws `forbidden` if it is not valid. */
+  check(id: string): void {
+    findToken(this.list(), id)
+  }
+
+  async #update(change: (valid: JoinTokenRecord[]) => JoinTokenRecord[]): Promise<void> {
+    await this.#settings.update(joinTokensSetting, (tokens) => change(this.#filterValid(tokens)))
+  }
+
+  #filterValid(tokens: readonly JoinTokenRecord[]): JoinTokenRecord[] {
+    const { clusterId } = this.#core.stores.log.identity()
+    const nowMs = this.#core.clusterTime.calendarMs()
+    return tokens.filter(({ cluster, expiresAtMs }) => cluster === clusterId && expiresAtMs > nowMs)
+  }
+}
+
+function findToken(tokens: readonly JoinTokenRecord[], id: string): JoinTokenRecord {
+  const found = tokens.find((token) => token.id === id)
+  if (found === undefined) throw new SoukError('forbidden', 'the join token has expired or was revoked')
+  return found
+}

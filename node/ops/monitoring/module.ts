@@ -1,0 +1,75 @@
+import type { ClusterControlService } from '../../core/cluster/control.ts'
+import { defineModule } from '../../core/module.ts'
+import type { Core } from '../../core/wiring.ts'
+import { ordersModule } from '../../shop/orders/module.ts'
+import { backupModule } from '../backup/module.ts'
+import { certificatesModule } from '../certificates/module.ts'
+import { EventMonitor } from './event-monitor.ts'
+import { ClusterEvents } from './events.ts'
+import { HealthMonitor } from './health-monitor.ts'
+import { reportHeartbeat, statsHeartbeat, clusterEventsRpc } from './messages.ts'
+import { statusCollector } from './metrics.ts'
+import { provideSelfReport } from './self-report.ts'
+import { StatsHistory } from './stats-history.ts'
+import { StatusReporter } from './status.ts'
+
+/** Returns the cluster's status and the operator's actions as one service. */
+function createClusterApi(status: StatusReporter, { control, failedEntries, upgrades }: Core) {
+  return {
+    view: () => status.view(),
+    health: () => status.health(),
+    addHealthCheck: status.addCheck.bind(status),
+    ready: () => status.ready(),
+    confirmClocks: control.confirmClocks.bind(control),
+    /** Finalizes the upgrade, and returns where it stands. */
+    finalizeUpgrade: async () => {
+      await upgrades.finalize()
+      return status.upgrade()
+    },
+    skipEntry: failedEntries.skip.bind(failedEntries),
+    handOver: control.handOver.bind(control),
+    /** Updates a member and returns its new status. */
+    patchMember: async (...change: Parameters<ClusterControlService['patchMember']>) => {
+      await control.patchMember(...change)
+      return status.member(change[0])
+    },
+    removeMember: control.removeMember.bind(control),
+    setLogLevel: control.setLogLevel.bind(control),
+    logLevelRequested: control.logLevelRequested,
+  }
+}
+
+/** What operators see of the cluster: its status and health, recent events, and the last hour of stats. */
+export const monitoringModule = defineModule({
+  name: 'monitoring',
+  needs: [ordersModule, backupModule, certificatesModule],
+  fields: [reportHeartbeat, statsHeartbeat],
+  rpcs: [clusterEventsRpc],
+  digest: null,
+  counters: { terms_won_total: 'Times that this node became primary.' },
+  create: (core, { backupDamage, backupScheduler, bucketProgress, certificates }) => {
+    provideSelfReport(core)
+    const status = new StatusReporter({
+      ...core,
+      backupDamage,
+      backupScheduler,
+      bucketProgress,
+      certificates,
+    })
+    core.metrics.collect(statusCollector(status))
+    const clusterEvents = new ClusterEvents(core)
+    const statsHistory = new StatsHistory(core)
+    const eventMonitor = new EventMonitor({ ...core, clusterEvents, statsHistory })
+    core.control.explainLostQuorum = () => {
+      const { troubles, sentence, remedy } = status.health()
+      return troubles[0]?.kind === 'no-majority' ? `${sentence} ${remedy}` : null
+    }
+    return {
+      cluster: createClusterApi(status, core),
+      clusterEvents,
+      statsHistory,
+      eventMonitor,
+      healthMonitor: new HealthMonitor({ ...core, clusterEvents, status }),
+    }
+  },
+})

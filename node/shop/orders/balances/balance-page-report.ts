@@ -1,0 +1,22 @@
+import type { Report } from '../../../core/state/reports/report.ts'
+import { scanBalances } from './balance-scan.ts'
+import type { BalancePage, BalancePageQuery } from './balances.ts'
+
+/** A page ends with the batch that reaches this length. */
+const pageLengthMin = 2_000
+const headSql = `SELECT json ->> 'number' AS number, json ->> 'createdAt' AS createdAt
+  FROM orders WHERE log_index = ?`
+
+/** Lists the orders behind the sums of `balanceReport`. A page may be empty and still have a `next`. */
+export const balancePageReport: Report<BalancePageQuery, BalancePage> = {
+  url: import.meta.url,
+  *read(reader, { before, after }) {
+    const items: BalancePage['items'] = []
+    for (const { batch, after: next } of scanBalances(reader, before, after)) {
+      for (const { index, ...open } of batch)
+        items.push({ ...reader.one<{ number: string; createdAt: string }>(headSql, index)!, ...open })
+      if (items.length >= pageLengthMin || (yield)) return { items, next }
+    }
+    return { items, next: null }
+  },
+}

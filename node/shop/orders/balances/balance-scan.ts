@@ -1,0 +1,61 @@
+/** Finds the orders that had an open balance at an instant, with the help of `order-balances.ts`. */
+
+import type { Reader } from '../../../core/state/reports/report.ts'
+import type { LogIndex } from '../../../util/ids.ts'
+import { getLedger } from '../ledger/ledger.ts'
+import { getOrderAtRevision } from '../ledger/state-machine.ts'
+import type { OrderRecord, OrderStatus } from '../order.ts'
+import type { BalanceKind } from './balances.ts'
+
+/** A step ends after this many rows, or after this many that may be open. */
+const rowsPerStep = 50_000
+const candidatesPerStep = 500
+
+const stepEndSql = `SELECT max(log_index) AS last FROM
+  (SELECT log_index FROM order_balances WHERE log_index > ? ORDER BY log_index LIMIT ${rowsPerStep})`
+const candidatesSql = `SELECT log_index AS "index", status, iif(changed_at < ?, balance, NULL) AS balance
+  FROM order_balances WHERE log_index > ? AND log_index <= ? AND placed_at < ?
+    AND (changed_at >= ? OR balance IS NOT 0) ORDER BY log_index LIMIT ${candidatesPerStep}`
+
+type Row = { readonly index: LogIndex; readonly status: OrderStatus; readonly balance: number | null }
+/** An order whose balance is not 0. `index` is that of the log entry that created it. */
+export type OpenBalance = { readonly index: LogIndex; readonly kind: BalanceKind; readonly balance: number }
+
+function replayUntil(reader: Reader, index: LogIndex, before: string) {
+  const { json } = reader.one<{ json: string }>('SELECT json FROM orders WHERE log_index = ?', index)!
+  const order = JSON.parse(json) as OrderRecord
+  // The calendar can be set back, so times need not ascend. An entry implies those that precede it.
+  return getLedger(getOrderAtRevision(order, order.history.findLastIndex(({ at }) => at < before) + 1))
+}
+
+function classify(status: OrderStatus, balance: number): BalanceKind {
+  if (balance < 0) return 'refundsDue'
+  if (status === 'shipped') return 'shippedUnpaid'
+  return status === 'cancelled' || status === 'refunded' ? 'cancelledUnpaid' : 'unpaid'
+}
+
+/**
+ * Yields the orders that had a balance just before an instant, oldest first, in batches that each fit a step
+ * of a report. It goes by log index, so an order that changes meanwhile is neither missed nor repeated.
+ * `after` is the log index from which a later scan can continue.
+ */
+export function* scanBalances(
+  reader: Reader,
+  before: string,
+  afterIndex = 0,
+): Generator<{ batch: OpenBalance[]; after: LogIndex }> {
+  let after = afterIndex
+  for (;;) {
+    const { last } = reader.one<{ last: LogIndex | null }>(stepEndSql, after)!
+    if (last === null) return
+    while (after < last) {
+      const rows = reader.all<Row>(candidatesSql, before, after, last, before, before)
+      after = rows.length === candidatesPerStep ? rows.at(-1)!.index : last
+      const batch = rows.flatMap(({ index, ...stored }) => {
+        const { status, balance } = stored.balance === null ? replayUntil(reader, index, before) : stored
+        return balance ? { index, kind: classify(status, balance), balance } : []
+      })
+      yield { batch, after }
+    }
+  }
+}

@@ -1,0 +1,42 @@
+import { query } from '../../../core/module.ts'
+import type { OrderContext } from '../orders-table.ts'
+import { balancePageReport } from './balance-page-report.ts'
+import { balanceReport } from './balance-report.ts'
+import {
+  balancePageQuerySchema,
+  balancePageSchema,
+  balancesSchema,
+  periodSchema,
+  type BalancePage,
+  type BalancePageQuery,
+  type BalancePeriod,
+  type Balances,
+} from './balances.ts'
+
+const balancesQuery = query('order-balances', { level: 1, request: periodSchema, response: balancesSchema })
+const pageQuery = query('order-balance-page', {
+  level: 1,
+  request: balancePageQuerySchema,
+  response: balancePageSchema,
+})
+
+/** Reads the open balances from the voters. */
+export class BalanceService {
+  readonly #context: OrderContext
+
+  constructor(context: OrderContext) {
+    this.#context = context
+    context.log.handleQuery(balancesQuery, (period) => context.reports.run(balanceReport, period))
+    context.log.handleQuery(pageQuery, (request) => context.reports.run(balancePageReport, request))
+  }
+
+  /** Returns the balances of all orders, and those of the period that lack an invoice. @throws `no-primary`, `overloaded` */
+  async get(period: BalancePeriod): Promise<Balances> {
+    return await this.#context.log.query(balancesQuery, period, { isReport: true })
+  }
+
+  /** Returns a page of the orders that had an open balance. @throws `no-primary`, `overloaded` */
+  async list(request: BalancePageQuery): Promise<BalancePage> {
+    return await this.#context.log.query(pageQuery, request, { isReport: true })
+  }
+}

@@ -1,0 +1,47 @@
+import { z } from 'zod'
+import { orderIdSchema, text } from '../../../util/id-schemas.ts'
+
+const sumSchema = z.object({ orders: z.int(), amount: z.int() })
+/** Schema of what was owed at an instant, and of the orders that lack documents. */
+export const balancesSchema = z.object({
+  /** What customers owe for orders that have not shipped, and for those that have. */
+  unpaid: sumSchema,
+  shippedUnpaid: sumSchema,
+  /** What they owe for orders that are canceled or refunded, as after a chargeback. */
+  cancelledUnpaid: sumSchema,
+  refundsDue: sumSchema,
+  /** The paid or shipped orders of the period that have no invoice, their totals, and the first of them. Free ones need none. */
+  uninvoiced: sumSchema.extend({ first: z.array(z.object({ id: orderIdSchema, number: text() })) }),
+  /** The numbers of orders whose documents wait for a trusted date, and whose documents were withheld after a restore. */
+  held: z.int(),
+  withheld: z.int(),
+})
+/** What was owed at an instant, in minor units, and the orders that lack documents. */
+export type Balances = z.infer<typeof balancesSchema>
+
+const kindSchema = z.enum(['unpaid', 'shippedUnpaid', 'cancelledUnpaid', 'refundsDue'])
+/** The sum of `Balances` to which an order belongs. */
+export type BalanceKind = z.infer<typeof kindSchema>
+
+/** Schema of the period whose orders are checked for invoices, and of the instant of the balances. */
+export const periodSchema = z.object({ from: text().max(40), to: text().max(40), before: text().max(40) })
+/**
+ * Instants (RFC 3339, UTC, milliseconds). `from` (inclusive) and `to` (exclusive) are bounds on `createdAt`.
+ * The balances count what was recorded `before`.
+ */
+export type BalancePeriod = z.infer<typeof periodSchema>
+
+/** Schema of a request for the open balances of single orders. `after` is the `next` of the previous page. */
+export const balancePageQuerySchema = z.object({ before: text().max(40), after: z.int().min(0) })
+/** A request for the open balances of single orders. */
+export type BalancePageQuery = z.infer<typeof balancePageQuerySchema>
+
+/** Schema of a page of orders with an open balance. */
+export const balancePageSchema = z.object({
+  items: z.array(z.object({ number: text(), createdAt: text(), kind: kindSchema, balance: z.int() })),
+  next: z.int().nullable(),
+})
+/**
+ * A page of orders with an open balance, oldest first. Above 0 the customer owes, and below 0 the shop does.
+ */
+export type BalancePage = z.infer<typeof balancePageSchema>

@@ -1,0 +1,19 @@
+/**
+ * Writes the table `order_balances`: each order's latest status and balance, and when it was placed and last
+ * changed. For the balances at an instant, a report so replays only the orders whose history spans it.
+ */
+
+import type { Connection } from '../../../core/sqlite/connection.ts'
+import { getLedger } from '../ledger/ledger.ts'
+import type { OrderRecord } from '../order.ts'
+
+const upsert = `INSERT OR REPLACE INTO order_balances (log_index, placed_at, changed_at, status, balance)
+  SELECT log_index, ?, ?, ?, ? FROM orders WHERE id = ?`
+
+/** Records the balance of an order that was just stored. */
+export function putBalance(connection: Connection, order: OrderRecord): void {
+  const { id, history } = order
+  const { status, balance } = getLedger(order)
+  const placed = history.find((entry) => entry.status !== 'pending')!
+  connection.run(upsert, placed.at, history.at(-1)!.at, status, balance, id)
+}

@@ -1,0 +1,436 @@
+/** Applies the commands that change a placed order. */
+
+import { getTrustedMs } from '../../../core/log/calendar.ts'
+import type { EntryPosition } from '../../../core/log/commands.ts'
+import { formatInstant, type ApplyOutcome } from '../../../core/log/outcome.ts'
+import { failed, succeeded } from '../../../core/module.ts'
+import { omitUndefined } from '../../../util/id-schemas.ts'
+import type { LogIndex, OrderId, UserId } from '../../../util/ids.ts'
+import { listExchanges, listRelated, planOffsets, sumHeld } from '../ledger/exchanges.ts'
+import { isInReview, withHold } from '../ledger/holds.ts'
+import { countDocuments, issueDocuments, listDocuments, listDueDocuments } from '../ledger/invoicing.ts'
+import {
+  countRestocked,
+  findImpliedStatus,
+  canReopen,
+  isAborted,
+  isOpenStatus,
+  isPaidOrShipped,
+  isSale,
+} from '../ledger/ledger.ts'
+import { findByReference } from '../ledger/references.ts'
+import {
+  getOrderAtRevision,
+  isRetryOf,
+  planTransition,
+  toErrorData,
+  withHistory,
+  type Rejection,
+} from '../ledger/state-machine.ts'
+import { omitPersonalData, type HistoryEntry, type OrderRecord } from '../order.ts'
+import type { OrderRows } from '../orders-table.ts'
+import { findAccess } from '../owner.ts'
+import { insert, isErased, orderChanged } from '../placing/apply.ts'
+import { isReadyToComplete } from '../shipments/fulfillment.ts'
+import { isShipmentUnchanged, withTracking } from '../shipments/shipment-rules.ts'
+import { countOvershipped, hasShipment, isShipment } from '../shipments/shipments.ts'
+import type { Plan, TransitionBody } from './order-change.ts'
+import { completeErasure } from './pending-erasure.ts'
+import { findReissueProblem, reissueIfPaid, reissueInvoice } from './reissue.ts'
+import { checkCustomer, checkLimits, checkReopening, reopen, restartDeadline } from './reopening.ts'
+
+/** The result of a command that changes an order. */
+export type Changed = ApplyOutcome<OrderRecord>
+
+/** Why a shopper can't cancel an order in review. */
+export const inReviewProblem = 'the shop is checking whether this order has shipped; contact it to cancel'
+
+/** Returns the order, without personal data, as a command's result. */
+export function toOutcome(order: OrderRecord, changed: OrderRecord | null): Changed {
+  return succeeded(omitPersonalData(order), changed === null ? undefined : orderChanged(changed))
+}
+
+/** Returns a rejection as a command's result. */
+export function reject(rejection: Rejection, { status }: OrderRecord): Changed {
+  return failed('conflict', rejection.problem, toErrorData(rejection, status))
+}
+
+/** Gives back the stock and the code that a change releases, and ends what applies only to an unpaid order. */
+function release(tables: OrderRows, before: OrderRecord, after: OrderRecord, index: LogIndex): void {
+  const earlier = countRestocked(before)
+  for (const [line, units] of countRestocked(after).entries())
+    if (units !== earlier[line]) tables.stock.add(after.lines[line]!.variant, units - earlier[line]!, index)
+  const code = after.quote?.discountCode ?? null
+  if (code !== null && isAborted(before.status, after.status) && !hasShipment(after))
+    tables.discounts.release(code, after.id)
+  const isShipping = isShipment(after.history.at(-1)!)
+  // A reopened order can go from canceled to paid.
+  if (isShipping || (before.status !== after.status && after.status !== 'placed')) {
+    tables.unpaid.delete(after.id)
+    if (code !== null) tables.discounts.confirm(after.id)
+  }
+  if (isShipping || after.status !== 'placed' || after.payment !== undefined)
+    tables.deadlines.delete(after.id)
+}
+
+/** Appends the events of an order's latest history entry. `before` is the status until then. */
+export function publishEntry(tables: OrderRows, before: OrderRecord['status'], order: OrderRecord): void {
+  tables.orders.appendEvent(order, order.history.at(-1)!.status)
+  const implied = order.status === before ? null : findImpliedStatus(order)
+  if (implied !== null) tables.orders.appendEvent(order, implied)
+}
+
+/** Returns the order with the marks and holds that its latest entry starts or ends. */
+function withMarks(order: OrderRecord): OrderRecord {
+  const entry = order.history.at(-1)!
+  const { packedAt: _packedAt, ...unpacked } = order
+  const marked = isShipment(entry) ? unpacked : order
+  const isOvershipped = isShipment(entry) && entry.overshipped !== undefined
+  const isDecided = isShipment(entry) || !isOpenStatus(order.status)
+  const decided = isDecided ? withHold(marked, 'cancellation-requested', false) : marked
+  const isBack = entry.status === 'shipment-cancelled' && !countOvershipped(order).some((units) => units > 0)
+  return isOvershipped || isBack ? withHold(decided, 'overshipped', isOvershipped) : decided
+}
+
+/** Stores a changed order with its events, its stock and its documents, and returns it. It appends no further entry. */
+function recordChange(
+  tables: OrderRows,
+  before: OrderRecord,
+  given: OrderRecord,
+  { index, atMs }: EntryPosition,
+): OrderRecord {
+  const changed = withMarks(given)
+  const { status, withheldDocuments: withheld = [] } = changed
+  const { seller } = tables.pricing.settings().value
+  const isRevived = isSale(status) && !isSale(before.status)
+  const isBillable =
+    ((isShipment(changed.history.at(-1)!) || isRevived) && hasShipment(changed)) ||
+    (status !== before.status && (status === 'paid' || (status === 'shipped' && isPaidOrShipped(changed))))
+  const due = listDueDocuments(tables, changed, isBillable && seller !== null)
+  // A credit note needs the number of its invoice.
+  const isWithheld = due.length > 0 && (isInReview(changed) || withheld.includes(0))
+  const after = isWithheld ? { ...changed, withheldDocuments: [...withheld, ...due] } : changed
+  tables.orders.rewrite(after, index)
+  publishEntry(tables, before.status, after)
+  release(tables, before, after, index)
+  if (!isWithheld) issueDocuments(tables, after, due, seller, formatInstant(atMs))
+  return after
+}
+
+/**
+ * Stores a changed order, completes it if nothing is left to do, and erases what was pending if that closes
+ * it.
+ */
+export function storeChange(
+  tables: OrderRows,
+  before: OrderRecord,
+  changed: OrderRecord,
+  position: EntryPosition,
+): OrderRecord {
+  const kept = completeErasure(tables, recordChange(tables, before, changed, position), position.index)
+  completeIfReady(tables, kept, position)
+  return kept
+}
+
+/** Brings the offsets between an order and those that share its balance up to date. */
+export function settleExchanges(tables: OrderRows, order: OrderRecord, position: EntryPosition): void {
+  if (order.exchangeFor === undefined && listExchanges(order).length === 0) return
+  const read = (id: OrderId): OrderRecord => tables.orders.get(id)!
+  const append = (id: OrderId, amount: number, other: OrderId): void => {
+    const before = read(id)
+    const entry: HistoryEntry = {
+      status: amount > 0 ? 'paid' : 'refunded',
+      at: formatInstant(position.atMs),
+      by: 'system',
+      amount: Math.abs(amount),
+      exchange: { order: other, number: read(other).number! },
+    }
+    storeChange(tables, before, withHistory(before, [...before.history, entry]), position)
+  }
+  for (const { exchange, amount } of planOffsets(read, read(order.id))) {
+    const first = read(exchange).exchangeFor!.order
+    append(first, -amount, exchange)
+    append(exchange, amount, first)
+  }
+}
+
+/**
+ * Stores a changed order with all that follows from the change, also for the orders that share its balance.
+ */
+export function update(
+  tables: OrderRows,
+  before: OrderRecord,
+  changed: OrderRecord,
+  position: EntryPosition,
+): Changed {
+  const stored = storeChange(tables, before, changed, position)
+  settleExchanges(tables, stored, position)
+  return toOutcome(tables.orders.get(stored.id)!, stored)
+}
+
+/** Records an order as `shipped` if it needs no further parcel, which closes it. */
+export function completeIfReady(tables: OrderRows, order: OrderRecord, position: EntryPosition): void {
+  if (!isReadyToComplete(order)) return
+  const entry = { status: 'shipped', at: formatInstant(position.atMs), by: 'system' } as const
+  storeChange(tables, order, withHistory(order, [...order.history, entry]), position)
+}
+
+/** Appends an entry that the caller has planned to an order's history, and stores all that follows from it. */
+export function appendEntry(
+  tables: OrderRows,
+  order: OrderRecord,
+  entry: HistoryEntry,
+  position: EntryPosition,
+): Changed {
+  return update(tables, order, withHistory(order, [...order.history, entry]), position)
+}
+
+/** Records a cancellation that arrived before its order, so that a later `order.place` of that id is a duplicate. */
+function cancelBeforePlacement(
+  tables: OrderRows,
+  id: OrderId,
+  user: UserId,
+  position: EntryPosition,
+): Changed {
+  const at = formatInstant(position.atMs)
+  const order: OrderRecord = {
+    id,
+    number: null,
+    user,
+    status: 'cancelled',
+    bodyHash: '',
+    currency: tables.currency.code() ?? 'USD',
+    lines: [],
+    total: 0,
+    catalogVersion: tables.versions.current().version,
+    createdAt: at,
+    history: [{ status: 'cancelled', at, by: 'user' }],
+  }
+  insert(tables, order, position.index, [])
+  return toOutcome(order, order)
+}
+
+/** Returns a history entry without its money and goods. */
+export function createEntry(
+  status: HistoryEntry['status'],
+  { user, by }: Pick<TransitionBody, 'user' | 'by'>,
+  atMs: number,
+) {
+  const actor = user === undefined ? 'admin' : 'user'
+  return { status, at: formatInstant(atMs), by: actor, ...omitUndefined({ name: by }) } as const
+}
+
+/**
+ * Returns the result of a change that has been made before, or why it can't be made again. Null if it is new.
+ */
+function findRepeat(change: TransitionBody, order: OrderRecord): Changed | null {
+  const { to, user, revision } = change
+  const { history, status } = order
+  const { index, isUndone } = findByReference(order, change)
+  // Only a current revision tells a new request from a late retry of the one that was undone.
+  if (isUndone && revision !== history.length)
+    return reject(
+      { problem: 'this reference was voided or recorded anew; send the revision', path: 'reference' },
+      order,
+    )
+  if (index >= 0 && !isUndone) {
+    const problem = 'this reference is already recorded with another amount or other items'
+    return isRetryOf(change, order, index)
+      ? toOutcome(getOrderAtRevision(order, index + 1), null)
+      : reject({ problem, path: 'reference' }, order)
+  }
+  const isDone =
+    (user !== undefined && status === 'cancelled') ||
+    isShipmentUnchanged(change, order) ||
+    (to === 'reopened' && isSale(status) && history.some((entry) => entry.status === to)) ||
+    (to === 'written-off' && order.payment === to) ||
+    (to === 'voided' && history.some(({ voids }) => voids === (change.entry ?? 0)))
+  return isDone ? toOutcome(order, null) : null
+}
+
+/** Holds an order that is being packed, because its parcel may have left. Staff then cancel it or ship it. */
+function requestCancellation(tables: OrderRows, before: OrderRecord, index: LogIndex): Changed {
+  const after = withHold(before, 'cancellation-requested', true)
+  if (after !== before) tables.orders.update(after, index, 'cancellation-requested')
+  return toOutcome(after, null)
+}
+
+/**
+ * Returns why money can't leave the orders that share a balance, or null. An offset may not have been paid
+ * yet.
+ */
+function checkHeld(
+  tables: OrderRows,
+  order: OrderRecord,
+  { to }: TransitionBody,
+  { amount = 0 }: Plan,
+): Rejection | null {
+  if (to !== 'refunded' && to !== 'payment-voided') return null
+  const related = listRelated((id) => tables.orders.get(id)!, order)
+  const max = Math.max(0, sumHeld(related))
+  if (related.length === 1 || amount <= max) return null
+  return {
+    problem: `at most ${max} minor units can be refunded: what was paid and not yet refunded`,
+    path: 'amount',
+    max,
+  }
+}
+
+/** Returns an order with the entry that undoes its cancellation. */
+function toReopened(
+  { isDeleted: _isDeleted, ...order }: OrderRecord,
+  change: TransitionBody,
+  atMs: number,
+): OrderRecord {
+  return withHistory(order, [...order.history, createEntry('reopened', change, atMs)])
+}
+
+/** Returns whether a change records a parcel that has left for a canceled order, which it reopens. */
+function reopensToShip(tables: OrderRows, { to, hasLeft }: TransitionBody, order: OrderRecord): boolean {
+  if (to !== 'shipped' || hasLeft !== true || !canReopen(order)) return false
+  const plan = planTransition({ to: 'reopened', hasLeft }, order)
+  return !('problem' in plan) && checkCustomer(tables, order) === null
+}
+
+function voidsCredit({ history }: OrderRecord, { voids }: Plan): boolean {
+  return voids !== undefined && history[voids]!.credit !== undefined
+}
+
+/** Returns why an order's customer, documents, stock or code don't allow voiding a credit, or null. */
+function checkCreditVoid(
+  tables: OrderRows,
+  before: OrderRecord,
+  { ignoreLimits }: TransitionBody,
+  plan: Plan,
+): Rejection | null {
+  const after = withHistory(before, [...before.history, { status: 'voided', at: '', by: 'admin', ...plan }])
+  const [invoice] = listDocuments(tables, before)
+  const problem = invoice === undefined ? null : findReissueProblem(tables, after, invoice)
+  if (problem !== null) return { problem }
+  if (!isOpenStatus(after.status)) return null
+  const rejection = isOpenStatus(before.status) ? null : checkCustomer(tables, before)
+  return rejection ?? (ignoreLimits === true ? null : checkLimits(tables, before, after))
+}
+
+/** Returns an order whose credit was just voided, with documents that no longer count it. */
+function restoreCredited(
+  tables: OrderRows,
+  before: OrderRecord,
+  after: OrderRecord,
+  position: EntryPosition,
+): OrderRecord {
+  if (!isSale(before.status)) return restartDeadline(tables, reopen(tables, before, after), position.atMs)
+  if (listDocuments(tables, before).length > 0) return reissueInvoice(tables, after, position)
+  const withheldDocuments = after.withheldDocuments?.filter((one) => one < countDocuments(after))
+  return { ...after, ...omitUndefined({ withheldDocuments }) }
+}
+
+/** Appends the entry of a planned transition, and stores what belongs to its kind. */
+function commitTransition(
+  tables: OrderRows,
+  before: OrderRecord,
+  change: TransitionBody,
+  plan: Plan,
+  position: EntryPosition,
+): Changed {
+  const { to, reference, restock } = change
+  // A change that is named otherwise than its entry has that name in its plan.
+  const status = plan.status ?? (to as HistoryEntry['status'])
+  const entry = {
+    ...createEntry(status, change, position.atMs),
+    ...omitUndefined({ reference, restock }),
+    ...plan,
+  }
+  let after = withHistory(before, [...before.history, entry])
+  // No tracking is stored for an erased account, nor for a closed order that an erasure left without a
+  // contact.
+  const isGone = isErased(tables, before.user) || (!isSale(before.status) && before.contact === undefined)
+  if (to === 'shipped' && !isGone) {
+    after = withTracking(after, entry, change.shipment)
+    tables.orders.setTracking(after)
+  }
+  if (to === 'reopened') after = restartDeadline(tables, reopen(tables, before, after), position.atMs)
+  if (voidsCredit(before, plan)) after = restoreCredited(tables, before, after, position)
+  if (to === 'payment-voided')
+    after = reissueIfPaid(tables, restartDeadline(tables, after, position.atMs), position)
+  return update(tables, before, after, position)
+}
+
+/** Applies a transition to an order. Idempotent per target and `reference`. */
+export function applyTransition(tables: OrderRows, change: TransitionBody, position: EntryPosition): Changed {
+  const { order: id, to, user, revision } = change
+  const before = tables.orders.get(id)
+  if (user !== undefined && to !== 'cancelled') return failed('forbidden', 'a shopper may only cancel')
+  if (before === null && user !== undefined) return cancelBeforePlacement(tables, id, user, position)
+  if (before === null || (user !== undefined && findAccess(tables, before, user) === null))
+    return failed('not-found', 'no such order')
+  const repeat = findRepeat(change, before)
+  if (repeat !== null) return repeat
+  if (user !== undefined && isInReview(before)) return reject({ problem: inReviewProblem }, before)
+  if (revision !== undefined && revision !== before.history.length)
+    return failed('precondition-failed', 'the order has changed since', { status: before.status })
+  const reopened = reopensToShip(tables, change, before) ? toReopened(before, change, position.atMs) : null
+  const plan = planTransition(change, reopened ?? before)
+  if ('problem' in plan) return reject(plan, before)
+  if (user !== undefined && before.packedAt !== undefined)
+    return requestCancellation(tables, before, position.index)
+  const rejection =
+    to === 'reopened'
+      ? checkReopening(tables, before, toReopened(before, change, position.atMs), change.ignoreLimits)
+      : voidsCredit(before, plan)
+        ? checkCreditVoid(tables, before, change, plan)
+        : checkHeld(tables, before, change, plan)
+  if (rejection !== null) return reject(rejection, before)
+  const current = reopened && recordChange(tables, before, reopen(tables, before, reopened), position)
+  return commitTransition(tables, current ?? before, change, plan, position)
+}
+
+/** Cancels an order whose payment deadline has passed. Returns whether it did. */
+export function applyExpiry(tables: OrderRows, id: OrderId, position: EntryPosition): ApplyOutcome<boolean> {
+  const before = tables.orders.get(id)
+  if (before === null || !tables.deadlines.isDue(id, getTrustedMs(tables))) return succeeded(false)
+  const entry = { status: 'cancelled', at: formatInstant(position.atMs), by: 'system' } as const
+  const { effect } = appendEntry(tables, before, entry, position)
+  return succeeded(true, effect)
+}
+
+/** Issues an order's invoice unless it has one. `shopName` stands in for a missing seller. Returns the numbers of it and its credit notes. */
+export function applyInvoice(
+  tables: OrderRows,
+  id: OrderId,
+  shopName: string,
+  { index, atMs }: EntryPosition,
+): ApplyOutcome<string[]> {
+  const order = tables.orders.get(id)
+  if (order === null) return failed('not-found', 'no such order')
+  if (order.number === null) return failed('conflict', 'the order was never placed', { status: order.status })
+  const seller = tables.pricing.settings().value.seller ?? {
+    name: shopName,
+    address: '',
+    taxId: '',
+    note: tables.invoices.letterhead().footer,
+  }
+  if (listDocuments(tables, order).length === 0) {
+    if (tables.calendar().isDoubted)
+      return failed('conflict', 'invoices are on hold, because the servers’ clocks have jumped')
+    const { withheldDocuments, ...rest } = order
+    if (withheldDocuments !== undefined) tables.orders.rewrite(rest, index)
+    issueDocuments(tables, rest, listDueDocuments(tables, rest, true), seller, formatInstant(atMs))
+    completeErasure(tables, rest, index)
+  }
+  return succeeded(listDocuments(tables, order))
+}
+
+/** Issues the documents that were held while the calendar was doubted. Returns false if they are not held, or must still wait. */
+export function applyHeldInvoice(
+  tables: OrderRows,
+  id: OrderId,
+  { index, atMs }: EntryPosition,
+): ApplyOutcome<boolean> {
+  if (tables.calendar().isDoubted || !tables.invoices.release(id)) return succeeded(false)
+  const order = tables.orders.get(id)!
+  const { seller } = tables.pricing.settings().value
+  issueDocuments(tables, order, listDueDocuments(tables, order, true), seller, formatInstant(atMs))
+  completeErasure(tables, order, index)
+  return succeeded(true)
+}

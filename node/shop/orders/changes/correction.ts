@@ -1,0 +1,76 @@
+/** Replaces the contact of an order. */
+
+import { isSameContact, type Contact } from '../../../../crdt/order-details.ts'
+import type { EntryPosition } from '../../../core/log/commands.ts'
+import { failed } from '../../../core/module.ts'
+import { normalizeEmail } from '../../../util/email.ts'
+import { isOpenStatus, isSale } from '../ledger/ledger.ts'
+import { changesMax, withHistory } from '../ledger/state-machine.ts'
+import type { OrderRecord } from '../order.ts'
+import type { OrderRows } from '../orders-table.ts'
+import { isDelivered } from '../shipments/fulfillment.ts'
+import { createEntry, reject, toOutcome, update, type Changed } from './apply-change.ts'
+import type { CorrectionBody, Rejection } from './order-change.ts'
+
+/** Returns why an order that was priced by its destination can't go to another address, or null. */
+function checkDestination({ pricing }: OrderRows, order: OrderRecord, contact: Contact): Rejection | null {
+  const { quote, lines, contact: before = {} } = order
+  const path = (['country', 'region', 'postalCode', 'city'] as const).find(
+    (name) => before[name] !== contact[name],
+  )
+  if (quote === undefined || path === undefined || quote.shippingMethod?.pickup !== undefined) return null
+  const advice = 'cancel the order, and place a new one'
+  if (path === 'country' && before.country !== undefined)
+    return { problem: `shipping and tax depend on the country; ${advice}`, path }
+  return pricing.isTaxedAlike(lines, quote, before, contact)
+    ? null
+    : { problem: `this address has another tax than the order was charged; ${advice}`, path }
+}
+
+/** Returns why the shipping method of a parcel that has yet to ship does not fit another address, or null. */
+function checkShipping({ pricing }: OrderRows, order: OrderRecord, contact: Contact): Rejection | null {
+  const { quote, lines, contact: before = {} } = order
+  if (!quote?.shippingMethod || !isOpenStatus(order.status) || !isDelivered(order)) return null
+  // The rates may have changed since the order, so the old address is priced again too.
+  const [was, price] = [before, contact].map((place) => pricing.findShippingPrice(lines, quote, place))
+  if (price === was || price === quote.shippingMethod.price) return null
+  const difference = price === null ? 'is not offered' : 'has another price'
+  return {
+    problem: `the shipping method “${quote.shippingMethod.name}” ${difference} for this address`,
+    path: 'ignoreShippingRates',
+  }
+}
+
+/**
+ * Replaces an order's contact, unless it is the same. The order keeps its quote, so the new address must have
+ * the same tax.
+ */
+export function applyCorrection(
+  tables: OrderRows,
+  correction: CorrectionBody,
+  position: EntryPosition,
+): Changed {
+  const { contact, revision, ignoreShippingRates = false } = correction
+  const before = tables.orders.get(correction.order)
+  if (before === null) return failed('not-found', 'no such order')
+  const { status, history } = before
+  if (before.contact !== undefined && isSameContact(before.contact, contact)) return toOutcome(before, null)
+  if (revision !== undefined && revision !== history.length)
+    return failed('precondition-failed', 'the order has changed since', { status })
+  if (!isSale(status)) return reject({ problem: `an order that is ${status} can't be corrected` }, before)
+  if (before.contact === undefined) return reject({ problem: 'the order has no contact to correct' }, before)
+  if (history.length >= changesMax)
+    return reject({ problem: `an order has at most ${changesMax} changes` }, before)
+  const rejection =
+    checkDestination(tables, before, contact) ??
+    (ignoreShippingRates ? null : checkShipping(tables, before, contact))
+  if (rejection !== null) return reject(rejection, before)
+  const isSameEmail = normalizeEmail(contact.email ?? '') === normalizeEmail(before.contact.email ?? '')
+  const emailChange = isSameEmail ? {} : { emailChangeIndex: position.index }
+  const after = withHistory({ ...before, contact, ...emailChange }, [
+    ...history,
+    createEntry('changed', correction, position.atMs),
+  ])
+  tables.orders.setContact(after)
+  return update(tables, before, after, position)
+}

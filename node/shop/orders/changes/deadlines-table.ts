@@ -1,0 +1,50 @@
+import type { Connection } from '../../../core/sqlite/connection.ts'
+import type { OrderId } from '../../../util/ids.ts'
+
+/** The `payment_deadlines` table: the unpaid orders that will expire. Times are by the calendar. */
+export class DeadlineTable {
+  readonly #connection: Connection
+
+  constructor(connection: Connection) {
+    this.#connection = connection
+  }
+
+  put(order: OrderId, dueMs: number): void {
+    const sql = `INSERT INTO payment_deadlines ("order", due_ms) VALUES (?, ?)
+      ON CONFLICT ("order") DO UPDATE SET due_ms = excluded.due_ms`
+    this.#connection.run(sql, order, dueMs)
+  }
+
+  /** Puts off an order's deadline until it is `put` again. */
+  suspend(order: OrderId): void {
+    const sql = 'UPDATE payment_deadlines SET due_ms = ? WHERE "order" = ?'
+    this.#connection.run(sql, Number.MAX_SAFE_INTEGER, order)
+  }
+
+  delete(order: OrderId): void {
+    this.#connection.run('DELETE FROM payment_deadlines WHERE "order" = ?', order)
+  }
+
+  /** Keeps an order from expiring while a provider may still take its payment, or ends that. */
+  hold(order: OrderId, isHeld: boolean): void {
+    this.#connection.run('UPDATE payment_deadlines SET is_held = ? WHERE "order" = ?', Number(isHeld), order)
+  }
+
+  /** Returns whether an order's deadline has passed, and nothing holds it. */
+  isDue(order: OrderId, nowMs: number): boolean {
+    const sql = 'SELECT 1 FROM payment_deadlines WHERE "order" = ? AND due_ms <= ? AND is_held = 0'
+    return this.#connection.one(sql, order, nowMs) !== undefined
+  }
+
+  hasPassed(order: OrderId, nowMs: number): boolean {
+    const sql = 'SELECT 1 FROM payment_deadlines WHERE "order" = ? AND due_ms <= ?'
+    return this.#connection.one(sql, order, nowMs) !== undefined
+  }
+
+  /** Returns the orders that are due, oldest first. */
+  listDue(nowMs: number, limit: number): OrderId[] {
+    const sql =
+      'SELECT "order" FROM payment_deadlines WHERE due_ms <= ? AND is_held = 0 ORDER BY due_ms LIMIT ?'
+    return this.#connection.all<{ order: OrderId }>(sql, nowMs, limit).map(({ order }) => order)
+  }
+}

@@ -1,0 +1,43 @@
+/** Deletes spam. The order's row stays, because it holds a number and makes its idempotency key final. */
+
+import type { EntryPosition } from '../../../core/log/commands.ts'
+import { formatInstant, type ApplyOutcome } from '../../../core/log/outcome.ts'
+import { failed, succeeded } from '../../../core/module.ts'
+import { omitUndefined } from '../../../util/id-schemas.ts'
+import { withHold } from '../ledger/holds.ts'
+import { findReasonToKeep, omitPersonalData } from '../order.ts'
+import type { OrderRows } from '../orders-table.ts'
+import { orderChanged } from '../placing/apply.ts'
+import { appendEntry } from './apply-change.ts'
+import type { DeletionBody } from './order-change.ts'
+
+/** Cancels an order if it is open, and takes it off the lists. Its contact is erased in the same entry, so nobody is mailed. */
+export function applyDeletion(
+  tables: OrderRows,
+  { order: id, by }: DeletionBody,
+  position: EntryPosition,
+): ApplyOutcome<null> {
+  const before = tables.orders.get(id)
+  if (before === null) return failed('not-found', 'no such order')
+  const { status } = before
+  const reason = tables.invoices.listHeads(id).length > 0 ? 'it has an invoice' : findReasonToKeep(before)
+  if (reason !== null) return failed('conflict', `the order can't be deleted, because ${reason}`, { status })
+  if (before.isDeleted === true && status !== 'placed') return succeeded(null)
+  const { index, atMs } = position
+  // The review does not list a deleted order, so it must not wait for one.
+  const { publishedRevision: _revision, ...released } = withHold(before, 'restored', false)
+  const deleted = { ...omitPersonalData(released), isDeleted: true } as const
+  tables.orders.erasePersonalData(id)
+  tables.erasures.append({ index, guests: [], orders: [id] })
+  if (status !== 'placed') {
+    tables.orders.update(deleted, index, 'changed')
+    return succeeded(null, orderChanged(deleted))
+  }
+  const entry = {
+    status: 'cancelled',
+    at: formatInstant(atMs),
+    by: 'admin',
+    ...omitUndefined({ name: by }),
+  } as const
+  return succeeded(null, appendEntry(tables, deleted, entry, position).effect)
+}

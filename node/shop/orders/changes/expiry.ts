@@ -1,0 +1,34 @@
+import { getTrustedMs } from '../../../core/log/calendar.ts'
+import { repeatingTask } from '../../../util/timing.ts'
+import { expireOrder, issueHeldInvoice } from '../commands.ts'
+import type { OrderContext } from '../orders-table.ts'
+
+const pollIntervalMs = 10_000
+/** The orders that are proposed together, so that they share a commit without crowding out shoppers. */
+const batchMax = 20
+
+/** While this node is the primary, cancels the orders that are unpaid after their deadline. */
+export function expireUnpaidOrders(context: OrderContext): void {
+  const { clusterTime, log, shop } = context
+  const expireDue = async (): Promise<void> => {
+    while (log.isPrimary()) {
+      const due = shop.deadlines.listDue(getTrustedMs(clusterTime), batchMax)
+      const expired = await Promise.all(due.map((order) => log.submit(expireOrder, { order })))
+      if (!expired.includes(true)) return
+    }
+  }
+  repeatingTask(context, pollIntervalMs, expireDue, 'failed to cancel unpaid orders; retrying')
+}
+
+/** While this node is the primary, issues the invoices that were held while the calendar was doubted. */
+export function issueHeldInvoices(context: OrderContext): void {
+  const { clusterTime, log, shop } = context
+  const issueHeld = async (): Promise<void> => {
+    while (log.isPrimary() && !clusterTime.calendar().isDoubted) {
+      const held = shop.invoices.listHeld(batchMax)
+      const issued = await Promise.all(held.map((order) => log.submit(issueHeldInvoice, { order })))
+      if (!issued.includes(true)) return
+    }
+  }
+  repeatingTask(context, pollIntervalMs, issueHeld, 'failed to issue held invoices; retrying')
+}

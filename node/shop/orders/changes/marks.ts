@@ -1,0 +1,92 @@
+/** Changes what staff know about an order besides its history: holds, packing and confirmation. */
+
+import type { EntryPosition } from '../../../core/log/commands.ts'
+import { formatInstant, type ApplyOutcome } from '../../../core/log/outcome.ts'
+import { failed, succeeded } from '../../../core/module.ts'
+import type { LogIndex, OrderId } from '../../../util/ids.ts'
+import { listExchanges } from '../ledger/exchanges.ts'
+import { hasHold, withHold } from '../ledger/holds.ts'
+import { isOpenStatus } from '../ledger/ledger.ts'
+import type { Hold, OrderRecord } from '../order.ts'
+import type { OrderRows } from '../orders-table.ts'
+import type { HoldBody } from './order-change.ts'
+import { completeErasure } from './pending-erasure.ts'
+import { restartDeadline } from './reopening.ts'
+
+function setHold(tables: OrderRows, before: OrderRecord, hold: Hold, isHeld: boolean, index: LogIndex): void {
+  const after = withHold(before, hold, isHeld)
+  if (after === before) return
+  tables.orders.update(after, index, isHeld ? 'held' : 'released')
+  completeErasure(tables, after, index)
+}
+
+/**
+ * Holds an order while it `hasReason`, or the order that it replaces has the hold. The same goes for its
+ * exchanges.
+ */
+export function updateHold(
+  tables: OrderRows,
+  id: OrderId,
+  hold: Hold,
+  hasReason: (id: OrderId) => boolean,
+  index: LogIndex,
+): void {
+  const order = tables.orders.get(id)!
+  const first = order.exchangeFor && tables.orders.get(order.exchangeFor.order)!
+  setHold(tables, order, hold, hasReason(id) || (first !== undefined && hasHold(first, hold)), index)
+  for (const exchange of listExchanges(order)) updateHold(tables, exchange.order, hold, hasReason, index)
+}
+
+/**
+ * Ends a hold because staff have dealt with its reason. News of a dispute or a withdrawal can start it again.
+ */
+export function applyHoldRelease(
+  tables: OrderRows,
+  { order: id, hold }: HoldBody,
+  { index }: EntryPosition,
+): ApplyOutcome<null> {
+  const order = tables.orders.get(id)
+  if (order === null) return failed('not-found', 'no such order')
+  setHold(tables, order, hold, false, index)
+  return succeeded(null)
+}
+
+/**
+ * Marks the open orders without a hold as being packed, which restarts their deadlines once. It leaves their
+ * revisions, so that the page which printed them can still ship them. Returns the revision of each that is
+ * marked now, and null for the others.
+ */
+export function applyPacking(
+  tables: OrderRows,
+  { orders: ids }: { readonly orders: readonly OrderId[] },
+  { atMs }: EntryPosition,
+): ApplyOutcome<(number | null)[]> {
+  const revisions = ids.map((id) => {
+    const order = tables.orders.get(id)
+    if (order === null || !isOpenStatus(order.status) || order.holds !== undefined) return null
+    if (order.packedAt === undefined) {
+      const hasDeadline = (order.payBy ?? order.confirmBy) !== undefined
+      const packed = { ...order, packedAt: formatInstant(atMs) }
+      tables.orders.rewrite(hasDeadline ? restartDeadline(tables, packed, atMs) : packed, null)
+    }
+    return order.history.length
+  })
+  return succeeded(revisions)
+}
+
+/** Ends the deadline of an order that is paid on delivery, and its part in the limits on unpaid orders. */
+export function applyConfirmation(
+  tables: OrderRows,
+  { order: id }: { readonly order: OrderId },
+): ApplyOutcome<null> {
+  const order = tables.orders.get(id)
+  if (order === null) return failed('not-found', 'no such order')
+  const { confirmBy, ...confirmed } = order
+  if (!isOpenStatus(order.status))
+    return failed('conflict', `an order that is ${order.status} can't be confirmed`, { status: order.status })
+  if (confirmBy === undefined) return succeeded(null)
+  tables.orders.rewrite(confirmed, null)
+  tables.deadlines.delete(id)
+  tables.unpaid.delete(id)
+  return succeeded(null)
+}

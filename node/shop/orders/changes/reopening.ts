@@ -1,0 +1,123 @@
+/** Gives an order whose end is undone its stock, its code and a time to pay again. */
+
+import { sumByVariant } from '../../../../crdt/lines.ts'
+import { omitUndefined } from '../../../util/id-schemas.ts'
+import { canSell } from '../../stock/stock.ts'
+import { isInReview } from '../ledger/holds.ts'
+import { countDocuments, listDueDocuments } from '../ledger/invoicing.ts'
+import { canExpire, countRestocked, getLedger, isByStaff, isOpenStatus, isSale } from '../ledger/ledger.ts'
+import type { Rejection } from '../ledger/state-machine.ts'
+import type { OrderRecord } from '../order.ts'
+import type { OrderRows } from '../orders-table.ts'
+import { isErased, startConfirmation, startDeadline, toCustomer } from '../placing/apply.ts'
+import { withBackorders } from '../shipments/fulfillment.ts'
+import { hasShipment } from '../shipments/shipments.ts'
+
+/** Returns an order's discount, unless it was deleted. The order keeps its price then, as it does after the code's end. */
+function findDiscount({ discounts }: OrderRows, { quote }: OrderRecord) {
+  const used = quote?.discountCode ?? null
+  const discount = used === null ? null : discounts.get(used.code)
+  return discount?.id === used?.id ? discount : null
+}
+
+/** Returns why an order can't be open again for lack of a customer, or null. */
+export function checkCustomer(tables: OrderRows, order: OrderRecord): Rejection | null {
+  if (isErased(tables, order.user) || order.erasure !== undefined)
+    return { problem: 'the customer was erased' }
+  // Nothing else is left of the erasure of a guest.
+  return order.contact === undefined ? { problem: 'the order has no contact, or it was erased' } : null
+}
+
+/**
+ * Returns why an order can't take back what its cancellation gave away, or null. `after` is the reopened
+ * order.
+ */
+export function checkReopening(
+  tables: OrderRows,
+  before: OrderRecord,
+  after: OrderRecord,
+  ignoreLimits = false,
+): Rejection | null {
+  const rejection = checkCustomer(tables, before)
+  if (rejection !== null) return rejection
+  // The order would count as paid, and ship, while its money is on the way back.
+  if (getLedger(before).refunding > 0) return { problem: 'a refund of the order is still in progress' }
+  return ignoreLimits ? null : checkLimits(tables, before, after)
+}
+
+/** Returns why too little stock, or of its code, is left for what an order takes back, or null. */
+export function checkLimits(tables: OrderRows, before: OrderRecord, after: OrderRecord): Rejection | null {
+  const path = 'ignoreLimits'
+  const [earlier, later] = [countRestocked(before), countRestocked(after)]
+  const needed = before.lines.map((line, index) => ({ ...line, quantity: earlier[index]! - later[index]! }))
+  for (const { variant, title, quantity: units } of sumByVariant(needed)) {
+    if (units > 0 && (tables.variants.get(variant) === null || !canSell(tables.stock.get(variant), units)))
+      return { problem: `the order needs ${units} × ${title}, and fewer are in stock`, path }
+  }
+  const discount = findDiscount(tables, before)
+  if (discount === null || isSale(before.status) || hasShipment(before)) return null
+  const { discounts } = tables
+  const customer = toCustomer(tables, before)
+  const isUsedUp =
+    (discount.usesMax !== null && discount.uses >= discount.usesMax) ||
+    (discount.isOncePerCustomer &&
+      (discounts.hasUsed(discount, customer.user) || discounts.hasEmailUsed(discount, customer)))
+  return isUsedUp ? { problem: `the code ${discount.code} was used up by other orders`, path } : null
+}
+
+/**
+ * Gives an order that awaits its first payment a whole new time to pay or be confirmed, unless it is in
+ * review.
+ */
+export function restartDeadline(
+  tables: OrderRows,
+  { payBy: _payBy, confirmBy, ...order }: OrderRecord,
+  atMs: number,
+): OrderRecord {
+  const { id, paymentMethod, total, isPaymentProcessing } = order
+  if (!canExpire(order)) return order
+  // A link to pay that arrives by e-mail needs as much time as a transfer.
+  const method = paymentMethod === 'online' && isByStaff(order) ? 'bank-transfer' : paymentMethod
+  const deadline =
+    confirmBy === undefined
+      ? startDeadline(tables, { id, terms: omitUndefined({ paymentMethod: method }) }, total, atMs)
+      : startConfirmation(tables, id, atMs)
+  if (isPaymentProcessing === true) tables.deadlines.hold(id, true)
+  if (!isInReview(order)) return { ...order, ...deadline }
+  tables.deadlines.suspend(id)
+  return { ...order, ...omitUndefined({ confirmBy }) }
+}
+
+/**
+ * Returns a reopened order whose documents start anew, unless the credit note for its end was never issued.
+ */
+function restartDocuments(
+  tables: OrderRows,
+  before: OrderRecord,
+  { withheldDocuments = [], ...order }: OrderRecord,
+): OrderRecord {
+  const lacking = [...withheldDocuments, ...listDueDocuments(tables, before, false)]
+  if (!lacking.includes(countDocuments(before) - 1))
+    return { ...order, voidedDocuments: tables.invoices.listNumbers(order.id).length }
+  const withheld = withheldDocuments.filter((position) => position < countDocuments(order))
+  return withheld.length === 0 ? order : { ...order, withheldDocuments: withheld }
+}
+
+/**
+ * Counts the code of an order whose end is undone again, and returns the order without a deadline. Its stock
+ * follows from its history. Staff decided this, so it does not count toward its client's limits on unpaid
+ * orders.
+ */
+export function reopen(
+  tables: OrderRows,
+  before: OrderRecord,
+  { payBy: _payBy, confirmBy: _confirmBy, ...after }: OrderRecord,
+): OrderRecord {
+  const order = restartDocuments(tables, before, after)
+  // An order that has shipped keeps its code when it ends.
+  if (!isOpenStatus(order.status) || hasShipment(order)) return order
+  const discount = findDiscount(tables, order)
+  if (discount !== null)
+    tables.discounts.use(discount, order.id, discount.isOncePerCustomer ? toCustomer(tables, order) : null)
+  return { ...order, lines: withBackorders(tables, order.lines) }
+}

@@ -1,0 +1,74 @@
+/**
+ * An order and its exchanges share one balance. How much of an exchange the earlier order pays for, its
+ * **offset**, is a function of their present sums, so the sequence of events can't matter.
+ */
+
+import type { OrderId } from '../../../util/ids.ts'
+import type { OrderRecord } from '../order.ts'
+import { getCashLedger, getExpectedLedger, sumOffset } from './ledger.ts'
+
+/** The most orders that share a balance. */
+export const relatedOrdersMax = 50
+
+/** Reads an order that exists. */
+export type ReadOrder = (id: OrderId) => OrderRecord
+
+/** By how much the offset of an exchange must grow. Below 0, it must shrink. */
+export type OffsetChange = { readonly exchange: OrderId; readonly amount: number }
+
+/** Returns the exchanges for an order's items, oldest first, each with the value of what came back for it. */
+export function listExchanges({ history }: OrderRecord): { order: OrderId; number: string; value: number }[] {
+  return history.flatMap(({ exchange, credit }) =>
+    exchange && credit ? { ...exchange, value: credit.total } : [],
+  )
+}
+
+function findFirst(read: ReadOrder, order: OrderRecord): OrderRecord {
+  return order.exchangeFor === undefined ? order : findFirst(read, read(order.exchangeFor.order))
+}
+
+/** Returns an order with its exchanges, and theirs. */
+function listWithExchanges(read: ReadOrder, order: OrderRecord): OrderRecord[] {
+  return [order, ...listExchanges(order).flatMap((one) => listWithExchanges(read, read(one.order)))]
+}
+
+/** Returns all orders that share a balance with this one, including it. */
+export function listRelated(read: ReadOrder, order: OrderRecord): OrderRecord[] {
+  return listWithExchanges(read, findFirst(read, order))
+}
+
+function getExpectedCash(order: OrderRecord) {
+  return getCashLedger(order, getExpectedLedger(order))
+}
+
+/** Returns the money that has arrived for these orders, and has not left. */
+export function sumHeld(orders: readonly OrderRecord[]): number {
+  return orders.map(getExpectedCash).reduce((held, { paid, refunded }) => held + paid - refunded, 0)
+}
+
+/**
+ * Returns the offsets that differ from what the related orders' sums demand.
+ *
+ * A return pays for its exchange even if its own payment has yet to arrive, which stays due. It does not if
+ * that money has left again. Beyond that, what the shop owes for one order pays what is due for the other.
+ */
+export function planOffsets(read: ReadOrder, changed: OrderRecord): OffsetChange[] {
+  const changes: OffsetChange[] = []
+  /** Returns an order's balance after the offsets of its exchanges, but without its own. */
+  const settle = (order: OrderRecord): number => {
+    const { paid, refunded, credited } = getExpectedCash(order)
+    const awaited = Math.max(0, order.total - paid)
+    let balance = order.total - credited - paid + refunded
+    for (const { order: id, value } of listExchanges(order)) {
+      const exchange = read(id)
+      const due = settle(exchange)
+      const available = Math.max(0, -balance, Math.min(value, awaited - balance))
+      const offset = due >= 0 ? Math.min(due, available) : -Math.min(-due, Math.max(0, balance))
+      balance += offset
+      if (offset !== sumOffset(exchange)) changes.push({ exchange: id, amount: offset - sumOffset(exchange) })
+    }
+    return balance
+  }
+  settle(findFirst(read, changed))
+  return changes
+}

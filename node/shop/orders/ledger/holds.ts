@@ -1,0 +1,29 @@
+/** Holds keep an open order out of the orders to ship, like Shopify's fulfillment holds. */
+
+import { holdSchema, type Hold, type OrderRecord } from '../order.ts'
+
+/** Returns whether an order has a hold. */
+export function hasHold({ holds = [] }: Pick<OrderRecord, 'holds'>, hold: Hold): boolean {
+  return holds.includes(hold)
+}
+
+/** Returns the order with or without a hold. It is the same object if nothing changes. */
+export function withHold(order: OrderRecord, hold: Hold, isHeld: boolean): OrderRecord {
+  if (hasHold(order, hold) === isHeld) return order
+  const holds = holdSchema.options.filter((one) => (one === hold ? isHeld : hasHold(order, one)))
+  const { holds: _before, ...rest } = order
+  return holds.length === 0 ? rest : { ...rest, holds }
+}
+
+/** Returns whether an order is from before a restore or recovery, and staff have not released it. */
+export function isInReview(order: Pick<OrderRecord, 'holds'>): boolean {
+  return hasHold(order, 'restored')
+}
+
+/** Puts an order in review, without its deadline. The events after its first `revision` history entries are held back. */
+export function toReviewed(
+  { payBy: _payBy, ...order }: OrderRecord,
+  revision = order.history.length,
+): OrderRecord {
+  return withHold({ ...order, publishedRevision: order.publishedRevision ?? revision }, 'restored', true)
+}

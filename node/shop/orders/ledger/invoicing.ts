@@ -1,0 +1,178 @@
+/** Turns an order and its credits into an invoice and credit notes. */
+
+import { omitUndefined } from '../../../util/id-schemas.ts'
+import { tryParseJson } from '../../../util/json.ts'
+import type { Invoice, InvoiceDraft } from '../../invoices/invoice.ts'
+import { computeCredit, computeRemainder, requestAll, type Credit } from '../../quotes/credits.ts'
+import { sum } from '../../quotes/rounding.ts'
+import { paymentTermDaysDefault, type Seller } from '../../quotes/seller.ts'
+import type { OrderRecord } from '../order.ts'
+import type { OrderRows } from '../orders-table.ts'
+import { getInstructions, paymentSetting } from '../payment-methods.ts'
+import { isDelivered } from '../shipments/fulfillment.ts'
+import { findShippedAt, listShipments } from '../shipments/shipments.ts'
+import { getAmountDue, getDeadline, getLedger, getQuote, isUnpaid, listCredits } from './ledger.ts'
+
+type Amounts = Pick<
+  InvoiceDraft,
+  'pricesIncludeTax' | 'lines' | 'discountCode' | 'shipping' | 'fee' | 'adjustment' | 'taxes' | 'total'
+>
+
+/** Describes a part of an order. The part that is the whole order has the same shape as a credit for everything. */
+function toAmounts(order: OrderRecord, part: Credit): Amounts {
+  const { pricesIncludeTax, discountCode, shippingMethod, shipping, lines: priced } = getQuote(order)
+  const lines = part.lines.map(({ line, quantity, amount }) => {
+    const { title, sku, unitPrice } = order.lines[line]!
+    return { title, sku, quantity, unitPrice, amount, rate: priced[line]!.rate }
+  })
+  const shares = shipping.map(({ rate }, index) => ({ rate, amount: part.shippingShares?.[index] ?? 0 }))
+  const itemized = sum(lines.map(({ amount }) => amount)) + (part.shipping ?? 0) - (part.fee ?? 0)
+  return {
+    pricesIncludeTax,
+    lines,
+    discountCode: discountCode?.code ?? null,
+    shipping:
+      part.shipping === null ? null : { name: shippingMethod?.name ?? '', amount: part.shipping, shares },
+    ...(part.fee === undefined ? {} : { fee: part.fee }),
+    adjustment: (pricesIncludeTax ? part.total : sum(part.taxes.map(({ net }) => net))) - itemized,
+    taxes: part.taxes,
+    total: part.total,
+  }
+}
+
+/** Returns the buyer of a new invoice, or of a credit note for `invoice`, which names that of its invoice. */
+export function toBuyer(
+  order: OrderRecord,
+  invoice: Invoice | null,
+): Pick<InvoiceDraft, 'buyer' | 'email' | 'erasure'> {
+  const { contact } = order
+  if (contact === undefined) return { buyer: invoice?.buyer ?? null, email: null, erasure: 'retained' }
+  if (invoice !== null) return { buyer: invoice.buyer, email: contact.email ?? null }
+  const { email = null, phone: _phone, company, vatId, billingAddress, ...address } = contact
+  const recipient = billingAddress !== undefined && isDelivered(order) ? address : undefined
+  return { buyer: { ...(billingAddress ?? address), ...omitUndefined({ company, vatId, recipient }) }, email }
+}
+
+function toPayment({ settings }: OrderRows, order: OrderRecord): Pick<InvoiceDraft, 'payment'> {
+  const { paymentMethod: method } = order
+  if (method === undefined) return {}
+  const { name, schema, initial } = paymentSetting
+  // `setting.set` stores any text, which must not stop the state machine.
+  const current = schema.safeParse(tryParseJson(settings.get(name)?.json ?? '{}')).data ?? initial
+  return {
+    payment: { method, ...(isUnpaid(order) ? getInstructions(current, method) : { instructions: '' }) },
+  }
+}
+
+/**
+ * Returns when an unpaid invoice is due: at its order's payment deadline, or else after the seller's term.
+ */
+function toDueDate(order: OrderRecord, seller: Seller, issuedAt: string): Pick<InvoiceDraft, 'due'> {
+  if (!isUnpaid(order)) return {}
+  const deadline = order.paymentMethod === 'on-delivery' ? null : getDeadline(order)
+  if (deadline !== null) return { due: { from: deadline > issuedAt ? deadline : issuedAt, days: 0 } }
+  return { due: { from: issuedAt, days: seller.paymentTermDays ?? paymentTermDaysDefault } }
+}
+
+/** Returns where an order went and how it was taxed. A credit note is booked like its invoice. */
+function toTaxFacts(
+  { quote, contact }: OrderRecord,
+  invoice: Invoice | null,
+  home: string | null,
+): Pick<InvoiceDraft, 'destinationCountry' | 'taxCountry' | 'exemption'> {
+  const delivered = quote?.shippingMethod?.pickup === undefined ? contact?.country : undefined
+  const destinationCountry = invoice?.destinationCountry ?? delivered ?? quote?.taxCountry ?? home
+  return {
+    destinationCountry,
+    taxCountry: quote?.taxCountry ?? destinationCountry,
+    ...(quote?.exemption && { exemption: quote.exemption }),
+  }
+}
+
+function findPaidAt(order: OrderRecord): string | null {
+  if (getLedger(order).balance > 0) return null
+  return order.history.findLast(({ status }) => status === 'paid')?.at ?? null
+}
+
+/** Returns what each document of an order is about: first all of it, and then each credit. */
+function listParts(order: OrderRecord): Credit[] {
+  const quote = getQuote(order)
+  const whole = computeRemainder(quote, [])
+  return [
+    computeCredit(quote, whole, requestAll(whole)),
+    ...listCredits(order).filter(({ taxes }) => taxes.some(({ net, tax }) => net !== 0 || tax !== 0)),
+  ]
+}
+
+/** Returns how many documents an order needs: its invoice, and its credit notes. */
+export function countDocuments(order: OrderRecord): number {
+  return listParts(order).length
+}
+
+/** Returns the numbers of an order's current invoice and its credit notes. */
+export function listDocuments({ invoices }: OrderRows, order: OrderRecord): string[] {
+  return invoices.listNumbers(order.id).slice(order.voidedDocuments ?? 0)
+}
+
+/**
+ * Returns the documents that a placed order lacks and that were not withheld: 0 for its invoice, and N for its Nth credit note.
+ * @param needsInvoice Without it, an order that has no invoice lacks nothing.
+ */
+export function listDueDocuments(tables: OrderRows, order: OrderRecord, needsInvoice: boolean): number[] {
+  const count = listDocuments(tables, order).length + (order.withheldDocuments?.length ?? 0)
+  return count === 0 && !needsInvoice ? [] : [...listParts(order).keys()].slice(count)
+}
+
+/**
+ * Issues the documents that `listDueDocuments` has named. A document keeps its date forever, so they are held while the calendar is doubted.
+ * @param seller Issues the invoice. With null, an order that has no invoice gets no documents.
+ * @param replaces The number of the withdrawn invoice that the invoice replaces.
+ */
+export function issueDocuments(
+  tables: OrderRows,
+  order: OrderRecord,
+  due: readonly number[],
+  seller: Seller | null,
+  issuedAt: string,
+  replaces?: string,
+): void {
+  if (due.length === 0) return
+  const { invoices, pricing } = tables
+  const numbers = listDocuments(tables, order)
+  const settings = pricing.settings().value
+  const invoice = numbers[0] === undefined ? null : invoices.get(numbers[0])
+  const issuer = invoice === null ? seller : (settings.seller ?? invoice.seller)
+  if (issuer === null) return
+  if (tables.calendar().isDoubted) return invoices.hold(order.id)
+  const { locale, texts } = invoices.letterhead()
+  // A step may have been dated by a jump of the clocks that was then taken back.
+  const cap = <At extends string | null>(at: At) => (at !== null && at > issuedAt ? issuedAt : at)
+  for (const part of listParts(order).filter((_part, position) => due.includes(position))) {
+    const corrects = numbers[0] ?? null
+    const number = invoices.issue({
+      kind: corrects === null ? 'invoice' : 'credit-note',
+      corrects,
+      ...(replaces === undefined ? {} : corrects === null ? { replaces } : { isRepeat: true }),
+      invoicedAt: invoice?.issuedAt ?? issuedAt,
+      order: order.id,
+      orderNumber: order.number!,
+      orderedAt: cap(order.placedAt ?? order.createdAt),
+      shippedAt: cap(findShippedAt(order) ?? listShipments(order).at(-1)?.at ?? null),
+      paidAt: cap(findPaidAt(order)),
+      ...omitUndefined({ requiresShipping: order.requiresShipping }),
+      amountDue: getAmountDue(order),
+      ...(corrects === null ? { ...toPayment(tables, order), ...toDueDate(order, issuer, issuedAt) } : {}),
+      issuedAt,
+      timeZone: settings.timeZone,
+      locale,
+      texts,
+      seller: issuer,
+      sellerCountry: settings.country,
+      ...toTaxFacts(order, invoice, settings.country),
+      ...toBuyer(order, invoice),
+      currency: order.currency,
+      ...toAmounts(order, part),
+    })
+    numbers.push(number)
+  }
+}

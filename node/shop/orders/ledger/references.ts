@@ -1,0 +1,58 @@
+/** Finds history entries by their reference, which makes a change idempotent and names what to void. */
+
+import type { OrderChange } from '../changes/order-change.ts'
+import type { HistoryEntry, OrderRecord } from '../order.ts'
+
+type Target = OrderChange['to']
+
+/** The change that voids each kind of money. */
+const voids: Partial<Record<Target, Target>> = {
+  paid: 'payment-voided',
+  refunded: 'refund-voided',
+  'charged-back': 'refund-voided',
+}
+
+/** Returns the change that adds an entry. Another attempt of a refund may have requested it at Stripe. */
+function toTarget({ status, by, isChargeback, wasPending }: HistoryEntry): string {
+  if (status === 'partially-shipped' || status === 'overshipped' || status === 'changed') return 'shipped'
+  if (status === 'refunded' && isChargeback === true) return 'charged-back'
+  if (by !== 'admin' || wasPending === true) return status
+  return status === 'refund-requested' ? 'refunded' : status === 'refund-failed' ? 'refund-voided' : status
+}
+
+/**
+ * Returns the index of the latest entry that a change with this target and reference has added, or -1.
+ * `isUndone` says that it was voided since, or for a void, that the reference was recorded anew.
+ */
+export function findByReference(
+  { history }: Pick<OrderRecord, 'history'>,
+  { to, reference }: Pick<OrderChange, 'to' | 'reference'>,
+): { readonly index: number; readonly isUndone: boolean } {
+  const targets = history.map((entry) =>
+    reference !== undefined && entry.reference === reference ? (toTarget(entry) as Target) : null,
+  )
+  const index = targets.lastIndexOf(to)
+  const undoes = (later: Target | null): boolean =>
+    later !== null && (later === voids[to] || voids[later] === to)
+  const isCreditVoided = to === 'credited' && history.some((entry) => entry.voids === index)
+  const isUndone = isCreditVoided || targets.slice(index + 1).some(undoes)
+  return { index, isUndone: index >= 0 && isUndone }
+}
+
+/** Returns whether staff have voided the entry at an index. */
+export function isVoided({ history }: Pick<OrderRecord, 'history'>, index: number): boolean {
+  const entry = history[index]!
+  const target = voids[toTarget(entry) as Target]
+  return history.slice(index + 1).some((one) => one.reference === entry.reference && toTarget(one) === target)
+}
+
+/**
+ * Returns the payments, refunds and chargebacks that staff have recorded and not voided. A provider's are
+ * facts.
+ */
+export function listVoidable(order: Pick<OrderRecord, 'history'>): HistoryEntry[] {
+  return order.history.filter(
+    ({ status, by, exchange }, index) =>
+      (status === 'paid' || status === 'refunded') && by === 'admin' && !exchange && !isVoided(order, index),
+  )
+}

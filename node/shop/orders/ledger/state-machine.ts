@@ -1,0 +1,318 @@
+/** The order state machine: the status that a history leads to, and the transitions that are allowed next. */
+
+import type { ErrorData } from '../../../util/errors.ts'
+import { omitUndefined } from '../../../util/id-schemas.ts'
+import { orderTotalMax } from '../../../util/money.ts'
+import {
+  computeCredit,
+  requestAll,
+  valueKept,
+  type Credit,
+  type CreditRequest,
+  type Remainder,
+} from '../../quotes/credits.ts'
+import { sum } from '../../quotes/rounding.ts'
+import { sumGross } from '../../quotes/totals.ts'
+import type { OrderChange, Plan, Rejection } from '../changes/order-change.ts'
+import { omitPersonalData, type OrderItems, type OrderRecord, type OrderStatus } from '../order.ts'
+import { checkReturn, planShipment } from '../shipments/shipment-rules.ts'
+import { hasShipment } from '../shipments/shipments.ts'
+import { withHold } from './holds.ts'
+import {
+  canReopen,
+  getCashLedger,
+  getExpectedLedger,
+  getLedger,
+  getQuote,
+  getRemainder,
+  isFullyCredited,
+  isOpenStatus,
+  isSale,
+  toPaymentState,
+  type Ledger,
+  type LedgerOrder,
+} from './ledger.ts'
+import { planEntryVoid, planMoneyVoid, sumChargedBack } from './voids.ts'
+
+type History = OrderRecord['history']
+type Derived = Pick<OrderRecord, 'status' | 'payment'>
+export type { Rejection }
+
+/** The most changes per order, which stops an API client that is stuck in a loop. */
+export const changesMax = 100
+/**
+ * The limit for what has happened anyway, and for what ends an order. A refund of a whole payment has none.
+ */
+const factsMax = 2 * changesMax
+/** The most that is recorded as paid for an order, in minor units. Even the largest order may be paid twice. */
+const paidMax = 2 * orderTotalMax
+
+/** Derives the status and the payment state from an order's history. */
+export function computeStatus(order: LedgerOrder): Derived {
+  const ledger = getLedger(order)
+  return { status: ledger.status, ...omitUndefined({ payment: toPaymentState(ledger) }) }
+}
+
+/** Returns the order with another history, and the fields that derive from it. */
+export function withHistory(order: OrderRecord, history: History): OrderRecord {
+  const { payment: _payment, ...rest } = order
+  const changed = { ...rest, ...computeStatus({ ...order, history }), history }
+  return withHold(changed, 'credited', isFullyCredited(changed))
+}
+
+/** Returns the order with other lines and their prices. */
+export function withItems(
+  { quote: _quote, requiresShipping: _requiresShipping, ...order }: OrderRecord,
+  items: OrderItems,
+): OrderRecord {
+  return { ...order, ...items }
+}
+
+/** Returns the order as of its first `revision` history entries, without personal data. */
+export function getOrderAtRevision(order: OrderRecord, revision: number): OrderRecord {
+  const previous = order.history.slice(revision).find((entry) => entry.previous)?.previous
+  const items = previous === undefined ? order : withItems(order, previous)
+  return withHistory(omitPersonalData(items), order.history.slice(0, revision))
+}
+
+/** Returns whether a change names lines or shipping. */
+export function namesGoods({
+  lines = [],
+  shipping = false,
+  shippingAmount,
+}: Omit<OrderChange, 'to'>): boolean {
+  return lines.length > 0 || shipping || shippingAmount !== undefined
+}
+
+/** Returns the units and the amount to credit of each line. */
+function readLines(change: OrderChange, order: OrderRecord, remainder: Remainder) {
+  const { lines = [] } = change
+  const [quantities, reductions] = [order.lines.map(() => 0), order.lines.map(() => 0)]
+  for (const [index, { line, quantity, amount }] of lines.entries()) {
+    const path = `lines.${index}`
+    if (line >= quantities.length)
+      return { problem: `the order has no line ${line}`, path: `${path}.line`, max: quantities.length - 1 }
+    if (quantity === 0 && amount === undefined)
+      return { problem: 'a line needs a quantity or an amount', path }
+    const max = remainder.quantities[line]! - quantities[line]!
+    if (quantity > max)
+      return { problem: `at most ${max} of line ${line} can be returned`, path: `${path}.quantity`, max }
+    quantities[line]! += quantity
+  }
+  const values = valueKept(getQuote(order), remainder, quantities)
+  for (const [index, { line, amount = 0 }] of lines.entries()) {
+    const max = values[line]! - reductions[line]!
+    if (amount > max)
+      return {
+        problem: `at most ${max} minor units are left of line ${line}`,
+        path: `lines.${index}.amount`,
+        max,
+      }
+    reductions[line]! += amount
+  }
+  return { quantities, reductions }
+}
+
+/** Returns whether a change takes back shipped units although the order is open. Later, every credit of units does. */
+function isReturn(change: OrderChange, { status }: OrderRecord): boolean {
+  return change.isReturn === true && isOpenStatus(status) && (change.lines ?? []).length > 0
+}
+
+/** Returns the request for the lines and the shipping that a change names. */
+function readGoods(change: OrderChange, order: OrderRecord, remainder: Remainder): CreditRequest | Rejection {
+  const { shipping = false, shippingAmount, alreadyCredited = false, fee = 0 } = change
+  const lines = readLines(change, order, remainder)
+  if (lines.problem !== undefined) return lines
+  const rejection = isReturn(change, order) ? checkReturn(change, order) : null
+  if (rejection !== null) return rejection
+  const max = sum(remainder.shipping)
+  if (shipping && !remainder.hasShipping)
+    return { problem: 'the order has no shipping left to credit', path: 'shipping' }
+  if ((shippingAmount ?? 0) > max)
+    return { problem: `at most ${max} minor units are left of the shipping`, path: 'shippingAmount', max }
+  if (alreadyCredited && !namesGoods(change))
+    return { problem: 'name the lines or the shipping that the earlier amount was for', path: 'lines' }
+  if (alreadyCredited && sumGross(remainder.unassigned) === 0)
+    return { problem: 'every earlier credit names what it was for', path: 'alreadyCredited' }
+  return { ...lines, shipping: shipping ? max : (shippingAmount ?? null), amount: 0, fee, alreadyCredited }
+}
+
+/** Returns a function that computes the credit for the change's goods and a further amount. */
+export function prepareCredit(
+  change: OrderChange,
+  order: OrderRecord,
+): ((amount: number) => Credit) | Rejection {
+  const remainder = getRemainder(order)
+  const request = readGoods(change, order, remainder)
+  if ('problem' in request) return request
+  const { fee = 0 } = change
+  const createCredit = (amount: number): Credit =>
+    computeCredit(getQuote(order), remainder, { ...request, amount })
+  // An order that has not shipped would stay open for its fee, with nothing left to ship.
+  if (fee > 0 && isOpenStatus(order.status) && !isReturn(change, order))
+    return { problem: 'a fee can be kept only after the order has shipped', path: 'fee' }
+  const max = fee === 0 ? 0 : (createCredit(0).fee ?? 0)
+  if (fee <= max) return createCredit
+  return { problem: `the fee is at most ${max} minor units: the value of the items`, path: 'fee', max }
+}
+
+function planCredit(change: OrderChange, order: OrderRecord): Plan | Rejection {
+  const { amount = 0 } = change
+  if (!namesGoods(change) && amount === 0) return { problem: 'a credit needs lines, shipping or an amount' }
+  const createCredit = prepareCredit(change, order)
+  if ('problem' in createCredit) return createCredit
+  const credit = createCredit(amount)
+  const max = credit.total - createCredit(0).total
+  if (amount <= max) return { credit }
+  return {
+    problem: `at most ${max} minor units can be credited: the rest of the order’s value`,
+    path: 'amount',
+    max,
+  }
+}
+
+/** Plans a refund that names nothing. It returns one payment that is due, or else everything. */
+function planWholeRefund(order: OrderRecord, ledger: Ledger): Plan {
+  const { paid, refunded, balance } = ledger
+  const payments = order.history.map(({ status, amount }) => (status === 'paid' ? amount! : 0))
+  if (toPaymentState(ledger) === 'refund-due')
+    return { amount: Math.min(Math.abs(balance), Math.max(order.total, ...payments)) }
+  const remainder = getRemainder(order)
+  return { amount: paid - refunded, credit: computeCredit(getQuote(order), remainder, requestAll(remainder)) }
+}
+
+/** Returns the amount and credit of a refund, or why it is not allowed. It ignores the limit on changes. */
+export function planRefund(change: OrderChange, order: OrderRecord): Plan | Rejection {
+  const ledger = getExpectedLedger(order)
+  const { paid, refunded, balance, writtenOff, zeroPayments } = ledger
+  const max = Math.max(0, paid - refunded)
+  const isWhole = change.amount === undefined && !namesGoods(change)
+  if ((max === 0 && !(isWhole && zeroPayments > 0)) || (change.amount ?? 0) > max)
+    return {
+      problem: `at most ${max} minor units can be refunded: what was paid and not yet refunded`,
+      path: 'amount',
+      max,
+    }
+  const createCredit = prepareCredit(change, order)
+  if ('problem' in createCredit) return createCredit
+  if (isWhole) return planWholeRefund(order, ledger)
+  // A credit lowers a debt that was written off before anything is paid out.
+  const due = createCredit(0).total - balance - writtenOff
+  const amount = change.amount ?? due
+  if (amount <= 0)
+    return { problem: 'no refund is due for these items; credit them without a refund', path: 'lines' }
+  const goodwill = computeGoodwill(amount, due)
+  return goodwill === 0 && !namesGoods(change) ? { amount } : { amount, credit: createCredit(goodwill) }
+}
+
+/** A refund must not leave a paid order unpaid. Returning a short payment, however, forgives nothing. */
+function computeGoodwill(refund: number, due: number): number {
+  return due < 0 ? 0 : Math.max(0, refund - due)
+}
+
+/** Plans a refund that a provider has made. It counts in full, even if that is more than the order holds. */
+export function planReportedRefund(amount: number, order: OrderRecord): Plan {
+  const { balance, writtenOff } = getExpectedLedger(order)
+  const goodwill = computeGoodwill(amount, -balance - writtenOff)
+  const request = { quantities: [], shipping: null, amount: goodwill }
+  const credit = computeCredit(getQuote(order), getRemainder(order), request)
+  return credit.total === 0 ? { amount } : { amount, credit }
+}
+
+/**
+ * Plans money that a bank has taken back, by default all. Refunds don't limit it, because the bank ignores
+ * them.
+ */
+function planChargeback({ amount }: OrderChange, order: OrderRecord): Plan | Rejection {
+  const max = Math.max(0, getCashLedger(order).paid - sumChargedBack(order))
+  if (max > 0 && (amount ?? max) <= max)
+    return { status: 'refunded', amount: amount ?? max, isChargeback: true }
+  return { problem: `at most ${max} minor units can be charged back: what was paid`, path: 'amount', max }
+}
+
+/** Gives up what is owed for an order that is no longer open. Its documents and its tax stay. */
+function planWriteOff(order: OrderRecord): Plan | Rejection {
+  const { balance } = getLedger(order)
+  return balance > 0 ? { amount: balance } : { problem: 'nothing is due for the order' }
+}
+
+function planReopening(order: OrderRecord): Plan | Rejection {
+  const entry = { status: 'reopened', at: '', by: 'admin' } as const
+  const { status } = getLedger({ ...order, history: [...order.history, entry] })
+  return isOpenStatus(status) ? {} : { problem: 'all of the order was credited and refunded' }
+}
+
+function planPayment(change: OrderChange, order: OrderRecord): Plan | Rejection {
+  const { paid, balance } = getLedger(order)
+  const amount = change.amount ?? (balance > 0 ? balance : order.total)
+  const max = Math.max(0, paidMax - paid)
+  return amount <= max
+    ? { amount }
+    : { problem: `the payments of an order are at most ${paidMax} minor units`, path: 'amount', max }
+}
+
+/** Returns whether a change refunds a whole payment or all that is left, which can happen only once per payment. */
+function isWholeRefund(change: OrderChange, order: OrderRecord): boolean {
+  if (change.to !== 'refunded') return false
+  const { paid, refunded } = getLedger(order)
+  return change.amount === undefined ? !namesGoods(change) : change.amount === paid - refunded
+}
+
+function hasRoom(change: OrderChange, order: OrderRecord): boolean {
+  const isFact = ['paid', 'charged-back', 'payment-voided', 'cancelled', 'written-off'].includes(change.to)
+  const max = isFact || change.hasLeft === true ? factsMax : changesMax
+  return order.history.length < max || isWholeRefund(change, order)
+}
+
+/** Returns the amount and credit of a transition, or why it is not allowed. */
+export function planTransition(change: OrderChange, order: OrderRecord): Plan | Rejection {
+  const { to, reference } = change
+  const { status, number } = order
+  const isMoney = number !== null && reference !== undefined
+  const isPossible = {
+    paid: isMoney,
+    refunded: isMoney,
+    'charged-back': isMoney,
+    'payment-voided': isMoney,
+    'refund-voided': isMoney,
+    'written-off': number !== null && !isOpenStatus(status),
+    voided: number !== null,
+    shipped: number !== null,
+    'shipment-cancelled': number !== null,
+    cancelled: isOpenStatus(status),
+    // The units of an order that was refunded as an amount may still come back.
+    credited: isSale(status) || (status === 'refunded' && namesGoods(change)),
+    reopened: canReopen(order),
+  }[to]
+  if (!isPossible) return { problem: `an order that is ${status} can't become ${to}` }
+  if (to === 'cancelled' && hasShipment(order))
+    return { problem: 'part of the order has shipped; credit the rest, or cancel its shipments first' }
+  if (!hasRoom(change, order)) return { problem: `an order has at most ${changesMax} changes` }
+  if (to === 'cancelled') return {}
+  if (to === 'reopened') return planReopening(order)
+  if (to === 'shipped' || to === 'shipment-cancelled') return planShipment(change, order)
+  if (to === 'paid') return planPayment(change, order)
+  if (to === 'charged-back') return planChargeback(change, order)
+  if (to === 'payment-voided' || to === 'refund-voided') return planMoneyVoid(change, order)
+  if (to === 'voided') return planEntryVoid(change.entry ?? 0, order)
+  if (to === 'written-off') return planWriteOff(order)
+  const plan = to === 'credited' ? planCredit(change, order) : planRefund(change, order)
+  return 'problem' in plan || !isReturn(change, order) ? plan : { ...plan, isReturn: true }
+}
+
+/** Returns the data of the `conflict` error that reports a rejection. */
+export function toErrorData({ problem, path, max }: Rejection, status: OrderStatus): ErrorData {
+  const errors = path === undefined ? undefined : [{ path, message: problem }]
+  return { status, ...omitUndefined({ errors, max }) }
+}
+
+/** Returns whether a change asks for the money and goods that the history entry at `index` recorded. */
+export function isRetryOf(change: OrderChange, order: OrderRecord, index: number): boolean {
+  const entry = order.history[index]!
+  if (change.to !== 'credited' && !namesGoods(change))
+    return change.amount === undefined || change.amount === entry.amount
+  const plan = planTransition({ ...change, ignoreHolds: true }, getOrderAtRevision(order, index))
+  const describe = (one: Plan): string =>
+    JSON.stringify([one.amount, one.credit, one.lines, one.overshipped, one.isReturn])
+  return !('problem' in plan) && describe(plan) === describe(entry)
+}

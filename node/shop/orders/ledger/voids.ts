@@ -1,0 +1,96 @@
+/** The rules for voiding what staff have recorded by mistake: money, a credit or a write-off. */
+
+import { omitUndefined } from '../../../util/id-schemas.ts'
+import type { Credit } from '../../quotes/credits.ts'
+import { sum } from '../../quotes/rounding.ts'
+import type { OrderChange, Plan, Rejection } from '../changes/order-change.ts'
+import type { HistoryEntry, OrderRecord } from '../order.ts'
+import { countUnshipped } from '../shipments/fulfillment.ts'
+import { countOvershipped } from '../shipments/shipments.ts'
+import {
+  canReopen,
+  countFulfillable,
+  getCashLedger,
+  getExpectedLedger,
+  getLedger,
+  isSale,
+  omitVoided,
+} from './ledger.ts'
+import { listVoidable } from './references.ts'
+
+/** Returns whether a later entry would have been another one without this credit. */
+function dependsOn({ status, credit }: HistoryEntry, { lines, shipping }: Credit): boolean {
+  if (status === 'edited') return true
+  if (credit === undefined) return false
+  const isShortened = credit.unassigned?.some(({ net, tax }) => net + tax < 0) ?? false
+  const sharesLine = credit.lines.some(({ line }) => lines.some((one) => one.line === line))
+  return isShortened || sharesLine || (credit.shipping !== null && shipping !== null)
+}
+
+/** Plans that the credit or the write-off of the history entry at `index` no longer counts. */
+export function planEntryVoid(index: number, order: OrderRecord): Plan | Rejection {
+  const [entry, ...later] = omitVoided(order.history).slice(index)
+  const { writtenOff, refunding } = getLedger(order)
+  if (entry?.status === 'written-off' && writtenOff > 0) return { voids: index }
+  const { credit, status, exchange } = entry ?? {}
+  if (credit === undefined || status === 'edited' || exchange !== undefined)
+    return { problem: 'this entry is no credit or write-off that can be voided' }
+  if (refunding > 0) return { problem: 'a refund of the order is still in progress' }
+  const apply = (plan: Plan): OrderRecord => {
+    const history = [...order.history, { status: 'voided', at: '', by: 'admin', ...plan } as const]
+    return { ...order, history, status: getLedger({ ...order, history }).status }
+  }
+  const [before, after] = [countFulfillable(order), countFulfillable(apply({ voids: index }))]
+  const isUnshipping = order.lines.some(
+    (one, line) => one.requiresShipping !== false && after[line]! > before[line]!,
+  )
+  const plan: Plan = { voids: index, ...(isUnshipping && { isUnshipping }) }
+  const voided = apply(plan)
+  if (!isSale(voided.status) || later.some((one) => dependsOn(one, credit)))
+    return { problem: 'a later change of the order builds on this credit' }
+  const [earlier, overshipped] = [countUnshipped(order), countOvershipped(order)]
+  const shipsTwice = countUnshipped(voided).some(
+    (units, line) => units > earlier[line]! && overshipped[line]! > 0,
+  )
+  return shipsTwice
+    ? { problem: 'restock the overshipped items first, and record their parcel again afterward' }
+    : plan
+}
+
+/**
+ * Returns whether a refund's credit must stay: another refund has taken its place, or all is credited anyway.
+ */
+function isCreditNeeded(order: OrderRecord, amount: number): boolean {
+  const { balance, writtenOff } = getExpectedLedger(order)
+  return canReopen(order) || balance + writtenOff - sumChargedBack(order) >= amount
+}
+
+/** Returns what banks have taken back of an order's payments, in minor units. */
+export function sumChargedBack({ history }: OrderRecord): number {
+  const chargebacks = history.filter(({ isChargeback }) => isChargeback)
+  return sum(chargebacks.map(({ status, amount = 0 }) => (status === 'refunded' ? amount : -amount)))
+}
+
+function planRefundVoid(entry: HistoryEntry, order: OrderRecord, keepsCredit: boolean): Plan | Rejection {
+  const [{ amount = 0, isChargeback }, index] = [entry, order.history.indexOf(entry)]
+  const plan = { status: 'refund-failed', amount, ...omitUndefined({ isChargeback }) } as const
+  const hasCredit = omitVoided(order.history)[index]!.credit !== undefined
+  if (keepsCredit || !hasCredit || isCreditNeeded(order, amount)) return plan
+  const undone = planEntryVoid(index, order)
+  return 'problem' in undone ? { ...undone, path: 'keepsCredit' } : { ...plan, ...undone }
+}
+
+/** Plans the void of a payment, a refund or a chargeback. That of a refund includes its credit. */
+export function planMoneyVoid(change: OrderChange, order: OrderRecord): Plan | Rejection {
+  const name = change.to === 'payment-voided' ? 'paid' : 'refunded'
+  const entry = listVoidable(order).find((one) => one.status === name && one.reference === change.reference)
+  if (entry === undefined)
+    return { problem: 'staff have recorded no such payment or refund for this order', path: 'reference' }
+  if (name === 'refunded') return planRefundVoid(entry, order, change.keepsCredit === true)
+  const { amount = 0 } = entry
+  const { paid, refunded } = getCashLedger(order, getExpectedLedger(order))
+  const isKept = amount === 0 ? getLedger(order).zeroPayments > 0 : amount <= paid - refunded
+  return isKept
+    ? { amount }
+    : { problem: 'this payment was refunded; void the refund, or record a chargeback' }
+}

@@ -1,0 +1,371 @@
+/** Applies the commands that create orders. It is deterministic, and each order id gets one final result: placed or refused. */
+
+import { sumByVariant } from '../../../../crdt/lines.ts'
+import type { IntentLine, OrderIntent } from '../../../../crdt/types.ts'
+import type { EntryPosition } from '../../../core/log/commands.ts'
+import { formatInstant, type ApplyOutcome } from '../../../core/log/outcome.ts'
+import { effect, succeeded } from '../../../core/module.ts'
+import { isGuest, type LogIndex, type OrderId, type Tag, type UserId } from '../../../util/ids.ts'
+import { orderTotalMax } from '../../../util/money.ts'
+import { fullTitle } from '../../catalog/product.ts'
+import { checkConditions, type Discount, type DiscountRefusal } from '../../discounts/discount.ts'
+import type { Customer } from '../../discounts/discounts-table.ts'
+import { hasRates } from '../../quotes/checkout-settings.ts'
+import type { Quote } from '../../quotes/quote.ts'
+import { canSell, lowQuantityMax, type Shortage } from '../../stock/stock.ts'
+import { toReviewed } from '../ledger/holds.ts'
+import { getOrderAtRevision } from '../ledger/state-machine.ts'
+import { isClosed, pickPersonalData, omitPersonalData, type OrderRecord } from '../order.ts'
+import type { OrderRows } from '../orders-table.ts'
+import { getTimeToPayMs } from '../payment-methods.ts'
+import { planFulfillment } from '../shipments/fulfillment.ts'
+import { computeSubtotal, getShownTotal, pickPaymentMethod } from './intent.ts'
+import { checkUnpaidShares, checkUnpaidUnits, listUnpaidItems } from './unpaid-limits.ts'
+
+/** Reports the order that a command created or changed. */
+export const orderChanged = effect<OrderRecord>()
+
+/** An order without personal data, with the tags of the cart entries that it bought. */
+type PlaceResult = OrderRecord & { readonly tags: readonly Tag[] }
+type VariantReference = Pick<IntentLine, 'variant' | 'sku'>
+type Created = ApplyOutcome<PlaceResult>
+type PriceChange = NonNullable<OrderRecord['changes']>[number]
+type Priced = Pick<OrderRecord, 'total' | 'quote'> & { readonly discount?: Discount | undefined }
+type Refusal = Required<Pick<OrderRecord, 'reason'>> &
+  Pick<
+    OrderRecord,
+    'changes' | 'soldTo' | 'soldTags' | 'shortages' | 'discountRefusal' | 'newTotal' | 'unpaidLimit'
+  >
+
+/** Refuses an intent with cart entries that another order has bought. */
+function checkAlreadySold(tables: OrderRows, intent: OrderIntent): Refusal | null {
+  const sold = new Map<string, OrderId>()
+  for (const tag of intent.tags) {
+    const order = tables.orders.soldTo(tag)
+    if (order !== null) sold.set(tag, order)
+  }
+  const soldTo = sold.values().next().value
+  if (soldTo === undefined) return null
+  return { reason: 'already-sold', soldTo, soldTags: Object.fromEntries(sold) }
+}
+
+/** Returns the id of a line's variant and its SKU at this point of the log. A deleted variant keeps the line's SKU. */
+function toReference(tables: OrderRows, { variant, sku }: VariantReference): VariantReference {
+  const info = tables.variants.get(variant)
+  return { variant, sku: info === null ? sku : info.sku }
+}
+
+/** Refuses an intent with lines that are no longer for sale or whose price has changed. */
+function checkPrices(tables: OrderRows, intent: OrderIntent): Refusal | null {
+  const sameCurrency = tables.currency.code() === intent.currency
+  const changes: PriceChange[] = []
+  for (const line of intent.lines) {
+    if (changes.some(({ variant }) => variant === line.variant)) continue
+    const info = tables.variants.get(line.variant)
+    const price = info?.status === 'active' ? info.price : null
+    if (price !== line.unitPrice || !sameCurrency)
+      changes.push({ ...toReference(tables, line), old: line.unitPrice, new: price })
+  }
+  if (changes.length === 0) return null
+  const gone = changes.some((change) => change.new === null)
+  return { reason: gone ? 'not-for-sale' : 'price-changed', changes }
+}
+
+/**
+ * Returns the variants of which less is left than their lines want together. A variant also counts if it has sold out since
+ * `availabilityIndex`, even if it is available again: a retry of this order may have been refused meanwhile without a log entry.
+ */
+export function findShortages(
+  tables: OrderRows,
+  lines: readonly Pick<IntentLine, 'variant' | 'sku' | 'quantity'>[],
+  availabilityIndex: LogIndex,
+): Shortage[] {
+  return sumByVariant(lines).flatMap((line) => {
+    const { variant: id, quantity: requested } = line
+    const level = tables.stock.get(id)
+    if (canSell(level, requested) && !tables.availability.hasChangedSince(id, availabilityIndex)) return []
+    const left = Math.max(0, level?.quantity ?? 0)
+    const few = left <= lowQuantityMax ? left : null
+    return [
+      { ...toReference(tables, line), requested, available: canSell(level, requested) ? requested : few },
+    ]
+  })
+}
+
+/** Refuses an intent whose cart can't be bought as the shopper saw it. */
+function checkCart(tables: OrderRows, intent: OrderIntent): Refusal | null {
+  if (intent.verdict !== 'agreed') return { reason: intent.verdict }
+  if (intent.lines.length === 0 || intent.tags.length === 0) return { reason: 'empty-cart' }
+  const refusal = checkAlreadySold(tables, intent) ?? checkPrices(tables, intent)
+  if (refusal !== null) return refusal
+  if (computeSubtotal(intent) > orderTotalMax) return { reason: 'too-large' }
+  // This comes first, so that nobody can measure a large stock by ordering too much.
+  const unpaidLimit = checkUnpaidUnits(tables, intent)
+  if (unpaidLimit !== null) return { reason: 'unpaid-limit', unpaidLimit }
+  const shortages = findShortages(tables, intent.lines, intent.terms.availabilityIndex)
+  return shortages.length === 0 ? null : { reason: 'out-of-stock', shortages }
+}
+
+/** Returns who uses the code of an order. */
+export function toCustomer(
+  tables: OrderRows,
+  { user, contact }: Pick<OrderRecord, 'user' | 'contact'>,
+): Customer {
+  const email = contact?.email
+  return { user: tables.addresses.findOwner(user), email: email === '' ? undefined : email }
+}
+
+function findDiscount(
+  tables: OrderRows,
+  intent: OrderIntent,
+  code: string,
+  at: string,
+): Discount | DiscountRefusal {
+  const discount = tables.discounts.get(code)
+  if (discount === null) return { reason: 'unknown' }
+  const refusal = checkConditions(discount, computeSubtotal(intent), at)
+  if (refusal !== null || !discount.isOncePerCustomer) return refusal ?? discount
+  const customer = toCustomer(tables, intent)
+  if (customer.email === undefined && isGuest(customer.user)) return { reason: 'email-required' }
+  return tables.discounts.hasUsed(discount, customer.user) ? { reason: 'already-used' } : discount
+}
+
+/** Prices an intent, or refuses it unless its code, its destination and the total that the shopper saw are all valid. */
+function price(tables: OrderRows, intent: OrderIntent, at: string): Priced | Refusal {
+  const subtotal = computeSubtotal(intent)
+  const { total: shown, discountCode, shippingMethod } = intent.terms
+  const discount = discountCode === undefined ? undefined : findDiscount(tables, intent, discountCode, at)
+  if (discount !== undefined && 'reason' in discount)
+    return { reason: 'discount-invalid', discountRefusal: discount }
+  if (discount === undefined && !hasRates(tables.pricing.settings().value))
+    return (shown ?? subtotal) === subtotal
+      ? { total: subtotal }
+      : { reason: 'total-changed', newTotal: subtotal }
+  const { quote, shippingProblem } = tables.pricing.quote(intent.lines, {
+    destination: intent.contact,
+    shippingMethod,
+    discount,
+  })
+  const { total } = quote
+  if (shippingProblem !== null) return { reason: 'not-shippable' }
+  if (total > orderTotalMax) return { reason: 'too-large' }
+  return (shown ?? total) === total
+    ? { total, quote, discount }
+    : { reason: 'total-changed', newTotal: total }
+}
+
+/** Prices an intent that can be placed, and otherwise returns the first reason to refuse it. */
+function checkIntent(tables: OrderRows, intent: OrderIntent, at: string): Priced | Refusal {
+  const priced = checkCart(tables, intent) ?? price(tables, intent, at)
+  if ('reason' in priced) return priced
+  const { discount } = priced
+  const unpaidLimit = checkUnpaidShares(tables, intent, discount)
+  if (unpaidLimit !== null) return { reason: 'unpaid-limit', unpaidLimit }
+  // This comes last, so that asking whether an e-mail address has used a code takes a real order in its name.
+  if (
+    discount?.isOncePerCustomer === true &&
+    tables.discounts.hasEmailUsed(discount, toCustomer(tables, intent))
+  )
+    return { reason: 'discount-invalid', discountRefusal: { reason: 'already-used' } }
+  return priced
+}
+
+/** Stores a new order. The result is the order, without personal data, and the tags that it bought. */
+export function insert(
+  tables: OrderRows,
+  created: OrderRecord,
+  index: LogIndex,
+  tags: readonly Tag[],
+): Created {
+  const isRestored = tables.timelines.current() !== null && tables.orders.review.hasIntent(created.id)
+  const order = isRestored ? toReviewed(created, 0) : created
+  if (isRestored) tables.deadlines.suspend(order.id)
+  tables.orders.insert(order, index, tags)
+  return succeeded({ ...omitPersonalData(order), tags }, orderChanged(order))
+}
+
+/** Adds an intent's personal data to a new order. An erased account's data is kept only while the order is open. */
+function withPersonal(
+  tables: OrderRows,
+  order: OrderRecord,
+  intent: Pick<OrderIntent, 'user' | 'contact' | 'note'>,
+  index: LogIndex,
+): OrderRecord {
+  const personal = pickPersonalData(intent)
+  if (!isErased(tables, intent.user)) return { ...order, ...personal }
+  if (Object.keys(personal).length === 0) return order
+  // The Raft log entry of this order contains the erased user's data. Recording an erasure makes the voters compact it
+  // away.
+  tables.erasures.append({ index, guests: [], orders: [] })
+  return isClosed(order) ? order : { ...order, ...personal, erasure: 'pending' }
+}
+
+function lineTitle(tables: OrderRows, line: OrderIntent['lines'][number]): string {
+  const info = tables.variants.get(line.variant)
+  return info === null ? line.title : fullTitle(info)
+}
+
+/** Returns whether the user's account was erased. A guest counts as the account that they later logged in to. */
+export function isErased(tables: OrderRows, user: UserId): boolean {
+  return tables.accounts.isErased(tables.addresses.findOwner(user))
+}
+
+/** Returns the fields that a placed and a refused order take from their intent. */
+function baseRecord(tables: OrderRows, intent: OrderIntent) {
+  return {
+    id: intent.id,
+    user: intent.user,
+    bodyHash: intent.bodyHash,
+    currency: intent.currency,
+    lines: intent.lines.map((line) => ({
+      ...toReference(tables, line),
+      title: lineTitle(tables, line),
+      quantity: line.quantity,
+      unitPrice: line.unitPrice,
+    })),
+    catalogVersion: tables.versions.current().version,
+    createdAt: formatInstant(intent.createdAtMs),
+  }
+}
+
+/** Returns the lines with the unit prices that their quote charges. */
+function withQuotedPrices(lines: OrderRecord['lines'], quote: Quote | undefined): OrderRecord['lines'] {
+  if (quote?.isHomeTaxDeducted !== true) return lines
+  return lines.map((line, index) => ({ ...line, unitPrice: quote.lines[index]!.amount / line.quantity }))
+}
+
+/** Rebuilds the original result of `order.place`, ignoring later changes. Returns null for an unknown order. */
+export function findPlaceResult(tables: OrderRows, id: OrderId): PlaceResult | null {
+  const order = tables.orders.get(id)
+  if (order === null) return null
+  const revision = order.history.findIndex(({ status }) => status !== 'pending') + 1
+  return { ...getOrderAtRevision(order, revision), tags: tables.orders.getSoldTags(id) }
+}
+
+function toRefusedOrder(tables: OrderRows, intent: OrderIntent, refusal: Refusal, atMs: number): OrderRecord {
+  const base = baseRecord(tables, intent)
+  return {
+    ...base,
+    number: null,
+    status: 'refused',
+    total: getShownTotal(intent),
+    ...refusal,
+    history: [
+      { status: 'pending', at: base.createdAt, by: 'user' },
+      { status: 'refused', at: formatInstant(atMs), by: 'system' },
+    ],
+  }
+}
+
+/**
+ * Applies `order.refuse`. If `evidence` (an excerpt of the order intent) has a sold cart entry or a line that is
+ * unavailable or repriced, stores the order as refused, without lines. Otherwise changes nothing and returns a null result.
+ * An order whose placement `wasSkipped` is refused in any case.
+ */
+export function applyOrderRefuse(
+  tables: OrderRows,
+  evidence: OrderIntent,
+  { atMs, index }: EntryPosition,
+  wasSkipped = false,
+): ApplyOutcome<PlaceResult | null> {
+  const refusal: Refusal | null = wasSkipped
+    ? { reason: 'conflict' }
+    : (checkAlreadySold(tables, evidence) ?? checkPrices(tables, evidence))
+  if (refusal === null) return succeeded(null)
+  return insert(tables, toRefusedOrder(tables, { ...evidence, lines: [] }, refusal, atMs), index, [])
+}
+
+/**
+ * Marks a refused order as refused late, once, which publishes `order.changed`. `contact` is for an order that was refused
+ * by its evidence alone.
+ */
+export function applyLateRefusal(
+  tables: OrderRows,
+  { order: id, contact }: { readonly order: OrderId } & Pick<OrderRecord, 'contact'>,
+  { index }: EntryPosition,
+): ApplyOutcome<null> {
+  const before = tables.orders.get(id)
+  if (before?.status !== 'refused') return succeeded(null)
+  // This comes first, because a duplicate's log entry may also hold an erased user's contact.
+  const after = withPersonal(
+    tables,
+    { ...before, isRefusedLate: true },
+    { user: before.user, contact },
+    index,
+  )
+  if (before.isRefusedLate === true) return succeeded(null)
+  if (after.contact !== undefined) tables.orders.setContact(after)
+  tables.orders.update(after, index, 'changed')
+  return succeeded(null)
+}
+
+/** Stores that an order expires after `withinMs`, and returns when that is. */
+function putDeadline(tables: OrderRows, id: OrderId, withinMs: number, atMs: number): string {
+  tables.deadlines.put(id, Math.ceil(Math.max(atMs, tables.calendarMs()) + withinMs))
+  return formatInstant(atMs + withinMs)
+}
+
+/** Starts the time within which an order must be paid, unless it is paid on delivery or the shop has none for its method. Returns the order's `payBy`. */
+export function startDeadline(
+  tables: OrderRows,
+  { id, terms }: { readonly id: OrderId; readonly terms: Pick<OrderIntent['terms'], 'paymentMethod'> },
+  total: number,
+  atMs: number,
+): Pick<OrderRecord, 'payBy'> {
+  const withinMs = getTimeToPayMs(tables.pricing.settings().value, terms.paymentMethod)
+  return withinMs === null || total === 0 ? {} : { payBy: putDeadline(tables, id, withinMs, atMs) }
+}
+
+/**
+ * Starts the time within which staff must confirm or ship an order that is paid on delivery: that of a
+ * transfer.
+ */
+export function startConfirmation(
+  tables: OrderRows,
+  id: OrderId,
+  atMs: number,
+): Pick<OrderRecord, 'confirmBy'> {
+  const withinMs = getTimeToPayMs(tables.pricing.settings().value, 'bank-transfer')
+  if (withinMs === null) tables.deadlines.delete(id)
+  return withinMs === null ? {} : { confirmBy: putDeadline(tables, id, withinMs, atMs) }
+}
+
+/** Places or refuses a new order. Placing assigns its number, sells its cart entries, takes its stock and uses its code. */
+export function applyOrderPlace(tables: OrderRows, intent: OrderIntent, position: EntryPosition): Created {
+  const { atMs, index } = position
+  const at = formatInstant(atMs)
+  const priced = checkIntent(tables, intent, at)
+  if ('reason' in priced) {
+    const order = toRefusedOrder(tables, intent, priced, atMs)
+    return insert(tables, withPersonal(tables, order, intent, index), index, [])
+  }
+  const { discount, ...amounts } = priced
+  const base = baseRecord(tables, intent)
+  const pending = { status: 'pending', at: base.createdAt, by: 'user' } as const
+  const { client, paymentMethod } = intent.terms
+  const isOnDelivery = paymentMethod === 'on-delivery'
+  const unpaidItems = isOnDelivery || client !== undefined ? listUnpaidItems(tables, intent, discount) : []
+  // It costs its shopper nothing to keep such an order, and what it takes from everybody else.
+  const needsConfirmation = isOnDelivery && priced.total > 0 && unpaidItems.length > 0
+  const placed: OrderRecord = {
+    ...base,
+    ...planFulfillment(tables, withQuotedPrices(base.lines, amounts.quote)),
+    number: tables.orders.nextNumber(),
+    status: 'placed',
+    ...amounts,
+    placedAt: at,
+    ...pickPaymentMethod(intent, priced.total),
+    ...startDeadline(tables, intent, priced.total, atMs),
+    ...(needsConfirmation && startConfirmation(tables, intent.id, atMs)),
+    history: [pending, { status: 'placed', at, by: 'system' }],
+  }
+  const order = withPersonal(tables, placed, intent, index)
+  const tags = [...new Set(intent.tags)]
+  for (const tag of tags) tables.orders.insertSold(tag, index)
+  const result = insert(tables, order, index, tags)
+  for (const { variant, quantity } of sumByVariant(intent.lines)) tables.stock.add(variant, -quantity, index)
+  if (discount !== undefined)
+    tables.discounts.use(discount, order.id, discount.isOncePerCustomer ? toCustomer(tables, order) : null)
+  if (client !== undefined) tables.unpaid.put(index, client, unpaidItems)
+  return result
+}

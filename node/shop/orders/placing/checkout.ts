@@ -1,0 +1,247 @@
+import { hash as hashOnce } from 'node:crypto'
+import { titleLengthMax, type CartDocument } from '../../../../crdt/cart.ts'
+import { withMetadata } from '../../../../crdt/lines.ts'
+import { contactFields, orderDetailFields } from '../../../../crdt/order-details.ts'
+import {
+  cartMetadataSizeBytesMax,
+  type CartLine,
+  type IntentLine,
+  type OrderIntent,
+  type OrderOutcome,
+} from '../../../../crdt/types.ts'
+import { formatInstant } from '../../../core/log/outcome.ts'
+import { SoukError, assert } from '../../../util/errors.ts'
+import { compiled, omitUndefined } from '../../../util/id-schemas.ts'
+import type { OrderId, Tag, UserId } from '../../../util/ids.ts'
+import { sumMetadataSizeBytes } from '../../../util/metadata.ts'
+import { orderTotalMax } from '../../../util/money.ts'
+import {
+  atShownPrices,
+  cartHash,
+  cartTotal,
+  decodeCartToken,
+  readShownTotal,
+  sortBySku,
+} from '../../carts/pricing.ts'
+import type { RoutedOrderRequest } from '../messages.ts'
+import { pickPersonalData, type OrderRecord, type OrderRequest, type PersonalData } from '../order.ts'
+import type { OrderRows } from '../orders-table.ts'
+import { choiceFields, getShownTotal, orderIntentSchema, pickPaymentMethod } from './intent.ts'
+import { findEvidence, stripIntent } from './refusals.ts'
+
+/** Hex digits in an order id: 128 bits, so that the ids of different idempotency keys never collide. */
+const orderIdDigits = 32
+
+function hashParts(parts: readonly unknown[]): string {
+  return hashOnce('sha256', JSON.stringify(parts), 'hex')
+}
+
+/** Derives the order id from the user and the idempotency key, so every retry on any node names the same order. */
+export function computeOrderId(user: UserId, key: string): OrderId {
+  return `o${hashParts(['order', user, key]).slice(0, orderIdDigits)}` as OrderId
+}
+
+/** The fields of a checkout request that its hash covers, in canonical order. */
+const hashedFields = ['hash', ...orderDetailFields, ...contactFields, ...Object.keys(choiceFields)]
+
+/** Hashes a checkout request to detect a reused idempotency key. The hash is stored, and absent fields don't affect it. */
+function requestHash(request: OrderRequest): string {
+  const parts = ['order-request', JSON.stringify(request, hashedFields)]
+  // The list of fields also filters the keys of the metadata.
+  return hashParts(request.metadata === undefined ? parts : [...parts, request.metadata])
+}
+
+/** Returns whether the request hashes to `bodyHash`. An empty hash (order cancelled before placement) matches all. */
+export function isSameRequest(bodyHash: string, request: OrderRequest): boolean {
+  return bodyHash === '' || bodyHash === requestHash(request)
+}
+
+/** Creates the error for an Idempotency-Key that was used with a different request. */
+export function keyReused(): SoukError {
+  return new SoukError('key-reused', 'this Idempotency-Key was used for another order')
+}
+
+type CheckoutInput = {
+  readonly user: UserId
+  readonly id: OrderId
+  readonly request: RoutedOrderRequest
+  readonly complete: boolean
+  readonly catalog: Pick<OrderRows, 'variants' | 'versions'>
+  readonly currency: string
+  readonly nowMs: number
+}
+
+type Proposal = {
+  readonly intent: OrderIntent
+  /** The excerpt of the intent that shows why the order should be refused, such as repriced lines. Null if there is none. */
+  readonly evidence: OrderIntent | null
+  /**
+   * True if the cart is empty, changed or already sold. The order will be refused, unless this is a retry of one that is
+   * already committed.
+   */
+  readonly isRefusal: boolean
+}
+
+type PricedLine = IntentLine & CartLine
+type CartSnapshot = Pick<OrderIntent, 'cartHash' | 'tags' | 'dots' | 'verdict'> & {
+  readonly lines: PricedLine[]
+}
+type PricedCart = Pick<CartSnapshot, 'cartHash' | 'lines'> & { readonly matchesShown: boolean }
+
+/** Adds the SKUs, titles and current prices from this node's catalog. */
+function priceLines(lines: readonly CartLine[], { variants }: CheckoutInput['catalog']): PricedLine[] {
+  return lines.map(({ variant, quantity, metadata }) => {
+    const { sku, title } = variants.getLabel(variant)
+    const unitPrice = variants.get(variant)?.price ?? 0
+    const line = { variant, sku, title: title.slice(0, titleLengthMax).toWellFormed(), quantity, unitPrice }
+    return withMetadata(line, metadata)
+  })
+}
+
+/** Prices the lines as the shopper saw them if only prices have changed since, and otherwise at current prices. */
+function priceAsShown(lines: readonly CartLine[], { request, catalog, currency }: CheckoutInput): PricedCart {
+  const current = priceLines(lines, catalog)
+  const shown = decodeCartToken(request.hash)
+  const atShown = atShownPrices(current, shown.prices)
+  // Use the prices that the shopper saw, even if outdated. The state machine then refuses the order as repriced.
+  const priced = atShown !== null && cartHash(atShown, currency) === shown.hash ? atShown : current
+  const seenHash = cartHash(priced, currency)
+  const matchesShown = priced.length > 0 && seenHash === shown.hash
+  return { cartHash: seenHash, lines: sortBySku(priced), matchesShown }
+}
+
+function snapshotCart(document: CartDocument, input: CheckoutInput): CartSnapshot {
+  const { lines, tags, dots } = document.checkout()
+  const { matchesShown, ...seen } = priceAsShown(lines, input)
+  if (matchesShown || (lines.length > 0 && input.request.hash === '*'))
+    return { ...seen, tags, dots, verdict: 'agreed' }
+  return { ...seen, tags: [], dots: [], verdict: lines.length === 0 ? 'empty-cart' : 'cart-changed' }
+}
+
+/** Finds an earlier order of the exact cart that the shopper saw, so the new order is refused as `already-sold`. */
+function findSoldCart(document: CartDocument, input: CheckoutInput): CartSnapshot | null {
+  for (const { lines, tags, dots } of document.ordered()) {
+    const { matchesShown, ...seen } = priceAsShown(lines, input)
+    if (matchesShown) return { ...seen, tags, dots, verdict: 'agreed' }
+  }
+  return null
+}
+
+function toTerms(request: RoutedOrderRequest, subtotal: number): OrderIntent['terms'] {
+  const { hash, shippingMethod, discountCode, client, availabilityIndex } = request
+  const paymentMethod = request.paymentMethod ?? request.defaultPaymentMethod
+  const total = hash === '*' ? undefined : (readShownTotal(hash) ?? subtotal)
+  return {
+    ...omitUndefined({ total, shippingMethod, discountCode, paymentMethod, client }),
+    availabilityIndex,
+  }
+}
+
+/**
+ * Creates the order intent for a cart. Returns null if the cart differs from what the shopper saw, but this replica may
+ * still be missing cart entries that explain the difference.
+ * @throws `too-large` if the cart exceeds an order's limits
+ */
+export function createIntent(document: CartDocument, input: CheckoutInput): Proposal | null {
+  const { user, id, request, catalog, currency, nowMs } = input
+  const now = snapshotCart(document, input)
+  const sold = now.verdict === 'agreed' ? null : findSoldCart(document, input)
+  if (now.verdict !== 'agreed' && sold === null && !input.complete) return null
+  const { cartHash: seenHash, lines, tags, dots, verdict } = sold ?? now
+  if (verdict === 'agreed' && cartTotal(lines) > orderTotalMax)
+    throw new SoukError('too-large', `the total of an order is at most ${orderTotalMax} minor units`)
+  const metadataSizeBytes = sumMetadataSizeBytes(lines)
+  // Merged carts can exceed what one accepts.
+  if (metadataSizeBytes > cartMetadataSizeBytesMax)
+    throw new SoukError(
+      'too-large',
+      `an order’s lines hold at most ${cartMetadataSizeBytesMax} bytes of metadata`,
+    )
+  const intent = compiled(orderIntentSchema).safeParse({
+    id,
+    user,
+    bodyHash: requestHash(request),
+    cartHash: seenHash,
+    currency,
+    // The schema strips the metadata from the lines.
+    lines,
+    ...(metadataSizeBytes > 0 && { lineMetadata: lines.map(({ metadata }) => metadata ?? null) }),
+    tags,
+    dots,
+    ...pickPersonalData(request),
+    catalogVersion: catalog.versions.current().version,
+    verdict,
+    createdAtMs: Math.floor(nowMs),
+    terms: toTerms(request, cartTotal(lines)),
+  })
+  // Validate before proposing: a log entry that does not parse would stop every voter.
+  if (!intent.success) throw new SoukError('too-large', 'this cart is too large for one order')
+  const whole = intent.data as OrderIntent
+  if (verdict !== 'agreed') return { intent: stripIntent(whole), evidence: null, isRefusal: true }
+  const evidence = findEvidence(whole, catalog.variants, sold !== null)
+  return { intent: whole, evidence, isRefusal: sold !== null }
+}
+
+/** Validates an intent that was read from a cart. Returns null if it must not be proposed. */
+export function validateIntent(intent: OrderIntent): OrderIntent | null {
+  const parsed = compiled(orderIntentSchema).safeParse(intent)
+  return parsed.success ? (parsed.data as OrderIntent) : null
+}
+
+/** Returns the `pending` order that the shopper sees until the intent is committed. */
+export function pendingOrder(intent: OrderIntent): OrderRecord {
+  const createdAt = formatInstant(intent.createdAtMs)
+  return {
+    id: intent.id,
+    number: null,
+    user: intent.user,
+    status: 'pending',
+    bodyHash: intent.bodyHash,
+    currency: intent.currency,
+    lines: [...intent.lines],
+    total: getShownTotal(intent),
+    ...pickPaymentMethod(intent, getShownTotal(intent)),
+    catalogVersion: intent.catalogVersion,
+    createdAt,
+    history: [{ status: 'pending', at: createdAt, by: 'user' }],
+    ...pickPersonalData(intent),
+  }
+}
+
+/** Returns the order with the personal data in `known` added. Orders returned by log commands lack that data. */
+export function withContact(order: OrderRecord, known: PersonalData): OrderRecord {
+  return { ...pickPersonalData(known), ...order }
+}
+
+/**
+ * Returns a committed order with its intent's personal data. `tags` are the cart entries that it bought. If another home
+ * server's intent won, this one's line metadata may belong to other lines, and is left out.
+ */
+export function withIntentData(order: OrderRecord, tags: readonly Tag[], intent: OrderIntent): OrderRecord {
+  if (intent.lineMetadata === undefined) return withContact(order, intent)
+  const identify = (lines: readonly IntentLine[], sold: readonly Tag[]): string =>
+    JSON.stringify([lines.map(({ variant }) => variant), sold.toSorted()])
+  const { lineMetadata: _lineMetadata, ...details } = intent
+  return withContact(
+    order,
+    identify(order.lines, order.status === 'refused' ? intent.tags : tags) ===
+      identify(intent.lines, intent.tags)
+      ? intent
+      : details,
+  )
+}
+
+/**
+ * Converts a committed order to the outcome that carts record. `tags` are the ids of the cart entries that the committed
+ * order bought, which may differ from those in this node's intent.
+ */
+export function toOrderOutcome(
+  order: Pick<OrderRecord, 'status' | 'soldTags'> & { reason?: string | null | undefined },
+  tags: readonly Tag[],
+): OrderOutcome {
+  const { status, reason, soldTags } = order
+  assert(status !== 'pending', 'a committed order is never pending')
+  if (status === 'refused') return { status, reason: reason ?? 'cart-changed', soldTags: soldTags ?? {} }
+  // An order that bought cart entries counts as placed: they stay sold even if it was cancelled later.
+  return tags.length > 0 ? { status: 'placed', tags } : { status: 'cancelled' }
+}

@@ -1,0 +1,70 @@
+import { z } from 'zod'
+import { titleLengthMax } from '../../../../crdt/cart.ts'
+import { lineMetadataSchema, orderDetailsSchema } from '../../../../crdt/order-details.ts'
+import type { OrderIntent } from '../../../../crdt/types.ts'
+import { clientIdSchema, orderIdSchema, tagSchema, text, userIdSchema } from '../../../util/id-schemas.ts'
+import { currencySchema, priceAmountMax } from '../../../util/money.ts'
+import { orderLinesMax } from '../../carts/cart.ts'
+import { variantReferenceShape } from '../../catalog/variant.ts'
+import { discountCodeSchema } from '../../discounts/discount.ts'
+import { shippingMethodLengthMax } from '../../quotes/shipping.ts'
+import { paymentMethodSchema, type PaymentMethod } from '../payment-methods.ts'
+
+/** The fields of an order's terms that the shopper chooses. */
+export const choiceFields = {
+  shippingMethod: text().max(shippingMethodLengthMax).optional(),
+  discountCode: discountCodeSchema.optional(),
+  paymentMethod: paymentMethodSchema.optional(),
+}
+
+/** Schema of an order intent, as stored in the outbox, the cart document and the log. */
+export const orderIntentSchema = z.object({
+  id: orderIdSchema,
+  user: userIdSchema,
+  /** Hash of the request, to detect a reused idempotency key. */
+  bodyHash: text().max(64),
+  /** Hash of the cart as the home server computed it at checkout. */
+  cartHash: text().max(64),
+  currency: currencySchema,
+  lines: z
+    .array(
+      z.object({
+        ...variantReferenceShape,
+        title: text().max(titleLengthMax),
+        quantity: z.int().min(1).max(1_000_000),
+        unitPrice: z.int().min(0).max(priceAmountMax),
+      }),
+    )
+    .max(orderLinesMax),
+  lineMetadata: lineMetadataSchema.max(orderLinesMax).optional(),
+  tags: z.array(tagSchema).max(5_000),
+  dots: z.array(text().max(200)).max(5_000),
+  ...orderDetailsSchema.shape,
+  catalogVersion: z.int().min(0),
+  /** The home server's check of the cart. Any value but `agreed` becomes the reason for refusing the order. */
+  verdict: z.enum(['agreed', 'cart-changed', 'empty-cart']),
+  createdAtMs: z.number().min(0),
+  terms: z.object({
+    total: z.int().min(0).optional(),
+    ...choiceFields,
+    client: clientIdSchema.optional(),
+    availabilityIndex: z.int().min(0),
+  }),
+})
+
+/** Returns the sum of an intent's lines, in minor units. */
+export function computeSubtotal({ lines }: OrderIntent): number {
+  return lines.reduce((total, line) => total + line.quantity * line.unitPrice, 0)
+}
+
+/** Returns the payment method of a valid intent as a field of its order. A free order has none. */
+export function pickPaymentMethod({ terms }: OrderIntent, total: number): { paymentMethod?: PaymentMethod } {
+  const paymentMethod = terms.paymentMethod as PaymentMethod | undefined
+  return paymentMethod === undefined || total === 0 ? {} : { paymentMethod }
+}
+
+/** Returns the total to show for an order that is pending or refused: the one that the shopper saw. */
+export function getShownTotal(intent: OrderIntent): number {
+  const total = intent.terms.total ?? computeSubtotal(intent)
+  return Number.isSafeInteger(total) ? total : 0
+}

@@ -1,0 +1,112 @@
+import { pageEnd } from '../../../core/log/change-puller.ts'
+import { frameSizeBytesMax } from '../../../core/network/frames.ts'
+import type { ResponseOf } from '../../../core/network/messages.ts'
+import { isDiskFull } from '../../../core/sqlite/disk-full.ts'
+import { batches } from '../../../util/batches.ts'
+import { isSoukError } from '../../../util/errors.ts'
+import type { LogIndex } from '../../../util/ids.ts'
+import { every } from '../../../util/timing.ts'
+import type { CartService } from '../../carts/carts.ts'
+import { findSales, salesQuery } from '../../carts/sold-entries.ts'
+import { orderOutcomeChanges } from '../messages.ts'
+import type { OrderUpdate } from '../order.ts'
+import type { OrderTable, OrderContext } from '../orders-table.ts'
+import { toOrderOutcome } from './checkout.ts'
+
+const outcomesPerPageMax = 500
+/** The size limit of one page of order outcomes. Only the ids of sold cart entries (up to 5,000 per order) count. */
+const pageSizeBytesMax = frameSizeBytesMax / 4
+/** How often a non-voter asks for outcomes while shoppers listen for events there. Otherwise it awaits the announcement. */
+const pollIntervalMs = 200
+
+type Page = ResponseOf<typeof orderOutcomeChanges.rpc>
+
+/**
+ * Pulls order outcomes and applies them to the local carts. Every member does so, independently of the home server. Calls
+ * `onApplied` for each page after its outcomes are in the carts.
+ */
+export function followOrderOutcomes(
+  context: OrderContext,
+  carts: CartService,
+  onApplied: (updates: readonly OrderUpdate[]) => void,
+): void {
+  const { changes, clock, homes, limits, log, logger, stores, userEvents } = context
+  const { orders } = stores.shop
+  carts.sold.findApplied = (tag) => orders.soldTo(tag)
+  log.handleQuery(salesQuery, ({ tags }) => findSales(tags, (tag) => orders.soldTo(tag)))
+  // A voter looks up sales in its own rows, so its watermark needs no disk. If it becomes a non-voter, it pulls the sales
+  // after the stored one.
+  let processedIndex = orders.newestIndex()
+  /**
+   * Returns the watermark after a page. A node that is far behind skips the rest, because asking the voters about each cart
+   * at its next use is less work. It never skips an outcome that a listening shopper has yet to get.
+   */
+  const skipFrom = (pageIndex: LogIndex): LogIndex => {
+    if (puller.target - pageIndex <= limits.logEntriesMax) return pageIndex
+    const toIndex = processedIndex > 0 && userEvents.hasListeners() ? processedIndex : puller.target
+    if (toIndex <= pageIndex) return pageIndex
+    logger.info({ fromIndex: pageIndex, toIndex }, 'skipping old order outcomes; carts are checked when used')
+    carts.sold.invalidate()
+    return toIndex
+  }
+  const puller = changes.follow(orderOutcomeChanges, {
+    newestIndex: () => orders.newestIndex(),
+    watermark: () => Math.max(stores.local.sales.watermark(), carts.sold.appliesLog() ? processedIndex : 0),
+    request: (afterIndex) => ({ afterIndex, limit: outcomesPerPageMax }),
+    since: ({ afterIndex, limit }) => readPage(orders, afterIndex, limit),
+    store: async ({ items, throughIndex }) => {
+      await carts.prefetch(items.map(({ user }) => user))
+      await Promise.all(items.map((item) => applyOutcome(context, carts, item)))
+      if (clock.isStopped) return
+      onApplied(items)
+      const watermark = skipFrom(throughIndex)
+      // Save the watermark only with or after this page's sales, so that a crash can't lose an outcome. A voter saves it
+      // only while it is ahead of its rows, which tells `souk recover` what this node lacks.
+      if (!carts.sold.appliesLog() || watermark > orders.newestIndex())
+        await homes.commit.writeLater(() => stores.local.sales.setWatermark(watermark))
+      processedIndex = Math.max(processedIndex, watermark)
+    },
+  })
+  every(clock, pollIntervalMs, () => {
+    if (userEvents.hasListeners() && !carts.sold.appliesLog()) puller.poll()
+  })
+}
+
+/**
+ * Passes a refused intent to the outbox if its request has ended by now. The outcome removes the intent from the cart, and
+ * the home server that should mark the refusal as late may be gone for good.
+ */
+function reportLateRefusal(
+  { clusterTime, nodeConfig }: OrderContext,
+  carts: CartService,
+  item: OrderUpdate,
+): void {
+  for (const intent of carts.peek(item.user)?.pendingIntents() ?? [])
+    if (intent.id === item.order && clusterTime.calendarMs() - intent.createdAtMs >= nodeConfig.orderWaitMs)
+      carts.intentPending.emit(intent)
+}
+
+/** Applies an order's outcome to its cart. A corrupt or full cart is logged and skipped, so it blocks no others. */
+async function applyOutcome(context: OrderContext, carts: CartService, item: OrderUpdate): Promise<void> {
+  const { logger } = context
+  const { user, order, tags } = item
+  try {
+    if (item.status === 'refused') reportLateRefusal(context, carts, item)
+    await carts.applyOrderOutcome(user, order, toOrderOutcome(item, tags))
+  } catch (error) {
+    // On a full disk, the outbox records the outcome later, because the cart's intent is still pending.
+    if (isDiskFull(error)) return
+    if (!isSoukError(error)) throw error
+    const { code, message: reason } = error
+    logger.error({ order, code, reason }, 'failed to apply an order outcome to a cart')
+  }
+}
+
+function readPage(orders: OrderTable, afterIndex: LogIndex, limit: number): Page {
+  const newest = orders.newestIndex()
+  const rows = orders.updatesSince(afterIndex, limit)
+  const limits = { countMax: limit, sizeBytesMax: pageSizeBytesMax }
+  const [items = []] = batches(rows, limits, ({ tags }) => tags.join().length)
+  const isWhole = items.length === rows.length
+  return { items, throughIndex: pageEnd(newest, [{ rows: items, limit: isWhole ? limit : items.length }]) }
+}

@@ -1,0 +1,61 @@
+import type { OrderIntent } from '../../../../crdt/types.ts'
+import { isSoukError } from '../../../util/errors.ts'
+import type { CommandId, Tag } from '../../../util/ids.ts'
+import { markLateRefusal, placeOrder, refuseOrder } from '../commands.ts'
+import { omitPersonalData, type OrderRecord } from '../order.ts'
+import type { OrderContext } from '../orders-table.ts'
+
+/**
+ * A committed order and the tags (ids) of the cart entries that it bought. They may differ from the entries that this node
+ * proposed, if another home server proposed the same order first.
+ */
+export type OrderResult = { readonly order: OrderRecord; readonly tags: readonly Tag[] }
+
+/**
+ * Proposes an order and returns its committed result. Idempotent per order id. Throws like `LogClient.propose`. `evidence`
+ * is the part of the intent that shows why it should be refused, such as a line with an outdated price. It is proposed
+ * first; the full intent follows only if the order is not refused.
+ */
+export async function proposeOrder(
+  { log, clock, stores: { shop } }: OrderContext,
+  intent: OrderIntent,
+  timeoutMs: number,
+  evidence: OrderIntent | null = null,
+): Promise<OrderResult> {
+  // An earlier attempt may have committed although its response was lost.
+  const own = shop.replicationMode() === 'log' ? shop.orders.get(intent.id) : null
+  if (own !== null) return { order: own, tags: shop.orders.getSoldTags(own.id) }
+  const deadlineMs = clock.monotonicMs() + timeoutMs
+  const refusalId = `order-refuse:${intent.id}` as CommandId
+  const refusal = evidence && (await log.propose(refuseOrder, refusalId, { intent: evidence }, { timeoutMs }))
+  const options = { timeoutMs: deadlineMs - clock.monotonicMs() }
+  // The command itself never fails: it places or refuses. So a conflict means that the voters have skipped it.
+  const refuseSkipped = async (error: unknown) => {
+    if (!isSoukError(error) || error.code !== 'conflict') throw error
+    const id = `order-skipped:${intent.id}` as CommandId
+    return (await log.propose(
+      refuseOrder,
+      id,
+      { intent: omitPersonalData(intent), wasSkipped: true },
+      options,
+    ))!
+  }
+  const { tags, ...order } =
+    refusal ??
+    (await log
+      .propose(placeOrder, `order:${intent.id}` as CommandId, { intent }, options)
+      .catch(refuseSkipped))
+  return { order, tags }
+}
+
+/** Marks a refused order as refused late. Throws like `LogClient.propose`. */
+export async function proposeLateRefusal(
+  { log }: OrderContext,
+  order: OrderRecord,
+  timeoutMs: number,
+): Promise<void> {
+  if (order.isRefusedLate === true) return
+  // An order with lines got its contact with them. Sending it again could undo an erasure.
+  const contact = order.lines.length === 0 && order.contact !== undefined ? { contact: order.contact } : {}
+  await log.submit(markLateRefusal, { order: order.id, ...contact }, { timeoutMs })
+}

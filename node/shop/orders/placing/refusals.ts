@@ -1,0 +1,47 @@
+/**
+ * Keeps refused orders small. A refusal must be committed to the log, so that no other home server can place an order under
+ * the same idempotency key. But the stored refusal needs neither the whole cart nor the contact details.
+ */
+
+import type { OrderIntent } from '../../../../crdt/types.ts'
+import { omitPersonalData, type OrderRecord } from '../order.ts'
+import type { OrderRows } from '../orders-table.ts'
+
+/** The most repriced or unavailable lines sent to the log to justify refusing an order. The rest go unreported. */
+export const evidenceLinesMax = 10
+
+/** Returns the intent without lines, cart entries, choices, total and personal data. */
+export function stripIntent(intent: OrderIntent): OrderIntent {
+  const { availabilityIndex } = intent.terms
+  return { ...omitPersonalData(intent), lines: [], tags: [], dots: [], terms: { availabilityIndex } }
+}
+
+/**
+ * Returns the part of an intent that proves that it must be refused, for `order.refuse`, or null if there is none.
+ * @param isSold Whether the cart records that another order bought the intent's entries.
+ */
+export function findEvidence(
+  intent: OrderIntent,
+  variants: OrderRows['variants'],
+  isSold: boolean,
+): OrderIntent | null {
+  if (isSold) return { ...stripIntent(intent), tags: intent.tags.slice(0, 1) }
+  const unavailable: OrderIntent['lines'][number][] = []
+  const repriced: OrderIntent['lines'][number][] = []
+  for (const line of new Map(intent.lines.map((one) => [one.variant, one])).values()) {
+    const info = variants.get(line.variant)
+    if (info?.status !== 'active') unavailable.push(line)
+    else if (info.price !== line.unitPrice) repriced.push(line)
+  }
+  // Unavailable products go first so that truncation keeps them: even one makes the refusal's reason `not-for-sale`.
+  const lines = [...unavailable, ...repriced]
+    .slice(0, evidenceLinesMax)
+    .map((line) => ({ ...line, title: '' }))
+  return lines.length === 0 ? null : { ...stripIntent(intent), lines }
+}
+
+/** Reduces a refused intent to its repriced or unavailable lines, so that the cart can show their old prices. */
+export function trimRefusedIntent(intent: OrderIntent, { changes = [] }: OrderRecord): OrderIntent {
+  const changed = new Set(changes.map(({ variant }) => variant))
+  return { ...stripIntent(intent), lines: intent.lines.filter(({ variant }) => changed.has(variant)) }
+}

@@ -1,0 +1,72 @@
+/** Refuses orders for sold-out variants by a linearizable read, so that a flash sale's losers cost the log nothing. */
+
+import { z } from 'zod'
+import type { OrderIntent } from '../../../../crdt/types.ts'
+import { query } from '../../../core/module.ts'
+import { SoukError, isSoukError } from '../../../util/errors.ts'
+import type { LogIndex } from '../../../util/ids.ts'
+import { shortageSchema } from '../../stock/stock.ts'
+import { orderRecordSchema, type OrderRecord } from '../order.ts'
+import type { OrderContext } from '../orders-table.ts'
+import { findShortages } from './apply.ts'
+import { orderIntentSchema } from './intent.ts'
+
+const stockQuery = query('order-stock', {
+  level: 1,
+  request: orderIntentSchema.pick({ id: true, lines: true }),
+  response: z.object({
+    order: orderRecordSchema.nullable(),
+    shortages: z.array(shortageSchema),
+    availabilityIndex: z.int(),
+  }),
+})
+
+/** Serves the query of `checkSoldOut` while this node is a voter. */
+export function handleSoldOutQuery({ log, shop }: OrderContext): void {
+  log.handleQuery(stockQuery, ({ id, lines }) => ({
+    order: shop.orders.get(id),
+    shortages: findShortages(shop, lines, Infinity),
+    availabilityIndex: shop.availability.newestIndex(),
+  }))
+}
+
+/** Returns whether this node expects the log to refuse the intent, because a variant is or recently was sold out. */
+export function mayBeSoldOut(
+  { shop: { availability } }: OrderContext,
+  { lines, terms }: OrderIntent,
+): boolean {
+  const knownIndex = terms.availabilityIndex
+  return lines.some(
+    ({ variant }) => availability.isSoldOut(variant) || availability.hasChangedSince(variant, knownIndex),
+  )
+}
+
+/**
+ * Returns the committed order with the intent's id, which may have bought the last unit itself.
+ * @throws `out-of-stock` if there is none and a variant is sold out; `no-primary`; otherwise an error for which
+ * `readAvailabilityIndex` returns the index with which to send the request again
+ */
+export async function checkSoldOut(
+  { log }: OrderContext,
+  intent: OrderIntent,
+  timeoutMs: number,
+): Promise<OrderRecord> {
+  const { order, shortages, availabilityIndex } = await log.query(
+    stockQuery,
+    { id: intent.id, lines: [...intent.lines] },
+    { timeoutMs },
+  )
+  if (order !== null) return order
+  // This refusal costs the client nothing, so it must not tell whether a larger stock covers a quantity.
+  const few = shortages.filter(({ available }) => available !== null)
+  if (few.some(({ available }) => available === 0))
+    throw new SoukError('out-of-stock', 'some items are sold out', { shortages: few })
+  throw new SoukError('precondition-failed', 'the stock has changed', { availabilityIndex })
+}
+
+/** Returns the voters' availability index if `checkSoldOut` threw the error because nothing is sold out, otherwise null. */
+export function readAvailabilityIndex(error: unknown): LogIndex | null {
+  const index =
+    isSoukError(error) && error.code === 'precondition-failed' ? error.data['availabilityIndex'] : null
+  return typeof index === 'number' ? index : null
+}

@@ -1,0 +1,65 @@
+import type { Connection } from '../../../core/sqlite/connection.ts'
+import type { LogIndex, OrderId } from '../../../util/ids.ts'
+
+/** Units of a variant, or uses of a discount. `item` is the id of either. */
+export type UnpaidItem = {
+  readonly kind: 'variant' | 'discount'
+  readonly item: string
+  readonly count: number
+}
+
+/**
+ * Tables `unpaid_orders`, with what each order takes while it is neither paid nor shipped, and `unpaid_totals`, with the sums
+ * for each client. No other table names an order's client. The key is the order's log index, so that new rows share a page.
+ */
+export class UnpaidTable {
+  readonly #connection: Connection
+
+  constructor(connection: Connection) {
+    this.#connection = connection
+  }
+
+  /** Returns the sums of a client's unpaid orders for one kind of item, by id. */
+  getTotals(client: string, kind: UnpaidItem['kind']): Map<string, number> {
+    const sql = 'SELECT item, count FROM unpaid_totals WHERE client = ? AND kind = ?'
+    return new Map(
+      this.#connection.all<UnpaidItem>(sql, client, kind).map(({ item, count }) => [item, count]),
+    )
+  }
+
+  /** Returns the client of an order, or null once it is paid, shipped or canceled. */
+  getClient(order: OrderId): string | null {
+    const sql = 'SELECT client FROM unpaid_orders JOIN orders USING (log_index) WHERE id = ?'
+    return this.#connection.one<{ client: string }>(sql, order)?.client ?? null
+  }
+
+  /** Returns whether the order with a log index takes anything. */
+  hasItems(index: LogIndex): boolean {
+    const sql = `SELECT 1 FROM unpaid_orders WHERE log_index = ? AND json != '[]'`
+    return this.#connection.one(sql, index) !== undefined
+  }
+
+  /** Records what the order with a log index takes. */
+  put(index: LogIndex, client: string, items: readonly UnpaidItem[]): void {
+    const sql = 'INSERT INTO unpaid_orders (log_index, client, json) VALUES (?, ?, ?)'
+    this.#connection.run(sql, index, client, JSON.stringify(items))
+    this.#add(client, items, 1)
+  }
+
+  /** Forgets an order, and its client unless that has other unpaid orders. */
+  delete(order: OrderId): void {
+    const sql = `SELECT log_index AS "index", client, unpaid_orders.json
+      FROM unpaid_orders JOIN orders USING (log_index) WHERE id = ?`
+    const row = this.#connection.one<{ index: LogIndex; client: string; json: string }>(sql, order)
+    if (row === undefined) return
+    this.#connection.run('DELETE FROM unpaid_orders WHERE log_index = ?', row.index)
+    this.#add(row.client, JSON.parse(row.json) as UnpaidItem[], -1)
+    this.#connection.run('DELETE FROM unpaid_totals WHERE client = ? AND count = 0', row.client)
+  }
+
+  #add(client: string, items: readonly UnpaidItem[], sign: 1 | -1): void {
+    const sql = `INSERT INTO unpaid_totals (client, kind, item, count) VALUES (?, ?, ?, ?)
+      ON CONFLICT (client, kind, item) DO UPDATE SET count = count + excluded.count`
+    for (const { kind, item, count } of items) this.#connection.run(sql, client, kind, item, sign * count)
+  }
+}

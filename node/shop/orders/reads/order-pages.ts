@@ -1,0 +1,405 @@
+/**
+ * Keyset pagination over `orders`. A page is read in slices: each walks one index in the order of the list, and checks the
+ * filters order by order. Each statement names its index: SQLite has no statistics here, and its own choice may read or sort
+ * the whole table.
+ */
+
+import type { Timeline } from '../../../core/cluster/timelines/timeline.ts'
+import type { Value } from '../../../core/sqlite/connection.ts'
+import { decodeCursor, encodeCursor } from '../../../core/sqlite/cursor.ts'
+import type { Reader, Report, Steps } from '../../../core/state/reports/report.ts'
+import { foldEmail } from '../../../util/email.ts'
+import type { LogIndex } from '../../../util/ids.ts'
+import { sum } from '../../quotes/rounding.ts'
+import { parseOrderNumber } from '../order-number.ts'
+import type { CommittedPage, OpenOrders, OrderPageQuery, OrderRecord } from '../order.ts'
+import { paymentMethodSchema } from '../payment-methods.ts'
+import { createSearch, type Search } from './order-search.ts'
+
+/** The orders examined by a page's first slice, which fills most pages, and by each later one (about 20 ms). */
+export const sliceLengths = { first: 1_000, later: 10_000 }
+/** A page of a search ends after this many slices of whole orders, about half a second. */
+export const searchSlicesMax = 6
+/** Marks a cursor that is within the pass `customer`. */
+const customerPrefix = 'c_'
+/** A page of orders ends at this size. It leaves room in one RPC response for the order that crosses the limit. */
+const pageSizeBytesMax = 2_000_000
+
+/** These expressions must match those of the SQL indexes, or SQLite can't use them. */
+const createdAt = `json_extract(json, '$.createdAt')`
+const isOpen = `status IN ('placed', 'paid')`
+/** `held` for an open order with a hold, or else how it has yet to be paid: `no-parcel`, its method, `none` without one, or `paid` if nothing is due. */
+const dueMethod = `iif(json_type(json, '$.holds') IS NOT NULL, 'held', iif(status = 'placed'
+  AND json_extract(json, '$.total') > 0, iif(json_type(json, '$.requiresShipping') IS NOT NULL, 'no-parcel',
+  ifnull(json_extract(json, '$.paymentMethod'), 'none')), 'paid'))`
+/** A deleted order is listed only if the shop owes something for it after all. The status spares most orders the parsing. */
+const isListed = `(status NOT IN ('cancelled', 'refused') OR json ->> 'isDeleted' IS NULL OR json ->> 'payment' IS NOT NULL)`
+
+/** Matches the contacts with the e-mail address that follows it, by the index `order_contacts_by_email`. */
+export const contactEmail = `is_erasure_pending IS NULL AND lower(contact ->> '$.email') > '' AND lower(contact ->> '$.email')`
+
+/** The account to which an order's guest has logged in, or else its user. */
+export const owner = 'ifnull((SELECT account FROM linked_guests WHERE guest = user), user)'
+/** Matches the orders of guests, and of accounts that a password reset has replaced. */
+export const hasNoAccount = `NOT EXISTS (SELECT 1 FROM accounts WHERE accounts.id = ${owner})`
+
+/** A stored order joined with its personal data. */
+export type OrderRow = {
+  json: string
+  contact: string | null
+  note: string | null
+  metadata: string | null
+  tracking: string | null
+  is_erasure_pending: number | null
+}
+
+type Filter = {
+  readonly table?: 'order_contacts'
+  readonly index: string
+  /**
+   * The SQL expression that is indexed, and the values (`keys`) that it may have. Per value, the index lists orders in log
+   * order.
+   */
+  readonly expression: string
+  readonly keys: readonly Value[]
+  /** The same filter as a condition on one order, and its parameters. */
+  readonly check: string
+  readonly values: readonly Value[]
+  /** Another index, which has the rest of the matches. */
+  readonly other?: Filter
+}
+/** With `slicesMax`, a page may end early, even without orders, and still have a `next`. */
+type Query = OrderPageQuery & { readonly timeline: Timeline | null; readonly slicesMax?: number }
+/** A search first lists the orders whose contact or note matches, and then the rest. Other lists have only the rest. */
+type Pass = 'customer' | 'rest'
+type Position = { pass: Pass; cursor: string | undefined }
+type Conditions = { readonly filters: readonly Filter[]; readonly search: Search | null }
+type Scan = {
+  readonly limit: number
+  readonly after?: Value | undefined
+  readonly oldest?: boolean
+  readonly pass?: Pass
+}
+type FilterQuery = Pick<
+  OrderPageQuery,
+  | 'number'
+  | 'user'
+  | 'includesMatchedByEmail'
+  | 'email'
+  | 'open'
+  | 'review'
+  | 'hasProvider'
+  | 'payment'
+  | 'status'
+>
+
+/** Parses a stored order and adds its personal data. */
+export function toOrder(row: OrderRow): OrderRecord {
+  const order = JSON.parse(row.json) as OrderRecord
+  if (row.contact !== null) order.contact = JSON.parse(row.contact) as NonNullable<OrderRecord['contact']>
+  if (row.note !== null) order.note = row.note
+  if (row.metadata !== null) Object.assign(order, JSON.parse(row.metadata))
+  if (row.tracking !== null) order.tracking = JSON.parse(row.tracking) as NonNullable<OrderRecord['tracking']>
+  if (row.is_erasure_pending !== null) order.erasure = 'pending'
+  return order
+}
+
+function toOpenFilter(
+  open: Exclude<OpenOrders, 'shipped-unpaid' | 'unresolved'>,
+  hasProvider: boolean,
+): Filter {
+  const unpaid = [...paymentMethodSchema.options, 'none', 'no-parcel']
+  const awaited = ['online', 'bank-transfer', 'no-parcel', ...(hasProvider ? ['none'] : [])]
+  const keys = {
+    any: [...unpaid, 'paid', 'held'],
+    unpaid,
+    paid: ['paid'],
+    'awaiting-payment': awaited,
+    'to-ship': [...unpaid, 'paid'].filter((key) => !awaited.includes(key)),
+    'on-hold': ['held'],
+  }[open]
+  const expression = `${isOpen} AND ${dueMethod}`
+  const check = `${expression} IN (${keys.map(() => '?').join(', ')})`
+  return { index: 'open_orders', expression, keys, check, values: keys }
+}
+
+const isShippedUnpaid = `status = 'shipped' AND ifnull(json_extract(json, '$.payment'), 'partially-paid') = 'partially-paid'`
+/** The index also has the unpaid orders that were free, or credited in full. */
+const shippedUnpaidFilter: Filter = {
+  index: 'shipped_unpaid_orders',
+  expression: `${isShippedUnpaid} AND status`,
+  keys: ['shipped'],
+  check: `${isShippedUnpaid} AND (instr(orders.json, '"status":"refunded"') OR orders.json ->> 'total' >
+    (SELECT total(value ->> '$.credit.total') FROM json_each(orders.json, '$.history')
+    WHERE key >= (SELECT ifnull(max(key), 0) FROM json_each(orders.json, '$.history')
+      WHERE value ->> 'status' = 'edited' AND value ->> 'keepsLines' IS NULL)
+    AND key NOT IN (SELECT ifnull(value ->> 'voids', -1) FROM json_each(orders.json, '$.history'))))`,
+  values: [],
+}
+
+const isUnresolved = `status IN ('shipped', 'cancelled', 'refunded')
+  AND (json_extract(json, '$.payment') = 'repayment-due'
+  OR instr(json_extract(json, '$.holds'), 'disputed') OR instr(json_extract(json, '$.holds'), 'overshipped'))`
+/** All orders in the index have a number, so it lists them in log order. */
+const unresolvedFilter: Filter = {
+  index: 'unresolved_orders',
+  expression: `${isUnresolved} AND json_type(json, '$.number')`,
+  keys: ['text'],
+  check: isUnresolved,
+  values: [],
+}
+
+function toEmailFilter(email: string): Filter {
+  const check = `EXISTS (SELECT 1 FROM order_contacts WHERE log_index = orders.log_index AND ${contactEmail} = ?)`
+  const keys = [foldEmail(email)]
+  return {
+    table: 'order_contacts',
+    index: 'order_contacts_by_email',
+    expression: contactEmail,
+    keys,
+    check,
+    values: keys,
+  }
+}
+
+/** Matches the orders that `findAccess` opens to a user. */
+function toUserFilter(reader: Reader, user: string, { includesMatchedByEmail }: FilterQuery): Filter {
+  const guests = reader.all<{ guest: string }>('SELECT guest FROM linked_guests WHERE account = ?', user)
+  const keys = [user, ...guests.map(({ guest }) => guest)]
+  const own = {
+    index: 'orders_by_user',
+    expression: 'user',
+    keys,
+    check: `? IN (user, ${owner})`,
+    values: [user],
+  }
+  const sql = `SELECT json ->> 'email' AS email FROM accounts WHERE id = ? AND json ->> 'isEmailVerified'`
+  const verified = includesMatchedByEmail && reader.one<{ email: string }>(sql, user)
+  if (verified === undefined) return own
+  const other = toEmailFilter(verified.email)
+  const check = `(${own.check} OR (${hasNoAccount} AND status != 'refused' AND ${other.check}))`
+  return { ...own, other, check, values: [user, ...other.values] }
+}
+
+/** Returns the filters of a query that have an index. */
+function toFilters(reader: Reader, query: FilterQuery): Filter[] {
+  const { number, user, email, open, hasProvider = false, payment, status } = query
+  const filters: Filter[] = []
+  const add = (index: string, expression: string, key: Value, more: Partial<Filter> = {}): void =>
+    void filters.push({ index, expression, keys: [key], check: `${expression} = ?`, values: [key], ...more })
+  if (number !== undefined) add('orders_by_number', `json_extract(json, '$.number')`, number)
+  if (user !== undefined) filters.push(toUserFilter(reader, user, query))
+  if (email !== undefined) filters.push(toEmailFilter(email))
+  if (open === 'shipped-unpaid') filters.push(shippedUnpaidFilter)
+  else if (open === 'unresolved') filters.push(unresolvedFilter)
+  else if (open !== undefined) filters.push(toOpenFilter(open, hasProvider))
+  if (query.review === true) add('orders_in_review', `json_type(json, '$.publishedRevision')`, 'integer')
+  if (payment !== undefined) add('orders_by_payment', `json_extract(json, '$.payment')`, payment)
+  if (status !== undefined) add('orders_by_status', 'status', status)
+  return filters
+}
+
+/** Returns the log indexes of up to `limit` orders of a filter, or of all orders, that follow `after` in log order. */
+function scanByLogIndex(reader: Reader, filter: Filter | undefined, scan: Scan): LogIndex[] {
+  const { limit, after, oldest = false } = scan
+  const range = oldest
+    ? 'log_index > ? ORDER BY log_index LIMIT ?'
+    : 'log_index < ? ORDER BY log_index DESC LIMIT ?'
+  const start = after ?? (oldest ? 0 : Number.MAX_SAFE_INTEGER)
+  if (filter === undefined && scan.pass === 'customer')
+    return reader.numbers(`SELECT log_index FROM order_contacts WHERE ${range}`, start, limit)
+  if (filter === undefined)
+    return reader.numbers(`SELECT log_index FROM orders NOT INDEXED WHERE ${range}`, start, limit)
+  const found = [filter, filter.other ?? []]
+    .flat()
+    .flatMap(({ table = 'orders', index, expression, keys }) => {
+      const sql = `SELECT log_index FROM ${table} INDEXED BY ${index} WHERE ${expression} = ? AND ${range}`
+      return keys.flatMap((key) => reader.numbers(sql, key, start, limit))
+    })
+  return [...new Set(found)].sort((one, other) => (oldest ? one - other : other - one)).slice(0, limit)
+}
+
+/** Returns the log indexes of up to `limit` orders of the query's period that follow its cursor, by `createdAt` and id. */
+function scanByTime(reader: Reader, filters: readonly Filter[], query: Query): LogIndex[] {
+  const { limit, cursor, oldest = false } = query
+  // If a filter matches fewer than `limit` orders, sort only those. That is faster than scanning the time range.
+  const few = filters
+    .values()
+    .map((filter) => scanByLogIndex(reader, filter, { limit }))
+    .find(({ length }) => length < limit)
+  const [source, sourceValues] =
+    few === undefined
+      ? ['INDEXED BY orders_by_created WHERE', []]
+      : ['NOT INDEXED WHERE log_index IN (SELECT value FROM json_each(?)) AND', [JSON.stringify(few)]]
+  const scan = (rest: string, ...values: Value[]): LogIndex[] =>
+    reader.numbers(
+      `SELECT log_index FROM orders ${source} ${rest} LIMIT ?`,
+      ...sourceValues,
+      ...values,
+      limit,
+    )
+  const direction = oldest ? 'ASC' : 'DESC'
+  let { from = '', to = '~' } = query
+  let ties: LogIndex[] = []
+  if (cursor !== undefined) {
+    // Scan twice, because SQLite can seek by only one bound per side: first the remaining orders with the cursor's
+    // timestamp, then the rest of the period.
+    const { key, id } = decodeCursor(listName(query), 'string', cursor)
+    const at = String(key)
+    if (from <= at && at < to)
+      ties = scan(`${createdAt} = ? AND id ${oldest ? '>' : '<'} ? ORDER BY id ${direction}`, at, id)
+    if (oldest && at >= from) from = `${at} `
+    if (!oldest && at < to) to = at
+  }
+  const period = `${createdAt} >= ? AND ${createdAt} < ?`
+  const later = scan(`${period} ORDER BY ${createdAt} ${direction}, id ${direction}`, from, to)
+  return [...ties, ...later].slice(0, limit)
+}
+
+function isByTime({ from, to }: Query): boolean {
+  return from !== undefined || to !== undefined
+}
+
+/** Returns the name stored in a page cursor. A cursor from another sort order or timeline has a different name. */
+function listName(query: Query): string {
+  const name = `orders${isByTime(query) ? '-by-time' : ''}${query.oldest === true ? '-oldest' : ''}`
+  return query.timeline === null ? name : `${name}@${query.timeline.id}`
+}
+
+/** Returns the `query.limit` orders that follow the cursor in list order. It may skip orders that don't match. */
+function findCandidates(reader: Reader, filters: readonly Filter[], query: Query, pass: Pass): LogIndex[] {
+  const { limit } = query
+  if (isByTime(query)) return scanByTime(reader, filters, query)
+  const after =
+    query.cursor === undefined ? undefined : decodeCursor(listName(query), 'number', query.cursor).key
+  const { oldest = false } = query
+  // Each filter's index contains all matches, so scan each and use the most selective: the one whose `limit` entries cover
+  // the longest range of the log.
+  const reach = (scan: readonly LogIndex[]): number => (scan[limit - 1] ?? 0) * (oldest ? 1 : -1)
+  let best: LogIndex[] | null = null
+  for (const filter of filters.length === 0 ? [undefined] : filters) {
+    const scan = scanByLogIndex(reader, filter, { limit, after, oldest, pass })
+    if (scan.length < limit) return scan
+    if (best === null || reach(scan) > reach(best)) best = scan
+  }
+  return best ?? []
+}
+
+/** Returns the cursor that follows an order, or with null, the cursor that precedes all orders. */
+function encodeCursorAfter(reader: Reader, query: Query, index: LogIndex | null): string {
+  if (!isByTime(query)) {
+    const key = index ?? (query.oldest === true ? 0 : Number.MAX_SAFE_INTEGER)
+    return encodeCursor(listName(query), { key, id: '' })
+  }
+  const sql = `SELECT ${createdAt} AS key, id FROM orders WHERE log_index = ?`
+  const position = reader.one<{ key: string; id: string }>(sql, index)
+  return encodeCursor(listName(query), position ?? { key: query.oldest === true ? '' : '~', id: '' })
+}
+
+/** Returns the first `limit` of the given orders that pass the filters, and the search's test for this pass. */
+function selectMatches(
+  reader: Reader,
+  { filters, search }: Conditions,
+  candidates: readonly LogIndex[],
+  { pass, limit }: { readonly pass: Pass; readonly limit: number },
+): LogIndex[] {
+  const checks = [isListed, ...filters.map(({ check }) => check)].join(' AND ')
+  const bound = [JSON.stringify(candidates), ...filters.flatMap(({ values }) => values), limit]
+  const select = 'SELECT log_index FROM (SELECT value AS log_index FROM json_each(?))'
+  if (search === null)
+    return reader.numbers(`${select} CROSS JOIN orders USING (log_index) WHERE ${checks} LIMIT ?`, ...bound)
+  // The values of the shopper's metadata are searched as part of the note.
+  const details = `ifnull(contact, ''), iif(metadata IS NULL, ifnull(note, ''),
+    concat_ws(char(10), note, (SELECT group_concat(atom, char(10)) FROM json_tree(metadata)))), ifnull(tracking, '')`
+  const sql =
+    pass === 'customer'
+      ? `${select} CROSS JOIN order_contacts USING (log_index) CROSS JOIN orders USING (log_index)
+        WHERE accepts(${details}) AND ${checks} LIMIT ?`
+      : `${select} CROSS JOIN orders USING (log_index) LEFT JOIN order_contacts USING (log_index)
+        WHERE ${checks} AND accepts(${details}, json) LIMIT ?`
+  return reader.filter(pass === 'customer' ? search.byCustomer : search.byRest, sql, ...bound)
+}
+
+function readRow(reader: Reader, index: LogIndex): OrderRow {
+  const sql = `SELECT json, contact, note, metadata, tracking, is_erasure_pending FROM orders
+    LEFT JOIN order_contacts USING (log_index) WHERE log_index = ?`
+  return reader.one<OrderRow>(sql, index) as OrderRow
+}
+
+/** Returns the order whose number the search text is, such as `123` for S-000123, if it passes the other filters. */
+function findNumbered(reader: Reader, filters: readonly Filter[], query: Query): LogIndex | null {
+  const { q = '', from = '', to = '~' } = query
+  const number = parseOrderNumber(q)
+  if (number === null) return null
+  const sql = `SELECT log_index FROM orders INDEXED BY orders_by_number
+    WHERE json_extract(json, '$.number') = ? AND ${createdAt} >= ? AND ${createdAt} < ?`
+  const found = reader.numbers(sql, number, from, to)
+  return selectMatches(reader, { filters, search: null }, found, { pass: 'rest', limit: 1 })[0] ?? null
+}
+
+/** Returns the pass and the cursor within it at which a page begins. */
+function findStart({ q, cursor }: Query): Position {
+  if (cursor === undefined) return { pass: q === undefined ? 'rest' : 'customer', cursor }
+  if (q === undefined || !cursor.startsWith(customerPrefix)) return { pass: 'rest', cursor }
+  return { pass: 'customer', cursor: cursor.slice(customerPrefix.length) }
+}
+
+/**
+ * Returns the next `query.limit` matching orders, or fewer if they are large, a search takes long, or the
+ * report is overdue. It yields after each slice.
+ *
+ * @throws `invalid-request` for a cursor of another list.
+ */
+function* readPage(reader: Reader, query: Query): Steps<CommittedPage> {
+  const filters = toFilters(reader, query)
+  const search = query.q === undefined ? null : createSearch(reader, query.q)
+  // The order with that number comes first, because thousands of others may contain the same digits.
+  const numbered = findNumbered(reader, filters, query)
+  const items = numbered === null || query.cursor !== undefined ? [] : [toOrder(readRow(reader, numbered))]
+  let { pass, cursor } = findStart(query)
+  const toNext = (after: LogIndex | null, within: Pass): string =>
+    (within === 'customer' ? customerPrefix : '') + encodeCursorAfter(reader, query, after)
+  let last: Parameters<typeof toNext> = [null, pass]
+  let sizeBytes = 0
+  for (let slices = 1; ; slices += 1) {
+    const limit = slices === 1 ? sliceLengths.first : sliceLengths.later
+    const candidates = findCandidates(reader, filters, { ...query, cursor, limit }, pass)
+    const others = candidates.filter((index) => index !== numbered)
+    // One more match than fits shows that there is a next page.
+    const wanted = { pass, limit: query.limit - items.length + 1 }
+    for (const index of selectMatches(reader, { filters, search }, others, wanted)) {
+      if (items.length === query.limit || sizeBytes > pageSizeBytesMax)
+        return { items, next: toNext(...last) }
+      const row = readRow(reader, index)
+      items.push(toOrder(row))
+      sizeBytes += Buffer.byteLength(row.json) + Buffer.byteLength(row.metadata ?? '')
+      last = [index, pass]
+    }
+    if (candidates.length === limit) {
+      const end = candidates.at(-1) ?? null
+      const isLong = search !== null && pass === 'rest' && slices >= searchSlicesMax
+      if (isLong || slices === query.slicesMax) return { items, next: toNext(end, pass) }
+      cursor = encodeCursorAfter(reader, query, end)
+      if (yield) return { items, next: toNext(end, pass) }
+    } else if (pass === 'rest') return { items, next: null }
+    else [pass, cursor, slices] = ['rest', undefined, 0]
+  }
+}
+
+/** Reads a page of orders. */
+export const pageReport: Report<Query, CommittedPage> = { url: import.meta.url, read: readPage }
+
+/** Reads only the first slice of a page. */
+export function readFirstSlice(reader: Reader, query: Query): CommittedPage {
+  return readPage(reader, { ...query, slicesMax: 1 }).next().value as CommittedPage
+}
+
+/** Counts the orders that match one filter, by its index alone. Call it only from a report. */
+export function countOrders(
+  reader: Reader,
+  query: Pick<FilterQuery, 'open' | 'hasProvider' | 'payment'>,
+): number {
+  const [{ index, expression, keys }] = toFilters(reader, query) as [Filter]
+  const sql = `SELECT count(*) FROM orders INDEXED BY ${index} WHERE ${expression} = ?`
+  return sum(keys.flatMap((key) => reader.numbers(sql, key)))
+}

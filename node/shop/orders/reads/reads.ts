@@ -1,0 +1,238 @@
+import { z } from 'zod'
+import type { OrderIntent } from '../../../../crdt/types.ts'
+import type { QueryOptions } from '../../../core/log/reads.ts'
+import { query } from '../../../core/module.ts'
+import { isSoukError, type SoukError } from '../../../util/errors.ts'
+import { orderIdSchema, userIdSchema, text } from '../../../util/id-schemas.ts'
+import type { MemberId, OrderId, UserId } from '../../../util/ids.ts'
+import { pendingOrdersMax, pendingOrdersRpc } from '../messages.ts'
+import {
+  orderPageQuerySchema,
+  orderRecordSchema,
+  orderSummarySchema,
+  summaryQuerySchema,
+  type CommittedPage,
+  type OrderRecord,
+  type OrderReadResult,
+  type OrderPage,
+  type OrderPageQuery,
+  type OrderSummary,
+  type SummaryQuery,
+} from '../order.ts'
+import type { OrderContext } from '../orders-table.ts'
+import { findAccess } from '../owner.ts'
+import { pendingOrder } from '../placing/checkout.ts'
+import { pageReport } from './order-pages.ts'
+import { summaryReport } from './order-summary.ts'
+
+/** Timeout of a linearizable read, after which a stale read is tried. */
+const linearizableTimeoutMs = 2_000
+const staleTimeoutMs = 1_000
+/** Timeout for fetching a member's pending orders. It is short, so that a hung member barely delays an order list. */
+const pendingTimeoutMs = 700
+/** After this time without a match, a search returns an empty page with a cursor. */
+const searchMs = 3_000
+
+const orderQuery = query('order', {
+  level: 1,
+  request: z.object({ order: orderIdSchema, user: userIdSchema.optional() }),
+  response: orderRecordSchema.nullable(),
+})
+const pageQuery = query('orders', {
+  level: 1,
+  request: orderPageQuerySchema,
+  response: z.object({ items: z.array(orderRecordSchema), next: text().nullable() }),
+})
+const summaryQuery = query('order-summary', {
+  level: 1,
+  request: summaryQuerySchema,
+  response: orderSummarySchema,
+})
+
+/** Returns whether a query is for one user's orders or one number, and needs no order to be parsed to filter it. */
+function isLookup({ user, number, payment, open, review, q, from, to }: OrderPageQuery): boolean {
+  return (user ?? number) !== undefined && (payment ?? open ?? review ?? q ?? from ?? to) === undefined
+}
+
+/** Turns `no-primary` into a stale result without a value, and rethrows other errors. */
+function toFailedRead(error: unknown): { value: null; stale: true; error: SoukError } {
+  if (!isSoukError(error) || error.code !== 'no-primary') throw error
+  return { value: null, stale: true, error }
+}
+
+/** Reads committed orders from a voter, and pending ones from the user's server set. */
+export class OrderReads {
+  readonly #context: OrderContext
+  /** Returns the user's pending intents on this node, one per order. */
+  readonly #pendingIntents: (user: UserId) => OrderIntent[]
+
+  constructor(context: OrderContext, pendingIntents: (user: UserId) => OrderIntent[]) {
+    this.#context = context
+    this.#pendingIntents = pendingIntents
+    context.log.handleQuery(orderQuery, ({ order, user }) => this.#getLocal(order, user))
+    context.log.handleQuery(pageQuery, (request) => this.listLocal(request))
+    context.log.handleQuery(summaryQuery, (request) => context.reports.run(summaryReport, request))
+    context.rpc.handle(pendingOrdersRpc, async (_from, { user }) => ({ orders: this.#localPending(user) }))
+  }
+
+  /** Returns the committed order by a linearizable read, or null. @throws `no-primary`, `overloaded` */
+  async getCommitted(id: OrderId, timeoutMs = linearizableTimeoutMs): Promise<OrderRecord | null> {
+    return await this.#context.log.query(orderQuery, { order: id }, { timeoutMs })
+  }
+
+  /** Returns the order, or null. Falls back to a stale read. With `user`, it also finds pending orders. */
+  async find(id: OrderId, user?: UserId): Promise<OrderReadResult | null> {
+    const committed = await this.#readOrder(id, user).catch(toFailedRead)
+    if (committed.value !== null) return { order: committed.value, stale: committed.stale }
+    const pending = user === undefined ? [] : await this.#pending(user)
+    const found = pending.find((order) => order.id === id)
+    // Mark a pending order as stale if no quorum confirmed that it is absent from the committed orders.
+    if (found !== undefined) return { order: found, stale: committed.stale }
+    if ('error' in committed) throw committed.error
+    return null
+  }
+
+  async list(query: OrderPageQuery): Promise<OrderPage> {
+    const { user, status, payment, open, limit, cursor, number, q, from, to } = query
+    const isPlain = [payment, open, query.email, query.review, cursor, number, q, from, to].every(
+      (given) => given === undefined,
+    )
+    const wantsPending = isPlain && user !== undefined && (status === undefined || status === 'pending')
+    const pending = wantsPending ? await this.#pending(user) : []
+    // Listing only pending orders needs no page of committed ones, because pending orders are stored in carts.
+    if (status === 'pending') {
+      const { orders, stale } = await this.#stillPending(pending)
+      return { items: orders.slice(0, limit), next: null, stale }
+    }
+    const committed = await this.#readPage(query).catch(toFailedRead)
+    if ('error' in committed) {
+      if (pending.length === 0) throw committed.error
+      return { items: pending.slice(0, limit), next: null, stale: true }
+    }
+    const page = committed.value
+    const isOnPage = new Set(page.items.map(({ id }) => id))
+    const others = pending.filter(({ id }) => !isOnPage.has(id))
+    // If more pages follow, drop the pending orders that have committed in the meantime. They could otherwise be listed
+    // twice: here as pending, and on a later page as committed.
+    const first = page.next === null ? others : (await this.#stillPending(others)).orders
+    return { items: [...first, ...page.items], next: page.next, stale: committed.stale }
+  }
+
+  #readOrder(id: OrderId, user?: UserId): Promise<{ value: OrderRecord | null; stale: boolean }> {
+    return this.#read(
+      (options) => this.#context.log.query(orderQuery, { order: id, user }, options),
+      () => this.#getLocal(id, user),
+    )
+  }
+
+  #readPage(query: OrderPageQuery): Promise<{ value: CommittedPage; stale: boolean }> {
+    return this.#read(
+      (options) => this.#queryPage(query, options),
+      () => this.listLocal(query),
+    )
+  }
+
+  /** Asks a voter for a page. It skips empty pages for up to `searchMs`. */
+  async #queryPage(query: OrderPageQuery, options: QueryOptions): Promise<CommittedPage> {
+    const { log, clock } = this.#context
+    const deadlineMs = clock.monotonicMs() + searchMs
+    const routed = { ...options, isReport: !isLookup(query) }
+    let page = await log.query(pageQuery, query, routed)
+    while (page.items.length === 0 && page.next !== null && clock.monotonicMs() < deadlineMs)
+      page = await log.query(pageQuery, { ...query, cursor: page.next }, routed)
+    return page
+  }
+
+  /** Returns the sales summary by a stale read from a voter. */
+  async summary(request: SummaryQuery): Promise<OrderSummary> {
+    const options = { isLinearizable: false, timeoutMs: linearizableTimeoutMs, isReport: true }
+    return await this.#context.log.query(summaryQuery, request, options)
+  }
+
+  /** Reads a page from this node's rows. Only a lookup, which shoppers make, begins on the event loop. */
+  async listLocal(query: OrderPageQuery): Promise<CommittedPage> {
+    const { stores, reports } = this.#context
+    const first = isLookup(query) ? stores.shop.orders.page(query) : null
+    const { items, next } =
+      first !== null && (first.next === null || first.items.length === query.limit)
+        ? first
+        : await reports.run(pageReport, { ...query, timeline: stores.shop.timelines.current() })
+    return { items: items.map((order) => this.#asOwned(order, query.user)), next }
+  }
+
+  #getLocal(id: OrderId, user: UserId | undefined): OrderRecord | null {
+    const order = this.#context.stores.shop.orders.get(id)
+    return order === null ? null : this.#asOwned(order, user)
+  }
+
+  /** Returns the order with `user` as its owner if that account has access to it. */
+  #asOwned(order: OrderRecord, user: UserId | undefined): OrderRecord {
+    if (user === undefined || order.user === user) return order
+    const access = findAccess(this.#context.stores.shop, order, user)
+    if (access === null) return order
+    return access === 'email' ? { ...order, user, isMatchedByEmail: true } : { ...order, user }
+  }
+
+  /** Tries a linearizable read, then a stale read from any voter, then this node's own tables if it is a voter. */
+  async #read<Response>(
+    ask: (options: QueryOptions) => Promise<Response>,
+    readLocal: () => Response | Promise<Response>,
+  ): Promise<{ value: Response; stale: boolean }> {
+    const { logger, stores } = this.#context
+    try {
+      const value = await ask({ timeoutMs: linearizableTimeoutMs })
+      return { value, stale: false }
+    } catch (error) {
+      if (!isSoukError(error) || error.code !== 'no-primary') throw error
+      logger.debug({}, 'no quorum confirmed a read; falling back to a stale read')
+      const value = await ask({ isLinearizable: false, timeoutMs: staleTimeoutMs }).catch(
+        (staleError: unknown) => {
+          if (!isSoukError(staleError)) throw staleError
+          if (stores.shop.replicationMode() !== 'log') throw error
+          return readLocal()
+        },
+      )
+      // Throw instead of returning null, because a stale read can't prove that the order does not exist.
+      if (value === null) throw error
+      return { value, stale: true }
+    }
+  }
+
+  /** Filters out the orders that have committed. The result is stale if any check lacked a quorum. */
+  async #stillPending(orders: readonly OrderRecord[]): Promise<{ orders: OrderRecord[]; stale: boolean }> {
+    const reads = await Promise.all(orders.map(({ id }) => this.#readOrder(id).catch(toFailedRead)))
+    const pending = orders.filter((_order, index) => reads[index]?.value === null)
+    return { orders: pending, stale: reads.some(({ stale }) => stale) }
+  }
+
+  /** Returns the user's pending orders, from this node and the reachable members of the server set. */
+  async #pending(user: UserId): Promise<OrderRecord[]> {
+    const { selfId, failureDetector } = this.#context
+    const home = this.#context.homes.assignment(user)?.home
+    const members = new Set([...(home === undefined ? [] : [home]), ...this.#context.homes.serverSet(user)])
+    const targets = [...members].filter((member) => member !== selfId && failureDetector.alive(member))
+    const responses = await Promise.all(targets.map((member) => this.#fetchPending(member, user)))
+    const all = [...this.#localPending(user), ...responses.flat()]
+    const byId = new Map(all.map((order) => [order.id, order]))
+    return [...byId.values()].toSorted((one, other) => (one.createdAt < other.createdAt ? 1 : -1))
+  }
+
+  #localPending(user: UserId): OrderRecord[] {
+    const intents = this.#pendingIntents(user).slice(0, pendingOrdersMax)
+    return intents.map(pendingOrder)
+  }
+
+  async #fetchPending(member: MemberId, user: UserId): Promise<OrderRecord[]> {
+    const { rpc, metrics, logger } = this.#context
+    try {
+      const request = { user }
+      const { orders } = await rpc.request(member, pendingOrdersRpc, request, { timeoutMs: pendingTimeoutMs })
+      return orders.filter((order) => order.user === user && order.status === 'pending')
+    } catch (error) {
+      if (!isSoukError(error)) throw error
+      metrics.add('peer_requests_failed_total')
+      logger.debug({ member, reason: error.message }, 'failed to fetch pending orders from a member')
+      return []
+    }
+  }
+}

@@ -1,0 +1,78 @@
+/** The review after a restore or recovery: the shop does nothing by itself for an older order until staff release it. */
+
+import type { EntryPosition } from '../../../core/log/commands.ts'
+import { formatInstant, type ApplyOutcome } from '../../../core/log/outcome.ts'
+import { effect, failed, succeeded } from '../../../core/module.ts'
+import type { OrderId } from '../../../util/ids.ts'
+import { publishEntry } from '../changes/apply-change.ts'
+import type { Release } from '../changes/order-change.ts'
+import { completeErasure } from '../changes/pending-erasure.ts'
+import { restartDeadline } from '../changes/reopening.ts'
+import { isInReview, withHold } from '../ledger/holds.ts'
+import { issueDocuments, listDocuments, listDueDocuments } from '../ledger/invoicing.ts'
+import { getOrderAtRevision } from '../ledger/state-machine.ts'
+import { omitPersonalData, type OrderRecord } from '../order.ts'
+import type { OrderRows } from '../orders-table.ts'
+
+/** Reports an order that has left the review. */
+export const orderReleased = effect<OrderRecord>()
+
+/**
+ * Puts all orders in review, and lists the unfinished ones. `intents` are the orders that are pending in carts. Its work
+ * grows with the open orders, so the node must be stopped. Idempotent.
+ */
+export function beginReview(tables: OrderRows, intents: Iterable<OrderId>): void {
+  const { orders, deadlines, invoices } = tables
+  orders.review.setThroughIndex(orders.newestIndex())
+  for (const id of intents) orders.review.addIntent(id)
+  for (const id of orders.review.listUnfinished()) {
+    orders.rewrite(orders.get(id)!, null)
+    deadlines.suspend(id)
+  }
+  // The documents that waited for a trusted date may have been issued since.
+  for (const id of invoices.listHeld(Number.MAX_SAFE_INTEGER)) {
+    invoices.release(id)
+    const order = orders.get(id)!
+    const due = [...(order.withheldDocuments ?? []), ...listDueDocuments(tables, order, true)]
+    if (due.length > 0) orders.rewrite({ ...order, withheldDocuments: due }, null)
+  }
+}
+
+/** Publishes the events of an order's history after `revision`. */
+function publishSince(tables: OrderRows, order: OrderRecord, revision: number): void {
+  for (let count = Math.max(1, revision); count < order.history.length; count += 1)
+    publishEntry(tables, getOrderAtRevision(order, count).status, getOrderAtRevision(order, count + 1))
+  if (order.isRefusedLate === true) tables.orders.appendEvent(order, 'changed')
+}
+
+/** Ends an order's review. Its withheld documents can also be issued later, by releasing it again. */
+export function applyRelease(
+  tables: OrderRows,
+  { order: id, ...release }: Release & { readonly order: OrderId },
+  { index, atMs }: EntryPosition,
+): ApplyOutcome<OrderRecord> {
+  const before = tables.orders.get(id)
+  if (before === null) return failed('not-found', 'no such order')
+  const { publishedRevision = 0, withheldDocuments, ...rest } = withHold(before, 'restored', false)
+  const due = release.issueDocuments ? (withheldDocuments ?? []) : []
+  const { seller } = tables.pricing.settings().value
+  if (due.length > 0 && seller === null && listDocuments(tables, before).length === 0)
+    return failed('conflict', 'the checkout settings name no seller for the invoice', {
+      status: before.status,
+    })
+  const kept = withheldDocuments === undefined || due.length > 0 ? rest : { ...rest, withheldDocuments }
+  const after = isInReview(before) ? restartDeadline(tables, kept, atMs) : kept
+  if (isInReview(before)) {
+    tables.orders.update(after, index, 'released')
+    if (release.notify) publishSince(tables, after, publishedRevision)
+  } else if (due.length > 0) tables.orders.rewrite(after, index)
+  issueDocuments(tables, after, due, seller, formatInstant(atMs))
+  return succeeded(omitPersonalData(after), orderReleased(completeErasure(tables, after, index)))
+}
+
+/** Ends the review for the orders that are not listed, unless one still is. Returns whether the review is over. */
+export function applyReviewEnd({ orders: { review } }: OrderRows): ApplyOutcome<boolean> {
+  if (review.count(1) > 0) return succeeded(false)
+  review.setThroughIndex(null)
+  return succeeded(true)
+}

@@ -1,0 +1,51 @@
+import type { Connection } from '../../../core/sqlite/connection.ts'
+import type { Meta } from '../../../core/sqlite/meta.ts'
+import type { LogIndex, OrderId } from '../../../util/ids.ts'
+
+const listed = `FROM orders INDEXED BY orders_in_review WHERE json_type(json, '$.publishedRevision') = 'integer' LIMIT ?`
+
+/** The state of the review that follows a restore or recovery. */
+export class ReviewTable {
+  readonly #connection: Connection
+  readonly #meta: Meta
+
+  constructor(connection: Connection, meta: Meta) {
+    this.#connection = connection
+    this.#meta = meta
+  }
+
+  /** Returns the log index of the last change of an order before the restore, or null if no review is open. */
+  throughIndex(): LogIndex | null {
+    return this.#meta.get<LogIndex | null>('review_index', null)
+  }
+
+  setThroughIndex(index: LogIndex | null): void {
+    this.#meta.set('review_index', index)
+  }
+
+  /** Returns the oldest orders that are listed for review. */
+  list(limit: number): OrderId[] {
+    return this.#connection.all<{ id: OrderId }>(`SELECT id ${listed}`, limit).map(({ id }) => id)
+  }
+
+  count(max: number): number {
+    return this.#connection.numbers(`SELECT count(*) FROM (SELECT 1 ${listed})`, max)[0]!
+  }
+
+  /** Returns all orders for which the shop owes goods or money, or awaits the rest of a payment. It is not bounded. */
+  listUnfinished(): OrderId[] {
+    const sql = `SELECT id FROM orders INDEXED BY orders_by_status WHERE status IN ('placed', 'paid')
+      UNION ALL SELECT id FROM orders INDEXED BY orders_by_payment
+        WHERE json_extract(json, '$.payment') IN ('refund-due', 'partially-paid', 'repayment-due')`
+    return this.#connection.all<{ id: OrderId }>(sql).map(({ id }) => id)
+  }
+
+  /** Notes an order that was pending in a restored cart. The lost data may have had its outcome. */
+  addIntent(order: OrderId): void {
+    this.#connection.run('INSERT OR IGNORE INTO restored_intents ("order") VALUES (?)', order)
+  }
+
+  hasIntent(order: OrderId): boolean {
+    return this.#connection.one('SELECT 1 FROM restored_intents WHERE "order" = ?', order) !== undefined
+  }
+}

@@ -1,0 +1,55 @@
+import { z } from 'zod'
+import { query } from '../../../core/module.ts'
+import { orderIdSchema } from '../../../util/id-schemas.ts'
+import type { OrderId } from '../../../util/ids.ts'
+import type { Release } from '../changes/order-change.ts'
+import { endReview, releaseOrder } from '../commands.ts'
+import type { OrderContext } from '../orders-table.ts'
+import { reviewCountMax, reviewSchema, type Review } from './review-state.ts'
+
+/** The orders that are proposed together, so that they share a commit without crowding out shoppers. */
+const batchMax = 20
+/** The most orders that one call of `finish` releases, which takes a few seconds. */
+const finishedOrdersMax = 2_000
+
+const stateQuery = query('review', { level: 1, request: z.object({}), response: reviewSchema })
+const listQuery = query('review-orders', {
+  level: 1,
+  request: z.object({}),
+  response: z.array(orderIdSchema),
+})
+
+/** Lets staff end the review that follows a restore or recovery. All methods throw `no-primary`, and changes `outcome-unknown`. */
+export class ReviewService {
+  readonly #context: OrderContext
+
+  constructor(context: OrderContext) {
+    this.#context = context
+    const { log, shop } = context
+    log.handleQuery(listQuery, () => shop.orders.review.list(finishedOrdersMax))
+    log.handleQuery(stateQuery, () => {
+      const orders = shop.orders.review.count(reviewCountMax)
+      return { isOpen: orders > 0 || shop.orders.review.throughIndex() !== null, orders }
+    })
+  }
+
+  async get({ isLinearizable = true } = {}): Promise<Review> {
+    return await this.#context.log.query(stateQuery, {}, { isLinearizable })
+  }
+
+  /** Releases orders. Idempotent. @throws `not-found`, `conflict` for an invoice without a seller */
+  async release(ids: readonly OrderId[], release: Release): Promise<void> {
+    for (let at = 0; at < ids.length; at += batchMax) {
+      const batch = ids.slice(at, at + batchMax)
+      await Promise.all(batch.map((order) => this.#context.log.submit(releaseOrder, { order, ...release })))
+    }
+  }
+
+  /** Releases up to 2,000 listed orders, and ends the review if none is left. Throws like `release`. */
+  async finish(release: Release): Promise<Review> {
+    const { log } = this.#context
+    await this.release(await log.query(listQuery, {}), release)
+    await log.submit(endReview, {})
+    return await this.get()
+  }
+}

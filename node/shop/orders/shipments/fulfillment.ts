@@ -1,0 +1,98 @@
+/** What goes into an order's parcel, and what must wait for stock. */
+
+import { countBackordered } from '../../stock/stock.ts'
+import { hasHold } from '../ledger/holds.ts'
+import { countFulfillable, isOpenStatus, isUnpaid, listShippedLines } from '../ledger/ledger.ts'
+import type { OrderRecord } from '../order.ts'
+import type { OrderRows } from '../orders-table.ts'
+import { countShipped, hasShipment, type LineUnits } from './shipments.ts'
+
+type Line = OrderRecord['lines'][number]
+
+/** Returns the lines with the units that the stock lacks now. Earlier lines of a variant come first. Call it before the order takes them. */
+export function withBackorders({ availability }: OrderRows, lines: readonly Line[]): Line[] {
+  const taken = new Map<Line['variant'], number>()
+  return lines.map(({ backordered: _before, ...line }) => {
+    if (line.requiresShipping === false) return line
+    const { variant, quantity } = line
+    const units = (taken.get(variant) ?? 0) + quantity
+    taken.set(variant, units)
+    const backordered = Math.min(
+      quantity,
+      countBackordered(availability.getBackorderThreshold(variant), units),
+    )
+    return backordered === 0 ? line : { ...line, backordered }
+  })
+}
+
+/** Returns a new order's lines with what needs no parcel and what is on backorder. Later changes of the catalog don't affect it. */
+export function planFulfillment(
+  tables: OrderRows,
+  plain: readonly Line[],
+): Pick<OrderRecord, 'lines' | 'requiresShipping'> {
+  const marked = plain.map((line): Line =>
+    tables.pricing.requiresShipping(line.variant) ? line : { ...line, requiresShipping: false },
+  )
+  const lines = withBackorders(tables, marked)
+  return lines.every((line) => line.requiresShipping === false)
+    ? { lines, requiresShipping: false }
+    : { lines }
+}
+
+/** Returns the lines with the units that go or went into the parcel. */
+export function listParcelLines(order: OrderRecord): Line[] {
+  return listShippedLines(order).filter((line) => line.requiresShipping !== false)
+}
+
+/** Returns how many units of each line have yet to go into a shipment. */
+export function countUnshipped(order: OrderRecord): number[] {
+  const shipped = countShipped(order)
+  return countFulfillable(order).map((units, line) =>
+    isOpenStatus(order.status) && order.lines[line]!.requiresShipping !== false ? units - shipped[line]! : 0,
+  )
+}
+
+/** Returns the lines that `units` name, with those quantities. */
+export function pickLines({ lines }: OrderRecord, units: readonly LineUnits[]): Line[] {
+  return units.flatMap(({ line, quantity }) => (quantity > 0 ? { ...lines[line]!, quantity } : []))
+}
+
+/** Returns the lines with the units that have yet to go into a shipment. */
+export function listUnshippedLines(order: OrderRecord): Line[] {
+  return pickLines(
+    order,
+    countUnshipped(order).map((quantity, line) => ({ line, quantity })),
+  )
+}
+
+/** Returns whether an open order has a shipment. */
+export function isPartiallyShipped(order: OrderRecord): boolean {
+  return isOpenStatus(order.status) && hasShipment(order)
+}
+
+/** Returns whether an order has a parcel. One whose physical goods were all credited before shipping has none. */
+export function hasParcel(order: OrderRecord): boolean {
+  return order.lines.every((line) => line.requiresShipping !== false) || listParcelLines(order).length > 0
+}
+
+/** Returns whether the customer collects an order. It is then `shipped` once it is ready for pickup. */
+export function isPickup({ quote }: OrderRecord): boolean {
+  return quote?.shippingMethod?.pickup !== undefined
+}
+
+/** Returns whether an order has a parcel that goes to its address. */
+export function isDelivered(order: OrderRecord): boolean {
+  return hasParcel(order) && !isPickup(order)
+}
+
+/** Returns whether the rest of a partially shipped order was credited, or an open order has nothing to ship and nothing to pay. */
+export function isReadyToComplete(order: OrderRecord): boolean {
+  if (isPartiallyShipped(order)) return listUnshippedLines(order).length === 0
+  return isOpenStatus(order.status) && !hasParcel(order) && !isUnpaid(order) && !hasHold(order, 'credited')
+}
+
+/** Returns whether an order that has yet to ship has units on backorder. */
+export function isBackordered(order: OrderRecord): boolean {
+  const isWaiting = (line: Line): boolean => line.backordered !== undefined
+  return order.lines.some(isWaiting) && listUnshippedLines(order).some(isWaiting)
+}

@@ -1,0 +1,161 @@
+/**
+ * The rules for making, correcting and canceling shipments. No unit ships twice, and none that was credited,
+ * unless staff record that it has left (P25).
+ */
+
+import type { OrderChange, Plan, Rejection } from '../changes/order-change.ts'
+import { isInReview } from '../ledger/holds.ts'
+import { countReturnable, isOpenStatus, isSale } from '../ledger/ledger.ts'
+import type { HistoryEntry, OrderRecord, Tracking } from '../order.ts'
+import { countUnshipped, hasParcel } from './fulfillment.ts'
+import {
+  countOvershipped,
+  countShipped,
+  isShipment,
+  listAllShipments,
+  listShipments,
+  listTrackingNumbers,
+  sumByLine,
+  type LineUnits,
+  type Shipment,
+} from './shipments.ts'
+
+/** Returns the number of the shipment whose tracking a change corrects. A shipped order's last one needs only a revision. */
+function findCorrected(change: OrderChange, order: OrderRecord): number | undefined {
+  const { shipmentNumber, shipment, revision } = change
+  if (shipmentNumber !== undefined) return shipmentNumber ?? undefined
+  const isImplied = order.status === 'shipped' && shipment !== undefined && revision !== undefined
+  return isImplied ? listShipments(order).at(-1)?.number : undefined
+}
+
+function findLive(order: OrderRecord, number: number | null | undefined): Shipment | Rejection {
+  const problem = 'the order has no such shipment, or it was canceled'
+  return listShipments(order).find((shipment) => shipment.number === number) ?? { problem }
+}
+
+/**
+ * Returns the units that a shipment has by default: those to ship. If there are none, a parcel that has left
+ * has all that never shipped.
+ */
+export function countShippedByDefault(order: OrderRecord, hasLeft: boolean): number[] {
+  const unshipped = countUnshipped(order)
+  if (!hasLeft || unshipped.some((units) => units > 0)) return unshipped
+  const [shipped, overshipped] = [countShipped(order), countOvershipped(order)]
+  return order.lines.map(({ quantity, requiresShipping }, line) =>
+    requiresShipping === false ? 0 : Math.max(0, quantity - shipped[line]! - overshipped[line]!),
+  )
+}
+
+/**
+ * Returns the most units of each line in a new shipment. A parcel that has left may have all that were
+ * ordered.
+ */
+export function countShippable(order: OrderRecord, hasLeft: boolean): number[] {
+  if (!hasLeft) return countUnshipped(order)
+  return order.lines.map(({ quantity, requiresShipping }) => (requiresShipping === false ? 0 : quantity))
+}
+
+function toLineUnits(counts: readonly number[]): LineUnits[] {
+  return counts.flatMap((quantity, line) => (quantity > 0 ? { line, quantity } : []))
+}
+
+function planNew(change: OrderChange, order: OrderRecord): Plan | Rejection {
+  const { lines: named, ignoreHolds = false, hasLeft = false } = change
+  if (!isOpenStatus(order.status) && !hasLeft)
+    return { problem: `an order that is ${order.status} can't become shipped`, path: 'hasLeft' }
+  // In review, a shipment is the record of a parcel that has left already.
+  if (order.holds !== undefined && !isInReview(order) && !ignoreHolds && !hasLeft)
+    return { problem: `the order is on hold: ${order.holds.join(', ')}`, path: 'ignoreHolds' }
+  const unshipped = countUnshipped(order)
+  const left = countShippable(order, hasLeft)
+  for (const [index, { line, quantity }] of (named ?? []).entries()) {
+    const max = left[line]
+    if (max === undefined)
+      return { problem: `the order has no line ${line}`, path: `lines.${index}.line`, max: left.length - 1 }
+    if (quantity > max)
+      return {
+        problem: `at most ${max} of line ${line} are left to ship`,
+        path: `lines.${index}.quantity`,
+        max,
+      }
+    left[line] = max - quantity
+  }
+  const units = named === undefined ? countShippedByDefault(order, hasLeft) : sumByLine(order, named)
+  const lines = toLineUnits(units.map((count, line) => Math.min(count, unshipped[line]!)))
+  const overshipped = toLineUnits(units.map((count, line) => count - unshipped[line]!))
+  if (lines.length + overshipped.length === 0)
+    return named === undefined && isOpenStatus(order.status)
+      ? {}
+      : { problem: 'a shipment needs at least one unit', path: 'lines' }
+  const isLast = units.every((count, line) => count >= unshipped[line]!)
+  const status = lines.length === 0 ? 'overshipped' : isLast ? 'shipped' : 'partially-shipped'
+  return { status, lines, ...(overshipped.length > 0 && { overshipped }) }
+}
+
+function planCancellation(change: OrderChange, order: OrderRecord): Plan | Rejection {
+  const shipment = findLive(order, change.shipmentNumber)
+  if ('problem' in shipment) return shipment
+  if (shipment.lines.length === 0 || change.onlyOvershipped === true)
+    return { shipment: shipment.number, overshipped: [...(shipment.overshipped ?? [])] }
+  if (!isSale(order.status))
+    return { problem: `an order that is ${order.status} can't become shipment-cancelled` }
+  // Shipping closes an order, which completes an erasure.
+  if (order.status === 'shipped' && order.contact === undefined)
+    return { problem: 'the order has no contact, or it was erased, so it could not ship again' }
+  const returnable = countReturnable(order)
+  return shipment.lines.every(({ line, quantity }) => quantity <= returnable[line]!)
+    ? { shipment: shipment.number }
+    : { problem: 'items of this shipment were returned or refunded, so it can’t be canceled' }
+}
+
+/** Plans a change to `shipped` or `shipment-cancelled`, or returns why it is not allowed. */
+export function planShipment(change: OrderChange, order: OrderRecord): Plan | Rejection {
+  if (change.to === 'shipment-cancelled') return planCancellation(change, order)
+  const number = findCorrected(change, order)
+  if (number === undefined) return planNew(change, order)
+  const shipment = findLive(order, number)
+  return 'problem' in shipment ? shipment : { status: 'changed', shipment: number }
+}
+
+function describeTracking(tracking: Tracking): string {
+  return JSON.stringify([tracking.carrier, listTrackingNumbers(tracking)])
+}
+
+/** Returns whether an order's shipments already are as a change wants them. */
+export function isShipmentUnchanged(change: OrderChange, order: OrderRecord): boolean {
+  const find = (number?: number | null) =>
+    listAllShipments(order).find((shipment) => shipment.number === number)
+  if (change.to === 'shipment-cancelled') {
+    const named = find(change.shipmentNumber)
+    return (
+      named !== undefined && (named.isCancelled || (change.onlyOvershipped === true && !named.overshipped))
+    )
+  }
+  if (change.to !== 'shipped' || !isSale(order.status)) return false
+  const corrected = find(findCorrected(change, order))
+  // An integration may report every paid order as shipped.
+  if (corrected === undefined)
+    return order.status === 'shipped' && !hasParcel(order) && !change.shipmentNumber
+  return !corrected.isCancelled && describeTracking(corrected) === describeTracking(change.shipment ?? {})
+}
+
+/** Returns the order with the tracking of the shipment that its latest history entry makes or corrects. */
+export function withTracking(order: OrderRecord, entry: HistoryEntry, given: Tracking = {}): OrderRecord {
+  const number = isShipment(entry) ? listAllShipments(order).length : entry.shipment
+  if (number === undefined) return order
+  const { tracking: { [number]: _before, ...others } = {}, ...rest } = order
+  const tracking = Object.keys(given).length === 0 ? others : { ...others, [number]: given }
+  return Object.keys(tracking).length === 0 ? rest : { ...rest, tracking }
+}
+
+/** Returns why the units that a change names can't come back from a shipment, or null. */
+export function checkReturn({ lines = [] }: OrderChange, order: OrderRecord): Rejection | null {
+  const left = countReturnable(order)
+  for (const [index, { line, quantity }] of lines.entries()) {
+    const max = left[line] ?? 0
+    if (quantity > max)
+      return { problem: `at most ${max} of line ${line} have shipped`, path: `lines.${index}.quantity`, max }
+    left[line] = max - quantity
+  }
+  return null
+}

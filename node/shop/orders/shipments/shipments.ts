@@ -1,0 +1,90 @@
+/** Derives an order's shipments from its history. */
+
+import type { HistoryEntry, OrderRecord, Tracking } from '../order.ts'
+
+type Order = Pick<OrderRecord, 'history' | 'tracking'>
+/** Units of the order's line with the index `line`. */
+export type LineUnits = { readonly line: number; readonly quantity: number }
+
+/** A parcel, or the goods that were put aside for pickup. */
+export type Shipment = Tracking & {
+  /** Counts the order's shipments from 1, including the canceled ones. */
+  readonly number: number
+  readonly at: string
+  readonly lines: readonly LineUnits[]
+  /** The further units in it, which were credited or had shipped already. */
+  readonly overshipped?: readonly LineUnits[]
+  readonly isCancelled: boolean
+}
+
+/** Returns whether a history entry records a shipment. An order that has nothing to send becomes `shipped` without one. */
+export function isShipment({ lines }: HistoryEntry): boolean {
+  return lines !== undefined
+}
+
+/**
+ * Returns whether a history entry cancels a shipment or voids a credit, and so leaves units to ship again.
+ */
+export function isUnshipping(entry: HistoryEntry): boolean {
+  return entry.isUnshipping ?? (entry.status === 'shipment-cancelled' && entry.overshipped === undefined)
+}
+
+/** Returns all shipments of an order, oldest first. */
+export function listAllShipments({ history, tracking = {} }: Order): Shipment[] {
+  return history.filter(isShipment).map(({ at, lines = [], overshipped }, index) => {
+    const number = index + 1
+    const undoings = history.filter((one) => one.status === 'shipment-cancelled' && one.shipment === number)
+    const isCancelled = undoings.some((entry) => lines.length === 0 || isUnshipping(entry))
+    const isOut = overshipped !== undefined && (isCancelled || undoings.length === 0)
+    return { number, at, lines, ...(isOut && { overshipped }), isCancelled, ...tracking[number] }
+  })
+}
+
+/** Returns the shipments that are not canceled, oldest first. */
+export function listShipments(order: Order): Shipment[] {
+  return listAllShipments(order).filter(({ isCancelled }) => !isCancelled)
+}
+
+/** Returns whether units that an order charges for are in a shipment that is not canceled. */
+export function hasShipment(order: Order): boolean {
+  return listShipments(order).some(({ lines }) => lines.length > 0)
+}
+
+/** Sums units by the order's lines. */
+export function sumByLine({ lines }: Pick<OrderRecord, 'lines'>, units: readonly LineUnits[]): number[] {
+  const sums = lines.map(() => 0)
+  for (const { line, quantity } of units) sums[line]! += quantity
+  return sums
+}
+
+/** Returns how many units of each line are in shipments that are not canceled. A return does not lower it. */
+export function countShipped(order: Pick<OrderRecord, 'lines' | 'history'>): number[] {
+  return sumByLine(
+    order,
+    listShipments(order).flatMap(({ lines }) => lines),
+  )
+}
+
+/** Returns how many units of each line are in shipments although they were not to ship. */
+export function countOvershipped(order: Pick<OrderRecord, 'lines' | 'history'>): number[] {
+  return sumByLine(
+    order,
+    listShipments(order).flatMap(({ overshipped = [] }) => overshipped),
+  )
+}
+
+/** Returns all units in a shipment, with those that were overshipped. */
+export function listContents({ lines, overshipped = [] }: Shipment): LineUnits[] {
+  return [...lines, ...overshipped]
+}
+
+/** Returns when the last of an order's goods left, or null while some have yet to. */
+export function findShippedAt(order: Order): string | null {
+  const last = order.history.findLast((entry) => entry.status === 'shipped' || isUnshipping(entry))
+  return last?.status === 'shipped' ? (listShipments(order).at(-1) ?? last).at : null
+}
+
+/** Returns all tracking numbers of a shipment. */
+export function listTrackingNumbers({ tracking, additionalTracking = [] }: Tracking): string[] {
+  return tracking === undefined ? additionalTracking : [tracking, ...additionalTracking]
+}

@@ -1,0 +1,265 @@
+// @module-tag quick
+
+/** What a restore from a bucket yields, and what it refuses. */
+
+import { expect, onTestFinished, test } from 'vitest'
+import type { LogEntry } from '../../../../node/core/raft/types.ts'
+import { oldestBackupVersion } from '../../../../node/core/sqlite/format.ts'
+import { createKey, listBucket } from '../../../../node/ops/backup/bucket/keys.ts'
+import {
+  decodeObject,
+  encodeBlock,
+  encodeObject,
+  entrySchema,
+} from '../../../../node/ops/backup/bucket/objects.ts'
+import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
+import { bootFromBackup, takeBackup } from '../../../fixtures/backups.ts'
+import { newCluster } from '../../../fixtures/simulated-cluster.ts'
+import { SimBucket } from '../../../sim/machines/bucket.ts'
+import { wallStartMs } from '../../../sim/machines/scheduler.ts'
+import {
+  addPoster,
+  bootFromBucket,
+  findText,
+  listKeys,
+  restore,
+  sell,
+  sellAndCopy,
+  startShop,
+  waitForCopy,
+} from './bucket-shop.ts'
+
+const email = 'ada@example.test'
+const at = ({ history }: OrderRecord) => ({ toMs: Date.parse(history.at(-1)!.at) })
+const toNumbers = (lines: readonly string[]) => lines.map((line) => line.split(' ')[0])
+
+test('--to ends at any order, within a segment and across full backups, and lists the later ones', async () => {
+  const { cluster, bucket } = await startShop(1, { everyMs: 3_000 })
+  const orders: OrderRecord[] = []
+  while (orders.length < 12) {
+    orders.push(await sell(cluster))
+    await cluster.runFor(700)
+  }
+  await waitForCopy(cluster)
+  for (const [position, order] of orders.entries()) {
+    const { newestOrder, lostOrders } = await restore(bucket, at(order))
+    expect([newestOrder, ...toNumbers(lostOrders)]).toEqual(
+      orders.slice(position).map(({ number }) => number),
+    )
+  }
+  await expect(restore(bucket, { toMs: 1 })).rejects.toThrow('the backups go back only to')
+})
+
+test('a cart that was bought after the full backup is empty, even if it was edited in between', async () => {
+  const { cluster, bucket } = await startShop(1, { everyMs: 20_000 })
+  const [buyer, editor, returning] = [cluster.guest(), cluster.guest(), cluster.guest()]
+  await sell(cluster, email, returning)
+  for (const user of [buyer, editor, returning]) await cluster.add(user, cluster.primary!)
+  await cluster.poll('the carts are copied', () => listKeys(bucket, 'full').length === 2)
+  await cluster.run(cluster.primary!.api.carts.change(editor, { kind: 'clear' }))
+  for (const user of [buyer, editor]) await sellAndCopy(cluster, email, user)
+  const restored = await bootFromBucket({ bucket }, 60_000)
+  const views = [buyer, editor, returning].map((user) => restored.primary!.api.carts.view(user))
+  expect((await restored.run(Promise.all(views))).map(({ items }) => items.length)).toEqual([0, 0, 1])
+})
+
+test('every object that is changed, cut short or missing is refused by name', async () => {
+  const { cluster, bucket } = await startShop(1)
+  await addPoster(cluster)
+  for (let count = 0; count < 3; count += 1) await sellAndCopy(cluster)
+  expect(new Set(bucket.objects.keys().map((key) => key.split('/').at(-2)))).toEqual(
+    new Set(['full', 'part', 'log', 'images']),
+  )
+  for (const [key, bytes] of bucket.objects) {
+    const copy = new SimBucket(bucket.objects)
+    await copy.put(key, bytes.with(-1, bytes.at(-1)! ^ 1))
+    await expect(restore(copy)).rejects.toThrow(`${key} fails its checksum`)
+    await copy.put(key, bytes.subarray(0, -1))
+    await expect(restore(copy)).rejects.toThrow(`${key} has the wrong size`)
+    await copy.delete(key)
+    // Nothing refers to the last segment.
+    if (key === listKeys(bucket, 'log').at(-1)) continue
+    const message = await restore(copy).then(() => '', String)
+    expect(`${bucket.url}/${key}`).toMatch(
+      new RegExp(/(\S+) is missing/.exec(message)![1]!.replaceAll('*', '.*')),
+    )
+  }
+})
+
+test('an image that the shop itself lacks is no damage of the bucket, but one that was not uploaded is', async () => {
+  const { cluster, bucket } = await startShop(1, { everyMs: 5_000 })
+  bucket.findFault = (_node, key) => (key.includes('/images/') ? 'full' : null)
+  const name = await addPoster(cluster)
+  await cluster.runFor(10_000)
+  await expect(restore(bucket)).rejects.toThrow(`${name}-* is missing`)
+  await cluster.run(cluster.primary!.parts.imageInventory.delete(name))
+  await sell(cluster)
+  await cluster.runFor(10_000)
+  expect((await restore(bucket, { checksAll: true })).notes).toContain(
+    'images that are in use, and that the shop itself lacked: 1',
+  )
+})
+
+test('an upload that is listed but unfinished is no damage', async () => {
+  const { cluster, bucket } = await startShop(1)
+  for (let count = 0; count < 2; count += 1) await sellAndCopy(cluster)
+  const unfinished = listKeys(bucket, 'log').at(-1)!
+  await bucket.put(unfinished, Buffer.of(1))
+  bucket.get = async (key) => (key === unfinished ? null : bucket.objects.get(key)!)
+  expect((await restore(bucket, { checksAll: true })).orders).toBe(1)
+})
+
+test('--allow-incomplete gets past a damaged full backup and a missing image, and verification reads older objects too', async () => {
+  const { cluster, bucket } = await startShop(1, { everyMs: 10_000 })
+  await addPoster(cluster)
+  await sell(cluster)
+  await cluster.runFor(15_000)
+  const [older, newer] = listKeys(bucket, 'part') as [string, string]
+  const copy = new SimBucket([...bucket.objects, [older, Buffer.of(1)]])
+  expect((await restore(copy)).orders).toBe(1)
+  await expect(restore(copy, { checksAll: true })).rejects.toThrow(older)
+  for (const key of [newer, ...listKeys(bucket, 'images')]) await bucket.delete(key)
+  await expect(restore(bucket)).rejects.toThrow('--allow-incomplete')
+  const { orders, notes } = await restore(bucket, { allowIncomplete: true })
+  expect([orders, notes.filter((note) => note.startsWith('incomplete')).length]).toEqual([1, 2])
+})
+
+test.each([
+  ['order.place', 'order.of-another-release', 'does not have the rules of log entry'],
+  ['"quantity":1', '"quantity":2', 'gives other rows than the cluster had'],
+])('a release that reads %s as %s refuses the log', async (written, read, refusal) => {
+  const { cluster, bucket } = await startShop(1)
+  await sellAndCopy(cluster)
+  const key = listKeys(bucket, 'log').at(-1)!
+  await cluster.runFor(30_000)
+  await sellAndCopy(cluster)
+  const misread = (entry: LogEntry) => ({ ...entry, data: entry.data.replace(written, read) })
+  const bytes = encodeObject([
+    encodeBlock([...decodeObject(bucket.objects.get(key)!, entrySchema)].map(misread)),
+  ])
+  await bucket.delete(key)
+  await bucket.put(createKey(key.split('-').slice(0, -3).join('-'), bytes, cluster.random), bytes)
+  await expect(restore(bucket)).rejects.toThrow(refusal)
+})
+
+test.each(['nothing', 'the erasure list', 'the later log'])(
+  'going back before an erasure brings nobody back, with %s lost',
+  async (lost) => {
+    const { cluster, bucket } = await startShop(1)
+    const { api } = cluster.primary!
+    const { user } = await cluster.run(api.users.register({ email, password: 'correct horse' }))
+    const orders = [await sell(cluster, email, user.id), await sell(cluster, email)]
+    for (const { id } of orders) await cluster.run(api.orders.change(id, { to: 'shipped' }))
+    const last = await sellAndCopy(cluster)
+    const segments = listKeys(bucket, 'log').length
+    await cluster.run(api.erasures.erase(email))
+    await waitForCopy(cluster)
+    const keys = {
+      'the erasure list': listKeys(bucket, 'erased'),
+      'the later log': listKeys(bucket, 'log').slice(segments),
+    }
+    for (const key of keys[lost as keyof typeof keys] ?? []) await bucket.delete(key)
+    const { shop } = await restore(bucket, at(last))
+    expect(shop.accounts.byEmail(email)).toBeNull()
+    expect([...orders, last].map(({ id }) => shop.orders.get(id)?.contact?.name)).toEqual([
+      undefined,
+      undefined,
+      'Guest',
+    ])
+  },
+)
+
+test('an erased contact stays erased if its order was still open at that time', async () => {
+  const { cluster, bucket } = await startShop(1)
+  const { api } = cluster.primary!
+  const [shipped, open] = [await sell(cluster, email), await sellAndCopy(cluster, email)]
+  await cluster.run(api.orders.change(shipped.id, { to: 'shipped' }))
+  await cluster.run(api.erasures.erase(email))
+  await waitForCopy(cluster)
+  const restored = await bootFromBucket({ bucket }, 30_000, at(open))
+  const { orders } = restored.primary!.stores.shop
+  expect([orders.get(shipped.id)?.status, orders.get(shipped.id)?.contact]).toEqual(['placed', undefined])
+  expect(orders.get(open.id)).toMatchObject({ erasure: 'pending', contact: { email } })
+})
+
+test('the newest restore is the shop, --to reaches each history, and the old ones expire', async () => {
+  const { cluster, bucket } = await startShop(1)
+  await addPoster(cluster)
+  const [first, undone] = [await sellAndCopy(cluster), await sellAndCopy(cluster, email)]
+  const abandoned = await sellAndCopy(await bootFromBucket({ bucket }, 30_000))
+  const current = await bootFromBucket({ bucket, everyMs: 20_000, keep: 3 }, 60_000, at(first))
+  expect((await restore(bucket)).orders).toBe(1)
+  const newest = await sellAndCopy(current)
+  expect(await restore(bucket, { checksAll: true })).toMatchObject({ orders: 2, newestOrder: newest.number })
+  for (const order of [first, undone, abandoned]) {
+    const { newestOrder, lostOrders } = await restore(bucket, at(order))
+    expect([newestOrder, toNumbers(lostOrders)]).toEqual([order.number, [newest.number]])
+  }
+  await current.runFor(100_000)
+  expect([
+    findText(bucket, email),
+    bucket.writes.filter((write) => write.includes('/images/')).length,
+  ]).toEqual([[], 1])
+  expect(await restore(bucket, { checksAll: true })).toMatchObject({ orders: 2, images: 1 })
+})
+
+test('if a shop with another secret writes to the bucket beside the live one, the operator chooses', async () => {
+  const { cluster, bucket } = await startShop(1)
+  await bootFromBucket({ bucket }, 20_000, { keys: ['another'] })
+  await cluster.runFor(40_000)
+  await sellAndCopy(cluster)
+  await expect(restore(bucket)).rejects.toThrow('choose one with --cluster')
+  expect(
+    (await restore(bucket, { cluster: cluster.primary!.stores.shop.clusterId()!.slice(0, 8) })).orders,
+  ).toBe(1)
+})
+
+test('the log of 1.0.0-rc.1 is refused with the steps, and the restored file can keep the prefix', async () => {
+  const { cluster, bucket } = await startShop(1)
+  await addPoster(cluster)
+  await sellAndCopy(cluster, email)
+  const file = await cluster.run(takeBackup(cluster.primary!))
+  const oldEnd = listKeys(bucket, 'log').at(-1)!
+  // A restore of the next timeline reads this erasure's list, and its retention reads the manifests.
+  await cluster.run(cluster.primary!.api.erasures.erase(email))
+  await waitForCopy(cluster)
+  // With the later segments, it would have changes that the file lacks, and would stay.
+  for (const key of listKeys(bucket, 'log')) if (key > oldEnd) await bucket.delete(key)
+  const old = new SimBucket()
+  for (const [key, bytes] of bucket.objects) {
+    const object = /\/(log|full|erased)\//.test(key) ? bytes.with(0, oldestBackupVersion) : bytes
+    await old.put(createKey(key.split('-').slice(0, -3).join('-'), object, cluster.random), object)
+  }
+  const oldSegments = listKeys(old, 'log')
+  for (const choice of [{}, { allowIncomplete: true }])
+    await expect(restore(old, choice)).rejects.toThrow(
+      /restore the bucket .* with 1\.0\.0-rc\.1.*souk backup FILE/,
+    )
+
+  const moved = newCluster({ nodes: 1, seed: 2, backup: { bucket: old, everyMs: 20_000, keep: 3 } })
+  onTestFinished(() => moved.close())
+  await moved.runFor(30_000)
+  await bootFromBackup(moved, file, { nowMs: wallStartMs + 30_000 })
+  await sellAndCopy(moved)
+  expect(await restore(old, { checksAll: true })).toMatchObject({ orders: 2, images: 1 })
+  expect(listKeys(old, 'log')).toEqual(expect.arrayContaining(oldSegments))
+  await moved.runFor(100_000)
+  expect(listKeys(old, 'log')).not.toContain(oldSegments.at(-1))
+  expect(await restore(old, { checksAll: true })).toMatchObject({ orders: 2, images: 1 })
+})
+
+test('neither a planted backup nor a damaged image that is not in use blocks a restore', async () => {
+  const { cluster, bucket } = await startShop(1)
+  await sellAndCopy(cluster)
+  const { origin, cluster: id } = (await listBucket(bucket)).timelines[0]!
+  const bytes = Buffer.from('planted')
+  const plant = (stem: string) =>
+    bucket.put(createKey(`shops/${origin}/${stem}`, bytes, cluster.random), bytes)
+  const image = createKey(`shops/${origin}/images/${'a'.repeat(32)}`, bytes, cluster.random)
+  await bucket.put(image, bytes.toReversed())
+  expect((await restore(bucket)).notes).toContain("images that are not in use, and can't be read: 1")
+  await plant(`${id}/part/900000000000000-0-7-0`)
+  await plant(`${id}/full/900000000000000-0-7-1-0-0-0`)
+  await expect(restore(bucket)).rejects.toThrow('is no backup')
+  expect((await restore(bucket, { allowIncomplete: true })).orders).toBe(1)
+})

@@ -1,0 +1,110 @@
+/** The rules of retention that take too long to reach in a cluster. */
+
+import { expect, test, vi } from 'vitest'
+import { createEmptyTimeline, type StoredTimeline } from '../../../../node/ops/backup/bucket/keys.ts'
+import { findExpired, findExpiredImages, segmentsMax } from '../../../../node/ops/backup/bucket/retention.ts'
+import type { ImageName } from '../../../../node/shop/images/image.ts'
+import { dayMs, hourMs } from '../../../../node/util/durations.ts'
+import { clusterId } from '../../../fixtures/stores.ts'
+
+/** Returns a timeline with a full backup at each of these log indexes, which are also their times. */
+function createTimeline(...indexes: number[]): StoredTimeline {
+  const timeline = createEmptyTimeline({ origin: clusterId, cluster: clusterId })
+  for (const index of indexes) {
+    const common = { isWhole: true, index, atMs: index, upload: index }
+    timeline.part.push({ ...common, key: `part ${index}`, number: 0 })
+    timeline.full.push({
+      ...common,
+      key: `full ${index}`,
+      parts: 1,
+      changedIndex: index,
+      changedAtMs: index,
+      erasedIndex: 0,
+    })
+  }
+  return timeline
+}
+
+function listExpired(own: StoredTimeline, more: Partial<Parameters<typeof findExpired>[0]> = {}): string[] {
+  const input = {
+    own,
+    others: [],
+    replaces: {},
+    keep: 1,
+    keepDays: 0,
+    everyMs: hourMs,
+    nowMs: 2 * hourMs,
+    ...more,
+  }
+  return Array.from(findExpired(input), ({ key }) => key)
+}
+
+test('parts without a manifest stay for as long as their writer may complete them', () => {
+  const own = createTimeline(1, 2)
+  own.full.shift()
+  expect([listExpired(own), listExpired(own, { nowMs: 2 * dayMs })]).toEqual([[], ['part 1']])
+})
+
+test('a backup that lacks a part replaces no other', () => {
+  const own = createTimeline(1, 2)
+  own.part.pop()
+  expect(listExpired(own)).toEqual([])
+})
+
+test('segments beyond the limit are deleted, but none after the newest full backup', () => {
+  const own = createTimeline(1, 3)
+  for (let from = 2; from < segmentsMax + 10; from += 1)
+    own.log.push({ key: `log ${from}`, isWhole: true, from, through: from, atMs: from, lastCrc: 0 })
+  expect(listExpired(own, { keep: 2 })).toEqual(['log 2', 'log 3'])
+})
+
+test('daily backups reach back 30 days and no more than 31, with the erasures since then', () => {
+  const own = createTimeline()
+  const hours = 40 * 24
+  for (let hour = 1; hour <= hours; hour += 1) {
+    const atMs = hour * hourMs
+    const { full, part } = createTimeline(atMs)
+    own.full.push({ ...full[0]!, key: `full ${String(hour).padStart(4, '0')}` })
+    own.part.push(...part)
+    own.erased.push({ key: `erased ${hour}`, isWhole: true, from: atMs, through: atMs })
+    const expired = findExpired({
+      own,
+      others: [],
+      replaces: {},
+      keep: 24,
+      keepDays: 30,
+      everyMs: hourMs,
+      nowMs: atMs,
+    })
+    for (const kind of ['full', 'part', 'erased'] as const)
+      own[kind].splice(0, Infinity, ...(own[kind].filter((object) => !expired.has(object)) as never[]))
+    if (hour < 32 * 24) continue
+    const oldestMs = own.full[0]!.atMs
+    expect(Math.floor((atMs - oldestMs) / dayMs)).toBe(30)
+    expect(own.erased[0]!.from).toBe(oldestMs + hourMs)
+  }
+  expect(own.full.length).toBeLessThanOrEqual(24 + 31)
+})
+
+test('another timeline stays if it has more than was restored, or is newer, or this one has no backup', () => {
+  const others = [createTimeline(2)]
+  const through = (index: number) => ({ others, replaces: { [others[0]!.cluster]: index } })
+  expect(listExpired(createTimeline(3), through(2))).toEqual(['full 2', 'part 2'])
+  expect(listExpired(createTimeline(3), { ...through(2), keepDays: 1 })).toEqual([])
+  expect(listExpired(createTimeline(3), through(1))).toEqual([])
+  expect(listExpired(createTimeline(1), through(2))).toEqual([])
+  expect(listExpired(createTimeline(), through(2))).toEqual([])
+})
+
+test('one whole copy of each used image stays, and the search can pause at every image', async () => {
+  const images = ['a3', 'a1', 'a2', 'b1', 'c1'].map((key) => ({
+    key,
+    origin: clusterId,
+    name: key[0] as ImageName,
+    isWhole: key !== 'a1',
+  }))
+  const step = vi.fn<() => Promise<void>>(async () => undefined)
+  const expired = await findExpiredImages(images, new Set(['c']), { step })
+  expect(expired.map(({ key }) => key)).toEqual(['a3', 'a1', 'c1'])
+  expect(step.mock.calls.length).toBeGreaterThanOrEqual(images.length)
+})

@@ -1,0 +1,19 @@
+import { readdirSync } from 'node:fs'
+import { join } from 'node:path'
+import { expect, test } from 'vitest'
+import { openStores } from '../../../../node/core/state/databases.ts'
+import { createSnapshotFile } from '../../../../node/core/state/snapshots/jobs.ts'
+import { application } from '../../../../node/modules.ts'
+import { options, temporaryDirectory } from '../../../fixtures/stores.ts'
+
+test('a backup leaves the last free disk space to the log, but a snapshot for a member may use it', () => {
+  const directory = temporaryDirectory()
+  openStores(directory, options()).close()
+  const job = { kind: 'make', shopFile: join(directory, 'shop.db'), path: join(directory, 'copy') } as const
+  const before = readdirSync(directory)
+  const make = (snapshot: 'backup' | 'full') => () =>
+    createSnapshotFile({ ...job, snapshot, layout: application.layout }, () => 100_000)
+  expect(make('backup')).toThrow(expect.objectContaining({ code: 'disk-full' }))
+  expect(readdirSync(directory)).toEqual(before)
+  expect(make('full')).not.toThrow()
+})

@@ -1,0 +1,180 @@
+/** The shop finds damage in its backup, reports it, and repairs it. */
+
+import { expect, test, vi } from 'vitest'
+import { matchesDigest } from '../../../../node/ops/backup/file.ts'
+import { hourMs } from '../../../../node/util/durations.ts'
+import { BackupDisk, takeBackup } from '../../../fixtures/backups.ts'
+import { stockedCluster, type SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
+import { addPoster, listKeys, restore, sell, sellAndCopy, startShop } from './bucket-shop.ts'
+
+const everyMs = 20_000
+
+function flip(bytes: Uint8Array, position = bytes.byteLength >> 1): Buffer {
+  const copy = Buffer.from(bytes)
+  copy[position]! ^= 1
+  return copy
+}
+
+const listKinds = (cluster: SimulatedCluster): string[] => [
+  ...new Set(cluster.up.flatMap(({ api }) => api.cluster.health().troubles.map(({ kind }) => kind))),
+]
+
+function waitForKind(cluster: SimulatedCluster, kind: string): Promise<void> {
+  return cluster.poll(`the only trouble on every node is ${kind}`, () =>
+    cluster.up.every(
+      ({ api }) =>
+        api.cluster
+          .health()
+          .troubles.map((trouble) => trouble.kind)
+          .join() === kind,
+    ),
+  )
+}
+
+test('an emptied bucket is a trouble until it is filled again, and is shown for an hour after', async () => {
+  const { cluster, bucket } = await startShop(3, { everyMs })
+  await sellAndCopy(cluster)
+  await cluster.runFor(everyMs + 5_000)
+  bucket.objects.clear()
+  bucket.findFault = () => 'full'
+  await cluster.poll('the loss is found', () => listKinds(cluster).includes('backup-damaged'))
+  await cluster.runFor(everyMs)
+  expect(cluster.host('n2').api.cluster.health().sentence).toBe(
+    'The backup is damaged. Cause: objects are missing from s3://bucket/shop.',
+  )
+  bucket.findFault = () => null
+  await waitForKind(cluster, 'backup-repaired')
+  expect((await restore(bucket, { checksAll: true })).orders).toBe(1)
+  await cluster.runFor(everyMs)
+  expect(listKinds(cluster)).toEqual(['backup-repaired'])
+  cluster.setClusterTime(hourMs)
+  await waitForKind(cluster, '')
+})
+
+test.each(['full', 'part', 'log', 'images'])('a flipped bit in %s/ is found and repaired', async (kind) => {
+  const { cluster, bucket } = await startShop(1, { everyMs })
+  await addPoster(cluster)
+  await sellAndCopy(cluster)
+  // Every object has been verified once by then, and the shop is idle.
+  if (kind === 'full' || kind === 'part') await cluster.runFor(2.5 * everyMs)
+  const key = listKeys(bucket, kind).at(-1)!
+  bucket.objects.set(key, flip(bucket.objects.get(key)!))
+  await expect(restore(bucket)).rejects.toThrow('fails its checksum')
+  await waitForKind(cluster, 'backup-repaired')
+  expect(cluster.primary!.api.cluster.health().sentence).toContain(key)
+  expect(await restore(bucket)).toMatchObject({ orders: 1, images: 1 })
+})
+
+test('the next writer repairs the damage that a dead one has found', async () => {
+  const { cluster, bucket } = await startShop(3, { everyMs })
+  await cluster.runFor(2.5 * everyMs)
+  const key = listKeys(bucket, 'part').at(-1)!
+  bucket.objects.set(key, flip(bucket.objects.get(key)!))
+  bucket.findFault = (_node, name) => (name.includes('/part/') && name !== key ? 'hung' : null)
+  await cluster.poll('all know', () => cluster.up.every(({ api }) => api.backupDamage.unrepaired() !== null))
+  const writer = cluster.primary!
+  writer.kill()
+  const gets = vi.spyOn(bucket, 'get')
+  bucket.findFault = () => null
+  await cluster.bringBack(writer)
+  await waitForKind(cluster, 'backup-repaired')
+  expect(gets).not.toHaveBeenCalledWith(key)
+  await restore(bucket)
+})
+
+test('a damaged download, retention and a change of the writer are no damage', async () => {
+  const { cluster, bucket } = await startShop(3, { everyMs: 5_000, keep: 1 })
+  const seen = new Set<string>()
+  vi.spyOn(bucket, 'get').mockImplementation(async (key) => {
+    const bytes = bucket.objects.get(key) ?? null
+    const isFirst = !seen.has(key) && !key.includes('/full/')
+    seen.add(key)
+    return bytes && isFirst ? flip(bytes) : bytes
+  })
+  for (const host of [...cluster.hosts, ...cluster.hosts]) {
+    await cluster.makePrimary(host)
+    await sell(cluster)
+    await cluster.runFor(7_000)
+  }
+  expect([...seen].some((key) => key.includes('/part/'))).toBe(true)
+  expect(listKinds(cluster)).toEqual([])
+})
+
+test('a round downloads a bounded amount, and a bucket that refuses downloads is a trouble', async () => {
+  const { cluster, bucket } = await startShop(1, { everyMs })
+  const { api, parts } = cluster.primary!
+  const size = { width: 160, height: 160 }
+  for (let count = 0; count < 8; count += 1)
+    await cluster.run(api.images.add([{ ...size, bytes: Buffer.alloc(1_500_000, count) }]))
+  const readMegabytes = (): number => Math.floor(parts.metrics.value('backup_verified_bytes_total') / 1e6)
+  await cluster.poll('a round has begun', () => readMegabytes() > 0)
+  await cluster.runFor(everyMs / 2)
+  expect(readMegabytes()).toBe(4)
+  bucket.findFault = (_node, key) => (key.includes('/images/') ? 'down' : null)
+  await waitForKind(cluster, 'backup-behind')
+})
+
+async function startWithDirectory() {
+  const storage = new BackupDisk()
+  const schedule = { everyMs: 100_000, keep: 2, storage }
+  const cluster = await stockedCluster(3, { schedules: [schedule, schedule, schedule] })
+  await cluster.waitFor('the first backup exists', () => storage.files.length === 1)
+  return { cluster, storage }
+}
+
+test('a flipped bit in the newest file is replaced at once, and takes the place of no intact one', async () => {
+  const { cluster, storage } = await startWithDirectory()
+  await cluster.runFor(101_000)
+  const [intact, damaged] = storage.files as [number, number]
+  storage.contents.set(damaged, flip(storage.contents.get(damaged)!))
+  await waitForKind(cluster, 'backup-repaired')
+  await cluster.runFor(15_000)
+  expect(storage.files).toEqual([
+    intact,
+    expect.toSatisfy((atMs) => atMs > damaged && atMs < damaged + 60_000),
+  ])
+  expect(storage.attempts).toBe(3)
+})
+
+test('an emptied directory is a trouble until a new backup is written', async () => {
+  const { cluster, storage } = await startWithDirectory()
+  cluster.mayLog = /a backup failed/
+  storage.files = []
+  storage.isFull = true
+  await waitForKind(cluster, 'backup-damaged')
+  await cluster.waitFor('each node has failed', () => storage.attempts >= 4 && BackupDisk.writing === 0)
+  storage.isFull = false
+  await cluster.until(() => storage.files.length > 0, 11 * 60_000)
+  await waitForKind(cluster, 'backup-repaired')
+  expect(storage.files).toHaveLength(1)
+})
+
+test('the checksum of a file covers its first and last byte and its length, however it is read', async () => {
+  const cluster = await stockedCluster(1)
+  const file = await cluster.run(takeBackup(cluster.primary!))
+  const check = async (bytes: Uint8Array, cut: number): Promise<boolean> => {
+    const read = async function* (): AsyncGenerator<Uint8Array> {
+      yield* [bytes.subarray(0, cut), bytes.subarray(cut)]
+    }
+    return (await matchesDigest(read())).isIntact
+  }
+  for (const cut of [0, 5, 100, -37, -5]) {
+    expect(await check(file, cut)).toBe(true)
+    for (const bytes of [flip(file, 0), flip(file, file.length - 1), file.subarray(0, -1), Buffer.of()])
+      expect(await check(bytes, cut)).toBe(false)
+  }
+})
+
+test('an emptied bucket or directory is found although the next full backup comes first', async () => {
+  const { cluster, bucket } = await startShop(1, { everyMs })
+  await sellAndCopy(cluster)
+  bucket.onPut = (key) => key.includes('/part/') && bucket.objects.clear()
+  await waitForKind(cluster, 'backup-repaired')
+
+  const other = await startWithDirectory()
+  await other.cluster.runFor(99_000)
+  other.storage.files = []
+  await waitForKind(other.cluster, 'backup-repaired')
+  for (const { primary } of [cluster, other.cluster])
+    expect(primary!.api.cluster.health().sentence).toContain('missing')
+})

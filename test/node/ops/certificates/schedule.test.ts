@@ -1,0 +1,54 @@
+import fc from 'fast-check'
+import { expect, test } from 'vitest'
+import { getRenewalMs, getRetryDelayMs } from '../../../../node/ops/certificates/schedule.ts'
+import type { Attempt } from '../../../../node/ops/certificates/state.ts'
+import { dayMs, hourMs } from '../../../../node/util/durations.ts'
+
+const nowMs = 1_000 * dayMs
+const reach = { count: 1, isComplete: false }
+const failed: Attempt = {
+  number: 1,
+  member: null,
+  atMs: nowMs,
+  reach,
+  error: '',
+  retryAfterMs: 0,
+  failedValidationsAtMs: [nowMs],
+}
+const situation = { nowMs, reach, lifetimeMs: null, isRequested: false }
+
+test('whatever hosts and operators do, an hour has at most five failed validations, and at least one attempt', () => {
+  const step = fc.record({
+    reach: fc.record({ count: fc.nat(5), isComplete: fc.boolean() }),
+    isRequested: fc.boolean(),
+    lifetimeMs: fc.constantFrom(null, 6 * dayMs, 90 * dayMs),
+  })
+  fc.assert(
+    fc.property(fc.array(step, { minLength: 10, maxLength: 50 }), (steps) => {
+      let last = failed
+      for (const next of steps) {
+        const atMs = last.atMs + getRetryDelayMs(last, { ...next, nowMs: last.atMs })
+        expect(atMs - last.atMs).toBeLessThanOrEqual(hourMs)
+        const failedValidationsAtMs = [...last.failedValidationsAtMs, atMs]
+        expect(failedValidationsAtMs.filter((ms) => ms > atMs - hourMs).length).toBeLessThanOrEqual(5)
+        last = { ...last, number: last.number + 1, reach: next.reach, atMs, failedValidationsAtMs }
+      }
+    }),
+  )
+})
+
+test('neither a huge Retry-After, nor years of failures, nor a clock that was wrong stops the attempts', () => {
+  expect(getRetryDelayMs({ ...failed, retryAfterMs: 1e15 }, situation)).toBe(dayMs)
+  expect(getRetryDelayMs({ ...failed, number: 5_000 }, situation)).toBe(6 * hourMs)
+  expect(getRetryDelayMs(failed, { ...situation, nowMs: nowMs - dayMs })).toBe(0)
+})
+
+test.each([
+  { lifetime: 90, obtained: 0, now: 0, due: 60 },
+  { lifetime: 6, obtained: 0, now: 0, due: 4 },
+  { lifetime: 90, obtained: 400, now: 400, due: 430 },
+  { lifetime: 90, obtained: 400, now: 1, due: 60 },
+])('$lifetime days, obtained on day $obtained by our clock, seen on day $now: due on day $due', (days) => {
+  const times = { notBeforeMs: 0, notAfterMs: days.lifetime * dayMs, obtainedAtMs: days.obtained * dayMs }
+  expect(getRenewalMs({ chain: '', key: {}, ...times }, days.now * dayMs)).toBe(days.due * dayMs)
+})

@@ -32,11 +32,14 @@ import { stockFeature } from './shop/stock/feature.ts'
 import { themeFeature } from './shop/theme/feature.ts'
 import { webhooksFeature } from './shop/webhooks/feature.ts'
 import { withdrawalsFeature } from './shop/withdrawals/feature.ts'
+import { checkoutFeature } from './shop/checkout/feature.ts'
+import { bulkEditsFeature } from './shop/bulk-edits/feature.ts'
 
 /** The shop. To add a feature, append it to this list. The order is that of the API reference and of shared styles. */
 export const features = [
   catalogFeature,
   importsFeature,
+  bulkEditsFeature,
   searchFeature,
   setupFeature,
   collectionsFeature,
@@ -46,6 +49,7 @@ export const features = [
   cartsFeature,
   staffOrdersFeature,
   ordersFeature,
+  checkoutFeature,
   invoicesFeature,
   monthEndFeature,
   withdrawalsFeature,

@@ -35,12 +35,6 @@ async function replacingGuest(
   return authenticated
 }
 
-/** Creates a guest. @throws `no-home`, `too-many-requests` */
-export async function createGuest({ shop, context }: AppRequest): Promise<AuthenticatedUser> {
-  shop.attempts.count('guestsPerHour', shop.clientIps.of(context))
-  return await shop.node.users.createGuest()
-}
-
 /**
  * Creates an account and merges the request's guest into it. `key` is the idempotency key.
  * @throws `email-taken`, `too-many-requests`

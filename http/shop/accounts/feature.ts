@@ -5,10 +5,12 @@ import { accountMails } from './mail.ts'
 import { accountEvents } from './schemas.ts'
 import { accountRoutes } from './store-api.ts'
 import { accountPages } from './storefront/pages.ts'
+import { addressRoutes } from './address-api.ts'
+import { addressPages } from './storefront/address-book.ts'
 
-/** Guests, accounts and their sessions. */
+/** Guests, accounts, their sessions and their address books. */
 export const accountsFeature = defineFeature({
-  routes: [tagged('users', accountRoutes), accountExportRoutes, accountPages],
+  routes: [tagged('users', accountRoutes, addressRoutes), accountExportRoutes, accountPages, addressPages],
   events: accountEvents,
   mails: accountMails,
 })

@@ -1,10 +1,8 @@
 import { defineFeature } from '../../core/feature.ts'
-import { tagged } from '../../core/routes/endpoint.ts'
-import { addressRoutes } from './api.ts'
-import { addressPages, addressScript } from './storefront.ts'
+import { addressScript } from './address.ts'
 
-/** Postal addresses, and the address book of an account. */
+/** The rules, forms and labels of postal addresses. */
 export const addressesFeature = defineFeature({
-  routes: [tagged('users', addressRoutes), addressPages],
+  routes: [],
   assets: [addressScript],
 })

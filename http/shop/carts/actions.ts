@@ -1,3 +1,5 @@
+import type { AuthenticatedUser } from '../../../node/shop/accounts/account.ts'
+import type { AppRequest } from '../../core/context.ts'
 import { createHash } from 'node:crypto'
 import type { LineKey } from '../../../crdt/lines.ts'
 import type { CartChange } from '../../../node/shop/carts/cart.ts'
@@ -24,4 +26,10 @@ export function quantityChange(selector: LineKey | { item: string }, quantity: n
 /** Derives a stable idempotency key for one of several changes that share a form's key. */
 export function deriveIdempotencyKey(key: string, part: string): string {
   return createHash('sha256').update(`${key} ${part}`).digest('hex')
+}
+
+/** Creates a guest. @throws `no-home`, `too-many-requests` */
+export async function createGuest({ shop, context }: AppRequest): Promise<AuthenticatedUser> {
+  shop.attempts.count('guestsPerHour', shop.clientIps.of(context))
+  return await shop.node.users.createGuest()
 }

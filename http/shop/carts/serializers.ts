@@ -7,7 +7,7 @@ import { toVisibleAddress } from '../../core/routes/audience.ts'
 import { serializeMoney, encode } from '../../core/routes/money.ts'
 import { serializePricePerUnit } from '../catalog/unit-price.ts'
 import { serializeCartQuote } from '../quotes/serializers.ts'
-import { findBackorder, omitDelayedDelivery } from '../stock/backorders.ts'
+import { findBackorder, omitDelayedDelivery } from './backorders.ts'
 import { type cartResponse, priceChangesResponse } from './schemas.ts'
 
 /** Returns whether a cart item is for sale and not sold out. */

@@ -1,12 +1,13 @@
 import { z } from '@hono/zod-openapi'
+import type { ProductPage, ProductQuery } from '../../../node/shop/search/product-query.ts'
+import type { SharedContext, AppContext } from '../../core/context.ts'
+import { type Collection, toCollectionQuery } from '../../../node/shop/collections/collection.ts'
+import { productsQuery } from './schemas.ts'
 import type { ProductChange, ProductOutcome, Product } from '../../../node/shop/catalog/product.ts'
-import type { ProductQuery, ProductPage } from '../../../node/shop/search/product-query.ts'
 import { SoukError } from '../../../node/util/errors.ts'
 import { handleSchema, omitUndefined } from '../../../node/util/id-schemas.ts'
 import type { CommandId, Handle } from '../../../node/util/ids.ts'
-import type { AppContext, SharedContext } from '../../core/context.ts'
 import type { SharedVisit } from '../../core/routes/shared.ts'
-import { productsQuery } from './schemas.ts'
 
 /**
  * Commits one product change, and adds the new catalog version to its outcome. A retry with the same command `id` returns the first attempt's result.
@@ -68,4 +69,23 @@ export function requireProduct(shop: SharedContext, handle: Handle): Product {
 /** Returns the products on a page of a list. */
 export function parseProducts({ items }: ProductPage): Product[] {
   return items.map((text) => JSON.parse(text) as Product)
+}
+
+/** Converts the parameters of a product list to a query within a collection, whose order applies unless they give one. */
+export function toScopedQuery(collection: Collection, query: z.output<typeof productsQuery>): ProductQuery {
+  const wanted = toProductQuery(query, 'active')
+  const hasOrder = wanted.q !== undefined || (query.sort ?? 'relevance') !== 'relevance'
+  const sort = hasOrder ? wanted.sort : collection.sort
+  return { ...toCollectionQuery(collection, query.limit), ...wanted, sort }
+}
+
+/** A product in a list. `variant` is the id of the one that the search names, and `image` the URL to show for it. */
+export type ListedProduct = ReturnType<typeof listShownProducts>[number]
+
+/** Returns the products on a page of a list, as the storefront shows them. */
+export function listShownProducts(page: ProductPage) {
+  return parseProducts(page).map((product) => {
+    const variant = product.variants.find(({ id }) => id === page.matchedVariants[product.handle])
+    return { product, variant: variant?.id, image: variant?.image ?? product.images[0]?.src ?? null }
+  })
 }

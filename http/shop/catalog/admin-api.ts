@@ -7,20 +7,12 @@ import { parseHandle, type Handle } from '../../../node/util/ids.ts'
 import { largeJsonSizeBytesMax } from '../../core/limits.ts'
 import { administrator, type AdminRequest } from '../../core/routes/endpoint.ts'
 import { computeCommandId, idempotencyKey, requireSameAsPath } from '../../core/routes/input.ts'
-import { changeHeaders, dryRunQuery, pageQuery } from '../../core/routes/request-schemas.ts'
+import { changeHeaders, pageQuery } from '../../core/routes/request-schemas.ts'
 import { createListSchema } from '../../core/routes/response-schemas.ts'
 import { commitProductChange, toProductQuery, requireProduct, toHandles } from './actions.ts'
-import { bulkResponse, bulkBody, applyBulkChange } from './bulk.ts'
 import { toProductFields, toProductPatch } from './product-input.ts'
 import { productResponse, productListResponse, catalogHistoryResponse } from './response-schemas.ts'
-import {
-  catalogWriteProblems,
-  pathHandle,
-  adminProductsQuery,
-  productBody,
-  productPatchBody,
-  historyQuery,
-} from './schemas.ts'
+import { catalogWriteProblems, pathHandle, adminProductsQuery, productBody, productPatchBody, historyQuery } from './schemas.ts'
 import { serializeProductList, toProductResponse } from './serializers.ts'
 
 /** Returns the catalog version in a product's ETag, or null for any other tag. A write does not depend on what is sold out. */
@@ -146,19 +138,6 @@ export const productRoutes = [
       const change = { op: 'delete', handle, ...parsePrecondition(request, handle) } as const
       const { outcome } = await commit(request, change)
       if (outcome === 'absent') throw productNotFound()
-    },
-  }),
-  administrator('catalog:write').post('/api/admin/products/bulk', {
-    summary: 'Change the status, prices or tax of many products. With `dryRun=true`, preview the changes',
-    query: dryRunQuery,
-    headers: changeHeaders,
-    body: bulkBody,
-    bodySizeBytesMax: largeJsonSizeBytesMax,
-    responses: { 200: bulkResponse },
-    problems: ['no-primary', 'outcome-unknown', 'overloaded', 'disk-full'],
-    handler: async ({ shop, context, staff, query, body }) => {
-      const options = { dryRun: query.dryRun === true, key: idempotencyKey(context), by: staff.name }
-      return await applyBulkChange(shop, body, options)
     },
   }),
   administrator('catalog:read').get('/api/admin/history', {

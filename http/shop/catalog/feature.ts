@@ -3,7 +3,6 @@ import { tagged } from '../../core/routes/endpoint.ts'
 import { appendTo } from '../../core/ui/assets/sources.ts'
 import { msg } from '../../core/ui/i18n/admin.ts'
 import { productRoutes } from './admin-api.ts'
-import { bulkPages } from './admin/bulk-page.ts'
 import { productPages, productFormScript } from './admin/editor/page.ts'
 import { historyPages } from './admin/history.ts'
 import { productListPages } from './admin/list.ts'
@@ -25,7 +24,6 @@ export const catalogFeature = defineFeature({
     productFeed,
     productListPages,
     productPages,
-    bulkPages,
     historyPages,
     feedPages,
   ],

@@ -6,7 +6,7 @@ import { costs } from '../../core/server/rate-limits/costs.ts'
 import { productListResponse } from '../catalog/response-schemas.ts'
 import { productsQuery } from '../catalog/schemas.ts'
 import { serializeProductList } from '../catalog/serializers.ts'
-import { toScopedQuery } from './actions.ts'
+import { toScopedQuery } from '../catalog/actions.ts'
 
 const collectionResponse = collectionSchema
   .pick({ handle: true, title: true, description: true, image: true, sort: true, inMenu: true })

@@ -4,7 +4,7 @@ import { legalPageKinds } from '../../../node/shop/content/legal.ts'
 import type { AppContext } from '../../core/context.ts'
 import { blockElements, parseMarkup } from '../../core/ui/description/parse.ts'
 import { paragraph, section, type Block, type Frame } from '../../core/ui/mail/content.ts'
-import { listSellerAddress } from '../invoices/seller.ts'
+import { listSellerAddress } from '../addresses/seller.ts'
 import { withdrawPath } from './legal.ts'
 import { contentPageHref } from './storefront.ts'
 

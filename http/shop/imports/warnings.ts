@@ -16,11 +16,6 @@ type Subject = ImportWarning['products'][number]
 const productsMin = 5
 const overflowMessage = 'There are more kinds of warnings than this list can hold.'
 
-/** Shortens text from a file for use in a message. */
-export function quote(text: string): string {
-  return `"${text.length > 60 ? `${text.slice(0, 60).toWellFormed()}…` : text}"`
-}
-
 /** The warnings of one import. It counts every product, and names a bounded number of them. */
 export class Warnings {
   readonly #byMessage = new Map<string, ImportWarning & { lastLine: number }>()

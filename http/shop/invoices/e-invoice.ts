@@ -11,7 +11,7 @@ import type { I18n } from '../../core/ui/i18n/messages.ts'
 import { formatPrice } from '../../core/ui/i18n/price.ts'
 import { findSiren, isFrench, listFrenchTerms, toBillingMode } from './france.ts'
 import { findDueAt, getListAmount } from './schemas.ts'
-import { getTaxIds, hasVatIdForm } from './seller.ts'
+import { getTaxIds, hasVatIdForm } from '../addresses/seller.ts'
 import {
   formatAdjustmentLabel,
   formatDiscountLabel,

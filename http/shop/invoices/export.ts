@@ -6,7 +6,7 @@ import { listLimitMax } from '../../core/limits.ts'
 import { formatPages } from '../../core/routes/responses.ts'
 import { toDay } from '../../core/ui/i18n/days.ts'
 import { formatPrice } from '../../core/ui/i18n/price.ts'
-import { formatHeader, formatRows, type Cell, type Columns, type DecimalMark } from '../imports/csv/report.ts'
+import { formatHeader, formatRows, type Cell, type Columns, type DecimalMark } from '../../core/csv/report.ts'
 import { serializeInvoiceForStaff, toInvoiceQuery, type invoiceExportQuery } from './schemas.ts'
 
 type Row = Invoice & TaxLine & { readonly money: (amount: number) => { value: string } }

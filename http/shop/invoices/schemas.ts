@@ -23,7 +23,7 @@ import { createListSchema, timeField, responseObject } from '../../core/routes/r
 import { resolvePeriod, toDay, toStartOfDay } from '../../core/ui/i18n/days.ts'
 import { orderFilterQuery, reportQuery } from '../orders/schemas.ts'
 import { totalsFields } from '../quotes/schemas.ts'
-import { sellerResponse } from './seller.ts'
+import { sellerResponse } from '../addresses/seller.ts'
 
 const numberPattern = new RegExp(`^[A-Z0-9-]{1,${invoiceNumberLengthMax}}$`)
 const numberField = z.string().regex(numberPattern, 'the number of an invoice or credit note')

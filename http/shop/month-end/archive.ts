@@ -8,13 +8,13 @@ import { isSoukError, SoukError } from '../../../node/util/errors.ts'
 import { defineService, type AppContext, type AppRequest } from '../../core/context.ts'
 import { listLimitMax } from '../../core/limits.ts'
 import { toDay, toStartOfDay } from '../../core/ui/i18n/days.ts'
-import type { DecimalMark } from '../imports/csv/report.ts'
+import type { DecimalMark } from '../../core/csv/report.ts'
 import { formatInvoicesCsv } from '../invoices/export.ts'
 import { renderInvoicePdf } from '../invoices/pdf/file.ts'
 import { formatSums } from './export.ts'
 import type { archiveQuery } from './schemas.ts'
 import { countDocuments, getCurrentMonth } from './summary.ts'
-import { streamZip, type ZipEntry } from './zip.ts'
+import { streamZip, type ZipEntry } from '../../core/zip.ts'
 
 /** The most documents in one archive. Its directory stays in memory until the end, with about 0.5 kB for each. */
 export const archivedDocumentsMax = 200_000

@@ -4,7 +4,7 @@ import type { BalancePage } from '../../../node/shop/orders/balances/balances.ts
 import type { AppContext, AppRequest } from '../../core/context.ts'
 import { formatPages } from '../../core/routes/responses.ts'
 import { toDay } from '../../core/ui/i18n/days.ts'
-import { formatHeader, formatRows, type Columns, type DecimalMark } from '../imports/csv/report.ts'
+import { formatHeader, formatRows, type Columns, type DecimalMark } from '../../core/csv/report.ts'
 import { toMoneyCell } from '../invoices/export.ts'
 import type { sumsExportQuery } from './schemas.ts'
 import { resolveQuery } from './summary.ts'

@@ -24,7 +24,7 @@ import { staleHeaders } from '../../core/routes/response-schemas.ts'
 import { formatPages } from '../../core/routes/responses.ts'
 import { toLocalTimestamp } from '../../core/ui/i18n/days.ts'
 import { formatPrice } from '../../core/ui/i18n/price.ts'
-import { formatHeader, formatRows, type Cell, type Columns } from '../imports/csv/report.ts'
+import { formatHeader, formatRows, type Cell, type Columns } from '../../core/csv/report.ts'
 import { toOrderQuery, type orderExportQuery } from './schemas.ts'
 import { serializeOrder } from './serializers.ts'
 

@@ -16,13 +16,12 @@ import { adminOrderRoutes } from './api/admin.ts'
 import { orderChangeRoutes } from './api/changes.ts'
 import { shipmentRoutes } from './api/shipments.ts'
 import { orderRoutes } from './api/store.ts'
-import { checkoutScript } from './checkout/view.ts'
 import { orderMails } from './mail/mails.ts'
 import { orderProblemFields } from './schemas.ts'
 import { orderEvents } from './serializers.ts'
 import { orderPages } from './storefront/pages.ts'
 
-/** The checkout, and orders for shoppers and staff. */
+/** Orders, for shoppers and staff. */
 export const ordersFeature = defineFeature({
   routes: [
     tagged('orders', orderRoutes),
@@ -44,9 +43,7 @@ export const ordersFeature = defineFeature({
     { section: 'orders', position: 10, href: '/admin/orders', label: msg('Orders'), count: countOpenOrders },
   ],
   assets: [
-    checkoutScript,
-    appendTo('shop.css', new URL('./checkout/checkout.css', import.meta.url)),
-    appendTo('shop.css', new URL('./checkout/checkout-form.css', import.meta.url)),
+    appendTo('shop.css', new URL('./storefront/orders.css', import.meta.url)),
     appendTo('admin.css', new URL('./admin/orders.css', import.meta.url)),
     appendTo('admin.css', new URL('./admin/print.css', import.meta.url)),
   ],

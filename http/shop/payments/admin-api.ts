@@ -9,7 +9,7 @@ import { responseObject } from '../../core/routes/response-schemas.ts'
 import { singletonEndpoints } from '../../core/routes/setting-endpoints.ts'
 import { orderChangeSpec, pathOrder } from '../orders/schemas.ts'
 import { respondWithOrder } from '../orders/serializers.ts'
-import { pathPayment } from './actions.ts'
+import { pathPayment } from '../orders/payment/stripe.ts'
 import { preparePaymentSettings } from './settings.ts'
 
 const ordersField = z.array(z.object({ order: z.string(), number: z.string(), amount: moneyResponse }))

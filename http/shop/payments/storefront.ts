@@ -1,104 +1,18 @@
-/** Tells the shopper how to pay for an order, and forwards them to the payment provider. */
+/** Forwards the shopper to the payment provider. */
 
 import { html } from 'hono/html'
-import { getDeadline } from '../../../node/shop/orders/ledger/ledger.ts'
-import type { OrderRecord } from '../../../node/shop/orders/order.ts'
 import { isSoukError } from '../../../node/util/errors.ts'
 import type { AppContext } from '../../core/context.ts'
 import { seeOther, visitors } from '../../core/routes/page.ts'
 import { costs } from '../../core/server/rate-limits/costs.ts'
-import { factList, notice } from '../../core/ui/components.ts'
+import { notice } from '../../core/ui/components.ts'
 import { toQueryString } from '../../core/ui/format.ts'
-import type { I18n } from '../../core/ui/i18n/messages.ts'
 import type { Html, View } from '../../core/ui/layouts/layout.ts'
 import { withProblemStatus } from '../../core/ui/problem-view.ts'
 import { pathOrder } from '../orders/schemas.ts'
 import { openOrder, orderPath, withoutReferrer, type OrderAccess } from '../orders/storefront/access.ts'
-import {
-  type HowToPay,
-  findPaymentUrl,
-  listWaysToPay,
-  getPaymentProvider,
-  type PaymentProvider,
-} from './provider.ts'
-import { createTransferQr, listTransferFacts } from './transfer.ts'
-
-/** Makes a link to the shop relative, because the shopper may use another host than the configured one. */
-function toHref({ shopUrl }: AppContext, url: string): string {
-  return url.startsWith(`${shopUrl}/orders/`) ? url.slice(shopUrl.length) : url
-}
-
-/** Renders "Pay now" if the order is payable. It is a link, because the CSP blocks forms that lead to another site. */
-export function payLink(shop: AppContext, order: OrderRecord, isButton = true): Html | '' {
-  const url = findPaymentUrl(shop, order)
-  if (url === null) return ''
-  return isButton
-    ? html`<a role="button" class="pay" href="${toHref(shop, url)}">${shop.i18n.t('pay.now')}</a>`
-    : html`<a href="${toHref(shop, url)}">${shop.i18n.t('pay.now')}</a>`
-}
-
-function deadlineHtml(i18n: I18n, order: OrderRecord): Html | '' {
-  const deadline = getDeadline(order)
-  if (deadline === null) return ''
-  const time = html`<time datetime="${deadline}">${i18n.time(deadline)}</time>`
-  return html`<p>${i18n.write('order.payByText', { time })}</p>`
-}
-
-/** Renders the amount, the details of a transfer and the merchant's instructions for a manual method. */
-function instructionsHtml(i18n: I18n, { currency }: OrderRecord, way: HowToPay): Html {
-  const isTransfer = way.method === 'bank-transfer'
-  const facts = factList('totals', [
-    [i18n.t('pay.due'), i18n.money(way.amount, currency)],
-    ...listTransferFacts(i18n, way),
-  ])
-  const qr = createTransferQr(way, currency)
-  const qrHtml =
-    qr &&
-    html`<p class="transfer-qr">
-      <img
-        src="data:image/png;base64,${qr.png.toString('base64')}"
-        width="${qr.size}"
-        height="${qr.size}"
-        alt="${i18n.t('pay.qr')}"
-      />
-      ${i18n.t('pay.qrText')}
-    </p>`
-  return html`<p>${i18n.t(isTransfer ? 'pay.transferText' : 'pay.onDeliveryText')}</p>
-    ${facts} ${qrHtml} ${way.instructions === '' ? '' : html`<p class="instructions">${way.instructions}</p>`}`
-}
-
-/**
- * Renders the payment status, and how to pay. `isAwaited` means that the shopper just returned from paying, so confirmation
- * may still be on its way.
- */
-export function paymentNotice(shop: AppContext, order: OrderRecord, isAwaited = false): Html | '' {
-  const { i18n } = shop
-  const { payment } = order
-  if (payment === 'refund-due') return html`<p class="notice">${i18n.t('pay.back')}</p>`
-  if (payment === 'paid' && isAwaited) return notice(i18n.t('pay.arrived'))
-  if (order.isPaymentProcessing === true) return notice(i18n.t('pay.processing'))
-  const ways = listWaysToPay(shop, order)
-  const [own] = ways
-  const deadline = deadlineHtml(i18n, order)
-  if (own === undefined) return deadline && html`<div class="notice">${deadline}</div>`
-  const onlineUrl = ways.find(({ url }) => url !== null)?.url ?? null
-  if (isAwaited && onlineUrl !== null) {
-    const link = html`<a href="${toHref(shop, onlineUrl)}">${i18n.t('pay.now')}</a>`
-    return html`<p class="notice no-print" role="status">
-      ${i18n.t('pay.awaited')} <small>${i18n.write('pay.failed', { link })}</small>
-    </p>`
-  }
-  const main =
-    own.method === 'online'
-      ? html`<p class="to-pay row spread">${i18n.t('pay.open')} ${payLink(shop, order)}</p>`
-      : html`<h2>${i18n.t(`pay.method.${own.method}`)}</h2>
-          ${instructionsHtml(i18n, order, own)}`
-  const alternative =
-    own.method === 'online' || onlineUrl === null
-      ? ''
-      : html`<p><a href="${toHref(shop, onlineUrl)}">${i18n.t('pay.onlineInstead')}</a></p>`
-  return html`<div class="notice how-to-pay">${main} ${deadline} ${alternative}</div>`
-}
+import { listWaysToPay, getPaymentProvider, type PaymentProvider } from '../orders/payment/provider.ts'
+import { paymentNotice } from '../orders/payment/notices.ts'
 
 /** Redirects to the provider with a Refresh header and a link as the fallback, or says that the provider is unavailable. */
 async function forwardView(shop: AppContext, access: OrderAccess, provider: PaymentProvider): Promise<View> {

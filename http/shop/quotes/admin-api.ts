@@ -19,7 +19,7 @@ import { emailField, requestObject } from '../../core/routes/request-schemas.ts'
 import { responseObject } from '../../core/routes/response-schemas.ts'
 import { singletonEndpoints } from '../../core/routes/setting-endpoints.ts'
 import { prepareSettings } from '../addresses/tax-places.ts'
-import { sellerResponse, sellerVatIdField } from '../invoices/seller.ts'
+import { sellerResponse, sellerVatIdField } from '../addresses/seller.ts'
 import { tableSizeBytesMax } from './tax-table/read.ts'
 import { saveTable } from './tax-table/save.ts'
 

@@ -1,5 +1,4 @@
 import { defineFeature } from '../../core/feature.ts'
-import { tagged } from '../../core/routes/endpoint.ts'
 import { appendTo } from '../../core/ui/assets/sources.ts'
 import { msg } from '../../core/ui/i18n/admin.ts'
 import { checkoutSettingsRoutes, checkoutSettingsEvents, taxImportRoute } from './admin-api.ts'
@@ -8,12 +7,10 @@ import { generalPages } from './admin/general.ts'
 import { shippingPages } from './admin/shipping.ts'
 import { taxPages } from './admin/tax.ts'
 import { quoteProblemFields } from './schemas.ts'
-import { quoteRoutes } from './store-api.ts'
 
 /** A cart's totals, and the settings for checkout, shipping and tax. */
 export const quotesFeature = defineFeature({
   routes: [
-    tagged('cart', quoteRoutes),
     checkoutSettingsRoutes,
     taxImportRoute,
     generalPages,

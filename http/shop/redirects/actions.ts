@@ -3,7 +3,7 @@ import type { BrokenLink, Redirect } from '../../../node/shop/redirects/redirect
 import { SoukError } from '../../../node/util/errors.ts'
 import type { AppContext, AppRequest } from '../../core/context.ts'
 import { formatPages } from '../../core/routes/responses.ts'
-import { formatHeader, formatRows, type Columns } from '../imports/csv/report.ts'
+import { formatHeader, formatRows, type Columns } from '../../core/csv/report.ts'
 import { findLivePage, toLocalUrl } from './live-pages.ts'
 import { findLocation } from './resolve.ts'
 import { isOldHomeUrl } from './standard-urls.ts'

@@ -1,12 +1,10 @@
 import { html } from 'hono/html'
-import type { SearchFallback } from '../../../node/shop/search/product-query.ts'
 import type { SharedContext } from '../../core/context.ts'
 import { checkQuery } from '../../core/routes/input.ts'
 import { sharedPage, toHtmlRepresentation } from '../../core/routes/shared.ts'
 import { costs } from '../../core/server/rate-limits/costs.ts'
 import { toQueryString } from '../../core/ui/format.ts'
 import type { Content } from '../../core/ui/forms/fields.ts'
-import type { I18n } from '../../core/ui/i18n/messages.ts'
 import { productImage } from '../../core/ui/image.ts'
 import type { Html } from '../../core/ui/layouts/layout.ts'
 import { productPath } from '../catalog/paths.ts'
@@ -14,16 +12,10 @@ import { formatListPrice } from '../catalog/prices.ts'
 import { toShownProduct } from '../catalog/shown-prices.ts'
 import { listNotes } from '../catalog/storefront/price-notes.ts'
 import { suggest, suggestionsQuery } from './actions.ts'
+import { describeCorrection } from '../catalog/storefront/correction.ts'
 
 /** How long the browser caches search suggestions, so that deleting a typed letter needs no new request. */
 const maxAgeSeconds = 60
-
-/** Returns a notice that the search results are partial or for a corrected query, and otherwise an empty string. */
-export function describeCorrection(i18n: I18n, q: string, nearest: SearchFallback | null): string {
-  if (nearest === null) return ''
-  if (nearest.fits === 'partial') return i18n.t('catalog.partial')
-  return i18n.t(nearest.fits === 'all' ? 'catalog.spelled' : 'catalog.some', { q, other: nearest.q })
-}
 
 /** Renders one search suggestion. It is not a tab stop, because the focus stays in the search box (ARIA combobox). */
 function option(href: string, ...content: Content[]): Html {

@@ -11,7 +11,7 @@ import type { Setting } from '../../../node/shop/settings/setting.ts'
 import { ignoreExpected, isSoukError } from '../../../node/util/errors.ts'
 import type { Handle } from '../../../node/util/ids.ts'
 import type { AppContext } from '../../core/context.ts'
-import { collectionPath } from '../collections/actions.ts'
+import { collectionPath } from '../../core/paths.ts'
 import { readWelcome, updateWelcome } from '../theme/welcome.ts'
 
 /** The parts of the sample whose items are recognized by their content. */

@@ -19,7 +19,7 @@ import { linkTo, t, tHtml } from '../../core/ui/i18n/admin.ts'
 import type { Html } from '../../core/ui/layouts/layout.ts'
 import { actionMenu, orderHref } from '../orders/admin/components.ts'
 import { getOrderLinks, isLinkable } from '../orders/order-links.ts'
-import { listWaysToPay } from '../payments/provider.ts'
+import { listWaysToPay } from '../orders/payment/provider.ts'
 
 function link(staff: Staff, href: string, label: string): Html | '' {
   if (!hasPermission(staff, 'orders:write')) return ''

@@ -19,7 +19,7 @@ import { logoExtensions, logoFiles, type LogoField } from '../../core/ui/theme/b
 import { parseThemeFiles, themeFilePattern, type ThemeFiles } from '../../core/ui/theme/files.ts'
 import { applyFields, checkChanges, type ThemeFields } from '../../core/ui/theme/theme.ts'
 import { getUploader } from '../images/uploads.ts'
-import { streamZip, type ZipEntry } from '../month-end/zip.ts'
+import { streamZip, type ZipEntry } from '../../core/zip.ts'
 import { checkSnippets, writeSnippets } from '../snippets/actions.ts'
 import { snippetsSetting } from '../snippets/schemas.ts'
 import { editDraft, readDraft } from './draft.ts'

@@ -2,11 +2,7 @@
 
 import { html } from 'hono/html'
 import type { OrderRecord } from '../../../node/shop/orders/order.ts'
-import {
-  openCountMax,
-  withdrawalIdSchema,
-  type Withdrawal,
-} from '../../../node/shop/withdrawals/withdrawal.ts'
+import { openCountMax, withdrawalIdSchema, type Withdrawal } from '../../../node/shop/withdrawals/withdrawal.ts'
 import type { AppContext } from '../../core/context.ts'
 import { adminPage, nonEmptyQuery, type AdminVisit } from '../../core/routes/admin-page.ts'
 import { check, checkQuery } from '../../core/routes/input.ts'
@@ -22,7 +18,8 @@ import { buttonForm } from '../../core/ui/forms/form-page.ts'
 import { linkTo, msg, t, tHtml } from '../../core/ui/i18n/admin.ts'
 import type { Html, View } from '../../core/ui/layouts/layout.ts'
 import { orderHref } from '../orders/admin/components.ts'
-import { changeWithdrawal, exportWithdrawals, findOrderNumber } from './actions.ts'
+import { changeWithdrawal, exportWithdrawals } from './actions.ts'
+import { findOrderNumber } from './actions.ts'
 import { pathWithdrawal, withdrawalPatchBody, withdrawalsQuery } from './schemas.ts'
 import { formatReceipt } from './storefront.ts'
 

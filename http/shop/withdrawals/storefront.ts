@@ -22,8 +22,9 @@ import { withProblemStatus } from '../../core/ui/problem-view.ts'
 import { ownEmail } from '../accounts/storefront/components.ts'
 import { withdrawPath } from '../content/legal.ts'
 import { contentPageHref } from '../content/storefront.ts'
-import { listSellerAddress } from '../invoices/seller.ts'
-import { findOrderNumber, submitWithdrawal, type Receipt } from './actions.ts'
+import { listSellerAddress } from '../addresses/seller.ts'
+import { findOrderNumber } from './actions.ts'
+import { submitWithdrawal, type Receipt } from './actions.ts'
 import { statementBody } from './schemas.ts'
 
 const receiptTime = { dateStyle: 'long', timeStyle: 'long' } as const

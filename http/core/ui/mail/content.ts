@@ -1,10 +1,10 @@
 /** What an e-mail says, without markup. Its HTML and its text are both rendered from this, so they can't disagree. */
 
+import type { AppContext } from '../../context.ts'
+import { I18n, type MessageKey } from '../i18n/messages.ts'
 import type { EventType, ShopEvent } from '../../../../node/api.ts'
 import type { Audience, MailDocument } from '../../../../node/shop/mail/mail.ts'
 import type { VariantId } from '../../../../node/util/ids.ts'
-import type { AppContext } from '../../context.ts'
-import { type MessageKey, I18n } from '../i18n/messages.ts'
 
 /** A link to an absolute URL. */
 export type Link = { readonly label: string; readonly url: string }
@@ -87,4 +87,19 @@ export type MailRule = {
   readonly on: EventType
   readonly to: Audience
   readonly draft: (shop: AppContext, event: ShopEvent) => MailDraft | null | Promise<MailDraft | null>
+}
+
+/** The reader may be in another time zone than the shop. */
+const zonedTime = {
+  year: 'numeric',
+  month: 'long',
+  day: 'numeric',
+  hour: 'numeric',
+  minute: '2-digit',
+  timeZoneName: 'short',
+} as const
+
+/** Formats an instant in the shop's time zone, and names that zone. */
+export function formatZonedTime(i18n: I18n, at: string): string {
+  return i18n.date(at, zonedTime)
 }

@@ -26,7 +26,7 @@ import { productHref } from '../paths.ts'
 import { adminProductsQuery } from '../schemas.ts'
 import { limitToPriorPrices } from '../shown-prices.ts'
 import { activeFilters, facetPanel, parseFilterParams, removalLink, toFilter } from '../storefront/filters.ts'
-import { bulkActions } from './bulk-page.ts'
+import { bulkActions } from '../../bulk-edits/admin.ts'
 import { formatSaleEnd } from './sale-end.ts'
 import { formatProductStatus } from './status.ts'
 

@@ -1,17 +1,13 @@
 /** What a product's page says about stock and delivery. */
 
+import { type ShippingOption, findFreeThreshold, findShippingRates, listShippingOptions } from '../../../../node/shop/quotes/shipping.ts'
+import type { I18n } from '../../../core/ui/i18n/messages.ts'
 import { html } from 'hono/html'
 import type { Variant } from '../../../../node/shop/catalog/variant.ts'
-import {
-  findFreeThreshold,
-  findShippingRates,
-  listShippingOptions,
-} from '../../../../node/shop/quotes/shipping.ts'
 import type { SharedContext } from '../../../core/context.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
 import { countryName } from '../../addresses/countries.ts'
-import { deliveryText } from '../../orders/storefront/explanations.ts'
-import { findBackorderDate } from '../../stock/backorders.ts'
+import { findBackorderDate } from '../backorders.ts'
 import { addTax, findAddedRate } from '../shown-prices.ts'
 
 /**
@@ -59,4 +55,15 @@ export function deliveryNotes(shop: SharedContext, variant: Variant): Html | '' 
     : html`<ul class="delivery plain-list">
         ${texts.map((text) => html`<li>${text}</li>`)}
       </ul>`
+}
+
+/** Returns the delivery time of a shipping method, or when and where a pickup is ready. It may be empty. */
+export function deliveryText(i18n: I18n, { deliveryDays, pickup }: ShippingOption): string {
+  if (pickup !== undefined) {
+    const ready = deliveryDays && i18n.t('shipping.pickupDays', { days: deliveryDays.max })
+    return [ready, ...pickup.instructions.split('\n')].filter(Boolean).join(' · ')
+  }
+  if (deliveryDays === null) return ''
+  const { min, max } = deliveryDays
+  return min === max ? i18n.t('shipping.days', { days: max }) : i18n.t('shipping.daysBetween', { min, max })
 }

@@ -2,12 +2,7 @@
 
 import { html } from 'hono/html'
 import type { Collection } from '../../../../node/shop/collections/collection.ts'
-import type {
-  FacetCount,
-  ProductPage,
-  ProductQuery,
-  ProductSort,
-} from '../../../../node/shop/search/product-query.ts'
+import type { FacetCount, ProductPage, ProductQuery, ProductSort } from '../../../../node/shop/search/product-query.ts'
 import { omitUndefined } from '../../../../node/util/id-schemas.ts'
 import type { SharedContext } from '../../../core/context.ts'
 import { listLimitDefault, listLimitMax } from '../../../core/limits.ts'
@@ -18,21 +13,13 @@ import { costs } from '../../../core/server/rate-limits/costs.ts'
 import { notice, hidden, select, itemList } from '../../../core/ui/components.ts'
 import { toQueryString, type QueryValues } from '../../../core/ui/format.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
-import { collectionPath, toScopedQuery } from '../../collections/actions.ts'
-import { listShownProducts } from '../../search/actions.ts'
-import { describeCorrection } from '../../search/storefront.ts'
-import { toProductQuery, requirePathProduct } from '../actions.ts'
+import { collectionPath } from '../../../core/paths.ts'
+import { toScopedQuery, toProductQuery, requirePathProduct, listShownProducts } from '../actions.ts'
+import { describeCorrection } from './correction.ts'
 import { productsQuery } from '../schemas.ts'
 import { toEnteredBounds, toShownFacets } from '../shown-prices.ts'
 import { card } from './card.ts'
-import {
-  activeFilters,
-  facetPanel,
-  removalLink,
-  parseFilterParams,
-  toFilter,
-  type FacetPanel,
-} from './filters.ts'
+import { activeFilters, facetPanel, removalLink, parseFilterParams, toFilter, type FacetPanel } from './filters.ts'
 import { activeOptionFilters, optionFilters } from './option-filters.ts'
 import { listShippingLink } from './price-notes.ts'
 import { productPage } from './product-page.ts'

@@ -15,7 +15,7 @@ import type { FormValues } from '../../../core/ui/forms/fields.ts'
 import type { I18n } from '../../../core/ui/i18n/messages.ts'
 import { fullImageUrl } from '../../../core/ui/image.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
-import { collectionPath } from '../../collections/actions.ts'
+import { collectionPath } from '../../../core/paths.ts'
 import { describeProduct } from '../../snippets/events.ts'
 import { requireActiveProduct } from '../actions.ts'
 import { productPath, variantPath } from '../paths.ts'
@@ -25,13 +25,7 @@ import { card } from './card.ts'
 import { isColorOption, swatch } from './colors.ts'
 import { deliveryNotes, stockNote } from './delivery.ts'
 import { gallery, listPhotos, zoomDialog, galleryScript } from './gallery.ts'
-import {
-  selectVariant,
-  formatSelection,
-  type OptionValue,
-  type VariantSelection,
-  type OptionChoice,
-} from './options.ts'
+import { selectVariant, formatSelection, type OptionValue, type VariantSelection, type OptionChoice } from './options.ts'
 import { productNotes, saleNotes } from './price-notes.ts'
 import { toStructuredData } from './structured-data.ts'
 

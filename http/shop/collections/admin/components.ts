@@ -7,7 +7,7 @@ import { pageHead } from '../../../core/ui/admin-lists.ts'
 import { confirmButton } from '../../../core/ui/forms/form-page.ts'
 import { t } from '../../../core/ui/i18n/admin.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
-import { collectionPath } from '../actions.ts'
+import { collectionPath } from '../../../core/paths.ts'
 
 /** The path of the list of collections. */
 export const listPath = '/admin/collections'

@@ -2,11 +2,7 @@
 
 import { html, raw } from 'hono/html'
 import type { Product } from '../../../../node/shop/catalog/product.ts'
-import {
-  chosenProductsMax,
-  type Collection,
-  requireFound,
-} from '../../../../node/shop/collections/collection.ts'
+import { chosenProductsMax, type Collection, requireFound } from '../../../../node/shop/collections/collection.ts'
 import { invalidRequest } from '../../../../node/util/field-errors.ts'
 import type { Handle } from '../../../../node/util/ids.ts'
 import type { AppContext } from '../../../core/context.ts'
@@ -14,14 +10,7 @@ import { queryTextLengthMax, largeForm } from '../../../core/limits.ts'
 import { adminPage, type AdminVisit } from '../../../core/routes/admin-page.ts'
 import { checkQuery } from '../../../core/routes/input.ts'
 import { readForm, seeOther } from '../../../core/routes/page.ts'
-import {
-  rowCheckbox,
-  searchInput,
-  selectedIds,
-  emptyState,
-  listTable,
-  searchForm,
-} from '../../../core/ui/admin-lists.ts'
+import { rowCheckbox, searchInput, selectedIds, emptyState, listTable, searchForm } from '../../../core/ui/admin-lists.ts'
 import { hidden, nextPageLink, table } from '../../../core/ui/components.ts'
 import { toQueryString } from '../../../core/ui/format.ts'
 import { type FormValues, section } from '../../../core/ui/forms/fields.ts'
@@ -30,11 +19,10 @@ import { attempt, assignErrors } from '../../../core/ui/forms/submission.ts'
 import { msg, t } from '../../../core/ui/i18n/admin.ts'
 import { productImage } from '../../../core/ui/image.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
-import { toProductQuery, parseProducts } from '../../catalog/actions.ts'
+import { toProductQuery, parseProducts, toScopedQuery } from '../../catalog/actions.ts'
 import { formatProductStatus } from '../../catalog/admin/status.ts'
 import { productLink } from '../../catalog/paths.ts'
 import { productsQuery } from '../../catalog/schemas.ts'
-import { toScopedQuery } from '../actions.ts'
 import { collectionHead, editHref, listPath } from './components.ts'
 import { describeMembers } from './list.ts'
 

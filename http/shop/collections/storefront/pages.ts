@@ -3,11 +3,7 @@
 import { setImmediate } from 'node:timers/promises'
 import { html } from 'hono/html'
 import type { Product } from '../../../../node/shop/catalog/product.ts'
-import {
-  type Collection,
-  lengthsMax,
-  toCollectionQuery,
-} from '../../../../node/shop/collections/collection.ts'
+import { type Collection, lengthsMax, toCollectionQuery } from '../../../../node/shop/collections/collection.ts'
 import type { ProductPage } from '../../../../node/shop/search/product-query.ts'
 import { SoukError } from '../../../../node/util/errors.ts'
 import { trackReads } from '../../../../node/util/read-set.ts'
@@ -22,7 +18,7 @@ import { fullImageUrl, productImage } from '../../../core/ui/image.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
 import { browse, productList } from '../../catalog/storefront/pages.ts'
 import { toCollectionData } from '../../catalog/storefront/structured-data.ts'
-import { collectionPath } from '../actions.ts'
+import { collectionPath } from '../../../core/paths.ts'
 
 type Tile = { readonly collection: Collection; readonly src: string | undefined }
 

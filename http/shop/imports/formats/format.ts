@@ -4,7 +4,7 @@ import type { ProductFields, ProductPatch } from '../../../../node/shop/catalog/
 import type { VariantPatch } from '../../../../node/shop/catalog/variant.ts'
 import type { ImportedStock } from '../../../../node/shop/stock/stock.ts'
 import type { Handle, Sku } from '../../../../node/util/ids.ts'
-import type { Column, Header, Row } from '../csv/table.ts'
+import type { Column, Header, Row } from '../../../core/csv/table.ts'
 import type { ValueReader } from '../csv/values.ts'
 
 /** Returns a product as it is before the import. */

@@ -1,9 +1,9 @@
 /** Handles, option names and categories, which all formats derive in the same way. */
 
 import type { Handle, Sku } from '../../../../node/util/ids.ts'
-import { parseCode } from '../csv/cells.ts'
-import { LineError, type Column, type Row } from '../csv/table.ts'
-import { quote, type Warn } from '../warnings.ts'
+import { parseCode, quote } from '../../../core/csv/cells.ts'
+import { LineError, type Column, type Row } from '../../../core/csv/table.ts'
+import type { Warn } from '../warnings.ts'
 import type { FormatContext } from './format.ts'
 
 /** Derives a handle from a title as Shopify and WordPress do, so that most products keep their old URL's last part. */

@@ -1,6 +1,6 @@
 /** The columns of Shopify's product CSV. Each list has the classic title, which the export writes, then other editions'. */
 
-import type { Column, Header } from '../csv/table.ts'
+import type { Column, Header } from '../../../core/csv/table.ts'
 
 /** The most options that a file may have columns for. Shopify itself allows three. */
 const optionColumnsMax = 10

@@ -1,6 +1,6 @@
 /** The columns of WooCommerce's product export. Their titles are in the language of the shop's admin; their values are not. */
 
-import { Header, type Column } from '../csv/table.ts'
+import { Header, type Column } from '../../../core/csv/table.ts'
 import { findGramsPerUnit } from '../csv/values.ts'
 
 /** Titles in English, German, French, Spanish, Italian, Portuguese, Dutch and Russian, and the importer's field names, separated by `|`. */

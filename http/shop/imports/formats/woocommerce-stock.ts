@@ -2,7 +2,7 @@
 
 import type { VariantPatch } from '../../../../node/shop/catalog/variant.ts'
 import type { ImportedStock } from '../../../../node/shop/stock/stock.ts'
-import type { Row } from '../csv/table.ts'
+import type { Row } from '../../../core/csv/table.ts'
 import type { ValueReader } from '../csv/values.ts'
 import type { FileVariant } from './format.ts'
 import type { WooColumns } from './woocommerce-columns.ts'

@@ -2,8 +2,8 @@
 
 import { variantsMax, type VariantPatch, type Variant } from '../../../../node/shop/catalog/variant.ts'
 import { dayMs } from '../../../../node/util/durations.ts'
-import { parseBoolean } from '../csv/cells.ts'
-import { LineError, type Row } from '../csv/table.ts'
+import { parseBoolean } from '../../../core/csv/cells.ts'
+import { LineError, type Row } from '../../../core/csv/table.ts'
 import type { ValueReader } from '../csv/values.ts'
 import type { FileProduct, FileVariant } from './format.ts'
 import { checkOptionNames } from './names.ts'

@@ -1,21 +1,9 @@
 import { html } from 'hono/html'
 import { z } from 'zod'
 import { hasHold } from '../../../../node/shop/orders/ledger/holds.ts'
-import {
-  countFulfillable,
-  countReturned,
-  getAmountDue,
-  getQuote,
-  isOpenStatus,
-} from '../../../../node/shop/orders/ledger/ledger.ts'
+import { countFulfillable, countReturned, getAmountDue, getQuote, isOpenStatus } from '../../../../node/shop/orders/ledger/ledger.ts'
 import { getOrderAtRevision } from '../../../../node/shop/orders/ledger/state-machine.ts'
-import {
-  orderStepSchema,
-  referenceLengthMax,
-  releasableHoldSchema,
-  trackingNumbersMax,
-  type OrderRecord,
-} from '../../../../node/shop/orders/order.ts'
+import { orderStepSchema, referenceLengthMax, releasableHoldSchema, trackingNumbersMax, type OrderRecord } from '../../../../node/shop/orders/order.ts'
 import { countUnshipped, isPartiallyShipped } from '../../../../node/shop/orders/shipments/fulfillment.ts'
 import { countShipped, hasShipment } from '../../../../node/shop/orders/shipments/shipments.ts'
 import { isSoukError } from '../../../../node/util/errors.ts'
@@ -41,14 +29,8 @@ import { hasZipOfOtherState } from '../../addresses/validation.ts'
 import { customerHref } from '../../customers/admin.ts'
 import { notesCard } from '../../customers/notes.ts'
 import { invoicesCard } from '../../invoices/admin/pages.ts'
-import {
-  countRefundable,
-  disputeNotices,
-  isStripeRefund,
-  loadStripeRecord,
-  stripeCard,
-  toRefundReference,
-} from '../../payments/admin/order-stripe.ts'
+import { countRefundable, isStripeRefund, loadStripeRecord, toRefundReference } from '../payment/stripe.ts'
+import { disputeNotices, stripeCard } from '../../payments/admin/order-stripe.ts'
 import { totalsHtml } from '../../quotes/totals.ts'
 import { staffOrderActions, staffOrderNotices } from '../../staff-orders/order-page.ts'
 import { withdrawalNotices } from '../../withdrawals/admin.ts'
@@ -58,20 +40,7 @@ import { pathOrder } from '../schemas.ts'
 import { parseRevision } from '../serializers.ts'
 import { isReadyToShip } from '../shipping/ready.ts'
 import { addressLink } from './address.ts'
-import {
-  actionMenu,
-  addressHtml,
-  statusBadge,
-  formatOrderNumber,
-  orderHref,
-  describeFailure,
-  explainNotPacked,
-  refusalMessages,
-  restockCheckbox,
-  type Failure,
-  stepForm,
-  staleNotice,
-} from './components.ts'
+import { actionMenu, addressHtml, statusBadge, formatOrderNumber, orderHref, describeFailure, explainNotPacked, refusalMessages, restockCheckbox, type Failure, stepForm, staleNotice } from './components.ts'
 import { historyHtml } from './history.ts'
 import { holdCards, packingNotice } from './holds.ts'
 import { disputedAdvice, paymentCard, readMoney } from './payment.ts'

@@ -3,13 +3,7 @@
 import { randomUUID } from 'node:crypto'
 import { html } from 'hono/html'
 import { hasHold } from '../../../../node/shop/orders/ledger/holds.ts'
-import {
-  getExpectedLedger,
-  getQuote,
-  getRemainder,
-  isOpenStatus,
-  sumOffset,
-} from '../../../../node/shop/orders/ledger/ledger.ts'
+import { getExpectedLedger, getQuote, getRemainder, isOpenStatus, sumOffset } from '../../../../node/shop/orders/ledger/ledger.ts'
 import { getOrderAtRevision } from '../../../../node/shop/orders/ledger/state-machine.ts'
 import { referenceLengthMax, type OrderRecord } from '../../../../node/shop/orders/order.ts'
 import { isPartiallyShipped } from '../../../../node/shop/orders/shipments/fulfillment.ts'
@@ -23,44 +17,18 @@ import { computeCommandId } from '../../../core/routes/input.ts'
 import { readForm, seeOther } from '../../../core/routes/page.ts'
 import { breadcrumb } from '../../../core/ui/admin-components.ts'
 import { alert, hidden, table, factList } from '../../../core/ui/components.ts'
-import {
-  hasErrors,
-  type FormState,
-  type FormValues,
-  checkable,
-  fieldError,
-} from '../../../core/ui/forms/fields.ts'
+import { hasErrors, type FormState, type FormValues, checkable, fieldError } from '../../../core/ui/forms/fields.ts'
 import { msg, t } from '../../../core/ui/i18n/admin.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
-import {
-  countRefundable,
-  isStripeRefund,
-  loadStripeRecord,
-  toRefundReference,
-} from '../../payments/admin/order-stripe.ts'
+import { countRefundable, isStripeRefund, loadStripeRecord, toRefundReference } from '../payment/stripe.ts'
 import { lineMetadataHtml } from '../metadata.ts'
 import { canChange } from '../permissions.ts'
 import { pathOrder } from '../schemas.ts'
 import { formatRevision } from '../serializers.ts'
-import {
-  describeFailure,
-  formatOrderNumber,
-  orderHref,
-  readRevision,
-  restockCheckbox,
-  staleMessage,
-  unitsInput,
-  type Failure,
-} from './components.ts'
+import { describeFailure, formatOrderNumber, orderHref, readRevision, restockCheckbox, staleMessage, unitsInput, type Failure } from './components.ts'
 import { packingNotice } from './holds.ts'
 import { amountField, disputedAdvice, referenceField } from './payment.ts'
-import {
-  createRefundValues,
-  isCreditable,
-  readRefundDraft,
-  sumUnassigned,
-  type RefundDraft,
-} from './refund-draft.ts'
+import { createRefundValues, isCreditable, readRefundDraft, sumUnassigned, type RefundDraft } from './refund-draft.ts'
 
 /** The revision of an order that has just been placed. */
 const placedRevision = 2

@@ -1,58 +1,14 @@
 import { isOpenStatus } from '../../../../node/shop/orders/ledger/ledger.ts'
-import { invalidField } from '../../../../node/util/field-errors.ts'
 import { omitUndefined } from '../../../../node/util/id-schemas.ts'
 import { shopper, shopperOrAdministrator, JsonResult } from '../../../core/routes/endpoint.ts'
-import { idempotencyKey } from '../../../core/routes/input.ts'
-import { keyHeader } from '../../../core/routes/request-schemas.ts'
 import { staleHeader } from '../../../core/routes/response-schemas.ts'
 import { costs } from '../../../core/server/rate-limits/costs.ts'
-import { placeOrder, requireOrder, refusalProblems } from '../actions.ts'
-import { requireContact } from '../order-contact.ts'
-import {
-  pathOrder,
-  orderBody,
-  ordersQuery,
-  orderResponse,
-  orderReadResponse,
-  orderListResponse,
-} from '../schemas.ts'
-import {
-  serializeOrder,
-  serializeOrderForShopper,
-  toOrderResponse,
-  toOrderPageResponse,
-  withHowToPay,
-} from '../serializers.ts'
+import { requireOrder } from '../actions.ts'
+import { pathOrder, ordersQuery, orderResponse, orderReadResponse, orderListResponse } from '../schemas.ts'
+import { serializeOrder, serializeOrderForShopper, toOrderResponse, toOrderPageResponse } from '../serializers.ts'
 
-/** The endpoints with which a shopper places, reads and cancels orders. */
+/** The endpoints with which a shopper reads and cancels orders. */
 export const orderRoutes = [
-  shopper.post('/api/orders', {
-    summary: 'Place an order for the cart, once per Idempotency-Key',
-    cost: costs.order,
-    headers: keyHeader.required(),
-    body: orderBody,
-    responses: { 201: orderResponse, 202: orderResponse },
-    problems: [
-      'no-home',
-      'no-primary',
-      'outcome-unknown',
-      ...refusalProblems,
-      'key-reused',
-      'overloaded',
-      'disk-full',
-    ],
-    handler: async ({ shop, context, user, body }) => {
-      const key = idempotencyKey(context)
-      if (key === undefined)
-        throw invalidField('Idempotency-Key', 'missing', 'an order needs an Idempotency-Key')
-      const contact = body.contact && (await requireContact({ shop, user, key }, body.contact))
-      const order = await placeOrder({ shop, context, user, key }, { ...body, contact })
-      const status = order.status === 'pending' ? 202 : 201
-      const serialized = serializeOrderForShopper(order, shop.node.catalog.currency())
-      const headers = { Location: `/api/orders/${order.id}` }
-      return new JsonResult(withHowToPay(shop, order, serialized), headers, status)
-    },
-  }),
   shopper.get('/api/orders', {
     summary: 'List the user’s orders, newest first',
     cost: costs.orderList,

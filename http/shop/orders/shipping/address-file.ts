@@ -13,7 +13,7 @@ import {
   type Cell,
   type Columns,
   type DecimalMark,
-} from '../../imports/csv/report.ts'
+} from '../../../core/csv/report.ts'
 import { getAmountToCollect, isReadyToShip, readOrdersToShip } from './ready.ts'
 
 /** Returns whether an order needs a label now. */

@@ -2,32 +2,11 @@
 
 import { html } from 'hono/html'
 import { hasHold, isInReview } from '../../../../node/shop/orders/ledger/holds.ts'
-import {
-  countFulfillable,
-  countReturned,
-  getCashLedger,
-  getQuote,
-  isExpired,
-  isOpenStatus,
-  sumCredits,
-} from '../../../../node/shop/orders/ledger/ledger.ts'
+import { countFulfillable, countReturned, getCashLedger, getQuote, isExpired, isOpenStatus, sumCredits } from '../../../../node/shop/orders/ledger/ledger.ts'
 import { withLineMetadata } from '../../../../node/shop/orders/metadata.ts'
 import type { HistoryEntry, OrderRecord } from '../../../../node/shop/orders/order.ts'
-import {
-  hasParcel,
-  isBackordered,
-  isPartiallyShipped,
-  isPickup,
-  listUnshippedLines,
-  pickLines,
-} from '../../../../node/shop/orders/shipments/fulfillment.ts'
-import {
-  hasShipment,
-  isShipment,
-  listContents,
-  listShipments,
-  type Shipment,
-} from '../../../../node/shop/orders/shipments/shipments.ts'
+import { hasParcel, isBackordered, isPartiallyShipped, isPickup, listUnshippedLines, pickLines } from '../../../../node/shop/orders/shipments/fulfillment.ts'
+import { hasShipment, isShipment, listContents, listShipments, type Shipment } from '../../../../node/shop/orders/shipments/shipments.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { notice, factList, itemList } from '../../../core/ui/components.ts'
 import { formatEmail } from '../../../core/ui/email.ts'
@@ -40,7 +19,8 @@ import { itemTitle } from '../../carts/storefront/components.ts'
 import { totalsHtml } from '../../quotes/totals.ts'
 import { listTrackingLinks } from '../carriers.ts'
 import { isOnlyOffset } from '../cash.ts'
-import { deliveryText, discountRefusalText, shortageText, unpaidLimitText } from './explanations.ts'
+import { deliveryText } from '../../catalog/storefront/delivery.ts'
+import { discountRefusalText, shortageText, unpaidLimitText } from './explanations.ts'
 
 function nameShipped(order: OrderRecord) {
   return hasParcel(order) ? (isPickup(order) ? 'ready' : 'shipped') : 'completed'

@@ -2,20 +2,8 @@
 
 import type { DiscountRefusal } from '../../../../node/shop/discounts/discount.ts'
 import type { UnpaidLimit } from '../../../../node/shop/orders/order.ts'
-import type { ShippingOption } from '../../../../node/shop/quotes/shipping.ts'
 import type { Shortage } from '../../../../node/shop/stock/stock.ts'
 import type { I18n } from '../../../core/ui/i18n/messages.ts'
-
-/** Returns the delivery time of a shipping method, or when and where a pickup is ready. It may be empty. */
-export function deliveryText(i18n: I18n, { deliveryDays, pickup }: ShippingOption): string {
-  if (pickup !== undefined) {
-    const ready = deliveryDays && i18n.t('shipping.pickupDays', { days: deliveryDays.max })
-    return [ready, ...pickup.instructions.split('\n')].filter(Boolean).join(' · ')
-  }
-  if (deliveryDays === null) return ''
-  const { min, max } = deliveryDays
-  return min === max ? i18n.t('shipping.days', { days: max }) : i18n.t('shipping.daysBetween', { min, max })
-}
 
 /** Returns why a code does not apply. */
 export function discountRefusalText(i18n: I18n, refusal: DiscountRefusal, currency: string): string {

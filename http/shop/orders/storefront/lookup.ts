@@ -19,7 +19,7 @@ import { ownEmail } from '../../accounts/storefront/components.ts'
 import { requireOwnInvoice } from '../../invoices/actions.ts'
 import { downloadPdf } from '../../invoices/pdf/file.ts'
 import { invoiceListHtml, invoiceView, loadInvoiceHeads } from '../../invoices/storefront.ts'
-import { paymentNotice } from '../../payments/storefront.ts'
+import { paymentNotice } from '../payment/notices.ts'
 import { orderHistory, staleNotice, headline, orderContents } from './components.ts'
 
 const numberLengthMax = 40

@@ -30,25 +30,15 @@ import { chargeMetadata } from '../../carts/metadata.ts'
 import { itemCountCookie } from '../../carts/storefront/components.ts'
 import { verificationOffer } from '../../customers/verification.ts'
 import { invoiceListHtml, loadInvoiceHeads } from '../../invoices/storefront.ts'
-import { findWayToPay, getPaymentProvider } from '../../payments/provider.ts'
-import { payLink, paymentNotice } from '../../payments/storefront.ts'
+import { findWayToPay, getPaymentProvider } from '../payment/provider.ts'
+import { payLink, paymentNotice } from '../payment/notices.ts'
 import { withPurchase } from '../../snippets/storefront.ts'
 import { orderWithdrawalHtml } from '../../withdrawals/storefront.ts'
 import { requireOrder } from '../actions.ts'
-import { checkoutPages } from '../checkout/pages.ts'
 import { getOrderLinks } from '../order-links.ts'
 import { pathOrder, ordersQuery } from '../schemas.ts'
 import { openLinkedOrder, openOwnOrder, orderPath, withoutReferrer, type OrderAccess } from './access.ts'
-import {
-  orderContact,
-  orderHistory,
-  shippingMethodText,
-  staleNotice,
-  statusBadge,
-  statusNotice,
-  headline,
-  orderContents,
-} from './components.ts'
+import { orderContact, orderHistory, shippingMethodText, staleNotice, statusBadge, statusNotice, headline, orderContents } from './components.ts'
 import { lookupForm, lookupPages } from './lookup.ts'
 import { isResumable } from './unpaid.ts'
 
@@ -294,9 +284,8 @@ async function showOrder(visit: Visit): Promise<View | Response> {
   throw new SoukError('not-found', 'there is no such order')
 }
 
-/** The storefront pages for checkout, payment, order lookup and the shopper's orders. */
+/** The storefront pages for the order lookup and the shopper's orders. */
 export const orderPages = [
-  ...checkoutPages,
   ...lookupPages,
   visitors.get('/orders', { cost: costs.orderList }, async (visit) =>
     visit.shopper === null ? anonymousView(visit) : await ordersView(visit, visit.shopper),

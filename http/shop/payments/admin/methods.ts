@@ -10,7 +10,7 @@ import { pair, section } from '../../../core/ui/forms/fields.ts'
 import type { InputTypes } from '../../../core/ui/forms/inputs.ts'
 import { msg, t, tHtml } from '../../../core/ui/i18n/admin.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
-import { getPaymentProvider } from '../provider.ts'
+import { getPaymentProvider } from '../../orders/payment/provider.ts'
 import { preparePaymentSettings } from '../settings.ts'
 import { stripeSection } from './stripe.ts'
 

@@ -4,21 +4,9 @@ import { html } from 'hono/html'
 import { hasHold, isInReview } from '../../../../node/shop/orders/ledger/holds.ts'
 import { getExpectedLedger } from '../../../../node/shop/orders/ledger/ledger.ts'
 import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
-import {
-  canWithdraw,
-  isPaidAtStripe,
-  isPending,
-  listRefundable,
-  withdrawnFailure,
-  type Refund,
-  type Session,
-  type StripeRecord,
-} from '../../../../node/shop/payments/payment.ts'
-import { sum } from '../../../../node/shop/quotes/rounding.ts'
-import { ignoreExpected } from '../../../../node/util/errors.ts'
+import { canWithdraw, isPending, withdrawnFailure, type Refund, type Session, type StripeRecord } from '../../../../node/shop/payments/payment.ts'
 import type { AppContext } from '../../../core/context.ts'
-import { computeCommandId } from '../../../core/routes/input.ts'
-import { section, type FormValues } from '../../../core/ui/forms/fields.ts'
+import { section } from '../../../core/ui/forms/fields.ts'
 import { msg, t } from '../../../core/ui/i18n/admin.ts'
 import { translateMessage } from '../../../core/ui/i18n/errors.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
@@ -44,30 +32,6 @@ const disputeAdvice = {
     'The bank has returned the money. Don’t send it again. If you won’t get it back, cancel the order, or write it off if it has shipped.',
   ),
 } as const
-
-/** Returns an order's record. It is null if Stripe plays no part, or no voter responds. */
-export async function loadStripeRecord(
-  { node }: AppContext,
-  order: OrderRecord,
-): Promise<StripeRecord | null> {
-  if (!node.stripe.hasKey && !isPaidAtStripe(order)) return null
-  return await node.stripe.find(order.id).catch(ignoreExpected)
-}
-
-/** Returns how much of an order Stripe can still refund. */
-export function countRefundable(record: StripeRecord | null): number {
-  return record === null ? 0 : sum(listRefundable(record).map(({ amount }) => amount))
-}
-
-/** Returns whether a refund form asks Stripe for the money. Otherwise it records a refund that staff have sent. */
-export function isStripeRefund(order: OrderRecord, typed: FormValues): boolean {
-  return isPaidAtStripe(order) && typed['manual'] !== 'true'
-}
-
-/** Returns the reference of a form's refund at Stripe. A second submission has the same one. */
-export function toRefundReference({ key, revision }: FormValues): string {
-  return `admin-${computeCommandId('refund', [key, revision]).slice(-12)}`
-}
 
 function sessionLink({ payment, isLive }: Session): Html | '' {
   if (payment === null) return ''

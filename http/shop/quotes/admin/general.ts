@@ -25,7 +25,7 @@ import { Input, Invalid } from '../../../core/ui/forms/input.ts'
 import { InputTypes } from '../../../core/ui/forms/inputs.ts'
 import { msg, t } from '../../../core/ui/i18n/admin.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
-import { sellerVatIdField } from '../../invoices/seller.ts'
+import { sellerVatIdField } from '../../addresses/seller.ts'
 import { replacePart } from './editing.ts'
 import { listCountryChoices, listRegionChoices, regionLabel } from './places.ts'
 

@@ -10,7 +10,7 @@ import { t } from '../../../core/ui/i18n/admin.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
 import { hrefSchema, type Link } from '../../../core/ui/theme/sections.ts'
 import { themeLimits } from '../../../core/ui/theme/theme.ts'
-import { collectionPath } from '../../collections/actions.ts'
+import { collectionPath } from '../../../core/paths.ts'
 import { contentPageHref } from '../../content/storefront.ts'
 
 const targetsId = 'link-targets'

@@ -12,7 +12,7 @@ import { msg, t } from '../../../core/ui/i18n/admin.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
 import { type Section, sectionItemsMax } from '../../../core/ui/theme/sections.ts'
 import { coverInput } from '../../collections/admin/cover.ts'
-import { listShownProducts } from '../../search/actions.ts'
+import { listShownProducts } from '../../catalog/actions.ts'
 import { hrefInput, rowButtons, rowList } from './links.ts'
 
 /** The name of each type of section. */

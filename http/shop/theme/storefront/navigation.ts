@@ -5,7 +5,7 @@ import type { SharedContext } from '../../../core/context.ts'
 import type { NavigationItem, StorefrontParts } from '../../../core/ui/layouts/parts.ts'
 import type { Link } from '../../../core/ui/theme/sections.ts'
 import { themeLimits } from '../../../core/ui/theme/theme.ts'
-import { collectionPath } from '../../collections/actions.ts'
+import { collectionPath } from '../../../core/paths.ts'
 import { contentPageHref } from '../../content/storefront.ts'
 
 /** The most collections in the header's row, and in a column of the footer. */

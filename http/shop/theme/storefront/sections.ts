@@ -11,9 +11,9 @@ import { productImage } from '../../../core/ui/image.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
 import type { Hero, Section, SectionOf } from '../../../core/ui/theme/sections.ts'
 import { card } from '../../catalog/storefront/card.ts'
-import { collectionPath } from '../../collections/actions.ts'
+import { collectionPath } from '../../../core/paths.ts'
 import { collectionTiles, toTile } from '../../collections/storefront/pages.ts'
-import { type ListedProduct, listShownProducts } from '../../search/actions.ts'
+import { type ListedProduct, listShownProducts } from '../../catalog/actions.ts'
 import { findTarget } from './navigation.ts'
 
 function frame({ type, id }: Section, classes: string, content: Html): Html {

@@ -2,7 +2,7 @@
 
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import { applyPriceChange } from '../../../../http/shop/catalog/bulk.ts'
+import { applyPriceChange } from '../../../../http/shop/bulk-edits/actions.ts'
 import { importBatchProductsMax } from '../../../../http/shop/imports/batches.ts'
 import { adminToken, asAdmin, fetchFrom, stockedShop, type TestNode } from '../../../fixtures/shop.ts'
 

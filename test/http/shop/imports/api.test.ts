@@ -7,7 +7,7 @@ import {
   importBatchesInFlightMax,
   ImportTally,
 } from '../../../../http/shop/imports/batches.ts'
-import { readCsv } from '../../../../http/shop/imports/csv/records.ts'
+import { readCsv } from '../../../../http/core/csv/records.ts'
 import { Spool, readLines } from '../../../../http/shop/imports/spool.ts'
 import { SoukError } from '../../../../node/util/errors.ts'
 import { asAdmin, fetchFrom, startShop, stock, type TestNode } from '../../../fixtures/shop.ts'

@@ -1,6 +1,6 @@
 import { strFromU8, unzipSync } from 'fflate'
 import { expect, test, vi } from 'vitest'
-import { streamZip } from '../../../../http/shop/month-end/zip.ts'
+import { streamZip } from '../../../../http/core/zip.ts'
 import { SoukError } from '../../../../node/util/errors.ts'
 import { buyerContact, buyLamps, configure, returnLamp } from '../../../fixtures/invoices.ts'
 import { asAdmin, fetchFrom, stockedShop, type TestNode } from '../../../fixtures/shop.ts'

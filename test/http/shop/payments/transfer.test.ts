@@ -2,8 +2,8 @@
 
 import sharp from 'sharp'
 import { expect, test } from 'vitest'
-import { createEpcMatrix } from '../../../../http/shop/payments/epc-qr.ts'
-import { createTransferQr } from '../../../../http/shop/payments/transfer.ts'
+import { createEpcMatrix } from '../../../../http/shop/orders/payment/epc-qr.ts'
+import { createTransferQr } from '../../../../http/shop/orders/payment/transfer.ts'
 import { mailSetting } from '../../../../node/shop/mail/mail.ts'
 import type { OrderId } from '../../../../node/util/ids.ts'
 import { configure } from '../../../fixtures/invoices.ts'

@@ -5,8 +5,8 @@ import { omitUndefined } from '../../../node/util/id-schemas.ts'
 import { shopper } from '../../core/routes/endpoint.ts'
 import { pathId, requireSameAsPath } from '../../core/routes/input.ts'
 import { costs } from '../../core/server/rate-limits/costs.ts'
-import { invalidAddress, readAddress } from './api-input.ts'
-import { addressBody, addressResponse } from './schemas.ts'
+import { invalidAddress, readAddress } from '../addresses/api-input.ts'
+import { addressBody, addressResponse } from '../addresses/schemas.ts'
 
 const addressListResponse = z.object({ items: z.array(addressResponse) })
 

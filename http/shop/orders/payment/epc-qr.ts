@@ -2,7 +2,7 @@
 
 import { isSEPACountry } from 'ibantools'
 import { encode } from 'uqr'
-import type { BankAccount } from '../../../node/util/bank-account.ts'
+import type { BankAccount } from '../../../../node/util/bank-account.ts'
 
 const payloadBytesMax = 331
 const amountCentsMax = 99_999_999_999

@@ -1,8 +1,7 @@
-import { SoukError } from '../../../../node/util/errors.ts'
-import { formatCount } from '../../../../node/util/format-count.ts'
-import { isCleanText } from '../../../../node/util/ids.ts'
-import { quote } from '../warnings.ts'
-import { unescapeText } from './cells.ts'
+import { SoukError } from '../../../node/util/errors.ts'
+import { formatCount } from '../../../node/util/format-count.ts'
+import { isCleanText } from '../../../node/util/ids.ts'
+import { quote, unescapeText } from './cells.ts'
 
 /** The 0-based position of a column, or undefined if the file lacks it. */
 export type Column = number | undefined

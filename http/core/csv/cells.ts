@@ -64,3 +64,8 @@ const booleans = new Map(
 export function parseBoolean(text: string): boolean | undefined {
   return booleans.get(text.toLowerCase())
 }
+
+/** Shortens text from a file for use in a message. */
+export function quote(text: string): string {
+  return `"${text.length > 60 ? `${text.slice(0, 60).toWellFormed()}…` : text}"`
+}

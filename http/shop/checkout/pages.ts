@@ -3,48 +3,32 @@
 import { randomUUID } from 'node:crypto'
 import { html } from 'hono/html'
 import { z } from 'zod'
-import { pickAddress, type Contact } from '../../../../crdt/order-details.ts'
-import { orderLinesMax, quantityMax } from '../../../../node/shop/carts/cart.ts'
-import { unpaidLimitSchema } from '../../../../node/shop/orders/order.ts'
-import { isSoukError, type SoukError } from '../../../../node/util/errors.ts'
-import { variantIdSchema } from '../../../../node/util/id-schemas.ts'
-import { isGuest } from '../../../../node/util/ids.ts'
-import { check, parseJson } from '../../../core/routes/input.ts'
-import {
-  bestEffort,
-  loadProfile,
-  readForm,
-  seeOther,
-  visitors,
-  type Visit,
-} from '../../../core/routes/page.ts'
-import { keyField } from '../../../core/routes/request-schemas.ts'
-import { costs } from '../../../core/server/rate-limits/costs.ts'
-import { hasErrors } from '../../../core/ui/forms/fields.ts'
-import type { View } from '../../../core/ui/layouts/layout.ts'
-import { withProblemStatus, type ErrorMessages } from '../../../core/ui/problem-view.ts'
-import { lastContact, savedAddresses } from '../../accounts/storefront/prefill.ts'
-import { addressToFormValues } from '../../addresses/address.ts'
-import { billingToFormValues } from '../../addresses/billing.ts'
-import { quantityChange } from '../../carts/actions.ts'
-import { itemCountCookie } from '../../carts/storefront/components.ts'
-import { wantsFragment } from '../../carts/storefront/pages.ts'
-import { isMethodRefusal } from '../../payments/actions.ts'
-import { findPaymentUrl } from '../../payments/provider.ts'
-import { placeOrder, readShortages } from '../actions.ts'
-import { findOrderByKey } from '../order-contact.ts'
-import { orderBody } from '../schemas.ts'
-import { unpaidLimitText } from '../storefront/explanations.ts'
-import {
-  listOfferedCountries,
-  newAddress,
-  openInvalidAddress,
-  priceCheckout,
-  readNewCode,
-  validateContact,
-  type Checkout,
-  type PricedCheckout,
-} from './state.ts'
+import { pickAddress, type Contact } from '../../../crdt/order-details.ts'
+import { orderLinesMax, quantityMax } from '../../../node/shop/carts/cart.ts'
+import { unpaidLimitSchema } from '../../../node/shop/orders/order.ts'
+import { isSoukError, type SoukError } from '../../../node/util/errors.ts'
+import { variantIdSchema } from '../../../node/util/id-schemas.ts'
+import { isGuest } from '../../../node/util/ids.ts'
+import { check, parseJson } from '../../core/routes/input.ts'
+import { bestEffort, loadProfile, readForm, seeOther, visitors, type Visit } from '../../core/routes/page.ts'
+import { keyField } from '../../core/routes/request-schemas.ts'
+import { costs } from '../../core/server/rate-limits/costs.ts'
+import { hasErrors } from '../../core/ui/forms/fields.ts'
+import type { View } from '../../core/ui/layouts/layout.ts'
+import { withProblemStatus, type ErrorMessages } from '../../core/ui/problem-view.ts'
+import { lastContact, savedAddresses } from '../accounts/storefront/prefill.ts'
+import { addressToFormValues } from '../addresses/address.ts'
+import { billingToFormValues } from '../addresses/billing.ts'
+import { quantityChange } from '../carts/actions.ts'
+import { itemCountCookie } from '../carts/storefront/components.ts'
+import { wantsFragment } from '../carts/storefront/pages.ts'
+import { isMethodRefusal } from './payment-methods.ts'
+import { findPaymentUrl } from '../orders/payment/provider.ts'
+import { placeOrder, readShortages } from './actions.ts'
+import { findOrderByKey } from '../orders/order-contact.ts'
+import { orderBody } from '../orders/schemas.ts'
+import { unpaidLimitText } from '../orders/storefront/explanations.ts'
+import { listOfferedCountries, newAddress, openInvalidAddress, priceCheckout, readNewCode, validateContact, type Checkout, type PricedCheckout } from './state.ts'
 import { paymentRefusalText } from './summary.ts'
 import { checkoutView, type Feedback } from './view.ts'
 

@@ -2,23 +2,19 @@
 
 import { randomUUID } from 'node:crypto'
 import { html } from 'hono/html'
-import type { SavedAddress } from '../../../node/shop/accounts/account.ts'
-import { SoukError } from '../../../node/util/errors.ts'
-import { parseOrderId } from '../../../node/util/ids.ts'
-import { readForm, seeOther } from '../../core/routes/page.ts'
-import { costs } from '../../core/server/rate-limits/costs.ts'
-import { defineAsset } from '../../core/ui/assets/sources.ts'
-import { narrowView } from '../../core/ui/components.ts'
-import { buttonForm } from '../../core/ui/forms/form-page.ts'
-import { shopperForm, shopperFormHtml } from '../../core/ui/forms/shopper-form.ts'
-import type { I18n } from '../../core/ui/i18n/messages.ts'
-import type { Html } from '../../core/ui/layouts/layout.ts'
-import { type CustomerVisit, customers } from '../accounts/storefront/components.ts'
-import { requireOrder } from '../orders/actions.ts'
-import { addressHtml, addressToFormValues, addressInput } from './address.ts'
-
-/** The script of the address form. */
-export const addressScript = defineAsset('address-form.js', new URL('./address-form.js', import.meta.url))
+import type { SavedAddress } from '../../../../node/shop/accounts/account.ts'
+import { SoukError } from '../../../../node/util/errors.ts'
+import { parseOrderId } from '../../../../node/util/ids.ts'
+import { readForm, seeOther } from '../../../core/routes/page.ts'
+import { costs } from '../../../core/server/rate-limits/costs.ts'
+import { narrowView } from '../../../core/ui/components.ts'
+import { buttonForm } from '../../../core/ui/forms/form-page.ts'
+import { shopperForm, shopperFormHtml } from '../../../core/ui/forms/shopper-form.ts'
+import type { I18n } from '../../../core/ui/i18n/messages.ts'
+import type { Html } from '../../../core/ui/layouts/layout.ts'
+import { type CustomerVisit, customers } from './components.ts'
+import { requireOrder } from '../../orders/actions.ts'
+import { addressHtml, addressToFormValues, addressInput, addressScript } from '../../addresses/address.ts'
 
 const addressBookPath = '/account/addresses'
 

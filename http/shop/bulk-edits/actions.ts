@@ -16,9 +16,9 @@ import { requireVersion } from '../../core/routes/versions.ts'
 import { ImportTally, sendAll } from '../imports/batches.ts'
 import { importProductsMax } from '../imports/limits.ts'
 import { importResponse } from '../imports/schemas.ts'
-import { toProductQuery, parseProducts } from './actions.ts'
-import { handleField, filterText, filterName, saleEndField, taxClassField } from './schemas.ts'
-import { addTax, findAddedRate, needsPriorPrice, removeTax } from './shown-prices.ts'
+import { toProductQuery, parseProducts } from '../catalog/actions.ts'
+import { handleField, filterText, filterName, saleEndField, taxClassField } from '../catalog/schemas.ts'
+import { addTax, findAddedRate, needsPriorPrice, removeTax } from '../catalog/shown-prices.ts'
 
 /** The response schema of a bulk edit. */
 export const bulkResponse = importResponse

@@ -4,7 +4,7 @@ import { z } from '@hono/zod-openapi'
 import { sellerSchema, type Seller } from '../../../node/shop/quotes/seller.ts'
 import { isCountry } from '../../../node/util/countries.ts'
 import { omitUndefined } from '../../../node/util/id-schemas.ts'
-import { formatLabel } from '../addresses/label.ts'
+import { formatLabel } from './label.ts'
 
 /** Returns whether a text has the form that EN 16931 asks of a VAT ID (BR-CO-09). Greece is `EL`, and Northern Ireland `XI`. */
 export function hasVatIdForm(text: string): boolean {

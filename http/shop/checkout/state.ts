@@ -1,29 +1,24 @@
 /** Reads the checkout form, and prices the cart for what it holds. */
 
-import { noteLengthMax, type Contact } from '../../../../crdt/order-details.ts'
-import type { SavedAddress } from '../../../../node/shop/accounts/account.ts'
-import type { CartView } from '../../../../node/shop/carts/cart.ts'
-import { normalizeCode, type DiscountRefusal } from '../../../../node/shop/discounts/discount.ts'
-import type { Purchase } from '../../../../node/shop/orders/payment-methods.ts'
-import { isSoukError, type SoukError } from '../../../../node/util/errors.ts'
-import type { OrderId } from '../../../../node/util/ids.ts'
-import type { AppContext, AppRequest } from '../../../core/context.ts'
-import { emailField } from '../../../core/routes/request-schemas.ts'
-import type { Errors, FormValues } from '../../../core/ui/forms/fields.ts'
-import {
-  addressToFormValues,
-  shownCountry,
-  validateAddress,
-  type AddressFormOptions,
-} from '../../addresses/address.ts'
-import { decidesPrice } from '../../addresses/api-input.ts'
-import { validateBilling } from '../../addresses/billing.ts'
-import { toPurchase } from '../../payments/actions.ts'
-import { quoteCart } from '../../quotes/actions.ts'
-import type { CartQuote } from '../../quotes/serializers.ts'
-import { readContact } from '../order-contact.ts'
-import { discountRefusalText } from '../storefront/explanations.ts'
-import { listUnpaidOrders } from '../storefront/unpaid.ts'
+import { noteLengthMax, type Contact } from '../../../crdt/order-details.ts'
+import type { SavedAddress } from '../../../node/shop/accounts/account.ts'
+import type { CartView } from '../../../node/shop/carts/cart.ts'
+import { normalizeCode, type DiscountRefusal } from '../../../node/shop/discounts/discount.ts'
+import type { Purchase } from '../../../node/shop/orders/payment-methods.ts'
+import { isSoukError, type SoukError } from '../../../node/util/errors.ts'
+import type { OrderId } from '../../../node/util/ids.ts'
+import type { AppContext, AppRequest } from '../../core/context.ts'
+import { emailField } from '../../core/routes/request-schemas.ts'
+import type { Errors, FormValues } from '../../core/ui/forms/fields.ts'
+import { addressToFormValues, shownCountry, validateAddress, type AddressFormOptions } from '../addresses/address.ts'
+import { decidesPrice } from '../addresses/api-input.ts'
+import { validateBilling } from '../addresses/billing.ts'
+import { toPurchase } from './payment-methods.ts'
+import { quoteCart } from './quote.ts'
+import type { CartQuote } from '../quotes/serializers.ts'
+import { readContact } from '../orders/order-contact.ts'
+import { discountRefusalText } from '../orders/storefront/explanations.ts'
+import { listUnpaidOrders } from '../orders/storefront/unpaid.ts'
 
 /** The value of the checkout form's `to` field that selects a new address. No saved address id contains a `+`. */
 export const newAddress = '+'

@@ -1,8 +1,8 @@
-import type { OrderRecord } from '../../../node/shop/orders/order.ts'
-import type { WayToPay } from '../../../node/shop/orders/payment-methods.ts'
-import { hourMs } from '../../../node/util/durations.ts'
-import { defineService, type AppContext, type Services } from '../../core/context.ts'
-import { type OrderLinks, getOrderLinks } from '../orders/order-links.ts'
+import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
+import type { WayToPay } from '../../../../node/shop/orders/payment-methods.ts'
+import { hourMs } from '../../../../node/util/durations.ts'
+import { defineService, type AppContext, type Services } from '../../../core/context.ts'
+import { type OrderLinks, getOrderLinks } from '../order-links.ts'
 
 /** Takes online payments on a page of its own, and sends the shopper back to `OrderLinks.returnUrls`. */
 export interface PaymentProvider {

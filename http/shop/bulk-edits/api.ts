@@ -1,0 +1,22 @@
+import { largeJsonSizeBytesMax } from '../../core/limits.ts'
+import { administrator } from '../../core/routes/endpoint.ts'
+import { idempotencyKey } from '../../core/routes/input.ts'
+import { changeHeaders, dryRunQuery } from '../../core/routes/request-schemas.ts'
+import { bulkResponse, bulkBody, applyBulkChange } from './actions.ts'
+
+/** The endpoint that changes many products. */
+export const bulkRoutes = [
+  administrator('catalog:write').post('/api/admin/products/bulk', {
+    summary: 'Change the status, prices or tax of many products. With `dryRun=true`, preview the changes',
+    query: dryRunQuery,
+    headers: changeHeaders,
+    body: bulkBody,
+    bodySizeBytesMax: largeJsonSizeBytesMax,
+    responses: { 200: bulkResponse },
+    problems: ['no-primary', 'outcome-unknown', 'overloaded', 'disk-full'],
+    handler: async ({ shop, context, staff, query, body }) => {
+      const options = { dryRun: query.dryRun === true, key: idempotencyKey(context), by: staff.name }
+      return await applyBulkChange(shop, body, options)
+    },
+  }),
+]

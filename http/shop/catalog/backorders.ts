@@ -1,0 +1,14 @@
+import type { Variant } from '../../../node/shop/catalog/variant.ts'
+import { dayMs } from '../../../node/util/durations.ts'
+import type { SharedContext } from '../../core/context.ts'
+import { backorderSetting } from '../../../node/shop/stock/backorders.ts'
+
+
+/** Returns the instant by which a variant on backorder is expected to ship, or null for any other variant. */
+export function findBackorderDate({ node }: SharedContext, { id, requiresShipping }: Variant): string | null {
+  if (!requiresShipping || !node.stock.isBackordered(id)) return null
+  const { shipsWithinDays } = node.settings.read(backorderSetting).value
+  return new Date(node.stock.todayMs() + shipsWithinDays * dayMs + dayMs / 2)
+    .toISOString()
+    .replace('.000', '')
+}

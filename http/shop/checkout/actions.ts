@@ -1,0 +1,98 @@
+import { z } from '@hono/zod-openapi'
+import type { CartView } from '../../../node/shop/carts/cart.ts'
+import type { OrderRecord, PlaceOrderResult } from '../../../node/shop/orders/order.ts'
+import { shortageSchema, type Shortage } from '../../../node/shop/stock/stock.ts'
+import { SoukError, isSoukError, type ErrorData } from '../../../node/util/errors.ts'
+import { omitUndefined } from '../../../node/util/id-schemas.ts'
+import { orderTotalMax } from '../../../node/util/money.ts'
+import type { AppRequest } from '../../core/context.ts'
+import { serializeMoney, encode } from '../../core/routes/money.ts'
+import { computeClientId } from '../../core/server/client-ip.ts'
+import { serializeCart, serializePriceChanges } from '../carts/serializers.ts'
+import { requireOfferedMethod } from './payment-methods.ts'
+import { explainNotShippable } from './quote.ts'
+import { discountRefusalResponse } from '../quotes/schemas.ts'
+import { requireRecipient, type Attempt } from '../orders/order-contact.ts'
+import { getOrderLimiter } from './order-limiter.ts'
+import type { OrderBody } from '../orders/schemas.ts'
+import { serializeOrderForShopper } from '../orders/serializers.ts'
+
+
+/** Returns the shortages of an `out-of-stock` error, and none for any other error. */
+export function readShortages({ data }: SoukError): Shortage[] {
+  return z.array(shortageSchema).safeParse(data['shortages']).data ?? []
+}
+
+const refusalMessages = {
+  'price-changed': 'prices have changed',
+  'not-for-sale': 'some items are not for sale',
+  'cart-changed': 'the cart has changed',
+  'already-sold': 'another order already contains these items',
+  'empty-cart': 'the cart is empty',
+  'out-of-stock': 'too few of some items are left',
+  'unpaid-limit': 'the unpaid orders from this IP address would reserve more than the shop allows',
+  'total-changed': 'the total has changed',
+  'too-large': `the total of an order is at most ${orderTotalMax} minor units`,
+  'discount-invalid': 'the discount code does not apply',
+  'not-shippable': 'no shipping rate covers this order',
+  conflict: 'the order was canceled before it was placed, or the shop could not place it',
+}
+type Refusal = keyof typeof refusalMessages
+
+/** The problems with which an order is refused. */
+export const refusalProblems = Object.keys(refusalMessages) as Refusal[]
+
+/** Returns the error that explains why the order was refused. */
+async function toRefusalError({ shop, user }: Attempt, body: OrderBody, { order, cart }: PlaceOrderResult) {
+  const { reason = 'conflict', total, newTotal = total, discountRefusal = { reason: 'unknown' } } = order
+  const currency = shop.node.catalog.currency()
+  const changes = serializePriceChanges(shop, order.changes)
+  const explain: Record<Refusal, () => ErrorData | Promise<ErrorData>> = {
+    'price-changed': () => ({ changes }),
+    'not-for-sale': () => ({ changes }),
+    'cart-changed': async () => ({ cart: serializeCart(shop, cart ?? (await shop.node.carts.view(user))) }),
+    'already-sold': () => ({ order: order.soldTo ?? Object.values(order.soldTags ?? {})[0] ?? null }),
+    'empty-cart': () => ({}),
+    'too-large': () => ({}),
+    'out-of-stock': () => ({ shortages: order.shortages ?? [] }),
+    'unpaid-limit': () => ({ ...order.unpaidLimit }),
+    'total-changed': () => ({
+      old: serializeMoney(total, currency),
+      new: serializeMoney(newTotal, currency),
+    }),
+    'discount-invalid': () => encode(discountRefusalResponse, discountRefusal, currency),
+    'not-shippable': async () => await explainNotShippable(shop, await shop.node.carts.view(user), body),
+    conflict: () => ({ order: serializeOrderForShopper(order, currency) }),
+  }
+  return new SoukError(reason, refusalMessages[reason], await explain[reason]())
+}
+
+/**
+ * Places an order for the user's cart, once per idempotency `key`. The returned order may still be pending.
+ * @param cart The user's cart, if the caller has read it.
+ * @throws the reason of a refusal (such as `price-changed`), `invalid-request` for a payment method that is not offered or lacks an address, or `too-many-requests`
+ */
+export async function placeOrder(
+  attempt: Attempt & AppRequest,
+  body: OrderBody,
+  cart?: CartView,
+): Promise<OrderRecord> {
+  const { shop, context, user, key } = attempt
+  const address = shop.clientIps.of(context)
+  const defaultPaymentMethod = await requireOfferedMethod(attempt, body, cart)
+  const defaults = omitUndefined({ defaultPaymentMethod })
+  if ((body.paymentMethod ?? defaults.defaultPaymentMethod) === 'on-delivery')
+    await requireRecipient(attempt, body.contact)
+  const request = { key, ...body, ...defaults, client: computeClientId(shop.signer, address) }
+  const result = await getOrderLimiter(shop)
+    .limit({ address, user }, request, () => shop.node.orders.place(user, request))
+    .catch((error: unknown) => {
+      if (!isSoukError(error) || error.code !== 'out-of-stock') throw error
+      throw new SoukError(error.code, refusalMessages[error.code], { shortages: readShortages(error) })
+    })
+  const { status, number } = result.order
+  // A canceled order that has a number was placed successfully first, so it is not a refusal.
+  const isRefused = status === 'refused' || (status === 'cancelled' && number === null)
+  if (isRefused) throw await toRefusalError(attempt, body, result)
+  return result.order
+}

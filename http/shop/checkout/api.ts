@@ -1,0 +1,40 @@
+import { invalidField } from '../../../node/util/field-errors.ts'
+import { shopper, JsonResult } from '../../core/routes/endpoint.ts'
+import { idempotencyKey } from '../../core/routes/input.ts'
+import { keyHeader } from '../../core/routes/request-schemas.ts'
+import { costs } from '../../core/server/rate-limits/costs.ts'
+import { placeOrder, refusalProblems } from './actions.ts'
+import { requireContact } from '../orders/order-contact.ts'
+import { orderBody, orderResponse } from '../orders/schemas.ts'
+import { serializeOrderForShopper, withHowToPay } from '../orders/serializers.ts'
+
+/** The endpoint that places an order. */
+export const checkoutRoutes = [
+  shopper.post('/api/orders', {
+    summary: 'Place an order for the cart, once per Idempotency-Key',
+    cost: costs.order,
+    headers: keyHeader.required(),
+    body: orderBody,
+    responses: { 201: orderResponse, 202: orderResponse },
+    problems: [
+      'no-home',
+      'no-primary',
+      'outcome-unknown',
+      ...refusalProblems,
+      'key-reused',
+      'overloaded',
+      'disk-full',
+    ],
+    handler: async ({ shop, context, user, body }) => {
+      const key = idempotencyKey(context)
+      if (key === undefined)
+        throw invalidField('Idempotency-Key', 'missing', 'an order needs an Idempotency-Key')
+      const contact = body.contact && (await requireContact({ shop, user, key }, body.contact))
+      const order = await placeOrder({ shop, context, user, key }, { ...body, contact })
+      const status = order.status === 'pending' ? 202 : 201
+      const serialized = serializeOrderForShopper(order, shop.node.catalog.currency())
+      const headers = { Location: `/api/orders/${order.id}` }
+      return new JsonResult(withHowToPay(shop, order, serialized), headers, status)
+    },
+  }),
+]

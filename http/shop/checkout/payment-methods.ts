@@ -1,0 +1,89 @@
+/** Which payment methods can take an order. */
+
+import type { CartView } from '../../../node/shop/carts/cart.ts'
+import { readShownTotal } from '../../../node/shop/carts/pricing.ts'
+import type { PaymentMethod, Purchase } from '../../../node/shop/orders/payment-methods.ts'
+import type { Destination } from '../../../node/shop/quotes/places.ts'
+import { isSoukError } from '../../../node/util/errors.ts'
+import { type FieldError, invalidField } from '../../../node/util/field-errors.ts'
+import type { AppContext, AppRequest } from '../../core/context.ts'
+import { bestEffort } from '../../core/routes/page.ts'
+import { findOrderByKey, type Attempt } from '../orders/order-contact.ts'
+import type { OrderBody } from '../orders/schemas.ts'
+import { quoteCart } from './quote.ts'
+
+
+/** Describes a cart, with its total and its delivery, for choosing a payment method. A pickup is paid in the shop's country. */
+export function toPurchase(
+  { node }: AppContext,
+  cart: CartView,
+  total: number | undefined,
+  destination: Destination = {},
+  shippingMethod?: string,
+): Purchase {
+  const { country: home, shippingRates } = node.quotes.settings().value
+  const isPickup =
+    shippingRates.some(({ pickup }) => pickup !== undefined) &&
+    node.quotes.estimate(cart, { destination, shippingMethod }).quote.shippingMethod?.pickup !== undefined
+  const country = isPickup ? home : (destination.country ?? home)
+  return { total, requiresShipping: node.quotes.requiresShipping(cart), country }
+}
+
+/** Returns the total at which an order would be placed. It is unknown if the order will be refused for another reason. */
+async function findTotal({ shop, context }: AppRequest, cart: CartView, body: OrderBody) {
+  const { hash } = body
+  if (hash === cart.hash || hash.startsWith(`${cart.hash}.`)) return readShownTotal(hash) ?? cart.total
+  const quoted = hash === '*' ? await bestEffort(quoteCart(shop, context, cart, body)) : null
+  return quoted?.discountRefusal === null && quoted.shippingProblem === null ? quoted.quote.total : undefined
+}
+
+/** Returns what decides an order's methods. It reads the cart only if the wanted method may depend on it. */
+async function readPurchase(
+  attempt: Attempt & AppRequest,
+  body: OrderBody,
+  known?: CartView,
+): Promise<Purchase> {
+  const { shop, user } = attempt
+  const { payments, stripe, carts } = shop.node
+  const wanted = body.paymentMethod ?? payments.listMethods()[0]
+  const total = readShownTotal(body.hash)
+  const mayExceedLimits = stripe.hasKey && (total === null || payments.listMethods({ total })[0] !== 'online')
+  if (wanted !== 'on-delivery' && !(wanted === 'online' && mayExceedLimits)) return {}
+  const cart = known ?? (await carts.view(user))
+  // An empty cart gets its own error later.
+  if (cart.items.length === 0) return {}
+  return toPurchase(shop, cart, await findTotal(attempt, cart, body), body.contact, body.shippingMethod)
+}
+
+function explainRefusal({ node }: AppContext, method: PaymentMethod | undefined, purchase: Purchase): string {
+  if (method === undefined) return 'no payment method can take this order'
+  if (!node.payments.listMethods().includes(method)) return 'must be one of GET /api/payment-methods'
+  if (method === 'online') return 'the total is too small or too large for an online payment'
+  return purchase.requiresShipping === false
+    ? 'needs an item that is shipped'
+    : 'is not offered for this country'
+}
+
+/**
+ * Checks that the order's method, or else any, can take the user's cart, and returns the default method. The retry of an order
+ * passes, whatever has changed since.
+ * @param cart The user's cart, if the caller has read it.
+ * @throws `invalid-request`, `no-primary`
+ */
+export async function requireOfferedMethod(attempt: Attempt & AppRequest, body: OrderBody, cart?: CartView) {
+  const { shop } = attempt
+  const { paymentMethod: method } = body
+  const purchase = await readPurchase(attempt, body, cart)
+  // A free order is placed without its method.
+  if (purchase.total === 0) return undefined
+  const methods = shop.node.payments.listMethods(purchase)
+  const isOffered = method === undefined ? shop.node.payments.isPayable(purchase) : methods.includes(method)
+  if (isOffered || (await findOrderByKey(attempt)) !== null) return methods[0]
+  throw invalidField('paymentMethod', explainRefusal(shop, method, purchase))
+}
+
+/** Returns whether an error rejects an order's payment method. */
+export function isMethodRefusal(error: unknown): boolean {
+  const errors = (isSoukError(error) ? error.data['errors'] : undefined) as FieldError[] | undefined
+  return errors?.some(({ path }) => path === 'paymentMethod') ?? false
+}

@@ -26,10 +26,11 @@ import { computeBudgets, type Budgets } from './server/rate-limits/budgets.ts'
 import { computeIpLimits } from './server/rate-limits/ip-limits.ts'
 import { RateLimiter } from './server/rate-limits/rate-limiter.ts'
 import { ResponseCache } from './server/response-cache.ts'
+import type { Filled } from './slots.ts'
 import { Assets } from './ui/assets/assets.ts'
 import type { AssetSource } from './ui/assets/sources.ts'
 import type { I18n } from './ui/i18n/messages.ts'
-import type { Menu, StorefrontParts, ViewParts } from './ui/layouts/parts.ts'
+import type { Menu } from './ui/layouts/parts.ts'
 import { Branding, type Look } from './ui/theme/branding.ts'
 
 /** The dependencies and configuration of `createHttp`. */
@@ -86,8 +87,6 @@ export type AppContext = Services & {
   readonly menu: Menu
   readonly oldUrls: OldUrls | undefined
   readonly events: ReturnType<typeof combineEventFormats>
-  readonly listStorefrontParts: (shop: SharedContext) => StorefrontParts[]
-  readonly extendSharedView: (view: ViewParts) => ViewParts
   /** Formats messages in the shop's current locale, with the merchant's overrides. */
   readonly i18n: I18n
   /** Returns the app's OpenAPI document. It is built on first use, because most nodes never serve it. */
@@ -98,7 +97,7 @@ export type AppContext = Services & {
  * The part of `AppContext` from which a response can be cached. Everything in it is constant, or reads its data through
  * `trackReads` (`node/util/read-set.ts`). Track a read before you add it here.
  */
-export type SharedContext = Pick<AppContext, 'assets' | 'i18n' | 'publicUrl' | 'listStorefrontParts'> & {
+export type SharedContext = Pick<AppContext, 'assets' | 'i18n' | 'publicUrl' | 'fills'> & {
   readonly branding: Look
   readonly node: {
     readonly catalog: Pick<NodeApi['catalog'], 'product' | 'currency' | 'version' | 'generation'>
@@ -158,7 +157,7 @@ function createAuthServices(
 export function createServices(
   options: HttpOptions,
   corsPaths: readonly string[],
-  assets: readonly AssetSource[],
+  { assets, fills }: Filled & { readonly assets: readonly AssetSource[] },
 ) {
   const { node, signer, logger, version, publicUrl, trustedProxies } = options
   const { timeouts = defaultTimeouts, monotonicMs = () => performance.now(), paymentUrl = null } = options
@@ -198,6 +197,7 @@ export function createServices(
     metrics,
     loadShedder: new LoadShedder({ node, metrics, clientIps, logger }),
     timeouts,
+    fills,
     /** The services of features, by the function that creates them. */
     instances: new Map<object, unknown>(),
   }

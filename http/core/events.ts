@@ -3,7 +3,6 @@
 import { z } from '@hono/zod-openapi'
 import { type EventType, type ShopEvent, eventTypes } from '../../node/api.ts'
 import type { Currency } from '../../node/util/currencies.ts'
-import { assert } from '../../node/util/errors.ts'
 import { PasswordLinks } from './auth/password-links.ts'
 import { responseObject } from './routes/response-schemas.ts'
 
@@ -19,11 +18,9 @@ export type EventFormat = {
   readonly serialize: (event: ShopEvent, currency: Currency, links: PasswordLinks | null) => object
 }
 
-/** Returns the schema and the serializer of all events. @throws InvariantError if a type of the node has no format. */
+/** Returns the schema and the serializer of all events. */
 export function combineEventFormats(formats: readonly EventFormat[]) {
   const findFormat = (type: string) => formats.find(({ subject }) => type.startsWith(`${subject}.`))
-  for (const type of eventTypes)
-    assert(findFormat(type) !== undefined, `a feature has \`events\` for ${type}`)
   return {
     schema: responseObject('ShopEvent', {
       id: z.string().describe('Unique. Pass it as `after` to resume after this event'),
@@ -32,7 +29,7 @@ export function combineEventFormats(formats: readonly EventFormat[]) {
       data: z.object(Object.fromEntries(formats.flatMap(({ fields }) => Object.entries(fields)))),
     }),
     serialize: (event: ShopEvent, currency: Currency, links: PasswordLinks | null) => {
-      // A webhook's test has no format, and neither has an event from a newer release.
+      // A webhook's test has no format. Neither has an event of a newer release, or of a removed feature.
       const data = findFormat(event.type)?.serialize(event, currency, links) ?? {}
       return { id: String(event.number), type: event.type, timestamp: event.at, data }
     },

@@ -1,28 +1,25 @@
-/** A feature is a folder of `http/shop/`. It declares its parts here, and nowhere else. */
+/** A feature is a folder of `http/shop/` or `http/ops/`. It declares its parts here, and nowhere else. */
 
 import { existsSync } from 'node:fs'
 import type { z } from 'zod'
 import { assert } from '../../node/util/errors.ts'
-import type { AppContext, OldUrls, SharedContext } from './context.ts'
+import type { AppContext, OldUrls } from './context.ts'
 import { type EventFormat, combineEventFormats } from './events.ts'
 import { isForOperators } from './routes/audience.ts'
 import type { TaggedEndpoint } from './routes/endpoint.ts'
 import { toRouterPath } from './routes/facts.ts'
 import type { Page } from './routes/page.ts'
+import { type Fill, combineFills } from './slots.ts'
 import { assetRoute } from './ui/assets/routes.ts'
 import { type AssetSource, coreAssets, definedAssets } from './ui/assets/sources.ts'
-import {
-  type MenuItem,
-  type StorefrontParts,
-  type Menu,
-  type ViewParts,
-  belongsTo,
-} from './ui/layouts/parts.ts'
+import { type MenuItem, type Menu, belongsTo } from './ui/layouts/parts.ts'
 import type { MailRule } from './ui/mail/content.ts'
 import { fontAssets } from './ui/theme/fonts.ts'
 
 /** The parts of a feature. */
 export type Feature = {
+  /** The features whose files it imports. None of them may need it in turn. */
+  readonly needs?: readonly Feature[]
   /** Its pages and endpoints, in any order. An endpoint that is not only for staff must be `tagged`. */
   readonly routes: readonly (Page | TaggedEndpoint)[]
   /** Its links in the admin. Staff see those whose page they may open. */
@@ -35,10 +32,8 @@ export type Feature = {
   readonly mails?: readonly MailRule[]
   /** The fields that its errors add to a problem, for the OpenAPI document. */
   readonly problemFields?: { readonly [name: string]: z.ZodOptional }
-  /** Returns what it shows on every page of the storefront. */
-  readonly storefront?: (shop: SharedContext) => StorefrontParts
-  /** Adds to the view of every `sharedPage`. */
-  readonly extendSharedView?: (shop: SharedContext, view: ViewParts) => ViewParts
+  /** Its parts of other features' pages, and of the layout, from the `fill` of each slot. */
+  readonly fills?: readonly Fill[]
   /** Returns the handler that replaces that of a page, of any feature. */
   readonly wrapPage?: (page: Page) => Page['respond']
   /** Redirects the URLs that have no page. Only one feature has it. */
@@ -81,6 +76,8 @@ function buildMenu(items: readonly MenuItem[], routes: Feature['routes']): Menu 
  * @throws InvariantError if a part is declared twice, or refers to one that is missing.
  */
 export function combineFeatures(features: readonly Feature[]) {
+  for (const needed of features.flatMap(({ needs = [] }) => needs))
+    assert(features.includes(needed), 'the list has every feature that another one needs')
   const wrappers = features.flatMap((feature) => feature.wrapPage ?? [])
   const wrap = (route: Page | TaggedEndpoint) =>
     'tag' in route
@@ -121,6 +118,7 @@ export function combineFeatures(features: readonly Feature[]) {
     routes,
     menu: buildMenu(items, routes),
     assets,
+    fills: combineFills(features.flatMap(({ fills = [] }) => fills)),
     events: combineEventFormats(formats),
     mails,
     mailedEvents: { customer: listMailed('customer'), merchant: listMailed('merchant') },

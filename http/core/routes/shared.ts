@@ -10,6 +10,7 @@ import type { AppContext, SharedContext } from '../context.ts'
 import type { Encoding } from '../server/compression.ts'
 import type { Representation } from '../server/response-cache.ts'
 import { pageHtml, type Html, type View } from '../ui/layouts/layout.ts'
+import { sharedViews } from '../ui/layouts/slots.ts'
 import { storefrontLayout } from '../ui/layouts/storefront-layout.ts'
 import { anybody, type Endpoint, type EndpointSpec } from './endpoint.ts'
 import type { PublicFacts } from './facts.ts'
@@ -67,7 +68,9 @@ export function sharedPage(path: string, facts: PageFacts, handler: SharedHandle
         throw new SoukError('not-found', 'there is no such page')
       const result = handler(toVisit(shop, context))
       if ('type' in result) return withHeaders(securityHeaders, result)
-      const view = { ...result, ...shop.extendSharedView(result) }
+      const view = sharedViews
+        .list(shop)
+        .reduce((extended, { extend }) => ({ ...extended, ...extend(shop, extended) }), result)
       const layout = storefrontLayout(shop, undefined, view)
       return toHtmlRepresentation(pageHtml(shop, view, layout), { ...pageHeaders, ...view.headers })
     })

@@ -3,7 +3,13 @@
 import type { ShopEvent } from '../../../node/api.ts'
 import type { AppContext } from '../../core/context.ts'
 import { formatEmail } from '../../core/ui/email.ts'
-import { paragraph, type MailDraft, type MailRule, opening, formatZonedTime } from '../../core/ui/mail/content.ts'
+import {
+  paragraph,
+  type MailDraft,
+  type MailRule,
+  opening,
+  formatZonedTime,
+} from '../../core/ui/mail/content.ts'
 
 /** Returns the e-mail with a password reset link, or null if the link has expired or can no longer be used. */
 function describeReset({ i18n, branding, passwordLinks }: AppContext, event: ShopEvent): MailDraft | null {

@@ -11,8 +11,25 @@ import { keyHeader, flagSchema } from '../../core/routes/request-schemas.ts'
 import { nodeResponse, responseObject } from '../../core/routes/response-schemas.ts'
 import { costs } from '../../core/server/rate-limits/costs.ts'
 import { createGuest } from '../carts/actions.ts'
-import { register, logIn, requestPasswordReset, resetPassword, logOutEverywhere, changePassword, changeEmail, deleteAccount } from './actions.ts'
-import { accountBody, deleteAccountBody, resetRequestBody, loginBody, passwordBody, resetBody, emailBody } from './schemas.ts'
+import {
+  register,
+  logIn,
+  requestPasswordReset,
+  resetPassword,
+  logOutEverywhere,
+  changePassword,
+  changeEmail,
+  deleteAccount,
+} from './actions.ts'
+import {
+  accountBody,
+  deleteAccountBody,
+  resetRequestBody,
+  loginBody,
+  passwordBody,
+  resetBody,
+  emailBody,
+} from './schemas.ts'
 
 type Session = Omit<AuthenticatedUser, 'sessionsSince'>
 

@@ -1,16 +1,23 @@
 /** The form fields of a postal address, their validation, and its lines on a label. */
 
 import { html } from 'hono/html'
-import { defineAsset } from '../../core/ui/assets/sources.ts'
-import type { I18n } from '../../core/ui/i18n/messages.ts'
-import type { Html } from '../../core/ui/layouts/layout.ts'
 import { isCountry } from '../../../node/util/countries.ts'
 import { omitUndefined } from '../../../node/util/id-schemas.ts'
 import type { Address } from '../../../node/util/postal-address.ts'
+import { defineAsset } from '../../core/ui/assets/sources.ts'
 import { hidden } from '../../core/ui/components.ts'
-import { field, type Errors, type Field, type FormState, type FormValues, hasErrors } from '../../core/ui/forms/fields.ts'
+import {
+  field,
+  type Errors,
+  type Field,
+  type FormState,
+  type FormValues,
+  hasErrors,
+} from '../../core/ui/forms/fields.ts'
 import { Input, Invalid } from '../../core/ui/forms/input.ts'
 import { toPlainText } from '../../core/ui/forms/typed-text.ts'
+import type { I18n } from '../../core/ui/i18n/messages.ts'
+import type { Html } from '../../core/ui/layouts/layout.ts'
 import { countryName, countryOptions, defaultCountry } from './countries.ts'
 import { formatLabel } from './label.ts'
 import { joinOptions, renderOptions, type RenderedOptions } from './options.ts'
@@ -236,4 +243,7 @@ export function addressHtml(i18n: I18n, address: Address, from = i18n.shopCountr
 }
 
 /** The script of the address form. */
-export const addressScript = defineAsset('address-form.js', new URL('../../addresses/address-form.js', import.meta.url))
+export const addressScript = defineAsset(
+  'address-form.js',
+  new URL('../../addresses/address-form.js', import.meta.url),
+)

@@ -1,11 +1,14 @@
 import { defineFeature } from '../../core/feature.ts'
 import { appendTo } from '../../core/ui/assets/sources.ts'
 import { msg } from '../../core/ui/i18n/admin.ts'
+import { catalogFeature } from '../catalog/feature.ts'
+import { ordersFeature } from '../orders/feature.ts'
 import { auditPages } from './admin.ts'
 import { auditRoutes } from './api.ts'
 
 /** The audit log. */
 export const auditFeature = defineFeature({
+  needs: [catalogFeature, ordersFeature],
   routes: [auditRoutes, auditPages],
   menu: [{ section: 'team', position: 35, href: '/admin/audit-log', label: msg('Audit log') }],
   assets: [appendTo('admin.css', new URL('./admin.css', import.meta.url))],

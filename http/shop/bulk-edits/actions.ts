@@ -13,12 +13,12 @@ import type { AppContext } from '../../core/context.ts'
 import { listLimitMax } from '../../core/limits.ts'
 import { priceBody } from '../../core/routes/money.ts'
 import { requireVersion } from '../../core/routes/versions.ts'
-import { ImportTally, sendAll } from '../imports/batches.ts'
-import { importProductsMax } from '../imports/limits.ts'
-import { importResponse } from '../imports/schemas.ts'
 import { toProductQuery, parseProducts } from '../catalog/actions.ts'
 import { handleField, filterText, filterName, saleEndField, taxClassField } from '../catalog/schemas.ts'
 import { addTax, findAddedRate, needsPriorPrice, removeTax } from '../catalog/shown-prices.ts'
+import { ImportTally, sendAll } from '../imports/batches.ts'
+import { importProductsMax } from '../imports/limits.ts'
+import { importResponse } from '../imports/schemas.ts'
 
 /** The response schema of a bulk edit. */
 export const bulkResponse = importResponse

@@ -21,11 +21,12 @@ import { msg, t } from '../../core/ui/i18n/admin.ts'
 import { translateMessage } from '../../core/ui/i18n/errors.ts'
 import { formatPrice } from '../../core/ui/i18n/price.ts'
 import type { Html, View } from '../../core/ui/layouts/layout.ts'
-import { previewRowsMax, differenceTable, warningTable } from '../imports/admin/report.ts'
-import { type BulkResponse, applyBulkChange, bulkBody, getEndingStep } from './actions.ts'
-import { productLink } from '../catalog/paths.ts'
 import { readSaleEnd } from '../catalog/admin/sale-end.ts'
 import { listTaxClassChoices, parseTaxClassChoice } from '../catalog/admin/tax-classes.ts'
+import { productLink } from '../catalog/paths.ts'
+import { productSelectionForms } from '../catalog/slots.ts'
+import { previewRowsMax, differenceTable, warningTable } from '../imports/admin/report.ts'
+import { type BulkResponse, applyBulkChange, bulkBody, getEndingStep } from './actions.ts'
 
 const actions = [
   ['active', msg('Publish')],
@@ -53,7 +54,7 @@ function listEndings(shop: AppContext): [string, string][] {
 }
 
 /** Renders the toolbar that changes the selected products, or all products that match the filter. */
-export function bulkActions({ sort: _sort, ...filter }: FormValues, total: number, shop: AppContext): Html {
+function bulkActions({ sort: _sort, ...filter }: FormValues, total: number, shop: AppContext): Html {
   const { code: currency, locale } = getAmountFormat(shop)
   const taxActions = listTaxClassChoices(shop.node.quotes.taxClasses()).map(
     ([value, name]) => [value, t('Set tax class: {name}', { name })] as const,
@@ -79,6 +80,14 @@ export function bulkActions({ sort: _sort, ...filter }: FormValues, total: numbe
     </button>
   </div>`
 }
+
+/** The form around the list of products. */
+export const bulkForm = productSelectionForms.fill({
+  render: (shop, { filter, total, list }) =>
+    html`<form method="post" action="/admin/bulk" class="selectable">
+      ${bulkActions(filter, total, shop)} ${list}
+    </form>`,
+})
 
 /** Parses a signed price to minor units. @throws `invalid-request` */
 function parseSignedAmount(shop: AppContext, text: string): number {

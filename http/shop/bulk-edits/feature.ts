@@ -1,8 +1,12 @@
 import { defineFeature } from '../../core/feature.ts'
-import { bulkPages } from './admin.ts'
+import { catalogFeature } from '../catalog/feature.ts'
+import { importsFeature } from '../imports/feature.ts'
+import { bulkPages, bulkForm } from './admin.ts'
 import { bulkRoutes } from './api.ts'
 
 /** Changes the status, prices or tax of many products, in the batches of an import. */
 export const bulkEditsFeature = defineFeature({
+  needs: [catalogFeature, importsFeature],
   routes: [bulkRoutes, bulkPages],
+  fills: [bulkForm],
 })

@@ -1,13 +1,13 @@
 import { z } from '@hono/zod-openapi'
-import type { ProductPage, ProductQuery } from '../../../node/shop/search/product-query.ts'
-import type { SharedContext, AppContext } from '../../core/context.ts'
-import { type Collection, toCollectionQuery } from '../../../node/shop/collections/collection.ts'
-import { productsQuery } from './schemas.ts'
 import type { ProductChange, ProductOutcome, Product } from '../../../node/shop/catalog/product.ts'
+import { type Collection, toCollectionQuery } from '../../../node/shop/collections/collection.ts'
+import type { ProductPage, ProductQuery } from '../../../node/shop/search/product-query.ts'
 import { SoukError } from '../../../node/util/errors.ts'
 import { handleSchema, omitUndefined } from '../../../node/util/id-schemas.ts'
 import type { CommandId, Handle } from '../../../node/util/ids.ts'
+import type { SharedContext, AppContext } from '../../core/context.ts'
 import type { SharedVisit } from '../../core/routes/shared.ts'
+import { productsQuery } from './schemas.ts'
 
 /**
  * Commits one product change, and adds the new catalog version to its outcome. A retry with the same command `id` returns the first attempt's result.

@@ -2,6 +2,9 @@ import { defineFeature } from '../../core/feature.ts'
 import { tagged } from '../../core/routes/endpoint.ts'
 import { appendTo } from '../../core/ui/assets/sources.ts'
 import { msg } from '../../core/ui/i18n/admin.ts'
+import { addressesFeature } from '../addresses/feature.ts'
+import { contentFeature } from '../content/feature.ts'
+import { imagesFeature } from '../images/feature.ts'
 import { productRoutes } from './admin-api.ts'
 import { productPages, productFormScript } from './admin/editor/page.ts'
 import { historyPages } from './admin/history.ts'
@@ -16,6 +19,7 @@ import { searchEngineFiles } from './storefront/sitemap.ts'
 
 /** Products: their pages, their editor and history, and the files for search engines. */
 export const catalogFeature = defineFeature({
+  needs: [addressesFeature, contentFeature, imagesFeature],
   routes: [
     tagged('catalog', catalogRoutes),
     productRoutes,

@@ -9,14 +9,13 @@ import type { AppRequest } from '../../core/context.ts'
 import { serializeMoney, encode } from '../../core/routes/money.ts'
 import { computeClientId } from '../../core/server/client-ip.ts'
 import { serializeCart, serializePriceChanges } from '../carts/serializers.ts'
-import { requireOfferedMethod } from './payment-methods.ts'
-import { explainNotShippable } from './quote.ts'
-import { discountRefusalResponse } from '../quotes/schemas.ts'
 import { requireRecipient, type Attempt } from '../orders/order-contact.ts'
-import { getOrderLimiter } from './order-limiter.ts'
 import type { OrderBody } from '../orders/schemas.ts'
 import { serializeOrderForShopper } from '../orders/serializers.ts'
-
+import { discountRefusalResponse } from '../quotes/schemas.ts'
+import { getOrderLimiter } from './order-limiter.ts'
+import { requireOfferedMethod } from './payment-methods.ts'
+import { explainNotShippable } from './quote.ts'
 
 /** Returns the shortages of an `out-of-stock` error, and none for any other error. */
 export function readShortages({ data }: SoukError): Shortage[] {

@@ -3,10 +3,10 @@ import { shopper, JsonResult } from '../../core/routes/endpoint.ts'
 import { idempotencyKey } from '../../core/routes/input.ts'
 import { keyHeader } from '../../core/routes/request-schemas.ts'
 import { costs } from '../../core/server/rate-limits/costs.ts'
-import { placeOrder, refusalProblems } from './actions.ts'
 import { requireContact } from '../orders/order-contact.ts'
 import { orderBody, orderResponse } from '../orders/schemas.ts'
 import { serializeOrderForShopper, withHowToPay } from '../orders/serializers.ts'
+import { placeOrder, refusalProblems } from './actions.ts'
 
 /** The endpoint that places an order. */
 export const checkoutRoutes = [

@@ -22,13 +22,22 @@ import { billingToFormValues } from '../addresses/billing.ts'
 import { quantityChange } from '../carts/actions.ts'
 import { itemCountCookie } from '../carts/storefront/components.ts'
 import { wantsFragment } from '../carts/storefront/pages.ts'
-import { isMethodRefusal } from './payment-methods.ts'
-import { findPaymentUrl } from '../orders/payment/provider.ts'
-import { placeOrder, readShortages } from './actions.ts'
 import { findOrderByKey } from '../orders/order-contact.ts'
+import { findPaymentUrl } from '../orders/payment/provider.ts'
 import { orderBody } from '../orders/schemas.ts'
 import { unpaidLimitText } from '../orders/storefront/explanations.ts'
-import { listOfferedCountries, newAddress, openInvalidAddress, priceCheckout, readNewCode, validateContact, type Checkout, type PricedCheckout } from './state.ts'
+import { placeOrder, readShortages } from './actions.ts'
+import { isMethodRefusal } from './payment-methods.ts'
+import {
+  listOfferedCountries,
+  newAddress,
+  openInvalidAddress,
+  priceCheckout,
+  readNewCode,
+  validateContact,
+  type Checkout,
+  type PricedCheckout,
+} from './state.ts'
 import { paymentRefusalText } from './summary.ts'
 import { checkoutView, type Feedback } from './view.ts'
 

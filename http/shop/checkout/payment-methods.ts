@@ -12,7 +12,6 @@ import { findOrderByKey, type Attempt } from '../orders/order-contact.ts'
 import type { OrderBody } from '../orders/schemas.ts'
 import { quoteCart } from './quote.ts'
 
-
 /** Describes a cart, with its total and its delivery, for choosing a payment method. A pickup is paid in the shop's country. */
 export function toPurchase(
   { node }: AppContext,

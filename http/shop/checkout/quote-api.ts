@@ -9,11 +9,17 @@ import { invalidAddress } from '../addresses/api-input.ts'
 import { isVatIdSuspect } from '../addresses/vat-id.ts'
 import { readContact } from '../orders/order-contact.ts'
 import { describeMethod } from '../payments/actions.ts'
-import { toPurchase } from './payment-methods.ts'
 import { methodResponse } from '../payments/store-api.ts'
-import { quoteBody, quoteCart, findShippingRefusal } from './quote.ts'
-import { missingForFreeShippingField, shippingOptionResponse, totalsFields, discountRefusalResponse, shippingRefusalResponse } from '../quotes/schemas.ts'
+import {
+  missingForFreeShippingField,
+  shippingOptionResponse,
+  totalsFields,
+  discountRefusalResponse,
+  shippingRefusalResponse,
+} from '../quotes/schemas.ts'
 import { serializeCartQuote, serializeShippingOption } from '../quotes/serializers.ts'
+import { toPurchase } from './payment-methods.ts'
+import { quoteBody, quoteCart, findShippingRefusal } from './quote.ts'
 
 const quoteResponse = responseObject('Quote', {
   ...totalsFields,

@@ -4,11 +4,11 @@ import type { CartView } from '../../../node/shop/carts/cart.ts'
 import { listShippingCountries } from '../../../node/shop/quotes/checkout-settings.ts'
 import type { AppContext } from '../../core/context.ts'
 import { requestObject } from '../../core/routes/request-schemas.ts'
-import { isFailedGuess } from './order-limiter.ts'
-import { orderBody } from '../orders/schemas.ts'
 import { omitDelayedDelivery } from '../carts/backorders.ts'
+import { orderBody } from '../orders/schemas.ts'
 import { choiceFields, shippingRefusalResponse } from '../quotes/schemas.ts'
 import { serializeShippingOption, type CartQuote } from '../quotes/serializers.ts'
+import { isFailedGuess } from './order-limiter.ts'
 
 /** The choices for which a cart is priced. */
 export const quoteBody = requestObject('QuoteRequest', {

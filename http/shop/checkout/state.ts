@@ -10,15 +10,20 @@ import type { OrderId } from '../../../node/util/ids.ts'
 import type { AppContext, AppRequest } from '../../core/context.ts'
 import { emailField } from '../../core/routes/request-schemas.ts'
 import type { Errors, FormValues } from '../../core/ui/forms/fields.ts'
-import { addressToFormValues, shownCountry, validateAddress, type AddressFormOptions } from '../addresses/address.ts'
+import {
+  addressToFormValues,
+  shownCountry,
+  validateAddress,
+  type AddressFormOptions,
+} from '../addresses/address.ts'
 import { decidesPrice } from '../addresses/api-input.ts'
 import { validateBilling } from '../addresses/billing.ts'
-import { toPurchase } from './payment-methods.ts'
-import { quoteCart } from './quote.ts'
-import type { CartQuote } from '../quotes/serializers.ts'
 import { readContact } from '../orders/order-contact.ts'
 import { discountRefusalText } from '../orders/storefront/explanations.ts'
 import { listUnpaidOrders } from '../orders/storefront/unpaid.ts'
+import type { CartQuote } from '../quotes/serializers.ts'
+import { toPurchase } from './payment-methods.ts'
+import { quoteCart } from './quote.ts'
 
 /** The value of the checkout form's `to` field that selects a new address. No saved address id contains a `+`. */
 export const newAddress = '+'

@@ -11,11 +11,11 @@ import { decidesTax } from '../addresses/api-input.ts'
 import { countryName } from '../addresses/countries.ts'
 import { metadataHtml } from '../carts/metadata.ts'
 import { itemRemark, itemTitle, itemUnitPrice, freeShippingHint } from '../carts/storefront/components.ts'
+import { deliveryText } from '../catalog/storefront/delivery.ts'
 import { noTaxNote } from '../catalog/storefront/price-notes.ts'
 import { describeMethod } from '../payments/actions.ts'
-import { findShippingRefusal } from './quote.ts'
 import { totalsHtml } from '../quotes/totals.ts'
-import { deliveryText } from '../catalog/storefront/delivery.ts'
+import { findShippingRefusal } from './quote.ts'
 import type { Checkout, PricedCheckout } from './state.ts'
 
 /** Renders a radio button as a card. With an `id`, it keeps the focus when the script updates the form. */

@@ -2,15 +2,20 @@ import { defineFeature } from '../../core/feature.ts'
 import { tagged } from '../../core/routes/endpoint.ts'
 import { appendTo } from '../../core/ui/assets/sources.ts'
 import { msg } from '../../core/ui/i18n/admin.ts'
+import { catalogFeature } from '../catalog/feature.ts'
+import { imagesFeature } from '../images/feature.ts'
+import { themeFeature } from '../theme/feature.ts'
 import { adminCollectionRoutes } from './admin-api.ts'
 import { collectionFormPages } from './admin/form.ts'
 import { collectionListPages } from './admin/list.ts'
 import { collectionProductPages } from './admin/products.ts'
 import { collectionRoutes } from './store-api.ts'
+import { collectionBreadcrumbs, collectionsInSitemap } from './storefront/fills.ts'
 import { collectionPages } from './storefront/pages.ts'
 
 /** Collections. */
 export const collectionsFeature = defineFeature({
+  needs: [catalogFeature, imagesFeature, themeFeature],
   routes: [
     tagged('catalog', collectionRoutes),
     adminCollectionRoutes,
@@ -32,4 +37,5 @@ export const collectionsFeature = defineFeature({
     appendTo('admin.css', new URL('./admin/collections.css', import.meta.url)),
     appendTo('shop.css', new URL('./storefront/collections.css', import.meta.url)),
   ],
+  fills: [collectionBreadcrumbs, collectionsInSitemap],
 })

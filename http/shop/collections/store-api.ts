@@ -3,10 +3,10 @@ import { collectionSchema, type Collection } from '../../../node/shop/collection
 import { pickFields } from '../../core/routes/response-schemas.ts'
 import { JsonText, sharedEndpoint } from '../../core/routes/shared.ts'
 import { costs } from '../../core/server/rate-limits/costs.ts'
+import { toScopedQuery } from '../catalog/actions.ts'
 import { productListResponse } from '../catalog/response-schemas.ts'
 import { productsQuery } from '../catalog/schemas.ts'
 import { serializeProductList } from '../catalog/serializers.ts'
-import { toScopedQuery } from '../catalog/actions.ts'
 
 const collectionResponse = collectionSchema
   .pick({ handle: true, title: true, description: true, image: true, sort: true, inMenu: true })

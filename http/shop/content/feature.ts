@@ -2,6 +2,9 @@ import { defineFeature } from '../../core/feature.ts'
 import { tagged } from '../../core/routes/endpoint.ts'
 import { appendTo } from '../../core/ui/assets/sources.ts'
 import { msg } from '../../core/ui/i18n/admin.ts'
+import { storefrontNavigation } from '../../core/ui/layouts/slots.ts'
+import { addressesFeature } from '../addresses/feature.ts'
+import { themeFeature } from '../theme/feature.ts'
 import { brandPages } from './admin/brand.ts'
 import { adminContentPages } from './admin/content-pages.ts'
 import { legalPages } from './admin/legal.ts'
@@ -11,6 +14,7 @@ import { contentLinks } from './storefront.ts'
 
 /** The merchant's branding, content pages and legal texts. */
 export const contentFeature = defineFeature({
+  needs: [addressesFeature, themeFeature],
   routes: [
     brandRoutes,
     contentPageRoutes,
@@ -27,6 +31,6 @@ export const contentFeature = defineFeature({
     { section: 'store', position: 40, href: '/admin/legal', label: msg('Legal') },
     { section: 'store', position: 50, href: '/admin/texts', label: msg('Storefront text') },
   ],
-  storefront: contentLinks,
   assets: [appendTo('admin.css', new URL('./admin/content.css', import.meta.url))],
+  fills: [storefrontNavigation.fill({ read: contentLinks })],
 })

@@ -10,6 +10,3 @@ export const legalPageLabels: Readonly<Record<LegalPageKind, string>> = {
   shipping: msg('Shipping policy'),
   guarantee: msg('Legal guarantee notice'),
 }
-
-/** The path of the withdrawal function. */
-export const withdrawPath = '/withdraw'

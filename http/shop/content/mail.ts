@@ -5,7 +5,7 @@ import type { AppContext } from '../../core/context.ts'
 import { blockElements, parseMarkup } from '../../core/ui/description/parse.ts'
 import { paragraph, section, type Block, type Frame } from '../../core/ui/mail/content.ts'
 import { listSellerAddress } from '../addresses/seller.ts'
-import { withdrawPath } from './legal.ts'
+import { mailFooterLinks } from './slots.ts'
 import { contentPageHref } from './storefront.ts'
 
 /** Converts a page's HTML to text that keeps its paragraphs, list numbers and link targets. */
@@ -70,7 +70,7 @@ export function createFrame(shop: AppContext, isForCustomer: boolean): Frame {
   const pages = new Set(legalPageKinds.flatMap((kind) => node.content.findLegalPage(kind) ?? []))
   const legal = [
     ...[...pages].map((page) => ({ label: page.title, path: contentPageHref(page) })),
-    ...(node.content.offersWithdrawal() ? [{ label: i18n.t('withdraw.link'), path: withdrawPath }] : []),
+    ...mailFooterLinks.list(shop).flatMap(({ list }) => list(shop)),
   ]
   const links = [{ label: i18n.t('mail.visit'), path: '/' }, ...(isForCustomer ? legal : [])]
   return {

@@ -18,14 +18,17 @@ import { buttonForm } from '../../core/ui/forms/form-page.ts'
 import { t } from '../../core/ui/i18n/admin.ts'
 import type { Html, View } from '../../core/ui/layouts/layout.ts'
 import { addressHtml } from '../addresses/address.ts'
+import { resultsShownMax, resultsSection, resultsHref } from '../dashboard/search.ts'
+import { searchResults } from '../dashboard/slots.ts'
 import { orderLink, statusBadge } from '../orders/admin/components.ts'
+import { customerPaths } from '../orders/slots.ts'
 import { customersQuery } from './api.ts'
 import { notesCard } from './notes.ts'
 
 const listPath = '/admin/customers'
 
 /** Returns the path of the customer who has an order or an account. */
-export function customerHref(id: string): string {
+function customerHref(id: string): string {
   return `${listPath}/${id}`
 }
 
@@ -40,7 +43,7 @@ function formatCount({ orderCount: count, isComplete }: Customer): string {
 }
 
 /** Returns the cells that summarize a customer in a list. */
-export function customerCells(shop: AppContext, customer: Customer): (Html | string)[] {
+function customerCells(shop: AppContext, customer: Customer): (Html | string)[] {
   const { id, name, email, addresses, lastOrder, spent } = customer
   const place = [addresses[0]?.city, addresses[0]?.country].filter(Boolean).join(', ')
   return [
@@ -135,3 +138,23 @@ export const customerPages = [
   adminPage('customers:read').get(listPath, listView),
   adminPage('customers:read').get(`${listPath}/:id`, customerView),
 ]
+
+/** Leads from an order to its customer, if it has one. */
+export const customerOfOrder = customerPaths.fill({
+  find: ({ staff }, { id, contact, number, erasure }) =>
+    contact?.email && number !== null && !erasure && hasPermission(staff, 'customers:read')
+      ? customerHref(id)
+      : null,
+})
+
+/** The customers among the results of the admin's search. */
+export const foundCustomers = searchResults.fill({
+  position: 20,
+  permission: 'customers:read',
+  async render({ shop }, q) {
+    const { items, next } = await shop.node.customers.list({ q, limit: resultsShownMax })
+    const rows = items.map((customer) => customerCells(shop, customer))
+    const more = next === null ? null : t('View all customers')
+    return [resultsSection(t('Customers'), rows, resultsHref(listPath, q, { items, next }), more)]
+  },
+})

@@ -20,6 +20,7 @@ import { buttonForm, confirmButton } from '../../core/ui/forms/form-page.ts'
 import { t } from '../../core/ui/i18n/admin.ts'
 import type { Html } from '../../core/ui/layouts/layout.ts'
 import { pathOrder } from '../orders/schemas.ts'
+import { orderCustomerCards } from '../orders/slots.ts'
 
 const kinds = {
   orders: { permission: 'shipments:write', noun: 'an order' },
@@ -144,3 +145,10 @@ export const noteRoutes = [
   ...createRoutes('orders'),
   ...createRoutes('customers'),
 ]
+
+/** The notes on the admin's order. They can't be read without a primary. */
+export const orderNotes = orderCustomerCards.fill({
+  permission: 'orders:read',
+  render: async (visit, { order, stale }) =>
+    stale ? '' : [notesCard(visit, 'orders', order.id, await visit.shop.node.customers.listNotes(order.id))],
+})

@@ -5,7 +5,7 @@ import { ignoreExpected } from '../../../node/util/errors.ts'
 import { defaultAdminName, hasPermission } from '../../core/auth/roles.ts'
 import type { AppContext } from '../../core/context.ts'
 import { adminPage, type AdminVisit } from '../../core/routes/admin-page.ts'
-import { bestEffort, seeOther } from '../../core/routes/page.ts'
+import { seeOther } from '../../core/routes/page.ts'
 import { relativeTime } from '../../core/ui/admin-components.ts'
 import { listTable, emptyState, pageHead } from '../../core/ui/admin-lists.ts'
 import { notice } from '../../core/ui/components.ts'
@@ -15,27 +15,17 @@ import { getAdminLanguage, t, tHtml } from '../../core/ui/i18n/admin.ts'
 import { translateMessage } from '../../core/ui/i18n/errors.ts'
 import type { Html, View } from '../../core/ui/layouts/layout.ts'
 import { productHref } from '../catalog/paths.ts'
-import { getImportJobs } from '../imports/jobs.ts'
-import { listMailProblems } from '../mail/admin/problems.ts'
 import { orderLink, refusalMessages, orderCells } from '../orders/admin/components.ts'
 import { reviewNotice } from '../orders/admin/review.ts'
-import { listStripeProblems } from '../payments/admin/stripe.ts'
-import { taxGapsNotice } from '../quotes/tax-gaps.ts'
-import { checklistSection } from '../setup/admin.ts'
-import { countSampleItems } from '../setup/sample.ts'
-import { staffNotices } from '../staff/notices.ts'
 import { soldOutSection } from '../stock/admin/summaries.ts'
-import { isFailing } from '../webhooks/admin.ts'
-import { openWithdrawalItems } from '../withdrawals/admin.ts'
 import { barChart, figureHtml } from './bars.ts'
 import { groupByDay, firstHour, sumSales, type DailySales } from './days.ts'
+import { dashboardNotices, dashboardProblems, dashboardSections, problemItem } from './slots.ts'
 
 const daysShown = 30
 const week = 7
 const ordersShown = 6
 const refusedShown = 3
-/** How long the dashboard waits for import, webhook and e-mail status from other nodes before it renders without them. */
-const remoteTimeoutMs = 400
 const fullDate = { dateStyle: 'full' } as const
 const recentMs = 2 * dayMs
 
@@ -48,31 +38,20 @@ async function loadDashboard(shop: AppContext) {
   const nowMs = shop.now()
   const { timeZone } = shop.i18n
   const hasProvider = shop.node.payments.hasProvider
-  const [review, withdrawals, stripe, summary, toShip, refused, imports, webhooks, mail] = await Promise.all([
+  const [review, stripe, summary, toShip, refused] = await Promise.all([
     shop.node.review.get({ isLinearizable: false }).catch(ignoreExpected),
-    shop.node.withdrawals.countOpen().catch(ignoreExpected),
     shop.node.stripe.status(),
     orders.summary({ from: firstHour(nowMs, daysShown, timeZone), hasProvider }).catch(ignoreExpected),
     orders.list({ open: 'to-ship', hasProvider, oldest: true, limit: ordersShown }).catch(ignoreExpected),
     orders.list({ status: 'refused', limit: refusedShown }).catch(ignoreExpected),
-    bestEffort(getImportJobs(shop).newestFirst(), remoteTimeoutMs),
-    bestEffort(shop.node.webhooks.list(), remoteTimeoutMs),
-    shop.node.mail.isOn() ? bestEffort(shop.node.mail.status(), remoteTimeoutMs) : null,
   ])
   const isRecent = (iso: string): boolean => nowMs - Date.parse(iso) < recentMs
   return {
     sales: summary === null ? null : { summary, days: groupByDay(summary.hours, nowMs, daysShown, timeZone) },
     review,
-    withdrawals: withdrawals ?? 0,
     stripe,
     toShip: toShip?.items ?? null,
     refused: (refused?.items ?? []).filter(({ createdAt }) => isRecent(createdAt)),
-    imports: (imports ?? []).filter(
-      ({ state, rejectedLines, dryRun, startedAt }) =>
-        !dryRun && isRecent(startedAt) && (state === 'failed' || rejectedLines > 0),
-    ),
-    mail: mail === null ? [] : listMailProblems(mail, nowMs),
-    webhooks: (webhooks ?? []).filter((webhook) => isFailing(webhook, nowMs)),
   }
 }
 
@@ -154,11 +133,6 @@ function bestSellersHtml(shop: AppContext, { best, lookedAt, isComplete }: Order
   </section>`
 }
 
-/** Renders a problem as a link to its page, followed by `rest`. */
-function problemItem(href: string, text: string, ...rest: Content[]): Html {
-  return html`<li><a href="${href}">${text}</a>${rest}</li>`
-}
-
 function listRefusals(shop: AppContext, { refused, sales }: Dashboard): Html[] {
   const items = refused.map((order) => {
     const reason = order.reason && t(refusalMessages[order.reason])
@@ -189,7 +163,7 @@ function listUnresolved({ sales }: Dashboard): Html[] {
   return count > 0 ? [html`<li>${text}</li>`] : []
 }
 
-function problemsHtml(shop: AppContext, dashboard: Dashboard): Html | '' {
+function problemsHtml(shop: AppContext, dashboard: Dashboard, others: readonly Content[]): Html | '' {
   const { condition } = shop.node.cluster.view()
   // The health line shows only the worst problem, and a host that is down would hide a failing renewal or backup.
   const lesser = condition.troubles
@@ -213,24 +187,8 @@ function problemsHtml(shop: AppContext, dashboard: Dashboard): Html | '' {
       .map(({ sentence, remedy }) => problemItem('/cluster', sentence, ' ', remedy ?? '')),
     ...listDueRefunds(dashboard),
     ...listUnresolved(dashboard),
-    ...listStripeProblems(shop, dashboard.stripe),
-    ...openWithdrawalItems(dashboard.withdrawals),
+    ...others.flatMap((part) => part).filter((item) => item !== ''),
     ...listRefusals(shop, dashboard),
-    ...dashboard.imports.map(({ id, state, rejectedLines, startedAt }) => {
-      const outcome =
-        state === 'failed'
-          ? t('An import failed')
-          : t('An import skipped {count, plural, one {# line} other {# lines}}', { count: rejectedLines })
-      return problemItem(`/admin/imports/${id}`, outcome, ', ', relativeTime(shop, startedAt))
-    }),
-    ...dashboard.mail.map(({ title, remedy }) => problemItem('/admin/mail', title, '. ', remedy)),
-    ...dashboard.webhooks.map(({ name, disabled }) => {
-      const text =
-        disabled === null
-          ? t('Webhook {name} is failing', { name })
-          : t('Webhook {name} was disabled', { name })
-      return problemItem(`/admin/webhooks/${name}`, text, ', ', t('so its events are not being delivered'))
-    }),
   ]
   if (problems.length === 0) return ''
   return html`<h3>${t('Needs attention')}</h3>
@@ -241,8 +199,10 @@ function problemsHtml(shop: AppContext, dashboard: Dashboard): Html | '' {
 
 async function dashboardView(visit: AdminVisit): Promise<View> {
   const { shop, staff } = visit
-  const [checklist, dashboard, soldOut] = await Promise.all([
-    checklistSection(visit),
+  const [notices, problems, sections, dashboard, soldOut] = await Promise.all([
+    dashboardNotices.render(visit),
+    dashboardProblems.render(visit),
+    dashboardSections.render(visit),
     loadDashboard(shop),
     soldOutSection(shop),
   ])
@@ -250,15 +210,13 @@ async function dashboardView(visit: AdminVisit): Promise<View> {
   const date = shop.branding.admin.date(shop.now(), fullDate)
   const noSales = notice(t('Sales figures are temporarily unavailable.'))
   const name = staff.name === defaultAdminName ? '' : ` · ${staff.name}`
-  // The checklist asks for the sample's rates to be replaced first.
-  const taxNotice = countSampleItems(shop, 'taxRates') > 0 && checklist !== '' ? '' : taxGapsNotice(shop)
   const body = html`${pageHead(html`${t('menu|Home')} <small>${date}${name}</small>`)}
-    ${reviewNotice(dashboard.review)} ${staffNotices(visit)} ${taxNotice}
+    ${reviewNotice(dashboard.review)} ${notices}
     <section class="box to-do">
       <h2>${t('To do')}</h2>
-      ${sales === null ? '' : tasksHtml(sales.summary)} ${problemsHtml(shop, dashboard)}
+      ${sales === null ? '' : tasksHtml(sales.summary)} ${problemsHtml(shop, dashboard, problems)}
     </section>
-    ${checklist} ${sales === null ? noSales : html`${figuresHtml(shop, sales)} ${chartsHtml(shop, sales)}`}
+    ${sections} ${sales === null ? noSales : html`${figuresHtml(shop, sales)} ${chartsHtml(shop, sales)}`}
     <div class="columns even">
       <div>${toShipHtml(shop, toShip)} ${soldOut}</div>
       <div>${sales === null ? '' : bestSellersHtml(shop, sales.summary)}</div>

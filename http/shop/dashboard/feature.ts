@@ -1,13 +1,18 @@
 import { defineFeature } from '../../core/feature.ts'
 import { appendTo } from '../../core/ui/assets/sources.ts'
 import { msg } from '../../core/ui/i18n/admin.ts'
+import { catalogFeature } from '../catalog/feature.ts'
+import { ordersFeature } from '../orders/feature.ts'
+import { stockFeature } from '../stock/feature.ts'
 import { dashboardPages } from './admin.ts'
 import { menuPages } from './menu.ts'
-import { searchPages } from './search.ts'
+import { searchPages, ownSearchResults } from './search.ts'
 
 /** The admin's first page, its search, and the routes of its menu. */
 export const dashboardFeature = defineFeature({
+  needs: [catalogFeature, ordersFeature, stockFeature],
   routes: [dashboardPages, searchPages, menuPages],
   menu: [{ section: 'home', position: 10, href: '/admin', label: msg('menu|Home') }],
   assets: [appendTo('admin.css', new URL('./admin.css', import.meta.url))],
+  fills: [...ownSearchResults],
 })

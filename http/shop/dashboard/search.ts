@@ -14,10 +14,11 @@ import type { Html, View } from '../../core/ui/layouts/layout.ts'
 import { toProductQuery } from '../catalog/actions.ts'
 import { productRow } from '../catalog/admin/list.ts'
 import { adminProductsQuery } from '../catalog/schemas.ts'
-import { customerCells } from '../customers/admin.ts'
 import { orderHref, orderCells } from '../orders/admin/components.ts'
+import { searchResults } from './slots.ts'
 
-const shownMax = 10
+/** The most results that a section shows. */
+export const resultsShownMax = 10
 
 async function findOrderByNumber(shop: AppContext, q: string): Promise<OrderRecord | undefined> {
   const number = parseOrderNumber(q)
@@ -25,7 +26,7 @@ async function findOrderByNumber(shop: AppContext, q: string): Promise<OrderReco
 }
 
 /** Returns the address of a list. If the search has found nothing yet, the list continues it. */
-function listHref(
+export function resultsHref(
   path: string,
   q: string,
   { items, next }: { items: readonly unknown[]; next: string | null },
@@ -33,7 +34,13 @@ function listHref(
   return `${path}${toQueryString(items.length === 0 && next !== null ? { q, cursor: next } : { q })}`
 }
 
-function section(title: string, rows: (Html | string)[][], href: string, more: string | null): Html {
+/** Renders the results of one kind. `more` is the text of the link to `href`, if there are further ones. */
+export function resultsSection(
+  title: string,
+  rows: (Html | string)[][],
+  href: string,
+  more: string | null,
+): Html {
   const [empty, link] =
     rows.length === 0 && more !== null
       ? [t('Nothing so far. The next page searches older entries.'), t('Next page')]
@@ -45,22 +52,15 @@ function section(title: string, rows: (Html | string)[][], href: string, more: s
   </section>`
 }
 
-async function ordersSection(shop: AppContext, q: string): Promise<Html> {
-  const orders = await shop.node.orders.list({ q, limit: shownMax })
+async function ordersSection({ shop }: AdminVisit, q: string): Promise<Html> {
+  const orders = await shop.node.orders.list({ q, limit: resultsShownMax })
   const rows = orders.items.map((order) => orderCells(shop, order))
   const more = orders.next === null ? null : t('View all orders')
-  return section(t('Orders'), rows, listHref('/admin/orders', q, orders), more)
-}
-
-async function customersSection(shop: AppContext, q: string): Promise<Html> {
-  const { items, next } = await shop.node.customers.list({ q, limit: shownMax })
-  const rows = items.map((customer) => customerCells(shop, customer))
-  const more = next === null ? null : t('View all customers')
-  return section(t('Customers'), rows, listHref('/admin/customers', q, { items, next }), more)
+  return resultsSection(t('Orders'), rows, resultsHref('/admin/orders', q, orders), more)
 }
 
 /** Does not wait for a search index that is being built, so that the orders appear at once. */
-async function productsSection(shop: AppContext, q: string): Promise<Html> {
+async function productsSection({ shop }: AdminVisit, q: string): Promise<Html> {
   const { search } = shop.node
   const href = `/admin/products${toQueryString({ q })}`
   await search.preparingLists(q, true)
@@ -71,23 +71,26 @@ async function productsSection(shop: AppContext, q: string): Promise<Html> {
         ${t('The search index is being built.')} <a href="${href}">${t('Wait for the results')}</a>
       </p>
     </section>`
-  const { items, next } = search.products(toProductQuery({ q, limit: shownMax }, undefined))
+  const { items, next } = search.products(toProductQuery({ q, limit: resultsShownMax }, undefined))
   const rows = items.map((text) => productRow(shop, JSON.parse(text) as Product))
-  return section(t('Products'), rows, href, next === null ? null : t('View all products'))
+  return resultsSection(t('Products'), rows, href, next === null ? null : t('View all products'))
 }
 
-async function searchView({ shop, context, staff }: AdminVisit): Promise<View | Response> {
+/** The orders and the products among the results. */
+export const ownSearchResults = [
+  searchResults.fill({ position: 10, permission: 'orders:read', render: ordersSection }),
+  searchResults.fill({ position: 30, permission: 'catalog:read', render: productsSection }),
+]
+
+async function searchView(visit: AdminVisit): Promise<View | Response> {
+  const { shop, context, staff } = visit
   const q = context.req.query('q')?.trim() ?? ''
   checkQuery({ q }, adminProductsQuery)
   if (q === '') return seeOther(shop, '/admin')
   const mayReadOrders = hasPermission(staff, 'orders:read')
   const numbered = mayReadOrders ? await findOrderByNumber(shop, q) : undefined
   if (numbered !== undefined) return seeOther(shop, orderHref(numbered.id))
-  const sections = await Promise.all([
-    mayReadOrders ? ordersSection(shop, q) : '',
-    hasPermission(staff, 'customers:read') ? customersSection(shop, q) : '',
-    productsSection(shop, q),
-  ])
+  const sections = await searchResults.render(visit, q)
   const body = html`<h1>${t('“{text}”', { text: q })}</h1>
     ${sections}`
   return { title: q, body, q }

@@ -1,11 +1,14 @@
 import { defineFeature } from '../../core/feature.ts'
 import { tagged } from '../../core/routes/endpoint.ts'
+import { cartsFeature } from '../carts/feature.ts'
+import { ordersFeature } from '../orders/feature.ts'
 import { feedRoutes } from './admin-api.ts'
 import { shopEvents } from './schemas.ts'
 import { eventRoutes } from './store-api.ts'
 
 /** The event feed for integrations, and a shopper's event stream. */
 export const eventsFeature = defineFeature({
+  needs: [cartsFeature, ordersFeature],
   routes: [tagged('events', eventRoutes, feedRoutes)],
   events: shopEvents,
 })

@@ -1,12 +1,19 @@
 import { defineFeature } from '../../core/feature.ts'
 import { appendTo } from '../../core/ui/assets/sources.ts'
 import { msg } from '../../core/ui/i18n/admin.ts'
+import { addressesFeature } from '../addresses/feature.ts'
+import { catalogFeature } from '../catalog/feature.ts'
+import { dashboardFeature } from '../dashboard/feature.ts'
+import { redirectsFeature } from '../redirects/feature.ts'
+import { remoteImagesFeature } from '../remote-images/feature.ts'
 import { importPages, importScript } from './admin/pages.ts'
+import { importProblems } from './admin/problems.ts'
 import { importRoutes } from './api.ts'
 import { getImportJobs } from './jobs.ts'
 
 /** The import of products, stock, customers and redirects, and the export of products. */
 export const importsFeature = defineFeature({
+  needs: [addressesFeature, catalogFeature, dashboardFeature, redirectsFeature, remoteImagesFeature],
   routes: [importRoutes, importPages],
   menu: [
     {
@@ -19,4 +26,5 @@ export const importsFeature = defineFeature({
   ],
   assets: [importScript, appendTo('admin.css', new URL('./admin/import.css', import.meta.url))],
   stop: (shop) => getImportJobs(shop).stop(),
+  fills: [importProblems],
 })

@@ -2,7 +2,11 @@
 
 import { setImmediate } from 'node:timers/promises'
 import { z } from 'zod'
-import { listTaxClasses, productChangeSchema, type ProductChange } from '../../../node/shop/catalog/product.ts'
+import {
+  listTaxClasses,
+  productChangeSchema,
+  type ProductChange,
+} from '../../../node/shop/catalog/product.ts'
 import { variantsMax } from '../../../node/shop/catalog/variant.ts'
 import { toCanonicalPath, urlLengthMax } from '../../../node/shop/redirects/redirect.ts'
 import type { Currency } from '../../../node/util/currencies.ts'
@@ -10,6 +14,8 @@ import { SoukError, isSoukError } from '../../../node/util/errors.ts'
 import { compiled, omitUndefined } from '../../../node/util/id-schemas.ts'
 import type { Sku } from '../../../node/util/ids.ts'
 import type { AppContext } from '../../core/context.ts'
+import { quote } from '../../core/csv/cells.ts'
+import type { CsvFile } from '../../core/csv/records.ts'
 import { largeJsonSizeBytesMax } from '../../core/limits.ts'
 import { listFieldErrors, parseJson } from '../../core/routes/input.ts'
 import { findUnsupportedMarkup } from '../../core/ui/description/unsupported.ts'
@@ -20,12 +26,10 @@ import { handleField, productPatchBody, variantPatchBody } from '../catalog/sche
 import { needsPriorPrice } from '../catalog/shown-prices.ts'
 import { changeSizeBytesMax, type ImportTally, type LineChange } from './batches.ts'
 import { readCsvProducts } from './csv/products.ts'
-import type { CsvFile } from '../../core/csv/records.ts'
 import type { ProductLookup } from './formats/format.ts'
 import { importProductsMax } from './limits.ts'
 import { Spool, readLines } from './spool.ts'
 import { stockField } from './stock.ts'
-import { quote } from '../../core/csv/cells.ts'
 import type { Warn } from './warnings.ts'
 
 /** An uploaded file. `csv` is null for JSON Lines. `deletesVariants` deletes the variants that it omits, of products for which it names some. */

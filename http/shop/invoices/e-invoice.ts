@@ -9,9 +9,9 @@ import { msg } from '../../core/ui/i18n/admin.ts'
 import { toDay } from '../../core/ui/i18n/days.ts'
 import type { I18n } from '../../core/ui/i18n/messages.ts'
 import { formatPrice } from '../../core/ui/i18n/price.ts'
+import { getTaxIds, hasVatIdForm } from '../addresses/seller.ts'
 import { findSiren, isFrench, listFrenchTerms, toBillingMode } from './france.ts'
 import { findDueAt, getListAmount } from './schemas.ts'
-import { getTaxIds, hasVatIdForm } from '../addresses/seller.ts'
 import {
   formatAdjustmentLabel,
   formatDiscountLabel,

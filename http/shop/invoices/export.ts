@@ -2,11 +2,11 @@ import type { z } from '@hono/zod-openapi'
 import type { Invoice } from '../../../node/shop/invoices/invoice.ts'
 import type { TaxLine } from '../../../node/shop/quotes/totals.ts'
 import type { AppContext, AppRequest } from '../../core/context.ts'
+import { formatHeader, formatRows, type Cell, type Columns, type DecimalMark } from '../../core/csv/report.ts'
 import { listLimitMax } from '../../core/limits.ts'
 import { formatPages } from '../../core/routes/responses.ts'
 import { toDay } from '../../core/ui/i18n/days.ts'
 import { formatPrice } from '../../core/ui/i18n/price.ts'
-import { formatHeader, formatRows, type Cell, type Columns, type DecimalMark } from '../../core/csv/report.ts'
 import { serializeInvoiceForStaff, toInvoiceQuery, type invoiceExportQuery } from './schemas.ts'
 
 type Row = Invoice & TaxLine & { readonly money: (amount: number) => { value: string } }

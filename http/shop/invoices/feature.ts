@@ -1,19 +1,26 @@
 import { defineFeature } from '../../core/feature.ts'
 import { tagged } from '../../core/routes/endpoint.ts'
 import { msg } from '../../core/ui/i18n/admin.ts'
+import { addressesFeature } from '../addresses/feature.ts'
+import { imagesFeature } from '../images/feature.ts'
+import { ordersFeature } from '../orders/feature.ts'
+import { orderSideCards, orderSheets } from '../orders/slots.ts'
+import { quotesFeature } from '../quotes/feature.ts'
 import { adminInvoiceRoutes } from './admin-api.ts'
 import { invoiceListPages } from './admin/list.ts'
-import { adminInvoicePages } from './admin/pages.ts'
+import { adminInvoicePages, invoicesCard, printInvoices } from './admin/pages.ts'
 import { invoiceStyles } from './document.ts'
+import { lookupWithInvoices } from './lookup.ts'
 import { invoiceMails } from './mail.ts'
 import { numberingPages, numberingRoutes } from './numbering.ts'
 import { getPdfThread } from './pdf/file.ts'
 import { invoiceEvents } from './schemas.ts'
 import { invoiceRoutes } from './store-api.ts'
-import { invoicePages } from './storefront.ts'
+import { invoicePages, orderInvoices } from './storefront.ts'
 
 /** Invoices and credit notes. */
 export const invoicesFeature = defineFeature({
+  needs: [addressesFeature, imagesFeature, ordersFeature, quotesFeature],
   routes: [
     tagged('orders', invoiceRoutes),
     adminInvoiceRoutes,
@@ -28,4 +35,12 @@ export const invoicesFeature = defineFeature({
   events: invoiceEvents,
   mails: invoiceMails,
   stop: (shop) => getPdfThread(shop).stop(),
+  fills: [
+    orderInvoices,
+    lookupWithInvoices,
+    orderSideCards.fill({ permission: 'finances:read', render: invoicesCard }),
+
+    // Printing issues the invoices that are missing.
+    orderSheets.fill({ name: 'invoice', permission: 'payments:write', print: printInvoices }),
+  ],
 })

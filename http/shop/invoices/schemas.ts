@@ -21,9 +21,9 @@ import { moneyResponse, encode } from '../../core/routes/money.ts'
 import { pageQuery } from '../../core/routes/request-schemas.ts'
 import { createListSchema, timeField, responseObject } from '../../core/routes/response-schemas.ts'
 import { resolvePeriod, toDay, toStartOfDay } from '../../core/ui/i18n/days.ts'
+import { sellerResponse } from '../addresses/seller.ts'
 import { orderFilterQuery, reportQuery } from '../orders/schemas.ts'
 import { totalsFields } from '../quotes/schemas.ts'
-import { sellerResponse } from '../addresses/seller.ts'
 
 const numberPattern = new RegExp(`^[A-Z0-9-]{1,${invoiceNumberLengthMax}}$`)
 const numberField = z.string().regex(numberPattern, 'the number of an invoice or credit note')

@@ -5,10 +5,10 @@ import { listNamedTaxes } from '../../../node/shop/quotes/totals.ts'
 import type { I18n } from '../../core/ui/i18n/messages.ts'
 import { addressLines } from '../addresses/address.ts'
 import { countryName } from '../addresses/countries.ts'
+import { getTaxIds, listSellerAddress } from '../addresses/seller.ts'
 import { createEpcMatrix } from '../orders/payment/epc-qr.ts'
 import { listFrenchTerms } from './france.ts'
 import { findDueAt, getListAmount, sumLines } from './schemas.ts'
-import { getTaxIds, listSellerAddress } from '../addresses/seller.ts'
 
 /** A labeled value. `detail` is a second line below the label. */
 export type SheetRow = { readonly label: string; readonly value: string; readonly detail?: string }

@@ -10,6 +10,7 @@ import { costs } from '../../core/server/rate-limits/costs.ts'
 import { notice } from '../../core/ui/components.ts'
 import type { Html, View } from '../../core/ui/layouts/layout.ts'
 import { pathOrder } from '../orders/schemas.ts'
+import { shopperOrderDocuments } from '../orders/slots.ts'
 import { openOrder, orderPath, withoutReferrer, type OrderAccess } from '../orders/storefront/access.ts'
 import { lineList } from '../orders/storefront/components.ts'
 import { requireOwnInvoice } from './actions.ts'
@@ -51,6 +52,17 @@ export function invoiceListHtml(
   return html`<h2>${i18n.t('order.invoices')}</h2>
     ${wrap(lineList(lines))}`
 }
+
+/** The documents on the shopper's order. */
+export const orderInvoices = shopperOrderDocuments.fill({
+  async render(shop, shown) {
+    const { found, wantsConfirmation } = shown
+    if (wantsConfirmation && found.order.status === 'placed') return ''
+    const open = (invoice: string, label: string): Html =>
+      html`<a href="${orderPath(shown, `/invoices/${invoice}`)}">${label}</a>`
+    return [invoiceListHtml(shop, found, await loadInvoiceHeads(shop, found), { open })]
+  },
+})
 
 /** Returns the page of a document. `controls` return to the order, and download the PDF. */
 export function invoiceView(shop: AppContext, invoice: Invoice, controls: Html): View {

@@ -1,12 +1,21 @@
 import { defineFeature } from '../../core/feature.ts'
 import { appendTo } from '../../core/ui/assets/sources.ts'
 import { msg } from '../../core/ui/i18n/admin.ts'
+import { contentFeature } from '../content/feature.ts'
+import { dashboardFeature } from '../dashboard/feature.ts'
+import { eventsFeature } from '../events/feature.ts'
+import { imagesFeature } from '../images/feature.ts'
+import { ordersFeature } from '../orders/feature.ts'
+import { setupFeature } from '../setup/feature.ts'
 import { mailPages } from './admin/page.ts'
+import { mailProblems, mailStep } from './admin/problems.ts'
 import { mailRoutes } from './api.ts'
 
 /** The settings, previews and delivery state of e-mails. */
 export const mailFeature = defineFeature({
+  needs: [contentFeature, dashboardFeature, eventsFeature, imagesFeature, ordersFeature, setupFeature],
   routes: [mailRoutes, mailPages],
   menu: [{ section: 'settings', position: 90, href: '/admin/mail', label: msg('Email') }],
   assets: [appendTo('admin.css', new URL('./admin/mail.css', import.meta.url))],
+  fills: [mailProblems, mailStep],
 })

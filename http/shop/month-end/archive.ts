@@ -6,15 +6,15 @@ import type { Invoice, InvoiceQuery } from '../../../node/shop/invoices/invoice.
 import { addMonths, type MonthSummary } from '../../../node/shop/invoices/month.ts'
 import { isSoukError, SoukError } from '../../../node/util/errors.ts'
 import { defineService, type AppContext, type AppRequest } from '../../core/context.ts'
+import type { DecimalMark } from '../../core/csv/report.ts'
 import { listLimitMax } from '../../core/limits.ts'
 import { toDay, toStartOfDay } from '../../core/ui/i18n/days.ts'
-import type { DecimalMark } from '../../core/csv/report.ts'
+import { streamZip, type ZipEntry } from '../../core/zip.ts'
 import { formatInvoicesCsv } from '../invoices/export.ts'
 import { renderInvoicePdf } from '../invoices/pdf/file.ts'
 import { formatSums } from './export.ts'
 import type { archiveQuery } from './schemas.ts'
 import { countDocuments, getCurrentMonth } from './summary.ts'
-import { streamZip, type ZipEntry } from '../../core/zip.ts'
 
 /** The most documents in one archive. Its directory stays in memory until the end, with about 0.5 kB for each. */
 export const archivedDocumentsMax = 200_000

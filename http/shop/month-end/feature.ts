@@ -1,11 +1,17 @@
 import { defineFeature } from '../../core/feature.ts'
 import { appendTo } from '../../core/ui/assets/sources.ts'
 import { msg } from '../../core/ui/i18n/admin.ts'
+import { addressesFeature } from '../addresses/feature.ts'
+import { dashboardFeature } from '../dashboard/feature.ts'
+import { invoicesFeature } from '../invoices/feature.ts'
+import { ordersFeature } from '../orders/feature.ts'
+import { quotesFeature } from '../quotes/feature.ts'
 import { monthEndPages } from './admin.ts'
 import { monthEndRoutes } from './api.ts'
 
 /** The sums of a month's invoices and credit notes, the open balances, and the archive of the documents. */
 export const monthEndFeature = defineFeature({
+  needs: [addressesFeature, dashboardFeature, invoicesFeature, ordersFeature, quotesFeature],
   routes: [monthEndRoutes, monthEndPages],
   menu: [{ section: 'finances', position: 20, href: '/admin/month-end', label: msg('Month-end') }],
   assets: [appendTo('admin.css', new URL('./admin.css', import.meta.url))],

@@ -19,12 +19,12 @@ import { allocateTaxes, type TaxLine } from '../../../node/shop/quotes/totals.ts
 import type { Currency } from '../../../node/util/currencies.ts'
 import { SoukError } from '../../../node/util/errors.ts'
 import type { AppRequest } from '../../core/context.ts'
+import { formatHeader, formatRows, type Cell, type Columns } from '../../core/csv/report.ts'
 import { listLimitMax } from '../../core/limits.ts'
 import { staleHeaders } from '../../core/routes/response-schemas.ts'
 import { formatPages } from '../../core/routes/responses.ts'
 import { toLocalTimestamp } from '../../core/ui/i18n/days.ts'
 import { formatPrice } from '../../core/ui/i18n/price.ts'
-import { formatHeader, formatRows, type Cell, type Columns } from '../../core/csv/report.ts'
 import { toOrderQuery, type orderExportQuery } from './schemas.ts'
 import { serializeOrder } from './serializers.ts'
 

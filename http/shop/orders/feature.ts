@@ -2,6 +2,13 @@ import { defineFeature } from '../../core/feature.ts'
 import { tagged } from '../../core/routes/endpoint.ts'
 import { appendTo } from '../../core/ui/assets/sources.ts'
 import { msg } from '../../core/ui/i18n/admin.ts'
+import { accountsFeature } from '../accounts/feature.ts'
+import { addressesFeature } from '../addresses/feature.ts'
+import { cartsFeature } from '../carts/feature.ts'
+import { cartNotices } from '../carts/slots.ts'
+import { catalogFeature } from '../catalog/feature.ts'
+import { contentFeature } from '../content/feature.ts'
+import { quotesFeature } from '../quotes/feature.ts'
 import { orderAddressPages } from './admin/address.ts'
 import { carrierPages } from './admin/carrier-files.ts'
 import { confirmedActionPages } from './admin/confirmed-actions.ts'
@@ -9,7 +16,7 @@ import { countOpenOrders } from './admin/count.ts'
 import { orderListPages } from './admin/list.ts'
 import { adminOrderPages } from './admin/page.ts'
 import { printPages } from './admin/print.ts'
-import { refundPages } from './admin/refund.ts'
+import { refundPages, unassignedNotice } from './admin/refund.ts'
 import { reviewPages } from './admin/review.ts'
 import { shipPages } from './admin/ship.ts'
 import { adminOrderRoutes } from './api/admin.ts'
@@ -19,10 +26,13 @@ import { orderRoutes } from './api/store.ts'
 import { orderMails } from './mail/mails.ts'
 import { orderProblemFields } from './schemas.ts'
 import { orderEvents } from './serializers.ts'
-import { orderPages } from './storefront/pages.ts'
+import { orderNotices } from './slots.ts'
+import { orderPages, addressOfOrder } from './storefront/pages.ts'
+import { unpaidOrderNotices } from './storefront/unpaid.ts'
 
 /** Orders, for shoppers and staff. */
 export const ordersFeature = defineFeature({
+  needs: [accountsFeature, addressesFeature, cartsFeature, catalogFeature, contentFeature, quotesFeature],
   routes: [
     tagged('orders', orderRoutes),
     adminOrderRoutes,
@@ -50,4 +60,9 @@ export const ordersFeature = defineFeature({
   events: orderEvents,
   problemFields: orderProblemFields,
   mails: orderMails,
+  fills: [
+    cartNotices.fill({ render: (shop, cart) => unpaidOrderNotices(shop, cart, { page: 'cart' }) }),
+    addressOfOrder,
+    orderNotices.fill({ position: 30, permission: 'orders:read', render: unassignedNotice }),
+  ],
 })

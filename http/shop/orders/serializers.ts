@@ -27,10 +27,10 @@ import { serializeMoney, encode } from '../../core/routes/money.ts'
 import { type Read, staleHeaders, pickFields } from '../../core/routes/response-schemas.ts'
 import type { HeaderList } from '../../core/routes/responses.ts'
 import { unmatchedRevision } from '../../core/routes/versions.ts'
-import { createEpcPayload } from './payment/epc-qr.ts'
-import { findWayToPay } from './payment/provider.ts'
 import { serializeTotals } from '../quotes/serializers.ts'
 import { trackingUrl } from './carriers.ts'
+import { createEpcPayload } from './payment/epc-qr.ts'
+import { findWayToPay } from './payment/provider.ts'
 import { orderResponse, creditResponse } from './schemas.ts'
 
 /**

@@ -7,9 +7,9 @@ import { administrator } from '../../core/routes/endpoint.ts'
 import { moneyResponse, encode } from '../../core/routes/money.ts'
 import { responseObject } from '../../core/routes/response-schemas.ts'
 import { singletonEndpoints } from '../../core/routes/setting-endpoints.ts'
+import { pathPayment } from '../orders/payment/stripe.ts'
 import { orderChangeSpec, pathOrder } from '../orders/schemas.ts'
 import { respondWithOrder } from '../orders/serializers.ts'
-import { pathPayment } from '../orders/payment/stripe.ts'
 import { preparePaymentSettings } from './settings.ts'
 
 const ordersField = z.array(z.object({ order: z.string(), number: z.string(), amount: moneyResponse }))

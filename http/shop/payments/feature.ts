@@ -2,14 +2,34 @@ import { defineFeature } from '../../core/feature.ts'
 import { tagged } from '../../core/routes/endpoint.ts'
 import { appendTo } from '../../core/ui/assets/sources.ts'
 import { msg } from '../../core/ui/i18n/admin.ts'
+import { dashboardFeature } from '../dashboard/feature.ts'
+import { ordersFeature } from '../orders/feature.ts'
+import { orderNotices, orderCards } from '../orders/slots.ts'
 import { stripeRoutes, paymentMethodRoutes } from './admin-api.ts'
 import { paymentPages } from './admin/methods.ts'
+import { disputeNotices, withdrawRefundsPage, stripeCard } from './admin/order-stripe.ts'
+import { stripeProblems } from './admin/stripe.ts'
+import { onlinePayments } from './providers.ts'
 import { paymentRoutes } from './store-api.ts'
 import { payPages } from './storefront.ts'
 
 /** Payment methods, and paying online. */
 export const paymentsFeature = defineFeature({
-  routes: [tagged('orders', paymentRoutes), stripeRoutes, paymentMethodRoutes, payPages, paymentPages],
+  needs: [dashboardFeature, ordersFeature],
+  routes: [
+    tagged('orders', paymentRoutes),
+    stripeRoutes,
+    paymentMethodRoutes,
+    payPages,
+    paymentPages,
+    withdrawRefundsPage,
+  ],
   menu: [{ section: 'settings', position: 50, href: '/admin/payments', label: msg('Payments') }],
   assets: [appendTo('shop.css', new URL('./storefront.css', import.meta.url))],
+  fills: [
+    orderNotices.fill({ position: 10, permission: 'orders:read', render: disputeNotices }),
+    orderCards.fill({ permission: 'finances:read', render: stripeCard }),
+    stripeProblems,
+    onlinePayments,
+  ],
 })

@@ -5,14 +5,13 @@ import { isSoukError } from '../../../node/util/errors.ts'
 import type { AppContext } from '../../core/context.ts'
 import { seeOther, visitors } from '../../core/routes/page.ts'
 import { costs } from '../../core/server/rate-limits/costs.ts'
-import { notice } from '../../core/ui/components.ts'
 import { toQueryString } from '../../core/ui/format.ts'
 import type { Html, View } from '../../core/ui/layouts/layout.ts'
 import { withProblemStatus } from '../../core/ui/problem-view.ts'
+import { paymentNotice } from '../orders/payment/notices.ts'
+import { listWaysToPay, getPaymentProvider, type PaymentProvider } from '../orders/payment/provider.ts'
 import { pathOrder } from '../orders/schemas.ts'
 import { openOrder, orderPath, withoutReferrer, type OrderAccess } from '../orders/storefront/access.ts'
-import { listWaysToPay, getPaymentProvider, type PaymentProvider } from '../orders/payment/provider.ts'
-import { paymentNotice } from '../orders/payment/notices.ts'
 
 /** Redirects to the provider with a Refresh header and a link as the fallback, or says that the provider is unavailable. */
 async function forwardView(shop: AppContext, access: OrderAccess, provider: PaymentProvider): Promise<View> {

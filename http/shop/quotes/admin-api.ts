@@ -18,8 +18,8 @@ import {
 import { emailField, requestObject } from '../../core/routes/request-schemas.ts'
 import { responseObject } from '../../core/routes/response-schemas.ts'
 import { singletonEndpoints } from '../../core/routes/setting-endpoints.ts'
-import { prepareSettings } from '../addresses/tax-places.ts'
 import { sellerResponse, sellerVatIdField } from '../addresses/seller.ts'
+import { prepareSettings } from '../addresses/tax-places.ts'
 import { tableSizeBytesMax } from './tax-table/read.ts'
 import { saveTable } from './tax-table/save.ts'
 

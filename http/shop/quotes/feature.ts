@@ -1,6 +1,7 @@
 import { defineFeature } from '../../core/feature.ts'
 import { appendTo } from '../../core/ui/assets/sources.ts'
 import { msg } from '../../core/ui/i18n/admin.ts'
+import { addressesFeature } from '../addresses/feature.ts'
 import { checkoutSettingsRoutes, checkoutSettingsEvents, taxImportRoute } from './admin-api.ts'
 import { countryPickerScript } from './admin/country-picker.ts'
 import { generalPages } from './admin/general.ts'
@@ -10,13 +11,8 @@ import { quoteProblemFields } from './schemas.ts'
 
 /** A cart's totals, and the settings for checkout, shipping and tax. */
 export const quotesFeature = defineFeature({
-  routes: [
-    checkoutSettingsRoutes,
-    taxImportRoute,
-    generalPages,
-    shippingPages,
-    taxPages,
-  ],
+  needs: [addressesFeature],
+  routes: [checkoutSettingsRoutes, taxImportRoute, generalPages, shippingPages, taxPages],
   menu: [
     { section: 'settings', position: 40, href: '/admin/checkout', label: msg('Checkout') },
     { section: 'settings', position: 60, href: '/admin/shipping', label: msg('Shipping') },

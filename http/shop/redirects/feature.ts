@@ -1,11 +1,14 @@
 import { defineFeature } from '../../core/feature.ts'
 import { msg } from '../../core/ui/i18n/admin.ts'
+import { catalogFeature } from '../catalog/feature.ts'
+import { contentFeature } from '../content/feature.ts'
 import { redirectPages } from './admin.ts'
 import { redirectRoutes } from './api.ts'
 import { oldUrls } from './resolve.ts'
 
 /** Redirects from old URLs, and the list of broken links. */
 export const redirectsFeature = defineFeature({
+  needs: [catalogFeature, contentFeature],
   routes: [redirectRoutes, redirectPages],
   menu: [{ section: 'store', position: 65, href: '/admin/redirects', label: msg('Redirects') }],
   oldUrls,

@@ -1,5 +1,10 @@
 import { z } from '@hono/zod-openapi'
-import { synonymGroupsMax, synonymLengthMax, synonymsPerGroupMax, synonyms } from '../../../node/shop/search/synonyms.ts'
+import {
+  synonymGroupsMax,
+  synonymLengthMax,
+  synonymsPerGroupMax,
+  synonyms,
+} from '../../../node/shop/search/synonyms.ts'
 import type { SharedContext } from '../../core/context.ts'
 import { largeJsonSizeBytesMax } from '../../core/limits.ts'
 import { moneyResponse, serializeMoney } from '../../core/routes/money.ts'
@@ -7,11 +12,11 @@ import { responseObject } from '../../core/routes/response-schemas.ts'
 import { settingEndpoints } from '../../core/routes/setting-endpoints.ts'
 import { sharedEndpoint } from '../../core/routes/shared.ts'
 import { costs } from '../../core/server/rate-limits/costs.ts'
+import type { ListedProduct } from '../catalog/actions.ts'
 import { findCheapestVariant, hasOtherPrices } from '../catalog/prices.ts'
 import { pricePerUnitField, facetSchema, nearestSchema } from '../catalog/response-schemas.ts'
 import { serializePricePerUnit } from '../catalog/unit-price.ts'
 import { suggestionsQuery, suggest } from './actions.ts'
-import type { ListedProduct } from '../catalog/actions.ts'
 
 const groupsField = z
   .array(z.array(z.string().trim().min(1).max(synonymLengthMax)).min(2).max(synonymsPerGroupMax))

@@ -2,12 +2,14 @@ import { defineFeature } from '../../core/feature.ts'
 import { tagged } from '../../core/routes/endpoint.ts'
 import { appendTo } from '../../core/ui/assets/sources.ts'
 import { msg } from '../../core/ui/i18n/admin.ts'
+import { catalogFeature } from '../catalog/feature.ts'
 import { synonymPages } from './admin.ts'
 import { synonymRoutes, suggestionsRoute } from './api.ts'
 import { suggestionsPage } from './storefront.ts'
 
 /** Suggestions and synonyms. */
 export const searchFeature = defineFeature({
+  needs: [catalogFeature],
   routes: [tagged('catalog', [suggestionsRoute]), suggestionsPage, synonymRoutes, synonymPages],
   menu: [{ section: 'store', position: 60, href: '/admin/synonyms', label: msg('Synonyms') }],
   assets: [

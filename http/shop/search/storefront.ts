@@ -10,9 +10,9 @@ import type { Html } from '../../core/ui/layouts/layout.ts'
 import { productPath } from '../catalog/paths.ts'
 import { formatListPrice } from '../catalog/prices.ts'
 import { toShownProduct } from '../catalog/shown-prices.ts'
+import { describeCorrection } from '../catalog/storefront/correction.ts'
 import { listNotes } from '../catalog/storefront/price-notes.ts'
 import { suggest, suggestionsQuery } from './actions.ts'
-import { describeCorrection } from '../catalog/storefront/correction.ts'
 
 /** How long the browser caches search suggestions, so that deleting a typed letter needs no new request. */
 const maxAgeSeconds = 60

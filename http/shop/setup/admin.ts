@@ -12,9 +12,11 @@ import { settingsHead } from '../../core/ui/forms/form-page.ts'
 import { attempt } from '../../core/ui/forms/submission.ts'
 import { linkTo, msg, t, tHtml } from '../../core/ui/i18n/admin.ts'
 import type { Html, View } from '../../core/ui/layouts/layout.ts'
+import { dashboardSections, dashboardNotices } from '../dashboard/slots.ts'
+import { taxGapsNotice } from '../quotes/tax-gaps.ts'
 import { isSkippable, readChecklist, setSkipped, stepIds, type Checklist, type Step } from './checklist.ts'
 import { confirmRecoveryFile } from './recovery.ts'
-import { keepSample, partsExceptRates, removeSample } from './sample.ts'
+import { keepSample, partsExceptRates, removeSample, countSampleItems } from './sample.ts'
 
 const path = '/admin/setup'
 const ratesByStep = { shipping: 'shippingRates', tax: 'taxRates' } as const
@@ -122,12 +124,22 @@ function doneNotice({ context }: AdminVisit, { ready }: Checklist): Html | '' {
   return notice(ready ? `${t(done)} ${farewell}` : t(done))
 }
 
-/** Renders the dashboard's checklist for operators, until the shop is ready. */
-export async function checklistSection(visit: AdminVisit): Promise<Html | ''> {
-  if (!hasPermission(visit.staff, 'system')) return ''
-  const checklist = await readChecklist(visit.shop)
-  return html`${doneNotice(visit, checklist)} ${checklist.ready ? '' : checklistHtml(visit, checklist)}`
-}
+/** The dashboard's checklist for operators, until the shop is ready. */
+export const checklistSection = dashboardSections.fill({
+  permission: 'system',
+  async render(visit) {
+    const checklist = await readChecklist(visit.shop)
+    return [doneNotice(visit, checklist), checklist.ready ? '' : checklistHtml(visit, checklist)]
+  },
+})
+
+/** The dashboard's warning of gaps in the tax rates. The checklist asks to replace the sample's rates first. */
+export const taxNotice = dashboardNotices.fill({
+  position: 20,
+  permission: 'finances:read',
+  render: ({ shop, staff }) =>
+    countSampleItems(shop, 'taxRates') > 0 && hasPermission(staff, 'system') ? '' : taxGapsNotice(shop),
+})
 
 function pageView(visit: AdminVisit, checklist: Checklist, message: Html | ''): View {
   const body = html`${settingsHead(visit.shop, path)} ${message} ${checklistHtml(visit, checklist)}`

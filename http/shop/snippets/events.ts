@@ -1,16 +1,17 @@
 /** The data for snippets, and GA4's e-commerce events. Amounts are decimal numbers. None of it is personal. */
 
 import { html } from 'hono/html'
-import type { CartItemView, CartView } from '../../../node/shop/carts/cart.ts'
-import { fullTitle, type Product } from '../../../node/shop/catalog/product.ts'
-import type { Variant } from '../../../node/shop/catalog/variant.ts'
+import type { CartItemView } from '../../../node/shop/carts/cart.ts'
+import { fullTitle } from '../../../node/shop/catalog/product.ts'
 import { getQuote } from '../../../node/shop/orders/ledger/ledger.ts'
 import type { OrderRecord } from '../../../node/shop/orders/order.ts'
 import { sum } from '../../../node/shop/quotes/rounding.ts'
-import type { AppContext, SharedContext } from '../../core/context.ts'
+import type { SharedContext } from '../../core/context.ts'
 import { formatPrice } from '../../core/ui/i18n/price.ts'
-import type { Html, View } from '../../core/ui/layouts/layout.ts'
+import type { View } from '../../core/ui/layouts/layout.ts'
+import { additionNotices } from '../carts/slots.ts'
 import { toShownItems } from '../catalog/shown-prices.ts'
+import { productViews, type ShownProduct } from '../catalog/slots.ts'
 import { listEnabled } from './actions.ts'
 
 type Line = Pick<CartItemView, 'variant' | 'sku' | 'title' | 'unitPrice' | 'quantity'>
@@ -30,7 +31,7 @@ function describeLine(shop: SharedContext, line: Line) {
 }
 
 /** Returns what the snippets of a product's page get: `souk.product`, and the event `view_item`. */
-export function describeProduct(shop: SharedContext, product: Product, variant: Variant): SnippetData {
+function describeProduct(shop: SharedContext, { product, variant }: ShownProduct): SnippetData {
   const { handle, title, vendor } = product
   const { id, sku, price } = variant
   const line = {
@@ -48,18 +49,20 @@ export function describeProduct(shop: SharedContext, product: Product, variant: 
   }
 }
 
-/** Renders the element from which the page takes the event `add_to_cart`, in a shop with snippets. */
-export function additionMark(
-  shop: AppContext,
-  cart: CartView,
-  item: CartItemView | undefined,
-  quantity: number,
-): Html | '' {
-  if (item === undefined || listEnabled(shop).length === 0) return ''
-  const shown = toShownItems(shop.node, cart)[cart.items.indexOf(item)]!
-  const params = JSON.stringify(describeLine(shop, { ...shown, quantity }))
-  return html`<span hidden data-add-to-cart="${params}"></span>`
-}
+/** Gives the product page the data for its snippets. */
+export const productSnippetData = productViews.fill({
+  extend: (shop, view, shown) => ({ ...view, snippetData: describeProduct(shop, shown) }),
+})
+
+/** The element from which the page takes the event `add_to_cart`, in a shop with snippets. */
+export const additionMark = additionNotices.fill({
+  render(shop, { cart, item, quantity }) {
+    if (item === undefined || listEnabled(shop).length === 0) return ''
+    const shown = toShownItems(shop.node, cart)[cart.items.indexOf(item)]!
+    const params = JSON.stringify(describeLine(shop, { ...shown, quantity }))
+    return html`<span hidden data-add-to-cart="${params}"></span>`
+  },
+})
 
 /** Returns what the snippets of the confirmation get: `souk.order`, and the event `purchase`. */
 export function describePurchase(shop: SharedContext, order: OrderRecord): SnippetData {

@@ -12,6 +12,7 @@ import type { Html, View } from '../../core/ui/layouts/layout.ts'
 import type { StorefrontParts, ViewParts } from '../../core/ui/layouts/parts.ts'
 import { contentPageHref } from '../content/storefront.ts'
 import { findPaymentUrl } from '../orders/payment/provider.ts'
+import type { Arrival } from '../orders/slots.ts'
 import { listEnabled } from './actions.ts'
 import { describePurchase } from './events.ts'
 import { inspect, needsBrowser } from './inspect.ts'
@@ -107,9 +108,6 @@ export function withSnippets(shop: SharedContext, given: ViewParts): ViewParts {
   const headers = { ...view.headers, ...createPageHeaders(snippets) }
   return withConsent(shop, { ...view, headers }, { ...snippetData, snippets: snippets.map(toRunnable) })
 }
-
-/** How an order's page was opened. `isNew` is set for the confirmation, in the session that has placed the order. */
-type Arrival = { readonly isNew: boolean; readonly isBackFromPaying: boolean }
 
 /** Adds the frame with the snippets to the confirmation of a purchase. The page itself keeps its strict policy. */
 export function withPurchase(shop: AppContext, view: View, order: OrderRecord, arrival: Arrival): View {

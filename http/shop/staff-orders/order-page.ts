@@ -8,7 +8,6 @@ import {
   findEditProblem,
   findExchangeProblem,
 } from '../../../node/shop/staff-orders/problems.ts'
-import { hasPermission, type Staff } from '../../core/auth/roles.ts'
 import type { AppContext } from '../../core/context.ts'
 import type { AdminVisit } from '../../core/routes/admin-page.ts'
 import { hidden, notice } from '../../core/ui/components.ts'
@@ -20,9 +19,9 @@ import type { Html } from '../../core/ui/layouts/layout.ts'
 import { actionMenu, orderHref } from '../orders/admin/components.ts'
 import { getOrderLinks, isLinkable } from '../orders/order-links.ts'
 import { listWaysToPay } from '../orders/payment/provider.ts'
+import type { AdminOrder } from '../orders/slots.ts'
 
-function link(staff: Staff, href: string, label: string): Html | '' {
-  if (!hasPermission(staff, 'orders:write')) return ''
+function link(href: string, label: string): Html {
   return html`<a role="button" class="secondary outline" href="${href}">${label}</a>`
 }
 
@@ -35,8 +34,7 @@ function findLinkToPay(shop: AppContext, order: OrderRecord): string | null {
 }
 
 /** Renders the link to pay, and the button that e-mails the customer how to pay. */
-function requestMenu({ shop, staff }: AdminVisit, order: OrderRecord): Html | '' {
-  if (!hasPermission(staff, 'orders:write')) return ''
+function requestMenu({ shop }: AdminVisit, order: OrderRecord): Html | '' {
   const url = findLinkToPay(shop, order)
   const copy = { name: 'link', label: t('Link to pay'), attributes: html`readonly` }
   const email = formatEmail(order.contact?.email ?? '')
@@ -54,11 +52,11 @@ function requestMenu({ shop, staff }: AdminVisit, order: OrderRecord): Html | ''
 }
 
 /** Renders the actions that edit an order, exchange its items, or ask for its payment, as far as they are possible. */
-export function staffOrderActions(visit: AdminVisit, order: OrderRecord): (Html | '')[] {
+export function staffOrderActions(visit: AdminVisit, { order }: AdminOrder): (Html | '')[] {
   const href = orderHref(order.id)
   return [
-    findEditProblem(order) === null ? link(visit.staff, `${href}/edit`, t('Edit items')) : '',
-    findExchangeProblem(order) === null ? link(visit.staff, `${href}/exchange`, t('Exchange items')) : '',
+    findEditProblem(order) === null ? link(`${href}/edit`, t('Edit items')) : '',
+    findExchangeProblem(order) === null ? link(`${href}/exchange`, t('Exchange items')) : '',
     requestMenu(visit, order),
   ]
 }
@@ -66,7 +64,7 @@ export function staffOrderActions(visit: AdminVisit, order: OrderRecord): (Html 
 /** Renders the links between the orders of an exchange, and the confirmation of a request to pay. */
 export function staffOrderNotices(
   { context }: AdminVisit,
-  { exchangeFor, history }: OrderRecord,
+  { order: { exchangeFor, history } }: AdminOrder,
 ): (Html | '')[] {
   const say = (text: Html): Html => html`<p class="notice">${text}</p>`
   const toValues = ({ order, number }: NonNullable<typeof exchangeFor>) => ({

@@ -1,9 +1,12 @@
 import { defineFeature } from '../../core/feature.ts'
 import { appendTo } from '../../core/ui/assets/sources.ts'
 import { msg } from '../../core/ui/i18n/admin.ts'
+import { dashboardFeature } from '../dashboard/feature.ts'
+import { dashboardNotices } from '../dashboard/slots.ts'
 import { keyRoutes } from './key-api.ts'
 import { keyPages } from './key-pages.ts'
 import { loginPages } from './login.ts'
+import { staffNotices } from './notices.ts'
 import { passkeyScript } from './passkeys.ts'
 import { passwordPages } from './password-pages.ts'
 import { peopleRoutes } from './people-api.ts'
@@ -12,6 +15,7 @@ import { profilePages } from './profile.ts'
 
 /** The people who work in the admin, their logins, and API keys. */
 export const staffFeature = defineFeature({
+  needs: [dashboardFeature],
   routes: [peopleRoutes, keyRoutes, peoplePages, profilePages, keyPages, loginPages, passwordPages],
   menu: [
     { section: 'team', position: 25, href: '/admin/staff', label: msg('Staff') },
@@ -19,4 +23,5 @@ export const staffFeature = defineFeature({
     { section: 'team', position: 70, href: '/admin/profile', label: msg('Profile') },
   ],
   assets: [appendTo('admin.css', new URL('./admin.css', import.meta.url)), passkeyScript],
+  fills: [dashboardNotices.fill({ position: 10, permission: 'system', render: staffNotices })],
 })

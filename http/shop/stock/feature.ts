@@ -1,12 +1,17 @@
 import { defineFeature } from '../../core/feature.ts'
 import { appendTo } from '../../core/ui/assets/sources.ts'
 import { msg } from '../../core/ui/i18n/admin.ts'
+import { catalogFeature } from '../catalog/feature.ts'
+import { productColumns } from '../catalog/slots.ts'
 import { backorderPages, backorderRoutes } from './admin/backorders.ts'
 import { stockPages, stockScript } from './admin/page.ts'
+import { stockSection } from './admin/product-stock.ts'
+import { listStockCells } from './admin/summaries.ts'
 import { stockRoutes, stockEvents, stockProblemFields } from './api.ts'
 
 /** The stock of variants. */
 export const stockFeature = defineFeature({
+  needs: [catalogFeature],
   routes: [stockRoutes, stockPages, backorderRoutes, backorderPages],
   menu: [
     { section: 'products', position: 30, href: '/admin/stock', label: msg('Stock') },
@@ -15,4 +20,5 @@ export const stockFeature = defineFeature({
   assets: [appendTo('admin.css', new URL('./admin/stock.css', import.meta.url)), stockScript],
   events: stockEvents,
   problemFields: stockProblemFields,
+  fills: [stockSection, productColumns.fill({ label: msg('Stock'), render: listStockCells })],
 })

@@ -2,6 +2,13 @@ import { defineFeature } from '../../core/feature.ts'
 import { tagged } from '../../core/routes/endpoint.ts'
 import { appendTo } from '../../core/ui/assets/sources.ts'
 import { msg } from '../../core/ui/i18n/admin.ts'
+import { storefrontNavigation } from '../../core/ui/layouts/slots.ts'
+import { catalogFeature } from '../catalog/feature.ts'
+import { collectionsFeature } from '../collections/feature.ts'
+import { contentFeature } from '../content/feature.ts'
+import { imagesFeature } from '../images/feature.ts'
+import { redirectsFeature } from '../redirects/feature.ts'
+import { snippetsFeature } from '../snippets/feature.ts'
 import { archivePages } from './admin/archive.ts'
 import { cssPages } from './admin/css.ts'
 import { editorScript, publishPages } from './admin/frame.ts'
@@ -15,6 +22,14 @@ import { storefrontPages } from './storefront/pages.ts'
 
 /** The look of the storefront: its style, menus, sections and custom CSS, with a draft and its preview. */
 export const themeFeature = defineFeature({
+  needs: [
+    catalogFeature,
+    collectionsFeature,
+    contentFeature,
+    imagesFeature,
+    redirectsFeature,
+    snippetsFeature,
+  ],
   routes: [
     tagged('catalog', homeRoutes),
     themeRoutes,
@@ -37,5 +52,5 @@ export const themeFeature = defineFeature({
     appendTo('admin.css', new URL('./admin/editor.css', import.meta.url)),
     editorScript,
   ],
-  storefront: navigation,
+  fills: [storefrontNavigation.fill({ read: navigation })],
 })

@@ -1,8 +1,12 @@
 /** The admin pages of withdrawals, and their notices on the dashboard and on an order. */
 
 import { html } from 'hono/html'
-import type { OrderRecord } from '../../../node/shop/orders/order.ts'
-import { openCountMax, withdrawalIdSchema, type Withdrawal } from '../../../node/shop/withdrawals/withdrawal.ts'
+import {
+  openCountMax,
+  withdrawalIdSchema,
+  type Withdrawal,
+} from '../../../node/shop/withdrawals/withdrawal.ts'
+import { ignoreExpected } from '../../../node/util/errors.ts'
 import type { AppContext } from '../../core/context.ts'
 import { adminPage, nonEmptyQuery, type AdminVisit } from '../../core/routes/admin-page.ts'
 import { check, checkQuery } from '../../core/routes/input.ts'
@@ -18,8 +22,8 @@ import { buttonForm } from '../../core/ui/forms/form-page.ts'
 import { linkTo, msg, t, tHtml } from '../../core/ui/i18n/admin.ts'
 import type { Html, View } from '../../core/ui/layouts/layout.ts'
 import { orderHref } from '../orders/admin/components.ts'
-import { changeWithdrawal, exportWithdrawals } from './actions.ts'
-import { findOrderNumber } from './actions.ts'
+import type { AdminOrder } from '../orders/slots.ts'
+import { changeWithdrawal, exportWithdrawals, findOrderNumber } from './actions.ts'
 import { pathWithdrawal, withdrawalPatchBody, withdrawalsQuery } from './schemas.ts'
 import { formatReceipt } from './storefront.ts'
 
@@ -36,7 +40,8 @@ function badges({ resolvedAt, order, isLate }: Withdrawal): Html {
 }
 
 /** Renders the dashboard's line about open withdrawals, if there are any. */
-export function openWithdrawalItems(count: number): Html[] {
+export async function openWithdrawalItems({ shop }: AdminVisit): Promise<Html[]> {
+  const count = (await shop.node.withdrawals.countOpen().catch(ignoreExpected)) ?? 0
   if (count === 0) return []
   const values = { count, a: linkTo(path) }
   const text =
@@ -54,7 +59,7 @@ function describeWithdrawal(shop: AppContext, { statement, receivedAt }: Withdra
 }
 
 /** Renders the notices about an order's withdrawals. */
-export async function withdrawalNotices(shop: AppContext, { id }: OrderRecord): Promise<Html> {
+export async function withdrawalNotices({ shop }: AdminVisit, { order: { id } }: AdminOrder): Promise<Html> {
   const read = shop.node.withdrawals.list({ order: id, limit: shownPerOrder }, { stale: true })
   const page = await bestEffort(read, 2_000)
   if (page === null) return html`<p class="notice">${t('Withdrawals are temporarily unavailable.')}</p>`

@@ -3,7 +3,6 @@
 import { randomUUID } from 'node:crypto'
 import { html } from 'hono/html'
 import { mailSetting } from '../../../node/shop/mail/mail.ts'
-import type { OrderRecord } from '../../../node/shop/orders/order.ts'
 import { statementLengthsMax, type Statement } from '../../../node/shop/withdrawals/withdrawal.ts'
 import { isSoukError } from '../../../node/util/errors.ts'
 import type { AppContext, SharedContext } from '../../core/context.ts'
@@ -14,19 +13,20 @@ import { costs } from '../../core/server/rate-limits/costs.ts'
 import { alert, hidden, narrowView, definitions } from '../../core/ui/components.ts'
 import { formatEmail, toMailtoUrl } from '../../core/ui/email.ts'
 import { toQueryString } from '../../core/ui/format.ts'
-import type { FormValues } from '../../core/ui/forms/fields.ts'
+import type { FormValues, Content } from '../../core/ui/forms/fields.ts'
 import { shopperForm, shopperFormHtml } from '../../core/ui/forms/shopper-form.ts'
 import type { Html, View } from '../../core/ui/layouts/layout.ts'
 import type { StorefrontParts } from '../../core/ui/layouts/parts.ts'
 import { withProblemStatus } from '../../core/ui/problem-view.ts'
 import { ownEmail } from '../accounts/storefront/components.ts'
-import { withdrawPath } from '../content/legal.ts'
-import { contentPageHref } from '../content/storefront.ts'
 import { listSellerAddress } from '../addresses/seller.ts'
-import { findOrderNumber } from './actions.ts'
-import { submitWithdrawal, type Receipt } from './actions.ts'
+import type { MailLink } from '../content/slots.ts'
+import { contentPageHref } from '../content/storefront.ts'
+import type { ShopperOrder } from '../orders/slots.ts'
+import { findOrderNumber, submitWithdrawal, type Receipt } from './actions.ts'
 import { statementBody } from './schemas.ts'
 
+const withdrawPath = '/withdraw'
 const receiptTime = { dateStyle: 'long', timeStyle: 'long' } as const
 
 function view(title: string, content: Html): View {
@@ -164,19 +164,21 @@ async function prefill({ shop, context, shopper }: Visit): Promise<FormValues> {
 /** Renders when the shop received a withdrawal from the shopper's own order, and the link to the function. */
 export async function orderWithdrawalHtml(
   { i18n, node }: AppContext,
-  order: OrderRecord,
-  isNew: boolean,
-): Promise<Html | ''> {
+  { found: { order }, wantsConfirmation }: ShopperOrder,
+): Promise<Content> {
   const { id, number, status } = order
   if (number === null) return ''
-  // The confirmation, which every purchase loads, does without a second read.
-  const page = isNew
+  const page = wantsConfirmation
     ? null
     : await bestEffort(node.withdrawals.list({ order: id, limit: 1 }, { stale: true }))
   const [latest] = page?.items ?? []
+  const received = latest && i18n.t('withdraw.ofOrder', { time: i18n.time(latest.receivedAt) })
   const isOffered = node.content.offersWithdrawal() && status !== 'cancelled' && status !== 'refunded'
-  return html`${latest === undefined ? '' : html`<p class="notice">${i18n.t('withdraw.ofOrder', { time: i18n.time(latest.receivedAt) })}</p>`}
-  ${isOffered ? html`<p class="no-print"><a href="${withdrawPath}${toQueryString({ order: number })}">${i18n.t('withdraw.link')}</a></p>` : ''}`
+  const href = `${withdrawPath}${toQueryString({ order: number })}`
+  return [
+    received === undefined ? '' : html`<p class="notice">${received}</p>`,
+    isOffered ? html`<p class="no-print"><a href="${href}">${i18n.t('withdraw.link')}</a></p>` : '',
+  ]
 }
 
 /** The withdrawal function. It also works while no page links to it, because earlier e-mails may. */
@@ -193,4 +195,9 @@ export function withdrawalButton({ node, i18n }: SharedContext): StorefrontParts
   if (!node.content.offersWithdrawal()) return {}
   const link = html`<a href="${withdrawPath}" role="button" class="secondary">${i18n.t('withdraw.link')}</a>`
   return { footer: link }
+}
+
+/** Returns the link that leads to the withdrawal function from a customer's e-mails, if the shop offers it. */
+export function listWithdrawalLinks({ node, i18n }: AppContext): MailLink[] {
+  return node.content.offersWithdrawal() ? [{ label: i18n.t('withdraw.link'), path: withdrawPath }] : []
 }

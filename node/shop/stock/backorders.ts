@@ -3,7 +3,6 @@
 import { z } from 'zod'
 import type { Setting } from '../settings/setting.ts'
 
-
 /** The longest wait for a backorder, in days. Google takes no date that is more than a year ahead. */
 export const backorderDaysMax = 360
 /** Schema of the time within which the merchant expects to ship a backorder. */

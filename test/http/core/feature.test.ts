@@ -1,14 +1,17 @@
 /** What a feature or a route forgets fails to compile, or stops the node at its start. */
 
-import { expect, test } from 'vitest'
+import { expect, test, vi } from 'vitest'
 import { type Feature, combineFeatures } from '../../../http/core/feature.ts'
-import { adminPage } from '../../../http/core/routes/admin-page.ts'
+import { adminPage, type AdminVisit } from '../../../http/core/routes/admin-page.ts'
 import { anybody, shopper, tagged } from '../../../http/core/routes/endpoint.ts'
 import { visitors } from '../../../http/core/routes/page.ts'
 import { costs } from '../../../http/core/server/rate-limits/costs.ts'
 import { appendTo } from '../../../http/core/ui/assets/sources.ts'
 import { features } from '../../../http/features.ts'
 import { fetchFrom, startShop } from '../../fixtures/shop.ts'
+import { eventTypes } from '../../../node/api.ts'
+import { defineSlot } from '../../../http/core/slots.ts'
+import { defineAdminSlot } from '../../../http/core/ui/html-slots.ts'
 
 const empty = (): Response => new Response()
 const page = adminPage('settings:read').get('/admin/example', empty)
@@ -32,6 +35,40 @@ test.each<[string, Partial<Feature>]>([
 test('the start checks that a feature lists each asset', () => {
   const without = features.map((feature) => ({ ...feature, assets: [] }))
   expect(() => combineFeatures(without)).toThrow('a feature lists the asset')
+})
+
+test('the start checks that the list has what a feature needs', () => {
+  expect(() => add({ needs: [{ routes: [] }] })).toThrow('the list has every feature that another one needs')
+})
+
+test('every type of event has a format', () => {
+  const subjects = features.flatMap(({ events }) => events?.subject ?? [])
+  expect(eventTypes.filter((type) => !subjects.some((subject) => type.startsWith(`${subject}.`)))).toEqual([])
+})
+
+test('the parts of a slot are in the order of their positions, and then in that of the features', () => {
+  const slot = defineSlot<{ readonly name: string }>()
+  const fills = [
+    slot.fill({ name: 'first without' }),
+    slot.fill({ name: 'high', position: 20 }),
+    slot.fill({ name: 'second without' }),
+    slot.fill({ name: 'low', position: 10 }),
+  ]
+  const listed = slot.list(add({ fills })).map(({ name }) => name)
+  expect(listed).toEqual(['low', 'high', 'first without', 'second without'])
+  expect(slot.list(add({}))).toEqual([])
+})
+
+test('an admin slot runs only the parts whose permission the staff member has', async () => {
+  const slot = defineAdminSlot<string>()
+  const forFinances = vi.fn(() => 'for finances')
+  const fills = [
+    slot.fill({ permission: 'finances:read', render: forFinances }),
+    slot.fill({ permission: 'orders:read', render: async (_visit, number) => `order ${number}` }),
+  ]
+  const visit = { shop: add({ fills }), staff: { name: 'Pat', role: 'packer' } } as unknown as AdminVisit
+  expect(await slot.render(visit, 'S-1')).toEqual(['order S-1'])
+  expect(forFinances).not.toHaveBeenCalled()
 })
 
 test('a menu item has the permission of its page, and comes last without a position', () => {

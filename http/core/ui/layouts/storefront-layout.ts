@@ -7,6 +7,7 @@ import { findFontAsset, getColorScheme } from '../theme/styles.ts'
 import type { Layout, Html, View } from './layout.ts'
 import type { NavigationItem, StorefrontParts } from './parts.ts'
 import { seoHead } from './seo.ts'
+import { storefrontNavigation } from './slots.ts'
 
 /** Renders a link with the icon of the CSS class `name`. Screen readers read the text. */
 function menuLink(href: string, name: string, text: string, more: Html | '' = ''): Html {
@@ -135,7 +136,7 @@ function footer({ branding }: SharedContext, view: Shown, parts: StorefrontParts
 
 /** Returns the layout of the storefront. */
 export function storefrontLayout(shop: SharedContext, accountName?: AccountName, shown: Shown = {}): Layout {
-  const parts = shop.listStorefrontParts(shop)
+  const parts = storefrontNavigation.list(shop).map(({ read }) => read(shop))
   const { i18n, branding, assets } = shop
   const { theme } = branding
   return {

@@ -1,10 +1,10 @@
 /** What an e-mail says, without markup. Its HTML and its text are both rendered from this, so they can't disagree. */
 
-import type { AppContext } from '../../context.ts'
-import { I18n, type MessageKey } from '../i18n/messages.ts'
 import type { EventType, ShopEvent } from '../../../../node/api.ts'
 import type { Audience, MailDocument } from '../../../../node/shop/mail/mail.ts'
 import type { VariantId } from '../../../../node/util/ids.ts'
+import type { AppContext } from '../../context.ts'
+import { I18n, type MessageKey } from '../i18n/messages.ts'
 
 /** A link to an absolute URL. */
 export type Link = { readonly label: string; readonly url: string }

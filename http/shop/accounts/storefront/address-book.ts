@@ -4,7 +4,6 @@ import { randomUUID } from 'node:crypto'
 import { html } from 'hono/html'
 import type { SavedAddress } from '../../../../node/shop/accounts/account.ts'
 import { SoukError } from '../../../../node/util/errors.ts'
-import { parseOrderId } from '../../../../node/util/ids.ts'
 import { readForm, seeOther } from '../../../core/routes/page.ts'
 import { costs } from '../../../core/server/rate-limits/costs.ts'
 import { narrowView } from '../../../core/ui/components.ts'
@@ -12,9 +11,9 @@ import { buttonForm } from '../../../core/ui/forms/form-page.ts'
 import { shopperForm, shopperFormHtml } from '../../../core/ui/forms/shopper-form.ts'
 import type { I18n } from '../../../core/ui/i18n/messages.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
-import { type CustomerVisit, customers } from './components.ts'
-import { requireOrder } from '../../orders/actions.ts'
 import { addressHtml, addressToFormValues, addressInput, addressScript } from '../../addresses/address.ts'
+import { addressDefaults } from '../slots.ts'
+import { type CustomerVisit, customers } from './components.ts'
 
 const addressBookPath = '/account/addresses'
 
@@ -60,16 +59,11 @@ const form = shopperForm({
   },
 })
 
-/**
- * The pages that add, edit and delete a saved address. `?order=` fills in a new one from that order, if the
- * account has placed it.
- */
+/** The pages that add, edit and delete a saved address. */
 export const addressPages = [
   customers().get(`${addressBookPath}/new`, { cost: costs.remote }, async (visit) => {
-    const id = visit.context.req.query('order')
-    const found = id === undefined ? null : await requireOrder(visit.shop, visit.user, parseOrderId(id))
-    const contact = found?.order.isMatchedByEmail ? undefined : found?.order.contact
-    return await form.show(visit, addressToFormValues(contact ?? {}))
+    const found = await Promise.all(addressDefaults.list(visit.shop).map(({ find }) => find(visit)))
+    return await form.show(visit, addressToFormValues(found.find(Boolean) ?? {}))
   }),
   customers().get(`${addressBookPath}/:address`, { cost: costs.remote }, async (visit) => {
     const saved = await visit.shop.node.addresses.list(visit.user)

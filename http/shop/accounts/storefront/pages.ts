@@ -22,10 +22,10 @@ import { shopperForm, unchecked, shopperFormHtml } from '../../../core/ui/forms/
 import type { MessageKey } from '../../../core/ui/i18n/messages.ts'
 import type { View } from '../../../core/ui/layouts/layout.ts'
 import type { ErrorMessages } from '../../../core/ui/problem-view.ts'
-import { addressList } from './address-book.ts'
 import { itemCountCookie } from '../../carts/storefront/components.ts'
 import { changePassword, deleteAccount, logOutEverywhere, logIn, register } from '../actions.ts'
 import { accountBody, deleteAccountBody, loginBody, passwordBody } from '../schemas.ts'
+import { addressList } from './address-book.ts'
 import {
   ownEmail,
   newPassword,

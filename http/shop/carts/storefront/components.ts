@@ -15,11 +15,11 @@ import { toShownItems } from '../../catalog/shown-prices.ts'
 import { unitPriceNote } from '../../catalog/storefront/price-notes.ts'
 import type { CartQuote } from '../../quotes/serializers.ts'
 import { totalsHtml } from '../../quotes/totals.ts'
-import { additionMark } from '../../snippets/events.ts'
-import { findBackorder } from '../backorders.ts'
 import type { VariantSelector } from '../actions.ts'
+import { findBackorder } from '../backorders.ts'
 import { metadataHtml } from '../metadata.ts'
 import { isAvailable } from '../serializers.ts'
+import { additionNotices } from '../slots.ts'
 
 type LineSelector = VariantSelector & Pick<CartItemView, 'metadata'>
 
@@ -121,5 +121,5 @@ export function addedNotice(shop: AppContext, cart: CartView, selector: LineSele
       <a role="button" class="secondary outline" href="/cart">${i18n.t('cart.show')}</a>
       <a role="button" href="/checkout">${i18n.t('cart.checkout')}</a>
     </div>`
-  return noticeFragment(shop, html`${content}${additionMark(shop, cart, item, quantity)}`)
+  return noticeFragment(shop, html`${content}${additionNotices.render(shop, { cart, item, quantity })}`)
 }

@@ -6,7 +6,12 @@ import { getCookie } from 'hono/cookie'
 import { html, raw } from 'hono/html'
 import { z } from 'zod'
 import { toLineId, withMetadata } from '../../../../crdt/lines.ts'
-import { quantityMax, type CartChange, type CartItemView, type CartView } from '../../../../node/shop/carts/cart.ts'
+import {
+  quantityMax,
+  type CartChange,
+  type CartItemView,
+  type CartView,
+} from '../../../../node/shop/carts/cart.ts'
 import { SoukError, isSoukError } from '../../../../node/util/errors.ts'
 import { skuSchema, variantIdSchema } from '../../../../node/util/id-schemas.ts'
 import { metadataValueLengthMax } from '../../../../node/util/metadata.ts'
@@ -22,15 +27,24 @@ import type { I18n } from '../../../core/ui/i18n/messages.ts'
 import { productImage } from '../../../core/ui/image.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
 import type { ErrorMessages } from '../../../core/ui/problem-view.ts'
-import { createGuest, deriveIdempotencyKey, quantityChange, toSelector } from '../actions.ts'
 import { productPath } from '../../catalog/paths.ts'
 import { toShownItems } from '../../catalog/shown-prices.ts'
 import { noTaxNote } from '../../catalog/storefront/price-notes.ts'
 import { resolveVariant } from '../../catalog/storefront/product-page.ts'
-import { unpaidOrderNotices } from '../../orders/storefront/unpaid.ts'
+import { createGuest, deriveIdempotencyKey, quantityChange, toSelector } from '../actions.ts'
 import { chargeMetadata, metadataHtml, newMetadataField, readMetadataFields } from '../metadata.ts'
 import { isAvailable } from '../serializers.ts'
-import { addedNotice, findItem, itemRemark, itemTitle, itemUnitPrice, estimateHtml, itemCountCookie, noticeFragment } from './components.ts'
+import { cartNotices } from '../slots.ts'
+import {
+  addedNotice,
+  findItem,
+  itemRemark,
+  itemTitle,
+  itemUnitPrice,
+  estimateHtml,
+  itemCountCookie,
+  noticeFragment,
+} from './components.ts'
 
 /** Parses a quantity field to a number, or to null if it is not one to three digits. */
 const quantity = z.string().transform((text) => (/^\s*\d{1,3}\s*$/.test(text) ? Number(text) : null))
@@ -182,7 +196,7 @@ function cartView(shop: AppContext, cart: CartView, { error, done = '' }: CartMe
     <h1 tabindex="-1">${i18n.t('cart.title')}</h1>
     <div class="cart-status breakable" role="status">${done}</div>
     ${alert(error ?? null)} ${notices(i18n, cart)}
-    <form method="post">${unpaidOrderNotices(shop, cart, { page: 'cart' })}</form>
+    <form method="post">${cartNotices.render(shop, cart)}</form>
     ${cart.items.length === 0 ? emptyCart(i18n) : cartList(shop, cart)}
   </section>`
   return { title: i18n.t('cart.title'), body }

@@ -15,18 +15,17 @@ import {
 } from '../../../core/ui/admin-lists.ts'
 import { hidden, nextPageLink, table } from '../../../core/ui/components.ts'
 import { toQueryString } from '../../../core/ui/format.ts'
-import type { FormValues } from '../../../core/ui/forms/fields.ts'
+import type { FormValues, Content } from '../../../core/ui/forms/fields.ts'
 import { formatMoney } from '../../../core/ui/forms/numbers.ts'
 import { getAdminLanguage, linkTo, t, tHtml } from '../../../core/ui/i18n/admin.ts'
 import { productImage } from '../../../core/ui/image.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
-import { listStockCells } from '../../stock/admin/summaries.ts'
 import { toProductQuery, parseProducts } from '../actions.ts'
 import { productHref } from '../paths.ts'
 import { adminProductsQuery } from '../schemas.ts'
 import { limitToPriorPrices } from '../shown-prices.ts'
+import { productColumns, productSelectionForms, type SelectableProducts } from '../slots.ts'
 import { activeFilters, facetPanel, parseFilterParams, removalLink, toFilter } from '../storefront/filters.ts'
-import { bulkActions } from '../../bulk-edits/admin.ts'
 import { formatSaleEnd } from './sale-end.ts'
 import { formatProductStatus } from './status.ts'
 
@@ -87,6 +86,32 @@ function exportLinks(): Html {
   })
 }
 
+async function productTable(
+  shop: AppContext,
+  products: readonly Product[],
+  matches: Omit<SelectableProducts, 'list'>,
+): Promise<Content> {
+  const columns = productColumns.list(shop)
+  const cells = await Promise.all(columns.map(({ render }) => render(shop, products)))
+  const [form] = productSelectionForms.list(shop)
+  const rows = products.map((product, at) => [
+    form ? rowCheckbox(product.handle, product.title) : '',
+    ...productRow(shop, product).toSpliced(3, 0, ...cells.map((column) => column[at]!)),
+  ])
+  const heads = [
+    form ? selectAllCheckbox() : '',
+    '',
+    t('Product'),
+    t('Status'),
+    ...columns.map(({ label }) => t(label)),
+    t('Category'),
+    t('Updated'),
+    t('Price'),
+  ]
+  const list = table('list products amounts', heads, rows)
+  return [form?.render(shop, { ...matches, list }) ?? list]
+}
+
 async function productsView({ shop, context }: AdminVisit): Promise<View> {
   const { catalog, search } = shop.node
   const currency = catalog.currency()
@@ -108,15 +133,7 @@ async function productsView({ shop, context }: AdminVisit): Promise<View> {
     (status) => [status, capitalize(formatProductStatus(status))] as const,
   )
   const [products, facets] = [parseProducts(found), search.facets(wanted)]
-  const stock = await listStockCells(shop, products)
-  const rows = products.map((one, at) => [
-    rowCheckbox(one.handle, one.title),
-    ...productRow(shop, one).toSpliced(3, 0, stock[at]!),
-  ])
-  const form = html`<form method="post" action="/admin/bulk" class="selectable">
-    ${bulkActions(filter, found.total, shop)}
-    ${table('list products amounts', [selectAllCheckbox(), '', t('Product'), t('Status'), t('Stock'), t('Category'), t('Updated'), t('Price')], rows)}
-  </form>`
+  const list = await productTable(shop, products, { filter, total: found.total })
   const { q: _q, ...others } = filter
   const isUntaxed = query.untaxed === true
   const toggled = path + toQueryString({ ...filter, untaxed: isUntaxed ? '' : 'true' })
@@ -136,7 +153,7 @@ async function productsView({ shop, context }: AdminVisit): Promise<View> {
       ${isUntaxed ? '' : html`<p><a href="${toggled}">${t('Products with untaxed variants')}</a></p>`}
     </details>
     ${activeFilters(panel, isUntaxed ? [removalLink(panel.i18n, toggled, t('Untaxed'))] : [])}
-    ${saveFilterLink(filter)} ${rows.length === 0 ? emptyState(t('No products found.')) : form}
+    ${saveFilterLink(filter)} ${products.length === 0 ? emptyState(t('No products found.')) : list}
     ${nextPageLink(path, filter, found.next)}`
   return { title: t('Products'), body }
 }

@@ -1,10 +1,15 @@
 /** What a product's page says about stock and delivery. */
 
-import { type ShippingOption, findFreeThreshold, findShippingRates, listShippingOptions } from '../../../../node/shop/quotes/shipping.ts'
-import type { I18n } from '../../../core/ui/i18n/messages.ts'
 import { html } from 'hono/html'
 import type { Variant } from '../../../../node/shop/catalog/variant.ts'
+import {
+  type ShippingOption,
+  findFreeThreshold,
+  findShippingRates,
+  listShippingOptions,
+} from '../../../../node/shop/quotes/shipping.ts'
 import type { SharedContext } from '../../../core/context.ts'
+import type { I18n } from '../../../core/ui/i18n/messages.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
 import { countryName } from '../../addresses/countries.ts'
 import { findBackorderDate } from '../backorders.ts'

@@ -2,10 +2,16 @@
 
 import { html } from 'hono/html'
 import type { Collection } from '../../../../node/shop/collections/collection.ts'
-import type { FacetCount, ProductPage, ProductQuery, ProductSort } from '../../../../node/shop/search/product-query.ts'
+import type {
+  FacetCount,
+  ProductPage,
+  ProductQuery,
+  ProductSort,
+} from '../../../../node/shop/search/product-query.ts'
 import { omitUndefined } from '../../../../node/util/id-schemas.ts'
 import type { SharedContext } from '../../../core/context.ts'
 import { listLimitDefault, listLimitMax } from '../../../core/limits.ts'
+import { collectionPath } from '../../../core/paths.ts'
 import { checkQuery } from '../../../core/routes/input.ts'
 import type { HeaderList } from '../../../core/routes/responses.ts'
 import { sharedPage, type SharedVisit } from '../../../core/routes/shared.ts'
@@ -13,13 +19,19 @@ import { costs } from '../../../core/server/rate-limits/costs.ts'
 import { notice, hidden, select, itemList } from '../../../core/ui/components.ts'
 import { toQueryString, type QueryValues } from '../../../core/ui/format.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
-import { collectionPath } from '../../../core/paths.ts'
 import { toScopedQuery, toProductQuery, requirePathProduct, listShownProducts } from '../actions.ts'
-import { describeCorrection } from './correction.ts'
 import { productsQuery } from '../schemas.ts'
 import { toEnteredBounds, toShownFacets } from '../shown-prices.ts'
 import { card } from './card.ts'
-import { activeFilters, facetPanel, removalLink, parseFilterParams, toFilter, type FacetPanel } from './filters.ts'
+import { describeCorrection } from './correction.ts'
+import {
+  activeFilters,
+  facetPanel,
+  removalLink,
+  parseFilterParams,
+  toFilter,
+  type FacetPanel,
+} from './filters.ts'
 import { activeOptionFilters, optionFilters } from './option-filters.ts'
 import { listShippingLink } from './price-notes.ts'
 import { productPage } from './product-page.ts'

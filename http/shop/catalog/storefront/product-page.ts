@@ -3,7 +3,6 @@
 import { html, raw } from 'hono/html'
 import type { Product } from '../../../../node/shop/catalog/product.ts'
 import { findFormerPrice, singleVariantTitle, type Variant } from '../../../../node/shop/catalog/variant.ts'
-import { includesProduct } from '../../../../node/shop/collections/collection.ts'
 import { parseHandle, type Handle } from '../../../../node/util/ids.ts'
 import type { SharedContext } from '../../../core/context.ts'
 import type { SharedVisit } from '../../../core/routes/shared.ts'
@@ -15,17 +14,22 @@ import type { FormValues } from '../../../core/ui/forms/fields.ts'
 import type { I18n } from '../../../core/ui/i18n/messages.ts'
 import { fullImageUrl } from '../../../core/ui/image.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
-import { collectionPath } from '../../../core/paths.ts'
-import { describeProduct } from '../../snippets/events.ts'
 import { requireActiveProduct } from '../actions.ts'
 import { productPath, variantPath } from '../paths.ts'
 import { variantPrice } from '../prices.ts'
 import { toShownProduct } from '../shown-prices.ts'
+import { productBlocks, productBreadcrumbs, productViews } from '../slots.ts'
 import { card } from './card.ts'
 import { isColorOption, swatch } from './colors.ts'
 import { deliveryNotes, stockNote } from './delivery.ts'
 import { gallery, listPhotos, zoomDialog, galleryScript } from './gallery.ts'
-import { selectVariant, formatSelection, type OptionValue, type VariantSelection, type OptionChoice } from './options.ts'
+import {
+  selectVariant,
+  formatSelection,
+  type OptionValue,
+  type VariantSelection,
+  type OptionChoice,
+} from './options.ts'
 import { productNotes, saleNotes } from './price-notes.ts'
 import { toStructuredData } from './structured-data.ts'
 
@@ -164,13 +168,13 @@ function filterLink(name: 'category' | 'vendor' | 'tag', value: string): Html {
 }
 
 /** Renders the way back to the category. catalog.js shows instead the collection that the shopper came from. */
-function breadcrumbs({ i18n, node }: SharedContext, product: Product): Html {
-  const collections = node.collections.published.filter((one) => includesProduct(one, product))
+function breadcrumbs(shop: SharedContext, product: Product): Html {
+  const { i18n } = shop
   return html`<nav class="breadcrumbs" aria-label="${i18n.t('product.crumbs')}">
     <ul>
       <li><a href="/">${i18n.t('catalog.home')}</a></li>
       ${product.category === '' ? '' : html`<li>${filterLink('category', product.category)}</li>`}
-      ${collections.map((one) => html`<li hidden><a href="${collectionPath(one)}">${one.title}</a></li>`)}
+      ${productBreadcrumbs.render(shop, product)}
     </ul>
   </nav>`
 }
@@ -210,12 +214,13 @@ export function productPage({ shop, query }: Omit<SharedVisit, 'params'>, stored
         ${buyForm(shop, product, chosen, query['quantity'])}
         ${deliveryNotes(shop, stored.variants[product.variants.indexOf(variant)]!)}
         <div class="description">${safeDescription(product.description)}</div>
+        ${productBlocks.render(shop, { product, variant })}
         ${variant.sku === null ? '' : html`<p class="sku">${i18n.t('product.sku', { sku: variant.sku })}</p>`}
         ${tags.length === 0 ? '' : html`<nav class="tags breakable" aria-label="${i18n.t('product.topics')}">${tagLinks}</nav>`}
       </div>
     </article>
     ${isChoice ? '' : relatedProducts(shop, stored)} ${zoomDialog(i18n)}`
-  return {
+  const view: View = {
     title,
     body,
     // htmx puts the variant in the URL, so that a shared link opens the same variant.
@@ -224,11 +229,16 @@ export function productPage({ shop, query }: Omit<SharedVisit, 'params'>, stored
     seoTitle: product.seoTitle.trim(),
     description: product.seoDescription.trim() || plainText(product.description),
     isProduct: true,
-    snippetData: describeProduct(shop, product, variant),
     image: fullImageUrl(photos[0]?.src),
     structuredData: isChoice ? [] : toStructuredData(shop, product, variant),
     scripts: [galleryScript],
   }
+  return productViews
+    .list(shop)
+    .reduce(
+      (extended, { extend }) => ({ ...extended, ...extend(shop, extended, { product, variant }) }),
+      view,
+    )
 }
 
 /**

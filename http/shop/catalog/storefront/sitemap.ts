@@ -6,10 +6,10 @@ import { type Page, publicFile } from '../../../core/routes/page.ts'
 import { markCompressible } from '../../../core/server/compression.ts'
 import { costs } from '../../../core/server/rate-limits/costs.ts'
 import { escapeHtml, toQueryString } from '../../../core/ui/format.ts'
-import { collectionPath } from '../../../core/paths.ts'
 import { contentPageHref } from '../../content/storefront.ts'
 import { productPath } from '../paths.ts'
 import { productsQuery } from '../schemas.ts'
+import { sitemapPaths } from '../slots.ts'
 
 /** The URLs per sitemap file. The protocol allows 50,000, but a smaller file renders in a few milliseconds. */
 const urlsPerPage = 10_000
@@ -69,11 +69,10 @@ function sitemapPage(shop: AppContext, base: string, page: number): string {
   const products = search.activeHandles(first, urlsPerPage)
   if (products.length === 0 && page > 1) throw new SoukError('not-found', 'the sitemap has no such page')
   const categories = search.categories().filter(({ name }) => name !== '')
-  const { published } = shop.node.collections
   const others = [
     '/',
     '/products',
-    ...(published.length === 0 ? [] : ['/collections', ...published.map(collectionPath)]),
+    ...sitemapPaths.list(shop).flatMap(({ list }) => list(shop)),
     ...categories.map(({ name }) => `/products${toQueryString({ category: name })}`),
     ...shop.node.content.pages.map(contentPageHref),
   ]

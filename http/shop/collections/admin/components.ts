@@ -2,12 +2,12 @@
 
 import { html } from 'hono/html'
 import type { Collection } from '../../../../node/shop/collections/collection.ts'
+import { collectionPath } from '../../../core/paths.ts'
 import { breadcrumb, tabs } from '../../../core/ui/admin-components.ts'
 import { pageHead } from '../../../core/ui/admin-lists.ts'
 import { confirmButton } from '../../../core/ui/forms/form-page.ts'
 import { t } from '../../../core/ui/i18n/admin.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
-import { collectionPath } from '../../../core/paths.ts'
 
 /** The path of the list of collections. */
 export const listPath = '/admin/collections'

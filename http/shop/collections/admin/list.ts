@@ -1,7 +1,12 @@
 import { html } from 'hono/html'
-import { collectionsMax, type Collection, requireFound } from '../../../../node/shop/collections/collection.ts'
+import {
+  collectionsMax,
+  type Collection,
+  requireFound,
+} from '../../../../node/shop/collections/collection.ts'
 import { invalidField } from '../../../../node/util/field-errors.ts'
 import type { AppContext } from '../../../core/context.ts'
+import { collectionPath } from '../../../core/paths.ts'
 import { adminPage, type AdminVisit } from '../../../core/routes/admin-page.ts'
 import { readForm, seeOther } from '../../../core/routes/page.ts'
 import { capitalize } from '../../../core/ui/admin-components.ts'
@@ -13,7 +18,6 @@ import { linkTo, msg, t, tHtml } from '../../../core/ui/i18n/admin.ts'
 import { productImage } from '../../../core/ui/image.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
 import { listSectionCollections } from '../../../core/ui/theme/sections.ts'
-import { collectionPath } from '../../../core/paths.ts'
 import { addPath, editHref, listPath } from './components.ts'
 
 function listAlternatives(values: readonly string[]): string {

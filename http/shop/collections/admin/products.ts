@@ -2,7 +2,11 @@
 
 import { html, raw } from 'hono/html'
 import type { Product } from '../../../../node/shop/catalog/product.ts'
-import { chosenProductsMax, type Collection, requireFound } from '../../../../node/shop/collections/collection.ts'
+import {
+  chosenProductsMax,
+  type Collection,
+  requireFound,
+} from '../../../../node/shop/collections/collection.ts'
 import { invalidRequest } from '../../../../node/util/field-errors.ts'
 import type { Handle } from '../../../../node/util/ids.ts'
 import type { AppContext } from '../../../core/context.ts'
@@ -10,7 +14,14 @@ import { queryTextLengthMax, largeForm } from '../../../core/limits.ts'
 import { adminPage, type AdminVisit } from '../../../core/routes/admin-page.ts'
 import { checkQuery } from '../../../core/routes/input.ts'
 import { readForm, seeOther } from '../../../core/routes/page.ts'
-import { rowCheckbox, searchInput, selectedIds, emptyState, listTable, searchForm } from '../../../core/ui/admin-lists.ts'
+import {
+  rowCheckbox,
+  searchInput,
+  selectedIds,
+  emptyState,
+  listTable,
+  searchForm,
+} from '../../../core/ui/admin-lists.ts'
 import { hidden, nextPageLink, table } from '../../../core/ui/components.ts'
 import { toQueryString } from '../../../core/ui/format.ts'
 import { type FormValues, section } from '../../../core/ui/forms/fields.ts'

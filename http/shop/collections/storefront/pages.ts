@@ -3,12 +3,17 @@
 import { setImmediate } from 'node:timers/promises'
 import { html } from 'hono/html'
 import type { Product } from '../../../../node/shop/catalog/product.ts'
-import { type Collection, lengthsMax, toCollectionQuery } from '../../../../node/shop/collections/collection.ts'
+import {
+  type Collection,
+  lengthsMax,
+  toCollectionQuery,
+} from '../../../../node/shop/collections/collection.ts'
 import type { ProductPage } from '../../../../node/shop/search/product-query.ts'
 import { SoukError } from '../../../../node/util/errors.ts'
 import { trackReads } from '../../../../node/util/read-set.ts'
 import type { SharedContext } from '../../../core/context.ts'
 import { listLimitDefault } from '../../../core/limits.ts'
+import { collectionPath } from '../../../core/paths.ts'
 import { sharedPage, type SharedVisit } from '../../../core/routes/shared.ts'
 import { costs } from '../../../core/server/rate-limits/costs.ts'
 import { itemList } from '../../../core/ui/components.ts'
@@ -18,7 +23,6 @@ import { fullImageUrl, productImage } from '../../../core/ui/image.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
 import { browse, productList } from '../../catalog/storefront/pages.ts'
 import { toCollectionData } from '../../catalog/storefront/structured-data.ts'
-import { collectionPath } from '../../../core/paths.ts'
 
 type Tile = { readonly collection: Collection; readonly src: string | undefined }
 

@@ -6,9 +6,9 @@ import { singleVariantTitle, type Variant } from '../../../../node/shop/catalog/
 import type { StockLevel } from '../../../../node/shop/stock/stock.ts'
 import { InvariantError } from '../../../../node/util/errors.ts'
 import type { VariantId } from '../../../../node/util/ids.ts'
+import { escapeCode, escapeText } from '../../../core/csv/cells.ts'
 import { formatPrice } from '../../../core/ui/i18n/price.ts'
 import { getOptionTitles, shopifyTitles, type ShopifyField } from '../formats/shopify-columns.ts'
-import { escapeCode, escapeText } from '../../../core/csv/cells.ts'
 import { getCustomTitle } from './patch.ts'
 
 type Cells = { [field in ShopifyField]?: string }

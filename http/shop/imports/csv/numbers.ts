@@ -2,8 +2,8 @@
 
 import { findIsoCurrency, type Currency } from '../../../../node/util/currencies.ts'
 import { priceAmountMax, type Money } from '../../../../node/util/money.ts'
-import { parsePrice } from '../../../core/ui/i18n/price.ts'
 import { quote } from '../../../core/csv/cells.ts'
+import { parsePrice } from '../../../core/ui/i18n/price.ts'
 import type { Warn } from '../warnings.ts'
 
 type Mark = '.' | ','

@@ -1,13 +1,22 @@
 /** Turns a product from a file into the patch that changes the catalog's product, and nothing that the file leaves out. */
 
 import { deriveOptions } from '../../../../node/shop/catalog/merge.ts'
-import { descriptionLengthMax, type ProductFields, type ProductPatch } from '../../../../node/shop/catalog/product.ts'
+import {
+  descriptionLengthMax,
+  type ProductFields,
+  type ProductPatch,
+} from '../../../../node/shop/catalog/product.ts'
 import { matchVariants } from '../../../../node/shop/catalog/variant-matching.ts'
-import { variantTitle, variantsMax, type Variant, type VariantPatch } from '../../../../node/shop/catalog/variant.ts'
-import type { FileProduct, FileVariant } from '../formats/format.ts'
+import {
+  variantTitle,
+  variantsMax,
+  type Variant,
+  type VariantPatch,
+} from '../../../../node/shop/catalog/variant.ts'
 import { quote, looksConverted } from '../../../core/csv/cells.ts'
-import type { Warn } from '../warnings.ts'
 import { LineError } from '../../../core/csv/table.ts'
+import type { FileProduct, FileVariant } from '../formats/format.ts'
+import type { Warn } from '../warnings.ts'
 
 /** The limits of `productFieldsSchema`. What exceeds them is shortened, so that it does not cost the whole product. */
 const textLimits = [

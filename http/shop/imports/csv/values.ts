@@ -3,11 +3,11 @@ import { taxClassSchema, weightGramsMax } from '../../../../node/shop/catalog/va
 import { stockQuantityMax } from '../../../../node/shop/stock/stock.ts'
 import { parseSku, type Sku } from '../../../../node/util/ids.ts'
 import type { Money } from '../../../../node/util/money.ts'
-import { parseUnit } from '../../catalog/unit-price.ts'
 import { quote, parseBoolean, parseCode } from '../../../core/csv/cells.ts'
+import { LineError, normalizeTitle, type Column, type Header, type Row } from '../../../core/csv/table.ts'
+import { parseUnit } from '../../catalog/unit-price.ts'
 import type { Warn } from '../warnings.ts'
 import type { NumberReader } from './numbers.ts'
-import { LineError, normalizeTitle, type Column, type Header, type Row } from '../../../core/csv/table.ts'
 
 const gramsByUnit = new Map(
   Object.entries({ 'g gr г': 1, 'kg кг': 1_000, 'lb lbs': 453.59237, oz: 28.349523125 }).flatMap(

@@ -2,15 +2,28 @@
 
 import type { ProductFields, ProductStatus } from '../../../../node/shop/catalog/product.ts'
 import type { Handle } from '../../../../node/util/ids.ts'
-import { listSpellings, listWordPressSlugs } from '../../redirects/slugs.ts'
 import { parseBoolean, parseCode, quote } from '../../../core/csv/cells.ts'
 import { LineError, unreadable, type Column, type Row } from '../../../core/csv/table.ts'
+import { listSpellings, listWordPressSlugs } from '../../redirects/slugs.ts'
 import type { CsvFormat, FileProduct, FormatContext, RowOwner, Rows } from './format.ts'
 import { UniqueHandles, deriveHandle, identifyBySku, listSkuOwners, readCategoryPath } from './names.ts'
 import { findWooColumns, type WooColumns } from './woocommerce-columns.ts'
 import { readStock } from './woocommerce-stock.ts'
-import { addParagraphs, decodeName, formatAttributeTable, splitList, unescapeLines } from './woocommerce-text.ts'
-import { readAttributes, readKnownVariants, readVariant, readVariations, type Attribute, type WooReading } from './woocommerce-variants.ts'
+import {
+  addParagraphs,
+  decodeName,
+  formatAttributeTable,
+  splitList,
+  unescapeLines,
+} from './woocommerce-text.ts'
+import {
+  readAttributes,
+  readKnownVariants,
+  readVariant,
+  readVariations,
+  type Attribute,
+  type WooReading,
+} from './woocommerce-variants.ts'
 
 /** Returns a row's type without `virtual` and `downloadable`. */
 function readType(columns: WooColumns, row: Row): string {

@@ -7,11 +7,11 @@ import {
 } from '../../../../node/shop/redirects/redirect.ts'
 import { isSoukError } from '../../../../node/util/errors.ts'
 import type { AppContext } from '../../../core/context.ts'
+import { parseBoolean } from '../../../core/csv/cells.ts'
+import { LineError, type Header, type Row } from '../../../core/csv/table.ts'
 import { isShadowed } from '../../redirects/actions.ts'
 import { parseRedirect } from '../../redirects/input.ts'
 import type { ImportTally, SendOptions } from '../batches.ts'
-import { parseBoolean } from '../../../core/csv/cells.ts'
-import { LineError, type Header, type Row } from '../../../core/csv/table.ts'
 import type { Importer } from '../jobs.ts'
 import type { ListReader, ListWriter, RowNotes } from './list.ts'
 

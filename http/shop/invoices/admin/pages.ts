@@ -8,7 +8,7 @@ import type { OrderReadResult, OrderRecord } from '../../../../node/shop/orders/
 import type { OrderId } from '../../../../node/util/ids.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { listLimitMax } from '../../../core/limits.ts'
-import { adminPage } from '../../../core/routes/admin-page.ts'
+import { adminPage, type AdminVisit } from '../../../core/routes/admin-page.ts'
 import { seeOther } from '../../../core/routes/page.ts'
 import { breadcrumb } from '../../../core/ui/admin-components.ts'
 import { table, narrowView } from '../../../core/ui/components.ts'
@@ -76,7 +76,7 @@ function issueForm({ node }: AppContext, order: OrderRecord): Html {
 }
 
 /** Renders the card with an order's documents, or with the button that issues its invoice. */
-export async function invoicesCard(shop: AppContext, found: OrderReadResult): Promise<Html | ''> {
+export async function invoicesCard({ shop }: AdminVisit, found: OrderReadResult): Promise<Html | ''> {
   const { order } = found
   if (order.number === null) return ''
   const heads = await loadInvoiceHeads(shop, found)

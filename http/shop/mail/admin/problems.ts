@@ -1,7 +1,10 @@
 /** What is wrong with e-mail and what to do about it, for the email page and the dashboard. */
 
 import type { MailProblem, MailStatus } from '../../../../node/shop/mail/status.ts'
+import { bestEffort } from '../../../core/routes/page.ts'
 import { msg, t } from '../../../core/ui/i18n/admin.ts'
+import { dashboardProblems, dashboardTimeoutMs, problemItem } from '../../dashboard/slots.ts'
+import { checklistSteps } from '../../setup/checklist.ts'
 
 /** An e-mail that has waited this long without a failure means that the SMTP server is too slow. */
 const slowMs = 300_000
@@ -72,3 +75,27 @@ export function listMailProblems({ isOn, nodes, queues, problem }: MailStatus, n
     })
   return findings
 }
+
+/** The problems with e-mails, on the dashboard. */
+export const mailProblems = dashboardProblems.fill({
+  position: 40,
+  permission: 'finances:read',
+  async render({ shop }) {
+    const { mail } = shop.node
+    const status = mail.isOn() ? await bestEffort(mail.status(), dashboardTimeoutMs) : null
+    const problems = status === null ? [] : listMailProblems(status, shop.now())
+    return problems.map(({ title, remedy }) => problemItem('/admin/mail', title, '. ', remedy))
+  },
+})
+
+/** The checklist's step for e-mail. */
+export const mailStep = checklistSteps.fill({
+  id: 'email',
+  title: msg('Set up email'),
+  path: '/admin/mail',
+  check({ node }) {
+    if (!node.mail.isOn())
+      return t('Customers get no order confirmations or password resets until you connect an SMTP server.')
+    return node.mail.isConfigured() ? null : t('Enter the address that your emails are sent from.')
+  },
+})

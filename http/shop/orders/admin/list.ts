@@ -21,6 +21,7 @@ import { msg, t, tHtml, linkTo } from '../../../core/ui/i18n/admin.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
 import { exportOrders } from '../export.ts'
 import { pathOrder, toOrderQuery, adminOrdersQuery, orderExportQuery } from '../schemas.ts'
+import { orderSheets } from '../slots.ts'
 import { carrierPath } from './carrier-files.ts'
 import {
   actionMenu,
@@ -145,8 +146,10 @@ function listActions({ status = '', payment, open }: FormValues): (keyof typeof 
 /** More buttons would not fit in one row. */
 const shownActionsMax = 4
 
-function actionsHtml(staff: Staff, filter: FormValues): Html {
+function actionsHtml(shop: AppContext, staff: Staff, filter: FormValues): Html {
+  const hasInvoices = orderSheets.list(shop).some(({ name }) => name === 'invoice')
   const buttons = listActions(filter)
+    .filter((name) => name !== 'invoices' || hasInvoices)
     .map((name) => bulkActions[name])
     .filter(([, permission]) => hasPermission(staff, permission))
     .map(([label, , path, attributes], index) => {
@@ -196,8 +199,8 @@ function listHtml({ shop, staff }: AdminVisit, found: OrderPage, filter: FormVal
   if (found.items.length === 0) return emptyState(emptyText(found, filter))
   const rows = found.items.map((order) => orderRow(shop, order))
   return html`<form method="post" class="selectable" action="/admin/orders/ship">
-    ${noImplicitSubmit} ${hidden({ key: randomUUID(), back: listHref(filter) })} ${actionsHtml(staff, filter)}
-    ${ordersTable(rows)}
+    ${noImplicitSubmit} ${hidden({ key: randomUUID(), back: listHref(filter) })}
+    ${actionsHtml(shop, staff, filter)} ${ordersTable(rows)}
   </form>`
 }
 

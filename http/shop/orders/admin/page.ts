@@ -1,52 +1,67 @@
 import { html } from 'hono/html'
-import { z } from 'zod'
 import { hasHold } from '../../../../node/shop/orders/ledger/holds.ts'
-import { countFulfillable, countReturned, getAmountDue, getQuote, isOpenStatus } from '../../../../node/shop/orders/ledger/ledger.ts'
-import { getOrderAtRevision } from '../../../../node/shop/orders/ledger/state-machine.ts'
-import { orderStepSchema, referenceLengthMax, releasableHoldSchema, trackingNumbersMax, type OrderRecord } from '../../../../node/shop/orders/order.ts'
+import {
+  countFulfillable,
+  countReturned,
+  getAmountDue,
+  getQuote,
+  isOpenStatus,
+} from '../../../../node/shop/orders/ledger/ledger.ts'
+import { releasableHoldSchema, type OrderRecord } from '../../../../node/shop/orders/order.ts'
 import { countUnshipped, isPartiallyShipped } from '../../../../node/shop/orders/shipments/fulfillment.ts'
 import { countShipped, hasShipment } from '../../../../node/shop/orders/shipments/shipments.ts'
-import { isSoukError } from '../../../../node/util/errors.ts'
-import { omitUndefined } from '../../../../node/util/id-schemas.ts'
 import type { OrderId } from '../../../../node/util/ids.ts'
-import { hasPermission, type Permission, type Staff } from '../../../core/auth/roles.ts'
+import type { Permission, Staff } from '../../../core/auth/roles.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { adminPage, type AdminVisit } from '../../../core/routes/admin-page.ts'
-import { check, computeCommandId } from '../../../core/routes/input.ts'
+import { check } from '../../../core/routes/input.ts'
 import { readForm, seeOther } from '../../../core/routes/page.ts'
-import { keyField } from '../../../core/routes/request-schemas.ts'
 import { staleHeaders } from '../../../core/routes/response-schemas.ts'
 import { breadcrumb, relativeTime } from '../../../core/ui/admin-components.ts'
 import { alert, table } from '../../../core/ui/components.ts'
 import { formatEmail, toMailtoUrl } from '../../../core/ui/email.ts'
 import { toQueryString } from '../../../core/ui/format.ts'
-import { section, hasErrors, type FormValues } from '../../../core/ui/forms/fields.ts'
+import { section, type FormValues, type Content } from '../../../core/ui/forms/fields.ts'
 import { msg, t, tHtml, linkTo } from '../../../core/ui/i18n/admin.ts'
 import { productImage } from '../../../core/ui/image.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
 import { buyerLines, hasBuyerDetails, vatIdWarning } from '../../addresses/billing.ts'
 import { hasZipOfOtherState } from '../../addresses/validation.ts'
-import { customerHref } from '../../customers/admin.ts'
-import { notesCard } from '../../customers/notes.ts'
-import { invoicesCard } from '../../invoices/admin/pages.ts'
-import { countRefundable, isStripeRefund, loadStripeRecord, toRefundReference } from '../payment/stripe.ts'
-import { disputeNotices, stripeCard } from '../../payments/admin/order-stripe.ts'
 import { totalsHtml } from '../../quotes/totals.ts'
-import { staffOrderActions, staffOrderNotices } from '../../staff-orders/order-page.ts'
-import { withdrawalNotices } from '../../withdrawals/admin.ts'
 import { lineMetadataHtml, orderMetadataCard } from '../metadata.ts'
-import { canChange, requireChange } from '../permissions.ts'
+import { countRefundable, loadStripeRecord } from '../payment/stripe.ts'
+import { canChange } from '../permissions.ts'
 import { pathOrder } from '../schemas.ts'
-import { parseRevision } from '../serializers.ts'
 import { isReadyToShip } from '../shipping/ready.ts'
+import {
+  orderActions,
+  orderNotices,
+  orderCards,
+  orderCustomerCards,
+  orderSideCards,
+  customerPaths,
+} from '../slots.ts'
 import { addressLink } from './address.ts'
-import { actionMenu, addressHtml, statusBadge, formatOrderNumber, orderHref, describeFailure, explainNotPacked, refusalMessages, restockCheckbox, type Failure, stepForm, staleNotice } from './components.ts'
+import {
+  actionMenu,
+  addressHtml,
+  statusBadge,
+  formatOrderNumber,
+  orderHref,
+  describeFailure,
+  explainNotPacked,
+  refusalMessages,
+  restockCheckbox,
+  type Failure,
+  stepForm,
+  staleNotice,
+} from './components.ts'
+import { submitOrderForm } from './forms.ts'
 import { historyHtml } from './history.ts'
 import { holdCards, packingNotice } from './holds.ts'
-import { disputedAdvice, paymentCard, readMoney } from './payment.ts'
-import { refundLinks, unassignedNotice } from './refund.ts'
-import { parseTracking } from './ship.ts'
-import { parcelLeftCard, readShipmentLines, selectInStock, shipCard, shipmentCards } from './shipments.ts'
+import { disputedAdvice, paymentCard } from './payment.ts'
+import { refundLinks } from './refund.ts'
+import { parcelLeftCard, selectInStock, shipCard, shipmentCards } from './shipments.ts'
 
 /** Renders the price changes that caused an order to be refused, if any. */
 function changesTable({ i18n, node }: AppContext, { changes = [], currency }: OrderRecord): Html | '' {
@@ -105,12 +120,12 @@ function buyerHtml({ i18n, branding: { admin } }: AppContext, { contact = {} }: 
     ${vatIdWarning(admin, contact.vatId)}`
 }
 
-function customerCard({ shop, staff }: AdminVisit, order: OrderRecord): Html {
+function customerCard(visit: AdminVisit, order: OrderRecord): Html {
+  const { shop, staff } = visit
   const { contact, note, user } = order
   const email = contact?.email
-  const isCustomer =
-    email && order.number !== null && !order.erasure && hasPermission(staff, 'customers:read')
-  const all = isCustomer ? customerHref(order.id) : `/admin/orders${toQueryString({ user, sort: 'newest' })}`
+  const paths = customerPaths.list(shop).map(({ find }) => find(visit, order))
+  const all = paths.find(Boolean) ?? `/admin/orders${toQueryString({ user, sort: 'newest' })}`
   const card = html`<address>${addressHtml(shop, order)}</address>
     ${order.quote?.lacksTaxRate ? html`<p class="notice warning">${tHtml('This place had no tax rate, so the order was not taxed. <a>Set tax rates</a>', { a: linkTo('/admin/tax') })}</p>` : ''}
     ${hasZipOfOtherState(contact ?? {}) ? html`<p class="notice">${t('This ZIP code is unusual for the state. Check the address and the tax before you ship.')}</p>` : ''}
@@ -133,7 +148,7 @@ function cancelForm({ shop, staff }: AdminVisit, order: OrderRecord): Html | '' 
 }
 
 /** Renders the secondary actions in the page's header, and the way to the neighbors in the list. */
-function headActions(visit: AdminVisit, order: OrderRecord): Html {
+function headActions(visit: AdminVisit, order: OrderRecord, others: Content): Html {
   const href = orderHref(order.id)
   const hasSlip = isOpenStatus(order.status) && explainNotPacked(order) === null
   const actions = [
@@ -142,7 +157,7 @@ function headActions(visit: AdminVisit, order: OrderRecord): Html {
           >${t('Packing slip')}</a
         >`
       : '',
-    ...staffOrderActions(visit, order),
+    others,
     refundLinks(visit.staff, order),
     cancelForm(visit, order),
   ]
@@ -172,36 +187,38 @@ async function orderView(visit: AdminVisit, given?: FormValues, failure: Failure
   const found = await shop.node.orders.get(pathOrder(context))
   const { order } = found
   const { reason, createdAt } = order
-  const atStripe = await loadStripeRecord(shop, order)
+  const shown = { ...found, stripeRecord: await loadStripeRecord(shop, order) }
+  const [actions, notices, cards, customerCards, sideCards] = await Promise.all([
+    orderActions.render(visit, shown),
+    orderNotices.render(visit, shown),
+    orderCards.render(visit, shown),
+    orderCustomerCards.render(visit, shown),
+    orderSideCards.render(visit, shown),
+  ])
   const title = t('Order {number}', { number: formatOrderNumber(order) })
   const typed = given ?? (context.req.query('ship') === 'in-stock' ? selectInStock(order) : {})
   const state = { typed, errors, optional: '' }
   const next = findNextStep(shop, staff, order)
   const steps = {
     shipment: shipCard(visit, order, state, next === 'shipment'),
-    payment: paymentCard(visit, order, state, countRefundable(atStripe), next === 'payment'),
+    payment: paymentCard(visit, order, state, countRefundable(shown.stripeRecord), next === 'payment'),
   }
-  const seesFinances = hasPermission(staff, 'finances:read')
   const mainCards = [
     itemsTable(shop, order),
     shipmentCards(visit, order, state),
     ...Object.entries(steps).flatMap(([name, card]) => (name === next ? [] : [card])),
     parcelLeftCard(visit, order, state),
-    seesFinances ? stripeCard(shop, order, atStripe) : '',
+    cards,
     historyHtml(shop, order),
   ]
-  const notes = found.stale ? null : await shop.node.customers.listNotes(order.id)
-  const sideCards = [orderMetadataCard(order), seesFinances ? await invoicesCard(shop, found) : '']
   const body = html`<div class="spread">
       ${breadcrumb('/admin/orders', t('Orders'))} ${neighborLinks(order)}
     </div>
     <header class="page-head">
       <h1>${title} ${statusBadge(shop, order)} <small>${relativeTime(shop, createdAt)}</small></h1>
-      ${headActions(visit, order)}
+      ${headActions(visit, order, actions)}
     </header>
-    ${staleNotice(found)} ${alert(message)} ${disputeNotices(shop, order, atStripe)}
-    ${await withdrawalNotices(shop, order)} ${unassignedNotice(visit, order)}
-    ${staffOrderNotices(visit, order)} ${packingNotice(shop, order)}
+    ${staleNotice(found)} ${alert(message)} ${notices} ${packingNotice(shop, order)}
     ${reason === undefined ? '' : html`<p class="notice">${t(refusalMessages[reason])} ${t('The items are back in the cart.')}</p>`}
     ${order.erasure === undefined ? '' : html`<p class="notice">${t('This customer’s data will be erased when the order is closed. Print the packing slip first. An invoice keeps the name and address for the retention period.')}</p>`}
     <div class="columns order-page">
@@ -212,117 +229,23 @@ async function orderView(visit: AdminVisit, given?: FormValues, failure: Failure
         ${mainCards}
       </div>
       <div>
-        <div class="first customer">
-          ${customerCard(visit, order)} ${notes && notesCard(visit, 'orders', order.id, notes)}
-        </div>
-        ${sideCards}
+        <div class="first customer">${customerCard(visit, order)} ${customerCards}</div>
+        ${orderMetadataCard(order)} ${sideCards}
       </div>
     </div>`
   return { title, body, status, headers: staleHeaders(found) }
 }
 
-const formSchema = z.object({
-  status: z.enum([
-    ...orderStepSchema.options,
-    'reopened',
-    'shipment-cancelled',
-    'charged-back',
-    'payment-voided',
-    'refund-voided',
-    'written-off',
-    'voided',
-  ]),
-  /** The index of the history entry to void. */
-  entry: z.coerce.number().pipe(z.int().min(0)).optional(),
-  /** The number of the shipment to correct or cancel. */
-  shipment: z.coerce.number().pipe(z.int().min(1)).optional(),
-  /** The order's revision when the page was rendered, for optimistic concurrency control. */
-  revision: z.coerce.number().pipe(z.int().min(0)).optional(),
-  reference: z.string().trim().max(referenceLengthMax).default(''),
-  amount: z.string().optional(),
-  restock: z.stringbool().optional(),
-  ignoreHolds: z.stringbool().optional(),
-  hasLeft: z.stringbool().optional(),
-  ignoreLimits: z.stringbool().optional(),
-  onlyOvershipped: z.stringbool().optional(),
-  keepsCredit: z.stringbool().optional(),
-  key: keyField.default(''),
-  carrier: z.string().default(''),
-  tracking: z.string().default(''),
-})
-
-function readTracking(carrier: string, numbers: string) {
-  try {
-    return parseTracking(carrier, numbers)
-  } catch (error) {
-    if (!isSoukError(error)) throw error
-    return null
-  }
-}
-
-async function change(visit: AdminVisit): Promise<View | Response> {
-  const { shop, context, staff } = visit
-  const id = pathOrder(context)
-  const typed = await readForm(context)
-  const form = check(formSchema, typed, 'form')
-  const { status: to, key, carrier, tracking, restock, ignoreHolds, hasLeft, ignoreLimits } = form
-  requireChange(staff, to)
-  const { orders, stripe } = shop.node
-  const { order } = await orders.get(id)
-  const revision = parseRevision(shop, form.revision)
-  // A second submission must name the same units as the first, although those have shipped since.
-  const { lines, errors: lineErrors } = readShipmentLines(
-    getOrderAtRevision(order, Math.max(1, revision ?? Infinity)),
-    typed,
-  )
-  const isMoney = to === 'paid' || to === 'refunded' || to === 'charged-back'
-  const isAtStripe = to === 'refunded' && isStripeRefund(order, typed)
-  const reference = isAtStripe ? toRefundReference(typed) : form.reference || undefined
-  const amount = isMoney && form.amount !== undefined ? readMoney(shop, form.amount, 1) : undefined
-  const shipment = to === 'shipped' ? readTracking(carrier, tracking) : undefined
-  const errors = {
-    ...lineErrors,
-    ...(shipment === null
-      ? {
-          tracking: t('Enter at most {count} numbers of up to 100 characters.', {
-            count: trackingNumbersMax,
-          }),
-        }
-      : {}),
-    ...(typeof amount === 'string' ? { amount } : {}),
-    ...(isMoney && reference === undefined ? { reference: t('Enter a reference.') } : {}),
-  }
-  if (typeof amount === 'string' || shipment === null || hasErrors(errors))
-    return await orderView(visit, typed, { status: 400, errors })
-  try {
-    const shipmentNumber = form.shipment ?? (to === 'shipped' ? null : undefined)
-    const options = omitUndefined({
-      amount,
-      restock,
-      ignoreHolds,
-      hasLeft,
-      ignoreLimits,
-      onlyOvershipped: form.onlyOvershipped,
-      keepsCredit: form.keepsCredit,
-      entry: form.entry,
-      lines,
-      shipmentNumber,
-    })
-    const content = [key, id, to, reference, shipment, ...Object.values(options)]
-    const step = { to, by: staff.name, ...omitUndefined({ revision, reference, shipment }), ...options }
-    const command = key === '' ? undefined : computeCommandId('order', content)
-    await (to === 'refunded'
-      ? stripe.refund(id, step, !isAtStripe, command)
-      : orders.change(id, step, command))
-    if (isAtStripe) await stripe.awaitRefunds(id)
-    return seeOther(shop, orderHref(id))
-  } catch (error) {
-    return await orderView(visit, typed, describeFailure(shop, error))
-  }
+/** Responds to a form of the order's page. */
+async function submit(visit: AdminVisit): Promise<View | Response> {
+  const id = pathOrder(visit.context)
+  const typed = await readForm(visit.context)
+  const failure = await submitOrderForm(visit, id, typed)
+  return failure === null ? seeOther(visit.shop, orderHref(id)) : await orderView(visit, typed, failure)
 }
 
 /** Defines the route of a button on an order's page. */
-function buttonPage(
+export function orderButtonPage(
   permission: Permission,
   path: string,
   act: (visit: AdminVisit, id: OrderId) => Promise<void>,
@@ -342,12 +265,9 @@ function buttonPage(
 export const adminOrderPages = [
   adminPage('orders:read').get('/admin/orders/:id', (visit) => orderView(visit)),
   // Each form requires its own permission.
-  adminPage('orders:read').post('/admin/orders/:id', change),
-  buttonPage('payments:write', 'refunds/withdraw', ({ shop, staff }, id) =>
-    shop.node.stripe.withdrawRefunds(id, staff.name),
-  ),
-  buttonPage('orders:write', 'confirm', ({ shop }, id) => shop.node.orders.confirm(id)),
-  buttonPage('orders:write', 'holds/:hold/release', ({ shop, context }, id) =>
+  adminPage('orders:read').post('/admin/orders/:id', submit),
+  orderButtonPage('orders:write', 'confirm', ({ shop }, id) => shop.node.orders.confirm(id)),
+  orderButtonPage('orders:write', 'holds/:hold/release', ({ shop, context }, id) =>
     shop.node.orders.releaseHold(id, check(releasableHoldSchema, context.req.param('hold'), 'hold')),
   ),
 ]

@@ -18,14 +18,12 @@ import { table } from '../../../core/ui/components.ts'
 import { t } from '../../../core/ui/i18n/admin.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
 import { metadataHtml } from '../../carts/metadata.ts'
-import { printInvoices } from '../../invoices/admin/pages.ts'
 import { canChange, requirePermission } from '../permissions.ts'
 import { pathOrder } from '../schemas.ts'
 import { createPickList, getAmountToCollect, loadOrders, type PickList } from '../shipping/ready.ts'
+import { orderSheets } from '../slots.ts'
 import { addressHtml, explainNotPacked, formatOrderNumber } from './components.ts'
 import { selectionLimits, selectionPage } from './selection.ts'
-
-const sheetSchema = z.enum(['slip', 'invoice'])
 
 /** Without a shipment, the slip is for what is left to ship. */
 type Slip = { readonly order: OrderRecord; readonly shipment?: Shipment }
@@ -138,7 +136,7 @@ function pickListView({ branding, now }: AppContext, { items, orders, leftOut, i
 /** The path of the pick list. */
 export const pickListPath = '/admin/orders/pick-list'
 
-/** The pick list, the packing slips of an order, and the packing slips or invoices of a selection of orders. */
+/** The pick list, the packing slips of an order, and the sheets of a selection of orders. */
 export const printPages = [
   adminPage('shipments:write').get(pickListPath, async ({ shop }) =>
     pickListView(shop, await createPickList(shop)),
@@ -149,11 +147,12 @@ export const printPages = [
   adminPage('orders:read').post('/admin/orders/print', selectionLimits, async (visit) => {
     const { shop, context, staff } = visit
     const form = await readForm(context)
-    const sheet = check(sheetSchema, form['sheet'], 'form: sheet')
-    // Printing issues the invoices that are missing.
-    if (sheet === 'invoice') requirePermission(staff, 'payments:write')
+    const sheets = orderSheets.list(shop)
+    const wanted = check(z.enum(['slip', ...sheets.map(({ name }) => name)]), form['sheet'], 'form: sheet')
+    const sheet = sheets.find(({ name }) => name === wanted)
+    if (sheet !== undefined) requirePermission(staff, sheet.permission)
     const orders = await loadOrders(shop, selectedIds(form))
-    return sheet === 'slip' ? await slipsView(visit, orders) : await printInvoices(shop, orders)
+    return await (sheet?.print(shop, orders) ?? slipsView(visit, orders))
   }),
   adminPage('orders:read').get('/admin/orders/:id/slip', async (visit) => {
     const { order } = await visit.shop.node.orders.get(pathOrder(visit.context))

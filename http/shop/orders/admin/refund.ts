@@ -3,7 +3,13 @@
 import { randomUUID } from 'node:crypto'
 import { html } from 'hono/html'
 import { hasHold } from '../../../../node/shop/orders/ledger/holds.ts'
-import { getExpectedLedger, getQuote, getRemainder, isOpenStatus, sumOffset } from '../../../../node/shop/orders/ledger/ledger.ts'
+import {
+  getExpectedLedger,
+  getQuote,
+  getRemainder,
+  isOpenStatus,
+  sumOffset,
+} from '../../../../node/shop/orders/ledger/ledger.ts'
 import { getOrderAtRevision } from '../../../../node/shop/orders/ledger/state-machine.ts'
 import { referenceLengthMax, type OrderRecord } from '../../../../node/shop/orders/order.ts'
 import { isPartiallyShipped } from '../../../../node/shop/orders/shipments/fulfillment.ts'
@@ -17,18 +23,40 @@ import { computeCommandId } from '../../../core/routes/input.ts'
 import { readForm, seeOther } from '../../../core/routes/page.ts'
 import { breadcrumb } from '../../../core/ui/admin-components.ts'
 import { alert, hidden, table, factList } from '../../../core/ui/components.ts'
-import { hasErrors, type FormState, type FormValues, checkable, fieldError } from '../../../core/ui/forms/fields.ts'
+import {
+  hasErrors,
+  type FormState,
+  type FormValues,
+  checkable,
+  fieldError,
+} from '../../../core/ui/forms/fields.ts'
 import { msg, t } from '../../../core/ui/i18n/admin.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
-import { countRefundable, isStripeRefund, loadStripeRecord, toRefundReference } from '../payment/stripe.ts'
 import { lineMetadataHtml } from '../metadata.ts'
+import { countRefundable, isStripeRefund, loadStripeRecord, toRefundReference } from '../payment/stripe.ts'
 import { canChange } from '../permissions.ts'
 import { pathOrder } from '../schemas.ts'
 import { formatRevision } from '../serializers.ts'
-import { describeFailure, formatOrderNumber, orderHref, readRevision, restockCheckbox, staleMessage, unitsInput, type Failure } from './components.ts'
+import type { AdminOrder } from '../slots.ts'
+import {
+  describeFailure,
+  formatOrderNumber,
+  orderHref,
+  readRevision,
+  restockCheckbox,
+  staleMessage,
+  unitsInput,
+  type Failure,
+} from './components.ts'
 import { packingNotice } from './holds.ts'
 import { amountField, disputedAdvice, referenceField } from './payment.ts'
-import { createRefundValues, isCreditable, readRefundDraft, sumUnassigned, type RefundDraft } from './refund-draft.ts'
+import {
+  createRefundValues,
+  isCreditable,
+  readRefundDraft,
+  sumUnassigned,
+  type RefundDraft,
+} from './refund-draft.ts'
 
 /** The revision of an order that has just been placed. */
 const placedRevision = 2
@@ -51,7 +79,7 @@ export function refundLinks(staff: Staff, order: OrderRecord): Html | '' {
 }
 
 /** Renders a reminder to say what an amount was for, if one names nothing. */
-export function unassignedNotice({ shop: { i18n }, staff }: AdminVisit, order: OrderRecord): Html | '' {
+export function unassignedNotice({ shop: { i18n }, staff }: AdminVisit, { order }: AdminOrder): Html | '' {
   const amount = isCreditable(order) ? sumUnassigned(order) : 0
   if (amount <= 0) return ''
   return html`<p class="muted">

@@ -5,7 +5,12 @@ import { staleHeader } from '../../../core/routes/response-schemas.ts'
 import { costs } from '../../../core/server/rate-limits/costs.ts'
 import { requireOrder } from '../actions.ts'
 import { pathOrder, ordersQuery, orderResponse, orderReadResponse, orderListResponse } from '../schemas.ts'
-import { serializeOrder, serializeOrderForShopper, toOrderResponse, toOrderPageResponse } from '../serializers.ts'
+import {
+  serializeOrder,
+  serializeOrderForShopper,
+  toOrderResponse,
+  toOrderPageResponse,
+} from '../serializers.ts'
 
 /** The endpoints with which a shopper reads and cancels orders. */
 export const orderRoutes = [

@@ -5,13 +5,25 @@ import { withLineMetadata } from '../../../../node/shop/orders/metadata.ts'
 import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
 import type { AppContext } from '../../../core/context.ts'
 import type { I18n } from '../../../core/ui/i18n/messages.ts'
-import { paragraph, section, table, type Block, type Row, formatZonedTime } from '../../../core/ui/mail/content.ts'
+import {
+  paragraph,
+  section,
+  table,
+  type Block,
+  type Row,
+  formatZonedTime,
+} from '../../../core/ui/mail/content.ts'
 import { listMetadata, type TitledLine } from '../../carts/metadata.ts'
-import { findWayToPay, findPaymentUrl } from '../payment/provider.ts'
-import { createTransferQr, listTransferFacts } from '../payment/transfer.ts'
 import { listTotals } from '../../quotes/totals.ts'
 import { isLinkable, getOrderLinks } from '../order-links.ts'
-import { describeCredited, describeLine, listAddresses, shippingMethodText } from '../storefront/components.ts'
+import { findWayToPay, findPaymentUrl } from '../payment/provider.ts'
+import { createTransferQr, listTransferFacts } from '../payment/transfer.ts'
+import {
+  describeCredited,
+  describeLine,
+  listAddresses,
+  shippingMethodText,
+} from '../storefront/components.ts'
 
 /** Returns the signed link to an order, or nothing once its customer is erased. */
 export function orderLink(shop: AppContext, order: OrderRecord, kind: 'button' | 'link'): Block[] {

@@ -3,15 +3,45 @@
 import { orderDetailFields } from '../../../../crdt/order-details.ts'
 import type { ShopEvent } from '../../../../node/api.ts'
 import { hasHold } from '../../../../node/shop/orders/ledger/holds.ts'
-import { getCashLedger, getConfirmationDeadline, getLedger, isAborted, isByStaff, sumOffset } from '../../../../node/shop/orders/ledger/ledger.ts'
+import {
+  getCashLedger,
+  getConfirmationDeadline,
+  getLedger,
+  isAborted,
+  isByStaff,
+  sumOffset,
+} from '../../../../node/shop/orders/ledger/ledger.ts'
 import { withLineMetadata } from '../../../../node/shop/orders/metadata.ts'
 import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
-import { hasParcel, isBackordered, isPickup, listUnshippedLines, pickLines } from '../../../../node/shop/orders/shipments/fulfillment.ts'
-import { hasShipment, isShipment, listAllShipments, listContents, listTrackingNumbers, type Shipment } from '../../../../node/shop/orders/shipments/shipments.ts'
+import {
+  hasParcel,
+  isBackordered,
+  isPickup,
+  listUnshippedLines,
+  pickLines,
+} from '../../../../node/shop/orders/shipments/fulfillment.ts'
+import {
+  hasShipment,
+  isShipment,
+  listAllShipments,
+  listContents,
+  listTrackingNumbers,
+  type Shipment,
+} from '../../../../node/shop/orders/shipments/shipments.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { formatEmail } from '../../../core/ui/email.ts'
 import type { I18n } from '../../../core/ui/i18n/messages.ts'
-import { paragraph, section, table, type Block, type Content, type MailDraft, type MailRule, opening, formatZonedTime } from '../../../core/ui/mail/content.ts'
+import {
+  paragraph,
+  section,
+  table,
+  type Block,
+  type Content,
+  type MailDraft,
+  type MailRule,
+  opening,
+  formatZonedTime,
+} from '../../../core/ui/mail/content.ts'
 import { recipientLines } from '../../addresses/billing.ts'
 import { listLegalTexts } from '../../content/mail.ts'
 import { trackingUrl } from '../carriers.ts'

@@ -10,7 +10,6 @@ import type { Html } from '../../../core/ui/layouts/layout.ts'
 import { type HowToPay, findPaymentUrl, listWaysToPay } from './provider.ts'
 import { createTransferQr, listTransferFacts } from './transfer.ts'
 
-
 /** Makes a link to the shop relative, because the shopper may use another host than the configured one. */
 function toHref({ shopUrl }: AppContext, url: string): string {
   return url.startsWith(`${shopUrl}/orders/`) ? url.slice(shopUrl.length) : url

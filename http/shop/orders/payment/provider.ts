@@ -1,8 +1,8 @@
 import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
 import type { WayToPay } from '../../../../node/shop/orders/payment-methods.ts'
-import { hourMs } from '../../../../node/util/durations.ts'
 import { defineService, type AppContext, type Services } from '../../../core/context.ts'
-import { type OrderLinks, getOrderLinks } from '../order-links.ts'
+import { defineSlot } from '../../../core/slots.ts'
+import { getOrderLinks } from '../order-links.ts'
 
 /** Takes online payments on a page of its own, and sends the shopper back to `OrderLinks.returnUrls`. */
 export interface PaymentProvider {
@@ -19,43 +19,20 @@ export interface PaymentProvider {
   refresh?(order: OrderRecord): void
 }
 
-/** Returns the provider for `--payment-url`: a page that gets a signed reference, and reports payments through the API. */
-function createPaymentPage(pageUrl: string, links: OrderLinks): PaymentProvider {
-  const link = (order: OrderRecord): string => {
-    const url = new URL(pageUrl)
-    url.searchParams.set('reference', links.sign('payment', order))
-    return url.href
-  }
-  return { name: new URL(pageUrl).host, link, start: async (order) => link(order) }
-}
-
-/** Returns the provider for `--stripe-key-file`: Stripe Checkout. */
-function createStripeProvider({ node, branding }: Services, links: OrderLinks): PaymentProvider {
-  const { stripe, clusterTime } = node
-  return {
-    name: 'Stripe',
-    refresh: ({ id }) => stripe.refresh(id),
-    start: async (order) => {
-      const { id, number, contact } = order
-      const { i18n } = branding
-      // Rounded, so that a retry at another node has the same URLs, and so the same idempotency key.
-      const urls = links.returnUrls(order, Math.floor(clusterTime.calendarMs() / hourMs) * hourMs)
-      const title = i18n.t('order.titleNumber', { number: number ?? '' })
-      const page = { ...urls, title, email: contact?.email || null, locale: i18n.locale }
-      return (await stripe.startCheckout(id, page)) ?? urls.paidUrl
-    },
-  }
-}
-
 /** A way to pay. `url` is where to pay online, and null for the other methods. */
 export type HowToPay = WayToPay & { readonly url: string | null }
 
+/** Creates a payment provider, or returns null if this node has none of its kind. The first one is used. */
+export const paymentProviders = defineSlot<{ readonly create: (shop: Services) => PaymentProvider | null }>()
+
 /** Returns the payment provider, or null if the shop takes no online payments. */
-export const getPaymentProvider = defineService((shop) => {
-  const { node, paymentUrl } = shop
-  if (node.stripe.hasKey) return createStripeProvider(shop, getOrderLinks(shop))
-  return paymentUrl === null || node.isCopy() ? null : createPaymentPage(paymentUrl, getOrderLinks(shop))
-})
+export const getPaymentProvider = defineService(
+  (shop) =>
+    paymentProviders
+      .list(shop)
+      .map(({ create }) => create(shop))
+      .find(Boolean) ?? null,
+)
 
 /** Returns the ways to pay for an order, its own method first. */
 export function listWaysToPay(shop: AppContext, order: OrderRecord): HowToPay[] {

@@ -1,14 +1,18 @@
 /** What the forms that refund an order need to know about its payments at Stripe. */
 
 import type { Context } from 'hono'
-import { stripeIdSchema, isPaidAtStripe, listRefundable, type StripeRecord } from '../../../../node/shop/payments/payment.ts'
-import type { AppContext } from '../../../core/context.ts'
-import { pathId, computeCommandId } from '../../../core/routes/input.ts'
 import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
+import {
+  stripeIdSchema,
+  isPaidAtStripe,
+  listRefundable,
+  type StripeRecord,
+} from '../../../../node/shop/payments/payment.ts'
 import { sum } from '../../../../node/shop/quotes/rounding.ts'
 import { ignoreExpected } from '../../../../node/util/errors.ts'
+import type { AppContext } from '../../../core/context.ts'
+import { pathId, computeCommandId } from '../../../core/routes/input.ts'
 import type { FormValues } from '../../../core/ui/forms/fields.ts'
-
 
 /** Returns an order's record. It is null if Stripe plays no part, or no voter responds. */
 export async function loadStripeRecord(

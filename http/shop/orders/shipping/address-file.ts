@@ -5,8 +5,6 @@ import { isDelivered, listUnshippedLines } from '../../../../node/shop/orders/sh
 import { sum } from '../../../../node/shop/quotes/rounding.ts'
 import { SoukError } from '../../../../node/util/errors.ts'
 import type { AppContext, AppRequest } from '../../../core/context.ts'
-import { formatPages } from '../../../core/routes/responses.ts'
-import { formatPrice } from '../../../core/ui/i18n/price.ts'
 import {
   formatHeader,
   formatRows,
@@ -14,6 +12,8 @@ import {
   type Columns,
   type DecimalMark,
 } from '../../../core/csv/report.ts'
+import { formatPages } from '../../../core/routes/responses.ts'
+import { formatPrice } from '../../../core/ui/i18n/price.ts'
 import { getAmountToCollect, isReadyToShip, readOrdersToShip } from './ready.ts'
 
 /** Returns whether an order needs a label now. */

@@ -2,11 +2,32 @@
 
 import { html } from 'hono/html'
 import { hasHold, isInReview } from '../../../../node/shop/orders/ledger/holds.ts'
-import { countFulfillable, countReturned, getCashLedger, getQuote, isExpired, isOpenStatus, sumCredits } from '../../../../node/shop/orders/ledger/ledger.ts'
+import {
+  countFulfillable,
+  countReturned,
+  getCashLedger,
+  getQuote,
+  isExpired,
+  isOpenStatus,
+  sumCredits,
+} from '../../../../node/shop/orders/ledger/ledger.ts'
 import { withLineMetadata } from '../../../../node/shop/orders/metadata.ts'
 import type { HistoryEntry, OrderRecord } from '../../../../node/shop/orders/order.ts'
-import { hasParcel, isBackordered, isPartiallyShipped, isPickup, listUnshippedLines, pickLines } from '../../../../node/shop/orders/shipments/fulfillment.ts'
-import { hasShipment, isShipment, listContents, listShipments, type Shipment } from '../../../../node/shop/orders/shipments/shipments.ts'
+import {
+  hasParcel,
+  isBackordered,
+  isPartiallyShipped,
+  isPickup,
+  listUnshippedLines,
+  pickLines,
+} from '../../../../node/shop/orders/shipments/fulfillment.ts'
+import {
+  hasShipment,
+  isShipment,
+  listContents,
+  listShipments,
+  type Shipment,
+} from '../../../../node/shop/orders/shipments/shipments.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { notice, factList, itemList } from '../../../core/ui/components.ts'
 import { formatEmail } from '../../../core/ui/email.ts'
@@ -16,10 +37,10 @@ import type { Html } from '../../../core/ui/layouts/layout.ts'
 import { buyerLines, hasBuyerDetails, recipientLines, vatIdWarning } from '../../addresses/billing.ts'
 import { metadataHtml } from '../../carts/metadata.ts'
 import { itemTitle } from '../../carts/storefront/components.ts'
+import { deliveryText } from '../../catalog/storefront/delivery.ts'
 import { totalsHtml } from '../../quotes/totals.ts'
 import { listTrackingLinks } from '../carriers.ts'
 import { isOnlyOffset } from '../cash.ts'
-import { deliveryText } from '../../catalog/storefront/delivery.ts'
 import { discountRefusalText, shortageText, unpaidLimitText } from './explanations.ts'
 
 function nameShipped(order: OrderRecord) {

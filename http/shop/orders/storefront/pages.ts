@@ -10,7 +10,7 @@ import { hasParcel, isPickup } from '../../../../node/shop/orders/shipments/fulf
 import { hasShipment } from '../../../../node/shop/orders/shipments/shipments.ts'
 import { SoukError, isSoukError } from '../../../../node/util/errors.ts'
 import { omitUndefined } from '../../../../node/util/id-schemas.ts'
-import { isGuest } from '../../../../node/util/ids.ts'
+import { isGuest, parseOrderId } from '../../../../node/util/ids.ts'
 import type { Shopper } from '../../../core/auth/auth.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { check, readQuery } from '../../../core/routes/input.ts'
@@ -23,22 +23,34 @@ import { toQueryString } from '../../../core/ui/format.ts'
 import { buttonForm } from '../../../core/ui/forms/form-page.ts'
 import type { I18n } from '../../../core/ui/i18n/messages.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
+import { addressDefaults } from '../../accounts/slots.ts'
 import { savedAddresses } from '../../accounts/storefront/prefill.ts'
 import { addressLines } from '../../addresses/address.ts'
 import { deriveIdempotencyKey } from '../../carts/actions.ts'
 import { chargeMetadata } from '../../carts/metadata.ts'
 import { itemCountCookie } from '../../carts/storefront/components.ts'
-import { verificationOffer } from '../../customers/verification.ts'
-import { invoiceListHtml, loadInvoiceHeads } from '../../invoices/storefront.ts'
-import { findWayToPay, getPaymentProvider } from '../payment/provider.ts'
-import { payLink, paymentNotice } from '../payment/notices.ts'
-import { withPurchase } from '../../snippets/storefront.ts'
-import { orderWithdrawalHtml } from '../../withdrawals/storefront.ts'
 import { requireOrder } from '../actions.ts'
 import { getOrderLinks } from '../order-links.ts'
+import { payLink, paymentNotice } from '../payment/notices.ts'
+import { findWayToPay, getPaymentProvider } from '../payment/provider.ts'
 import { pathOrder, ordersQuery } from '../schemas.ts'
+import {
+  shopperOrderDocuments,
+  shopperOrderBlocks,
+  shopperOrderViews,
+  accountOrdersBlocks,
+} from '../slots.ts'
 import { openLinkedOrder, openOwnOrder, orderPath, withoutReferrer, type OrderAccess } from './access.ts'
-import { orderContact, orderHistory, shippingMethodText, staleNotice, statusBadge, statusNotice, headline, orderContents } from './components.ts'
+import {
+  orderContact,
+  orderHistory,
+  shippingMethodText,
+  staleNotice,
+  statusBadge,
+  statusNotice,
+  headline,
+  orderContents,
+} from './components.ts'
 import { lookupForm, lookupPages } from './lookup.ts'
 import { isResumable } from './unpaid.ts'
 
@@ -134,16 +146,16 @@ async function orderPage({ shop, context, shopper }: Visit, access: OrderAccess,
   // The number of page loads since returning from the payment page, or 0 if the shopper did not come from there.
   const paying = Number(/^\d{1,4}$/.exec(query['paying'] ?? '')?.[0] ?? 0)
   if ('paying' in query && findWayToPay(shop, order) !== null) getPaymentProvider(shop)?.refresh?.(order)
-  // The confirmation of an unpaid order, which every purchase loads, does without a second read.
-  const omitsInvoices = link?.scope === 'payment' || (wantsConfirmation && status === 'placed')
-  const invoices = omitsInvoices ? [] : await loadInvoiceHeads(shop, found)
+  const shown = { ...access, wantsConfirmation }
+  const [documents, blocks] =
+    link?.scope === 'payment'
+      ? []
+      : await Promise.all([shopperOrderDocuments.render(shop, shown), shopperOrderBlocks.render(shop, shown)])
   // The confirmation's URL stays in the browser's history. After a payment, only the return from the payment page shows it.
   const isPaidEarlier = order.payment !== undefined && order.total > 0 && paying === 0
   const isNew =
     wantsConfirmation && (isOpen(order) || (status === 'shipped' && !hasParcel(order))) && !isPaidEarlier
   const doubt = doubtText(i18n, order)
-  const open = (invoice: string, label: string): Html =>
-    html`<a href="${orderPath(access, `/invoices/${invoice}`)}">${label}</a>`
   const body = html`<section
     id="order"
     class="order order-columns"
@@ -160,15 +172,17 @@ async function orderPage({ shop, context, shopper }: Visit, access: OrderAccess,
     <div class="order-contents">${orderContents(shop, order)}</div>
     <div>
       ${orderContact(i18n, order)}
-      ${owner && !order.isMatchedByEmail ? await saveAddressLink(shop, owner, order) : ''}
-      ${invoiceListHtml(shop, found, invoices, { open })} ${isNew ? '' : orderHistory(i18n, order)}
-      ${link?.scope === 'payment' ? '' : await orderWithdrawalHtml(shop, order, wantsConfirmation)}
+      ${owner && !order.isMatchedByEmail ? await saveAddressLink(shop, owner, order) : ''} ${documents}
+      ${isNew ? '' : orderHistory(i18n, order)} ${blocks}
       ${link === null ? actionsHtml(i18n, order, isNew) : html`<p class="no-print"><a href="/">${i18n.t('cart.look')}</a></p>`}
     </div>
   </section>`
   const title = number ?? i18n.t('order.title')
   const view = withoutReferrer(access, { title, body, headers: staleHeaders(found) })
-  return withPurchase(shop, view, order, { isNew: isNew && link === null, isBackFromPaying: paying > 0 })
+  const arrival = { isNew: isNew && link === null, isBackFromPaying: paying > 0 }
+  return shopperOrderViews
+    .list(shop)
+    .reduce((extended, { extend }) => extend(shop, extended, order, arrival), view)
 }
 
 /** Renders the offer to save an order's address, unless the address book has it. */
@@ -182,6 +196,15 @@ async function saveAddressLink(shop: AppContext, shopper: Shopper, { id, contact
     <a href="/account/addresses/new?order=${id}">${shop.i18n.t('order.saveAddress')}</a>
   </p>`
 }
+
+/** Fills in a new saved address from the order that `?order=` names, if the account has placed it. */
+export const addressOfOrder = addressDefaults.fill({
+  async find({ shop, context, user }) {
+    const id = context.req.query('order')
+    const found = id === undefined ? null : await requireOrder(shop, user, parseOrderId(id))
+    return found?.order.isMatchedByEmail ? undefined : found?.order.contact
+  },
+})
 
 /** Renders what the shopper waits for or must do, in the list of orders. */
 function statusRemark(i18n: I18n, order: OrderRecord): Html | '' {
@@ -214,7 +237,7 @@ async function ordersView({ shop, context }: Visit, { claims }: Shopper): Promis
     ${staleNotice(i18n, found)}
     ${rows.length === 0 ? html`<p>${i18n.t('orders.none')}</p>` : table('amounts', heads, rows)}
     ${nextPageLink('/orders', {}, found.next, i18n.t('catalog.next'))}
-    ${isGuest(claims.user) ? lookup() : await verificationOffer(shop, claims.user)}`
+    ${isGuest(claims.user) ? lookup() : await accountOrdersBlocks.render(shop, claims.user)}`
   return { title: i18n.t('orders.title'), body, headers: staleHeaders(found) }
 }
 

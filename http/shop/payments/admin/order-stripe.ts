@@ -4,13 +4,22 @@ import { html } from 'hono/html'
 import { hasHold, isInReview } from '../../../../node/shop/orders/ledger/holds.ts'
 import { getExpectedLedger } from '../../../../node/shop/orders/ledger/ledger.ts'
 import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
-import { canWithdraw, isPending, withdrawnFailure, type Refund, type Session, type StripeRecord } from '../../../../node/shop/payments/payment.ts'
-import type { AppContext } from '../../../core/context.ts'
+import {
+  canWithdraw,
+  isPending,
+  withdrawnFailure,
+  type Refund,
+  type Session,
+  type StripeRecord,
+} from '../../../../node/shop/payments/payment.ts'
+import type { AdminVisit } from '../../../core/routes/admin-page.ts'
 import { section } from '../../../core/ui/forms/fields.ts'
 import { msg, t } from '../../../core/ui/i18n/admin.ts'
 import { translateMessage } from '../../../core/ui/i18n/errors.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
 import { orderHref } from '../../orders/admin/components.ts'
+import { orderButtonPage } from '../../orders/admin/page.ts'
+import type { AdminOrder } from '../../orders/slots.ts'
 
 const sessionLabels = {
   open: msg('Payment page opened'),
@@ -40,7 +49,10 @@ function sessionLink({ payment, isLive }: Session): Html | '' {
 }
 
 /** Renders what to do about each dispute of an order that is open or lost. */
-export function disputeNotices({ i18n }: AppContext, order: OrderRecord, record: StripeRecord | null): Html {
+export function disputeNotices(
+  { shop: { i18n } }: AdminVisit,
+  { order, stripeRecord: record }: AdminOrder,
+): Html {
   return html`${record?.disputes.map(({ status, amount }) =>
     status === 'won' || (status === 'lost' && !hasHold(order, 'disputed'))
       ? ''
@@ -72,7 +84,10 @@ function explainRefund(refund: Refund, order: OrderRecord, { disputes }: StripeR
 }
 
 /** Renders an order's payments and refunds at Stripe, newest first, with what to do about each. */
-export function stripeCard({ i18n }: AppContext, order: OrderRecord, record: StripeRecord | null): Html | '' {
+export function stripeCard(
+  { shop: { i18n } }: AdminVisit,
+  { order, stripeRecord: record }: AdminOrder,
+): Html | '' {
   if (record === null) return ''
   const item = (label: string, amount: number, detail: Html | string): Html =>
     html`<li>
@@ -106,3 +121,10 @@ export function stripeCard({ i18n }: AppContext, order: OrderRecord, record: Str
     ${record.refunds.some((refund) => canWithdraw(refund, order)) ? withdrawal : ''}`
   return section('Stripe', card)
 }
+
+/** The route of the button that withdraws an order's queued refunds. */
+export const withdrawRefundsPage = orderButtonPage(
+  'payments:write',
+  'refunds/withdraw',
+  ({ shop, staff }, id) => shop.node.stripe.withdrawRefunds(id, staff.name),
+)

@@ -7,6 +7,7 @@ import { relativeTime } from '../../../core/ui/admin-components.ts'
 import { table } from '../../../core/ui/components.ts'
 import { linkTo, msg, t, tHtml } from '../../../core/ui/i18n/admin.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
+import { dashboardProblems } from '../../dashboard/slots.ts'
 import { orderHref } from '../../orders/admin/components.ts'
 import { reviewPath } from '../../orders/admin/holds.ts'
 
@@ -132,7 +133,7 @@ function listRefunds({ i18n, node }: AppContext, { backlog }: StripeStatus): Htm
 }
 
 /** Returns a list item for each problem with Stripe, with what to do. A shop without Stripe has none. */
-export function listStripeProblems(shop: AppContext, status: StripeStatus): Html[] {
+function listStripeProblems(shop: AppContext, status: StripeStatus): Html[] {
   return [...listFailures(status.nodes), ...listMisconfigurations(status), ...listRefunds(shop, status)]
 }
 
@@ -169,3 +170,10 @@ export async function stripeSection(shop: AppContext): Promise<Html> {
     ${problems.length === 0 ? '' : list} ${status.nodes.some(({ mode }) => mode !== null) ? details : setup}
   </div>`
 }
+
+/** The problems with Stripe, on the dashboard. */
+export const stripeProblems = dashboardProblems.fill({
+  position: 10,
+  permission: 'finances:read',
+  render: async ({ shop }) => listStripeProblems(shop, await shop.node.stripe.status()),
+})

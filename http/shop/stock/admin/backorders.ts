@@ -1,8 +1,12 @@
+import {
+  backorderDaysMax,
+  backorderSchema,
+  backorderSetting,
+} from '../../../../node/shop/stock/backorders.ts'
 import { settingEndpoints } from '../../../core/routes/setting-endpoints.ts'
 import { editPages } from '../../../core/ui/forms/editor.ts'
 import { section } from '../../../core/ui/forms/fields.ts'
 import { msg, t } from '../../../core/ui/i18n/admin.ts'
-import { backorderDaysMax, backorderSchema, backorderSetting } from '../../../../node/shop/stock/backorders.ts'
 
 /** The endpoints that read and replace the backorder settings. */
 export const backorderRoutes = settingEndpoints('/api/admin/backorders', backorderSetting, {

@@ -13,8 +13,9 @@ import { emptyState } from '../../../core/ui/admin-lists.ts'
 import type { FormValues } from '../../../core/ui/forms/fields.ts'
 import { t } from '../../../core/ui/i18n/admin.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
-import { listVariants, readConflicts, readLevels } from '../actions.ts'
-import { checkRows, readRows, stockTable, toRow, withConflicts, type StockRow } from './rows.ts'
+import { productSections } from '../../catalog/slots.ts'
+import { listVariants, readLevels, readConflicts } from '../actions.ts'
+import { checkRows, readRows, stockTable, toRow, type StockRow, withConflicts } from './rows.ts'
 import { stockHref, timeoutMs } from './summaries.ts'
 
 const variantsShown = 25
@@ -26,33 +27,14 @@ function mayEdit({ staff }: AdminVisit): boolean {
 }
 
 /** Returns the stock rows of a submitted product form with their errors, and the changes that they ask for. @throws `invalid-request` */
-export function readProductStock(visit: AdminVisit, form: FormValues) {
+function readProductStock(visit: AdminVisit, form: FormValues) {
   const own = Object.entries(mayEdit(visit) ? form : {}).filter(([name]) => name.startsWith(prefix))
   const inputs = Object.fromEntries(own.map(([name, value]) => [name.slice(prefix.length), value]))
   return checkRows(readRows(visit.shop, inputs).rows, visit.shop.i18n.locale)
 }
 
-/** Saves the stock of a product form, once per form. Returns null, or else why it was not saved, and the rows to show again. */
-export async function saveProductStock(visit: AdminVisit, form: FormValues) {
-  const { rows, changes } = readProductStock(visit, form)
-  if (changes.length === 0) return null
-  try {
-    await visit.shop.node.stock.update(changes, computeCommandId('stock-form', [form['key'], changes]))
-    return null
-  } catch (error) {
-    if (!isSoukError(error)) throw error
-    return error.code === 'precondition-failed'
-      ? { error, reason: t('Orders also change stock.'), rows: withConflicts(rows, readConflicts(error)) }
-      : { error, reason: describeError(error), rows }
-  }
-}
-
 /** Renders the stock of a product's first variants. `typed` are the rows of a form that is shown again. */
-export async function productStock(
-  visit: AdminVisit,
-  product: Product,
-  typed: readonly StockRow[] = [],
-): Promise<Html> {
+async function productStock(visit: AdminVisit, product: Product, typed: readonly StockRow[]): Promise<Html> {
   const { handle, variants } = product
   const load = () =>
     bestEffort(readLevels(visit.shop, listVariants(product).slice(0, variantsShown)), timeoutMs)
@@ -72,3 +54,25 @@ export async function productStock(
     </p>
   </section>`
 }
+
+/** The stock in the product form. It is saved once per form. */
+export const stockSection = productSections.fill({
+  read(visit, form) {
+    const { rows, changes, errorCount } = readProductStock(visit, form)
+    let shownRows: readonly StockRow[] = rows
+    const save = async () => {
+      if (changes.length === 0) return null
+      try {
+        await visit.shop.node.stock.update(changes, computeCommandId('stock-form', [form['key'], changes]))
+        return null
+      } catch (error) {
+        if (!isSoukError(error)) throw error
+        const isConflict = error.code === 'precondition-failed'
+        if (isConflict) shownRows = withConflicts(rows, readConflicts(error))
+        const reason = isConflict ? t('Orders also change stock.') : describeError(error)
+        return { error, message: `${t('The product was saved, but not its stock.')} ${reason}` }
+      }
+    }
+    return { errorCount, save, render: (product) => productStock(visit, product, shownRows) }
+  },
+})

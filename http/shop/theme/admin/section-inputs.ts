@@ -11,8 +11,8 @@ import type { InputTypes } from '../../../core/ui/forms/inputs.ts'
 import { msg, t } from '../../../core/ui/i18n/admin.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
 import { type Section, sectionItemsMax } from '../../../core/ui/theme/sections.ts'
-import { coverInput } from '../../collections/admin/cover.ts'
 import { listShownProducts } from '../../catalog/actions.ts'
+import { coverInput } from '../../collections/admin/cover.ts'
 import { hrefInput, rowButtons, rowList } from './links.ts'
 
 /** The name of each type of section. */

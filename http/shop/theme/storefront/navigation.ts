@@ -2,10 +2,10 @@
 
 import { legalPageKinds } from '../../../../node/shop/content/legal.ts'
 import type { SharedContext } from '../../../core/context.ts'
+import { collectionPath } from '../../../core/paths.ts'
 import type { NavigationItem, StorefrontParts } from '../../../core/ui/layouts/parts.ts'
 import type { Link } from '../../../core/ui/theme/sections.ts'
 import { themeLimits } from '../../../core/ui/theme/theme.ts'
-import { collectionPath } from '../../../core/paths.ts'
 import { contentPageHref } from '../../content/storefront.ts'
 
 /** The most collections in the header's row, and in a column of the footer. */

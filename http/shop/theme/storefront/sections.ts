@@ -5,15 +5,15 @@ import { type Collection, toCollectionQuery } from '../../../../node/shop/collec
 import type { ProductPage } from '../../../../node/shop/search/product-query.ts'
 import type { Handle } from '../../../../node/util/ids.ts'
 import type { SharedContext } from '../../../core/context.ts'
+import { collectionPath } from '../../../core/paths.ts'
 import { itemList } from '../../../core/ui/components.ts'
 import { safeDescription } from '../../../core/ui/description/sanitize.ts'
 import { productImage } from '../../../core/ui/image.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
 import type { Hero, Section, SectionOf } from '../../../core/ui/theme/sections.ts'
-import { card } from '../../catalog/storefront/card.ts'
-import { collectionPath } from '../../../core/paths.ts'
-import { collectionTiles, toTile } from '../../collections/storefront/pages.ts'
 import { type ListedProduct, listShownProducts } from '../../catalog/actions.ts'
+import { card } from '../../catalog/storefront/card.ts'
+import { collectionTiles, toTile } from '../../collections/storefront/pages.ts'
 import { findTarget } from './navigation.ts'
 
 function frame({ type, id }: Section, classes: string, content: Html): Html {

@@ -2,12 +2,12 @@
 
 import fc from 'fast-check'
 import { describe, expect, test, vi } from 'vitest'
+import { readCsv } from '../../../../http/core/csv/records.ts'
 import {
   importBatchProductsMax,
   importBatchesInFlightMax,
   ImportTally,
 } from '../../../../http/shop/imports/batches.ts'
-import { readCsv } from '../../../../http/core/csv/records.ts'
 import { Spool, readLines } from '../../../../http/shop/imports/spool.ts'
 import { SoukError } from '../../../../node/util/errors.ts'
 import { asAdmin, fetchFrom, startShop, stock, type TestNode } from '../../../fixtures/shop.ts'

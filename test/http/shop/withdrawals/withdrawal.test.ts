@@ -1,7 +1,6 @@
 /** The withdrawal function and the legal pages, as shoppers, staff and integrations use them. */
 
 import { expect, test, vi } from 'vitest'
-import { findOrderNumber } from '../../../../http/shop/withdrawals/actions.ts'
 import { mailSetting } from '../../../../node/shop/mail/mail.ts'
 import { SoukError } from '../../../../node/util/errors.ts'
 import { buyerContact, buyLamps, configure, invoicingSettings, setBrand } from '../../../fixtures/invoices.ts'
@@ -21,7 +20,7 @@ function readDraft(page: string): [to: string, body: string | null] {
   return [url.pathname, url.searchParams.get('body')]
 }
 
-test.each([
+const typedNumbers = [
   ['123', 'S-000123'],
   ['Order no. 123', 'S-000123'],
   ['Bestellnummer: 000123 vom 3. Mai', 'S-000123'],
@@ -31,8 +30,14 @@ test.each([
   ['it’s 2 lamps', null],
   ['Bestellung 3.5.2026', null],
   ['the lamp of May 3', null],
-])('the order number in “%s” is %s', (typed, number) => {
-  expect(findOrderNumber(typed)).toBe(number)
+] as const
+
+test('finds the order number in a typed text', async () => {
+  const { app } = await startShop()
+  for (const [order, number] of typedNumbers) {
+    const { text } = await new AdminClient(app).get(`/withdraw?${new URLSearchParams({ order })}`)
+    expect(/name="order"[^>]*value="([^"]*)"/.exec(text)?.[1], order).toBe(number ?? '')
+  }
 })
 
 test('without a primary, the page drafts the statement as an e-mail to the merchant', async () => {

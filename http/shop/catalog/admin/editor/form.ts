@@ -60,12 +60,12 @@ function organizationSection(form: Section): Html {
   </section>`
 }
 
-/** Renders the form of the product `handle`, or of a new product. `stock` is the section of its stock. */
+/** Renders the form of the product `handle`, or of a new product. `sections` are those of other features. */
 export function productForm(
   shop: AppContext,
   handle: Handle | null,
   content: FormContent,
-  stock?: Html,
+  sections: readonly Html[] = [],
 ): Html {
   const { source, draft: given = source.stored, errors = {}, canWrite = true } = content
   const page = selectPage(given)
@@ -97,7 +97,7 @@ export function productForm(
           ${text(form, 'title', t('Title'), { isOptional: false, lengthMax: 500 })}
           ${text(form, 'description', t('Description'), { rows: 8, isRich: true, hint: t(richTextHint) })}
         </section>
-        ${imageSection(draft.images, errors['images'])} ${variantsSection(form)} ${stock}
+        ${imageSection(draft.images, errors['images'])} ${variantsSection(form)} ${sections}
         ${optionsSection(form)}
       </div>
       <div>

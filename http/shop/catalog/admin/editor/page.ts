@@ -18,16 +18,15 @@ import { pageHead } from '../../../../core/ui/admin-lists.ts'
 import { defineAsset } from '../../../../core/ui/assets/sources.ts'
 import { notice, alert, hidden, table, itemList } from '../../../../core/ui/components.ts'
 import { toQueryString, slugify } from '../../../../core/ui/format.ts'
-import { type Errors, hasErrors } from '../../../../core/ui/forms/fields.ts'
+import { type Errors, hasErrors, type FormValues } from '../../../../core/ui/forms/fields.ts'
 import { confirmButton } from '../../../../core/ui/forms/form-page.ts'
 import { linkTo, t, tHtml } from '../../../../core/ui/i18n/admin.ts'
 import type { Html, View } from '../../../../core/ui/layouts/layout.ts'
 import { imageFormLimits } from '../../../images/uploads.ts'
-import { productStock, readProductStock, saveProductStock } from '../../../stock/admin/product-stock.ts'
-import type { StockRow } from '../../../stock/admin/rows.ts'
 import { requireProduct, toHandles } from '../../actions.ts'
 import { productHref, productPath } from '../../paths.ts'
 import { pathHandle } from '../../schemas.ts'
+import { productSections, type ProductSection } from '../../slots.ts'
 import { productPage } from '../../storefront/product-page.ts'
 import { describeChanges } from '../changes.ts'
 import { productHistory } from '../history.ts'
@@ -79,7 +78,11 @@ function deleteForm({ handle, title, catalogVersion }: Product): Html {
 type FormState = FormContent & {
   readonly message?: Html | string | null
   readonly status?: number
-  readonly stock?: readonly StockRow[]
+  readonly sections?: readonly ProductSection[]
+}
+
+function readSections(visit: AdminVisit, form: FormValues): ProductSection[] {
+  return productSections.list(visit.shop).map(({ read }) => read(visit, form))
 }
 
 function savedHref(handle: Handle): string {
@@ -90,8 +93,8 @@ async function editView(visit: AdminVisit, product: Product, state: FormState, i
   const { shop } = visit
   const { handle, title, status, catalogVersion, updatedAt } = product
   const link = html`<a href="${productPath(handle)}">${t('View in shop')}</a>`
-  const [stock, history] = await Promise.all([
-    productStock(visit, product, state.stock),
+  const [sections, history] = await Promise.all([
+    Promise.all((state.sections ?? readSections(visit, {})).map(({ render }) => render(product))),
     productHistory(shop, handle, catalogVersion),
   ])
   const duplicateHref = `${newPath}${toQueryString({ from: handle })}`
@@ -108,7 +111,7 @@ async function editView(visit: AdminVisit, product: Product, state: FormState, i
       </div>
     </header>
     ${isSaved ? notice(t('Saved.')) : ''} ${alert(state.message ?? null)}
-    ${productForm(shop, handle, state, stock)} ${history}`
+    ${productForm(shop, handle, state, sections)} ${history}`
   return { title, body, scripts, status: state.status ?? 200 }
 }
 
@@ -168,19 +171,20 @@ async function saveProduct(visit: AdminVisit): Promise<Response | View> {
   const { shop, context } = visit
   let handle = pathHandle(context)
   const editing = await readEditing(visit, handle)
-  const stock = readProductStock(visit, editing.form)
+  const sections = readSections(visit, editing.form)
+  const otherErrorCount = sections.reduce((count, { errorCount }) => count + errorCount, 0)
   const show = async (state: FormState) => {
     await setImmediate()
-    return await editView(visit, requireProduct(shop, handle), { stock: stock.rows, ...state })
+    return await editView(visit, requireProduct(shop, handle), { sections, ...state })
   }
   const review = toReviewState(editing)
   if (review !== null) return await show(review)
   const read = validateEditing(shop, editing)
   const wanted = handleSchema.safeParse(editing.draft.texts.handle.trim() || handle).data
   const handleErrors = checkNewHandle(shop, handle, wanted)
-  if ('errors' in read || stock.errorCount > 0 || hasErrors(handleErrors)) {
+  if ('errors' in read || otherErrorCount > 0 || hasErrors(handleErrors)) {
     const errors = { ...handleErrors, ...('errors' in read ? read.errors : {}) }
-    return await show(toInvalidState(editing, errors, stock.errorCount))
+    return await show(toInvalidState(editing, errors, otherErrorCount))
   }
   const handles = toHandles(handle, wanted)
   const { base, version } = editing.source
@@ -193,13 +197,13 @@ async function saveProduct(visit: AdminVisit): Promise<Response | View> {
     return await show(toConflictState(shop, editing.draft, requireProduct(shop, handle), own))
   }
   handle = handles.handle
-  const failure = await saveProductStock(visit, editing.form)
-  if (failure === null) return seeOther(shop, savedHref(handle))
+  const outcomes = await Promise.all(sections.map((section) => section.save()))
+  const failures = outcomes.filter((failure) => failure !== null)
+  if (failures[0] === undefined) return seeOther(shop, savedHref(handle))
   return await show({
     source: toSource(shop, requireProduct(shop, handle)),
-    stock: failure.rows,
-    message: `${t('The product was saved, but not its stock.')} ${failure.reason}`,
-    status: problemKinds[failure.error.code].status,
+    message: failures.map(({ message }) => message).join(' '),
+    status: problemKinds[failures[0].error.code].status,
   })
 }
 

@@ -1,0 +1,35 @@
+/**
+ * A page offers slots, and the features above it fill them. So a page names none of the features that extend
+ * it. Source: the widget zones of Medusa, and the page blocks of Vendure.
+ */
+
+/** A part for a slot. List it in the `fills` of a feature. */
+export type Fill = { readonly slot: object; readonly position: number; readonly part: object }
+
+/** Where a part goes. Lower positions come first, and a part without one comes last. */
+type Placement = { readonly position?: number }
+
+/** Has the parts of all features, by their slot and in order. */
+export type Filled = { readonly fills: ReadonlyMap<object, readonly object[]> }
+
+/** A place for any number of parts. */
+export type Slot<Part> = {
+  readonly fill: (part: Part & Placement) => Fill
+  readonly list: (shop: Filled) => readonly Part[]
+}
+
+/** Defines a slot whose page decides how to use the parts. For HTML, see `ui/html-slots.ts`. */
+export function defineSlot<Part extends object>(): Slot<Part> {
+  const slot: Slot<Part> = {
+    fill: (part) => ({ slot, position: part.position ?? Number.MAX_SAFE_INTEGER, part }),
+    list: ({ fills }) => (fills.get(slot) ?? []) as readonly Part[],
+  }
+  return slot
+}
+
+/** Returns the parts of each slot. Those with equal positions keep their order. */
+export function combineFills(fills: readonly Fill[]): Filled['fills'] {
+  const sorted = fills.toSorted((one, other) => one.position - other.position)
+  const bySlot = Map.groupBy(sorted, ({ slot }) => slot)
+  return new Map([...bySlot].map(([slot, own]) => [slot, own.map(({ part }) => part)]))
+}

@@ -1,0 +1,13 @@
+/** The slots of the storefront's layout. */
+
+import type { SharedContext } from '../../context.ts'
+import { defineSlot } from '../../slots.ts'
+import type { StorefrontParts, ViewParts } from './parts.ts'
+
+/** The menu and the footer of every page. */
+export const storefrontNavigation = defineSlot<{ readonly read: (shop: SharedContext) => StorefrontParts }>()
+
+/** Adds to the view of every `sharedPage`. */
+export const sharedViews = defineSlot<{
+  readonly extend: (shop: SharedContext, view: ViewParts) => ViewParts
+}>()

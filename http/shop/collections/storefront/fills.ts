@@ -1,0 +1,20 @@
+import { html } from 'hono/html'
+import { includesProduct } from '../../../../node/shop/collections/collection.ts'
+import { collectionPath } from '../../../core/paths.ts'
+import { productBreadcrumbs, sitemapPaths } from '../../catalog/slots.ts'
+
+/** A hidden link to each collection of a product. `catalog.js` shows the one that the shopper came from. */
+export const collectionBreadcrumbs = productBreadcrumbs.fill({
+  render: ({ node }, product) =>
+    node.collections.published
+      .filter((one) => includesProduct(one, product))
+      .map((one) => html`<li hidden><a href="${collectionPath(one)}">${one.title}</a></li>`),
+})
+
+/** The published collections, for search engines. */
+export const collectionsInSitemap = sitemapPaths.fill({
+  list: ({ node }) => {
+    const { published } = node.collections
+    return published.length === 0 ? [] : ['/collections', ...published.map(collectionPath)]
+  },
+})

@@ -1,0 +1,10 @@
+/** What other features can add to the frame of e-mails. */
+
+import type { AppContext } from '../../core/context.ts'
+import { defineSlot } from '../../core/slots.ts'
+
+/** A link to a page of the storefront. */
+export type MailLink = { readonly label: string; readonly path: string }
+
+/** The footer of e-mails to customers, after the legal pages. */
+export const mailFooterLinks = defineSlot<{ readonly list: (shop: AppContext) => readonly MailLink[] }>()

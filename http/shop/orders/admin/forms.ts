@@ -1,0 +1,169 @@
+/** The forms of an order's admin page. Each reads only its own fields, and makes one change. */
+
+import { z } from 'zod'
+import type { OrderChange } from '../../../../node/shop/orders/changes/order-change.ts'
+import { getOrderAtRevision } from '../../../../node/shop/orders/ledger/state-machine.ts'
+import {
+  referenceLengthMax,
+  trackingNumbersMax,
+  type OrderRecord,
+} from '../../../../node/shop/orders/order.ts'
+import { isSoukError } from '../../../../node/util/errors.ts'
+import { omitUndefined } from '../../../../node/util/id-schemas.ts'
+import type { CommandId, OrderId } from '../../../../node/util/ids.ts'
+import type { AppContext } from '../../../core/context.ts'
+import type { AdminVisit } from '../../../core/routes/admin-page.ts'
+import { check, computeCommandId } from '../../../core/routes/input.ts'
+import { keyField } from '../../../core/routes/request-schemas.ts'
+import { hasErrors, type Errors, type FormValues } from '../../../core/ui/forms/fields.ts'
+import { t } from '../../../core/ui/i18n/admin.ts'
+import { isStripeRefund, toRefundReference } from '../payment/stripe.ts'
+import { requireChange } from '../permissions.ts'
+import { parseRevision } from '../serializers.ts'
+import { describeFailure, type Failure } from './components.ts'
+import { readMoney } from './payment.ts'
+import { parseTracking } from './ship.ts'
+import { readShipmentLines } from './shipments.ts'
+
+/** A submitted form. `revision` is the order's when the page was rendered. */
+type Submission = {
+  readonly shop: AppContext
+  readonly order: OrderRecord
+  readonly typed: FormValues
+  readonly revision: number | undefined
+}
+
+/** What a form asks for, or the errors of its fields. */
+type Reading = { readonly fields: Omit<OrderChange, 'to' | 'by' | 'revision'> } | { readonly errors: Errors }
+
+type OrderForm = {
+  readonly read: (submission: Submission) => Reading
+  /** Makes the change, if the log alone does not. */
+  readonly send?: (submission: Submission, change: OrderChange, id: CommandId | undefined) => Promise<void>
+}
+
+const flag = z.stringbool().optional()
+const integer = (min: number) => z.coerce.number().pipe(z.int().min(min)).optional()
+const referenceField = z
+  .string()
+  .trim()
+  .max(referenceLengthMax)
+  .optional()
+  .transform((text) => text || undefined)
+
+/** Defines a form whose fields need only their schema, because staff type into none of them. */
+function buttonForm(schema: z.ZodType<Extract<Reading, { fields: unknown }>['fields']>): OrderForm {
+  return { read: ({ typed }) => ({ fields: omitUndefined(check(schema, typed, 'form')) }) }
+}
+
+const moneySchema = z.object({ amount: z.string().optional(), reference: referenceField })
+
+function readTransfer({ shop, typed }: Submission, ownReference?: string): Reading {
+  const form = check(moneySchema, typed, 'form')
+  const reference = ownReference ?? form.reference
+  const amount = form.amount === undefined ? undefined : readMoney(shop, form.amount, 1)
+  if (typeof amount !== 'string' && reference !== undefined)
+    return { fields: omitUndefined({ amount, reference }) }
+  return {
+    errors: {
+      ...(typeof amount === 'string' && { amount }),
+      ...(reference === undefined && { reference: t('Enter a reference.') }),
+    },
+  }
+}
+
+const refundForm: OrderForm = {
+  read(submission) {
+    const { order, typed } = submission
+    return readTransfer(submission, isStripeRefund(order, typed) ? toRefundReference(typed) : undefined)
+  },
+  async send({ shop, order, typed }, change, id) {
+    const isAtStripe = isStripeRefund(order, typed)
+    await shop.node.stripe.refund(order.id, change, !isAtStripe, id)
+    if (isAtStripe) await shop.node.stripe.awaitRefunds(order.id)
+  },
+}
+
+const shipmentSchema = z.object({
+  /** The number of the shipment to correct. Without one, the form records a new shipment. */
+  shipment: integer(1),
+  carrier: z.string().default(''),
+  tracking: z.string().default(''),
+  ignoreHolds: flag,
+  hasLeft: flag,
+})
+
+function readTracking(carrier: string, numbers: string) {
+  try {
+    return parseTracking(carrier, numbers)
+  } catch (error) {
+    if (!isSoukError(error)) throw error
+    return null
+  }
+}
+
+function readShipment({ order, typed, revision = Infinity }: Submission): Reading {
+  const { shipment: number, carrier, tracking, ...flags } = check(shipmentSchema, typed, 'form')
+  // A second submission must name the same units as the first, although those have shipped since.
+  const { lines, errors } = readShipmentLines(getOrderAtRevision(order, Math.max(1, revision)), typed)
+  const shipment = readTracking(carrier, tracking)
+  if (shipment === null) {
+    const values = { count: trackingNumbersMax }
+    const message = t('Enter at most {count} numbers of up to 100 characters.', values)
+    return { errors: { ...errors, tracking: message } }
+  }
+  if (hasErrors(errors)) return { errors }
+  return { fields: omitUndefined({ ...flags, shipment, lines, shipmentNumber: number ?? null }) }
+}
+
+/** The forms by their field `status`, which is the change that they make. */
+const forms = {
+  paid: { read: (submission) => readTransfer(submission) },
+  'charged-back': { read: (submission) => readTransfer(submission) },
+  refunded: refundForm,
+  'payment-voided': buttonForm(z.object({ reference: referenceField })),
+  'refund-voided': buttonForm(z.object({ reference: referenceField, keepsCredit: flag, ignoreLimits: flag })),
+  voided: buttonForm(z.object({ entry: integer(0), ignoreLimits: flag })),
+  'written-off': buttonForm(z.object({})),
+  shipped: { read: readShipment },
+  'shipment-cancelled': buttonForm(
+    z
+      .object({ shipment: integer(1), onlyOvershipped: flag })
+      .transform(({ shipment, onlyOvershipped }) => ({ shipmentNumber: shipment, onlyOvershipped })),
+  ),
+  cancelled: buttonForm(z.object({ restock: flag })),
+  reopened: buttonForm(z.object({ ignoreLimits: flag })),
+} satisfies Record<Exclude<OrderChange['to'], 'credited'>, OrderForm>
+
+const commonSchema = z.object({
+  status: z.enum(Object.keys(forms) as (keyof typeof forms)[]),
+  revision: integer(0),
+  key: keyField.default(''),
+})
+
+/**
+ * Makes the change that a form asks for, once per form. Returns null, or why the order has not changed.
+ * @throws `forbidden`, `not-found`, and `invalid-request` for a form that no page has rendered
+ */
+export async function submitOrderForm(
+  { shop, staff }: AdminVisit,
+  id: OrderId,
+  typed: FormValues,
+): Promise<Failure | null> {
+  const { status: to, key, ...common } = check(commonSchema, typed, 'form')
+  requireChange(staff, to)
+  const { order } = await shop.node.orders.get(id)
+  const revision = parseRevision(shop, common.revision)
+  const submission = { shop, order, typed, revision }
+  const form: OrderForm = forms[to]
+  const reading = form.read(submission)
+  if ('errors' in reading) return { status: 400, errors: reading.errors }
+  const change = { to, by: staff.name, ...omitUndefined({ revision }), ...reading.fields }
+  const command = key === '' ? undefined : computeCommandId('order', [key, id, to, reading.fields])
+  try {
+    await (form.send?.(submission, change, command) ?? shop.node.orders.change(id, change, command))
+    return null
+  } catch (error) {
+    return describeFailure(shop, error)
+  }
+}

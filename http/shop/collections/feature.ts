@@ -4,7 +4,6 @@ import { appendTo } from '../../core/ui/assets/sources.ts'
 import { msg } from '../../core/ui/i18n/admin.ts'
 import { catalogFeature } from '../catalog/feature.ts'
 import { imagesFeature } from '../images/feature.ts'
-import { themeFeature } from '../theme/feature.ts'
 import { adminCollectionRoutes } from './admin-api.ts'
 import { collectionFormPages } from './admin/form.ts'
 import { collectionListPages } from './admin/list.ts'
@@ -15,7 +14,7 @@ import { collectionPages } from './storefront/pages.ts'
 
 /** Collections. */
 export const collectionsFeature = defineFeature({
-  needs: [catalogFeature, imagesFeature, themeFeature],
+  needs: [catalogFeature, imagesFeature],
   routes: [
     tagged('catalog', collectionRoutes),
     adminCollectionRoutes,

@@ -4,7 +4,6 @@ import { appendTo } from '../../core/ui/assets/sources.ts'
 import { msg } from '../../core/ui/i18n/admin.ts'
 import { storefrontNavigation } from '../../core/ui/layouts/slots.ts'
 import { addressesFeature } from '../addresses/feature.ts'
-import { themeFeature } from '../theme/feature.ts'
 import { brandPages } from './admin/brand.ts'
 import { adminContentPages } from './admin/content-pages.ts'
 import { legalPages } from './admin/legal.ts'
@@ -14,7 +13,7 @@ import { contentLinks } from './storefront.ts'
 
 /** The merchant's branding, content pages and legal texts. */
 export const contentFeature = defineFeature({
-  needs: [addressesFeature, themeFeature],
+  needs: [addressesFeature],
   routes: [
     brandRoutes,
     contentPageRoutes,

@@ -25,13 +25,14 @@ async function findOrderByNumber(shop: AppContext, q: string): Promise<OrderReco
   return number === null ? undefined : (await shop.node.orders.list({ number, limit: 1 })).items[0]
 }
 
-/** Returns the address of a list. If the search has found nothing yet, the list continues it. */
+/** Returns the address of a list. If the search has ended early, the list continues it. */
 export function resultsHref(
   path: string,
   q: string,
   { items, next }: { items: readonly unknown[]; next: string | null },
 ): string {
-  return `${path}${toQueryString(items.length === 0 && next !== null ? { q, cursor: next } : { q })}`
+  const isUnfinished = items.length < resultsShownMax && next !== null
+  return `${path}${toQueryString(isUnfinished ? { q, cursor: next } : { q })}`
 }
 
 /** Renders the results of one kind. `more` is the text of the link to `href`, if there are further ones. */
@@ -41,10 +42,9 @@ export function resultsSection(
   href: string,
   more: string | null,
 ): Html {
-  const [empty, link] =
-    rows.length === 0 && more !== null
-      ? [t('Nothing so far. The next page searches older entries.'), t('Next page')]
-      : [t('No results.'), more]
+  const isUnfinished = rows.length < resultsShownMax && more !== null
+  const empty = isUnfinished ? t('Nothing so far. The next page searches older entries.') : t('No results.')
+  const link = isUnfinished ? t('Next page') : more
   return html`<section class="box">
     <h2>${title}</h2>
     ${listTable('list brief amounts', [], rows, empty)}

@@ -1,5 +1,5 @@
 /**
- * Schedules the rendering that any stranger can ask for behind all other work of the event loop. An order
+ * Schedules the rendering that any visitor can ask for behind all other work of the event loop. An order
  * takes many ticks, and waits in each for whatever is rendered in it.
  */
 

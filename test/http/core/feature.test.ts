@@ -33,7 +33,7 @@ test.each<[string, Partial<Feature>]>([
 })
 
 test('the start checks that a feature lists each asset', () => {
-  const without = features.map((feature) => ({ ...feature, assets: [] }))
+  const without = features.map((feature) => ({ ...feature, needs: [], assets: [] }))
   expect(() => combineFeatures(without)).toThrow('a feature lists the asset')
 })
 

@@ -36,7 +36,7 @@ test('finds the order number in a typed text', async () => {
   const { app } = await startShop()
   for (const [order, number] of typedNumbers) {
     const { text } = await new AdminClient(app).get(`/withdraw?${new URLSearchParams({ order })}`)
-    expect(/name="order"[^>]*value="([^"]*)"/.exec(text)?.[1], order).toBe(number ?? '')
+    expect(/<input[^>]*name="order"[^>]*>/.exec(text)?.[0], order).toContain(`value="${number ?? ''}"`)
   }
 })
 

@@ -140,7 +140,13 @@ const documentedPages: readonly EndpointMetadata[] = [
 ]
 
 const description =
-  'The API of a clustered shop. Any node serves any request, and names itself in `Souk-Node`. Every response has `Souk-Catalog-Version`; send it back for monotonic reads across nodes. Responses to a shopper name the home server in `Souk-Home`, which a client may call directly to save a hop. Retry a write at any node with the same `Idempotency-Key`: 503 means that it did not happen, 504 that its outcome is unknown. Errors are RFC 9457 problem details.'
+  'The API of a clustered shop. Any node serves any request, and names itself in `Souk-Node`. ' +
+  'Every response has `Souk-Catalog-Version`; send it back for monotonic reads across nodes. ' +
+  'Responses to a shopper name the home server in `Souk-Home`, ' +
+  'which a client may call directly to save a hop. ' +
+  'Retry a write at any node with the same `Idempotency-Key`: ' +
+  '503 means that it did not happen, 504 that its outcome is unknown. ' +
+  'Errors are RFC 9457 problem details.'
 
 /** Returns the OpenAPI document of `endpoints`. Call it at most once per app, because it fills the app's registry. */
 export function buildOpenApiDocument(

@@ -30,7 +30,9 @@ export const problemKinds = {
     status: 403,
     title: 'Forbidden',
     meaning:
-      'The credentials are valid but lack permission: a shopper on an admin route, an API key without the required role, staff on a shopper’s route, or a cookie in a cross-site request.',
+      'The credentials are valid but lack permission: a shopper on an admin route, ' +
+      'an API key without the required role, staff on a shopper’s route, ' +
+      'or a cookie in a cross-site request.',
     remedy: 'Send a token or API key with the required permission in the Authorization header.',
   },
   'not-found': {
@@ -61,9 +63,11 @@ export const problemKinds = {
     status: 410,
     title: 'Other timeline',
     meaning:
-      'The shop does not have this event. It was lost when the shop was restored or recovered, or is from another copy of the shop.',
+      'The shop does not have this event. ' +
+      'It was lost when the shop was restored or recovered, or is from another copy of the shop.',
     remedy:
-      'Review what you did for events after `fork`, then continue after `fork`. If it is null, take the exports that `exports` names, then continue after `latest`.',
+      'Review what you did for events after `fork`, then continue after `fork`. ' +
+      'If it is null, take the exports that `exports` names, then continue after `latest`.',
   },
   'too-slow': {
     status: 408,
@@ -93,7 +97,8 @@ export const problemKinds = {
     status: 429,
     title: 'Too many requests',
     meaning:
-      'This IP address, shopper or account has made more requests or attempts than its limit allows. Nothing was done.',
+      'This IP address, shopper or account has made more requests or attempts than its limit allows. ' +
+      'Nothing was done.',
     remedy: 'Retry after the time in Retry-After.',
     retryAfterSeconds: 60,
   },
@@ -101,14 +106,16 @@ export const problemKinds = {
     status: 409,
     title: 'Price changed',
     meaning:
-      'A price differs from the one that the shopper agreed to. The order was refused, and the cart is unchanged.',
+      'A price differs from the one that the shopper agreed to. ' +
+      'The order was refused, and the cart is unchanged.',
     remedy: 'Show `changes`, read the cart again, and order with its new hash and a new key.',
   },
   'total-changed': {
     status: 409,
     title: 'Total changed',
     meaning:
-      'With shipping, tax and discount, the total differs from the one that the shopper agreed to. The order was refused, and the cart is unchanged.',
+      'With shipping, tax and discount, the total differs from the one that the shopper agreed to. ' +
+      'The order was refused, and the cart is unchanged.',
     remedy: 'Get a new quote, show its total, and order with its hash and a new key.',
   },
   'out-of-stock': {
@@ -123,7 +130,8 @@ export const problemKinds = {
     status: 409,
     title: 'Too much reserved without payment',
     meaning:
-      'With this order, the unpaid orders from the client’s IP address would exceed the shop’s `limit` of `max`. The order was refused, and the cart is unchanged.',
+      'With this order, the unpaid orders from the client’s IP address would exceed the shop’s `limit` ' +
+      'of `max`. The order was refused, and the cart is unchanged.',
     remedy: 'Pay or cancel earlier orders, or order less or without the code, with a new key.',
   },
   'not-shippable': {
@@ -131,7 +139,8 @@ export const problemKinds = {
     title: 'Not shippable',
     meaning: 'No shipping rate, or not the chosen one, covers this cart and destination. `reason` says why.',
     remedy:
-      'Choose one of `shippingOptions` or another address, get a new quote, and order with its hash and a new key.',
+      'Choose one of `shippingOptions` or another address, ' +
+      'get a new quote, and order with its hash and a new key.',
   },
   'discount-invalid': {
     status: 409,

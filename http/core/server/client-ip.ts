@@ -125,7 +125,8 @@ export class ClientIpResolver {
     this.#hasWarned = true
     this.#logger.warn(
       { address: direct },
-      'requests arrive through a proxy that is not in --trusted-proxy; all its clients count as one IP address',
+      'requests arrive through a proxy that is not in --trusted-proxy; ' +
+        'all its clients count as one IP address',
     )
   }
 }

@@ -6,7 +6,8 @@ const maxAgeSeconds = 86_400
 const preflightHeaders = {
   'Access-Control-Allow-Methods': 'GET, POST, PUT, PATCH, DELETE',
   'Access-Control-Allow-Headers':
-    'Authorization, Content-Type, Idempotency-Key, If-Match, If-None-Match, Last-Event-ID, Souk-Catalog-Version, traceparent',
+    'Authorization, Content-Type, Idempotency-Key, If-Match, ' +
+    'If-None-Match, Last-Event-ID, Souk-Catalog-Version, traceparent',
   'Access-Control-Max-Age': String(maxAgeSeconds),
 }
 const exposedHeaders =

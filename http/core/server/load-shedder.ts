@@ -20,8 +20,10 @@ export const tickRequestsMin = 64
 export const requestsInFlightMax = 2_000
 
 /** The paths that load shedding never rejects, because operators need them during an overload. */
-const exemptPaths =
-  /^\/(healthz|readyz|statusz|metrics|cluster|api\/cluster(\/events|\/history)?|(api\/)?admin\/(cluster\/[^?]*|log-level|login|log-on))(\?|$)/
+const exemptPaths = [
+  /^\/(healthz|readyz|statusz|metrics|cluster|api\/cluster(\/events|\/history)?)(\?|$)/,
+  /^\/(api\/)?admin\/(cluster\/[^?]*|log-level|login|log-on)(\?|$)/,
+]
 
 const overloaded = new StaticError(
   new SoukError('overloaded', 'this server is overloaded; nothing was changed'),
@@ -73,7 +75,7 @@ export class LoadShedder {
     if (!this.#isInTick) this.#beginTick()
     this.#requestsInTick += 1
     const isLate = this.#requestsInTick > tickRequestsMin && this.#nowMs() - this.#tickBeganMs > tickBudgetMs
-    return (isLate || this.#inFlight >= requestsInFlightMax) && !exemptPaths.test(url)
+    return (isLate || this.#inFlight >= requestsInFlightMax) && !exemptPaths.some((path) => path.test(url))
   }
 
   #beginTick(): void {

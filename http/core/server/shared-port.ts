@@ -106,7 +106,8 @@ export class SharedPort {
     else if (code === 'EADDRINUSE')
       logger.warn(
         { shop },
-        'another process holds the shared port, so shoppers cannot reach this node there; stop it, or give all nodes another --shop',
+        'another process holds the shared port, so shoppers cannot reach this node there; ' +
+          'stop it, or give all nodes another --shop',
       )
     else logger.warn({ shop, code }, 'cannot listen on the shared port; check --shop')
   }

@@ -31,8 +31,9 @@ export class StaticError {
     this.#problem = represent('application/problem+json', JSON.stringify(body))
     this.#page = represent(
       'text/html; charset=utf-8',
-      `<!doctype html><html lang="en"><head><title>${title} · Souk</title></head><body><article class="problem">` +
-        `<h1>${title}</h1><p>${error.message}</p><p>${remedy}</p></article></body></html>`,
+      `<!doctype html><html lang="en"><head><title>${title} · Souk</title></head><body>` +
+        `<article class="problem"><h1>${title}</h1><p>${error.message}</p><p>${remedy}</p></article>` +
+        '</body></html>',
     )
   }
 

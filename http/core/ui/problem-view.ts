@@ -39,10 +39,14 @@ export function shopperProblemView({ status, headers, body }: Problem, i18n: I18
   const kind = kinds[status]
   const title = i18n.t(`problem.${kind}`)
   const { requestId } = body
+  const reference =
+    typeof requestId === 'string'
+      ? html`<p><small>${i18n.t('problem.number', { number: requestId })}</small></p>`
+      : ''
   const view = html`<article class="problem narrow">
     <h1>${title}</h1>
     <p>${i18n.t(`problem.${kind}Text`)}</p>
-    ${typeof requestId === 'string' ? html`<p><small>${i18n.t('problem.number', { number: requestId })}</small></p>` : ''}
+    ${reference}
     <p><a href="/" role="button">${i18n.t('problem.back')}</a></p>
   </article>`
   return { title, body: view, status, headers: { ...headers } }
@@ -54,11 +58,14 @@ export function staffProblemView({ code, status, headers, body: { detail, reques
   const language = getAdminLanguage()
   // The titles and meanings of the error codes document the API, and exist only in English.
   const title = language === 'en' ? exactTitle : getBuiltInMessages(language)[`problem.${kinds[status]}`]
+  const reference =
+    typeof requestId === 'string'
+      ? html`<p><small>${t('Request ID: {requestId}', { requestId })}</small></p>`
+      : ''
   const body = html`<article class="problem">
     <h1>${title}</h1>
     <p>${translateMessage(detail)}</p>
-    ${language === 'en' ? html`<p><small>${meaning}</small></p>` : ''}
-    ${typeof requestId === 'string' ? html`<p><small>${t('Request ID: {requestId}', { requestId })}</small></p>` : ''}
+    ${language === 'en' ? html`<p><small>${meaning}</small></p>` : ''} ${reference}
     <p><a href="/admin" role="button" class="secondary">${t('Back to admin')}</a></p>
   </article>`
   return { title, body, status, headers: { ...headers } }

@@ -55,12 +55,15 @@ function pageHtml(visit: AdminVisit, form: Html, message: Content): Html {
     'When a trouble has lasted {count, plural, one {# minute} other {# minutes}}, such as a dead server or a failing backup, the owners get an email that says what to do. A reminder follows every day, and an email when it is over.',
     { count: Math.ceil(status.afterMs / minuteMs) },
   )
-  const monitors = html`<p>
-      ${tHtml('If all servers are lost, none can send an email. Create a check at a service such as Healthchecks.io, and give its URL to every node with <code>--heartbeat-url-file</code>. The shop requests it every minute, and the service tells you when that stops.')}
-    </p>
-    <p>
-      ${tHtml('An uptime monitor can also watch <code>{url}</code>, which fails during any trouble.', { url: `${visit.shop.shopUrl}/statusz` })}
-    </p>`
+  const heartbeat = tHtml(
+    'If all servers are lost, none can send an email. Create a check at a service such as Healthchecks.io, and give its URL to every node with <code>--heartbeat-url-file</code>. The shop requests it every minute, and the service tells you when that stops.',
+  )
+  const uptime = tHtml(
+    'An uptime monitor can also watch <code>{url}</code>, which fails during any trouble.',
+    { url: `${visit.shop.shopUrl}/statusz` },
+  )
+  const monitors = html`<p>${heartbeat}</p>
+    <p>${uptime}</p>`
   return html`<div class="settings">
     <h1>${t('Alerts')}</h1>
     ${message} ${openHtml(visit, status)} ${section(t('Status'), statusHtml(visit, status), intro)}

@@ -70,9 +70,10 @@ function confirmation(
   confirm?: string,
 ): View {
   const name = title(node)
+  const label = confirm === undefined ? name : t('{action} anyway', { action: name })
   const content = html`${message}
     <p>${t(effect)}</p>
-    ${buttonForm(path, confirm === undefined ? name : t('{action} anyway', { action: name }), '', hidden({ confirm }))}
+    ${buttonForm(path, label, '', hidden({ confirm }))}
     <p><a href="/cluster">${t('Back to cluster')}</a></p>`
   return { ...narrowView(`${name}?`, content), title: name }
 }

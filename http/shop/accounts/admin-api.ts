@@ -5,7 +5,8 @@ import { administrator } from '../../core/routes/endpoint.ts'
 export const accountExportRoutes = [
   administrator('customers:read').get('/api/admin/accounts/export', {
     summary:
-      'Export all accounts as JSON Lines: `id`, `email`, `name`, `createdAt`, `isEmailVerified` and `previousEmails`',
+      'Export all accounts as JSON Lines: ' +
+      '`id`, `email`, `name`, `createdAt`, `isEmailVerified` and `previousEmails`',
     responses: { 200: { 'application/jsonl': z.string() } },
     problems: ['no-primary'],
     handler: async ({ shop, context }) => {

@@ -49,7 +49,8 @@ export const accountEvents: EventFormat = {
       .object({ url: z.string(), expiresAt: z.iso.datetime() })
       .optional()
       .describe(
-        'For `account.password-forgotten`: the password reset link. Send it only to the account’s email. Absent once used or expired, and for roles other than `owner` and `operator`',
+        'For `account.password-forgotten`: the password reset link. Send it only to the account’s email. ' +
+          'Absent once used or expired, and for roles other than `owner` and `operator`',
       ),
   },
   serialize: (event, _currency, links) => ({

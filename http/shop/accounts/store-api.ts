@@ -128,7 +128,8 @@ export const accountRoutes = [
   }),
   anybody.post('/api/password-resets/finish', {
     summary:
-      'Reset the password with the link’s `token`. Revokes all sessions and returns a new one, perhaps of a new account',
+      'Reset the password with the link’s `token`. ' +
+      'Revokes all sessions and returns a new one, perhaps of a new account',
     cost: costs.password,
     body: resetBody,
     responses: { 200: sessionResponse },

@@ -4,8 +4,13 @@ import { normalizeUnicode } from '../../../node/util/unicode.ts'
 import { getAddressRules, type Region } from './rules.ts'
 
 /** Words that say what kind of region a name is, which people leave out. */
-const kindWords =
-  /^(?:co\.?|county) | (?:province|prefecture|governorate|district|county|sheng|shi|oblast'?)$|-(?:ken|fu|to|do)$/
+const kindWords = new RegExp(
+  [
+    /^(?:co\.?|county) /.source,
+    / (?:province|prefecture|governorate|district|county|sheng|shi|oblast'?)$/.source,
+    /-(?:ken|fu|to|do)$/.source,
+  ].join('|'),
+)
 
 /** Removes what differs between spellings of one name: case, accents, spaces, punctuation and abbreviations. */
 function fold(text: string): string {

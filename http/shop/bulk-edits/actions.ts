@@ -90,7 +90,8 @@ export const bulkBody = z
           .max(999)
           .optional()
           .describe(
-            'Rounds down to a price that ends in these minor units, such as 99, unless that takes off over a tenth',
+            'Rounds down to a price that ends in these minor units, such as 99, ' +
+              'unless that takes off over a tenth',
           ),
       }),
       z
@@ -102,7 +103,8 @@ export const bulkBody = z
       .min(0)
       .optional()
       .describe(
-        'The catalog version that you reviewed. Products changed since then are skipped. Required for price changes, except in a dry run',
+        'The catalog version that you reviewed. Products changed since then are skipped. ' +
+          'Required for price changes, except in a dry run',
       ),
   })
   .refine(

@@ -59,10 +59,11 @@ function bulkActions({ sort: _sort, ...filter }: FormValues, total: number, shop
   const taxActions = listTaxClassChoices(shop.node.quotes.taxClasses()).map(
     ([value, name]) => [value, t('Set tax class: {name}', { name })] as const,
   )
+  const choices = [...actions.map(([value, label]) => [value, t(label)] as const), ...taxActions]
   return html`<div class="actions needs-write" role="toolbar" aria-label="${t('Bulk actions')}">
     ${hidden(filter)}
     <span class="count" role="status"></span>
-    ${select('action', t('Action'), [...actions.map(([value, label]) => [value, t(label)] as const), ...taxActions])}
+    ${select('action', t('Action'), choices)}
     <input
       name="value"
       inputmode="decimal"

@@ -64,7 +64,8 @@ export const productResponse = responseObject('Product', {
       priorPrice: moneyResponse
         .optional()
         .describe(
-          'The lowest price in the 30 days before the reduction. Absent if it is not reduced, or was not offered then',
+          'The lowest price in the 30 days before the reduction. ' +
+            'Absent if it is not reduced, or was not offered then',
         ),
     }),
   ),
@@ -124,7 +125,8 @@ export const nearestSchema = z
     fits: z
       .enum(['all', 'some', 'partial'])
       .describe(
-        '`some`: only some of its terms match. `partial`: the search index is being built, so products may be missing',
+        '`some`: only some of its terms match. ' +
+          '`partial`: the search index is being built, so products may be missing',
       ),
   })
   .openapi('Nearest', { description: 'Only with `nearest=true`; null if `q` itself has results' })
@@ -139,6 +141,7 @@ export const productListResponse = createListSchema(productResponse, {
     .record(z.string(), z.string())
     .optional()
     .describe(
-      'Only with `q` or `option`. By handle, the id of the variant that they name by an option value, SKU or barcode',
+      'Only with `q` or `option`. ' +
+        'By handle, the id of the variant that they name by an option value, SKU or barcode',
     ),
 })

@@ -67,8 +67,10 @@ const optionFilter = z
 /** The query of the product list: search, filters, facets and sorting. */
 export const productsQuery = pageQuery.extend({
   q: filterText.describe(
-    'Search terms, which must all match. Ignores accents, case and the word endings of the shop’s language, and matches prefixes ' +
-      'of three or more letters. Also matches option values, a handle, a barcode, and any part of a SKU',
+    'Search terms, which must all match. ' +
+      'Ignores accents, case and the word endings of the shop’s language, ' +
+      'and matches prefixes of three or more letters. ' +
+      'Also matches option values, a handle, a barcode, and any part of a SKU',
   ),
   nearest: flagSchema
     .optional()
@@ -85,8 +87,9 @@ export const productsQuery = pageQuery.extend({
     .max(optionValuesMax)
     .optional()
     .describe(
-      'An option’s name and value in any case, such as `Size:M`. Repeat it to allow several values of an option, or to require ' +
-        'several options. One and the same variant must match `option`, `available` and the price range',
+      'An option’s name and value in any case, such as `Size:M`. ' +
+        'Repeat it to allow several values of an option, or to require several options. ' +
+        'One and the same variant must match `option`, `available` and the price range',
     ),
   available: flagSchema
     .optional()
@@ -94,8 +97,8 @@ export const productsQuery = pageQuery.extend({
   facets: flagSchema
     .optional()
     .describe(
-      'Adds `facets`: categories, vendors, tags, price bands, options and availability to choose from, each with the `total` that this query ' +
-        'would have with that choice',
+      'Adds `facets`: categories, vendors, tags, price bands, options and availability to choose from, ' +
+        'each with the `total` that this query would have with that choice',
     ),
   sort: z
     .enum(['relevance', 'title', 'price', '-price', 'newest'])

@@ -105,7 +105,9 @@ export function serializeProductList(
     (wanted.q ?? wanted.options) === undefined ? '' : `,"matchedVariants":${JSON.stringify(matchedVariants)}`
   const texts = audience === 'staff' ? items : items.map((json) => toPublicJson(node, json))
   const products = toApiJson(node, texts.join(','))
-  return `{"items":[${products}],"next":${JSON.stringify(next)},"total":${total},"catalogVersion":${node.catalog.version()}${facets}${nearest}${variants}}`
+  const paging = `"next":${JSON.stringify(next)},"total":${total}`
+  const version = `"catalogVersion":${node.catalog.version()}`
+  return `{"items":[${products}],${paging},${version}${facets}${nearest}${variants}}`
 }
 
 /** Returns a product's ETag: the catalog version that last changed it and a hash of what else decides its JSON, if anything. */

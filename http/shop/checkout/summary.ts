@@ -126,10 +126,13 @@ export function discountFields({ shop: { i18n, node }, quoted, codeError }: Pric
         ${i18n.t('cart.remove')}
       </button>
     </p>`
+  const refusedCode = codeError?.cause === undefined ? codeError?.code : undefined
+  const errorHtml =
+    codeError === null ? '' : html`<small id="code-error" class="error">${codeError.text}${orderLink}</small>`
   return html`<details id="discount-panel" ${applied === undefined && codeError === null ? '' : 'open'}>
     <summary>${i18n.t('discount.add')}</summary>
     <div id="discount">
-      ${hidden({ discountCode: applied, refusedCode: codeError?.cause === undefined ? codeError?.code : undefined })}
+      ${hidden({ discountCode: applied, refusedCode })}
       <label for="code" class="visually-hidden">${i18n.t('discount.code')}</label>
       <div class="code-entry">
         <input
@@ -146,8 +149,7 @@ export function discountFields({ shop: { i18n, node }, quoted, codeError }: Pric
           ${i18n.t('discount.apply')}
         </button>
       </div>
-      ${codeError === null ? '' : html`<small id="code-error" class="error">${codeError.text}${orderLink}</small>`}
-      ${applied === undefined ? '' : appliedHtml(applied)}
+      ${errorHtml} ${applied === undefined ? '' : appliedHtml(applied)}
     </div>
   </details>`
 }
@@ -190,10 +192,11 @@ export function summaryTotals(checkout: PricedCheckout): Html {
   const { i18n } = shop
   const { hash, quote, shippingProblem } = checkout.quoted
   const remark = (text: string): Html => html`<p class="total-remark muted">${text}</p>`
+  const homeCountry = (): string => countryName(i18n, shop.node.quotes.settings().value.country ?? '')
   return html`<div id="totals">
     ${hidden({ hash })} ${totalsHtml(i18n, quote, cart.currency, undefined, 'total')}
     ${noTaxNote(checkout.shop)} ${isTaxOpen(checkout) ? remark(i18n.t('checkout.taxLater')) : ''}
-    ${quote.isHomeTaxDeducted ? remark(i18n.t('checkout.taxDeducted', { country: countryName(i18n, shop.node.quotes.settings().value.country ?? '') })) : ''}
+    ${quote.isHomeTaxDeducted ? remark(i18n.t('checkout.taxDeducted', { country: homeCountry() })) : ''}
     ${shippingProblem === 'no-rate' ? remark(shippingRefusalText(checkout)) : ''}
   </div>`
 }

@@ -99,10 +99,18 @@ function contactFields(checkout: PricedCheckout, filled: FormState): Html {
   const showFields = updateButton(i18n.t('address.showFields'), 'destination')
   const afterCountry = options.countries?.length === 1 ? '' : showFields
   const address = addressFields(i18n, filled, { ...options, afterCountry })
+  const emailField = field(filled, {
+    name: 'email',
+    type: 'email',
+    autocomplete: 'email',
+    lengthMax: 254,
+    label: i18n.t('checkout.email'),
+    hint: i18n.t('checkout.emailHint'),
+  })
   return html`<fieldset>
       <legend>${i18n.t('checkout.contact')}</legend>
       ${isForGuest ? html`<p><small>${i18n.write('checkout.logOn', { link: loginLink })}</small></p>` : ''}
-      ${field(filled, { name: 'email', type: 'email', autocomplete: 'email', lengthMax: 254, label: i18n.t('checkout.email'), hint: i18n.t('checkout.emailHint') })}
+      ${emailField}
     </fieldset>
     <fieldset id="destination">
       <legend>${i18n.t(isShipped ? 'checkout.address' : 'billing.address')}</legend>
@@ -177,20 +185,23 @@ function checkoutForm(checkout: PricedCheckout, feedback: Feedback): Html {
   const isRepeat = hash !== checkout.quoted.hash
   const isPriced = !isRepeat && hasRates(node.quotes.settings().value)
   const city = hasRatesByCity(node.quotes.settings().value) ? ' city' : ''
-  const live = isRepeat
-    ? ''
-    : `country to vatId hasBilling billing.country${isPriced ? ` region postalCode shippingMethod${city}` : ''}`
+  const rateFields = isPriced ? ` region postalCode shippingMethod${city}` : ''
+  const live = isRepeat ? '' : `country to vatId hasBilling billing.country${rateFields}`
   const { shippingMethod, discountCode, paymentMethod } = typed
   const totals = isRepeat
     ? hidden({ hash, shippingMethod, discountCode, paymentMethod })
     : html`${discountFields(checkout)} ${summaryTotals(checkout)} ${updateStatus(checkout)}`
   const note = { name: 'note', lengthMax: noteLengthMax, rows: 2, isOptional: true }
+  const unpaidNotices = unpaidOrderNotices(shop, cart, {
+    page: 'checkout',
+    shortages,
+    isLimited,
+    codeOrder: codeError?.order,
+  })
   return html`<form class="checkout" method="post" action="/checkout" novalidate data-live="${live}">
     ${hidden({ key })} ${defaultButton(checkout)} ${isRepeat ? '' : totalPreview(checkout)}
     ${shortageNotice(checkout, shortages)}
-    <div id="unpaid">
-      ${unpaidOrderNotices(shop, cart, { page: 'checkout', shortages, isLimited, codeOrder: codeError?.order })}
-    </div>
+    <div id="unpaid">${unpaidNotices}</div>
     <div class="checkout-fields">
       ${contactFields(checkout, filled)} ${isRepeat ? '' : shippingFields(checkout)}
       ${isPriced ? updateButton(i18n.t('checkout.update'), 'shipping') : ''}

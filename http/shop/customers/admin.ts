@@ -124,10 +124,11 @@ async function customerView(visit: AdminVisit): Promise<View> {
     ${hasPermission(staff, 'orders:write') ? create : ''}
   </div>`
   const title = name ?? formatEmail(email)
+  const orders = listTable('list amounts', [], rows, t('No orders yet.'))
   const body = html`${breadcrumb(listPath, t('Customers'))} ${pageHead(title, actions)}
     ${figuresHtml(shop, customer)}
     <div class="columns customer">
-      ${section(t('Orders'), [listTable('list amounts', [], rows, t('No orders yet.')), nextPageLink(customerHref(id), {}, page.next)])}
+      ${section(t('Orders'), [orders, nextPageLink(customerHref(id), {}, page.next)])}
       <div>${contactHtml(shop, customer)} ${notesCard(visit, 'customers', id, notes)}</div>
     </div>`
   return { title, body }

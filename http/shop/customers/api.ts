@@ -18,7 +18,8 @@ export const customersQuery = pageQuery.extend({
     .max(queryTextLengthMax)
     .optional()
     .describe(
-      'Words that must each be part of one order’s contact, or of the account. A short or empty page may still have a `next`',
+      'Words that must each be part of one order’s contact, or of the account. ' +
+        'A short or empty page may still have a `next`',
     ),
 })
 

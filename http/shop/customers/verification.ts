@@ -94,7 +94,8 @@ export const verificationRoutes = [
     }),
     shopper.post('/api/account/verifications/finish', {
       summary:
-        'Verify the address with the link’s `token`. The account then has the guests’ orders with that address',
+        'Verify the address with the link’s `token`. ' +
+        'The account then has the guests’ orders with that address',
       cost: costs.accountChange,
       body: requestObject('Verification', { token: z.string().min(1).max(2_000) }),
       responses: { 204: 'Verified' },

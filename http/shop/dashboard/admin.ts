@@ -90,9 +90,10 @@ function figuresHtml(shop: AppContext, { days }: Sales): Html {
   const thisWeek = sumSales(days.slice(-week))
   const lastWeek = sumSales(days.slice(-2 * week, -week))
   const month = sumSales(days)
+  const weekDetail = html`${formatOrders(thisWeek.placed)} ${changeText(thisWeek.total, lastWeek.total)}`
   return html`<dl class="figures">
     ${figureHtml(t('Today'), money(today.total), formatOrders(today.placed))}
-    ${figureHtml(t('Last 7 days'), money(thisWeek.total), html`${formatOrders(thisWeek.placed)} ${changeText(thisWeek.total, lastWeek.total)}`)}
+    ${figureHtml(t('Last 7 days'), money(thisWeek.total), weekDetail)}
     ${figureHtml(t('Last 30 days'), money(month.total), formatOrders(month.placed))}
   </dl>`
 }
@@ -136,9 +137,9 @@ function bestSellersHtml(shop: AppContext, { best, lookedAt, isComplete }: Order
 function listRefusals(shop: AppContext, { refused, sales }: Dashboard): Html[] {
   const items = refused.map((order) => {
     const reason = order.reason && t(refusalMessages[order.reason])
+    const time = relativeTime(shop, order.createdAt)
     return html`<li>
-      ${tHtml('Order {order} was rejected {time}.', { order: orderLink(order), time: relativeTime(shop, order.createdAt) })}
-      ${reason}
+      ${tHtml('Order {order} was rejected {time}.', { order: orderLink(order), time })} ${reason}
     </li>`
   })
   const count = sumSales(sales?.days.slice(-2) ?? []).refused

@@ -104,8 +104,13 @@ async function listView(visit: AdminVisit): Promise<View> {
   const { items, next } = await findDiscounts(shop, limit(normalizeCode(limit(q))), limit(cursor))
   const rows = items.map((discount) => discountRow(shop, discount))
   const isFiltered = q + cursor !== ''
+  const searchField = searchInput(q, {
+    placeholder: t('Code starts with'),
+    label: t('Find a code'),
+    lengthMax: discountCodeLengthMax,
+  })
   const search = html`<form class="filters" method="get" action="${path}">
-    ${searchInput(q, { placeholder: t('Code starts with'), label: t('Find a code'), lengthMax: discountCodeLengthMax })}
+    ${searchField}
     <button class="secondary">${t('Find')}</button>
   </form>`
   const empty = isFiltered
@@ -128,16 +133,19 @@ function methodsInput(
   const named = (stored?.type === 'free-shipping' && stored.methods) || []
   const names = new Set([...listMethodNames(node.quotes.settings().value.shippingRates), ...named])
   const prefix = 'method.'
-  const intro = html`<p class="intro">
-    ${t('Without a method or a highest price, the code pays only for the cheapest delivery within your country.')}
-  </p>`
+  const introText = t(
+    'Without a method or a highest price, the code pays only for the cheapest delivery within your country.',
+  )
+  const intro = html`<p class="intro">${introText}</p>`
   return new Input<string[] | undefined>({
     format: (methods = []) => toChecked(methods, prefix),
     parse: (typed) => listChecked(typed, prefix),
-    render: (form) =>
-      html`<div class="field-methods">
-        ${fieldGroup(form, 'methods', t('Pays for these methods, to any country'), [intro, [...names].map((name) => checkbox(form, prefix + name, name))])}
-      </div>`,
+    render(form) {
+      const boxes = [...names].map((name) => checkbox(form, prefix + name, name))
+      return html`<div class="field-methods">
+        ${fieldGroup(form, 'methods', t('Pays for these methods, to any country'), [intro, boxes])}
+      </div>`
+    },
   })
 }
 
@@ -240,9 +248,17 @@ const formPages = editPages({
       : '',
     listLabel: t('Discounts'),
     deleteWarning: msg('Orders that used it keep their discount.'),
-    fields: html`${section(t('Discount'), [fields.code, fields.value])}
-    ${section(t('Conditions'), [pair(fields.subtotalMin, fields.usesMax), fields.isOncePerCustomer])}
-    ${section(t('discount|Availability'), [pair(fields.startsAt, fields.endsAt), fields.isEnabled], t('Both days are included, in the shop’s time zone ({timeZone}).', { timeZone: shop.node.quotes.settings().value.timeZone }))}`,
+    fields: [
+      section(t('Discount'), [fields.code, fields.value]),
+      section(t('Conditions'), [pair(fields.subtotalMin, fields.usesMax), fields.isOncePerCustomer]),
+      section(
+        t('discount|Availability'),
+        [pair(fields.startsAt, fields.endsAt), fields.isEnabled],
+        t('Both days are included, in the shop’s time zone ({timeZone}).', {
+          timeZone: shop.node.quotes.settings().value.timeZone,
+        }),
+      ),
+    ],
   }),
 })
 

@@ -20,11 +20,13 @@ const emailControl = {
 } as const
 
 function searchView(message: Html | '' = ''): View {
+  const intro = t(
+    'Find a customer’s account and orders by email address. You can review them before anything is erased.',
+  )
+  const emailField = field({ typed: {}, optional: '' }, { ...emailControl, label: t('Email') })
   const body = html`${message}
-    <p>
-      ${t('Find a customer’s account and orders by email address. You can review them before anything is erased.')}
-    </p>
-    ${buttonForm(`${path}/preview`, t('Find'), '', field({ typed: {}, optional: '' }, { ...emailControl, label: t('Email') }))}`
+    <p>${intro}</p>
+    ${buttonForm(`${path}/preview`, t('Find'), '', emailField)}`
   return narrowView(t('Erase customer data'), body)
 }
 
@@ -34,16 +36,20 @@ function retentionHtml({ invoices, invoicesRetainedUntil: until }: ErasureReport
     return html`<p>
       ${t('Invoices lose the name and address with their orders, because the shop has no retention period.')}
     </p>`
-  return html`<p>
-    ${t('Invoices and credit notes keep the name and address for your retention period, the newest through December 31, {year}. Only staff can see them. They are then erased automatically.', { year: until.slice(0, 4) })}
-  </p>`
+  const text = t(
+    'Invoices and credit notes keep the name and address for your retention period, the newest through December 31, {year}. Only staff can see them. They are then erased automatically.',
+    { year: until.slice(0, 4) },
+  )
+  return html`<p>${text}</p>`
 }
 
 function formerAccountsHtml({ formerAccounts }: ErasureReport): Html | '' {
   if (formerAccounts.length === 0) return ''
-  return html`<p>
-    ${t('This is a previous address of {count, plural, one {# account} other {# accounts}}, from which only the address is erased. To erase such an account, enter its current address.', { count: formerAccounts.length })}
-  </p>`
+  const text = t(
+    'This is a previous address of {count, plural, one {# account} other {# accounts}}, from which only the address is erased. To erase such an account, enter its current address.',
+    { count: formerAccounts.length },
+  )
+  return html`<p>${text}</p>`
 }
 
 function reportHtml(report: ErasureReport): Html {
@@ -57,13 +63,18 @@ function reportHtml(report: ErasureReport): Html {
   })
   const counts = html`${facts} ${formerAccountsHtml(report)} ${retentionHtml(report)}`
   if (openOrders === 0) return counts
+  const intro = t(
+    'These open orders keep their contact details until they are shipped, canceled or refunded. An invoice that is issued by then keeps the name and address for your retention period.',
+  )
+  const more =
+    openOrders > pending.length
+      ? html`<li>${t('and {count} more', { count: openOrders - pending.length })}</li>`
+      : ''
   return html`${counts}
-    <p>
-      ${t('These open orders keep their contact details until they are shipped, canceled or refunded. An invoice that is issued by then keeps the name and address for your retention period.')}
-    </p>
+    <p>${intro}</p>
     <ul>
       ${pending.map(({ id, number }) => html`<li><a href="${orderHref(id)}">${number ?? id}</a></li>`)}
-      ${openOrders > pending.length ? html`<li>${t('and {count} more', { count: openOrders - pending.length })}</li>` : ''}
+      ${more}
     </ul>`
 }
 
@@ -77,10 +88,11 @@ async function preview(visit: AdminVisit): Promise<View> {
   const count = report.closedOrders + report.openOrders + report.formerAccounts.length + report.withdrawals
   if (report.account === null && count === 0)
     return searchView(notice(t('No account or orders found for {email}.', { email })))
+  const warning = t(
+    'This deletes the account, its addresses and its cart. Orders are kept without contact details, notes or tracking numbers, and withdrawals without their statements. This can’t be undone.',
+  )
   const body = html`${reportHtml(report)}
-    <p>
-      ${t('This deletes the account, its addresses and its cart. Orders are kept without contact details, notes or tracking numbers, and withdrawals without their statements. This can’t be undone.')}
-    </p>
+    <p>${warning}</p>
     ${buttonForm(path, t('Yes, erase'), '', hidden({ email }))}
     <p><a href="${path}">${t('Back')}</a></p>`
   return narrowView(t('Erase {email}?', { email }), body)

@@ -20,7 +20,8 @@ const feedQuery = z.object({
   after: feedCursorSchema
     .default('oldest')
     .describe(
-      'An event `id` or a page’s `next`, to resume after it. `latest` returns only the cursor of the feed’s end',
+      'An event `id` or a page’s `next`, to resume after it. ' +
+        '`latest` returns only the cursor of the feed’s end',
     ),
   types: z
     .string()
@@ -101,7 +102,8 @@ function streamFeed(
 export const feedRoutes = [
   administrator('customers:read').get('/api/admin/events', {
     summary:
-      'Read the event feed of orders, accounts and products, in order. Streams with `Accept: text/event-stream`',
+      'Read the event feed of orders, accounts and products, in order. ' +
+      'Streams with `Accept: text/event-stream`',
     query: feedQuery,
     headers: streamEndpoint.headers,
     responses: {

@@ -28,10 +28,10 @@ export function readerStateHtml(shop: AppContext, state: ReaderState | null, nou
   if (failingSince !== null)
     return html`<span class="badge dead">${t('failing')}</span>
       ${tHtml('since {time}', { time: relativeTime(shop, failingSince) })}, ${pending}`
-  return waiting === 0 && !hasMore
-    ? healthyBadge
-    : html`${healthyBadge}
-      ${pending}${oldestAt === null ? '' : html`, ${tHtml('oldest: {time}', { time: relativeTime(shop, oldestAt) })}`}`
+  if (waiting === 0 && !hasMore) return healthyBadge
+  const oldest =
+    oldestAt === null ? '' : html`, ${tHtml('oldest: {time}', { time: relativeTime(shop, oldestAt) })}`
+  return html`${healthyBadge} ${pending}${oldest}`
 }
 
 function responseCell({ status, answer, durationMs, node }: Delivery): Html {

@@ -38,7 +38,8 @@ export const shopEvents: EventFormat = {
       .string()
       .optional()
       .describe(
-        'For `shop.restored`: the `id` of the last surviving event. Later events that you received before this one are lost',
+        'For `shop.restored`: the `id` of the last surviving event. ' +
+          'Later events that you received before this one are lost',
       ),
   },
   serialize: ({ fork }) => ({ fork: fork?.toString() }),

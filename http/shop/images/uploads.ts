@@ -23,7 +23,8 @@ export const uploadedImageSchema = responseObject('Picture', {
   src: z
     .string()
     .describe(
-      'The URL for a product’s `images`, relative to the shop. Replace its last segment with `WIDTH.webp` for that width or the next larger one',
+      'The URL for a product’s `images`, relative to the shop. ' +
+        'Replace its last segment with `WIDTH.webp` for that width or the next larger one',
     ),
   width: z.int(),
   height: z.int(),

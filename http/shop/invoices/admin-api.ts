@@ -56,7 +56,8 @@ export const adminInvoiceRoutes = [
   }),
   administrator('payments:write').post('/api/admin/invoices/{number}/reissue', {
     summary:
-      'Withdraw an invoice by a credit note, issue it anew, and return the order’s current invoice. Idempotent',
+      'Withdraw an invoice by a credit note, issue it anew, and return the order’s current invoice. ' +
+      'Idempotent',
     responses: { 200: invoiceResponse },
     problems: ['not-found', 'conflict', ...writeProblems],
     handler: async ({ shop, context }) => {

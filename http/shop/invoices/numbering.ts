@@ -88,13 +88,22 @@ export const numberingPages = editPages({
     creditNotes: seriesInput(input, 'creditNotes'),
   }),
   save: (numbering, { shop, revision }) => shop.node.invoices.setNumbering(numbering, revision),
-  layout: (fields, { stored: { next } }) => ({
-    title: t('Invoice numbers'),
-    listLabel: t('Checkout'),
-    intro: html`<p class="intro">
-      ${t('If you move in from another system, enter its prefix and the number after its last one. You can correct both until a document has that prefix. From then on, its numbers continue without gaps.')}
-    </p>`,
-    fields: html`${section(t('Invoices'), fields.invoices, t('The next number is {number}.', { number: next.invoices }))}
-    ${section(t('Credit notes'), fields.creditNotes, t('The next number is {number}.', { number: next.creditNotes }))}`,
-  }),
+  layout: (fields, { stored: { next } }) => {
+    const intro = t(
+      'If you move in from another system, enter its prefix and the number after its last one. You can correct both until a document has that prefix. From then on, its numbers continue without gaps.',
+    )
+    return {
+      title: t('Invoice numbers'),
+      listLabel: t('Checkout'),
+      intro: html`<p class="intro">${intro}</p>`,
+      fields: [
+        section(t('Invoices'), fields.invoices, t('The next number is {number}.', { number: next.invoices })),
+        section(
+          t('Credit notes'),
+          fields.creditNotes,
+          t('The next number is {number}.', { number: next.creditNotes }),
+        ),
+      ],
+    }
+  },
 })

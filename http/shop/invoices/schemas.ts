@@ -95,7 +95,8 @@ export const invoiceResponse = responseObject('Invoice', {
     .object(invoiceSchema.shape.buyer.unwrap().shape)
     .nullable()
     .describe(
-      'Null if the order has no contact, or the customer was erased. `recipient` is set if the goods went elsewhere',
+      'Null if the order has no contact, or the customer was erased. ' +
+        '`recipient` is set if the goods went elsewhere',
     ),
   buyerRetainedUntil: z
     .string()

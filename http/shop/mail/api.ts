@@ -23,10 +23,12 @@ const settingFields = {
   senderAddress: emailField.nullable().describe('The From address. Emails wait until it is set'),
   merchantAddress: emailField.nullable().describe('Gets a copy of new orders and withdrawals'),
   unverifiedPerAddressMax: limitField.describe(
-    `The most emails to one address: per day about unpaid orders, and per hour about accounts. Default: ${defaultMailLimits.unverifiedPerAddressMax}`,
+    'The most emails to one address: per day about unpaid orders, and per hour about accounts. ' +
+      `Default: ${defaultMailLimits.unverifiedPerAddressMax}`,
   ),
   unverifiedPerHourMax: limitField.describe(
-    `The most emails per hour about unpaid orders, and as many about accounts. Default: ${defaultMailLimits.unverifiedPerHourMax}`,
+    'The most emails per hour about unpaid orders, and as many about accounts. ' +
+      `Default: ${defaultMailLimits.unverifiedPerHourMax}`,
   ),
 }
 

@@ -36,11 +36,13 @@ function yearLinks(year: number): Html {
 
 function exportHead(title: Html | string, query: Record<string, string>): Html {
   const link = (decimalMark?: string) => linkTo(`${path}/export${toQueryString({ ...query, decimalMark })}`)
+  const links = tHtml('Export <csv>CSV</csv> or <comma>CSV with decimal commas</comma>', {
+    csv: link(),
+    comma: link('comma'),
+  })
   return html`<header class="page-head">
     <h2>${title}</h2>
-    <p>
-      ${tHtml('Export <csv>CSV</csv> or <comma>CSV with decimal commas</comma>', { csv: link(), comma: link('comma') })}
-    </p>
+    <p>${links}</p>
   </header>`
 }
 
@@ -112,10 +114,17 @@ function gapsNotice(shop: AppContext, { year, balances }: MonthEnd): Html | '' {
 
 function figuresHtml(shop: AppContext, { total, documents }: MonthEnd): Html {
   const money = (amount: number): string => formatMoney(shop, amount)
+  const invoices = t('{count, plural, one {# invoice} other {# invoices}}', { count: documents.sales })
+  const creditNotes = t('{count, plural, one {# credit note} other {# credit notes}}', {
+    count: documents.refunds,
+  })
+  const reissues =
+    total.reissues === 0
+      ? ''
+      : figureHtml(t('Reissues, net'), money(total.reissues), t('from edits and voided credits'))
   return html`<dl class="figures">
-    ${figureHtml(t('Sales, net'), money(total.sales), t('{count, plural, one {# invoice} other {# invoices}}', { count: documents.sales }))}
-    ${figureHtml(t('Refunds, net'), money(total.refunds), t('{count, plural, one {# credit note} other {# credit notes}}', { count: documents.refunds }))}
-    ${total.reissues === 0 ? '' : figureHtml(t('Reissues, net'), money(total.reissues), t('from edits and voided credits'))}
+    ${figureHtml(t('Sales, net'), money(total.sales), invoices)}
+    ${figureHtml(t('Refunds, net'), money(total.refunds), creditNotes)} ${reissues}
     ${figureHtml(t('Tax'), money(total.tax), t('on {amount}', { amount: money(total.net) }))}
     ${figureHtml(t('Gross'), money(total.gross), t('after refunds'))}
   </dl>`
@@ -130,13 +139,13 @@ function sumsHtml(shop: AppContext, summary: MonthEnd): Html {
     'Reissues are the {count, plural, one {# document} other {# documents}} that withdrew an invoice and issued it anew. No money moved.',
     { count: documents.reissues },
   )
+  const explanation = t(
+    'Sales and refunds are without tax, and with shipping. Refunds are all credit notes, also those of canceled orders.',
+  )
   return html`<section>
       ${head(t('Sales by destination'), 'sales')} ${salesTable(shop, summary)}
       <p class="muted">
-        <small>
-          ${t('Sales and refunds are without tax, and with shipping. Refunds are all credit notes, also those of canceled orders.')}
-          ${documents.reissues > 0 ? reissues : ''}
-        </small>
+        <small> ${explanation} ${documents.reissues > 0 ? reissues : ''} </small>
       </p>
     </section>
     <section>${head(t('Tax by country'), 'taxes')} ${taxesTable(shop, summary)}</section>`
@@ -153,12 +162,18 @@ function downloadHtml(summary: MonthEnd): Html | '' {
   const choices = count > archivedDocumentsMax ? days : [['', t('The whole month')] as const, ...days]
   const isLarge = count > quickDocumentsMax
   const marks = Object.entries({ point: t('CSV with decimal points'), comma: t('CSV with decimal commas') })
+  const contents = t(
+    '{count, plural, one {# document} other {# documents}} as PDF, with their list and these sums as CSV.',
+    { count },
+  )
+  const advice = isLarge
+    ? t(
+        'So many take a long time, and a download that breaks off starts over. You can also download single days.',
+      )
+    : ''
   return html`<section>
     <h2>${t('Documents')}</h2>
-    <p>
-      ${t('{count, plural, one {# document} other {# documents}} as PDF, with their list and these sums as CSV.', { count })}
-      ${isLarge ? t('So many take a long time, and a download that breaks off starts over. You can also download single days.') : ''}
-    </p>
+    <p>${contents} ${advice}</p>
     <form class="filters" method="get" action="${path}/documents" aria-label="${t('Download documents')}">
       ${hidden({ month })} ${isLarge ? select('day', t('Days'), choices) : ''}
       ${select('decimalMark', t('Format of numbers'), marks)} <button>${t('Download ZIP')}</button>

@@ -58,7 +58,10 @@ export const orderFilterQuery = z.object({
   open: openOrdersSchema
     .optional()
     .describe(
-      'Only open orders. `paid` includes free ones, and `to-ship` also those paid on delivery. An order with `holds` is only in `on-hold` and `any`. `shipped-unpaid` has shipped orders with an amount due, and `unresolved` the shipped, canceled and refunded ones that are disputed or overshipped, or have a repayment due',
+      'Only open orders. `paid` includes free ones, and `to-ship` also those paid on delivery. ' +
+        'An order with `holds` is only in `on-hold` and `any`. ' +
+        '`shipped-unpaid` has shipped orders with an amount due, and `unresolved` the shipped, ' +
+        'canceled and refunded ones that are disputed or overshipped, or have a repayment due',
     ),
   review: z.literal('true').optional().describe('Only the orders that await review after a restore'),
   user: idSchema(parseUserId).optional().openapi({ type: 'string' }),
@@ -76,7 +79,9 @@ export const orderFilterQuery = z.object({
     .max(queryTextLengthMax)
     .optional()
     .describe(
-      'Words that must each be part of the number, contact, note, metadata, a tracking number, a title or a SKU, ignoring case and accents. `123` lists S-000123 first. A short or empty page may still have a `next`',
+      'Words that must each be part of the number, contact, note, metadata, ' +
+        'a tracking number, a title or a SKU, ignoring case and accents. ' +
+        '`123` lists S-000123 first. A short or empty page may still have a `next`',
     ),
   from: dayOrTimeSchema.optional(),
   to: dayOrTimeSchema.optional(),
@@ -187,7 +192,8 @@ export const creditResponse = responseObject('Credit', {
   unassigned: taxesResponse
     .optional()
     .describe(
-      'The part of `taxes` that names nothing. It is negative where `lines` or `shipping` take over an earlier amount',
+      'The part of `taxes` that names nothing. ' +
+        'It is negative where `lines` or `shipping` take over an earlier amount',
     ),
   taxes: taxesResponse,
   total: moneyResponse,
@@ -211,7 +217,8 @@ export const hasLeftField = z
   .boolean()
   .optional()
   .describe(
-    'The parcel has left, so record it whatever the order’s state. A canceled order is reopened. Units that are not to ship become `overshipped`',
+    'The parcel has left, so record it whatever the order’s state. ' +
+      'A canceled order is reopened. Units that are not to ship become `overshipped`',
   )
 
 /** The response schema of an order. */
@@ -292,7 +299,8 @@ export const orderResponse = responseObject('Order', {
   packedAt: timeField
     .optional()
     .describe(
-      'When it was first on a pick list, a packing slip or a carrier’s file. Its shopper can then only ask to cancel it',
+      'When it was first on a pick list, a packing slip or a carrier’s file. ' +
+        'Its shopper can then only ask to cancel it',
     ),
   isCancellationRequested: z
     .literal(true)
@@ -416,7 +424,8 @@ export const orderProblemFields = {
     .int()
     .optional()
     .describe(
-      'conflict: the limit of the field in `errors`, in units or minor units; unpaid-limit: the value of `limit`',
+      'conflict: the limit of the field in `errors`, in units or minor units; ' +
+        'unpaid-limit: the value of `limit`',
     ),
   shortages: z
     .array(

@@ -120,7 +120,8 @@ const methodFields = {
     .max(instructionsLengthMax)
     .default('')
     .describe(
-      'Plain text for the order page, the confirmation and the invoice. Bank transfer requires it or `account`',
+      'Plain text for the order page, the confirmation and the invoice. ' +
+        'Bank transfer requires it or `account`',
     ),
 }
 const accountBody = z.strictObject({

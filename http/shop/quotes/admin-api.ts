@@ -46,7 +46,8 @@ const shippingRateBody = z.strictObject({
     .max(300)
     .describe('ISO 3166-1 alpha-2 codes. `*` stands for every country that no rate names'),
   only: placesBody.describe(
-    'In the countries of these places, the rate covers only them. There it replaces less specific rates with its name',
+    'In the countries of these places, the rate covers only them. ' +
+      'There it replaces less specific rates with its name',
   ),
   except: placesBody.describe('The places that the rate does not cover'),
   pickup: z
@@ -93,7 +94,8 @@ const taxRateBody = z.strictObject({
   firstDay: trimmed
     .optional()
     .describe(
-      'Schedules the rate. On this day (`YYYY-MM-DD`) in the shop’s time zone, it replaces the rate of its place and class, and loses this field',
+      'Schedules the rate. On this day (`YYYY-MM-DD`) in the shop’s time zone, ' +
+        'it replaces the rate of its place and class, and loses this field',
     ),
 })
 
@@ -112,7 +114,8 @@ const sellerBody = z.strictObject({
     .int()
     .optional()
     .describe(
-      `The days until an unpaid invoice is due, if its order has no payment deadline. By default ${paymentTermDaysDefault}`,
+      'The days until an unpaid invoice is due, if its order has no payment deadline. ' +
+        `By default ${paymentTermDaysDefault}`,
     ),
 })
 
@@ -128,7 +131,8 @@ const settingsBody = z.strictObject({
     .nullable()
     .default(initial.payWithinHours)
     .describe(
-      'An order by bank transfer, or without a method, is canceled after this time without any payment. Null keeps it open',
+      'An order by bank transfer, or without a method, is canceled after this time without any payment. ' +
+        'Null keeps it open',
     ),
   payOnlineWithinMinutes: z
     .int()
@@ -156,7 +160,8 @@ const settingsBody = z.strictObject({
     .max(shippingRatesMax)
     .default([])
     .describe(
-      'Without any rate, shipping is free and goes to every country. The checkout lists the methods in this order',
+      'Without any rate, shipping is free and goes to every country. ' +
+        'The checkout lists the methods in this order',
     ),
   taxRates: z
     .array(taxRateBody)
@@ -168,7 +173,8 @@ const settingsBody = z.strictObject({
     .nullable()
     .default(null)
     .describe(
-      'For a shop in the EU: whose rates apply in other member states. One without a rate gets the shop’s own',
+      'For a shop in the EU: whose rates apply in other member states. ' +
+        'One without a rate gets the shop’s own',
     ),
   postalRates: z
     .strictObject({ count: z.int(), countries: z.array(z.string()) })

@@ -52,8 +52,10 @@ function describeProgress({ state, pauseReason, pending, copied, failed }: CopyS
           '{copied, number} of {total, plural, one {# image} other {# images}} copied, {failed, number} failed.',
           counts,
         )
-  if (state === 'paused')
-    return `${summary} ${t('Copying is paused, and resumes automatically.')} ${translateMessage(pauseReason ?? '')}`
+  if (state === 'paused') {
+    const reason = translateMessage(pauseReason ?? '')
+    return `${summary} ${t('Copying is paused, and resumes automatically.')} ${reason}`
+  }
   if (state === 'copying') return `${summary} ${t('Copying continues if you leave this page.')}`
   return copied + failed === 0 ? '' : summary
 }
@@ -84,23 +86,27 @@ function failureRow({ url, products, reason, willRetry }: CopyFailure): Html[] {
 
 function failuresHtml({ failures, next }: CopyStatus): Html | '' {
   if (failures.length === 0) return ''
+  const more =
+    next === null
+      ? ''
+      : html`<p><a href="${path}${toQueryString({ cursor: next })}">${t('More failures')}</a></p>`
   return html`<header class="page-head">
       <h2>${t('Failures')}</h2>
       ${buttonForm(`${path}/retry`, t('Retry now'), 'secondary outline')}
     </header>
     <p>${t('These products still link to the other host.')}</p>
-    ${table('list image-failures', [t('Product and image'), t('Problem')], failures.map(failureRow))}
-    ${next === null ? '' : html`<p><a href="${path}${toQueryString({ cursor: next })}">${t('More failures')}</a></p>`}`
+    ${table('list image-failures', [t('Product and image'), t('Problem')], failures.map(failureRow))} ${more}`
 }
 
 function imagesView(status: CopyStatus, cursor?: string, message: Content = ''): View {
   const href = `${path}${toQueryString({ cursor })}`
   const polling = html`hx-get="${href}" hx-trigger="every 2s" hx-select="#copies" hx-target="#copies"
   hx-swap="outerHTML"`
+  const intro = t(
+    'Images at another host, such as your former shop, disappear when that host closes. Souk copies them from products, variants and descriptions into this shop. An import does that automatically.',
+  )
   const body = html`${pageHead(t('Images'), buttonForm(`${path}/copy`, t('Copy all images')))}
-    <p>
-      ${t('Images at another host, such as your former shop, disappear when that host closes. Souk copies them from products, variants and descriptions into this shop. An import does that automatically.')}
-    </p>
+    <p>${intro}</p>
     ${message}
     <section class="box" id="copies" data-state="${status.state}" ${isRunning(status) ? polling : ''}>
       <p class="counts">${describeProgress(status) || t('No images are waiting to be copied.')}</p>

@@ -60,10 +60,13 @@ export const synonymPages = editPages({
     if (typeof groups === 'string') throw invalidField('text', groups)
     await shop.node.settings.write(synonyms, groups, revision)
   },
-  layout: ({ text }) => ({
-    intro: html`<p>
-      ${tHtml('A search for one synonym also finds products that match the others. Enter one group per line, such as <code>sofa = couch, settee</code>. Plurals and typos are handled automatically.')}
-    </p>`,
-    fields: html`<div class="box">${text}</div>`,
-  }),
+  layout: ({ text }) => {
+    const intro = tHtml(
+      'A search for one synonym also finds products that match the others. Enter one group per line, such as <code>sofa = couch, settee</code>. Plurals and typos are handled automatically.',
+    )
+    return {
+      intro: html`<p>${intro}</p>`,
+      fields: html`<div class="box">${text}</div>`,
+    }
+  },
 })

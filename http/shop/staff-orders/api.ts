@@ -50,18 +50,21 @@ const lineFields = {
   unitPrice: moneyBody
     .optional()
     .describe(
-      'It includes tax only if prices do. Default: the price in the edited order, or what is left of that of another size or color which it replaces, or else the catalog’s',
+      'It includes tax only if prices do. Default: the price in the edited order, ' +
+        'or what is left of that of another size or color which it replaces, or else the catalog’s',
     ),
 }
 const draftFields = {
   lines: z.array(z.strictObject(lineFields)).max(orderLinesMax),
   shippingMethod: choiceFields.shippingMethod.describe(
-    'The `name` of a shipping option, or any name together with `shippingPrice`. Default: that of the edited or exchanged order, or else the first',
+    'The `name` of a shipping option, or any name together with `shippingPrice`. ' +
+      'Default: that of the edited or exchanged order, or else the first',
   ),
   shippingPrice: moneyBody
     .optional()
     .describe(
-      'Default: the method’s rate. An edit keeps the price of an unchanged method, and an exchange ships free',
+      'Default: the method’s rate. ' +
+        'An edit keeps the price of an unchanged method, and an exchange ships free',
     ),
   discountCode: choiceFields.discountCode,
   total: createMoneyCodec(priceBody.extend({ amount: z.int().min(0) }))
@@ -81,7 +84,8 @@ const editBody = requestObject('OrderEdit', {
     .array(z.strictObject({ ...lineFields, line: lineIndex.optional() }))
     .max(orderLinesMax)
     .describe(
-      'All items of the order from now on, with those that have shipped. Each continues `line`, by default the first with its variant',
+      'All items of the order from now on, with those that have shipped. ' +
+        'Each continues `line`, by default the first with its variant',
     ),
   discountCode: choiceFields.discountCode.nullable().describe('Default: the order’s code. Null removes it'),
   ignorePacking: z

@@ -227,6 +227,7 @@ export function draftView(page: DraftPage): View {
       ? breadcrumb('/admin/orders', t('Orders'))
       : breadcrumb(orderHref(order.id), t('Order {number}', { number: formatOrderNumber(order) }))
   const priced = (content: Content): Html => html`<div ${refreshes('summary')}>${content}</div>`
+  const itemsTitle = kind === 'exchange' ? t('New items') : t('Items')
   const body = html`${back}
     <h1>${title}</h1>
     ${alert(message)}
@@ -237,7 +238,7 @@ export function draftView(page: DraftPage): View {
         <div>
           ${kind === 'edit' ? packingHtml(page, order) : ''}
           ${kind === 'exchange' ? priced(returnsHtml(page, order)) : ''}
-          ${section(kind === 'exchange' ? t('New items') : t('Items'), [priced(linesHtml(page)), searchHtml(page)])}
+          ${section(itemsTitle, [priced(linesHtml(page)), searchHtml(page)])}
           ${priced([order === null ? customerHtml(page) : '', termsHtml(page)])}
         </div>
         ${summaryHtml(page)}

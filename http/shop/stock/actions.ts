@@ -31,7 +31,8 @@ export const stockQuery = pageQuery.extend({
     .enum([...trackedFilterSchema.options, 'untracked'])
     .optional()
     .describe(
-      `\`low\`: tracked, with ${lowQuantityMax} units or fewer. A short or empty page may still have a \`next\``,
+      `\`low\`: tracked, with ${lowQuantityMax} units or fewer. ` +
+        'A short or empty page may still have a `next`',
     ),
 })
 type StockQuery = z.output<typeof stockQuery>

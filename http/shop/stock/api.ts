@@ -54,7 +54,8 @@ const changeFields = z.strictObject({
     .union([z.int(), z.literal('*'), z.null()])
     .optional()
     .describe(
-      'Compare-and-set: the `quantity` that you read, which is null if it was not tracked. `*` overwrites any',
+      'Compare-and-set: the `quantity` that you read, which is null if it was not tracked. ' +
+        '`*` overwrites any',
     ),
   delta: units
     .optional()
@@ -80,7 +81,8 @@ function checkChange(change: ChangeFields, context: z.RefinementCtx): void {
   else if (quantity !== undefined && expectedQuantity === undefined)
     fail(
       'expectedQuantity',
-      'required with quantity: send the quantity that you read (null if not tracked), or "*" to overwrite any',
+      'required with quantity: ' +
+        'send the quantity that you read (null if not tracked), or "*" to overwrite any',
     )
 }
 

@@ -34,8 +34,11 @@ const shownPerOrder = 5
 const exactTime = { dateStyle: 'long', timeStyle: 'long' } as const
 
 function badges({ resolvedAt, order, isLate }: Withdrawal): Html {
-  return html`${resolvedAt === null ? html`<span class="badge placed">${t('withdrawal|Open')}</span>` : html`<span class="badge">${t('Resolved')}</span>`}
-  ${order === null ? html`<span class="badge pending">${t('Unmatched')}</span>` : ''}
+  const status =
+    resolvedAt === null
+      ? html`<span class="badge placed">${t('withdrawal|Open')}</span>`
+      : html`<span class="badge">${t('Resolved')}</span>`
+  return html`${status} ${order === null ? html`<span class="badge pending">${t('Unmatched')}</span>` : ''}
   ${isLate ? html`<span class="badge pending">${t('Possibly late')}</span>` : ''}`
 }
 
@@ -75,11 +78,12 @@ export async function withdrawalNotices({ shop }: AdminVisit, { order: { id } }:
 function row(shop: AppContext, withdrawal: Withdrawal): (Html | string)[] {
   const { id, receivedAt, statement, order } = withdrawal
   const name = statement?.name ?? t('Erased customer')
+  const orderCell =
+    order === null ? (statement?.order ?? '') : html`<a href="${orderHref(order.id)}">${order.number}</a>`
   return [
     rowCheckbox(id, t('the withdrawal of {name}', { name })),
     html`<a href="${path}/${id}">${name}</a><small>${relativeTime(shop, receivedAt)}</small>`,
-    html`${order === null ? (statement?.order ?? '') : html`<a href="${orderHref(order.id)}">${order.number}</a>`}
-    ${statement?.items === undefined ? '' : html`<small>${t('Some items')}</small>`}`,
+    html`${orderCell} ${statement?.items === undefined ? '' : html`<small>${t('Some items')}</small>`}`,
     badges(withdrawal),
   ]
 }
@@ -92,9 +96,10 @@ async function listView({ shop, context }: AdminVisit): Promise<View> {
     { href: `${path}?status=resolved`, text: t('Resolved'), isCurrent: status === 'resolved' },
   ]
   const rows = items.map((item) => row(shop, item))
+  const heads = [selectAllCheckbox(), t('Customer'), t('Order'), t('Status')]
   const list = html`<form method="post" class="selectable" action="${path}">
     ${hidden({ status: status === 'open' ? 'resolved' : 'open' })}
-    ${table('list withdrawals breakable', [selectAllCheckbox(), t('Customer'), t('Order'), t('Status')], rows)}
+    ${table('list withdrawals breakable', heads, rows)}
     <div class="toolbar">
       <button class="secondary">
         ${status === 'open' ? t('Mark selected as resolved') : t('Reopen selected')}
@@ -161,9 +166,12 @@ function orderCard({ order, statement, isLate }: Withdrawal, form: Html): Html {
       ${t('No order has both this number and this email address. Check who sent it before you act.')}
     </p>
     ${searches}`
-  const card = html`${order === null ? unmatched : html`<p><a href="${orderHref(order.id)}">${t('Order {number}', { number: order.number })}</a></p>`}
-  ${isLate ? html`<p class="notice warning">${t('This may have arrived after the withdrawal period. Check the day of delivery.')}</p>` : ''}
-  ${form}`
+  const match =
+    order === null
+      ? unmatched
+      : html`<p><a href="${orderHref(order.id)}">${t('Order {number}', { number: order.number })}</a></p>`
+  const lateWarning = t('This may have arrived after the withdrawal period. Check the day of delivery.')
+  const card = html`${match} ${isLate ? html`<p class="notice warning">${lateWarning}</p>` : ''} ${form}`
   return section(t('Order'), card)
 }
 
@@ -174,8 +182,10 @@ function statusCard(shop: AppContext, { id, resolvedAt }: Withdrawal): Html {
     resolvedAt === null
       ? t('Its order is on hold while this is open. Cancel or refund the order, then mark this as resolved.')
       : tHtml('Resolved {time}.', { time: relativeTime(shop, resolvedAt) })
+  const action =
+    resolvedAt === null ? button('resolved', t('Mark as resolved')) : button('open', t('Reopen'), 'secondary')
   const card = html`<p>${text}</p>
-    ${resolvedAt === null ? button('resolved', t('Mark as resolved')) : button('open', t('Reopen'), 'secondary')}`
+    ${action}`
   return section(t('Status'), card)
 }
 

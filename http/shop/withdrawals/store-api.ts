@@ -10,7 +10,8 @@ import { receiptResponse, statementBody } from './schemas.ts'
 export const withdrawalRoutes = [
   anybody.post('/api/withdrawals', {
     summary:
-      'Withdraw from a contract, once per Idempotency-Key. The response does not tell whether the order exists',
+      'Withdraw from a contract, once per Idempotency-Key. ' +
+      'The response does not tell whether the order exists',
     cost: costs.remote,
     headers: keyHeader,
     body: statementBody,

@@ -86,11 +86,15 @@ function failureHtml(shop: AppContext, statement: Statement, isUnknown: boolean)
   const { merchantAddress, senderAddress } = node.settings.read(mailSetting).value
   const email = merchantAddress ?? senderAddress
   const draft = { subject: i18n.t('withdraw.title'), body: factsText(shop, listFacts(shop, statement)) }
+  const mailLink = (to: string): Html =>
+    html`<a href="${toMailtoUrl(to, draft)}">${i18n.t('withdraw.byEmail', { email: formatEmail(to) })}</a>`
+  const address = seller && [seller.name, ...listSellerAddress(seller, country)].join('\n')
+  const imprintLink =
+    imprint === null ? '' : html`<a href="${contentPageHref(imprint)}" target="_blank">${imprint.title}</a>`
   return html`<p><strong>${i18n.t(isUnknown ? 'withdraw.unknown' : 'withdraw.failed')}</strong></p>
     <p>${i18n.t('withdraw.otherWays')}</p>
-    ${email === null ? '' : html`<p><a href="${toMailtoUrl(email, draft)}">${i18n.t('withdraw.byEmail', { email: formatEmail(email) })}</a></p>`}
-    ${seller === null ? '' : html`<address>${[seller.name, ...listSellerAddress(seller, country)].join('\n')}</address>`}
-    ${imprint === null ? '' : html`<a href="${contentPageHref(imprint)}" target="_blank">${imprint.title}</a>`}`
+    ${email === null ? '' : html`<p>${mailLink(email)}</p>`}
+    ${address === null ? '' : html`<address>${address}</address>`} ${imprintLink}`
 }
 
 function receiptView(shop: AppContext, receipt: Receipt, key: string): View {

@@ -17,7 +17,8 @@ export function waitingPage({ brand: { name }, theme, i18n }: Look): string {
 <meta http-equiv="refresh" content="1"><title>${t('frame.waitingTitle')} · ${escapeHtml(name)}</title>
 <style>
 :root{color-scheme:${scheme ?? 'light dark'}}
-body{font:1.1rem/1.6 system-ui,sans-serif;max-width:32rem;margin:22vh auto;padding:0 1.5rem;color:${color('ink')};background:${color('paper')}}
+body{font:1.1rem/1.6 system-ui,sans-serif;max-width:32rem;margin:22vh auto;padding:0 1.5rem;
+color:${color('ink')};background:${color('paper')}}
 b{color:${color('accent')}}
 </style>
 <main><b>${escapeHtml(name)}</b><h1>${t('frame.waitingTitle')}</h1><p>${t('frame.waiting')}</p></main>

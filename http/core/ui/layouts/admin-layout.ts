@@ -17,9 +17,13 @@ export function findLandingPath(shop: AppContext, staff: Staff): string {
 /** Renders a button for each other language, which returns to `next`. */
 function languageForm(next: string): Html {
   const others = Object.entries(adminLanguages).filter(([language]) => language !== getAdminLanguage())
+  const buttons = others.map(
+    ([language, name]) =>
+      html`<button class="link" name="language" value="${language}" lang="${language}">${name}</button>`,
+  )
   return html`<form method="post" action="/admin/language">
     <input type="hidden" name="next" value="${next}" />
-    ${others.map(([language, name]) => html`<button class="link" name="language" value="${language}" lang="${language}">${name}</button>`)}
+    ${buttons}
   </form>`
 }
 

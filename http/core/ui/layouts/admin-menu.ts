@@ -37,7 +37,9 @@ const entries: readonly Entry[] = [
   {
     label: msg('Online store'),
     sections: { store: '' },
-    icon: 'M6 4h12l2.5 5a2.83 2.83 0 0 1-5.66 0 2.83 2.83 0 0 1-5.66 0A2.83 2.83 0 0 1 3.5 9zM5.5 12v8h13v-8M10 20v-4h4v4',
+    icon:
+      'M6 4h12l2.5 5a2.83 2.83 0 0 1-5.66 0 2.83 2.83 0 0 1-5.66 0A2.83 2.83 0 0 1 3.5 9z' +
+      'M5.5 12v8h13v-8M10 20v-4h4v4',
   },
   {
     label: msg('Settings'),

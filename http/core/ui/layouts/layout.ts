@@ -51,6 +51,14 @@ function head(shop: SharedContext, view: View, layout: Layout): Html {
   const own = (script: AssetSource): Html => html`<script src="${assets.url(script)}" type="module"></script>`
   const { title, seoTitle, scripts = [], styles = [] } = view
   const { lastStyles = [], colorScheme } = layout
+  const allStyles = new Set([coreAssets.shopStyles, ...(layout.styles ?? []), ...styles, ...lastStyles])
+  const styleLinks = [...allStyles].map(
+    (style) => html`<link rel="stylesheet" href="${assets.url(style)}" />`,
+  )
+  const fontLinks = layout.fonts.map(
+    (name) =>
+      html`<link rel="preload" href="${assets.url({ name })}" as="font" type="font/woff2" crossorigin />`,
+  )
   // The styles precede the fonts, because only the first request finds an open connection.
   return html`<head>
     <meta charset="utf-8" />
@@ -58,8 +66,7 @@ function head(shop: SharedContext, view: View, layout: Layout): Html {
     <meta name="color-scheme" content="${colorScheme ?? 'light dark'}" />
     <meta name="htmx-config" content="${htmxConfig}" />
     <title>${seoTitle || (title === layout.name ? title : `${title} · ${layout.name}`)}</title>
-    ${[...new Set([coreAssets.shopStyles, ...(layout.styles ?? []), ...styles, ...lastStyles])].map((style) => html`<link rel="stylesheet" href="${assets.url(style)}" />`)}
-    ${layout.fonts.map((name) => html`<link rel="preload" href="${assets.url({ name })}" as="font" type="font/woff2" crossorigin />`)}
+    ${styleLinks} ${fontLinks}
     <link rel="icon" href="${layout.icon}" />
     ${layout.head(view)}${view.head}
     ${[coreAssets.shopScript, ...(layout.scripts ?? []), ...scripts].map(own)}

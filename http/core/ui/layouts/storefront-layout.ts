@@ -79,12 +79,14 @@ function header(shop: SharedContext, view: Shown, accountName: AccountName, part
       <div class="container">${brand(shop)} ${tools(cart)}</div>
     </header>`
   const search = i18n.t('frame.search')
-  const bar =
+  const announced =
     announcement &&
-    html`<p class="announcement-bar">
-      ${announcement.href === null ? announcement.text : link({ label: announcement.text, href: announcement.href })}
-    </p>`
+    (announcement.href === null
+      ? announcement.text
+      : link({ label: announcement.text, href: announcement.href }))
+  const bar = announcement && html`<p class="announcement-bar">${announced}</p>`
   const items = parts.flatMap((part) => part.menu ?? [])
+  const orders = menuLink('/orders', 'parcel', i18n.t('frame.orders'))
   return html`<header class="site-header logo-${logoPosition}">
     ${bar}
     <div class="container">
@@ -99,7 +101,7 @@ function header(shop: SharedContext, view: Shown, accountName: AccountName, part
           aria-label="${search}"
         />
       </form>
-      ${tools(html`${menuLink('/orders', 'parcel', i18n.t('frame.orders'))} ${account(shop, accountName)} ${cart}`)}
+      ${tools(html`${orders} ${account(shop, accountName)} ${cart}`)}
     </div>
   </header>`
 }
@@ -118,6 +120,7 @@ function footer({ branding }: SharedContext, view: Shown, parts: StorefrontParts
         'plain-list',
       )}
     </div>`
+  const otherLinks = others.filter(({ href }) => !listed.has(href)).map((one) => link(one))
   return html`<footer class="site-footer">
     <div class="container">
       <div class="footer-columns">
@@ -127,9 +130,7 @@ function footer({ branding }: SharedContext, view: Shown, parts: StorefrontParts
         </div>
         ${columns.map(column)}
       </div>
-      <div class="footer-links row">
-        ${[others.filter(({ href }) => !listed.has(href)).map((one) => link(one)), parts.map((part) => part.footer)]}
-      </div>
+      <div class="footer-links row">${[otherLinks, parts.map((part) => part.footer)]}</div>
     </div>
   </footer>`
 }

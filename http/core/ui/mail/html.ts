@@ -37,7 +37,8 @@ function darkStyles(colors: Colors): string {
 }
 
 function box(attributes: string, content: string): string {
-  return `<table ${bareTable} width="100%" style="table-layout:fixed"><tr><td ${attributes}>\n${content}\n</td></tr></table>`
+  const row = `<tr><td ${attributes}>\n${content}\n</td></tr>`
+  return `<table ${bareTable} width="100%" style="table-layout:fixed">${row}</table>`
 }
 
 function renderLink(palette: Palette, { label, url }: Link): string {
@@ -48,7 +49,8 @@ function renderLink(palette: Palette, { label, url }: Link): string {
 /** The cell has the color, because Outlook ignores the padding of a link. */
 function renderButton(palette: Palette, { label, url }: Link): string {
   const cell = `background-color:${palette['fill']};border-radius:8px;mso-padding-alt:12px 24px`
-  const link = `color:${palette['on-fill']};display:block;padding:12px 24px;font-weight:bold;text-decoration:none`
+  const link =
+    `color:${palette['on-fill']};display:block;` + `padding:12px 24px;font-weight:bold;text-decoration:none`
   const anchor = `<a href="${escapeHtml(url)}" class="on-fill" style="${link}">${escapeHtml(label)}</a>`
   const button = `<table ${bareTable}><tr><td class="fill" style="${cell}">${anchor}</td></tr></table>`
   return box('style="padding:20px 0 4px"', button)
@@ -67,7 +69,8 @@ function renderRow(
     detail === undefined
       ? ''
       : `<br><span ${textStyle(palette, 'muted', 'font-size:14px')}>${escapeHtml(detail)}</span>`
-  const image = `<img src="cid:${photoCid}" alt="" width="${photoSize}" height="${photoSize}" style="display:block">`
+  const size = `width="${photoSize}" height="${photoSize}"`
+  const image = `<img src="cid:${photoCid}" alt="" ${size} style="display:block">`
   const photo = hasPhotos
     ? `<td width="${photoSize}" ${cell};padding-right:12px">${photoCid ? image : ''}</td>\n`
     : ''
@@ -86,14 +89,19 @@ function renderBlock(palette: Palette, block: Block): string {
       return `<h2 style="margin:28px 0 0;font-size:18px;line-height:24px">${escapeHtml(block.text)}</h2>`
     case 'paragraph':
       return `<p style="margin:12px 0 0">${escapeLines(block.text)}</p>`
-    case 'small':
-      return `<p ${textStyle(palette, 'muted', 'margin:20px 0 0;font-size:14px;line-height:20px')}>${escapeLines(block.text)}</p>`
+    case 'small': {
+      const style = textStyle(palette, 'muted', 'margin:20px 0 0;font-size:14px;line-height:20px')
+      return `<p ${style}>${escapeLines(block.text)}</p>`
+    }
     case 'link':
       return `<p style="margin:12px 0 0">${renderLink(palette, block)}</p>`
     case 'button':
       return renderButton(palette, block)
     case 'image':
-      return `<img src="cid:${block.name}@shop" alt="${escapeHtml(block.alt)}" width="${block.size}" height="${block.size}" style="display:block;margin-top:12px">`
+      return (
+        `<img src="cid:${block.name}@shop" alt="${escapeHtml(block.alt)}" ` +
+        `width="${block.size}" height="${block.size}" style="display:block;margin-top:12px">`
+      )
     case 'facts':
       return block.rows.map((row) => renderFact(palette, row)).join('\n')
     case 'items':
@@ -118,7 +126,8 @@ function renderAll(palette: Palette, blocks: readonly Block[]): string {
 
 function renderHeader(palette: Palette, name: string, logo: Logo | null): string {
   const image = ({ cid, width, height }: Logo): string =>
-    `<img src="cid:${cid}" alt="${escapeHtml(name)}" width="${width}" height="${height}" style="display:block;border-radius:8px">`
+    `<img src="cid:${cid}" alt="${escapeHtml(name)}" width="${width}" height="${height}" ` +
+    'style="display:block;border-radius:8px">'
   const style = textStyle(
     palette,
     'accent',
@@ -144,8 +153,9 @@ export function renderHtml(
   const { subject, title, intro, blocks, appendix = [] } = content
   const palette = computePalette(theme)
   const scheme = getColorScheme(theme)
+  const border = `border:1px solid ${palette['line']};border-radius:12px`
   const card = box(
-    `class="card line" style="background-color:${palette['card']};border:1px solid ${palette['line']};border-radius:12px;padding:28px"`,
+    `class="card line" style="background-color:${palette['card']};${border};padding:28px"`,
     `<h1 style="margin:0;font-size:24px;line-height:32px">${escapeHtml(title)}</h1>
 ${renderAll(palette, [{ kind: 'paragraph', text: intro }, ...blocks])}`,
   )

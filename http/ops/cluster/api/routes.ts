@@ -42,7 +42,8 @@ const memberChangeSpec = {
       .enum(['one-disk', 'data-loss'])
       .optional()
       .describe(
-        'The value from `needs-confirmation`: `one-disk` if orders may be left with one replica, `data-loss` if a member that is down may have the only replicas of some images',
+        'The value from `needs-confirmation`: `one-disk` if orders may be left with one replica, ' +
+          '`data-loss` if a member that is down may have the only replicas of some images',
       ),
   }),
   problems: ['not-found', 'conflict', 'needs-confirmation', 'no-primary', 'outcome-unknown'],
@@ -98,7 +99,8 @@ export const clusterRoutes = [
   }),
   administrator('system').post('/api/admin/cluster/clock-confirmation', {
     summary:
-      'Confirm that the members’ clocks are right after a long downtime or a jump, and issue the held invoices',
+      'Confirm that the members’ clocks are right after a long downtime or a jump, ' +
+      'and issue the held invoices',
     responses: { 200: z.object({ now: z.iso.datetime().describe('The shop’s date and time from now on') }) },
     problems: ['no-primary', 'outcome-unknown'],
     handler: async ({ shop }) => ({ now: new Date(await shop.node.cluster.confirmClocks()).toISOString() }),

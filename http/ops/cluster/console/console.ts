@@ -102,7 +102,8 @@ function renderNotes({ view }: ConsoleState, member: MemberStatus): Html[] {
     undeliveredCarts === 1 ? '1 cart has been waiting' : `${undeliveredCarts} carts have been waiting`
   const notes = [
     oldestUndeliveredMs > backlogNoticeMs &&
-      `${carts} ${formatDuration(oldestUndeliveredMs)} to be replicated. Replication resumes when all nodes are back.`,
+      `${carts} ${formatDuration(oldestUndeliveredMs)} to be replicated. ` +
+        'Replication resumes when all nodes are back.',
     capacityInUse < capacity && `Weight temporarily reduced to ${capacityInUse} of ${capacity}.`,
     catalogVersion < view.catalog.version &&
       `Catalog is behind, at version ${catalogVersion} of ${view.catalog.version}.`,
@@ -130,6 +131,10 @@ function renderActions(member: MemberStatus): Html[] {
 
 function memberCard(snapshot: ConsoleState, member: MemberStatus, url: string): Html {
   const { node, alive, users, carts, troubles } = member
+  const load = Math.round(member.loadPercent)
+  const counts = alive
+    ? html`${formatCount(users, 'shopper')} · ${formatCount(carts, 'cart')} · load ${load}%`
+    : ''
   return html`<article
     id="member-${node}"
     class="member panel ${alive ? '' : 'down'} ${troubles.length > 0 ? 'troubled' : ''}"
@@ -145,9 +150,7 @@ function memberCard(snapshot: ConsoleState, member: MemberStatus, url: string): 
       <span class="roles chips">${renderRoles(member)}</span>
     </header>
     ${renderNotes(snapshot, member)}
-    <p class="counts muted">
-      ${alive ? html`${formatCount(users, 'shopper')} · ${formatCount(carts, 'cart')} · load ${Math.round(member.loadPercent)}%` : ''}
-    </p>
+    <p class="counts muted">${counts}</p>
     <nav aria-label="Actions for ${node}">${renderActions(member)}</nav>
   </article>`
 }

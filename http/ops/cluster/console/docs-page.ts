@@ -60,6 +60,10 @@ function operationHtml(path: string, method: string, operation: Operation): Html
     description,
     contentHtml(content),
   ])
+  const body =
+    operation.requestBody === undefined
+      ? ''
+      : html`<p>Body: ${contentHtml(operation.requestBody.content)}</p>`
   return html`<details class="operation">
     <summary class="breakable">
       <span class="method ${method}">${method.toUpperCase()}</span>
@@ -74,8 +78,7 @@ function operationHtml(path: string, method: string, operation: Operation): Html
           ${schemaLink(parameter.schema)} ${parameter.description ?? ''}
         </p>`,
     )}
-    ${operation.requestBody === undefined ? '' : html`<p>Body: ${contentHtml(operation.requestBody.content)}</p>`}
-    ${table('striped', [], responses)}
+    ${body} ${table('striped', [], responses)}
   </details>`
 }
 

@@ -37,8 +37,9 @@ const form = shopperForm({
     'invalid-request': 'entry.incomplete',
   },
   view({ email, password }, { shop: { i18n }, profile, message }) {
+    const address = html`<strong>${profile.email}</strong>`
     const body = html`${message}
-      ${profile.email && html`<p>${i18n.write('account.emailNow', { email: html`<strong>${profile.email}</strong>` })}</p>`}
+      ${profile.email && html`<p>${i18n.write('account.emailNow', { email: address })}</p>`}
       ${shopperFormHtml(path, i18n.t('account.emailChange'), email, password)}
       <p><small>${i18n.t('account.passwordText')}</small></p>
       <p><a href="/account">${i18n.t('account.back')}</a></p>`

@@ -84,8 +84,9 @@ function authPages(kind: 'login' | 'register'): Page[] {
         <p>${i18n.t('entry.noPassword')}</p>
         <button class="secondary outline">${i18n.t('entry.noPasswordDo')}</button>
       </form>`
+      const hiddenFields = hidden({ next, key: randomUUID() })
       const body = html`${message}
-        ${shopperFormHtml(`/${kind}`, titles[kind], hidden({ next, key: randomUUID() }), Object.values(fields))}
+        ${shopperFormHtml(`/${kind}`, titles[kind], hiddenFields, Object.values(fields))}
         ${message && typed['email'] && typed['password'] ? offer : ''}
         ${isNew ? '' : html`<p><a href="/forgot">${i18n.t('forgot.title')}</a></p>`}
         <p>${i18n.write(isNew ? 'entry.hasAccount' : 'entry.noAccount', { link })}</p>

@@ -68,8 +68,9 @@ const passwordForm = shopperForm({
   },
   async view({ token, password }, { shop: { i18n, node }, claims }) {
     const { email = '', isEmailVerified } = (await bestEffort(node.users.describe(claims.user)))?.user ?? {}
+    const username = email && usernameField(email)
     const body = html`${email && html`<p>${i18n.t('forgot.newFor', { email: formatEmail(email) })}</p>`}
-      ${shopperFormHtml('/new-password', i18n.t('forgot.newDo'), token, email && usernameField(email), password)}
+      ${shopperFormHtml('/new-password', i18n.t('forgot.newDo'), token, username, password)}
       <p>
         <small>${i18n.t('forgot.newText')} ${isEmailVerified ? '' : i18n.t('forgot.newUnverified')}</small>
       </p>`

@@ -54,7 +54,8 @@ export function itemRemark(shop: AppContext, item: CartItemView, currency: strin
   if (!isAvailable(shop, item)) return remark(i18n.t(item.forSale ? 'cart.soldOut' : 'cart.gone'))
   const backorder = backorderRemark(shop, item)
   if (item.previousPrice === undefined) return backorder
-  return html`${backorder}${remark(i18n.t('cart.priceWas', { price: i18n.money(item.previousPrice, currency) }))}`
+  const price = i18n.money(item.previousPrice, currency)
+  return html`${backorder}${remark(i18n.t('cart.priceWas', { price }))}`
 }
 
 /** Renders how much is missing for free shipping, if that can be reached. */

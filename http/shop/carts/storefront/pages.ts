@@ -107,8 +107,9 @@ function quantityField(i18n: I18n, item: CartItemView, isEditable: boolean): Htm
       aria-label="${i18n.t('cart.quantityOf', { title })}"
     />
     ${step('1', '+', i18n.t('cart.more', { title }))}`
+  const metadata = JSON.stringify(item.metadata)
   return cartChangeForm(
-    html`${hidden({ key: randomUUID(), variant, metadata: JSON.stringify(item.metadata), title, was: String(count) })}
+    html`${hidden({ key: randomUUID(), variant, metadata, title, was: String(count) })}
       ${isEditable ? html`<span class="stepper">${stepper}</span>` : hidden({ quantity: String(count) })}
       <button
         id="remove-${id}"
@@ -132,11 +133,14 @@ function itemRow(shop: AppContext, item: CartItemView, shown: CartItemView, curr
   const title = itemTitle(i18n, item)
   const image = productImage(item.image, '', 'thumbnail')
   const href = `${productPath(handle)}${toQueryString({ variant })}`
+  const thumbnail = forSale
+    ? html`<a class="thumb" href="${href}" tabindex="-1" aria-hidden="true">${image}</a>`
+    : html`<div class="thumb">${image}</div>`
   return html`<li
     id="item-${encodeURIComponent(toLineId(item))}"
     ${raw(available ? '' : 'class="unavailable"')}
   >
-    ${forSale ? html`<a class="thumb" href="${href}" tabindex="-1" aria-hidden="true">${image}</a>` : html`<div class="thumb">${image}</div>`}
+    ${thumbnail}
     <div class="item-details breakable">
       ${forSale ? html`<a href="${href}">${title}</a>` : html`<span>${title}</span>`} ${metadataHtml(item)}
       <small class="subline"
@@ -168,9 +172,12 @@ function emptyCart(i18n: I18n): Html {
 
 function cartList(shop: AppContext, cart: CartView): Html {
   const { i18n } = shop
+  const rows = toShownItems(shop.node, cart).map((shown, index) =>
+    itemRow(shop, cart.items[index]!, shown, cart.currency),
+  )
   return html`<div class="cart-columns">
     <ul class="cart">
-      ${toShownItems(shop.node, cart).map((shown, index) => itemRow(shop, cart.items[index]!, shown, cart.currency))}
+      ${rows}
     </ul>
     <div class="cart-end">
       ${estimateHtml(shop, cart)} ${noTaxNote(shop)}
@@ -314,8 +321,9 @@ function changedText({ i18n, node }: AppContext, cart: CartView, form: z.output<
   if (item !== undefined)
     return html`${i18n.t('cart.changed', { title: item.title, quantity: item.quantity, total })}`
   const quantity = String(Math.min(Number(was) || 1, quantityMax))
+  const metadata = JSON.stringify(line.metadata)
   const undo = cartChangeForm(
-    html`${hidden({ key: randomUUID(), variant, sku, metadata: JSON.stringify(line.metadata), title, was: '0', quantity })}
+    html`${hidden({ key: randomUUID(), variant, sku, metadata, title, was: '0', quantity })}
       <button class="link" id="put-back">${i18n.t('cart.putBack')}</button>`,
   )
   return html`<span>${i18n.t('cart.removed', { title, total })}</span> ${undo}`

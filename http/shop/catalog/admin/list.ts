@@ -60,13 +60,14 @@ export function productRow(shop: AppContext, product: Product): Html[] {
   const skus =
     variants.length === 1 ? (variants[0]?.sku ?? '') : t('{count} variants', { count: variants.length })
   const image = images[0]?.src ?? variants.find((variant) => variant.image !== null)?.image
+  const priceNotes = listPriceNotes(shop, product).map((note) => html`<small>${note}</small>`)
   return [
     html`<span class="thumb">${productImage(image, '')}</span>`,
     html`<a href="${productHref(handle)}">${title}</a><small>${skus}</small>`,
     html`<span class="badge ${status}">${formatProductStatus(status)}</span>`,
     html`${category}`,
     relativeTime(shop, updatedAt),
-    html`${priceRange(shop, product)}${listPriceNotes(shop, product).map((note) => html`<small>${note}</small>`)}`,
+    html`${priceRange(shop, product)}${priceNotes}`,
   ]
 }
 
@@ -137,6 +138,7 @@ async function productsView({ shop, context }: AdminVisit): Promise<View> {
   const { q: _q, ...others } = filter
   const isUntaxed = query.untaxed === true
   const toggled = path + toQueryString({ ...filter, untaxed: isUntaxed ? '' : 'true' })
+  const searchField = searchInput(query.q, { placeholder: t('Search products') })
   const body = html`<header class="page-head">
       <h1>${t('Products')} <small>${found.total.toLocaleString(getAdminLanguage())}</small></h1>
       <div class="toolbar">
@@ -146,7 +148,7 @@ async function productsView({ shop, context }: AdminVisit): Promise<View> {
       </div>
     </header>
     ${filterTabs(t('Status'), path, filter, 'status', [[undefined, t('All')], ...statuses])}
-    ${searchForm(path, t('Find products'), [hidden(others), searchInput(query.q, { placeholder: t('Search products') })])}
+    ${searchForm(path, t('Find products'), [hidden(others), searchField])}
     <details class="filter-panel">
       <summary>${t('Filter')}</summary>
       <div class="facets chips">${facetPanel(panel, facets)}</div>

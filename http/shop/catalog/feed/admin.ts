@@ -21,19 +21,21 @@ function listWarnings({ publicUrl, node }: AppContext): string[] {
 }
 
 function feedView({ shop, context }: AdminVisit): View {
+  const intro = t(
+    'The feed lists every variant of your active products, with its current price and availability.',
+  )
+  const firstStep = tHtml('In <a>Merchant Center</a>, add products from a file.', {
+    a: linkTo('https://merchants.google.com/'),
+  })
   const body = html`${settingsHead(shop, '/admin/feed')}
     <div class="settings">
       ${listWarnings(shop).map((text) => html`<p class="notice warning">${text}</p>`)}
       <section class="box">
         <h2>Google Merchant Center</h2>
-        <p>
-          ${t('The feed lists every variant of your active products, with its current price and availability.')}
-        </p>
+        <p>${intro}</p>
         <label>${t('Feed URL')} <input readonly value="${getBaseUrl(shop, context)}${feedPath}" /></label>
         <ol>
-          <li>
-            ${tHtml('In <a>Merchant Center</a>, add products from a file.', { a: linkTo('https://merchants.google.com/') })}
-          </li>
+          <li>${firstStep}</li>
           <li>${t('Enter this URL, and have Google fetch it daily.')}</li>
           <li>${t('Enter your shipping rates and return policy there. They are not in the feed.')}</li>
         </ol>

@@ -66,16 +66,16 @@ const shades = toColorsByWord({
 const lightWords = /^(light|pale|pastel|hell|clair|claire|claro|clara|chiaro|chiara|licht)$/
 const darkWords = /^(dark|deep|dunkel|fonce|foncee|oscuro|oscura|scuro|scura|donker)$/
 const separators = /[/&+,|]| (?:and|und|et|y|e|en) /
+const germanHues = 'schwarz|weiss|grau|rot|blau|grue?n|gelb|rosa|braun'
+const dutchHues = 'grijs|rood|blauw|groen|geel|roze|bruin|paars'
+const compoundWord = new RegExp(`^(.{3,}?)(${germanHues}|${dutchHues})$`)
 
 function toWords(text: string): string[] {
   const words = text.match(/\p{L}+/gu) ?? []
   return words.flatMap((word) => {
     if (hues.has(word) || shades.has(word)) return word
     // Only German and Dutch join words. In English, "hundred" would be red.
-    const [, first, hue] =
-      /^(.{3,}?)(schwarz|weiss|grau|rot|blau|grue?n|gelb|rosa|braun|grijs|rood|blauw|groen|geel|roze|bruin|paars)$/.exec(
-        word,
-      ) ?? []
+    const [, first, hue] = compoundWord.exec(word) ?? []
     return hue === undefined ? word.replace(/farben$|kleurig$/, '') : [first!, hue]
   })
 }

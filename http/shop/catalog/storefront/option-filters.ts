@@ -66,13 +66,15 @@ export function optionFilters(
     const menu = optionMenu(panel, option, chosen.option ?? [], controls.length < menusMax)
     if (menu !== null) controls.push(menu)
   }
-  if (isInStock || (facets.available > 0 && canNarrow(panel, [{ count: facets.available }])))
+  if (isInStock || (facets.available > 0 && canNarrow(panel, [{ count: facets.available }]))) {
+    const label = html`<span>${i18n.t('catalog.available')}</span>`
     controls.unshift(
       html`<div class="facet-switch" id="facet-available">
-        ${checkbox('available', 'true', isInStock, html`<span>${i18n.t('catalog.available')}</span>`, facets.available)}
+        ${checkbox('available', 'true', isInStock, label, facets.available)}
         <noscript><button class="link">${i18n.t('catalog.go')}</button></noscript>
       </div>`,
     )
+  }
   if (controls.length === 0) return ''
   const { option: _option, available: _available, ...others } = filter
   return html`<form id="option-filters" action="${path}" ${attributes}>${controls}${hidden(others)}</form>`

@@ -84,11 +84,12 @@ function pagination({ i18n, path, filter }: FacetPanel, shown: ProductPage, quer
     ? { ...filter, cursor: next ?? '' }
     : { ...filter, cursor, limit: String(Math.min(listLimitMax, limit + listLimitDefault)) }
   const count = i18n.t('catalog.shown', { shown: items.length, total })
+  const href = `${path}${toQueryString(more)}`
   const link = html`<a
     role="button"
     class="next"
-    href="${path}${toQueryString(more)}${isLong ? '' : `#product-${items.length}`}"
-    ${isLong ? '' : html`hx-get="${path}${toQueryString(more)}" hx-sync="#results:abort" ${swaps} hx-replace-url="true"`}
+    href="${href}${isLong ? '' : `#product-${items.length}`}"
+    ${isLong ? '' : html`hx-get="${href}" hx-sync="#results:abort" ${swaps} hx-replace-url="true"`}
     >${i18n.t(isLong ? 'catalog.next' : 'catalog.more')}</a
   >`
   return html`<nav class="pages show-more">
@@ -150,7 +151,8 @@ export function productList(visit: SharedVisit, collection: Collection | null, t
   }
   const found = search.products(wanted)
   const listPath = collection === null ? '/products' : collectionPath(collection)
-  const tagsPath = `${collectionPath(collection ?? { handle: 'all' })}/${tagHandles.map(encodeURIComponent).join('+')}`
+  const tags = tagHandles.map(encodeURIComponent).join('+')
+  const tagsPath = `${collectionPath(collection ?? { handle: 'all' })}/${tags}`
   const path = tagHandles.length === 0 ? listPath : tagsPath
   const pathFilters =
     tagHandles.length === 0
@@ -166,8 +168,13 @@ export function productList(visit: SharedVisit, collection: Collection | null, t
     ${q === '' ? html`<span class="name">${title}</span>` : title}
   </h1>`
   const options = optionFilters(panel, search.variantFacets(wanted), query, submitsOnChange(path))
+  const skipLink =
+    found.total === 0 ? '' : html`<a class="skip-filters" href="#product-0">${i18n.t('catalog.skip')}</a>`
+  const cards = products.map(
+    (product, index) => html`<li id="product-${index}">${card(shop, product, index < topCardsCount)}</li>`,
+  )
   const results = html`<section class="facets" aria-label="${i18n.t('catalog.filters')}">
-      ${found.total === 0 ? '' : html`<a class="skip-filters" href="#product-0">${i18n.t('catalog.skip')}</a>`}
+      ${skipLink}
       <div class="chips">${options} ${facetPanel(panel, toShownFacets(node, search.facets(wanted)))}</div>
     </section>
     ${activeFilters(panel, [...activeOptionFilters(panel, query), ...pathFilters])}
@@ -180,7 +187,7 @@ export function productList(visit: SharedVisit, collection: Collection | null, t
     </div>
     ${found.total === 0 && found.nearest?.fits !== 'partial' ? noResults(shop, wanted, panel) : ''}
     <ul class="product-grid plain-list">
-      ${products.map((product, index) => html`<li id="product-${index}">${card(shop, product, index < topCardsCount)}</li>`)}
+      ${cards}
     </ul>
     ${found.total === 0 ? '' : [pagination(panel, found, wanted), listShippingLink(shop)]}`
   // Only whole lists and categories are indexed by search engines, not searches or other filters.

@@ -204,6 +204,10 @@ export function productPage({ shop, query }: Omit<SharedVisit, 'params'>, stored
   const tagLinks = tags.map((tag) => html`${filterLink('tag', tag)} `)
   // Only the form sends a quantity, when the shopper has chosen an option.
   const isChoice = 'quantity' in query
+  const topics =
+    tags.length === 0
+      ? ''
+      : html`<nav class="tags breakable" aria-label="${i18n.t('product.topics')}">${tagLinks}</nav>`
   const body = html`${breadcrumbs(shop, stored)}
     <article class="product" id="product">
       ${gallery(i18n, product, photos)}
@@ -216,7 +220,7 @@ export function productPage({ shop, query }: Omit<SharedVisit, 'params'>, stored
         <div class="description">${safeDescription(product.description)}</div>
         ${productBlocks.render(shop, { product, variant })}
         ${variant.sku === null ? '' : html`<p class="sku">${i18n.t('product.sku', { sku: variant.sku })}</p>`}
-        ${tags.length === 0 ? '' : html`<nav class="tags breakable" aria-label="${i18n.t('product.topics')}">${tagLinks}</nav>`}
+        ${topics}
       </div>
     </article>
     ${isChoice ? '' : relatedProducts(shop, stored)} ${zoomDialog(i18n)}`

@@ -59,7 +59,8 @@ function renderSitemapXml(kind: 'urlset' | 'sitemapindex', urls: readonly string
   const item = kind === 'urlset' ? 'url' : 'sitemap'
   const items = urls.map((url) => `<${item}><loc>${escapeHtml(url)}</loc></${item}>`)
   const xmlns = 'http://www.sitemaps.org/schemas/sitemap/0.9'
-  return `<?xml version="1.0" encoding="UTF-8"?>\n<${kind} xmlns="${xmlns}">\n${items.join('\n')}\n</${kind}>\n`
+  const declaration = '<?xml version="1.0" encoding="UTF-8"?>'
+  return `${declaration}\n<${kind} xmlns="${xmlns}">\n${items.join('\n')}\n</${kind}>\n`
 }
 
 /** Renders one page of the sitemap's product URLs. Page 1 also lists the home page, collections, categories and content pages. */

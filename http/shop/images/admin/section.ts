@@ -70,6 +70,12 @@ function getScriptTexts(count: number | string = '{count}') {
 
 /** Renders the image section. `error` is the validation message of the images. */
 export function imageSection(images: readonly Image[], error = ''): Html {
+  const urlInput = html`<input
+    name="picture.address"
+    type="url"
+    placeholder="https://"
+    aria-label="${t('Image URL')}"
+  />`
   return html`<section
     class="box images"
     data-next="${images.length}"
@@ -97,7 +103,7 @@ export function imageSection(images: readonly Image[], error = ''): Html {
     </div>
     <ul class="uploads"></ul>
     <p class="upload-status" role="status"></p>
-    ${disclosure(t('Add image from URL'), html`<input name="picture.address" type="url" placeholder="https://" aria-label="${t('Image URL')}" />`)}
+    ${disclosure(t('Add image from URL'), urlInput)}
   </section>`
 }
 

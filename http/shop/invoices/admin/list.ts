@@ -54,12 +54,14 @@ async function resolveSearch({ node }: AppContext, q: string | undefined): Promi
 function invoiceRow(shop: AppContext, invoice: Invoice): (Html | string)[] {
   const { timeZone, buyer, order, orderNumber, currency } = invoice
   const tax = sum(invoice.taxes.map((line) => line.tax))
+  const taxNote =
+    tax === 0 ? '' : html`<small>${t('{amount} tax', { amount: shop.i18n.money(tax, currency) })}</small>`
   return [
     invoiceLink(shop.branding.getI18n({ locale: getAdminLanguage(), texts: {}, timeZone }), invoice),
     html`${buyer?.name ?? t('No name')}<small
         ><a href="${orderHref(order)}">${t('Order {number}', { number: orderNumber })}</a></small
       >`,
-    html`${formatInvoiceTotal(shop.i18n, invoice, currency)}${tax === 0 ? '' : html`<small>${t('{amount} tax', { amount: shop.i18n.money(tax, currency) })}</small>`}`,
+    html`${formatInvoiceTotal(shop.i18n, invoice, currency)}${taxNote}`,
   ]
 }
 

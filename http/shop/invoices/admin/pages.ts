@@ -44,10 +44,12 @@ function mayHaveLostInvoice(order: OrderRecord): boolean {
 function withheldNotesForm(order: OrderRecord): Html | '' {
   const { id, withheldDocuments = [] } = order
   if (withheldDocuments.length === 0 || mayHaveLostInvoice(order)) return ''
+  const text = t(
+    '{count, plural, one {# credit note} other {# credit notes}} may have been issued before the restore, and lost in it.',
+    { count: withheldDocuments.length },
+  )
   return html`<form method="post" action="${orderHref(id)}/release" class="needs-write">
-    <p>
-      ${t('{count, plural, one {# credit note} other {# credit notes}} may have been issued before the restore, and lost in it.', { count: withheldDocuments.length })}
-    </p>
+    <p>${text}</p>
     <button class="secondary" name="issueDocuments" value="true">${t('Issue anyway')}</button>
   </form>`
 }
@@ -105,17 +107,21 @@ async function loadInvoices(shop: AppContext, order: OrderId, cursor?: string): 
 function retentionNotice(shop: AppContext, invoice: Invoice): Html | '' {
   const until = findBuyerRetainedUntil(shop, invoice)
   if (until === null) return ''
-  return html`<p class="notice invoice-notice no-print">
-    ${t('This customer was erased. Their name and address stay on {number} through December 31, {year}.', { number: invoice.number, year: until.slice(0, 4) })}
-  </p>`
+  const text = t(
+    'This customer was erased. Their name and address stay on {number} through December 31, {year}.',
+    { number: invoice.number, year: until.slice(0, 4) },
+  )
+  return html`<p class="notice invoice-notice no-print">${text}</p>`
 }
 
 function eInvoiceNotice({ node }: AppContext, invoice: Invoice): Html | '' {
   const problem = invoice.buyer?.vatId ? findEInvoiceProblem(invoice, node.catalog.currency().digits) : null
   if (problem === null) return ''
-  return html`<p class="notice invoice-notice no-print">
-    ${t('The buyer has a VAT ID, but the PDF of {number} is not an e-invoice, because {problem}.', { number: invoice.number, problem: t(problem) })}
-  </p>`
+  const text = t('The buyer has a VAT ID, but the PDF of {number} is not an e-invoice, because {problem}.', {
+    number: invoice.number,
+    problem: t(problem),
+  })
+  return html`<p class="notice invoice-notice no-print">${text}</p>`
 }
 
 function documentsView(shop: AppContext, invoices: readonly Invoice[], heading: Html): View {

@@ -25,11 +25,13 @@ async function isOutdated({ node }: AppContext, order: OrderRecord, number: stri
 /** Renders the form for the order's current invoice. It is folded away, unless staff have corrected the order since. */
 export async function reissueForm(shop: AppContext, order: OrderRecord, number: string): Promise<Html | ''> {
   if (!isSale(order.status) || order.contact === undefined) return ''
+  const explanation = t(
+    'A credit note withdraws {number}, and a new invoice names the current buyer and seller. The customer gets both. No money and no stock move. This can’t be undone.',
+    { number },
+  )
   const form = html`<form method="post" action="/admin/invoices/${number}/reissue">
     <p>
-      <small>
-        ${t('A credit note withdraws {number}, and a new invoice names the current buyer and seller. The customer gets both. No money and no stock move. This can’t be undone.', { number })}
-      </small>
+      <small> ${explanation} </small>
     </p>
     <button class="secondary">${t('Withdraw and issue anew')}</button>
   </form>`

@@ -24,7 +24,13 @@ export function mailHref(event: number, audience: Audience): string {
 /** An e-mail needs inline styles. The sandbox gives it no scripts, no forms and no access to the admin's origin. */
 const sandbox = 'allow-popups allow-popups-to-escape-sandbox'
 const frameHeaders = {
-  'Content-Security-Policy': `sandbox ${sandbox}; default-src 'none'; style-src 'unsafe-inline'; img-src data: https: http:; frame-ancestors 'self'`,
+  'Content-Security-Policy': [
+    `sandbox ${sandbox}`,
+    "default-src 'none'",
+    "style-src 'unsafe-inline'",
+    'img-src data: https: http:',
+    "frame-ancestors 'self'",
+  ].join('; '),
   'X-Frame-Options': 'SAMEORIGIN',
 }
 

@@ -48,15 +48,17 @@ async function loadOverview({ shop, context }: AdminVisit) {
 function offHtml({ nodes }: MailStatus): Html {
   if (nodes.some(({ hasSmtp }) => hasSmtp))
     return html`<p>${t('Email starts as soon as the cluster has a primary.')}</p>`
+  const howToEnable = tHtml(
+    'To turn email on, ask your email provider for its SMTP details, and save them in a file as one line, such as <code>smtp://USER:PASSWORD@smtp.example.com:587</code>. Emails about earlier orders are not sent.',
+  )
+  const whereToSave = tHtml(
+    'With the launcher, name the file <code>.souk/smtp-url</code> and restart the shop. On servers, start every node with <code>--smtp-url-file</code>. See <code>docs/merchant.md</code>.',
+  )
   return html`<p>
       <span class="badge">${t('off')}</span> ${t('No SMTP server is set up, so the shop sends no emails.')}
     </p>
-    <p>
-      ${tHtml('To turn email on, ask your email provider for its SMTP details, and save them in a file as one line, such as <code>smtp://USER:PASSWORD@smtp.example.com:587</code>. Emails about earlier orders are not sent.')}
-    </p>
-    <p>
-      ${tHtml('With the launcher, name the file <code>.souk/smtp-url</code> and restart the shop. On servers, start every node with <code>--smtp-url-file</code>. See <code>docs/merchant.md</code>.')}
-    </p>`
+    <p>${howToEnable}</p>
+    <p>${whereToSave}</p>`
 }
 
 function discardHtml({ nodes }: MailStatus): Html {
@@ -102,11 +104,15 @@ function failedHtml({ shop }: AdminVisit, { queues }: MailStatus): Html | '' {
 
 function listHtml({ shop, staff }: AdminVisit, page: Overview['page']): Html {
   if (page === null) return emptyState(t('Emails are temporarily unavailable.'))
-  const rows = page.items.map(({ event, audience, mail: { to, subject } }) => [
-    relativeTime(shop, event.at),
-    html`${mayReadMail(staff, event) ? html`<a href="${mailHref(event.number, audience)}">${subject}</a>` : subject}
-      <small class="receiver breakable">${formatEmail(to)}</small>`,
-  ])
+  const rows = page.items.map(({ event, audience, mail: { to, subject } }) => {
+    const title = mayReadMail(staff, event)
+      ? html`<a href="${mailHref(event.number, audience)}">${subject}</a>`
+      : subject
+    return [
+      relativeTime(shop, event.at),
+      html`${title} <small class="receiver breakable">${formatEmail(to)}</small>`,
+    ]
+  })
   const empty = t('No recent emails. Place an order to see its confirmation here.')
   return html`${listTable('list mails', [], rows, empty)}
   ${nextPageLink(path, {}, page.next?.toString() ?? null, t('Older emails'))}`
@@ -116,6 +122,9 @@ function mailHtml(visit: AdminVisit, { status, page }: Overview, form: Html, mes
   const { shop, staff } = visit
   const list = listHtml(visit, page)
   const recentIntro = t('This list includes emails from before email was turned on, which were not sent.')
+  const listSection = status.isOn
+    ? section(t('Recent emails'), list, recentIntro)
+    : section(t('Emails that would have been sent'), list)
   const deliveries = deliveriesHtml(
     shop,
     status.deliveries.slice(0, deliveriesShown),
@@ -124,8 +133,7 @@ function mailHtml(visit: AdminVisit, { status, page }: Overview, form: Html, mes
   return html`<div class="settings mail">
     <h1>${t('Email')}</h1>
     ${message} ${section(t('Status'), statusHtml(visit, status))} ${failedHtml(visit, status)}
-    ${hasPermission(staff, 'system') ? section(t('Addresses and limits'), form) : ''}
-    ${status.isOn ? section(t('Recent emails'), list, recentIntro) : section(t('Emails that would have been sent'), list)}
+    ${hasPermission(staff, 'system') ? section(t('Addresses and limits'), form) : ''} ${listSection}
     ${status.isOn ? section(t('Recent deliveries'), deliveries) : ''}
   </div>`
 }

@@ -63,20 +63,25 @@ const editor = new Editor({
       by: staff.name,
     })
   },
-  layout: ({ address, email, billing, ignoreShippingRates }, { shop, stored: { order }, isRejected }) => ({
-    title: t('Edit address'),
-    listLabel: t('Order {number}', { number: formatOrderNumber(order) }),
-    isWide: true,
-    formClass: 'box correction',
-    fields: html`${packingNotice(shop, order)}
-      <p>
-        ${t('Shipping and tax stay as they are, so the new address must have the same tax. If the order has an invoice, its page then offers a new one.')}
-        ${toOptions(order).countries && t('For another country, cancel the order and place a new one.')}
-      </p>
-      ${address} ${email} ${billing} ${isRejected && order.quote?.shippingMethod ? ignoreShippingRates : ''}
-      <button formnovalidate>${t('Save')}</button>`,
-    buttons: '',
-  }),
+  layout: ({ address, email, billing, ignoreShippingRates }, { shop, stored: { order }, isRejected }) => {
+    const intro = t(
+      'Shipping and tax stay as they are, so the new address must have the same tax. If the order has an invoice, its page then offers a new one.',
+    )
+    return {
+      title: t('Edit address'),
+      listLabel: t('Order {number}', { number: formatOrderNumber(order) }),
+      isWide: true,
+      formClass: 'box correction',
+      fields: html`${packingNotice(shop, order)}
+        <p>
+          ${intro}
+          ${toOptions(order).countries && t('For another country, cancel the order and place a new one.')}
+        </p>
+        ${address} ${email} ${billing} ${isRejected && order.quote?.shippingMethod ? ignoreShippingRates : ''}
+        <button formnovalidate>${t('Save')}</button>`,
+      buttons: '',
+    }
+  },
 })
 
 /** The address page of an order. Like every form of an order, a stale one gets the status 409. */

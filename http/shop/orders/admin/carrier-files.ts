@@ -50,6 +50,9 @@ function downloadForm(method: 'get' | 'post', fields: Content = ''): Html {
 }
 
 function carrierView(message: Html | '' = '', carrier = ''): View {
+  const hasLeftLabel = t(
+    'These parcels have left. Also record those of orders that are unpaid, on hold or canceled.',
+  )
   const upload = html`<form method="post" action="${carrierPath}" enctype="multipart/form-data">
     <div class="pair">
       <label
@@ -57,7 +60,7 @@ function carrierView(message: Html | '' = '', carrier = ''): View {
       /></label>
       ${carrierField(carrier)} ${carrierList()}
     </div>
-    ${checkable('checkbox', 'hasLeft', ['true', t('These parcels have left. Also record those of orders that are unpaid, on hold or canceled.')], false)}
+    ${checkable('checkbox', 'hasLeft', ['true', hasLeftLabel], false)}
     <p><button>${t('Show preview')}</button></p>
   </form>`
   return toView(
@@ -87,12 +90,13 @@ function resultsTable(shop: AppContext, results: readonly TrackingResult[], isDo
     const { line, reference, tracking, carrier, order, outcome } = result
     const done = outcome === 'added' ? t('Tracking number added') : t('Shipped')
     const text = isDone && isChange(result) ? done : t(trackingOutcomes[outcome])
+    const showsStatus = outcome === 'not-ready' || (outcome === 'recorded' && !isDone)
     return [
       line,
       order === null ? reference : html`${orderLink(order)}<small>${formatCustomer(order)}</small>`,
       html`<span class="breakable">${tracking}</span><small>${carrier}</small>`,
       html`<span class="${isChange(result) || outcome === 'unchanged' ? '' : 'error'}">${text}</span>
-        ${order !== null && (outcome === 'not-ready' || (outcome === 'recorded' && !isDone)) ? statusBadge(shop, order) : ''}`,
+        ${order !== null && showsStatus ? statusBadge(shop, order) : ''}`,
     ]
   })
   return table('list tracking-results', [t('file|Line'), t('Order'), t('Tracking number'), t('Result')], rows)
@@ -121,11 +125,12 @@ async function preview({ shop, context, staff }: AdminVisit): Promise<View> {
     const revisions = results
       .filter(isChange)
       .map(({ order }) => [`revision.${order!.id}`, formatRevision(shop, order!)])
+    const explanation = t(
+      'Each order ships with all that is left of it, and its customer gets an email. The emails can’t be taken back.',
+    )
     const form = html`<form method="post" action="${carrierPath}/confirm" class="tracking-import">
       ${hidden({ rows: JSON.stringify(rows), hasLeft: String(hasLeft), ...Object.fromEntries(revisions) })}
-      <p>
-        ${t('Each order ships with all that is left of it, and its customer gets an email. The emails can’t be taken back.')}
-      </p>
+      <p>${explanation}</p>
       <p><button>${t('{count, plural, one {Update # order} other {Update # orders}}', { count })}</button></p>
     </form>`
     const action = count === 0 ? html`<p>${t('This file changes no order.')}</p>` : form
@@ -183,6 +188,9 @@ export const carrierPages = [
         'pick.',
       ),
     )
+    const contents = t('{count, plural, one {The file has # address.} other {The file has # addresses.}}', {
+      count: orders.length,
+    })
     return toView(
       t('Addresses for the carrier'),
       alert(
@@ -190,9 +198,7 @@ export const carrierPages = [
           ? null
           : t('Left out, because they have no parcel that is ready to ship: {orders}.', { orders: others }),
       ),
-      html`<p>
-        ${t('{count, plural, one {The file has # address.} other {The file has # addresses.}}', { count: orders.length })}
-      </p>`,
+      html`<p>${contents}</p>`,
       orders.length === 0 ? '' : downloadForm('post', picked),
       html`<p><a href="${carrierPath}">${t('Import tracking numbers')}</a></p>`,
     )

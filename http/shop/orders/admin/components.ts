@@ -132,11 +132,13 @@ export function statusBadge(shop: AppContext, order: OrderRecord): Html {
       ? t('Exchanged')
       : payment && t(paymentLabels[payment])
   const isDueOnDelivery = order.paymentMethod === 'on-delivery' && getAmountDue(order) > 0
+  const partialLabel = isPickup(order) ? t('Partially ready for pickup') : t('Partially shipped')
+  const isBeingPacked = isOpenStatus(status) && order.packedAt !== undefined
   return html`<span class="badge ${status}">${nameStatus(shop, order)}</span>
-    ${isPartiallyShipped(order) ? html`<span class="badge">${isPickup(order) ? t('Partially ready for pickup') : t('Partially shipped')}</span>` : ''}
+    ${isPartiallyShipped(order) ? html`<span class="badge">${partialLabel}</span>` : ''}
     ${order.holds?.map((hold) => html`<span class="badge hold">${t(holdLabels[hold])}</span> `)}
     ${isPlain ? '' : html`<span class="badge ${payment}">${paymentLabel}</span>`}
-    ${isOpenStatus(status) && order.packedAt !== undefined ? html`<span class="badge">${t('Being packed')}</span>` : ''}
+    ${isBeingPacked ? html`<span class="badge">${t('Being packed')}</span>` : ''}
     ${getConfirmationDeadline(order) === null ? '' : html`<span class="badge">${t('Unconfirmed')}</span>`}
     ${isBackordered(order) ? html`<span class="badge">${t('Backorder')}</span>` : ''}
     ${isDueOnDelivery ? html`<span class="badge">${t('Due on delivery')}</span>` : ''}
@@ -176,9 +178,11 @@ export function itemsHtml(order: OrderRecord): Html {
   const all = hasParcel(order) ? listParcelLines(order) : listShippedLines(order)
   const lines = isPartiallyShipped(order) ? listUnshippedLines(order) : all
   const rest = lines.length - itemsShownMax
+  const items = lines
+    .slice(0, itemsShownMax)
+    .map(({ quantity, title }) => html`<li class="truncated">${quantity} × ${title}</li>`)
   return html`<ul class="items plain-list">
-    ${lines.slice(0, itemsShownMax).map(({ quantity, title }) => html`<li class="truncated">${quantity} × ${title}</li>`)}
-    ${rest > 0 ? html`<li class="truncated">${t('and {count} more', { count: rest })}</li>` : ''}
+    ${items} ${rest > 0 ? html`<li class="truncated">${t('and {count} more', { count: rest })}</li>` : ''}
   </ul>`
 }
 

@@ -61,9 +61,11 @@ const payment: Action = {
   explain({ shop, orders }) {
     const due = sum(orders.filter((order) => findPaymentObstacle(order) === null).map(getAmountDue))
     const amount = shop.i18n.money(due, shop.node.catalog.currency().code)
-    return html`<p>
-      ${t('Compare each amount with your bank statement. Together they are {amount}. The customers are told, and invoices are issued. For another amount, open the order.', { amount })}
-    </p>`
+    const text = t(
+      'Compare each amount with your bank statement. Together they are {amount}. The customers are told, and invoices are issued. For another amount, open the order.',
+      { amount },
+    )
+    return html`<p>${text}</p>`
   },
   amount: { title: msg('Amount due'), read: getAmountDue },
   findObstacle: findPaymentObstacle,
@@ -122,10 +124,12 @@ const deletion: Action = {
   done: 'deleted',
   title: msg('Delete orders as spam'),
   failure: msg('{count} of {total, plural, one {# order} other {# orders}} deleted. See the errors below.'),
-  explain: () =>
-    html`<p>
-      ${t('Open orders are canceled and restocked, and no email is sent. Names, addresses and notes are erased, and the orders leave all lists and exports. This can’t be undone.')}
-    </p>`,
+  explain() {
+    const text = t(
+      'Open orders are canceled and restocked, and no email is sent. Names, addresses and notes are erased, and the orders leave all lists and exports. This can’t be undone.',
+    )
+    return html`<p>${text}</p>`
+  },
   findObstacle(order) {
     const reason = findReasonToKeep(order)
     if (reason === null) return null
@@ -143,12 +147,13 @@ function confirmationView(action: Action, selection: OrderSelection, message: st
     const obstacle = action.findObstacle(order)
     const reason = obstacle ?? errors?.get(id)
     const revision = hidden({ [`revision.${id}`]: formatRevision(shop, order) })
+    const error = reason === undefined ? '' : html`<small class="error">${reason}</small>`
     return [
       obstacle === null ? html`${rowCheckbox(id, formatOrderNumber(order), true)}${revision}` : '',
       orderLink(order),
       formatCustomer(order),
       itemsHtml(order),
-      html`${statusBadge(shop, order)}${reason === undefined ? '' : html`<small class="error">${reason}</small>`}`,
+      html`${statusBadge(shop, order)}${error}`,
       shop.i18n.money(action.amount?.read(order) ?? total, currency),
     ]
   })

@@ -131,13 +131,19 @@ export function historyHtml(shop: AppContext, order: OrderRecord): Html {
       : number === undefined
         ? describeGoods(shop, { ...order, lines }, entry)
         : t('Shipment {number}', { number })
+    const showsReference = reference !== undefined && status !== 'refund-requested' && status !== 'edited'
+    const sign = status === 'paid' || status === 'refund-failed' || amount === 0 ? '' : '−'
+    const amountHtml =
+      amount === undefined
+        ? ''
+        : html`<span class="number">${sign}${shop.i18n.money(amount, currency)}</span>`
     return html`<li>
       <span>
         ${describeEvent(order, entry)} <small>${relativeTime(shop, at)}</small>
-        ${reference === undefined || status === 'refund-requested' || status === 'edited' ? '' : html`<small>· ${reference}</small>`}
+        ${showsReference ? html`<small>· ${reference}</small>` : ''}
         ${goods === '' ? '' : html`<br /><small>${goods}</small>`}
       </span>
-      ${amount === undefined ? '' : html`<span class="number">${status === 'paid' || status === 'refund-failed' || amount === 0 ? '' : '−'}${shop.i18n.money(amount, currency)}</span>`}
+      ${amountHtml}
     </li>`
   })
   const card = html`<ol class="history ledger">

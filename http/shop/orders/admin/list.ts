@@ -179,8 +179,9 @@ function headActions(staff: Staff, filter: FormValues): Html {
     file(t('CSV with decimal commas'), 'csv', 'comma'),
     file('JSON Lines', 'jsonl'),
   ]
+  const shippingLinks = [link(pickListPath, t('Pick all')), link(carrierPath, t('Carrier files'))]
   return html`<div class="toolbar order-actions">
-    ${hasPermission(staff, 'shipments:write') ? [link(pickListPath, t('Pick all')), link(carrierPath, t('Carrier files'))] : ''}
+    ${hasPermission(staff, 'shipments:write') ? shippingLinks : ''}
     ${hasPermission(staff, 'finances:read') ? actionMenu(t('Export'), files) : ''}
     ${hasPermission(staff, 'orders:write') ? link('/admin/orders/new', t('Create order')) : ''}
   </div>`
@@ -253,11 +254,17 @@ async function ordersView(visit: AdminVisit): Promise<View | Response> {
     isCurrent: tabParams.every((name) => tabFilter[name] === list[name]),
   }))
   const { user } = filter
+  const userFilter =
+    user === undefined
+      ? ''
+      : html`<p class="active-filters breakable">
+          <a href="${listHref(filter, { user: '' })}">${t('Customer filter')} ×</a>
+        </p>`
   const body = html`${pageHead(t('Orders'), headActions(staff, filter))} ${doneNotices(context.req.query())}
   ${staleNotice(found)} ${tabs(t('Status'), links)} ${filterForm(filter)}
   ${everywhere === null ? '' : html`<p><a href="${everywhere}">${t('Search all orders')}</a></p>`}
-  ${user === undefined ? '' : html`<p class="active-filters breakable"><a href="${listHref(filter, { user: '' })}">${t('Customer filter')} ×</a></p>`}
-  ${listHtml(visit, found, filter)} ${nextPageLink('/admin/orders', filter, found.next, t('Next page'))}`
+  ${userFilter} ${listHtml(visit, found, filter)}
+  ${nextPageLink('/admin/orders', filter, found.next, t('Next page'))}`
   const cookie = shop.auth.createAdminCookie(context, filterCookie, new URLSearchParams(filter).toString())
   return { title: t('Orders'), body, headers: staleHeaders(found), cookies: [cookie] }
 }

@@ -85,19 +85,31 @@ function itemsTable(shop: AppContext, order: OrderRecord): Html | '' {
   const removed = countFulfillable(order).map((units, line) => lines[line]!.quantity - units)
   const remark = (isShown: boolean, text: string): Html | '' => (isShown ? html`<small>${text}</small>` : '')
   const rows = lines.map(
-    ({ variant, title, sku, quantity, unitPrice, requiresShipping, backordered = 0 }, line) => [
-      html`<span class="thumb"
-        >${productImage(shop.node.catalog.variant(variant)?.image, '', 'thumbnail')}</span
-      >`,
-      html`${title}<small>${sku}</small>${lineMetadataHtml(order, line, 'staff')}
-      ${remark(requiresShipping === false, t('No shipping required'))}
-      ${remark(backordered > 0 && unshipped[line]! > 0, t('{count} on backorder when ordered', { count: backordered }))}`,
-      html`<span class="number">${quantity} × ${i18n.money(unitPrice, currency)}</span>
-        ${remark(isPartiallyShipped(order) && requiresShipping !== false, t('{shipped} shipped, {unshipped} to ship', { shipped: shipped[line]!, unshipped: unshipped[line]! }))}
-        ${remark(removed[line] !== 0, t('{count} removed', { count: removed[line]! }))}
-        ${remark(returned[line] !== removed[line] && order.status !== 'cancelled', t('{count} returned', { count: returned[line]! - removed[line]! }))}`,
-      i18n.money(unitPrice * quantity, currency),
-    ],
+    ({ variant, title, sku, quantity, unitPrice, requiresShipping, backordered = 0 }, line) => {
+      const backorderRemark = remark(
+        backordered > 0 && unshipped[line]! > 0,
+        t('{count} on backorder when ordered', { count: backordered }),
+      )
+      const shippedRemark = remark(
+        isPartiallyShipped(order) && requiresShipping !== false,
+        t('{shipped} shipped, {unshipped} to ship', { shipped: shipped[line]!, unshipped: unshipped[line]! }),
+      )
+      const removedRemark = remark(removed[line] !== 0, t('{count} removed', { count: removed[line]! }))
+      const returnedRemark = remark(
+        returned[line] !== removed[line] && order.status !== 'cancelled',
+        t('{count} returned', { count: returned[line]! - removed[line]! }),
+      )
+      return [
+        html`<span class="thumb"
+          >${productImage(shop.node.catalog.variant(variant)?.image, '', 'thumbnail')}</span
+        >`,
+        html`${title}<small>${sku}</small>${lineMetadataHtml(order, line, 'staff')}
+        ${remark(requiresShipping === false, t('No shipping required'))} ${backorderRemark}`,
+        html`<span class="number">${quantity} × ${i18n.money(unitPrice, currency)}</span> ${shippedRemark}
+          ${removedRemark} ${returnedRemark}`,
+        i18n.money(unitPrice * quantity, currency),
+      ]
+    },
   )
   // The labels are in the admin's language, and the numbers follow the shop's locale.
   const mixed = {
@@ -126,9 +138,15 @@ function customerCard(visit: AdminVisit, order: OrderRecord): Html {
   const email = contact?.email
   const paths = customerPaths.list(shop).map(({ find }) => find(visit, order))
   const all = paths.find(Boolean) ?? `/admin/orders${toQueryString({ user, sort: 'newest' })}`
+  const untaxed = tHtml('This place had no tax rate, so the order was not taxed. <a>Set tax rates</a>', {
+    a: linkTo('/admin/tax'),
+  })
+  const unusualZip = t(
+    'This ZIP code is unusual for the state. Check the address and the tax before you ship.',
+  )
   const card = html`<address>${addressHtml(shop, order)}</address>
-    ${order.quote?.lacksTaxRate ? html`<p class="notice warning">${tHtml('This place had no tax rate, so the order was not taxed. <a>Set tax rates</a>', { a: linkTo('/admin/tax') })}</p>` : ''}
-    ${hasZipOfOtherState(contact ?? {}) ? html`<p class="notice">${t('This ZIP code is unusual for the state. Check the address and the tax before you ship.')}</p>` : ''}
+    ${order.quote?.lacksTaxRate ? html`<p class="notice warning">${untaxed}</p>` : ''}
+    ${hasZipOfOtherState(contact ?? {}) ? html`<p class="notice">${unusualZip}</p>` : ''}
     ${email === undefined ? '' : html`<p><a href="${toMailtoUrl(email)}">${formatEmail(email)}</a></p>`}
     ${contact?.phone === undefined ? '' : html`<p>${contact.phone}</p>`} ${buyerHtml(shop, order)}
     ${note === undefined ? '' : html`<p class="notice">${note}</p>`} ${addressLink(staff, order)}
@@ -181,12 +199,25 @@ function findNextStep(shop: AppContext, staff: Staff, order: OrderRecord): 'paym
   return isMoneyDue && canChange(staff, 'paid') ? 'payment' : canShip ? 'shipment' : null
 }
 
+function refusalNotice({ reason }: OrderRecord): Html | '' {
+  if (reason === undefined) return ''
+  return html`<p class="notice">${t(refusalMessages[reason])} ${t('The items are back in the cart.')}</p>`
+}
+
+function erasureNotice({ erasure }: OrderRecord): Html | '' {
+  if (erasure === undefined) return ''
+  const text = t(
+    'This customer’s data will be erased when the order is closed. Print the packing slip first. An invoice keeps the name and address for the retention period.',
+  )
+  return html`<p class="notice">${text}</p>`
+}
+
 async function orderView(visit: AdminVisit, given?: FormValues, failure: Failure = {}) {
   const { shop, context, staff } = visit
   const { message = null, errors = {}, status = 200 } = failure
   const found = await shop.node.orders.get(pathOrder(context))
   const { order } = found
-  const { reason, createdAt } = order
+  const { createdAt } = order
   const shown = { ...found, stripeRecord: await loadStripeRecord(shop, order) }
   const [actions, notices, cards, customerCards, sideCards] = await Promise.all([
     orderActions.render(visit, shown),
@@ -218,9 +249,8 @@ async function orderView(visit: AdminVisit, given?: FormValues, failure: Failure
       <h1>${title} ${statusBadge(shop, order)} <small>${relativeTime(shop, createdAt)}</small></h1>
       ${headActions(visit, order, actions)}
     </header>
-    ${staleNotice(found)} ${alert(message)} ${notices} ${packingNotice(shop, order)}
-    ${reason === undefined ? '' : html`<p class="notice">${t(refusalMessages[reason])} ${t('The items are back in the cart.')}</p>`}
-    ${order.erasure === undefined ? '' : html`<p class="notice">${t('This customer’s data will be erased when the order is closed. Print the packing slip first. An invoice keeps the name and address for the retention period.')}</p>`}
+    ${staleNotice(found)} ${alert(message)} ${notices} ${packingNotice(shop, order)} ${refusalNotice(order)}
+    ${erasureNotice(order)}
     <div class="columns order-page">
       <div>
         <div class="first">

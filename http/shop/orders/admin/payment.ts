@@ -189,8 +189,10 @@ function formsHtml(
       ${surplus}`
   }
   const isAtStripe = due > 0 && refundable > 0 && isPaidAtStripe(order)
-  return html`${isAtStripe ? stripeRefundForms(shop, order, Math.min(due, refundable), failed) : moneyForm(shop, order, 'refunded', failed, isNext)}
-  ${surplus}`
+  const refund = isAtStripe
+    ? stripeRefundForms(shop, order, Math.min(due, refundable), failed)
+    : moneyForm(shop, order, 'refunded', failed, isNext)
+  return html`${refund} ${surplus}`
 }
 
 function voidForm(shop: AppContext, order: OrderRecord, entry: HistoryEntry, anyway: Html | ''): Html {
@@ -242,17 +244,19 @@ function correctionsHtml(shop: AppContext, order: OrderRecord, failed: FormState
     ...listVoidable(order).map((one) => voidForm(shop, order, one, anyway)),
     ...entryVoidForms(shop, order, anyway),
   ]
-  const mistake = html`<p>
-      ${t('Void money only if it never moved. An invoice that counts a voided payment or credit is issued anew.')}
-    </p>
+  const voidAdvice = t(
+    'Void money only if it never moved. An invoice that counts a voided payment or credit is issued anew.',
+  )
+  const mistake = html`<p>${voidAdvice}</p>
     ${voids}`
+  const writeOffAdvice = t(
+    'The order then counts as settled. Its invoice and its tax stay; to lower those, credit it instead.',
+  )
   const writeOff = stepForm(
     shop,
     order,
     'written-off',
-    html`<p>
-        ${t('The order then counts as settled. Its invoice and its tax stay; to lower those, credit it instead.')}
-      </p>
+    html`<p>${writeOffAdvice}</p>
       <button class="secondary">
         ${t('Write off {amount}', { amount: shop.i18n.money(balance, order.currency) })}
       </button>`,
@@ -261,9 +265,18 @@ function correctionsHtml(shop: AppContext, order: OrderRecord, failed: FormState
   const isManual = order.history.some(
     ({ status, by, exchange }) => status === 'paid' && by === 'admin' && !exchange,
   )
-  return html`${paid > 0 && isManual ? disclosure(t('Record a chargeback or a returned debit'), chargeback, failed.typed['status'] === 'charged-back') : ''}
-  ${voids.length > 0 ? disclosure(t('Recorded by mistake?'), mistake, failed.typed['status']?.endsWith('voided') === true) : ''}
-  ${balance > 0 && !isOpenStatus(order.status) ? disclosure(t('Will it never be paid?'), writeOff) : ''}`
+  const { status: typedStatus } = failed.typed
+  const chargebackPart =
+    paid > 0 && isManual
+      ? disclosure(t('Record a chargeback or a returned debit'), chargeback, typedStatus === 'charged-back')
+      : ''
+  const mistakePart =
+    voids.length > 0
+      ? disclosure(t('Recorded by mistake?'), mistake, typedStatus?.endsWith('voided') === true)
+      : ''
+  const writeOffPart =
+    balance > 0 && !isOpenStatus(order.status) ? disclosure(t('Will it never be paid?'), writeOff) : ''
+  return html`${chargebackPart} ${mistakePart} ${writeOffPart}`
 }
 
 function describePayment(order: OrderRecord): string {
@@ -291,14 +304,23 @@ export function paymentCard(
   const { payment, paymentMethod: method, number, total } = order
   if (number === null || (total === 0 && payment === undefined)) return ''
   const deadline = getDeadline(order)
+  const methodHtml =
+    method === undefined
+      ? ''
+      : html`<p>
+          ${tHtml('Payment method: <strong>{method}</strong>', { method: t(methodLabels[method]) })}
+        </p>`
+  const expiry =
+    deadline === null
+      ? ''
+      : t('Without one, the order expires on {time}.', { time: shop.branding.admin.time(deadline) })
+  const forms = canChange(staff, 'paid')
+    ? [formsHtml(shop, order, failed, refundable, isNext), correctionsHtml(shop, order, failed)]
+    : ''
   return html`<section class="box payment">
     <h2>${t('Payment')}</h2>
-    ${method === undefined ? '' : html`<p>${tHtml('Payment method: <strong>{method}</strong>', { method: t(methodLabels[method]) })}</p>`}
-    <p>
-      ${describePayment(order)}
-      ${deadline === null ? '' : t('Without one, the order expires on {time}.', { time: shop.branding.admin.time(deadline) })}
-    </p>
-    ${ledgerHtml(shop, order)}
-    ${canChange(staff, 'paid') ? [formsHtml(shop, order, failed, refundable, isNext), correctionsHtml(shop, order, failed)] : ''}
+    ${methodHtml}
+    <p>${describePayment(order)} ${expiry}</p>
+    ${ledgerHtml(shop, order)} ${forms}
   </section>`
 }

@@ -107,17 +107,34 @@ async function slipsView(
   )
 }
 
-function pickListView({ branding, now }: AppContext, { items, orders, leftOut, isComplete }: PickList): View {
-  const rows = items.map((item) => [
+function pickListRow({
+  quantity,
+  title,
+  sku,
+  backordered,
+  orders,
+}: PickList['items'][number]): (Html | string)[] {
+  const backorder =
+    backordered === 0
+      ? ''
+      : html`<small>${t('{count} on backorder when ordered', { count: backordered })}</small>`
+  const shares = Object.entries(orders).map(
+    ([number, units]) => html`<span class="nowrap">${number} × ${units}</span> `,
+  )
+  return [
     '☐',
-    html`<strong>${item.quantity}</strong>`,
-    html`${item.title}<small>${item.sku}</small>
-      ${item.backordered === 0 ? '' : html`<small>${t('{count} on backorder when ordered', { count: item.backordered })}</small>`}`,
-    html`<small
-      >${Object.entries(item.orders).map(([number, units]) => html`<span class="nowrap">${number} × ${units}</span> `)}</small
-    >`,
-  ])
+    html`<strong>${quantity}</strong>`,
+    html`${title}<small>${sku}</small> ${backorder}`,
+    html`<small>${shares}</small>`,
+  ]
+}
+
+function pickListView({ branding, now }: AppContext, { items, orders, leftOut, isComplete }: PickList): View {
+  const rows = items.map(pickListRow)
   const others = leftOut.map(formatOrderNumber).join(', ')
+  const incompleteText = t('This list has only the oldest orders. Ship them, and then print the next.')
+  const leftOutText = t('Left out, because they are not ready to ship: {orders}.', { orders: others })
+  const heads = ['', t('Quantity'), t('Item'), t('Orders')]
   const sheet = html`<article class="sheet pick-list">
     <header class="spread">
       <h1>
@@ -126,9 +143,9 @@ function pickListView({ branding, now }: AppContext, { items, orders, leftOut, i
       </h1>
       <p>${branding.admin.time(new Date(now()).toISOString())}</p>
     </header>
-    ${isComplete ? '' : html`<p class="notice">${t('This list has only the oldest orders. Ship them, and then print the next.')}</p>`}
-    ${others === '' ? '' : html`<p class="notice">${t('Left out, because they are not ready to ship: {orders}.', { orders: others })}</p>`}
-    ${rows.length === 0 ? t('Nothing to ship.') : table('list', ['', t('Quantity'), t('Item'), t('Orders')], rows)}
+    ${isComplete ? '' : html`<p class="notice">${incompleteText}</p>`}
+    ${others === '' ? '' : html`<p class="notice">${leftOutText}</p>`}
+    ${rows.length === 0 ? t('Nothing to ship.') : table('list', heads, rows)}
   </article>`
   return printView(t('Pick list'), [], sheet)
 }

@@ -82,9 +82,10 @@ export function refundLinks(staff: Staff, order: OrderRecord): Html | '' {
 export function unassignedNotice({ shop: { i18n }, staff }: AdminVisit, { order }: AdminOrder): Html | '' {
   const amount = isCreditable(order) ? sumUnassigned(order) : 0
   if (amount <= 0) return ''
+  const assignLink = html`<a href="${refundHref(order)}?assign=true">${t('Say what it was for')}</a>`
   return html`<p class="muted">
     ${t('{amount} of the credits names no item.', { amount: i18n.money(amount, order.currency) })}
-    ${canChange(staff, 'credited') ? html`<a href="${refundHref(order)}?assign=true">${t('Say what it was for')}</a>` : ''}
+    ${canChange(staff, 'credited') ? assignLink : ''}
   </p>`
 }
 
@@ -113,18 +114,21 @@ function amountFields(state: FormState, order: OrderRecord): Html {
   const feeHint = getQuote(order).pricesIncludeTax
     ? t('The part of the items’ value that you keep, including tax.')
     : t('The part of the items’ value that you keep, before tax.')
-  return html`${isOpenStatus(order.status) && !isPartiallyShipped(order) ? '' : optional('fee', t('Restocking fee'), feeHint)}
-  ${optional('amount', t('Additional amount'), t('Goodwill that is for no item. It includes tax, and does not shorten a later return.'))}`
+  const isUnshipped = isOpenStatus(order.status) && !isPartiallyShipped(order)
+  const amountHint = t('Goodwill that is for no item. It includes tax, and does not shorten a later return.')
+  return html`${isUnshipped ? '' : optional('fee', t('Restocking fee'), feeHint)}
+  ${optional('amount', t('Additional amount'), amountHint)}`
 }
 
 function choicesHtml({ i18n }: AppContext, order: OrderRecord, state: FormState): Html {
   const { quantities, values, shipping: shares } = getRemainder(order)
   const quote = getQuote(order)
   const money = (amount: number): string => i18n.money(amount, order.currency)
-  const rows = order.lines.map(({ title, sku, unitPrice }, line) => [
-    html`${title}${lineMetadataHtml(order, line, 'staff')}<small
-        >${[sku, money(unitPrice), quote.lines[line]!.discount > 0 && t('discounted')].filter(Boolean).join(' · ')}</small
-      >`,
+  const details = order.lines.map(({ sku, unitPrice }, line) =>
+    [sku, money(unitPrice), quote.lines[line]!.discount > 0 && t('discounted')].filter(Boolean).join(' · '),
+  )
+  const rows = order.lines.map(({ title }, line) => [
+    html`${title}${lineMetadataHtml(order, line, 'staff')}<small>${details[line]}</small>`,
     quantities[line] === 0
       ? html`<small>${t('Credited')}</small>`
       : unitsInput(state, `quantity-${line}`, title, quantities[line]!),
@@ -140,6 +144,9 @@ function choicesHtml({ i18n }: AppContext, order: OrderRecord, state: FormState)
   const assignment = t('The {amount} that was credited earlier was for this. Don’t credit it again.', {
     amount: money(unassigned),
   })
+  const returnLabel = t(
+    'These items came back from a shipment. Otherwise, items that have not shipped are removed first.',
+  )
   const heads = [
     t('Item'),
     t('Quantity'),
@@ -150,7 +157,7 @@ function choicesHtml({ i18n }: AppContext, order: OrderRecord, state: FormState)
         ${t('Items')} <small><a href="${refundHref(order)}?all=true">${t('Select all')}</a></small>
       </h2>
       ${table('list amounts returns', heads, rows)} ${restockCheckbox(state.typed)}
-      ${isPartiallyShipped(order) ? flagBox(state.typed, 'isReturn', t('These items came back from a shipment. Otherwise, items that have not shipped are removed first.')) : ''}
+      ${isPartiallyShipped(order) ? flagBox(state.typed, 'isReturn', returnLabel) : ''}
       ${unassigned > 0 ? flagBox(state.typed, 'alreadyCredited', assignment) : ''}
     </section>
     <section class="box">${amountFields(state, order)}</section>`
@@ -222,11 +229,11 @@ function summaryHtml(
   const rest = t('Send the other {amount} yourself, and then record it on the order.', {
     amount: money(refund - refundable),
   })
+  const stripeRefund = t('Stripe returns {amount} to the original payment method. This can’t be undone.', {
+    amount: money(Math.min(refund, refundable)),
+  })
   const method = isAtStripe
-    ? html`<p>
-        ${t('Stripe returns {amount} to the original payment method. This can’t be undone.', { amount: money(Math.min(refund, refundable)) })}
-        ${refund > refundable ? rest : ''}
-      </p>`
+    ? html`<p>${stripeRefund} ${refund > refundable ? rest : ''}</p>`
     : referenceField(state, 'refunded')
   const rows = listRows(order, draft).map(([label, amount]) => [label, money(amount)] as const)
   const action =
@@ -235,12 +242,12 @@ function summaryHtml(
       : isAtStripe
         ? msg('Refund {amount}')
         : msg('Record refund of {amount}')
+  const noRefund = html`<p>${t('No money is sent back.')} ${total === 0 ? '' : outcome} ${transfer}</p>`
   return html`${factList('totals', rows)}
     <p class="total" role="status">
       ${refund > 0 ? t('Refund total') : t('Credit total')} <strong>${money(total)}</strong>
     </p>
-    ${refund > 0 ? method : html`<p>${t('No money is sent back.')} ${total === 0 ? '' : outcome} ${transfer}</p>`}
-    ${update}
+    ${refund > 0 ? method : noRefund} ${update}
     <button name="confirm" value="${describeDraft(draft, isAtStripe)}">
       ${total === 0 ? t('Save') : t(action, { amount: money(total) })}
     </button>`
@@ -251,7 +258,8 @@ async function refundView(shop: AppContext, order: OrderRecord, typed: FormValue
   const draft = readRefundDraft(shop, order, typed)
   const state = { typed, errors: { ...draft.errors, ...failure.errors }, optional: t('(optional)') }
   const title = nameAction(order)
-  const body = html`${breadcrumb(orderHref(order.id), t('Order {number}', { number: formatOrderNumber(order) }))}
+  const back = breadcrumb(orderHref(order.id), t('Order {number}', { number: formatOrderNumber(order) }))
+  const body = html`${back}
     <h1>${title}</h1>
     ${alert(failure.message ?? null)} ${packingNotice(shop, order)}
     ${hasHold(order, 'disputed') ? html`<p class="notice warning">${t(disputedAdvice)}</p>` : ''}

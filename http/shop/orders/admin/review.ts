@@ -55,32 +55,42 @@ function ordersHtml(shop: AppContext, { items, next }: OrderPage): Html {
 
 function releaseButtons(review: Review): Html {
   const isEmpty = review.orders === 0
+  const releaseSelected = isEmpty
+    ? ''
+    : html`<button>${t('Release selected')}</button> <span class="count" role="status"></span>`
+  const finishLabel = isEmpty
+    ? t('Finish the review')
+    : t('Release all ({orders}) and finish', { orders: formatOrders(review) })
   return html`${isEmpty ? '' : releaseCheckboxes()}
     <div class="toolbar">
-      ${isEmpty ? '' : html`<button>${t('Release selected')}</button> <span class="count" role="status"></span>`}
-      <button class="secondary" name="finish" value="true">
-        ${isEmpty ? t('Finish the review') : t('Release all ({orders}) and finish', { orders: formatOrders(review) })}
-      </button>
+      ${releaseSelected}
+      <button class="secondary" name="finish" value="true">${finishLabel}</button>
     </div>`
 }
 
 function reviewForm({ shop, staff }: AdminVisit, review: Review, page: OrderPage): Html {
-  return html`<p>
-      ${t('The shop has lost what happened between its backup and the restore. Until you release an older order, it does not expire or ship, and gets no email, invoice or refund.')}
-    </p>
+  const intro = t(
+    'The shop has lost what happened between its backup and the restore. Until you release an older order, it does not expire or ship, and gets no email, invoice or refund.',
+  )
+  const compareOrders = t(
+    'Compare each order with your bank statements and your carrier’s list. Payments and refunds at Stripe appear by themselves within minutes.',
+  )
+  const recordMissing = tHtml(
+    'Open it, and record what it lacks. Do the same for returns and payments of <a>orders that had shipped</a>.',
+    { a: linkTo('/admin/orders?status=shipped') },
+  )
+  const checkMailbox = t(
+    'Look in your mailbox for the copies of lost orders and withdrawals. Their customers may have paid by transfer, or expect a refund.',
+  )
+  const repeatChanges = tHtml(
+    'Repeat your own lost changes. <strong>API keys that you revoked since the backup work again</strong>, and bank details, webhooks, prices, discount codes and stock are as they were then.',
+  )
+  return html`<p>${intro}</p>
     <ol>
-      <li>
-        ${t('Compare each order with your bank statements and your carrier’s list. Payments and refunds at Stripe appear by themselves within minutes.')}
-      </li>
-      <li>
-        ${tHtml('Open it, and record what it lacks. Do the same for returns and payments of <a>orders that had shipped</a>.', { a: linkTo('/admin/orders?status=shipped') })}
-      </li>
-      <li>
-        ${t('Look in your mailbox for the copies of lost orders and withdrawals. Their customers may have paid by transfer, or expect a refund.')}
-      </li>
-      <li>
-        ${tHtml('Repeat your own lost changes. <strong>API keys that you revoked since the backup work again</strong>, and bank details, webhooks, prices, discount codes and stock are as they were then.')}
-      </li>
+      <li>${compareOrders}</li>
+      <li>${recordMissing}</li>
+      <li>${checkMailbox}</li>
+      <li>${repeatChanges}</li>
       <li>${t('Release the orders. Finish the review when nothing is left to record.')}</li>
     </ol>
     <form method="post" class="selectable" action="${reviewPath}">
@@ -106,10 +116,11 @@ function paymentsHtml(
           </button>
         </form>`,
   ])
+  const intro = t(
+    'Stripe has each order’s number and email address, and your copy of the order by email has its items and address. Refund the payment in Stripe or send the goods, unless you have already, and then mark it as settled.',
+  )
   return html`<h2 id="payments">${t('Payments without an order')}</h2>
-    <p>
-      ${t('Stripe has each order’s number and email address, and your copy of the order by email has its items and address. Refund the payment in Stripe or send the goods, unless you have already, and then mark it as settled.')}
-    </p>
+    <p>${intro}</p>
     ${table('list', [t('Payment'), t('Amount'), t('Action')], rows)}`
 }
 

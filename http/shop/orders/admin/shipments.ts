@@ -203,15 +203,12 @@ export function shipCard(
       ${nameAction(order, isEarly)}
     </button>`,
   )
+  const amount = shop.i18n.money(collect, order.currency)
   return section(isPickup(order) ? t('Pickup') : t('Ship order'), [
     method === undefined
       ? ''
       : html`<p>${tHtml('Shipping method: <strong>{method}</strong>', { method })}</p>`,
-    collect === 0
-      ? ''
-      : html`<p>
-          ${tHtml('Collect on delivery: <strong>{amount}</strong>', { amount: shop.i18n.money(collect, order.currency) })}
-        </p>`,
+    collect === 0 ? '' : html`<p>${tHtml('Collect on delivery: <strong>{amount}</strong>', { amount })}</p>`,
     isEarly || getDeadline(order) !== null ? html`<p>${unpaid}</p>` : '',
     hasInStock
       ? html`<p>
@@ -240,14 +237,16 @@ function shipmentForms(
     fields,
     html`<button class="secondary">${t('Save')}</button>`,
   )
+  const cancellationEffect = t(
+    'Its items are then to ship again. The customer gets no email, and the invoice stays. This can’t be undone.',
+  )
   const cancellation = stepForm(
     shop,
     order,
     'shipment-cancelled',
     number,
     html`<p>
-        ${t('Its items are then to ship again. The customer gets no email, and the invoice stays. This can’t be undone.')}
-        ${shipment.overshipped && t('The overshipped items go back into stock.')}
+        ${cancellationEffect} ${shipment.overshipped && t('The overshipped items go back into stock.')}
       </p>
       <button class="secondary">${t('Yes, cancel shipment')}</button>`,
   )

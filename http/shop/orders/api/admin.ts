@@ -49,7 +49,9 @@ const orderStatusBody = z
     reference: referenceBody
       .optional()
       .describe(
-        'Your id for this change, which makes it idempotent. `paid` and `refunded` require the id of the payment or refund. For other amounts than the whole, use `payments` and `refunds`',
+        'Your id for this change, which makes it idempotent. ' +
+          '`paid` and `refunded` require the id of the payment or refund. ' +
+          'For other amounts than the whole, use `payments` and `refunds`',
       ),
     shipment: shipmentFields.optional().describe('With `shipped`, also to correct a shipped order'),
     ignoreHolds: z.boolean().optional().describe('With `shipped`: record it although the order has `holds`'),
@@ -149,7 +151,8 @@ export const adminOrderRoutes = [
   administrator('orders:read').patch('/api/admin/orders/{id}', {
     ...orderChangeSpec,
     summary:
-      'Mark an order as paid, shipped, canceled or refunded, correct its last tracking number, or update its metadata. Your role must also be allowed to do that',
+      'Mark an order as paid, shipped, canceled or refunded, correct its last tracking number, ' +
+      'or update its metadata. Your role must also be allowed to do that',
     body: orderStatusBody,
     handler: async ({ shop, context, staff, body }) => {
       const { orders } = shop.node

@@ -57,20 +57,23 @@ const goodsFields = {
   fee: amountField
     .optional()
     .describe(
-      'A restocking fee for a shipped order: the part of `lines` and `shipping` that the shop keeps. It includes tax only if prices do',
+      'A restocking fee for a shipped order: the part of `lines` and `shipping` that the shop keeps. ' +
+        'It includes tax only if prices do',
     ),
   alreadyCredited: z
     .boolean()
     .optional()
     .describe(
-      'Earlier amounts that named nothing, such as a refund in Stripe’s dashboard, were for `lines` and the shipping. Only the rest of their value is credited',
+      'Earlier amounts that named nothing, such as a refund in Stripe’s dashboard, ' +
+        'were for `lines` and the shipping. Only the rest of their value is credited',
     ),
   restock: restockField,
   isReturn: z
     .boolean()
     .optional()
     .describe(
-      'For a partially shipped order: `lines` come back from a shipment. Otherwise the units that have yet to ship are taken off first',
+      'For a partially shipped order: `lines` come back from a shipment. ' +
+        'Otherwise the units that have yet to ship are taken off first',
     ),
 }
 
@@ -82,7 +85,8 @@ const paymentBody = requestObject('NewPayment', {
 })
 const refundFields = {
   reference: referenceBody.describe(
-    'The id of the refund at the provider or bank, or your own id for a refund at Stripe. It makes retries idempotent',
+    'The id of the refund at the provider or bank, or your own id for a refund at Stripe. ' +
+      'It makes retries idempotent',
   ),
   manual: z
     .boolean()
@@ -94,7 +98,8 @@ const refundFields = {
   amount: amountField
     .optional()
     .describe(
-      'All the money that went back, with tax. Default: what is due after `lines` and `shipping`. What exceeds that is credited as goodwill',
+      'All the money that went back, with tax. Default: what is due after `lines` and `shipping`. ' +
+        'What exceeds that is credited as goodwill',
     ),
 }
 const refundBody = requestObject('NewRefund', refundFields)
@@ -210,7 +215,8 @@ export const orderChangeRoutes = [
   administrator('payments:write').post('/api/admin/orders/{id}/refunds', {
     ...orderChangeSpec,
     summary:
-      'Refund lines, shipping or an amount. A Stripe payment is refunded at Stripe (202); any other refund is recorded, which for an exchange needs `manual`',
+      'Refund lines, shipping or an amount. A Stripe payment is refunded at Stripe (202); ' +
+      'any other refund is recorded, which for an exchange needs `manual`',
     body: refundBody,
     responses: { 200: orderResponse, 202: orderResponse },
     handler: async (request) => {

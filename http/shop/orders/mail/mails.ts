@@ -69,13 +69,11 @@ function exchanged(i18n: I18n, order: OrderRecord): Block[] {
 
 const placed: Compose = (shop, order, number) => {
   const { i18n, node } = shop
+  const delivery = hasParcel(order) ? (isPickup(order) ? 'pickup' : 'text') : 'noParcel'
   return {
     subject: i18n.t('mail.placed.subject', { number }),
     title: i18n.t('mail.placed.title'),
-    intro: i18n.t(
-      `mail.placed.${node.payments.isAwaited(order) ? 'unpaid' : hasParcel(order) ? (isPickup(order) ? 'pickup' : 'text') : 'noParcel'}`,
-      { number },
-    ),
+    intro: i18n.t(`mail.placed.${node.payments.isAwaited(order) ? 'unpaid' : delivery}`, { number }),
     blocks: [
       ...exchanged(i18n, order),
       ...paragraph(isBackordered(order) ? i18n.t('backorder.order') : ''),

@@ -50,8 +50,9 @@ function instructionsHtml(i18n: I18n, { currency }: OrderRecord, way: HowToPay):
       />
       ${i18n.t('pay.qrText')}
     </p>`
+  const instructions = way.instructions === '' ? '' : html`<p class="instructions">${way.instructions}</p>`
   return html`<p>${i18n.t(isTransfer ? 'pay.transferText' : 'pay.onDeliveryText')}</p>
-    ${facts} ${qrHtml} ${way.instructions === '' ? '' : html`<p class="instructions">${way.instructions}</p>`}`
+    ${facts} ${qrHtml} ${instructions}`
 }
 
 /**

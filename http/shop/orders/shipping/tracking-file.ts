@@ -29,11 +29,18 @@ const textLengthMax = 100
 /** The titles of the columns, best first. Case, accents and punctuation are ignored. */
 const titles = {
   order:
-    'order number,order no,bestellnummer,bestellnr,reference,reference number,reference 1,reference no,ref,customer reference,shipment reference,order reference,your reference,referenz,referenznummer,referenznr,referenz 1,sendungsreferenz,kundenreferenz,auftragsnummer,référence,order,order id,order name,bestellung,commande,number',
+    'order number,order no,bestellnummer,bestellnr,reference,reference number,reference 1,' +
+    'reference no,ref,customer reference,shipment reference,order reference,your reference,' +
+    'referenz,referenznummer,referenznr,referenz 1,sendungsreferenz,kundenreferenz,' +
+    'auftragsnummer,référence,order,order id,order name,bestellung,commande,number',
   tracking:
-    'tracking number,tracking numbers,tracking no,tracking nr,tracking code,tracking id,tracking,trackingnummer,sendungsnummer,sendungsnr,paketnummer,paketnr,paketscheinnummer,parcel number,parcel no,shipment number,consignment number,waybill,awb,numéro de suivi,numéro de colis,track and trace,barcode',
+    'tracking number,tracking numbers,tracking no,tracking nr,tracking code,' +
+    'tracking id,tracking,trackingnummer,sendungsnummer,sendungsnr,paketnummer,paketnr,' +
+    'paketscheinnummer,parcel number,parcel no,shipment number,consignment number,' +
+    'waybill,awb,numéro de suivi,numéro de colis,track and trace,barcode',
   carrier:
-    'carrier,carrier name,shipping carrier,tracking company,courier,versanddienstleister,versanddienst,paketdienst,transporteur',
+    'carrier,carrier name,shipping carrier,tracking company,courier,' +
+    'versanddienstleister,versanddienst,paketdienst,transporteur',
 }
 
 /** What becomes of a row. Only the first three change an order. */

@@ -240,10 +240,10 @@ export function orderContact(i18n: I18n, order: OrderRecord): Html {
 /** Renders a shipment's carrier and tracking numbers for the shopper. */
 function trackingHtml(i18n: I18n, shipment: Shipment): Html | '' {
   const { carrier } = shipment
-  const numbers = listTrackingLinks(shipment).map(
-    ({ number, url }, index) =>
-      html`${index > 0 ? ', ' : ''}${url === null ? number : html`<a href="${url}" rel="noopener">${number}</a>`}`,
-  )
+  const numbers = listTrackingLinks(shipment).map(({ number, url }, index) => {
+    const linked = url === null ? number : html`<a href="${url}" rel="noopener">${number}</a>`
+    return html`${index > 0 ? ', ' : ''}${linked}`
+  })
   if (carrier === undefined && numbers.length === 0) return ''
   return html`<p class="shipment">
     ${carrier === undefined ? '' : i18n.t('shipment.carrier', { carrier })}

@@ -72,10 +72,15 @@ function confirmation(shop: AppContext, order: OrderRecord, viewer: Viewer, payi
       : null
     : (`order.${isMailed ? 'nextMail' : 'nextShip'}${isPickup(order) ? 'Pickup' : ''}` as const)
   const register = html`<a href="/register?next=/orders/${id}">${i18n.t('order.registerLink')}</a>`
+  const arrival = isPending
+    ? i18n.t('order.arriving')
+    : i18n.write('order.arrived', { number: html`<strong>${number}</strong>` })
+  const registerOffer =
+    viewer === 'guest'
+      ? html`<p class="notice no-print">${i18n.write('order.register', { link: register })}</p>`
+      : ''
   return html`<h1>${name === undefined ? i18n.t('order.thanksAll') : i18n.t('order.thanks', { name })}</h1>
-    <p role="status">
-      ${isPending ? i18n.t('order.arriving') : i18n.write('order.arrived', { number: html`<strong>${number}</strong>` })}
-    </p>
+    <p role="status">${arrival}</p>
     ${statusNotice(shop, order)} ${paymentNotice(shop, order, paying > 0)}
     <h2>${i18n.t('order.next')}</h2>
     <ol>
@@ -83,7 +88,7 @@ function confirmation(shop: AppContext, order: OrderRecord, viewer: Viewer, payi
       ${news && html`<li>${i18n.t(news)}</li>`}
       <li>${i18n.t(viewer === 'account' ? 'order.nextList' : 'order.nextFind')}</li>
     </ol>
-    ${viewer === 'guest' ? html`<p class="notice no-print">${i18n.write('order.register', { link: register })}</p>` : ''}`
+    ${registerOffer}`
 }
 
 /** Renders the form that cancels an order. The shopper must first open a `<details>` element, as a confirmation. */
@@ -119,9 +124,10 @@ function isOpen({ status }: OrderRecord): boolean {
 function actionsHtml(i18n: I18n, order: OrderRecord, isNew: boolean): Html {
   const key = hidden({ key: randomUUID() })
   const again = buttonForm(`/orders/${order.id}/again`, i18n.t('order.again'), 'secondary', key)
+  const canCancel =
+    isOpen(order) && !isInReview(order) && !hasShipment(order) && !hasHold(order, 'cancellation-requested')
   return html`<div class="toolbar">
-      ${order.number !== null && !isNew ? again : ''}
-      ${isOpen(order) && !isInReview(order) && !hasShipment(order) && !hasHold(order, 'cancellation-requested') ? cancelForm(i18n, order) : ''}
+      ${order.number !== null && !isNew ? again : ''} ${canCancel ? cancelForm(i18n, order) : ''}
     </div>
     <p class="toolbar no-print">
       ${isNew ? html`<a href="/">${i18n.t('cart.look')}</a>` : ''}
@@ -156,6 +162,13 @@ async function orderPage({ shop, context, shopper }: Visit, access: OrderAccess,
   const isNew =
     wantsConfirmation && (isOpen(order) || (status === 'shipped' && !hasParcel(order))) && !isPaidEarlier
   const doubt = doubtText(i18n, order)
+  const head = isNew
+    ? confirmation(shop, order, viewer, paying)
+    : html`${headline(shop, order)} ${paymentNotice(shop, order, paying > 0)}`
+  const actions =
+    link === null
+      ? actionsHtml(i18n, order, isNew)
+      : html`<p class="no-print"><a href="/">${i18n.t('cart.look')}</a></p>`
   const body = html`<section
     id="order"
     class="order order-columns"
@@ -165,16 +178,12 @@ async function orderPage({ shop, context, shopper }: Visit, access: OrderAccess,
     hx-select="#order"
     hx-swap="outerMorph"
   >
-    <div>
-      ${staleNotice(i18n, found)} ${alert(message ?? null)} ${doubt && notice(doubt)}
-      ${isNew ? confirmation(shop, order, viewer, paying) : html`${headline(shop, order)} ${paymentNotice(shop, order, paying > 0)}`}
-    </div>
+    <div>${staleNotice(i18n, found)} ${alert(message ?? null)} ${doubt && notice(doubt)} ${head}</div>
     <div class="order-contents">${orderContents(shop, order)}</div>
     <div>
       ${orderContact(i18n, order)}
       ${owner && !order.isMatchedByEmail ? await saveAddressLink(shop, owner, order) : ''} ${documents}
-      ${isNew ? '' : orderHistory(i18n, order)} ${blocks}
-      ${link === null ? actionsHtml(i18n, order, isNew) : html`<p class="no-print"><a href="/">${i18n.t('cart.look')}</a></p>`}
+      ${isNew ? '' : orderHistory(i18n, order)} ${blocks} ${actions}
     </div>
   </section>`
   const title = number ?? i18n.t('order.title')

@@ -84,5 +84,8 @@ export async function unpaidOrderNotices(shop: AppContext, cart: CartView, situa
   const unpaid = await listUnpaidOrders(shop, cart)
   const blocking = unpaid.filter((order) => isLimited || order.id === codeOrder || isHolding(order))
   const orders = new Set([...blocking, ...unpaid.filter((order) => payments.getMethod(order) === 'online')])
-  return await html`${[...orders].slice(0, shownMax).map((order) => noticeHtml(shop, order, situation, isHolding(order)))}`
+  const notices = [...orders]
+    .slice(0, shownMax)
+    .map((order) => noticeHtml(shop, order, situation, isHolding(order)))
+  return await html`${notices}`
 }

@@ -54,10 +54,12 @@ function deadlineHtml({ node }: AppContext): Html {
   return section(t('Payment deadlines'), text)
 }
 
-const noMethodWarning = (): Html =>
-  html`<p class="notice warning">
-    ${t('No payment method is on. Shoppers can order, but aren’t told how to pay. If you collect money yourself, record each payment or ship the order before its deadline, or remove the deadline.')}
-  </p>`
+function noMethodWarning(): Html {
+  const text = t(
+    'No payment method is on. Shoppers can order, but aren’t told how to pay. If you collect money yourself, record each payment or ship the order before its deadline, or remove the deadline.',
+  )
+  return html`<p class="notice warning">${text}</p>`
+}
 
 function methodInputs(input: InputTypes) {
   const instructions = (name: string, hint: string) =>
@@ -115,9 +117,19 @@ export const paymentPages = editPages({
     title: t('Payments'),
     intro: html`${visit.shop.node.payments.listMethods().length === 0 ? noMethodWarning() : ''}
       <div class="settings-form">${await providerSection(visit)}</div>`,
-    fields: html`${section(t('Bank transfer'), bankTransfer, t('An order waits under “Awaiting payment” until you record the transfer.'))}
-    ${section(t('Payment on delivery'), onDelivery, t('An order is ready to ship at once, and never expires. Record its payment when you receive it.'))}
-    ${deadlineHtml(visit.shop)}`,
+    fields: [
+      section(
+        t('Bank transfer'),
+        bankTransfer,
+        t('An order waits under “Awaiting payment” until you record the transfer.'),
+      ),
+      section(
+        t('Payment on delivery'),
+        onDelivery,
+        t('An order is ready to ship at once, and never expires. Record its payment when you receive it.'),
+      ),
+      deadlineHtml(visit.shop),
+    ],
     ...(hasPermission(visit.staff, 'system')
       ? {}
       : { buttons: t('Only an owner can change the payment methods.') }),

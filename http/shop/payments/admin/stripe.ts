@@ -151,16 +151,19 @@ function nodesTable(shop: AppContext, nodes: readonly StripeConnection[]): Html 
 export async function stripeSection(shop: AppContext): Promise<Html> {
   const status = await shop.node.stripe.status()
   const problems = listStripeProblems(shop, status)
-  const setup = html`<p>
-    ${tHtml('To accept cards and wallets, save your Stripe secret key in a file. With the launcher, name it <code>.souk/stripe-key</code> and restart the shop. On servers, start every node with <code>--stripe-key-file</code>. The key is never stored in the shop or its backups. See <code>docs/stripe.md</code>.')}
-  </p>`
+  const setupText = tHtml(
+    'To accept cards and wallets, save your Stripe secret key in a file. With the launcher, name it <code>.souk/stripe-key</code> and restart the shop. On servers, start every node with <code>--stripe-key-file</code>. The key is never stored in the shop or its backups. See <code>docs/stripe.md</code>.',
+  )
+  const setup = html`<p>${setupText}</p>`
+  const webhookText = tHtml(
+    'In the Stripe Dashboard, add the endpoint <code>{url}</code> with these snapshot events, and give its signing secret to every node with <code>--stripe-webhook-secret-file</code>.',
+    { url: `${shop.shopUrl}/api/stripe/webhook` },
+  )
   const details = html`${nodesTable(shop, status.nodes)}
     <p>${t('A webhook is optional. It makes payments and refunds show up sooner.')}</p>
     <details>
       <summary>${t('Set up the webhook')}</summary>
-      <p>
-        ${tHtml('In the Stripe Dashboard, add the endpoint <code>{url}</code> with these snapshot events, and give its signing secret to every node with <code>--stripe-webhook-secret-file</code>.', { url: `${shop.shopUrl}/api/stripe/webhook` })}
-      </p>
+      <p>${webhookText}</p>
       <p>${webhookEvents.map((name) => html`<small>${name}</small><br />`)}</p>
     </details>`
   const list = html`<ul class="problems">

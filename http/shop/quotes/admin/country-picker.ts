@@ -46,9 +46,15 @@ function countryPicker(state: FormState, home: string | null): Html {
     </fieldset>`
   const names = abroad.filter(([code]) => chosen.has(code)).map(([, name]) => name)
   const euLabel = euCountries.has(home ?? '') ? t('Rest of the European Union') : t('European Union')
-  const inputs = html`${home === null ? '' : checkbox(form, prefix + home, countryName(home), t('Your own country'))}
-    ${checkbox(form, 'eu', euLabel, t('{count} countries', { count: eu.length }))}
-    ${checkbox(form, prefix + otherCountries, t('All other countries'), t('Every country that none of your rates names'))}
+  const homeBox = home === null ? '' : checkbox(form, prefix + home, countryName(home), t('Your own country'))
+  const othersBox = checkbox(
+    form,
+    prefix + otherCountries,
+    t('All other countries'),
+    t('Every country that none of your rates names'),
+  )
+  const inputs = html`${homeBox}
+    ${checkbox(form, 'eu', euLabel, t('{count} countries', { count: eu.length }))} ${othersBox}
     <details class="country-picker">
       <summary>${t('Choose single countries')}</summary>
       <input type="search" placeholder="${t('Find a country')}" aria-label="${t('Find a country')}" hidden />

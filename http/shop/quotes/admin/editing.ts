@@ -66,7 +66,8 @@ export async function replacePart<Part extends object>(
 /** Renders the request for the shop's country, without which no rate can be saved. Renders nothing once it is set. */
 export function countryReminder({ country }: CheckoutSettings): Html | '' {
   if (country !== null) return ''
-  return html`<p class="notice warning">
-    ${tHtml('<a>Choose your shop’s country</a> before you add shipping or tax rates.', { a: linkTo('/admin/checkout') })}
-  </p>`
+  const text = tHtml('<a>Choose your shop’s country</a> before you add shipping or tax rates.', {
+    a: linkTo('/admin/checkout'),
+  })
+  return html`<p class="notice warning">${text}</p>`
 }

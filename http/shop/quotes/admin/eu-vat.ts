@@ -1,6 +1,5 @@
 /** The page on which a shop in the EU says whose VAT consumers in other member states pay (Directive 2006/112, article 59c). */
 
-import { html } from 'hono/html'
 import type { CheckoutSettings } from '../../../../node/shop/quotes/checkout-settings.ts'
 import { toTaxRateKey, type TaxRate } from '../../../../node/shop/quotes/tax-rate.ts'
 import { isInEuropeanUnion } from '../../../../node/util/european-union.ts'
@@ -86,6 +85,12 @@ export const euVatPages = editPages({
     title: t('VAT in the EU'),
     listLabel: t('settings|Tax'),
     intro: countryReminder(shop.node.quotes.settings().value),
-    fields: html`${section(t('Other EU countries'), [fields.euVat, fields.addsTerritories], t('Until you choose, a country without a rate of its own pays your VAT. Month-end shows your sales to each country.'))}`,
+    fields: section(
+      t('Other EU countries'),
+      [fields.euVat, fields.addsTerritories],
+      t(
+        'Until you choose, a country without a rate of its own pays your VAT. Month-end shows your sales to each country.',
+      ),
+    ),
   }),
 })

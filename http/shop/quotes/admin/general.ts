@@ -165,11 +165,15 @@ function sellerInput(input: InputTypes) {
 function invoicingHtml({ node }: AppContext): Html {
   const { country } = node.quotes.settings().value
   const isAffected = ['BE', 'ES', 'FR', 'IT'].includes(country ?? '')
+  const eInvoicing = t(
+    'A buyer with a VAT ID gets a Factur-X e-invoice by email. That is not enough for sellers in Belgium (Peppol), Italy (SdI) or France (an approved platform, for small sellers from September 2027), and Spain’s Verifactu is due in 2027. Souk connects to none of these. Ask your tax adviser what applies to you.',
+  )
+  const siren =
+    country === 'FR'
+      ? t('Your SIREN is read from your VAT ID. Without one, enter your SIREN or SIRET as the tax number.')
+      : ''
   return html`<p><a href="${path}/invoice-numbers">${t('Invoice numbers')}</a></p>
-    <p class="${isAffected ? 'notice warning' : 'muted'}">
-      ${t('A buyer with a VAT ID gets a Factur-X e-invoice by email. That is not enough for sellers in Belgium (Peppol), Italy (SdI) or France (an approved platform, for small sellers from September 2027), and Spain’s Verifactu is due in 2027. Souk connects to none of these. Ask your tax adviser what applies to you.')}
-      ${country === 'FR' ? t('Your SIREN is read from your VAT ID. Without one, enter your SIREN or SIRET as the tax number.') : ''}
-    </p>`
+    <p class="${isAffected ? 'notice warning' : 'muted'}">${eInvoicing} ${siren}</p>`
 }
 
 /** The admin page that edits the general checkout settings. With `?country=`, it has that country's regions. */
@@ -208,10 +212,30 @@ export const generalPages = editPages({
   save: (general, submit) => replacePart(submit, pickGeneral, general),
   layout: (fields, { shop }) => ({
     title: t('Checkout settings'),
-    fields: html`${section(t('Location'), [fields.country, fields.region, fields.postalCode, fields.timeZone])}
-    ${section(t('Prices'), fields.pricesIncludeTax)}
-    ${section(t('Payment deadlines'), [fields.payOnlineWithinMinutes, fields.payWithinHours], t('A new order that is neither paid nor shipped in time is canceled, and its stock is returned. An order without a payment method has as long as a transfer, and one paid on delivery never expires. Leave a field empty to keep orders open.'))}
-    ${section(t('Limits on unpaid orders'), [fields.unpaidUnitsMax, fields.unpaidScarceVariantsMax, fields.unpaidCodeUsesMax], t('The most that the orders from one IP address can reserve until they are paid or shipped, so that one client can’t reserve all your stock. Somebody with many addresses still can. Orders over a limit are listed under “Rejected”.'))}
-    ${section(t('Invoices'), [fields.seller, fields.invoiceRetentionYears, invoicingHtml(shop)], t('With a business name, each order gets a numbered invoice when it is paid or shipped. Existing invoices never change.'))}`,
+    fields: [
+      section(t('Location'), [fields.country, fields.region, fields.postalCode, fields.timeZone]),
+      section(t('Prices'), fields.pricesIncludeTax),
+      section(
+        t('Payment deadlines'),
+        [fields.payOnlineWithinMinutes, fields.payWithinHours],
+        t(
+          'A new order that is neither paid nor shipped in time is canceled, and its stock is returned. An order without a payment method has as long as a transfer, and one paid on delivery never expires. Leave a field empty to keep orders open.',
+        ),
+      ),
+      section(
+        t('Limits on unpaid orders'),
+        [fields.unpaidUnitsMax, fields.unpaidScarceVariantsMax, fields.unpaidCodeUsesMax],
+        t(
+          'The most that the orders from one IP address can reserve until they are paid or shipped, so that one client can’t reserve all your stock. Somebody with many addresses still can. Orders over a limit are listed under “Rejected”.',
+        ),
+      ),
+      section(
+        t('Invoices'),
+        [fields.seller, fields.invoiceRetentionYears, invoicingHtml(shop)],
+        t(
+          'With a business name, each order gets a numbered invoice when it is paid or shipped. Existing invoices never change.',
+        ),
+      ),
+    ],
   }),
 })

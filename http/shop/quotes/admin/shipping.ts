@@ -67,12 +67,15 @@ function describeDelivery({ deliveryDays }: ShippingRate): string {
 
 function rateRow(shop: AppContext, rate: ShippingRate): Html[] {
   const { name, price, freeFrom } = rate
+  const freeNote =
+    freeFrom === null
+      ? ''
+      : html`<small>${t('Free from {amount}', { amount: formatMoney(shop, freeFrom) })}</small>`
   return [
     html`<a href="${path}/${fingerprint(rate)}">${name}</a
       ><small>${[rate.pickup && t('Pickup'), describeDelivery(rate)].filter(Boolean).join(' · ')}</small>`,
     html`${describeConditions(shop, rate)}`,
-    html`${price === 0 ? t('price|Free') : formatMoney(shop, price)}
-    ${freeFrom === null ? '' : html`<small>${t('Free from {amount}', { amount: formatMoney(shop, freeFrom) })}</small>`}`,
+    html`${price === 0 ? t('price|Free') : formatMoney(shop, price)} ${freeNote}`,
   ]
 }
 
@@ -96,11 +99,14 @@ function zoneHtml(shop: AppContext, rates: readonly ShippingRate[], home: string
 function orderHtml(rates: readonly ShippingRate[]): Html | '' {
   const names = listMethodNames(rates)
   if (names.length < 2) return ''
+  const moveUp = (name: string): Html =>
+    html`<button class="link needs-write" aria-label="${t('Move {name} up', { name })}">
+      ${t('Move up')}
+    </button>`
   const item = (name: string, index: number): Html =>
     html`<li>
       <form class="row spread" method="post" action="${path}/order">
-        <span>${name}</span> ${hidden({ name, before: names[index - 1] })}
-        ${index === 0 ? '' : html`<button class="link needs-write" aria-label="${t('Move {name} up', { name })}">${t('Move up')}</button>`}
+        <span>${name}</span> ${hidden({ name, before: names[index - 1] })} ${index === 0 ? '' : moveUp(name)}
       </form>
     </li>`
   const list = html`<ol class="method-order">
@@ -236,11 +242,25 @@ const shippingFormPages = editPages({
         ? msg('This is your last rate. Without one, shipping is free and goes to every country.')
         : msg('Existing orders keep their shipping price.'),
     intro: countryReminder(shop.node.quotes.settings().value),
-    fields: html`${section(t('Method and price'), [fields.name, pair(fields.price, fields.freeFrom), fields.pickup])}
-    ${section(t('Countries'), fields.countries)}
-    ${section(t('Regions and postal codes'), pair(fields.only, fields.except), t('Optional. One on each line: a region (Alaska), a postal code or its start (27498), or a range (25980...25999). With several countries, begin with the country (ES: 35).'))}
-    ${section(t('Delivery time'), fields.deliveryDays, t('Optional. Shoppers see it at checkout.'))}
-    ${section(t('Conditions'), pair(fields.weightGramsOver, fields.weightGramsMax, fields.subtotalMin, fields.subtotalBelow), t('Optional. For tiers, add several rates with the same name, such as up to 2 kg and over 2 kg. A product without a weight counts as 0 kg.'))}`,
+    fields: [
+      section(t('Method and price'), [fields.name, pair(fields.price, fields.freeFrom), fields.pickup]),
+      section(t('Countries'), fields.countries),
+      section(
+        t('Regions and postal codes'),
+        pair(fields.only, fields.except),
+        t(
+          'Optional. One on each line: a region (Alaska), a postal code or its start (27498), or a range (25980...25999). With several countries, begin with the country (ES: 35).',
+        ),
+      ),
+      section(t('Delivery time'), fields.deliveryDays, t('Optional. Shoppers see it at checkout.')),
+      section(
+        t('Conditions'),
+        pair(fields.weightGramsOver, fields.weightGramsMax, fields.subtotalMin, fields.subtotalBelow),
+        t(
+          'Optional. For tiers, add several rates with the same name, such as up to 2 kg and over 2 kg. A product without a weight counts as 0 kg.',
+        ),
+      ),
+    ],
     scripts: [countryPickerScript],
   }),
 })

@@ -1,6 +1,5 @@
 /** The inputs of a tax rate. */
 
-import { html } from 'hono/html'
 import { exemptionNoteLengthMax } from '../../../../node/shop/quotes/exemption.ts'
 import { otherCountries } from '../../../../node/shop/quotes/places.ts'
 import { sumPercents } from '../../../../node/shop/quotes/rounding.ts'
@@ -138,11 +137,28 @@ export function taxRateInput(
 ) {
   const { definition } = input.group(
     rateInputs(input, shop, country, stored),
-    ({ region, postalPrefix, city, shipping, reason, note, deductsHomeTax, ...tax }) =>
-      html`${section(describeCountries([country], null), [pair(tax.rate, tax.name), tax.further, tax.taxClass, tax.firstDay])}
-      ${section(t('No tax'), [reason, note, deductsHomeTax], t('For a standard rate of 0%, which exempts every class that has no rate for this very place.'))}
-      ${(region || postalPrefix) && section(t('Place'), pair(region, postalPrefix, city), t('Only the most specific rate applies. Rates are not added, so enter all taxes of a place in one rate.'))}
-      ${section(t('Shipping'), shipping, t('Only a rate of the standard class decides this.'))}`,
+    ({ region, postalPrefix, city, shipping, reason, note, deductsHomeTax, ...tax }) => [
+      section(describeCountries([country], null), [
+        pair(tax.rate, tax.name),
+        tax.further,
+        tax.taxClass,
+        tax.firstDay,
+      ]),
+      section(
+        t('No tax'),
+        [reason, note, deductsHomeTax],
+        t('For a standard rate of 0%, which exempts every class that has no rate for this very place.'),
+      ),
+      (region || postalPrefix) &&
+        section(
+          t('Place'),
+          pair(region, postalPrefix, city),
+          t(
+            'Only the most specific rate applies. Rates are not added, so enter all taxes of a place in one rate.',
+          ),
+        ),
+      section(t('Shipping'), shipping, t('Only a rate of the standard class decides this.')),
+    ],
   )
   return new Input({ ...definition, errorPath: /^taxRates\./ }).convert<TaxRate>(
     ({ name, further: more, reason, note, ...rate }) => {

@@ -54,15 +54,18 @@ const tablePages = editPages({
   }),
   save: ({ rates }, { shop, revision }) => saveTable(shop, rates, 'rates', revision),
   next: toDoneHref,
-  layout: ({ rates }, { shop }) => ({
-    title: t('Edit all tax rates'),
-    listLabel: t('settings|Tax'),
-    intro: html`${countryReminder(shop.node.quotes.settings().value)}
-      <p class="intro">
-        ${tHtml('Paste rows from a spreadsheet or from WooCommerce, or type one rate per line, such as <code>CA,MB,,,12,goods,GST 5 + RST 7</code>. The columns after the rate are optional. Shipping is <code>goods</code> (taxed like the goods), <code>taxed</code> or <code>untaxed</code>. Saving replaces all your tax rates, except an imported table of postal codes.')}
-      </p>`,
-    fields: rates,
-  }),
+  layout: ({ rates }, { shop }) => {
+    const instructions = tHtml(
+      'Paste rows from a spreadsheet or from WooCommerce, or type one rate per line, such as <code>CA,MB,,,12,goods,GST 5 + RST 7</code>. The columns after the rate are optional. Shipping is <code>goods</code> (taxed like the goods), <code>taxed</code> or <code>untaxed</code>. Saving replaces all your tax rates, except an imported table of postal codes.',
+    )
+    return {
+      title: t('Edit all tax rates'),
+      listLabel: t('settings|Tax'),
+      intro: html`${countryReminder(shop.node.quotes.settings().value)}
+        <p class="intro">${instructions}</p>`,
+      fields: rates,
+    }
+  },
 })
 
 const fileInput = new Input<string>({
@@ -86,16 +89,20 @@ const importPages = editPages({
   inputs: () => ({ file: fileInput }),
   save: ({ file }, { shop }) => saveTable(shop, file, 'file'),
   next: toDoneHref,
-  layout: ({ file }, { shop }) => ({
-    title: t('Import tax rates'),
-    listLabel: t('settings|Tax'),
-    intro: html`${countryReminder(shop.node.quotes.settings().value)}
-      <p class="intro">
-        ${t('Choose a tax table in WooCommerce’s format or in Souk’s. It replaces your rates for the countries and tax classes that it has. More than {max, number} rates by postal code are kept as one table: you can search it, and overrule a code with a rate of your own.', { max: editableRatesMax })}
-      </p>`,
-    fields: file,
-    buttons: html`<button>${t('verb|Import')}</button> <a href="${listPath}">${t('Cancel')}</a>`,
-  }),
+  layout: ({ file }, { shop }) => {
+    const instructions = t(
+      'Choose a tax table in WooCommerce’s format or in Souk’s. It replaces your rates for the countries and tax classes that it has. More than {max, number} rates by postal code are kept as one table: you can search it, and overrule a code with a rate of your own.',
+      { max: editableRatesMax },
+    )
+    return {
+      title: t('Import tax rates'),
+      listLabel: t('settings|Tax'),
+      intro: html`${countryReminder(shop.node.quotes.settings().value)}
+        <p class="intro">${instructions}</p>`,
+      fields: file,
+      buttons: html`<button>${t('verb|Import')}</button> <a href="${listPath}">${t('Cancel')}</a>`,
+    }
+  },
 })
 
 /** The admin pages that edit and import all tax rates at once, and delete the imported rates by postal code. */

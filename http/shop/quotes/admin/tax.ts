@@ -155,6 +155,7 @@ function overview(shop: AppContext, message: Content): View {
   const prices = settings.pricesIncludeTax
     ? tHtml('Your prices <a>include tax</a>.', { a })
     : tHtml('Your prices <a>exclude tax</a>.', { a })
+  const heads = [t('Country'), t('Other rates'), t('Standard rate')]
   const body = html`${settingsHead(shop, path)} ${message} ${countryReminder(settings)}
     ${gapsHtml(shop, settings)} ${warningsHtml(findTaxWarnings(shop, settings))}
     <p class="intro">
@@ -167,7 +168,7 @@ function overview(shop: AppContext, message: Content): View {
       <a href="${path}/import">${t('Import a file')}</a>
     </form>
     <section class="box">
-      ${listTable('list amounts', [t('Country'), t('Other rates'), t('Standard rate')], rows, t('You have no tax rates, so no tax is charged.'))}
+      ${listTable('list amounts', heads, rows, t('You have no tax rates, so no tax is charged.'))}
     </section>
     ${postalRatesHtml(settings)}`
   return settingsView(t('Tax rates'), body)
@@ -231,8 +232,13 @@ function countryView(visit: AdminVisit, message: Content): View {
     const link = html`<a href="${listPath}/${fingerprint(rate)}">${place || t('Whole country')}</a>`
     return rateRow(shop, rate, link)
   })
+  const searchField = searchInput(q, {
+    placeholder: t('Region, postal code or class'),
+    label: t('Find a rate'),
+    lengthMax: 100,
+  })
   const search = html`<form class="filters" method="get" action="${listPath}">
-    ${searchInput(q, { placeholder: t('Region, postal code or class'), label: t('Find a rate'), lengthMax: 100 })}
+    ${searchField}
     <button class="secondary">${t('Find')}</button>
   </form>`
   const title = t('Tax: {country}', { country: nameCountry(country) })

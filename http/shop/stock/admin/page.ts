@@ -48,9 +48,12 @@ function formatHref(visit: AdminVisit, saved?: number): string {
 
 function formHtml(visit: AdminVisit, rows: readonly StockRow[], key: string): Html {
   const canWrite = hasPermission(visit.staff, 'stock:write')
+  const actions = html`<div class="actions">
+    <button>${t('Save')}</button>
+    <small class="muted">${t('Quantities exclude units that are already ordered.')}</small>
+  </div>`
   return html`<form method="post" action="${formatHref(visit)}" class="stock-form" autocomplete="off">
-    ${hidden({ key })} ${stockTable(rows, { canWrite })}
-    ${canWrite ? html`<div class="actions"><button>${t('Save')}</button> <small class="muted">${t('Quantities exclude units that are already ordered.')}</small></div>` : ''}
+    ${hidden({ key })} ${stockTable(rows, { canWrite })} ${canWrite ? actions : ''}
   </form>`
 }
 

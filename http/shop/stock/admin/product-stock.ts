@@ -44,13 +44,20 @@ async function productStock(visit: AdminVisit, product: Product, typed: readonly
     return title === '' || title === singleVariantTitle ? product.title : title
   }
   const rest = variants.length - (rows?.length ?? variants.length)
+  const levels =
+    rows === undefined
+      ? emptyState(t('Stock is temporarily unavailable.'))
+      : stockTable(rows, { canWrite: mayEdit(visit), prefix, name })
+  const restText = t('of these and {count, plural, one {# more variant} other {# more variants}}', {
+    count: rest,
+  })
   return html`<section class="box" id="stock">
     <h2>${t('Stock')}</h2>
-    ${rows === undefined ? emptyState(t('Stock is temporarily unavailable.')) : stockTable(rows, { canWrite: mayEdit(visit), prefix, name })}
+    ${levels}
     <p>
       <small class="muted">${t('Quantities exclude units that are already ordered.')}</small>
       <a href="${stockHref(handle)}">${t('Manage stock')}</a>
-      ${rest <= 0 ? '' : html`<small>${t('of these and {count, plural, one {# more variant} other {# more variants}}', { count: rest })}</small>`}
+      ${rest <= 0 ? '' : html`<small>${restText}</small>`}
     </p>
   </section>`
 }

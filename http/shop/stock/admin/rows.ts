@@ -171,10 +171,11 @@ function rowHtml(row: StockRow, at: number, hasFocus: boolean, options: TableOpt
       /><span aria-hidden="true">${label}</span></label
     >`
   const invalid = row.error === undefined ? '' : raw(`aria-invalid="true" aria-describedby="error-${at}"`)
+  const showsStatus = status !== 'active' && options.name === undefined
   return html`<tr>
     <th scope="row">
       ${options.name?.(row) ?? productLink(handle, title)}
-      ${status === 'active' || options.name !== undefined ? '' : html`<span class="badge">${formatProductStatus(status)}</span>`}
+      ${showsStatus ? html`<span class="badge">${formatProductStatus(status)}</span>` : ''}
       ${stockBadge(level)}
       <small>${sku}</small>
       ${fieldError(`error-${at}`, row.error)}

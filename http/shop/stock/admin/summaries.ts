@@ -28,9 +28,10 @@ function totalHtml(levels: readonly (StockLevel | null)[]): Html {
   const soldOutCount = tracked.filter((level) => !canSell(level)).length
   if (soldOutCount === levels.length) return html`${stockBadge(tracked[0]!)}`
   const count = tracked.reduce((total, { quantity }) => total + Math.max(quantity, 0), 0)
+  const soldOut = t('{count, plural, one {# variant} other {# variants}} sold out', { count: soldOutCount })
   return html`${t('{count, number} in stock', { count })}
   ${levels.length === 1 ? stockBadge(tracked[0]!) : ''}
-  ${soldOutCount === 0 ? '' : html`<small class="error">${t('{count, plural, one {# variant} other {# variants}} sold out', { count: soldOutCount })}</small>`}`
+  ${soldOutCount === 0 ? '' : html`<small class="error">${soldOut}</small>`}`
 }
 
 /** Renders the stock of each product for a list. Where it is not known, the cell links to it. */

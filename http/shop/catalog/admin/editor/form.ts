@@ -32,6 +32,12 @@ function seoSection(form: Section, handle: Handle | null): Html {
   const { title, description, seoTitle, seoDescription } = form.draft.texts
   const { locale } = form.shop.branding.brand
   const slug = form.draft.texts.handle || (handle ?? slugify(title, locale))
+  const titleHint = t('About 60 characters are shown. If empty, the title is used.')
+  const descriptionHint = t('About 160 characters are shown. If empty, the description is used.')
+  const handleOptions =
+    handle === null
+      ? { placeholder: t('Generated from the title') }
+      : { placeholder: handle, hint: t('If you change it, the old URL redirects to the new one.') }
   return html`<section class="box" id="seo" data-spellings="${JSON.stringify(getSlugSpellings(locale))}">
     <h2>${t('Search engine listing')}</h2>
     <div class="search-result">
@@ -41,9 +47,9 @@ function seoSection(form: Section, handle: Handle | null): Html {
       <strong class="truncated" data-shows="title">${seoTitle || title}</strong>
       <span data-shows="description">${seoDescription || plainText(description)}</span>
     </div>
-    ${text(form, 'seoTitle', t('SEO title'), { hint: t('About 60 characters are shown. If empty, the title is used.') })}
-    ${text(form, 'seoDescription', t('SEO description'), { rows: 3, hint: t('About 160 characters are shown. If empty, the description is used.') })}
-    ${text(form, 'handle', t('URL handle'), handle === null ? { placeholder: t('Generated from the title') } : { placeholder: handle, hint: t('If you change it, the old URL redirects to the new one.') })}
+    ${text(form, 'seoTitle', t('SEO title'), { hint: titleHint })}
+    ${text(form, 'seoDescription', t('SEO description'), { rows: 3, hint: descriptionHint })}
+    ${text(form, 'handle', t('URL handle'), handleOptions)}
   </section>`
 }
 

@@ -44,12 +44,13 @@ function optionHtml(section: Section, option: OptionDraft, column: number): Html
     column === 0 ? '' : stepButton(target, `up.${column}`, '↑', t('Move {name} up', { name })),
     stepButton(target, `remove.${column}`, '×', t('Remove the option {name}', { name })),
   ]
+  const valuesLabel = values.length === 0 ? t('Values, separated by commas') : t('Add values')
   return html`<fieldset
     class="option-edit"
     aria-label="${isSpare ? t('New option') : t('Option {number}', { number: column + 1 })}"
   >
     ${draftField(errors, `option.${column}`, t('Option name'), name, example(nameExample))}
-    ${draftField(errors, `values.${column}`, values.length === 0 ? t('Values, separated by commas') : t('Add values'), added, example(valuesExample))}
+    ${draftField(errors, `values.${column}`, valuesLabel, added, example(valuesExample))}
     <div class="option-tools">${isSpare ? '' : buttons}</div>
     ${values.length === 0 ? '' : valuesHtml(section, option, column)}
   </fieldset>`

@@ -155,9 +155,11 @@ function toConflictState(shop: AppContext, draft: Draft, saved: Product, own: Pr
     rows.length === 0
       ? html`<p>${t('The saved product matches this form.')}</p>`
       : table('striped', [t('Field'), t('Saved version'), t('Your version')], rows)
+  const advice = tHtml('Save again to overwrite their changes, or <a>discard yours</a>.', {
+    a: linkTo(productHref(saved.handle)),
+  })
   const message = html`${t('Not saved.')} ${describeProductConflict()} ${t('See the history below.')}
-  ${differences}
-  ${tHtml('Save again to overwrite their changes, or <a>discard yours</a>.', { a: linkTo(productHref(saved.handle)) })}`
+  ${differences} ${advice}`
   return { source: toSource(shop, saved), draft, message, status: 412 }
 }
 

@@ -205,17 +205,28 @@ function rowHtml(list: List, row: Row): Html {
 
 function toolsHtml({ draft, errors, action, matchesCount, imageChoices, taxClasses, unapplied }: List): Html {
   const target = `${action}#variants`
+  const filterField = draftField(errors, 'filter', t('Find variants'), draft.filter, {
+    type: 'search',
+    lengthMax: filterLengthMax,
+    placeholder: t('Option value, SKU or barcode'),
+  })
   const finder = html`<div class="variant-tools row">
-    ${draftField(errors, 'filter', t('Find variants'), draft.filter, { type: 'search', lengthMax: filterLengthMax, placeholder: t('Option value, SKU or barcode') })}
-    ${stepButton(target, 'update', t('Find'))}
+    ${filterField} ${stepButton(target, 'update', t('Find'))}
   </div>`
   const { 'all.price': price = '', 'all.image': image = keepImage, 'all.taxClass': taxClass = '' } = unapplied
   const taxChoices = listTaxClassChoices(taxClasses)
+  const newImage = draftField(errors, 'all.image', t('New image'), image, {
+    choices: [[keepImage, t('Unchanged')], ...imageChoices],
+  })
+  const newTaxClass =
+    taxChoices.length === 0
+      ? ''
+      : draftField(errors, 'all.taxClass', t('New tax class'), taxClass, {
+          choices: [['', t('Unchanged')], ...taxChoices],
+        })
   const tools = html`<div class="variant-tools row">
-    ${draftField(errors, 'all.price', t('New price'), price, { inputMode: 'decimal' })}
-    ${draftField(errors, 'all.image', t('New image'), image, { choices: [[keepImage, t('Unchanged')], ...imageChoices] })}
-    ${taxChoices.length === 0 ? '' : draftField(errors, 'all.taxClass', t('New tax class'), taxClass, { choices: [['', t('Unchanged')], ...taxChoices] })}
-    ${stepButton(target, 'update', t('Apply'))}
+    ${draftField(errors, 'all.price', t('New price'), price, { inputMode: 'decimal' })} ${newImage}
+    ${newTaxClass} ${stepButton(target, 'update', t('Apply'))}
   </div>`
   const summary =
     draft.filter === ''
@@ -252,14 +263,18 @@ export function variantsSection(section: Section): Html {
   const isSimple = count === 1 && draft.options.length === 0
   const missingCount = findMissingCombinations(draft).length
   const target = `${action}#variants`
+  const fillLabel = t('Add {count, plural, one {# missing combination} other {# missing combinations}}', {
+    count: missingCount,
+  })
   const buttons = html`<div class="buttons toolbar">
     ${count < variantsMax ? stepButton(target, 'add', t('Add variant')) : ''}
-    ${missingCount === 0 ? '' : stepButton(target, 'fill', t('Add {count, plural, one {# missing combination} other {# missing combinations}}', { count: missingCount }))}
+    ${missingCount === 0 ? '' : stepButton(target, 'fill', fillLabel)}
   </div>`
+  const heading = isSimple
+    ? t('Price and details')
+    : html`${t('Variants')} <small>${count.toLocaleString(getAdminLanguage())}</small>`
   return html`<section class="box" id="variants">
-    <h2>
-      ${isSimple ? t('Price and details') : html`${t('Variants')} <small>${count.toLocaleString(getAdminLanguage())}</small>`}
-    </h2>
+    <h2>${heading}</h2>
     ${summary === '' ? '' : notice(`${summary} ${t('Not saved yet: review the variants, then save.')}`)}
     ${fieldError('error-variants', errors['variants'])} ${count > 1 ? toolsHtml(list) : ''}
     <div class="variant-rows">${rows.map((row) => rowHtml(list, row))}</div>

@@ -61,7 +61,7 @@ test('the parts of a slot are in the order of their positions, and then in that 
 
 test('an admin slot runs only the parts whose permission the staff member has', async () => {
   const slot = defineAdminSlot<string>()
-  const forFinances = vi.fn(() => 'for finances')
+  const forFinances = vi.fn<() => string>(() => 'for finances')
   const fills = [
     slot.fill({ permission: 'finances:read', render: forFinances }),
     slot.fill({ permission: 'orders:read', render: async (_visit, number) => `order ${number}` }),

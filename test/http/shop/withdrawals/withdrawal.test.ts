@@ -34,9 +34,10 @@ const typedNumbers = [
 
 test('finds the order number in a typed text', async () => {
   const { app } = await startShop()
-  for (const [order, number] of typedNumbers) {
-    const { text } = await new AdminClient(app).get(`/withdraw?${new URLSearchParams({ order })}`)
-    expect(/<input[^>]*name="order"[^>]*>/.exec(text)?.[0], order).toContain(`value="${number ?? ''}"`)
+  for (const [typed, number] of typedNumbers) {
+    const { text } = await new AdminClient(app).get(`/withdraw?order=${encodeURIComponent(typed)}`)
+    const input = /<input[^>]*name="order"[^>]*>/.exec(text)![0]
+    expect({ typed, number: /value="([^"]+)"/.exec(input)?.[1] ?? null }).toEqual({ typed, number })
   }
 })
 

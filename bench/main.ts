@@ -16,7 +16,8 @@ import { findBase, findHead, type Tree } from './trees.ts'
 function describeRun(): string {
   const [date, cores] = [new Date().toISOString().slice(0, 10), cpus()]
   const polyfill = 'Temporal' in globalThis ? '' : ' with a polyfill of Temporal'
-  return `${date}, ${cores.length} cores of ${cores[0]?.model ?? 'an unknown CPU'}, Node.js ${process.versions.node}${polyfill}`
+  const model = cores[0]?.model ?? 'an unknown CPU'
+  return `${date}, ${cores.length} cores of ${model}, Node.js ${process.versions.node}${polyfill}`
 }
 
 function publish(

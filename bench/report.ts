@@ -70,7 +70,8 @@ function formatRatios(ratios: readonly number[]): string {
 export function renderTable(rows: readonly Row[], names: Pair<string>, caption: string): string {
   const lines = rows.map(({ figure: { name, unit }, base, head, ratios, aim }) => {
     const verdict = aim === null ? ['', ''] : [aim.text, aim.isMet ? 'yes' : '**no**']
-    return `| ${[name, formatValue(base, unit), formatValue(head, unit), formatRatios(ratios), ...verdict].join(' | ')} |`
+    const cells = [name, formatValue(base, unit), formatValue(head, unit), formatRatios(ratios), ...verdict]
+    return `| ${cells.join(' | ')} |`
   })
   const header = `| | base (${names.base}) | head (${names.head}) | ratio | aim | met |`
   return [header, '|---|--:|--:|---|---|---|', ...lines, '', `<sub>${caption}</sub>`].join('\n')

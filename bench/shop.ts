@@ -13,12 +13,13 @@ export type Guest = { readonly token: string; home: string; quantity: number }
 
 const skus = Array.from({ length: 20 }, (_, number) => `SKU-${number}`)
 /** The words of the products' texts. */
-export const words =
-  'amber brass cedar denim ember fleece glass hazel ivory jute khaki linen maple nylon olive pearl quartz rattan slate teak umber velvet walnut yarn zinc'.split(
-    ' ',
-  )
+export const words = (
+  'amber brass cedar denim ember fleece glass hazel ivory jute khaki linen maple nylon ' +
+  'olive pearl quartz rattan slate teak umber velvet walnut yarn zinc'
+).split(' ')
 const csvHeader =
-  'Handle,Title,Body (HTML),Vendor,Type,Tags,Published,Option1 Name,Option1 Value,Variant SKU,Variant Price,Image Src,Status'
+  'Handle,Title,Body (HTML),Vendor,Type,Tags,Published,Option1 Name,Option1 Value,' +
+  'Variant SKU,Variant Price,Image Src,Status'
 const broadcastPauseMs = 20
 
 /** Makes idempotency keys, prices and searches unique. */
@@ -67,7 +68,9 @@ export function generateCatalog(first: number, count: number): string {
   const text = (length: number): string => Array.from({ length }, () => random.pick(words)).join(' ')
   const rows = Array.from({ length: count }, (_, position) => {
     const [number, price] = [first + position, `${5 + random.below(200)}.99`]
-    const product = `${text(2)} ${number},<p>${text(40)}</p>,Vendor ${random.below(200)},Category ${random.below(50)},${text(1)}`
+    const product =
+      `${text(2)} ${number},<p>${text(40)}</p>,` +
+      `Vendor ${random.below(200)},Category ${random.below(50)},${text(1)}`
     return [
       `product-${number},${product},TRUE,Size,S,SKU-${number}-S,${price},/drawings/${number}.svg,active`,
       `product-${number},,,,,,,,L,SKU-${number}-L,${price},,`,

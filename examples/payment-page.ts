@@ -86,7 +86,8 @@ function formatMoney({ amount, currency, digits }: Money): string {
 }
 
 function page(title: string, body: string): string {
-  return `<!doctype html><html lang="en"><meta charset="utf-8"><meta name="viewport" content="width=device-width">
+  const head = '<meta charset="utf-8"><meta name="viewport" content="width=device-width">'
+  return `<!doctype html><html lang="en">${head}
     <title>${title}</title><main><h1>${title}</h1>${body}</main></html>`
 }
 

@@ -2,8 +2,8 @@
 # better-sqlite3 13.2.0: PRAGMA journal_mode = OFF is ignored without an error.
 #
 # Expected: The pragma turns the journal off, as it does in the sqlite3 library by default.
-# Observed: better-sqlite3 opens every database with SQLITE_DBCONFIG_DEFENSIVE, under which the pragma only returns the
-#           current mode. exec() discards that row, so the journal stays on unnoticed.
+# Observed: better-sqlite3 opens every database with SQLITE_DBCONFIG_DEFENSIVE, under which the pragma only
+#           returns the current mode. exec() discards that row, so the journal stays on unnoticed.
 # Remedy:   Call unsafeMode() for the pragma. The mode stays off after unsafeMode(false).
 set -euo pipefail
 

@@ -1,8 +1,10 @@
 #!/usr/bin/env bash
 # client-zip 2.5.1: an archive of more than 65,535 entries is not ZIP64, unless it also has 4 GB.
 #
-# Expected: "When necessary, client-zip version 2 will generate Zip64 archives", so a reader finds every entry.
-# Observed: The end record counts 65,535 entries, and no ZIP64 record has the true number. fflate reads only those, without an error.
+# Expected: "When necessary, client-zip version 2 will generate Zip64 archives", so a reader finds every
+#           entry.
+# Observed: The end record counts 65,535 entries, and no ZIP64 record has the true number. fflate reads only
+#           those, without an error.
 # Remedy:   Insert the ZIP64 end record and its locator before the end record.
 set -euo pipefail
 

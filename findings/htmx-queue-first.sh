@@ -1,9 +1,11 @@
 #!/usr/bin/env bash
-# htmx.org 4.0.1: while an element has a request in flight, only the first further event is queued; later ones are dropped.
+# htmx.org 4.0.1: while an element has a request in flight, only the first further event is queued; later ones
+# are dropped.
 #
-# Expected: Three quick changes end with the response to the last one, as in htmx 2, whose default is to queue the last event.
-# Observed: Version 4 sends the first and the second value and never the third, so the control shows XL beside the response for L.
-#           No error event is emitted.
+# Expected: Three quick changes end with the response to the last one, as in htmx 2, whose default is to queue
+#           the last event.
+# Observed: Version 4 sends the first and the second value and never the third, so the control shows XL beside
+#           the response for L. No error event is emitted.
 # Remedy:   Name a strategy: hx-sync="this:replace" or "this:queue last" for reads, "queue all" for writes.
 set -euo pipefail
 
@@ -63,11 +65,13 @@ async function choose(name, sync) {
     select.value = size
     select.dispatchEvent(new window.Event('change', { bubbles: true }))
   }
-  // Both versions set this class while a request is in flight, and start a queued one in the same task in which they remove it.
+  // Both versions set this class while a request is in flight, and start a queued one in the same task in
+  // which they remove it.
   do await setTimeout(50)
   while (select.classList.contains('htmx-request'))
   const shown = document.querySelector('output').textContent
-  console.log(`${htmx.version} ${sync || 'by default'}: requested ${requested}, selected ${select.value}, shown ${shown}, errors ${errors}`)
+  console.log(`${htmx.version} ${sync || 'by default'}: requested ${requested}, ` +
+    `selected ${select.value}, shown ${shown}, errors ${errors}`)
   window.close()
 }
 

@@ -2,8 +2,10 @@
 # Node.js 26.15 (CLDR 48): the fraction digits of Intl.NumberFormat are not the minor units of ISO 4217.
 #
 # Expected: resolvedOptions().maximumFractionDigits converts an amount in minor units into a decimal price.
-# Observed: It is 0 for 16 currencies whose minor unit has 2 or 3 digits, so such a price is off by a factor of 100 or 1,000.
-# Remedy:   Store the digits with the amounts, and pass them to Intl as minimumFractionDigits and maximumFractionDigits.
+# Observed: It is 0 for 16 currencies whose minor unit has 2 or 3 digits, so such a price is off by a factor
+#           of 100 or 1,000.
+# Remedy:   Store the digits with the amounts, and pass them to Intl as minimumFractionDigits and
+#           maximumFractionDigits.
 #
 # The package currency-codes supplies ISO's List One of 2024-06-25.
 set -euo pipefail

@@ -5,8 +5,8 @@
 #           dual-stack, as "::" is in node:net.
 # Observed: The name goes to server.listen() without a family, so both bind whichever address the resolver
 #           returns first. For /ip6 the transport sets ipv6Only.
-# Remedy:   Resolve names yourself and listen at /ip4 and /ip6 addresses. Pass listenOpts: { ipv6Only: false },
-#           which works although the type lacks it.
+# Remedy:   Resolve names yourself and listen at /ip4 and /ip6 addresses. Pass
+#           listenOpts: { ipv6Only: false }, which works although the type lacks it.
 #
 # The script needs IPv6 on the loopback interface. It replaces dns.lookup to get a name with both families.
 set -euo pipefail
@@ -54,7 +54,8 @@ async function report(label, prefix, options) {
   await once(server.listen(0, '::'), 'listening')
   const { port } = server.address()
   await once(server.close(), 'close')
-  const node = await createLibp2p({ addresses: { listen: [`${prefix}/tcp/${port}`] }, transports: [tcp(options)] })
+  const listen = [`${prefix}/tcp/${port}`]
+  const node = await createLibp2p({ addresses: { listen }, transports: [tcp(options)] })
   console.log(`${label}: IPv4 ${await accepts('127.0.0.1', port)}, IPv6 ${await accepts('::1', port)}`)
   await node.stop()
 }

@@ -1,9 +1,11 @@
 #!/usr/bin/env bash
 # Node.js 26.15.1: brotliCompressSync keeps its buffers after it has returned.
 #
-# Expected: The input and the output chunk of a synchronous call are short-lived garbage, which a scavenge frees, as with gzipSync.
-# Observed: They outlive the scavenges of a running process, and wait for a full collection. A server that compresses a page
-#           of 12 kB for each request so holds 28 kB per request, tens of megabytes, and the allocator keeps that peak.
+# Expected: The input and the output chunk of a synchronous call are short-lived garbage, which a scavenge
+#           frees, as with gzipSync.
+# Observed: They outlive the scavenges of a running process, and wait for a full collection. A server that
+#           compresses a page of 12 kB for each request so holds 28 kB per request, tens of megabytes, and the
+#           allocator keeps that peak.
 # Remedy:   Pass a small chunkSize, and encode the input into one reused buffer.
 set -euo pipefail
 
@@ -31,7 +33,8 @@ async function report(name, work) {
 }
 
 await report('gzipSync', (text) => gzipSync(text))
-await report('brotliCompressSync', (text) => brotliCompressSync(text, { params: { [constants.BROTLI_PARAM_QUALITY]: 3 } }))
+await report('brotliCompressSync', (text) =>
+  brotliCompressSync(text, { params: { [constants.BROTLI_PARAM_QUALITY]: 3 } }))
 JS
 
 cat >expected.txt <<'OUTPUT'

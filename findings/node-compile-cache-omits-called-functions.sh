@@ -1,10 +1,10 @@
 #!/usr/bin/env bash
 # Node.js 26.15.1 (V8 14.6): the compile cache does not gain the functions that ran before it was written.
 #
-# Expected: module.flushCompileCache() after a program's start stores the functions that the start has compiled, as
-#           vm.Script's createCachedData() does when it is called after the script ran.
-# Observed: The cache of a module has the same size whether or not its 2,000 functions were called before the flush.
-#           vm.Script's cache of the same code grows. So every start compiles those functions again.
+# Expected: module.flushCompileCache() after a program's start stores the functions that the start has
+#           compiled, as vm.Script's createCachedData() does when it is called after the script ran.
+# Observed: The cache of a module has the same size whether or not its 2,000 functions were called before the
+#           flush. vm.Script's cache of the same code grows. So every start compiles those functions again.
 # Remedy:   None within Node.js's own cache. --no-lazy stores all functions, including those that never run.
 set -euo pipefail
 
@@ -23,13 +23,15 @@ const { globSync, statSync, writeFileSync } = require('node:fs')
 const { Script } = require('node:vm')
 
 const numbers = Array.from({ length: 2000 }, (_, number) => number)
-const source = `${numbers.map((number) => `function f${number}(list) { for (const item of list) return item * ${number} }`).join('\n')}
+const define = (number) => `function f${number}(list) { for (const item of list) return item * ${number} }`
+const source = `${numbers.map(define).join('\n')}
 if (process.env.CALLS === 'yes') { ${numbers.map((number) => `f${number}([])`).join(';')} }
 process.getBuiltinModule('node:module').flushCompileCache()`
 writeFileSync('program.mjs', source)
 
 function measureCompileCache(calls) {
-  execFileSync(process.execPath, ['program.mjs'], { env: { ...process.env, CALLS: calls, NODE_COMPILE_CACHE: calls } })
+  const env = { ...process.env, CALLS: calls, NODE_COMPILE_CACHE: calls }
+  execFileSync(process.execPath, ['program.mjs'], { env })
   return globSync(`${calls}/*/*`).reduce((sum, path) => sum + statSync(path).size, 0)
 }
 

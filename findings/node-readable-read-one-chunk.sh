@@ -2,7 +2,8 @@
 # Node.js 26.15: readable.read() without a size returns only the first buffered chunk.
 #
 # Expected: As in earlier releases, it returns everything in the buffer of a paused stream.
-# Observed: It returns one chunk, so an HTTP body that arrived in two packets is cut off although it is fully buffered.
+# Observed: It returns one chunk, so an HTTP body that arrived in two packets is cut off although it is fully
+#           buffered.
 # Remedy:   Call read(readable.readableLength).
 set -euo pipefail
 

@@ -1,9 +1,12 @@
 #!/usr/bin/env bash
-# Node.js 26.15.1 (V8 14.6): a flag that only tunes the garbage collector makes Node.js compile its own modules again.
+# Node.js 26.15.1 (V8 14.6): a flag that only tunes the garbage collector makes Node.js compile its own
+# modules again.
 #
-# Expected: --heap-growing-percent changes when the heap is collected, and nothing else, like --max-semi-space-size.
-# Observed: It changes V8's flag hash, so V8 rejects the compiled code that the binary has for node:http, node:crypto and all
-#           other built-in modules. They are compiled from source in every thread, without a warning.
+# Expected: --heap-growing-percent changes when the heap is collected, and nothing else, like
+#           --max-semi-space-size.
+# Observed: It changes V8's flag hash, so V8 rejects the compiled code that the binary has for node:http,
+#           node:crypto and all other built-in modules. They are compiled from source in every thread, without
+#           a warning.
 # Remedy:   Set the flag with v8.setFlagsFromString after the modules are loaded.
 set -euo pipefail
 
@@ -27,7 +30,8 @@ run() {
 }
 
 if [[ $(run) == *false ]]; then
-  echo "This build of Node.js has no compiled code for its modules, like conda-forge's 26.10.0. Use an official build." >&2
+  echo "This build of Node.js has no compiled code for its modules, like conda-forge's 26.10.0." \
+    "Use an official build." >&2
   exit 2
 fi
 

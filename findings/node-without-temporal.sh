@@ -2,7 +2,8 @@
 # conda-forge's nodejs 26.10.0 has no Temporal.
 #
 # Expected: Temporal is a global of Node.js 26, so a check of the version is enough.
-# Observed: It is an option of the build. This one leaves it out, and --harmony-temporal does not bring it back.
+# Observed: It is an option of the build. This one leaves it out, and --harmony-temporal does not bring it
+#           back.
 # Remedy:   Import a polyfill. `process.config.variables.v8_enable_temporal_support` tells the builds apart.
 set -euo pipefail
 
@@ -15,11 +16,13 @@ directory=$(mktemp -d)
 trap 'rm -rf -- "$directory"' EXIT
 cd -- "$directory"
 
-micromamba create --yes --quiet --prefix "$directory/conda" --override-channels --channel conda-forge nodejs=26.10.0 >&2
+micromamba create --yes --quiet --prefix "$directory/conda" \
+  --override-channels --channel conda-forge nodejs=26.10.0 >&2
 
 cat >main.mjs <<'JS'
 const { v8_enable_temporal_support: option } = process.config.variables
-console.log(`${process.version} [${process.execArgv}]: Temporal is ${typeof Temporal}, the option is ${option}`)
+console.log(`${process.version} [${process.execArgv}]: Temporal is ${typeof Temporal}, ` +
+  `the option is ${option}`)
 JS
 
 cat >expected.txt <<'OUTPUT'

@@ -2,9 +2,10 @@
 # Pebble 2.4.0: with PEBBLE_AUTHZREUSE=0, about one order in 100 still reuses a valid authorization.
 #
 # Expected: At 0 percent, every order is pending until its challenge has been validated.
-# Observed: Pebble logs that it reuses 0% of authorizations, yet some orders for the same account and name are ready at once.
-#           It then issues without contacting the domain.
-# Remedy:   A test that needs a validation must check in Pebble's log that one took place, and order again if not.
+# Observed: Pebble logs that it reuses 0% of authorizations, yet some orders for the same account and name are
+#           ready at once. It then issues without contacting the domain.
+# Remedy:   A test that needs a validation must check in Pebble's log that one took place, and order again if
+#           not.
 set -euo pipefail
 
 pebble=pebble=2.4.0+ds1-2+b4
@@ -18,11 +19,13 @@ npm install --silent --no-audit --no-fund --prefix . "$client"
 
 openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout key.pem -out cert.pem \
   -subj /CN=pebble -addext subjectAltName=IP:127.0.0.1 2>/dev/null
-echo '{"pebble": {"listenAddress": "127.0.0.1:9720", "certificate": "cert.pem", "privateKey": "key.pem"}}' >pebble.json
+echo '{"pebble": {"listenAddress": "127.0.0.1:9720", "certificate": "cert.pem", "privateKey": "key.pem"}}' \
+  >pebble.json
 PEBBLE_AUTHZREUSE=0 PEBBLE_VA_ALWAYS_VALID=1 PEBBLE_VA_NOSLEEP=1 PEBBLE_WFE_NONCEREJECT=0 \
   usr/bin/pebble -config pebble.json >server.log 2>&1 &
 server=$!
-curl -fs --noproxy '*' --retry 10 --retry-connrefused --cacert cert.pem -o /dev/null https://127.0.0.1:9720/dir
+curl -fs --noproxy '*' --retry 10 --retry-connrefused --cacert cert.pem -o /dev/null \
+  https://127.0.0.1:9720/dir
 
 cat >main.mjs <<'SCRIPT'
 import acme from 'acme-client'

@@ -3,8 +3,10 @@
 #
 # Expected: A larger cache_size never slows down a small write.
 # Observed: To reorder pages, balance_nonroot briefly gives one a page number far beyond the end of the file.
-#           The commit then drops the cached pages beyond the end, and pcache1TruncateUnsafe visits all of them.
-# Remedy:   Keep cache_size small for a database with many small commits. The operating system caches the file too.
+#           The commit then drops the cached pages beyond the end, and pcache1TruncateUnsafe visits all of
+#           them.
+# Remedy:   Keep cache_size small for a database with many small commits. The operating system caches the file
+#           too.
 set -euo pipefail
 
 packages=(

@@ -1,9 +1,10 @@
 #!/usr/bin/env bash
-# SQLite in better-sqlite3 13.2.0: one large row in a WITHOUT ROWID table slows down the lookups of all other keys.
+# SQLite in better-sqlite3 13.2.0: one large row in a WITHOUT ROWID table slows down the lookups of all other
+# keys.
 #
 # Expected: A lookup by primary key compares keys, and reads only the row that it finds.
-# Observed: The table is an index whose entries are whole rows. To compare the key of an entry with overflow pages,
-#           SQLite copies all of that entry into memory, although the key is in its first bytes.
+# Observed: The table is an index whose entries are whole rows. To compare the key of an entry with overflow
+#           pages, SQLite copies all of that entry into memory, although the key is in its first bytes.
 # Remedy:   Give a table rowids if any of its rows can be large.
 set -euo pipefail
 

@@ -2,10 +2,11 @@
 # Node.js 26.15.1 (V8 14.6): an idle process loses its optimized code.
 #
 # Expected: Code that was optimized stays optimized while the process waits for work.
-# Observed: V8's memory reducer collects garbage in an idle process. If no instance of a class is alive then, as between
-#           requests, the hidden classes of its instances die, and all optimized code that refers to them is discarded
-#           ("embedded weak objects cleared" in --trace-deopt). gc() does the same, whatever --retain-maps-for-n-gc says.
-#           v8.setFlagsFromString can't turn the reducer off, and NODE_OPTIONS rejects the flag.
+# Observed: V8's memory reducer collects garbage in an idle process. If no instance of a class is alive then,
+#           as between requests, the hidden classes of its instances die, and all optimized code that refers
+#           to them is discarded ("embedded weak objects cleared" in --trace-deopt). gc() does the same,
+#           whatever --retain-maps-for-n-gc says. v8.setFlagsFromString can't turn the reducer off, and
+#           NODE_OPTIONS rejects the flag.
 # Remedy:   Pass --no-memory-reducer on the command line, and don't call gc().
 set -euo pipefail
 
@@ -55,7 +56,8 @@ JS
 
 # The delays, normally 8 and 30 seconds, are shortened to save time.
 run() {
-  node --allow-natives-syntax --expose-gc --memory-reducer-delay-ms=500 --gc-memory-reducer-start-delay-ms=500 "$@"
+  node --allow-natives-syntax --expose-gc --memory-reducer-delay-ms=500 \
+    --gc-memory-reducer-start-delay-ms=500 "$@"
 }
 
 cat >expected.txt <<'OUTPUT'

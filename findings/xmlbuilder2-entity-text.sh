@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
-# xmlbuilder2 4.1.0, with which @e-invoice-eu/core writes invoices: text that looks like an entity is not escaped.
+# xmlbuilder2 4.1.0, with which @e-invoice-eu/core writes invoices: text that looks like an entity is not
+# escaped.
 #
 # Expected: Every `&` in a text becomes `&amp;`, so a parser reads the same text.
 # Observed: It stays if a name and a semicolon follow. Escaping the text first changes nothing.
@@ -24,7 +25,8 @@ npm install --ignore-scripts --no-audit --no-fund --loglevel=error "${packages[@
 cat >main.mjs <<'JS'
 import { create } from 'xmlbuilder2'
 
-for (const text of ['R & D', 'R &amp; D', 'R &amp;amp; D']) console.log(`${text}: ${create({ name: text }).end({ headless: true })}`)
+for (const text of ['R & D', 'R &amp; D', 'R &amp;amp; D'])
+  console.log(`${text}: ${create({ name: text }).end({ headless: true })}`)
 JS
 
 cat >expected.txt <<'OUTPUT'

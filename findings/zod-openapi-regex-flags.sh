@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
-# @asteasolutions/zod-to-openapi 9.1.0: the flags of a regular expression end up in the `pattern` of the document.
+# @asteasolutions/zod-to-openapi 9.1.0: the flags of a regular expression end up in the `pattern` of the
+# document.
 #
 # Expected: The pattern is the expression's source. JSON Schema has no flags, so they are dropped or refused.
 # Observed: The closing slash and the flags stay, so an anchored pattern matches nothing.
@@ -29,7 +30,8 @@ import { z } from 'zod'
 extendZodWithOpenApi(z)
 for (const expression of [/^[a-z]+$/, /^[a-z]+$/i]) {
   const schema = z.object({ name: z.string().regex(expression) }).openapi('Item')
-  const { pattern } = new OpenApiGeneratorV31([{ type: 'schema', schema }]).generateComponents().components.schemas.Item.properties.name
+  const { components } = new OpenApiGeneratorV31([{ type: 'schema', schema }]).generateComponents()
+  const { pattern } = components.schemas.Item.properties.name
   console.log(`${expression}: pattern ${pattern}, matches "lamp": ${new RegExp(pattern).test('lamp')}`)
 }
 JS

@@ -47,7 +47,8 @@ install() {
   if ! installed; then
     echo "launch-cluster: installing packages (npm ci); this happens once and takes a minute" >&2
     # A distribution's npm may run only on that distribution's Node.js.
-    (cd -- "$root" && PATH=$system_path npm ci --loglevel=error 9<&- >&2) || fail "npm ci failed; its messages are above."
+    (cd -- "$root" && PATH=$system_path npm ci --loglevel=error 9<&- >&2) ||
+      fail "npm ci failed; its messages are above."
     # npm ci may have deleted the `node` whose path bash remembers.
     hash -r
     installed || fail "npm ci ran, but node_modules still does not match package-lock.json."

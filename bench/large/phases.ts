@@ -115,7 +115,8 @@ async function expireGuests({ cluster, built, limitMs, figures }: Run): Promise<
 async function openPages({ staff, built: { size, nowMs } }: Run): Promise<boolean> {
   const { id, user } = createOrder(oldOrder, size, nowMs)
   const pages = [
-    'orders products products?q=amber products?sort=price products/product-1 new history import search?q=amber',
+    'orders products products?q=amber products?sort=price products/product-1 new',
+    'history import search?q=amber',
     `orders/${id} shop pages synonyms keys webhooks erasures`,
   ].flatMap((names) => names.split(' ').map((name) => `/admin/${name}`))
   const api = ['events', 'orders', 'products', 'history', `carts/${user}`].map((name) => `/api/admin/${name}`)

@@ -109,7 +109,8 @@ export function createProduct(number: number): ProductChange {
 
 /** Returns an account. No password matches its hash. */
 export function createAccount(number: number, createdAt: string): AccountRecord {
-  const passwordHash = `scrypt$15$8$3$${toHex('salt', number).slice(0, 22)}$${hash('sha256', `${number}`, 'base64url')}`
+  const salt = toHex('salt', number).slice(0, 22)
+  const passwordHash = `scrypt$15$8$3$${salt}$${hash('sha256', `${number}`, 'base64url')}`
   return { id: toAccountId(number), ...toPerson(number), passwordHash, createdAt }
 }
 

@@ -99,7 +99,8 @@ export function renderTables(
     return [`| ${[name, formatValue(value, unit), ...verdict].join(' | ')} |`]
   })
   const lines = [
-    '| phase | duration | longest turn | in CPU time | with waits for a core | memory | unasked elections | failed requests |',
+    '| phase | duration | longest turn | in CPU time | with waits for a core | ' +
+      'memory | unasked elections | failed requests |',
     '|---|--:|--:|--:|--:|--:|--:|--:|',
     ...results.map(renderPhase),
     ...skipped.map((name) => `| ${name} | not run | | | | | | |`),

@@ -43,9 +43,10 @@ function renderChart(samples: Pair<Sample>, names: Pair<string>): string {
       return { x, y, labelY: y + (isUpper ? -10 : 20), label: format(getCost(side, size)) }
     })
     const dashes = side === 'base' ? ' stroke-dasharray="6 4"' : ''
+    const coordinates = points.map(({ x, y }) => `${x},${y}`).join(' ')
     return [
       `<g fill="${colors[side]}">`,
-      `<polyline points="${points.map(({ x, y }) => `${x},${y}`).join(' ')}" fill="none" stroke="${colors[side]}" stroke-width="2"${dashes}/>`,
+      `<polyline points="${coordinates}" fill="none" stroke="${colors[side]}" stroke-width="2"${dashes}/>`,
       ...points.map(
         ({ x, y, labelY, label }) => `<circle cx="${x}" cy="${y}" r="4"/>${renderText(x, labelY, label)}`,
       ),
@@ -55,7 +56,9 @@ function renderChart(samples: Pair<Sample>, names: Pair<string>): string {
   })
   const title = 'Processor time of a visit over all nodes, against 3 nodes. If servers add up, it is flat.'
   return [
-    `<svg xmlns="http://www.w3.org/2000/svg" width="${width}" height="${height}" viewBox="0 0 ${width} ${height}" role="img" font-family="system-ui, sans-serif" font-size="14" text-anchor="middle" fill="${colors.text}">`,
+    `<svg xmlns="http://www.w3.org/2000/svg" width="${width}" height="${height}" ` +
+      `viewBox="0 0 ${width} ${height}" role="img" font-family="system-ui, sans-serif" ` +
+      `font-size="14" text-anchor="middle" fill="${colors.text}">`,
     `<title>${title}</title>`,
     renderText(8, 20, title, 'text-anchor="start"'),
     ...ticks.map(

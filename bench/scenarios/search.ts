@@ -7,10 +7,10 @@ import { median, sum } from '../statistics.ts'
 
 const files = 20
 const rounds = 2
-const header =
-  'Handle,Title,Body (HTML),Type,Tags,Option1 Name,Option1 Value,Variant SKU,Variant Barcode,Variant Price'.split(
-    ',',
-  )
+const header = (
+  'Handle,Title,Body (HTML),Type,Tags,' +
+  'Option1 Name,Option1 Value,Variant SKU,Variant Barcode,Variant Price'
+).split(',')
 
 /** Returns the CSV files of a catalog, each with `count` products. */
 function generateFiles(count: number): string[] {

@@ -61,7 +61,8 @@ async function compareQuality(trees: readonly Tree[]): Promise<void> {
     for (const [name, engine] of engines) {
       const { count, precisionAt5, meanReciprocalRank } = await measureQuality(engine, shops)
       console.log(
-        `${set}, ${count} queries, ${name}: P@5 ${precisionAt5.toFixed(3)}, MRR ${meanReciprocalRank.toFixed(3)}`,
+        `${set}, ${count} queries, ${name}: P@5 ${precisionAt5.toFixed(3)}, ` +
+          `MRR ${meanReciprocalRank.toFixed(3)}`,
       )
     }
 }

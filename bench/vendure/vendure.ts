@@ -53,7 +53,8 @@ type Result = { errorCode?: string; totalQuantity?: number; state?: string; vari
 /** Returns products like those of `generateCatalog`: with two variants and 40 words. */
 function generateCsv(count: number): string {
   const header =
-    'name,slug,description,assets,facets,optionGroups,optionValues,sku,price,taxCategory,stockOnHand,trackInventory,variantAssets,variantFacets'
+    'name,slug,description,assets,facets,optionGroups,optionValues,sku,price,taxCategory,' +
+    'stockOnHand,trackInventory,variantAssets,variantFacets'
   const rows = Array.from({ length: count }, (_, number) => {
     const text = Array.from({ length: 40 }, (__, at) => cycle(words, number + at)).join(' ')
     const toVariant = (size: string): string => `${size},SKU-${number}-${size},19.99,Standard,0,false,,`
@@ -110,7 +111,9 @@ export class Vendure implements Storefront {
 
   async readProduct(number: number): Promise<void> {
     const variants = 'variants { id sku name price currencyCode options { name } }'
-    const query = `query ($slug: String!) { product(slug: $slug) { name slug description assets { source } ${variants} } }`
+    const query =
+      'query ($slug: String!) ' +
+      `{ product(slug: $slug) { name slug description assets { source } ${variants} } }`
     const product = await this.#request({}, query, { slug: `product-${number % this.#products}` })
     if (product.variants?.length !== 2) throw new Error('a product of Vendure lacks its variants')
   }
@@ -179,7 +182,9 @@ export class Vendure implements Storefront {
     variables = {},
     fields = 'state',
   ): Promise<Result> {
-    const query = `mutation ${declarations} { ${call} { ... on Order { ${fields} } ... on ErrorResult { errorCode message } } }`
+    const query =
+      `mutation ${declarations} { ${call} ` +
+      `{ ... on Order { ${fields} } ... on ErrorResult { errorCode message } } }`
     return this.#request(session, query, variables)
   }
 

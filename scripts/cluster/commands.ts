@@ -200,7 +200,8 @@ async function remove(options: Options, { directory, record, local }: Target): P
   // Wait until the node has handed its carts to other members, because its directory may hold their only copy.
   if (responds && !(await waitForHandOff(local.url, handOffWaitMs)))
     throw new CliError(
-      `${local.name} left the cluster, but still has carts to hand off; retry later, or kill it first to discard them`,
+      `${local.name} left the cluster, but still has carts to hand off; ` +
+        'retry later, or kill it first to discard them',
     )
   await withLock(directory, async () => {
     await stop(local)

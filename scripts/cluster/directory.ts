@@ -82,7 +82,8 @@ export function claimDirectory(directory: string): void {
   const foreign = entries.find((entry) => !ownEntry.test(entry) && !merchantEntries.includes(entry))
   if (foreign !== undefined) {
     throw new CliError(
-      `${directory} is not a cluster's directory (it has no cluster.json, but ${foreign}); pass another --data`,
+      `${directory} is not a cluster's directory (it has no cluster.json, but ${foreign}); ` +
+        'pass another --data',
     )
   }
   const node = entries.find((entry) => /^n\d+$/.test(entry))

@@ -32,7 +32,9 @@ const quantities = {
 export const samplePaymentMethods = {
   bankTransfer: {
     enabled: true,
-    instructions: `${sampleName}\nIBAN XX00 0000 0000 0000 0000 00\nThis is a sample account. Please do not send money.`,
+    instructions:
+      `${sampleName}\nIBAN XX00 0000 0000 0000 0000 00\n` +
+      'This is a sample account. Please do not send money.',
   },
   onDelivery: { enabled: true, instructions: 'Please have the exact amount ready in cash.' },
 }

@@ -83,7 +83,8 @@ export function statusTable(directory: string, record: ClusterRecord, status: Cl
     state,
   ])
   return [
-    `http://${shopAddress(record)} is the shop; /cluster operations console, /admin administration, /docs API reference`,
+    `http://${shopAddress(record)} is the shop; ` +
+      '/cluster operations console, /admin administration, /docs API reference',
     `admin token: ${getClusterFiles(directory).adminToken}`,
     formatTable([['NODE', 'URL', 'PID', 'ROLE', 'STATE'], ...rows]),
   ].join('\n')

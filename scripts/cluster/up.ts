@@ -90,7 +90,8 @@ async function bootstrap(directory: string, before: ClusterRecord, count: number
   const record = withMoreNodes(before, Math.max(0, count - before.nodes.length))
   const nodes = listNodes(directory, record)
   progress(
-    `creating a shop in ${record.currency}; its currency can't be changed later (for another, start over with up --fresh --currency CODE)`,
+    `creating a shop in ${record.currency}; its currency can't be changed later ` +
+      '(for another, start over with up --fresh --currency CODE)',
   )
   writeRecord(directory, record)
   await Promise.all(nodes.map((node) => launch(directory, record, node)))

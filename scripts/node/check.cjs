@@ -3,14 +3,18 @@
 
 const { dirname } = require('path')
 
-/** What a build or its configuration can leave out, each with a probe that returns a falsy value or throws without it. */
+/**
+ * What a build or its configuration can leave out, each with a probe that returns a falsy value or throws
+ * without it.
+ */
 const requirements = {
   'Node.js 26 or newer': () => parseInt(process.versions.node) >= 26,
   // The type stripper is a WebAssembly module, and so is the HTTP parser of fetch.
   'type stripping and WebAssembly': () => process.features.typescript && WebAssembly,
   // Small ICU has only English, and none of the code pages of imported files.
   'the full ICU data': () => Intl.NumberFormat.supportedLocalesOf('de').length > 0 && new TextDecoder('gbk'),
-  // The first three secure the connections between nodes, and scrypt hashes passwords. FIPS mode forbids some.
+  // The first three secure the connections between nodes, and scrypt hashes passwords. FIPS mode forbids
+  // some.
   'ChaCha20-Poly1305, X25519, Ed25519 and scrypt in OpenSSL': () => {
     const crypto = require('crypto')
     crypto.createCipheriv('chacha20-poly1305', Buffer.alloc(32), Buffer.alloc(12), { authTagLength: 16 })

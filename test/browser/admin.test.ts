@@ -33,7 +33,7 @@ describe('in a browser', needs(chromium), () => {
     return visit
   }
 
-  test('a merchant views the dashboard, ships orders, prints, edits a product and undoes the edit', async () => {
+  test('a merchant views the dashboard, ships orders, prints, edits a product and undoes that', async () => {
     const { page, errors: wrong } = await enter()
     await page.getByRole('link', { name: /orders? to ship/ }).click()
     await page.getByLabel('Select all').check()

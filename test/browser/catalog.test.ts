@@ -52,7 +52,7 @@ describe('in a browser', needs(chromium), () => {
     },
   )
 
-  test('a card loads its second photo under the mouse, and the breadcrumb leads back to the filtered collection', async () => {
+  test('a card loads its second photo on hover, and the breadcrumb keeps the list’s filter', async () => {
     const { page } = await shop.visit()
     const requested: string[] = []
     page.on('request', (request) => requested.push(request.url()))

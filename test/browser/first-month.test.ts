@@ -243,7 +243,7 @@ describe.each([
   describe('with 25 orders', needs(chromium), () => {
     const shop = visitedShop(setUpShop)
 
-    test('has a telephone order, a split shipment, an exchange and a dismissed packer, and exact books', async () => {
+    test('has a phone order, split shipment, exchange and dismissed packer, and exact books', async () => {
       const visit = () => shop.visit({ ...device, reducedMotion: 'reduce' })
       const [owner, packer, caller] = [await visit(), await visit(), await visit()]
       const { token } = await invite(shop.app, 'Mara', 'owner')

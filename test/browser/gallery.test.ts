@@ -22,10 +22,12 @@ async function shot(page: Page, name: string, fullPage = false): Promise<void> {
 /** Uploads a picture of a vase. Its border shows whether it is cropped. */
 async function upload(app: TestNode, width: number, height: number, color: string): Promise<string> {
   const drawing = `<svg xmlns="http://www.w3.org/2000/svg" width="${width}" height="${height}">
-    <radialGradient id="a" cx=".35" cy=".4"><stop stop-color="#eee"/><stop offset=".8" stop-color="${color}"/></radialGradient>
+    <radialGradient id="a" cx=".35" cy=".4"><stop stop-color="#eee"/>
+    <stop offset=".8" stop-color="${color}"/></radialGradient>
     <rect width="100%" height="100%" fill="#ddd8d0" stroke="${color}" stroke-width="16"/>
     <svg viewBox="0 0 100 100"><ellipse cx="50" cy="91" rx="26" ry="3" opacity=".2"/>
-    <path fill="url(#a)" d="M40 8h20c-6 24 18 28 18 52Q78 84 62 91H38Q22 84 22 60c0-24 24-28 18-52"/></svg></svg>`
+    <path fill="url(#a)" d="M40 8h20c-6 24 18 28 18 52Q78 84 62 91H38Q22 84 22 60c0-24 24-28 18-52"/>
+    </svg></svg>`
   // Uploads block sharp's SVG loader in this process.
   sharp.unblock({ operation: ['VipsForeignLoadSvg'] })
   const body = new Uint8Array(await sharp(Buffer.from(drawing)).jpeg().toBuffer())
@@ -45,9 +47,13 @@ async function stock(app: TestNode): Promise<void> {
   const vase = {
     title: 'Stoneware Vase',
     vendor: 'Kiln Street',
-    description: `<p style="text-align: center">Holds 2 dm<sup>3</sup>. Was <del>heavy</del> <span style="font-weight: bold">light</span>.</p>
-      <dl><dt>Width</dt><dd>10 cm</dd></dl><table><caption>Sizes</caption><tr>${cells('th')}</tr><tr>${cells('td')}</tr></table>
-      <img src="${landscape}" alt="On a shelf"><iframe src="https://www.youtube.com/embed/abc"></iframe>`,
+    description:
+      '<p style="text-align: center">Holds 2 dm<sup>3</sup>. Was <del>heavy</del> ' +
+      '<span style="font-weight: bold">light</span>.</p>\n' +
+      '      <dl><dt>Width</dt><dd>10 cm</dd></dl>' +
+      `<table><caption>Sizes</caption><tr>${cells('th')}</tr><tr>${cells('td')}</tr></table>\n` +
+      `      <img src="${landscape}" alt="On a shelf">` +
+      '<iframe src="https://www.youtube.com/embed/abc"></iframe>',
     images: Array.from({ length: 60 }, (_, index) => ({
       src: index === 0 ? portrait : index % 2 === 1 ? landscape : square,
       alt: `View ${index + 1}`,
@@ -83,13 +89,14 @@ async function expectPhoto(page: Page, selector: string, alt: string): Promise<v
 
 const readFits = (page: Page, images = ':is(.gallery, .zoom) img'): Promise<string[]> =>
   page.evaluate(
-    `[...new Set([...document.querySelectorAll('${images}')].map((image) => getComputedStyle(image).objectFit))]`,
+    `[...new Set([...document.querySelectorAll('${images}')]
+      .map((image) => getComputedStyle(image).objectFit))]`,
   )
 
 describe('the gallery', needs(chromium), () => {
   const shop = visitedShop(stock)
 
-  test('thumbnails and zoom work by mouse and keyboard, and the variant brings its photo and price', async () => {
+  test('thumbnails and zoom work by mouse and keyboard, and a variant sets its photo and price', async () => {
     const { page, errors } = await shop.visit(desk)
     await page.goto('/products/vase')
     await shot(page, 'desk')
@@ -119,7 +126,7 @@ describe('the gallery', needs(chromium), () => {
     expect(errors).toEqual([])
   })
 
-  test('on a phone, sixty photos leave "Add to cart" on the first screen, and nothing is cropped', async () => {
+  test('on a phone, sixty photos leave "Add to cart" on the first screen, and none is cropped', async () => {
     const { page, errors } = await shop.visit({ ...phone, colorScheme: 'dark' })
     await page.goto('/products/vase')
     await shot(page, 'phone', true)

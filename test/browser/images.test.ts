@@ -30,14 +30,15 @@ async function drop(page: Page, files: { [name: string]: Buffer }): Promise<void
       data.items.add(new File([bytes], name, { type: 'image/jpeg' }))
     }
     for (const kind of ['dragover', 'drop'])
-      document.querySelector('h1').dispatchEvent(new DragEvent(kind, { dataTransfer: data, bubbles: true, cancelable: true }))
+      document.querySelector('h1')
+        .dispatchEvent(new DragEvent(kind, { dataTransfer: data, bubbles: true, cancelable: true }))
   }`)
 }
 
 /** Returns the displayed URL of each matching image, and whether it has loaded. */
 async function seen(page: Page, selector: string): Promise<[string, boolean][]> {
-  const texts =
-    await page.evaluate<string>(`JSON.stringify(Array.from(document.querySelectorAll(${JSON.stringify(selector)}),
+  const texts = await page.evaluate<string>(`JSON.stringify(Array.from(
+    document.querySelectorAll(${JSON.stringify(selector)}),
     (image) => [new URL(image.currentSrc || image.src).pathname, image.complete && image.naturalWidth > 0]))`)
   return JSON.parse(texts) as [string, boolean][]
 }
@@ -50,7 +51,7 @@ describe('images in a browser', needs(chromium), () => {
     await page.goto(`/admin/products/${handle}`)
   }
 
-  test('images are dropped, reordered by keyboard, given alt texts and saved, then shown in the shop', async () => {
+  test('images are dropped, moved by keyboard, given alt texts, saved and shown in the shop', async () => {
     const { page, errors: wrong } = await open()
     await edit(page, 'lamp')
     const rows = page.locator('.images ol li')

@@ -116,7 +116,7 @@ describe('lost responses', needs(chromium), () => {
     },
   )
 
-  test('the browser checks the service worker through its cache, instead of asking the shop after each page', async () => {
+  test('the browser checks the service worker in its cache, not at the shop after each page', async () => {
     const page = await openShop(browser, `${wire.url}${product}`)
     expect(await page.evaluate('navigator.serviceWorker.ready.then((one) => one.updateViaCache)')).toBe('all')
   })

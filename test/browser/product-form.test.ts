@@ -18,7 +18,9 @@ const images = ['hand-blocked-scarf', 'tasselled-scarf'].map((name) => ({
 }))
 const scarf = {
   title: 'Scarf',
-  description: `<p>Soft.</p><img src="${images[0]?.src}" alt="Folded"><table><tbody><tr><td>2 m</td></tr></tbody></table>`,
+  description:
+    `<p>Soft.</p><img src="${images[0]?.src}" alt="Folded">` +
+    '<table><tbody><tr><td>2 m</td></tr></tbody></table>',
   images,
   variants: ['orange-1', 'Blue'].flatMap((Color) =>
     ['Short', 'Long'].map((Size) => ({
@@ -81,7 +83,7 @@ describe('the product form in a browser', needs(chromium), () => {
     expect(errors).toEqual([])
   })
 
-  test('an imported description opens in the editor, gains a link and an image, and keeps its attributes', async () => {
+  test('editing adds a link and an image to an imported description, and keeps its attributes', async () => {
     const imported = '<p class="p1" style="text-align: center;" data-mce-fragment="1">Soft</p>'
     const json = { ...scarf, description: `<meta charset="utf-8">${imported}<p>Care</p>` }
     await fetchFrom(shop.app, url, { method: 'PUT', headers: asAdmin, json })

@@ -59,7 +59,8 @@ const failAt =
 
 /** Waits until the values (of controls) and texts (of other elements) that the selector finds are the expected ones. */
 async function expectShown(page: Page, selector: string, expected: readonly string[]): Promise<void> {
-  const script = `[...document.querySelectorAll(${JSON.stringify(selector)})].map((one) => one.value ?? one.textContent)`
+  const script = `[...document.querySelectorAll(${JSON.stringify(selector)})]
+    .map((one) => one.value ?? one.textContent)`
   // It fails while the page navigates.
   const read = (): Promise<unknown> => page.evaluate(script).catch(String)
   await expect.poll(read, { timeout: stepTimeoutMs }).toEqual(expected)
@@ -136,7 +137,7 @@ describe('options', needs(chromium), () => {
     await expectShown(page, choice, ['$30.00', 'White', 'L'])
   })
 
-  test('two quick additions both arrive before the cart opens, and a repeated press adds nothing', async () => {
+  test('both quick additions arrive before the cart opens, and a repeated press adds nothing', async () => {
     const page = await open('/products/tee')
     const release = await hold(page, /cart\/items/)
     await page.press('#add', 'Enter')
@@ -178,7 +179,7 @@ describe('the cart', needs(chromium), () => {
 })
 
 describe('lists', needs(chromium), () => {
-  test('the last sort order wins over earlier ones and over “Show more”, and an open menu stays open', async () => {
+  test('the last sort order wins over earlier ones and “Show more”; an open menu stays open', async () => {
     const page = await open('/products?limit=2')
     const release = await hold(page, /\/products\?/)
     await page.click('.pages .next')
@@ -247,7 +248,7 @@ describe('lists', needs(chromium), () => {
     await expectTrue(page, `scrollY < ${before + 75}`)
   })
 
-  test('Enter searches for what was typed last, and does not open a suggestion for the text before', async () => {
+  test('Enter searches for what was typed last, and opens no suggestion for the earlier text', async () => {
     const page = await open('/products')
     const box = page.getByRole('combobox', { name: 'Search' })
     await box.fill('mug')

@@ -107,7 +107,7 @@ describe('snippets', needs(chromium), () => {
     expect([await isAsked(page), await page.evaluate('typeof fbq')]).toEqual([false, 'undefined'])
   })
 
-  test('a widget runs in order with its styles and the product’s data, and broken HTML stays in its place', async () => {
+  test('a widget runs in order with its styles and product data; broken HTML stays in place', async () => {
     const title = `</script><img src=x>"&'`
     const json = { ...lamp, title, variants: [{ ...lamp.variants[0], sku: 'ODD' }] }
     await fetchFrom(shop.app, '/api/admin/products/odd', { method: 'PUT', headers: asAdmin, json })
@@ -128,7 +128,8 @@ describe('snippets', needs(chromium), () => {
 
   test('a purchase is reported once, from a frame that sees neither the page nor its URL', async () => {
     const probe = `<p>Thanks for {{ order.number }}</p><script>
-      try { window.seen = parent.location.href + parent.document.body.innerText } catch { window.seen = 'nothing' }
+      try { window.seen = parent.location.href + parent.document.body.innerText }
+      catch { window.seen = 'nothing' }
       document.addEventListener('souk:purchase', () => (window.hasPurchase = true))
     </script>`
     const { analytics, pixel } = publishedSnippets(party.origin)

@@ -83,7 +83,8 @@ describe('the theme', needs(chromium), () => {
     for (const path of paths) {
       await page.goto(path)
       const css = await page.evaluate<string>(
-        '[...document.styleSheets].flatMap((sheet) => [...sheet.cssRules]).map((rule) => rule.cssText).join()',
+        '[...document.styleSheets].flatMap((sheet) => [...sheet.cssRules])' +
+          '.map((rule) => rule.cssText).join()',
       )
       for (const name of missing) {
         const isThere = name.startsWith('.')

@@ -9,7 +9,10 @@ import { afterAll, beforeAll, beforeEach } from 'vitest'
 const followLayer = (handle: string): string => `{
   const handle = ${handle}
   dataLayer.forEach(handle)
-  dataLayer.push = (...entries) => { entries.forEach(handle); return Array.prototype.push.apply(dataLayer, entries) }
+  dataLayer.push = (...entries) => {
+    entries.forEach(handle)
+    return Array.prototype.push.apply(dataLayer, entries)
+  }
 }`
 
 const scripts: { readonly [path: string]: string } = {
@@ -18,7 +21,8 @@ const scripts: { readonly [path: string]: string } = {
     ${followLayer(`(entry) => {
       if (String(entry) !== '[object Arguments]') return
       if (entry[0] === 'config') window.isConfigured = true
-      if (entry[0] === 'event' && window.isConfigured) hit('gtag', entry[1], { ...entry[2], cookie: document.cookie })
+      if (entry[0] === 'event' && window.isConfigured)
+        hit('gtag', entry[1], { ...entry[2], cookie: document.cookie })
     }`)}`,
   '/gtm.js': followLayer(`(entry) => entry.ecommerce && hit('gtm', entry.event, entry.ecommerce)`),
   '/fbevents.js': `fbq.callMethod = (kind, name, params) => kind === 'track' && hit('meta', name, params)
@@ -36,7 +40,9 @@ export function thirdParty() {
     party.requests.push(`${url} ${headers.referer}`)
     if (pathname === '/hit') party.hits.push(JSON.parse(searchParams.get('json')!) as Hit)
     const hit = `var hit = (tracker, name, params) => fetch('${party.origin}/hit?' +
-      new URLSearchParams({ json: JSON.stringify({ tracker, name, params }), page: location, from: document.referrer }),
+      new URLSearchParams({
+        json: JSON.stringify({ tracker, name, params }), page: location, from: document.referrer,
+      }),
       { mode: 'no-cors', keepalive: true });`
     response.writeHead(200, { 'Content-Type': 'text/javascript' }).end(hit + (scripts[pathname] ?? ''))
   })
@@ -80,7 +86,8 @@ fbq('track', 'PageView');
 <script>
   const names = { view_item: 'ViewContent', add_to_cart: 'AddToCart', purchase: 'Purchase' }
   for (const [event, name] of Object.entries(names))
-    document.addEventListener('souk:' + event, ({ detail: { value, currency } }) => fbq('track', name, { value, currency }))
+    document.addEventListener('souk:' + event, ({ detail: { value, currency } }) =>
+      fbq('track', name, { value, currency }))
 </script>`
   const origins = [origin]
   return {

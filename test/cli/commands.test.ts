@@ -139,7 +139,10 @@ test(
     writeFileSync(file('new.csv'), readFileSync(file('all.csv'), 'utf8').replace('129.99', '99.99'))
     const dry = await souk('import', file('new.csv'), '--dry-run')
     expect(dry.text).toMatch(
-      /lamp updated: variants\.LAMP\.price .* → .*\nwarning: .*script\.\n.*shirt\n0 created, 1 updated, .* nothing was changed$/,
+      new RegExp(
+        String.raw`lamp updated: variants\.LAMP\.price .* → .*\nwarning: .*script\.\n.*shirt\n` +
+          '0 created, 1 updated, .* nothing was changed$',
+      ),
     )
     const real = await souk('import', file('new.csv'), '--by', 'Ada Ö.')
     expect([real.exitCode, real.json]).toEqual([0, expect.objectContaining({ updated: 1, rejected: [] })])

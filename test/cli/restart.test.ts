@@ -18,7 +18,9 @@ async function prepare({
   leaseStatus = 204,
 }: Fakes) {
   const directory = temporaryDirectory()
-  const script = `#!/bin/sh\ncase $* in restart*) ${restart} ;; *InvocationID*) ${invocation} ;; *) echo active ;; esac`
+  const script =
+    `#!/bin/sh\ncase $* in restart*) ${restart} ;; ` +
+    `*InvocationID*) ${invocation} ;; *) echo active ;; esac`
   writeFileSync(join(directory, 'systemctl'), script, { mode: 0o755 })
   writeFileSync(join(directory, 'token'), 'token')
   vi.stubEnv('PATH', `${directory}:${process.env['PATH']}`)

@@ -66,7 +66,8 @@ test('a fixed log produces the same results, rows and state digests', async () =
     return `${raw.kind} ${computeStateDigest(stores.shop)} ${JSON.stringify(result)}`
   })
   const connection = stores.connections.shop
-  const sql = `SELECT name FROM pragma_table_list WHERE type = 'table' AND name NOT GLOB 'sqlite_*' ORDER BY name`
+  const sql = `SELECT name FROM pragma_table_list
+    WHERE type = 'table' AND name NOT GLOB 'sqlite_*' ORDER BY name`
   for (const { name } of connection.all<{ name: string }>(sql))
     lines.push(...connection.all(`SELECT * FROM ${name}`).map((row) => `${name} ${JSON.stringify(row)}`))
   await expect(`${lines.join('\n')}\n`).toMatchFileSnapshot('golden/state.txt')

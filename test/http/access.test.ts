@@ -315,7 +315,7 @@ test('a client that disconnects in the middle of its body causes no server error
 })
 
 describe('sockets', () => {
-  test('serves requests, rejects malformed ones with problem details, and closes without hanging', async () => {
+  test('serves requests, rejects invalid ones with problem details, and closes without hanging', async () => {
     const { app } = await stockedShop()
     const server = await app.app.listen('127.0.0.1', 0)
     const base = `http://127.0.0.1:${server.port}`

@@ -77,7 +77,7 @@ test('an account is found under every spelling of its address', async () => {
   expect((await app.node.erasures.preview('jörg@möbel.example')).account).toBe(json['user']?.['id'])
 })
 
-test('lookup, search and erasure find an order under both forms of its domain, whichever it stores', async () => {
+test('lookup, search and erasure find an order by both forms of its domain, whichever it has', async () => {
   const { app } = await stockedShop()
   const shopper = new Shopper(app)
   await shopper.post('/cart/items', { sku: 'LAMP', quantity: '1', key: 'a' })

@@ -99,7 +99,7 @@ test('metadata beyond the limits is refused at its field', async () => {
   expect((await cart.order({ metadata: largest })).status).toBe(201)
 })
 
-test('the product form, a bulk change and a CSV round trip keep metadata, and the form edits it', async () => {
+test('the product form, a bulk change and a CSV round trip keep metadata; the form edits it', async () => {
   const { app } = await stockedShop()
   const metadata = { 'a:b': ' two\r\nlines', erp: '1', quoted: '"x"' }
   await patch(app, productPath, { metadata, variants: [{ sku: 'LAMP', metadata }] })
@@ -257,7 +257,7 @@ test('staff’s metadata on an order is private and retained, and the shopper’
   expect(erased.text).not.toMatch(/Ada|Eve/)
 })
 
-test('forms add and change a line with metadata, and shoppers don’t see keys with an underscore', async () => {
+test('forms add and change a line with metadata, and shoppers see no keys with an underscore', async () => {
   const { app } = await stockedShop()
   const shopper = new Shopper(app)
   const add = (text: string) =>

@@ -75,7 +75,7 @@ test('a write with an unsupported precondition header is rejected', async () => 
   expect(await put('products/lamp', lamp, { 'if-none-match': '"1"' })).toEqual([400, 'If-None-Match'])
 })
 
-test('the response cache does not bypass the checks of the query; pages and probes ignore tracking parameters', async () => {
+test('the response cache skips no query check; pages and probes ignore tracking parameters', async () => {
   const { app } = await stockedShop()
   const { port } = await app.app.listen('127.0.0.1', 0)
   const expected = {

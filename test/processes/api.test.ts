@@ -47,7 +47,7 @@ test('the launcher returns once every node has loaded the sample catalog', () =>
   expect(started.primary).toMatch(/^n[123]$/)
 })
 
-test('the sample shop has rates, a seller, stock and a code, which a later launch does not restore', async () => {
+test('the sample shop has rates, a seller, stock and a code, which no later launch restores', async () => {
   const admin = { token: api.admin }
   const read = async (path: string) => (await api.request('n1', `/api/admin/${path}`, admin)).json
   expect(await read('payment-methods')).toMatchObject({ onDelivery: { enabled: true } })
@@ -66,7 +66,7 @@ test('a product list can be paginated across nodes', async () => {
   expect([new Set(handles).size, handles.length]).toEqual([total, total])
 })
 
-test('a cart deduplicates by key, is readable at any node, and every response names its home server', async () => {
+test('a cart deduplicates by key, is readable at any node, and responses name its home server', async () => {
   const { token, home } = await api.guest('n1')
   const expected = `${home} ${api.cluster.url(home)}`
   for (const [index, node] of nodes.entries()) {
@@ -124,7 +124,7 @@ describe('an order', () => {
     expect(await fetchAllPages('/api/orders?limit=1', token)).toEqual(listed)
   })
 
-  test('stays pending without a quorum and completes when it returns; its key can be retried at any node', async () => {
+  test('stays pending until a quorum returns, then completes; any node accepts a retry', async () => {
     const { token, home, away } = await api.guest('n1')
     const hash = getHash(await api.add('n1', token, 'SHADE'))
     await Promise.all(away.map((node) => api.cluster.pause(node)))

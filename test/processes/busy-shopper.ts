@@ -171,7 +171,8 @@ export class BusyShopper {
 
   /** Compares a cart with the model. Returns false if it is marked incomplete, and throws if it is wrong. */
   #verify(what: string, status: number, cart: Cart): boolean {
-    const words = `${this.name}, change ${this.changes}, ${what} at ${cart.home?.node}, before that at ${this.home}`
+    const where = `at ${cart.home?.node}, before that at ${this.home}`
+    const words = `${this.name}, change ${this.changes}, ${what} ${where}`
     assert.equal(status, 200, `${words}: ${JSON.stringify(cart)}`)
     this.home = cart.home.node
     if (!cart.complete) return false

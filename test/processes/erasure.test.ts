@@ -47,7 +47,8 @@ test('an erased e-mail remains in no file', async () => {
     await send('POST', `${own}/notes`, api.admin, { text: email })
     await send('POST', `/api/admin/customers/${String(id)}/notes`, api.admin, { text: email })
     const lines = [{ sku: 'LAMP', quantity: 1, metadata: { name: email } }]
-    const byStaff = `/api/admin/orders/${String((await send('POST', '/api/admin/orders', api.admin, { lines, contact }))['id'])}`
+    const created = await send('POST', '/api/admin/orders', api.admin, { lines, contact })
+    const byStaff = `/api/admin/orders/${String(created['id'])}`
     await send('POST', `${byStaff}/shipments`, api.admin, { reference: 'a', tracking: email })
     const exchange = await send('POST', `${byStaff}/exchanges`, api.admin, {
       returns: [{ line: 0, quantity: 1 }],

@@ -83,7 +83,7 @@ async function expectWinners(
   expect(carts).toEqual(outcomes.map((text) => (text === '201' ? {} : { [sku]: 1 })))
 }
 
-test('the last ten units and a code for ten go to exactly ten shoppers, while the primary is killed', async () => {
+test('the last ten units and a code for ten go to exactly ten buyers, as the primary is killed', async () => {
   await withCluster({ nodes: 3, env }, async (cluster) => {
     const api = new ApiClient(cluster, nodes)
     for (const handle of ['vase', 'lamp']) await api.putProduct('n1', handle, 1_000)

@@ -128,7 +128,7 @@ describe('home servers', () => {
     })
   })
 
-  test('with --cart-acks 3, a change has three replicas, or the response reports fewer until a node returns', async () => {
+  test('with --cart-acks 3, a change has three replicas, or reports fewer until a node returns', async () => {
     await withCluster({ nodes: 3, env: { SOUK_CART_ACKS: '3' } }, async (cluster) => {
       await addSampleProducts(cluster, nodes)
       const api = new ApiClient(cluster, nodes)
@@ -167,7 +167,7 @@ async function installKeys(cluster: TestCluster, keys: readonly string[]): Promi
   }
 }
 
-test('rotating the cluster secret node by node disturbs no shopper, and invalidates the old secret', async () => {
+test('rotating the cluster secret node by node disturbs no shopper and invalidates the old one', async () => {
   await withCluster({ nodes: 3 }, async (cluster) => {
     await addSampleProducts(cluster, nodes)
     const old = readFileSync(join(cluster.directory, 'cluster-secret'), 'utf8').trim()

@@ -10,17 +10,19 @@ import { createIncarnationId, type CommandId, type Handle, type Sku } from '../.
 import type { CommandBody, OpenedStores } from '../fixtures/stores.ts'
 
 const productsPerVersion = 200
-const words =
-  'amber brass cedar denim ember fleece glass hazel ivory jute khaki linen maple nylon olive pearl quartz rattan slate teak umber velvet walnut yarn zinc'.split(
-    ' ',
-  )
+const words = (
+  'amber brass cedar denim ember fleece glass hazel ivory jute khaki linen maple nylon ' +
+  'olive pearl quartz rattan slate teak umber velvet walnut yarn zinc'
+).split(' ')
 const word = (number: number): string => words[number % words.length] as string
 
 /** Returns a product of a realistic 800 bytes. Its varying digits keep it from compressing unrealistically well. */
 function change(number: number): ProductChange {
   const scattered = (number * 2_654_435_761) % 4_294_967_296
   const title = `${word(number)} ${word(scattered)} lamp ${number}`
-  const description = `<p>A ${word(number * 3)} thing of ${word(Math.floor(scattered / 8))} and ${word(number * 11)}, number ${scattered.toString(36)}. Useful in every home and in many an office.</p>`
+  const description =
+    `<p>A ${word(number * 3)} thing of ${word(Math.floor(scattered / 8))} and ${word(number * 11)}, ` +
+    `number ${scattered.toString(36)}. Useful in every home and in many an office.</p>`
   const fields: ProductPatch = {
     title,
     description,

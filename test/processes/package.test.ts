@@ -69,8 +69,9 @@ async function expectWorkingShop(directory: string, souk: string): Promise<void>
   expect(await run(directory, souk, 'help')).toContain('run a node')
   const { port, release } = await claimBasePort()
   const url = `http://127.0.0.1:${port}`
-  const flags = `--name a --data data --http 127.0.0.1:${port} --p2p 127.0.0.1:${port + 1_001} --expect 1 --stop-delay 0s
-    --secret-file secret --admin-token-file token --backup-to backups --backup-every 1h`
+  const flags = `--name a --data data --http 127.0.0.1:${port} --p2p 127.0.0.1:${port + 1_001}
+    --expect 1 --stop-delay 0s --secret-file secret --admin-token-file token
+    --backup-to backups --backup-every 1h`
   const node = spawn(souk, ['start', ...flags.split(/\s+/)], {
     cwd: directory,
     env: { ...process.env, NODE_COMPILE_CACHE: '', CACHE_DIRECTORY: join(directory, 'cache') },

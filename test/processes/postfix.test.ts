@@ -33,7 +33,8 @@ in_flow_delay = 0
 smtpd_peername_lookup = no
 smtpd_tls_security_level = encrypt
 smtpd_tls_chain_files = ${key}, ${certificate}
-smtpd_helo_restrictions = check_helo_access regexp:{ {/^\\[/ REJECT no address literal} }, reject_non_fqdn_helo_hostname
+smtpd_helo_restrictions = check_helo_access regexp:{ {/^\\[/ REJECT no address literal} },
+  reject_non_fqdn_helo_hostname
 `
   writeFileSync(join(config, 'main.cf'), settings)
   const lines = services.map((service) => {

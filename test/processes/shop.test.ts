@@ -85,7 +85,7 @@ function loggedProblems(cluster: TestCluster, nodes: readonly string[]): string[
 }
 
 describe('a cluster you can shop at', () => {
-  test('three nodes: the home server is killed, then the primary, and no unexpected warning is logged', async () => {
+  test('three nodes: the home server is killed, then the primary, with no unexpected warning', async () => {
     await withCluster({ nodes: 3 }, async (cluster) => {
       const nodes = ['n1', 'n2', 'n3']
       await runScenario(cluster, nodes, false)

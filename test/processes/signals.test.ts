@@ -38,7 +38,9 @@ async function createStandaloneNode(stopDelay = '0s'): Promise<StandaloneNode> {
   writeFileSync(level, 'info')
   const [http, adminHttp] = [`127.0.0.1:${base.port + 1}`, `127.0.0.1:${base.port + 2}`]
   const addresses = `--http ${http} --admin-http ${adminHttp} --p2p 127.0.0.1:${base.port + 1001}`
-  const files = `--data ${directory}/a --secret-file ${secret} --admin-token-file ${token} --log-level-file ${level}`
+  const secrets = `--secret-file ${secret} --admin-token-file ${token}`
+  const files = `--data ${directory}/a ${secrets} --log-level-file ${level}`
+  const flags = `--name a --expect 1 --stop-delay ${stopDelay} ${addresses} ${files}`
   const children: ChildProcess[] = []
   onTestFinished(async () => {
     for (const child of children) child.kill('SIGKILL')
@@ -53,7 +55,7 @@ async function createStandaloneNode(stopDelay = '0s'): Promise<StandaloneNode> {
     return response?.status ?? null
   }
   return {
-    command: `exec "${soukCommand}" start --name a --expect 1 --stop-delay ${stopDelay} ${addresses} ${files}`,
+    command: `exec "${soukCommand}" start ${flags}`,
     log,
     files: { secret, token, level },
     getStatus: request,

@@ -5,7 +5,7 @@ import { until, withCluster } from '../fixtures/real-cluster.ts'
 import { ApiClient, outcome } from './api-client.ts'
 import { fetchStatus, fetchStatuses, voterNames } from './cluster-state.ts'
 
-test('a two-node cluster stores orders on both nodes, waits while one is down, and needs confirmation to shrink', async () => {
+test('two nodes both store orders, wait while one is down, and need confirmation to shrink', async () => {
   await withCluster({ nodes: 2 }, async (cluster) => {
     const api = new ApiClient(cluster, ['n1', 'n2'])
     await api.putProduct('n2', 'lamp', 1_000)

@@ -9,7 +9,8 @@ for (const file of process.argv.slice(2)) cpSync(file, join(directory, 'home', b
 const { s3 } = await startInternet()
 const on = join(directory, 'on')
 const script = `#!/bin/sh
-PATH=${directory}:$PATH exec nsenter --target ${readSetting('PID')} --net --mount --pid --cgroup --wdns=${directory} "$@"\n`
+PATH=${directory}:$PATH exec nsenter --target ${readSetting('PID')} \
+  --net --mount --pid --cgroup --wdns=${directory} "$@"\n`
 writeFileSync(on, script, { mode: 0o755 })
 console.log(`The hosts a, b and c run until you press Ctrl-C.
   ${on} a [COMMAND]   runs a shell or a command on host a

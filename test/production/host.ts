@@ -37,7 +37,8 @@ export class Host {
       ip -n ${name} link set eth0 up
       ip -n ${name} link set lo up
       # Otherwise failed ARP requests would report a lost host at once, which nothing does on the internet.
-      ip neigh add ${this.address} dev internet lladdr $(ip netns exec ${name} cat /sys/class/net/eth0/address)
+      ip neigh add ${this.address} dev internet \
+        lladdr $(ip netns exec ${name} cat /sys/class/net/eth0/address)
       vde_switch --daemon --hub --tap ${name}-near --sock "$PWD/${name}.vde" >${name}-link.log 2>&1`)
     startDaemon(
       `${name}-link`,
@@ -50,7 +51,8 @@ export class Host {
     const { name } = this
     await sh(`
       mkdir -p ${name}.disk/upper ${name}.disk/work ${name}.root
-      mount -t overlay overlay -o lowerdir=${readSetting('IMAGE')},upperdir=${name}.disk/upper,workdir=${name}.disk/work ${name}.root
+      mount -t overlay overlay \
+        -o lowerdir=${readSetting('IMAGE')},upperdir=${name}.disk/upper,workdir=${name}.disk/work ${name}.root
       cd ${name}.root
       echo ${name} >etc/hostname
       printf '127.0.0.1 localhost\\n127.0.1.1 ${name}\\n' >etc/hosts
@@ -74,12 +76,14 @@ export class Host {
     startDaemon(
       name,
       `echo $$ >${this.#cgroup}/cgroup.procs
-      exec systemd-nspawn --boot --directory ${name}.root --machine ${name} --register=no --keep-unit --console=passive \
-        --resolv-conf=off --link-journal=no --network-namespace-path=/run/netns/${name}`,
+      exec systemd-nspawn --boot --directory ${name}.root --machine ${name} \
+        --register=no --keep-unit --console=passive --resolv-conf=off --link-journal=no \
+        --network-namespace-path=/run/netns/${name}`,
     )
     const init = `${this.#cgroup}/payload/init.scope/cgroup.procs`
     const enter = `#!/bin/sh
-      exec nsenter --all --target "$(sort -n ${init} | head -1)" runuser --login admin \${1:+--command "set -e; $*"}\n`
+      exec nsenter --all --target "$(sort -n ${init} | head -1)" \
+        runuser --login admin \${1:+--command "set -e; $*"}\n`
     writeFileSync(join(directory, name), enter, { mode: 0o755 })
     await until(
       `${name} has booted`,

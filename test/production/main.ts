@@ -35,14 +35,17 @@ const stepTimeoutMs = 300_000
 await sh('mkdir home; cp "$1/scripts/sample-catalog.csv" "$1/docs/storefront.png" home', root)
 for (const version of versions)
   await sh(
-    `node "$1/scripts/package/main.ts" --out dist --version ${version} --compression none --no-tarball; mv dist/*.deb home`,
+    `node "$1/scripts/package/main.ts" --out dist --version ${version} --compression none --no-tarball
+    mv dist/*.deb home`,
     root,
   )
 // The same package as the newest, but its node exits at once.
 await sh(`
   dpkg-deb --raw-extract home/souk_${versions[1]}_*.deb broken
-  sed -i -E 's,(Version: |releases/)${versions[1]},\\1${brokenVersion},' broken/DEBIAN/control broken/usr/lib/souk/activate
-  sed -i '2i [ "$1" != start ] || { echo "a bug in ${brokenVersion}"; exit 1; }' broken/usr/lib/souk/package/bin/souk
+  sed -i -E 's,(Version: |releases/)${versions[1]},\\1${brokenVersion},' \
+    broken/DEBIAN/control broken/usr/lib/souk/activate
+  sed -i '2i [ "$1" != start ] || { echo "a bug in ${brokenVersion}"; exit 1; }' \
+    broken/usr/lib/souk/package/bin/souk
   dpkg-deb -Znone --build broken home
   rm -r broken`)
 const internet = await startInternet()
@@ -367,8 +370,8 @@ await step('A rehearsal beside the live shop sends nothing', async () => {
   // Even with the live shop's settings.
   await sh('cp smtp-url d.root/home/admin')
   await spare.run(
-    `sudo souk configure --yes --smtp-url-file smtp-url --backup-to ${s3.url}/shop --s3-endpoint ${s3.endpoint} \
-      --s3-credentials-file s3-credentials`,
+    `sudo souk configure --yes --smtp-url-file smtp-url --backup-to ${s3.url}/shop \
+      --s3-endpoint ${s3.endpoint} --s3-credentials-file s3-credentials`,
   )
   assert.deepEqual(await listLostPurchases(spare), [])
   assert.match(await (await fetch(`https://${copyDomain}`)).text(), /noindex[^]*copy-banner/)

@@ -32,7 +32,8 @@ test.each(files)('%s has only flags that exist', (file) => {
 })
 
 test('a checkout and a package run Node.js with the same flags and malloc settings', () => {
-  expect(/with-node"? node ((?:--\S+ )*)/.exec(read('scripts/souk'))?.[1]).toBe(`${runtimeFlags.join(' ')} `)
+  const script = read('scripts/souk').replaceAll(/\\\n */g, '')
+  expect(/with-node"? node ((?:--\S+ )*)/.exec(script)?.[1]).toBe(`${runtimeFlags.join(' ')} `)
   const launcher = read('scripts/package/souk')
   // That flag breaks an installation by pnpm.
   expect(runtimeFlags.filter((flag) => !launcher.includes(` ${flag} `))).toEqual(['--preserve-symlinks'])

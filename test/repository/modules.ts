@@ -113,7 +113,8 @@ const knownToHttp = nodeFiles('api', 'ops/monitoring/status')
 const knownToCli = nodeFiles(
   'main',
   'util/.+',
-  'process/(atomic-write|backup-flags|command-line|enrollment|flag-values|flags|host-settings|keyring|reachable)',
+  'process/(atomic-write|backup-flags|command-line|enrollment|flag-values|flags)',
+  'process/(host-settings|keyring|reachable)',
   'process/setting-changes',
   'process/(backup-key|extra-ca|https-flags|recovery-file)',
 )
@@ -215,8 +216,10 @@ const usedByPure = nodeFiles('core/(module|log/limits|cluster/backlog|network/ha
 const impureFiles =
   /^(cli\/|examples\/|node\/(main\.ts$|core\/network\/|process\/)|http\/|scripts\/|test\/|bench\/)/
 const impureModule = /^(node:)?(timers(\/promises)?|perf_hooks)$/
-const impureUse =
-  /^(Date|performance|setTimeout|setInterval|setImmediate|Math\.random|process\.hrtime|crypto\.(random.+|getRandomValues))$/
+const impureUse = new RegExp(
+  String.raw`^(Date|performance|setTimeout|setInterval|setImmediate|Math\.random|` +
+    String.raw`process\.hrtime|crypto\.(random.+|getRandomValues))$`,
+)
 const impureImport = /^(random.+|getRandomValues|webcrypto|\*)$/
 const hashing = /^(crc32|hash|createHash|createHmac|timingSafeEqual|Hash|Hmac)$/
 

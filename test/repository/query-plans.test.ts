@@ -18,11 +18,16 @@ import { repositoryFiles, root } from './sources.ts'
 import { findStatements, unknownPart } from './statements.ts'
 
 /** Files that run in a snapshot, integrity or report thread, or while the node serves no requests. */
-const offTheEventLoop =
-  /schema\.ts$|\/snapshots\/(copy|jobs|public-rows)\.ts$|\/(recover|recovery|(bucket-)?restore|open|integrity-thread|free-pages|(month|balance)-report)\.ts$/
+const offTheEventLoop = new RegExp(
+  String.raw`schema\.ts$|/snapshots/(copy|jobs|public-rows)\.ts$|` +
+    '/(recover|recovery|(bucket-)?restore|open|' +
+    String.raw`integrity-thread|free-pages|(month|balance)-report)\.ts$`,
+)
 /** Tables with a small fixed bound on their rows. */
-const smallTables =
-  /^SCAN (sqlite_schema|migrations|node|incarnations|peer_incarnations|members|removed_members|settings|outbox|catalog_versions)\b/
+const smallTables = new RegExp(
+  '^SCAN (sqlite_schema|migrations|node|incarnations|peer_incarnations|members|' +
+    String.raw`removed_members|settings|outbox|catalog_versions)\b`,
+)
 /** The statements that may have one step that looks like a scan or a sort, each with its reason. */
 const exceptions = [
   // Reads one end of the primary key, and stops at its limit.

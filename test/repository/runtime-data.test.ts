@@ -37,7 +37,7 @@ test('Temporal comes from one file, because the other entry points of its packag
   expect(findFiles(product, /'temporal-polyfill/)).toEqual(['node/util/temporal.ts'])
 })
 
-test('the replicated modules use time zone rules only before a command is proposed, or to answer a read', () => {
+test('replicated modules use time zone rules only before a command is proposed, or to answer a read', () => {
   expect(findFiles(replicated, /\/temporal\.ts'/)).toEqual([
     'node/shop/invoices/month-report.ts',
     'node/shop/invoices/retention.ts',
@@ -50,8 +50,10 @@ test('the replicated modules use Unicode tables only where another version of th
   const unicodeTables =
     /\.normalize\(|normalizeUnicode\(|\.to(Lower|Upper)Case\(|localeCompare|\\p\{(?!C[cos]\})/
   const reviewed = {
-    'an account’s address is proposed normalized, in lower case and with assigned characters only, which no version changes':
-      ['node/shop/accounts/accounts.ts', 'node/util/email.ts'],
+    'an address is proposed in a form that no version changes: normalized, lower case, assigned characters': [
+      'node/shop/accounts/accounts.ts',
+      'node/util/email.ts',
+    ],
     'the normal form of an assigned character never changes': ['node/process/system.ts'],
     'its callers are reviewed': ['node/util/unicode.ts'],
     'searches and sort keys, which no digest covers and no command reads': [

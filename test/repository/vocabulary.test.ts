@@ -7,8 +7,11 @@ import { repositoryFiles, root } from './sources.ts'
 
 const read = (path: string): string => readFileSync(join(root, path), 'utf8')
 
-const shopWords =
-  /\b(orders|(an|one|per|each) order|carts?|products?|currenc(y|ies)|accounts?|images?|webhooks?|shoppers?)\b/i
+const shopWords = new RegExp(
+  String.raw`\b(orders|(an|one|per|each) order|carts?|products?|currenc(y|ies)|` +
+    String.raw`accounts?|images?|webhooks?|shoppers?)\b`,
+  'i',
+)
 /** In code, a bare `order` is the shop's too. In prose it is usually a sequence, as in "in log order". */
 const orderInCode = /\border\b/i
 const comments = /\/\*\*[^]*?\*\/|(?<!:)\/\/.*$/gm

@@ -220,8 +220,10 @@ describe("a node's arguments", () => {
   test('are accepted by souk start', () => {
     expect(flags(2)).toBe(
       `--name n2 --data ${directory}/n2 --http 127.0.0.1:9002 --p2p 127.0.0.1:10002 ` +
-        `--shop 127.0.0.1:9000 --public-url http://127.0.0.1:9000 --secret-file ${directory}/cluster-secret ` +
-        `--admin-token-file ${directory}/admin-token --join 127.0.0.1:10001,127.0.0.1:10002,127.0.0.1:10003 --expect 3`,
+        '--shop 127.0.0.1:9000 --public-url http://127.0.0.1:9000 ' +
+        `--secret-file ${directory}/cluster-secret ` +
+        `--admin-token-file ${directory}/admin-token ` +
+        '--join 127.0.0.1:10001,127.0.0.1:10002,127.0.0.1:10003 --expect 3',
     )
     expect(flags(3)).toMatch(/--not-eligible$/)
   })

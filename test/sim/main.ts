@@ -11,7 +11,8 @@ import { runSeed, type SeedReport } from './run-seed.ts'
 import type { SimulationResult } from './simulation.ts'
 import { countTraffic } from './traffic.ts'
 
-const usage = `npm run sim -- [--seeds N] [--from S] [--jobs J] [--quiet]   runs N seeds starting at S, J at a time
+const usage = `\
+npm run sim -- [--seeds N] [--from S] [--jobs J] [--quiet]   runs N seeds starting at S, J at a time
 npm run sim -- --seed S [--trace]                         runs one seed; --trace prints its events
 npm run sim -- --traffic N                                counts the messages of N nodes, idle and per visit
 SIM_NODES=2 npm run sim …                                 starts every run with two nodes`
@@ -103,9 +104,11 @@ async function main(): Promise<number> {
     report('node metrics', totals)
   }
   console.log(
-    `${finished} seeds from ${from}: ${failed.length} failed${failed.length > 0 ? ` (${failed.join(', ')})` : ''}; ` +
-      `${(sums.virtualMs / 60_000).toFixed(1)} virtual minutes, ${sums.terms} terms, ${sums.committed} entries, ` +
-      `${sums.operations} operations, ${sums.messages} messages, ${sums.steps} events in ${seconds.toFixed(1)} s (${(seconds / finished).toFixed(2)} s each)`,
+    `${finished} seeds from ${from}: ${failed.length} failed` +
+      `${failed.length > 0 ? ` (${failed.join(', ')})` : ''}; ` +
+      `${(sums.virtualMs / 60_000).toFixed(1)} virtual minutes, ${sums.terms} terms, ` +
+      `${sums.committed} entries, ${sums.operations} operations, ${sums.messages} messages, ` +
+      `${sums.steps} events in ${seconds.toFixed(1)} s (${(seconds / finished).toFixed(2)} s each)`,
   )
   const missing = findMissing()
   if (missing.length > 0)

@@ -272,7 +272,9 @@ async function sweep(run: CrashSweep, victim: Victim, after: Moment, only: numbe
     const shouldContinue = await run.round(victim, after, at)
     for (const violation of [...run.cluster.violations.splice(0), ...unhandled.splice(0).map(String)]) {
       console.log(`${run.way}, ${victim}, after ${after} ${at} FAILED: ${violation}`)
-      const again = `--seed ${run.cluster.options.seed} --way ${run.way} --victim '${victim}' --after ${after} --at ${at}`
+      const again =
+        `--seed ${run.cluster.options.seed} --way ${run.way} ` +
+        `--victim '${victim}' --after ${after} --at ${at}`
       console.log(`  replay: scripts/with-node node test/sim/order-steps.ts ${again}`)
       process.exitCode = 1
     }
@@ -312,7 +314,8 @@ async function main(): Promise<void> {
       }
     const missed = missing()
     console.log(
-      `${way}, ${victim}: killed after each of ${counts.join(' and ')}; missed: ${missed.join(', ') || 'nothing'}`,
+      `${way}, ${victim}: killed after each of ${counts.join(' and ')}; ` +
+        `missed: ${missed.join(', ') || 'nothing'}`,
     )
     if (missed.length > 0 && only === null && values.after === undefined) process.exitCode = 1
     cases += 1

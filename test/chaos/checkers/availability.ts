@@ -38,7 +38,9 @@ function checkCatalogReads(history: History, timeline: Timeline): Violation[] {
   }
   return history.attempts.filter(isFailure).map((attempt) => ({
     guarantee: 'progress',
-    text: `a read of the catalog at live ${attempt.node} returned ${attempt.status} ${attempt.problem ?? attempt.output.detail ?? ''}`,
+    text:
+      `a read of the catalog at live ${attempt.node} returned ${attempt.status} ` +
+      `${attempt.problem ?? attempt.output.detail ?? ''}`,
     atMs: attempt.returnedMs,
   }))
 }
@@ -110,7 +112,9 @@ function checkCartLatency(history: History, timeline: Timeline): Violation[] {
   const reported = worst.map(
     ({ number, calledMs, returnedMs }) => `${number} (${Math.round(returnedMs - calledMs)} ms)`,
   )
-  const text = `${late.length} of ${counted} cart changes took too long, ${allowed} allowed: operations ${reported.join(', ')}`
+  const text =
+    `${late.length} of ${counted} cart changes took too long, ${allowed} allowed: ` +
+    `operations ${reported.join(', ')}`
   return [{ guarantee: 'progress', text, atMs: late[0]?.returnedMs ?? 0 }]
 }
 
@@ -155,7 +159,10 @@ export function lateOrders(history: History, timeline: Timeline): { operation: O
 function checkOrderLatency(history: History, timeline: Timeline): Violation[] {
   return lateOrders(history, timeline).map(({ operation, tookMs }) => ({
     guarantee: 'progress',
-    text: `order (operation ${operation.number} of ${operation.process}) was not accepted for ${Math.round(tookMs)} ms although a quorum was connected: ${operation.last.status} ${operation.last.problem ?? ''}`,
+    text:
+      `order (operation ${operation.number} of ${operation.process}) ` +
+      `was not accepted for ${Math.round(tookMs)} ms although a quorum was connected: ` +
+      `${operation.last.status} ${operation.last.problem ?? ''}`,
     atMs: operation.returnedMs,
   }))
 }

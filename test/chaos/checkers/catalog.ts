@@ -96,7 +96,8 @@ class CatalogCheck {
         (other) => ifMatch !== undefined && other.version > ifMatch && other.version < version,
       )
       if (between !== undefined) {
-        const text = `version ${version} of ${handle} was to follow ${ifMatch}, and follows ${between.version}`
+        const expected = `version ${version} of ${handle} was to follow ${ifMatch}`
+        const text = `${expected}, and follows ${between.version}`
         this.#violation('P1', text, write.returnedMs)
       }
       const earlier = changes.find(
@@ -125,7 +126,8 @@ class CatalogCheck {
             change.write.input.handle === handle && change.version > version && change.version <= seenVersion,
         )
         if (missed === undefined) continue
-        const text = `${node} showed ${handle} of version ${version} to a client that had seen ${missed.version}`
+        const showing = `${node} showed ${handle} of version ${version}`
+        const text = `${showing} to a client that had seen ${missed.version}`
         this.#violation('P7', text, returnedMs)
       }
     }

@@ -208,13 +208,13 @@ describe('carts accessed through any node', () => {
     atMs: 9_000,
   })
 
-  test('a removal may miss entries that its home server had not seen, if a node was recently unresponsive', () => {
+  test('a removal may miss entries unseen by its home server, if a node was recently unresponsive', () => {
     const left = [added, done('cart.remove', 200, getCart('n2', 1)), done('cart.view', 300, getCart('n2', 1))]
     expect(found(...left)).toEqual(['P6', 'P6'])
     expect(found(paused, ...left)).toEqual([])
   })
 
-  test('entries missing from the response to a removal must stay removed, even after a node was unresponsive', () => {
+  test('entries missing from a removal’s response must stay removed, even after a node stalled', () => {
     const back = [added, done('cart.remove', 200, getCart('n2', 0)), done('cart.view', 300, getCart('n2', 1))]
     expect(found(paused, ...back)).toEqual(['P6'])
   })
@@ -231,7 +231,7 @@ describe('carts accessed through any node', () => {
     expect(found(...back)).toEqual(['P6'])
   })
 
-  test('a change whose response names another home server and an incomplete cart is required only after convergence', () => {
+  test('a change reported as incomplete by another home server is required only after convergence', () => {
     const moved = [
       added,
       done('cart.add', 200, getCart('n3', 2, false)),

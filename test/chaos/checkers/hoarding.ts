@@ -19,7 +19,9 @@ function check(history: History): Violation[] {
   )
   return [...tooLarge, ...refused].map(({ process, input, last, returnedMs }) => ({
     guarantee: 'P23',
-    text: `${process} got ${last.problem ?? last.status} for ${input.seen?.[0]?.quantity} of the hoarded product`,
+    text:
+      `${process} got ${last.problem ?? last.status} ` +
+      `for ${input.seen?.[0]?.quantity} of the hoarded product`,
     atMs: returnedMs,
   }))
 }

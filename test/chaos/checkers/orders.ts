@@ -160,7 +160,9 @@ class OrderCheck {
       const stored = this.#stored.get(order.id)
       if (stored === undefined) this.#violation('P2', `order ${order.id}, read at ${where}, is lost`, atMs)
       else if (formatDecision(stored) !== formatDecision(order)) {
-        const text = `order ${order.id} was ${formatDecision(order)} at ${where}, and is ${formatDecision(stored)} in the end`
+        const text =
+          `order ${order.id} was ${formatDecision(order)} at ${where}, ` +
+          `and is ${formatDecision(stored)} in the end`
         this.#violation('P2', text, atMs)
       } else if (stored.user !== order.user && !this.#linkedGuests.has(stored.user))
         this.#violation(

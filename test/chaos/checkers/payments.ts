@@ -21,7 +21,10 @@ function* match(
     const [first] = own
     if (own.length !== 1) yield `${what} ${id} of order ${order} is recorded ${own.length} times`
     else if (first?.order !== order || first.amount !== amount)
-      yield `${what} ${id} is ${amount} for order ${order}, and recorded as ${first?.amount} for ${first?.order}`
+      yield (
+        `${what} ${id} is ${amount} for order ${order}, ` +
+        `and recorded as ${first?.amount} for ${first?.order}`
+      )
   }
   for (const id of byReference.keys()) yield `${what} ${id} is recorded, and Stripe does not have it`
 }

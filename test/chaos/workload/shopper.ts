@@ -53,8 +53,9 @@ type Ordered = Offer & {
 /** Repeated names are more frequent. */
 // prettier-ignore
 const actions = [
-  'add', 'add', 'add', 'add', 'add', 'add', 'add', 'view', 'view', 'view', 'set', 'set', 'remove', 'remove', 'clear',
-  'order', 'order', 'order', 'orderAgain', 'readOrder', 'listOrders', 'cancel', 'browse', 'browse', 'session', 'identity',
+  'add', 'add', 'add', 'add', 'add', 'add', 'add', 'view', 'view', 'view', 'set', 'set', 'remove', 'remove',
+  'clear', 'order', 'order', 'order', 'orderAgain', 'readOrder', 'listOrders', 'cancel', 'browse', 'browse',
+  'session', 'identity',
 ] as const
 type Action = (typeof actions)[number]
 

@@ -22,8 +22,8 @@ const transientTables = ['erasure_jobs', 'restored_intents']
 const adminPaths =
   `products history?limit=100 synonyms setup collections stock backorders remote-images orders/export
   invoices/export withdrawals withdrawals/export payment-methods accounts/export webhooks mail/settings staff
-  staff-settings keys shop pages legal theme theme/draft home snippets redirects checkout-settings discounts review
-  stripe export?format=csv shipments/pick-list audit-log?limit=100`.split(/\s+/)
+  staff-settings keys shop pages legal theme theme/draft home snippets redirects checkout-settings discounts
+  review stripe export?format=csv shipments/pick-list audit-log?limit=100`.split(/\s+/)
 const publicPaths = 'products?q=light categories collections home legal payment-methods shipping-countries'
 
 function checkCoverage(file: Uint8Array): void {

@@ -366,7 +366,8 @@ export async function useEveryFeature(inspect: (shop: Shop) => Promise<void>) {
   })
   const importImage = (name: string) =>
     importCsv(
-      `Handle,Title,Variant SKU,Variant Price,Image Src\n${name},A ${name},${name},9.00,https://old.example/${name}.jpg\n`,
+      'Handle,Title,Variant SKU,Variant Price,Image Src\n' +
+        `${name},A ${name},${name},9.00,https://old.example/${name}.jpg\n`,
       '?copyImages=true',
     )
   for (const name of ['rug', 'mat']) await importImage(name)

@@ -6,12 +6,12 @@ import { adminPage, type AdminVisit } from '../../../http/core/routes/admin-page
 import { anybody, shopper, tagged } from '../../../http/core/routes/endpoint.ts'
 import { visitors } from '../../../http/core/routes/page.ts'
 import { costs } from '../../../http/core/server/rate-limits/costs.ts'
-import { appendTo } from '../../../http/core/ui/assets/sources.ts'
-import { features } from '../../../http/features.ts'
-import { fetchFrom, startShop } from '../../fixtures/shop.ts'
-import { eventTypes } from '../../../node/api.ts'
 import { defineSlot } from '../../../http/core/slots.ts'
+import { appendTo } from '../../../http/core/ui/assets/sources.ts'
 import { defineAdminSlot } from '../../../http/core/ui/html-slots.ts'
+import { features } from '../../../http/features.ts'
+import { eventTypes } from '../../../node/api.ts'
+import { fetchFrom, startShop } from '../../fixtures/shop.ts'
 
 const empty = (): Response => new Response()
 const page = adminPage('settings:read').get('/admin/example', empty)

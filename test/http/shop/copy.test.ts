@@ -7,7 +7,7 @@ import { fetchFrom, stockedShop } from '../../fixtures/shop.ts'
 import { putSnippets } from '../../fixtures/snippets.ts'
 import { AdminClient } from '../admin-client.ts'
 
-test('a copy has a banner and no sitemap, is not indexed, runs no snippet, and offers no online payment', async () => {
+test('a copy has a banner and noindex, but no sitemap, no snippet and no online payment', async () => {
   const http = { publicUrl: 'https://shop.example', paymentUrl: 'https://pay.example/' }
   const { app } = await stockedShop({ http })
   await putSnippets(app, [

@@ -77,7 +77,7 @@ test('a backup is read back in pieces, and a damaged one is deleted instead of a
   expect(readdirSync(path).toSorted()).toEqual([old, newest])
 })
 
-test('a backup that a wrong clock has dated keeps its position in the listing, and is deleted in its turn', async () => {
+test('a backup dated by a wrong clock keeps its place in the listing, and is deleted in turn', async () => {
   const path = temporaryDirectory()
   const directory = open(path, 'n1')
   const read = (): string[] =>
@@ -134,7 +134,7 @@ test('a takeover learns from the beacons which other clusters of the shop have r
   expect(listBeaconClusters(path, origin)).toEqual({ [sibling]: 0 })
 })
 
-test('erased accounts are read from the lists of all nodes, also after a line that was cut short', async () => {
+test('erased accounts are read from the lists of all nodes, also after a truncated line', async () => {
   const path = temporaryDirectory()
   const users = [1, 2, 3].map((number) => createAccountId(new Uint8Array(16).fill(number)))
   writeFileSync(join(path, 'erased-accounts-n0.txt'), 'a0123')

@@ -83,7 +83,7 @@ test('a scheduled backup is encrypted, and read back until it is damaged', async
   expect(await buffer(directory.read(name))).toHaveLength(0)
 })
 
-test('a bucket restores only with its key, and with a key nothing that somebody wrote without it', async () => {
+test('a bucket restores only with its key, and with a key nothing written without it', async () => {
   const { cluster, bucket: plain } = await startShop(1)
   await sellAndCopy(cluster)
   const stored = new SimBucket()

@@ -4,7 +4,7 @@ import { expect, test } from 'vitest'
 import { CacheDirectory } from '../../../node/process/cache-directory.ts'
 import { temporaryDirectory } from '../../fixtures/stores.ts'
 
-test('a file replaces the rest of a crash, and is read into more buffers than one system call takes', async () => {
+test('a file replaces crash leftovers, and is read into more buffers than a system call takes', async () => {
   const directory = temporaryDirectory()
   const storage = new CacheDirectory(directory)
   expect(await storage.read('a', 0, [Buffer.alloc(1)])).toBe(false)

@@ -225,7 +225,7 @@ describe('a voter that survived', () => {
     expect(readClusterId(directory)).toBe(recovered)
   })
 
-  test('keeps a product change whose If-Match names the version of another entry that was not applied', async () => {
+  test('keeps a product change whose If-Match names the version of another, unapplied entry', async () => {
     const directory = survivorDirectory()
     const before = openStores(directory, options())
     const append = [1, 2].map((ifMatch): LogEntry => {

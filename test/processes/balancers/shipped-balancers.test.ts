@@ -118,7 +118,7 @@ for (const shipped of shippedBalancers) {
       }
     })
 
-    test('does not keep retrying at a node that responds with 503, although it has the fewest connections', async () => {
+    test('does not keep retrying at a node that responds 503, though it has fewest connections', async () => {
       nodes.busy.add('b')
       const stream: Step = (_request, response) => {
         response.writeHead(200, { 'content-type': 'text/event-stream', 'x-accel-buffering': 'no' })

@@ -13,7 +13,8 @@ import { root } from '../../repository/sources.ts'
 /** A script that starts a cluster as a benchmark does, prints its location, and waits. */
 const program = `
   import { prepareCluster } from ${JSON.stringify(join(root, 'test/fixtures/real-cluster.ts'))}
-  const { cluster } = await prepareCluster({ entry: ${JSON.stringify(join(root, 'test/processes/launcher/fake-node.ts'))} })
+  const entry = ${JSON.stringify(join(root, 'test/processes/launcher/fake-node.ts'))}
+  const { cluster } = await prepareCluster({ entry })
   const { nodes } = await cluster.command('up', '2', '--no-sample')
   console.log(JSON.stringify({ directory: cluster.directory, pids: nodes.map(({ pid }) => pid) }))
   setInterval(() => undefined, 1_000)

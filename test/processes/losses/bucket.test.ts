@@ -164,7 +164,7 @@ for (const kind of s3Kinds)
       })
     })
 
-    test('the launcher starts a copy beside the shop, and backups with more orders go only by name', async () => {
+    test('the launcher starts a copy beside the shop; backups with more orders go only by name', async () => {
       const env = toEnvironment('copied')
       await withCluster({ nodes: 1, env }, async (cluster) => {
         const api = new ApiClient(cluster, ['n1'])

@@ -104,7 +104,9 @@ export function checkUnpaidUnits(cluster: Cluster, manager: StoreManager, hoarde
 
 /** Describes a variant that a node has oversold, or a code that it has used too often. Returns null if there is none. */
 export function findExcess({ stores }: SimIncarnation): string | null {
-  const sql = `SELECT 'P17: ' || variant || ' is oversold' AS text FROM stock WHERE quantity < 0 AND NOT allows_oversell
-    UNION ALL SELECT 'P18: the code ' || code || ' is used too often' FROM discounts WHERE uses > json ->> 'usesMax'`
+  const sql = `SELECT 'P17: ' || variant || ' is oversold' AS text FROM stock
+    WHERE quantity < 0 AND NOT allows_oversell
+    UNION ALL SELECT 'P18: the code ' || code || ' is used too often' FROM discounts
+    WHERE uses > json ->> 'usesMax'`
   return stores.connections.shop.one<{ text: string }>(sql)?.text ?? null
 }

@@ -278,11 +278,17 @@ function* checkOrderDocuments({ documents }: Books, { order, credits }: Balance)
   const invoices = own.filter(({ kind }) => kind === 'invoice')
   const invoiced = invoices.flatMap(({ taxes }) => taxes)
   if (invoices.length !== 1 || formatTaxes(invoiced) !== formatTaxes(order.taxes))
-    yield `order ${order.id} is of ${formatTaxes(order.taxes)}, its ${invoices.length} invoices of ${formatTaxes(invoiced)}`
+    yield (
+      `order ${order.id} is of ${formatTaxes(order.taxes)}, ` +
+      `its ${invoices.length} invoices of ${formatTaxes(invoiced)}`
+    )
   const notes = own.filter(({ kind }) => kind !== 'invoice').flatMap(({ taxes }) => taxes)
   const due = order.status === 'cancelled' || order.status === 'refunded' ? order.taxes : credits
   if (sumGross(notes) + sumGross(due) > 0 && formatTaxes(notes) !== formatTaxes(due))
-    yield `order ${order.id} was credited ${formatTaxes(due)}, and its credit notes are of ${formatTaxes(notes)}`
+    yield (
+      `order ${order.id} was credited ${formatTaxes(due)}, ` +
+      `and its credit notes are of ${formatTaxes(notes)}`
+    )
 }
 
 /** Returns a sentence for each series of one shop that does not count 1, 2, 3 and so on. */

@@ -197,7 +197,8 @@ export class InvariantChecker implements Observer {
     if (!isVoter && this.#committed.get(cutIndex)?.entry.term === log.snapshotTerm()) return
     if (cutIndex > incarnation.disk.flushedIndex)
       this.#cluster.violation(
-        `P2: ${name} compacted its log through ${cutIndex}, but its rows are durable only through ${incarnation.disk.flushedIndex}`,
+        `P2: ${name} compacted its log through ${cutIndex}, ` +
+          `but its rows are durable only through ${incarnation.disk.flushedIndex}`,
       )
   }
 
@@ -272,12 +273,14 @@ export class InvariantChecker implements Observer {
     }
     if (!isSameEntry(known.entry, entry))
       this.#cluster.violation(
-        `P1: entry ${place} is ${formatEntry(entry)} at ${host.name} and ${formatEntry(known.entry)} at ${known.where}`,
+        `P1: entry ${place} is ${formatEntry(entry)} at ${host.name} ` +
+          `and ${formatEntry(known.entry)} at ${known.where}`,
       )
     if (known.previousTerm === null) known.previousTerm = previousTerm
     else if (previousTerm !== null && previousTerm !== known.previousTerm)
       this.#cluster.violation(
-        `P1: entry ${place} follows term ${previousTerm} at ${host.name} and ${known.previousTerm} at ${known.where}`,
+        `P1: entry ${place} follows term ${previousTerm} at ${host.name} ` +
+          `and ${known.previousTerm} at ${known.where}`,
       )
   }
 
@@ -315,7 +318,8 @@ export class InvariantChecker implements Observer {
       if (known === undefined) this.#recordCommit(entry, raft.term)
       else if (!isSameEntry(known.entry, entry))
         this.#cluster.violation(
-          `P1: entry ${index} is committed as ${formatEntry(known.entry)} and, at ${host.name}, as ${formatEntry(entry)}`,
+          `P1: entry ${index} is committed as ${formatEntry(known.entry)} ` +
+            `and, at ${host.name}, as ${formatEntry(entry)}`,
         )
     }
     seen.comparedIndex = raft.commitIndex

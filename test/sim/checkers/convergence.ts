@@ -74,7 +74,8 @@ function findVoterDivergence(all: readonly RunningHost[]): string | null {
   const other = states.find(({ index, orders }) => index !== first.index || orders !== first.orders)
   return other === undefined
     ? null
-    : `${first.name} applied ${first.index} (orders ${first.orders}), ${other.name} ${other.index} (${other.orders})`
+    : `${first.name} applied ${first.index} (orders ${first.orders}), ` +
+        `${other.name} ${other.index} (${other.orders})`
 }
 
 /** Describes an order intent that is still undecided, or returns null. None may remain after healing (P3). */
@@ -97,8 +98,10 @@ export function findCartDivergence(cluster: Cluster, users: readonly UserId[]): 
       const document = storedCart(incarnation.stores.local, user)
       return [{ name: host.name, hash: document?.contentHash() ?? 'nothing' }]
     })
-    if (new Set(copies.map(({ hash }) => hash)).size > 1)
-      return `replicas of the cart of ${user} differ: ${copies.map(({ name, hash }) => `${name} ${hash.slice(0, 8)}`).join(', ')}`
+    if (new Set(copies.map(({ hash }) => hash)).size > 1) {
+      const hashes = copies.map(({ name, hash }) => `${name} ${hash.slice(0, 8)}`)
+      return `replicas of the cart of ${user} differ: ${hashes.join(', ')}`
+    }
   }
   return null
 }

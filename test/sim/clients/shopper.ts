@@ -144,7 +144,8 @@ export class SimShopper {
     const removal = change.kind === 'add' ? null : this.model.beginRemoval(variants)
     const adds = change.kind === 'add' || (change.kind === 'set' && change.quantity > 0)
     const entry = adds && variants !== 'all' ? this.model.beginAddition(variants, change.quantity, key) : null
-    const what = `${this.name} ${key} ${change.kind} ${variants} ${'quantity' in change ? change.quantity : ''}`
+    const quantity = 'quantity' in change ? change.quantity : ''
+    const what = `${this.name} ${key} ${change.kind} ${variants} ${quantity}`
     cluster.note(`${what} …`)
     const operation = await client.callHome(user, (api) => api.carts.change(user, change, key))
     const { outcome } = operation
@@ -203,7 +204,8 @@ export class SimShopper {
     const { epoch } = cart
     const { node } = cart.home
     if (!cart.complete) client.count('incomplete carts')
-    const what = `${this.name} sees ${cart.items.map(({ variant, quantity }) => `${quantity} ${variant}`).join(', ')}`
+    const seen = cart.items.map(({ variant, quantity }) => `${quantity} ${variant}`).join(', ')
+    const what = `${this.name} sees ${seen}`
     cluster.note(`${what} at ${node} epoch ${epoch}${cart.complete ? '' : ', incomplete'}`)
     this.#check(what, cart, { epoch, node, complete: cart.complete, requestedAtMs })
     return { cart, epoch, node }

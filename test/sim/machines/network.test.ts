@@ -147,7 +147,7 @@ describe('faults of the network', () => {
     expect(await fixture.settle(pending)).toEqual({ index: 1 })
   })
 
-  test('a probe is refused by a dead process, times out on a dead machine, and succeeds on a paused process', async () => {
+  test('a dead process refuses a probe, a dead machine times out, and a paused process accepts', async () => {
     const fixture = new SimulatedFixture(3)
     const [one, dead, dark, paused] = await mesh(fixture, 4)
     if (!one || !dead || !dark || !paused) throw new Error('four nodes')

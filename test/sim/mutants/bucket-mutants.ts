@@ -55,8 +55,10 @@ export const bucketMutants: readonly Mutant[] = [
   {
     name: 'the writer ships entries that are not committed',
     scenario: isolatedWriter,
-    violation:
-      /P24: a restore (has entry \d+, which is not committed|.* differs from the committed log)|P24: replaying/,
+    violation: new RegExp(
+      String.raw`P24: a restore (has entry \d+, which is not committed|.* differs from the committed log)|` +
+        'P24: replaying',
+    ),
     apply: () => mutate(bucketContext, 'findEndIndex', (_find, { log }) => log.lastIndex()),
   },
   {

@@ -25,7 +25,7 @@ const put = async (
 const createKey = async (app: TestNode, name: string, role: string): Promise<string> =>
   String((await put(app, name, { role })).json['key'])
 
-test('a secret is returned once, and again only to a retry with the same idempotency key, at any node', async () => {
+test('a secret is returned once, and again only for the same idempotency key, at any node', async () => {
   const { apps } = await startShop({ nodes: 2 })
   const [one, other] = apps as [TestNode, TestNode]
   const again = { headers: { ...asAdmin, 'idempotency-key': 'mailer-1' } }
@@ -49,7 +49,7 @@ test('a secret is returned once, and again only to a retry with the same idempot
   expect([anew.status, anew.json['key'] === made.json['key']]).toEqual([201, false])
 })
 
-test('a revocation takes effect at once on the receiving node and soon on all, also for open streams', async () => {
+test('a revocation applies at once on the receiving node and soon on all, also to open streams', async () => {
   const { apps } = await stockedShop({ nodes: 3 })
   const [one, other] = apps as [TestNode, TestNode]
   const token = await createKey(one, 'clerk', 'catalog')
@@ -75,7 +75,7 @@ test('a revocation takes effect at once on the receiving node and soon on all, a
   expect(await stream.text()).toContain('event: progress')
 })
 
-test('a node that is partitioned from the primary rejects API keys, but accepts the admin token', async () => {
+test('a node partitioned from the primary rejects API keys, but accepts the admin token', async () => {
   const { apps, cluster } = await startShop({ nodes: 3 })
   const [one, other] = apps as [TestNode, TestNode]
   const token = await createKey(one, 'clerk', 'catalog')
@@ -89,7 +89,7 @@ test('a node that is partitioned from the primary rejects API keys, but accepts 
   await expect.poll(status, polling).toBe(200)
 })
 
-test("histories record the key's name regardless of Souk-Admin, and the first use per day is recorded", async () => {
+test('histories name the key regardless of Souk-Admin, and each day’s first use is recorded', async () => {
   const { app } = await stockedShop()
   const token = await createKey(app, 'Ada%20L.', 'catalog')
   const headers = { 'souk-admin': 'Somebody' }
@@ -130,7 +130,7 @@ test('a key cannot create a more powerful key, or one with a misleading name', a
   expect((await put(app, 'late', { role: 'reader', ends: '2020-01-01T00:00:00Z' })).status).toBe(400)
 })
 
-test('staff log in with their key, see what their role allows, and are notified when the key is no longer valid', async () => {
+test('staff log in with their key, see what their role allows, and are told when it is invalid', async () => {
   const { app } = await stockedShop()
   const clerk = new AdminClient(app)
   await clerk.post('/admin/login', { token: await createKey(app, 'Zo%C3%AB', 'catalog') })

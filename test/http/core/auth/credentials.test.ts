@@ -96,7 +96,7 @@ test(
   },
 )
 
-test('login, registration and reset all revoke the guest’s token; a retry with it still gets the cart', async () => {
+test('login, registration and reset revoke the guest’s token; a retry with it gets the cart', async () => {
   const [n1, n2] = (await stockedShop({ nodes: 2 })).apps as [TestNode, TestNode]
   const email = 'ada@example.org'
   const json = { email, password }

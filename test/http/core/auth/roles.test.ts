@@ -28,7 +28,8 @@ const table = readFileSync(new URL('./roles.txt', import.meta.url), 'utf8')
 const routes = features.flatMap((feature) => feature.routes)
 
 function formatRow(method: string, path: string, allowed: readonly Role[]): string {
-  return `${roles.map((role) => (allowed.includes(role) ? letters[role] : '-')).join('')} ${method.toUpperCase()} ${path}`
+  const marks = roles.map((role) => (allowed.includes(role) ? letters[role] : '-')).join('')
+  return `${marks} ${method.toUpperCase()} ${path}`
 }
 
 /** Returns the headers of a role for endpoints and for pages. A job's pages get a person's session, the others a key's. */

@@ -163,7 +163,7 @@ test('a stream continues when its user moves to another home server', async () =
 describe('events', () => {
   const parseId = (frame: string): string => /^id: (.*)$/m.exec(frame)?.[1] ?? ''
 
-  test("a shopper's stream sends a cart snapshot, live events, and missed events after a reconnect", async () => {
+  test("a shopper's stream sends a cart snapshot, live events, and missed events on reconnect", async () => {
     const { app } = await stockedShop()
     const { token } = await guest(app)
     const headers = bearer(token)

@@ -204,7 +204,7 @@ test('hits are charged as files, and then to the budget of their route', async (
   expect(statuses).toEqual([200, 200, 429])
 })
 
-test('a response for a long host is not cached, because its reads would keep the whole URL in memory', async () => {
+test('a response for a long host is not cached, as its reads would keep the full URL in memory', async () => {
   const { app } = await stockedShop()
   const response = await fetchFrom(
     app,

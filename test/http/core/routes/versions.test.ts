@@ -21,7 +21,7 @@ class Visitor {
   }
 }
 
-test('a lagging node waits for the version last seen, and serves its own version after a timeout', async () => {
+test('a lagging node waits for the version last seen, and serves its own after a timeout', async () => {
   const { cluster, apps, app } = await startShop({ nodes: 3 })
   const { primary } = app.node.cluster.view()
   const other = apps.slice(1).find(({ host }) => host.name !== primary?.node) as TestNode

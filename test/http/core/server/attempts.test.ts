@@ -43,7 +43,7 @@ describe('passwords', () => {
     expect([await logOn(attackerIp(1)), await logOn(attackerIp(2))]).toEqual([429, 200])
   })
 
-  test('under a distributed attack, each IP address gets a few attempts, and the owner can log in', async () => {
+  test('in a distributed attack, each IP address gets a few attempts, and the owner can log in', async () => {
     const { logOn } = await shop()
     for (let count = 0; count < attackedAccountFailuresMin; count += 1)
       expect(await logOn(attackerIp(count), 'wrong')).toBe(401)
@@ -65,7 +65,7 @@ describe('passwords', () => {
     expect(statuses.at(-1)).toBe(429)
   })
 
-  test('concurrent attempts do not bypass the limit, and unrelated errors do not count as failures', async () => {
+  test('concurrent attempts do not bypass the limit, and unrelated errors count as no failure', async () => {
     const { app, logOn } = await shop()
     const { users } = app.node
     const real = users.logIn.bind(users)
@@ -83,7 +83,7 @@ describe('the administrator token', () => {
   const guess = async (app: TestNode, from: string, token: string): Promise<number> =>
     (await fetchFrom(app, '/api/admin/orders', { token, from })).status
 
-  test('allows few guesses per minute by header or form, and logs one warning without the token', async () => {
+  test('allows few guesses per minute by header or form, and warns once, without the token', async () => {
     const shop = await startShop()
     const { app } = shop
     const from = attackerIp(1)

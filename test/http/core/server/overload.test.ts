@@ -122,10 +122,11 @@ describe('an overloaded node', () => {
     vi.spyOn(performance, 'now').mockImplementation(() => (nowMs += 2 * tickBudgetMs))
   }
 
-  test('serves the admitted requests and sheds the rest with 503, without closing the connection', async () => {
+  test('serves admitted requests and sheds the rest with 503, without closing the connection', async () => {
     slowDown()
     const post =
-      'POST /api/cart/items HTTP/1.1\r\nHost: shop.example\r\nContent-Type: application/json\r\nContent-Length: 2\r\n\r\n{}'
+      'POST /api/cart/items HTTP/1.1\r\nHost: shop.example\r\n' +
+      'Content-Type: application/json\r\nContent-Length: 2\r\n\r\n{}'
     const responses = await pipelined(
       ...letIn,
       post,

@@ -93,7 +93,7 @@ describe('access at --https', needs(program('openssl')), () => {
     for (const path of ['/admin/login', '/metrics']) expect((await send(path, asAdmin)).status).toBe(404)
   })
 
-  test('a browser logs in and returns to the console, and its cookie does not open the admin API', async () => {
+  test('a browser logs in and returns to the console, but its cookie can’t open the admin API', async () => {
     const { send, statuses } = await start()
     expect((await send('/cluster', { accept: 'text/html' })).headers.location).toBe(
       '/admin/login?next=%2Fcluster',

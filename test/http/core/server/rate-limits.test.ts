@@ -81,7 +81,7 @@ describe('routes', () => {
     }
   })
 
-  test('all but the health probes return 429 when the time budget is used up, as HTML for pages', async () => {
+  test('all but health probes return 429 when the time budget is used up, as HTML for pages', async () => {
     const address = { address: only(1) }
     const { app } = await startShop(
       withBudgets({ search: address, shop: address, files: address, system: address }),

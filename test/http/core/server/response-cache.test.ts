@@ -88,7 +88,7 @@ describe('the response cache', () => {
     }
   })
 
-  test('serves conditional requests, and leaves future versions and other methods to the router', async () => {
+  test('serves conditional requests and leaves future versions and other methods to the router', async () => {
     for (let time = 0; time < 3; time += 1) {
       const { headers } = await get('/api/products/lamp', { 'souk-catalog-version': '1' })
       expect((await get('/api/products/lamp', { 'if-none-match': String(headers['etag']) })).status).toBe(304)

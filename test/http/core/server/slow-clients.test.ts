@@ -140,7 +140,7 @@ test('a body that arrives in two parts is read whole', async () => {
   expect(await response).toMatch(/^HTTP\/1.1 201 /)
 })
 
-test('pending bodies are limited per IP address, and a body that arrives with its headers needs no slot', async () => {
+test('pending bodies are limited per IP address; one that comes with its headers needs no slot', async () => {
   // The limit is half the number of shoppers.
   await open({ shoppersPerAddress: 4 })
   const slow = [send(head('/api/session', 9)), send(head('/api/session', 9))]

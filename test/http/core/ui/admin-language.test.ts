@@ -11,11 +11,19 @@ import { startPricedShop } from '../../priced-shop.ts'
 import { hire } from '../../staff.ts'
 
 /** What the test's shop holds. */
-const data =
-  /Brass Lamp|Linen Shirt|\S*(picks|example)\S*|^(lamps?|secret|textiles|linen|summer|shirt|admin|ada|Size|Ground|Loom Street)\b|Cool in summer|Ada|New York|Order S-\d+ confirmed/gi
+const data = new RegExp(
+  String.raw`Brass Lamp|Linen Shirt|\S*(picks|example)\S*|` +
+    String.raw`^(lamps?|secret|textiles|linen|summer|shirt|admin|ada|Size|Ground|Loom Street)\b|` +
+    String.raw`Cool in summer|Ada|New York|Order S-\d+ confirmed`,
+  'gi',
+)
 /** Names and words that are the same in German. */
-const names =
-  /Souk|Figtree|Jost|Lora|Instrument Serif|Archivo Black|theme\.css|JSON Lines|(Google )?Merchant Center|https:|\/products\/|\b(Admin|Option|Import|Export › Theme|Webhooks|April|August|September|November)\b/g
+const names = new RegExp(
+  String.raw`Souk|Figtree|Jost|Lora|Instrument Serif|Archivo Black|theme\.css|JSON Lines|` +
+    '(Google )?Merchant Center|https:|/products/|' +
+    String.raw`\b(Admin|Option|Import|Export › Theme|Webhooks|April|August|September|November)\b`,
+  'g',
+)
 /** Elements that hold values, and not texts of the admin. */
 const verbatim = new Set(['code', 'textarea', 'datalist', 'address', 'ins', 'del'])
 const regionNames = new Intl.DisplayNames('de', { type: 'region' })

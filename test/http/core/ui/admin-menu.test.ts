@@ -9,7 +9,7 @@ async function listLinks(client: AdminClient, path: string): Promise<string[]> {
   return Array.from(menu.matchAll(/<a href="([^"]*)"/g), ([, href = '']) => href.replace('/admin/', ''))
 }
 
-test('the menu has seven entries, the items of the current one, and only what the role may open', async () => {
+test('the menu has seven entries, the current one’s items, and only what the role may open', async () => {
   const { app } = await startShop()
   const owner = await AdminClient.at(app)
   expect(await listLinks(owner, '/admin/withdrawals')).toEqual(

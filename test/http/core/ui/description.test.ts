@@ -37,7 +37,8 @@ describe('a description on a page', () => {
     ['<p>cut <b>off</b><a href="x', '<p>cut <b>off</b></p>'],
     [
       '<table><caption>Sizes</caption><tr><th colspan=2 width=9>EU</table>',
-      '<div class="overflow-auto" tabindex="0"><table><caption>Sizes</caption><tr><th colspan="2">EU</th></tr></table></div>',
+      '<div class="overflow-auto" tabindex="0">' +
+        '<table><caption>Sizes</caption><tr><th colspan="2">EU</th></tr></table></div>',
     ],
     ['\nTea & milk\r\n1 < 2\n\n\n&euro;3\n', 'Tea &amp; milk<br />1 &lt; 2<br /><br />€3'],
     ['<b>A</b>\nB\n<ul>\n<li>C</li></ul>\nD', '<b>A</b><br />B<ul>\n<li>C</li></ul>D'],
@@ -53,7 +54,8 @@ describe('a description on a page', () => {
     ['src="data:image/png;base64,iV" width="100%"', 'src="data:image/png;base64,iV" alt=""'],
     [
       `src="${own}/300x600.webp" width="100"`,
-      `src="${own}/640.webp" srcset="${own}/160.webp 160w, ${own}/300.webp 300w" sizes="min(100vw, 44rem, 100px)" alt="" width="100" height="200"`,
+      `src="${own}/640.webp" srcset="${own}/160.webp 160w, ${own}/300.webp 300w" ` +
+        'sizes="min(100vw, 44rem, 100px)" alt="" width="100" height="200"',
     ],
   ])('loads the image %s lazily', (given, shown) => {
     expect(show(`<img ${given}>`)).toBe(`<img ${shown} loading="lazy" />`)
@@ -67,7 +69,8 @@ describe('a description on a page', () => {
       ['iframe'],
     ],
     [
-      '<video><source src="https://a.example/a.mp4"><source src="https://a.example/a.webm"><p>Old</p></video>',
+      '<video><source src="https://a.example/a.mp4"><source src="https://a.example/a.webm">' +
+        '<p>Old</p></video>',
       link('https://a.example/a.mp4', 'a.example/a.mp4'),
       ['video'],
     ],

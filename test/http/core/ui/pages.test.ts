@@ -104,7 +104,7 @@ describe('storefront', () => {
     expect([on.status, on.headers.get('location')]).toEqual([303, '/'])
   })
 
-  test('the account page changes the password, logs out everywhere and erases the account; guests must log in', async () => {
+  test('the account page needs a login, and offers password change, global logout and erasure', async () => {
     const { app, get } = await shop()
     expect((await get('/account')).headers.get('location')).toBe('/login?next=/account')
     const post = async (path: string, body: string, cookie: string) =>

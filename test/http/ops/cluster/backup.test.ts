@@ -7,7 +7,7 @@ import { asAdmin, fetchFrom, startShop, stock } from '../../../fixtures/shop.ts'
 import { SimBucket } from '../../../sim/machines/bucket.ts'
 import { AdminClient } from '../../admin-client.ts'
 
-test('the dashboard shows a failing bucket with the age of its copy, also beside a worse problem', async () => {
+test('the dashboard shows a failing bucket with its copy’s age, also beside a worse problem', async () => {
   const bucket = new SimBucket()
   const { app, cluster } = await startShop({ nodes: 3, backup: { bucket } })
   await until('the shop is copied', () => isCopied(cluster))

@@ -30,7 +30,7 @@ async function operator(app: TestNode): Promise<{
   return { cookie, post: async (at, body = '') => await fetchFrom(app, at, { headers, type: form, body }) }
 }
 
-test("shows a health problem with its remedy in the headline, on the node's card and in the events", async () => {
+test("shows a health problem with its remedy in the headline, the node's card and the events", async () => {
   const { cluster, app } = await startShop({ nodes: 3 })
   const well = await page(app)
   expect(well).toMatch(/<h1>The cluster is healthy\.<\/h1>/)

@@ -42,7 +42,7 @@ const finish = (app: TestNode, token: string, password: string): Promise<TestRes
 const logIn = async (app: TestNode, password: string): Promise<number> =>
   (await fetchFrom(app, '/api/session', { json: { ...account, password } })).status
 
-test('a shopper requests a reset, follows the link without JavaScript, and is logged in with the new password', async () => {
+test('a shopper requests a reset, completes it by link without JavaScript, and is logged in', async () => {
   const { app, logged } = await stockedShop({ nodes: 2 })
   const atHome = new Shopper(app)
   await atHome.open('/register')
@@ -120,7 +120,7 @@ describe('a reset link', () => {
   })
 })
 
-test('prevents account enumeration: unknown emails get the same response and cause the same work', async () => {
+test('prevents account enumeration: unknown emails get the same response and cause equal work', async () => {
   const { app } = await begin()
   const { log } = app.host.running.stores
   const work = async (email: string): Promise<unknown> => {

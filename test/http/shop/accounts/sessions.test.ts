@@ -42,7 +42,7 @@ describe('sessions', () => {
     expect((await fetchFrom(n1, '/api/session', { json: { email, password: 'wrong' } })).status).toBe(401)
   })
 
-  test('a committed password change is not reported as rejected when no home server is available', async () => {
+  test('a committed password change is not reported as rejected when no home server is up', async () => {
     const { app: n1 } = await stockedShop()
     const { email, password } = account
     const token = String((await fetchFrom(n1, '/api/accounts', { json: account })).json['token'])
@@ -53,7 +53,7 @@ describe('sessions', () => {
     expect((await fetchFrom(n1, '/api/session', { json: again })).status).toBe(200)
   })
 
-  test('a password change revokes other sessions, logout everywhere revokes all, and erasure deletes the account', async () => {
+  test('a password change ends other sessions, global logout all; erasure deletes the account', async () => {
     const { app: n1 } = await stockedShop()
     const { email, password } = account
     const made = await fetchFrom(n1, '/api/accounts', { json: account })

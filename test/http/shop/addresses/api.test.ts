@@ -9,7 +9,7 @@ async function visit() {
   return { app, shopper: new Shopper(app) }
 }
 
-test('a guest who registers keeps the order, saves its address, and selects it at the next checkout', async () => {
+test('a guest who registers keeps the order, saves its address, and picks it next time', async () => {
   const { app, shopper } = await visit()
   await shopper.post('/cart/items', { sku: 'LAMP', quantity: '1', key: 'a' })
   await shopper.open('/checkout')

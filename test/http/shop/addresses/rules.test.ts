@@ -39,7 +39,7 @@ function listLabels(form: string): string[] {
 }
 
 describe('every country', () => {
-  test('keeps exactly the fields that it shows, requires those that it marks, and prints them all', async () => {
+  test('keeps exactly the fields it shows, requires those it marks, and prints them all', async () => {
     for (const country of countryCodes) {
       const typed = fillForm(country)
       const form = await renderForm(german, typed)

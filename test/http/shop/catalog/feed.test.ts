@@ -29,7 +29,7 @@ async function readItems(app: TestNode): Promise<{ [attribute: string]: string }
   )
 }
 
-test('the feed has an item for each variant of an active product, whose link opens that variant', async () => {
+test('the feed has an item per variant of an active product, whose link opens that variant', async () => {
   const { app } = await stockedShop()
   await setStock(app.node, 'SHIRT-M', 0)
   const [lamp, ...shirts] = await readItems(app)
@@ -119,7 +119,7 @@ test('values are escaped, and keep to Google’s limits and units', async () => 
   expect([tile?.['unit_pricing_measure'], tile?.['unit_pricing_base_measure']]).toEqual(['2 sqm', undefined])
 })
 
-test('concurrent downloads share a bounded step per tick, also over drafts and within a large product', async () => {
+test('concurrent downloads share a bounded step per tick, also over drafts and large products', async () => {
   const { app } = await startShop()
   const drafts = Array.from({ length: 600 }, (_, at) => ({
     handle: `d${at}`,

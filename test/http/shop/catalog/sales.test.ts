@@ -143,7 +143,7 @@ test('an import is trusted for the products that it creates, and says so', async
   expect([await load('30,60'), await shown()]).toMatchObject([[{ code: 'prior-price' }], ['30.00', '35.00']])
 })
 
-test('the admin sets the last day in the shop’s time zone, and a new price in the editor keeps it', async () => {
+test('the admin sets the last day in the shop’s zone, and a new price in the editor keeps it', async () => {
   const { app, clerk, put, read, stored } = await setUp()
   await put({ price: usd(10_000) })
   const save = async (fields: { [name: string]: string }) =>
@@ -239,7 +239,8 @@ test('an import counts the variants that it makes untaxed, and a bulk action tax
   await put({ price: usd(100) })
   await put({ price: usd(100) }, 'mug')
   const body =
-    'Handle,Title,Option1 Name,Option1 Value,Variant Price,Variant Taxable\nhat,Hat,Size,S,1,FALSE\nhat,,,M,1,FALSE\nhat,,,L,1,TRUE\nlamp,lamp,,,1,FALSE\n'
+    'Handle,Title,Option1 Name,Option1 Value,Variant Price,Variant Taxable\n' +
+    'hat,Hat,Size,S,1,FALSE\nhat,,,M,1,FALSE\nhat,,,L,1,TRUE\nlamp,lamp,,,1,FALSE\n'
   const load = async (query: string) =>
     (await fetchFrom(app, `/api/admin/import${query}`, { headers: asAdmin, type: 'text/csv', body })).json[
       'variantsUntaxed'

@@ -121,7 +121,7 @@ describe('a cart', () => {
     expect((await add({ sku: 'CLOG-40' })).json['items']).toMatchObject([{ sku: 'CLOG-40', forSale: true }])
   })
 
-  test('of two lines with one SKU, a quantity goes to the one for sale and a removal to the other', async () => {
+  test('of two lines with one SKU, a quantity goes to the one for sale, a removal to the other', async () => {
     const { admin, send, add } = await visit()
     await add({ sku: 'CLOG-40' })
     await admin('DELETE')
@@ -188,7 +188,7 @@ describe('a product', () => {
     },
   }
 
-  test('keeps ids and attributes through a PUT of its response, a PATCH, a bulk change, the form and a restore', async () => {
+  test('keeps ids and attributes through GET and PUT, PATCH, bulk change, form and restore', async () => {
     const { app, admin, ids } = await visit()
     const patches = ids.map((id) => ({ id, ...attributes }))
     const { json: product } = await admin('PATCH', { seoTitle: 'Clogs', variants: patches })

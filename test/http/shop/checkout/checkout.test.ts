@@ -85,7 +85,7 @@ describe('the checkout', () => {
     expect([shopper.text.includes('Thank you'), orders()[0]?.total]).toEqual([true, 16_899])
   })
 
-  test('keeps the idempotency key when no primary is available, so a retry places no second order', async () => {
+  test('keeps the idempotency key while there is no primary, so a retry places no second order', async () => {
     const { app, shopper, orders } = await atCheckout()
     const place = app.node.orders.place.bind(app.node.orders)
     app.node.orders.place = async (user, request) => {

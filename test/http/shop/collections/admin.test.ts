@@ -52,7 +52,7 @@ test('products are found, added, moved and removed, and each form can be sent tw
   expect((await fetchFrom(app, '/collections/new')).status).toBe(404)
 })
 
-test('the filter of the product list is saved, and errors are shown at their fields with the input', async () => {
+test('the product list’s filter is saved, and errors appear at their fields with the input', async () => {
   const { app } = await stockedShop()
   const clerk = await AdminClient.at(app)
   const link = `${addPath}?tag=linen`

@@ -37,7 +37,7 @@ test('a filter takes any value of each list, and follows the catalog on every no
   )
 })
 
-test('chosen products keep their order through paging, and filters, facets and searches stay within them', async () => {
+test('chosen products keep their order across pages, and limit filters, facets and searches', async () => {
   const { app } = await stockedShop()
   await put(app, 'products/other', { ...lamp, title: 'Other Lamp' })
   await put(app, 'products/desk', { ...lamp, title: 'Desk Lamp' })

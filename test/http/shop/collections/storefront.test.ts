@@ -20,7 +20,7 @@ function listMenu(text: string): unknown[] {
   return Array.from(menu.matchAll(/href="([^"]+)"/g), ([, href]) => href)
 }
 
-test('a shop that sets nothing shows its name and newest products, and `/` with a query lists products', async () => {
+test('a default shop shows its name and newest products, and `/` with a query lists products', async () => {
   expect(await page((await startShop()).app, '/')).toContain('No products yet.')
   const { app } = await stockedShop({ http: { publicUrl: 'https://shop.example' } })
   const home = await page(app, '/?utm_source=mail')
@@ -103,7 +103,7 @@ test('many collections go into a submenu, which links to the pages that list all
   expect((await fetchFrom(app, '/collections?page=3')).status).toBe(404)
 })
 
-test('the list of collections shows first products’ images, and looks for them again only after a change', async () => {
+test('the collection list shows first products’ images, looked up again only after a change', async () => {
   const { app } = await stockedShop()
   for (const handle of ['a', 'b'])
     await put(app, `collections/${handle}`, { title: handle, products: ['shirt'] })

@@ -83,7 +83,7 @@ test('the second of two concurrent edits gets a conflict', async () => {
   expect(await page(app)).toContain('First')
 })
 
-test('the form keeps its input on error, and saves only values that differ from the inherited brand', async () => {
+test('the form keeps its input on error, and saves only what differs from the inherited brand', async () => {
   const { app } = await stockedShop()
   const headers = (await AdminClient.at(app)).headers()
   const send = async (fields: { [name: string]: string }, logo?: File): Promise<Response> => {

@@ -28,7 +28,7 @@ test('a page written as plain text appears in the footer on all nodes and in the
   expect((await fetchFrom(other, '/sitemap.xml')).text).toContain(`${path}</loc>`)
 })
 
-test('the URL survives a title change, and a conflict loses neither the saved change nor the input', async () => {
+test('the URL survives a title change, and a conflict loses neither the saved change nor input', async () => {
   const { app } = await startShop()
   const clerk = await AdminClient.at(app)
   const fields = { title: 'Imprint', text: '<p>Here</p><script>alert(1)</script>' }

@@ -14,7 +14,7 @@ async function register(app: TestNode, email: string): Promise<string> {
   return String((await fetchFrom(app, '/api/accounts', { json: { email, password } })).json['token'])
 }
 
-test('a customer is an address in any case, with the sums of its orders; accounts without orders come last', async () => {
+test('a customer is an address in any case, with order sums; accounts without orders are last', async () => {
   const app = await mailingShop()
   await register(app, 'new@example.org')
   await register(app, contact.email)

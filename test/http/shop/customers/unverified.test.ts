@@ -169,7 +169,7 @@ describe('proving the address', () => {
     },
   )
 
-  test('does not work with a link to the previous address, even if the change overtakes the reset', async () => {
+  test('does not work with a link to the old address, even if the change overtakes the reset', async () => {
     const app = await mailingShop()
     const { user } = await register(app, { email: 'mallory@example.org' })
     await app.node.users.changeEmail(user, { email, password })

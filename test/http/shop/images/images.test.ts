@@ -114,7 +114,7 @@ test('rejects non-images, oversized images and SVG, with a reason', { tags: 'sca
     expect((await fetchFrom(app, `/pictures/${wrong}`)).status).toBe(404)
 })
 
-test('only the card of a landscape photo asks for more than its own width, because it may be cropped', async () => {
+test('only the card of a landscape photo asks for more than its width, as it may be cropped', async () => {
   const readWidths = async (width: number, height: number) => {
     const image = await productImage(`/pictures/${'0'.repeat(32)}/${width}x${height}.webp`, '')
     return /sizes="([^"]*)"/.exec(image.toString())?.[1]?.match(/\d+rem/g)

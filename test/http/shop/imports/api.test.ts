@@ -52,7 +52,8 @@ describe('a dry run', () => {
     await stock(app)
     const before = (await fetchFrom(app, '/api/admin/export?format=jsonl', { headers: asAdmin })).text
     const file =
-      'Handle,Title,Vendor,Variant SKU,Variant Price\nlamp,Old Lamp,,LAMP,100\nnew,New,,N,1\nsecret,Not Yet,,SECRET,0.01\nbad,,,B,1\n'
+      'Handle,Title,Vendor,Variant SKU,Variant Price\n' +
+      'lamp,Old Lamp,,LAMP,100\nnew,New,,N,1\nsecret,Not Yet,,SECRET,0.01\nbad,,,B,1\n'
     const { json } = await load(file, '?dryRun=true')
     expect(json).toMatchObject({
       created: 1,

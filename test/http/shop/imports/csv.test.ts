@@ -22,7 +22,8 @@ async function shop(currency = 'USD') {
 const allProducts = ({ node }: TestNode): Product[] => [...node.catalog.allProducts()]
 
 const head =
-  'Handle,Title,Body (HTML),Vendor,Type,Tags,Published,Option1 Name,Option1 Value,Option2 Name,Option2 Value,Variant SKU,Variant Price,Image Src,Image Alt Text,Status'
+  'Handle,Title,Body (HTML),Vendor,Type,Tags,Published,Option1 Name,Option1 Value,' +
+  'Option2 Name,Option2 Value,Variant SKU,Variant Price,Image Src,Image Alt Text,Status'
 
 describe('prices', () => {
   test.each([
@@ -68,7 +69,8 @@ describe('importing CSV', () => {
     const { load, product } = await shop()
     const file = [
       head,
-      'shirt,Shirt,"<p>a, ""b""</p>\r\nsecond",Loom,textiles,"linen, summer ,linen",TRUE,Size,S,Colour,Red,SH-S,49.00,https://x.example/1.jpg,One,active',
+      'shirt,Shirt,"<p>a, ""b""</p>\r\nsecond",Loom,textiles,"linen, summer ,linen",TRUE,' +
+        'Size,S,Colour,Red,SH-S,49.00,https://x.example/1.jpg,One,active',
       'shirt,,,,,,,,M,,Red,SH-M,52,two.jpg,,',
       'shirt,,,,,,,,,,,,,https://x.example/3.jpg,Three,',
       '',
@@ -176,7 +178,8 @@ describe('importing CSV', () => {
     const { load, app } = await shop()
     await stock(app)
     const file =
-      'Handle,Title,Variant SKU,Variant Price\na,A,ONE,1\nb,B,ONE,1\nc,C,LAMP,1\nd,D,TWO,1\nd,,TWO,2\na,,THREE,1\n'
+      'Handle,Title,Variant SKU,Variant Price\n' +
+      'a,A,ONE,1\nb,B,ONE,1\nc,C,LAMP,1\nd,D,TWO,1\nd,,TWO,2\na,,THREE,1\n'
     const { json } = await load(file)
     expect(json).toMatchObject({ created: 4, rejected: [] })
   })

@@ -16,7 +16,7 @@ async function findCustomer({ node }: TestNode, q: string) {
   return found && (await node.customers.get(found.id))
 }
 
-test('Shopify’s customers arrive without an event, and the report has what is not kept but nothing personal', async () => {
+test('Shopify’s customers cause no event; the report has what is dropped but nothing personal', async () => {
   const { app, load } = await startImportingShop()
   const { diff, ...preview } = await load(file, '?dryRun=true')
   expect([diff, await findCustomer(app, ada.email)]).toEqual([[], undefined])
@@ -75,7 +75,7 @@ test('an imported note has an id that no log entry has, is the oldest, and can b
   expect((await findCustomer(app, ada.email))?.notes).toMatchObject([{ text: 'Called.' }])
 })
 
-test('only the link to the address opens an imported account, and a second import leaves it alone', async () => {
+test('only the link to the address opens an imported account, and a second import skips it', async () => {
   const { app, load } = await startImportingShop()
   await fetchFrom(app, '/api/accounts', { json: { ...ada, email: 'bo@example.org' } })
   await load(file)
@@ -102,10 +102,13 @@ test('only the link to the address opens an imported account, and a second impor
 test('older files of Shopify and those of WooCommerce are read, and a retry resumes', async () => {
   const { app, load } = await startImportingShop()
   await load(
-    'First Name,Last Name,Email,Address1,City,Province,Country,Zip\nEd,Old,ed@example.org,1 Main St,Albany,New York,United States,12207\n',
+    'First Name,Last Name,Email,Address1,City,Province,Country,Zip\n' +
+      'Ed,Old,ed@example.org,1 Main St,Albany,New York,United States,12207\n',
   )
   await load(
-    'user_login,user_pass,user_email,first_name,billing_address_1,billing_city,billing_postcode,billing_country\nfi,$P$x,fi@example.org,Fi,Weg 1,Dresden,1067,DE\n',
+    'user_login,user_pass,user_email,first_name,' +
+      'billing_address_1,billing_city,billing_postcode,billing_country\n' +
+      'fi,$P$x,fi@example.org,Fi,Weg 1,Dresden,1067,DE\n',
   )
   expect((await findCustomer(app, 'ed@example.org'))?.addresses).toMatchObject([
     { region: 'NY', country: 'US' },
@@ -113,7 +116,9 @@ test('older files of Shopify and those of WooCommerce are read, and a retry resu
   expect((await findCustomer(app, 'fi@example.org'))?.addresses).toMatchObject([
     { name: 'Fi', postalCode: '01067' },
   ])
-  const body = `Name,Username,Email,Orders,Total Spend\n${Array.from({ length: 120 }, (_, at) => `C,c,c${at}@example.org,1,5\n`).join('')}`
+  const body =
+    'Name,Username,Email,Orders,Total Spend\n' +
+    Array.from({ length: 120 }, (_, at) => `C,c,c${at}@example.org,1,5\n`).join('')
   const options = { body, type: 'text/csv', headers: { ...asAdmin, 'idempotency-key': 'k' } }
   for (const _attempt of [1, 2])
     expect((await fetchFrom(app, '/api/admin/import', options)).json['created']).toBe(120)

@@ -6,7 +6,8 @@ const read = (name: string): Buffer =>
   readFileSync(new URL(`../../../cases/import/${name}.csv`, import.meta.url))
 const start = 'Handle,Title,Option1 Name,Option1 Value,SKU,HS Code,COO'
 const toFile = (titles: string, ...rows: string[]): string =>
-  `${start},${titles}\n${rows.map((row) => `cord-cap,Other title,Size,${row.replace(' ', ',,,,')}\n`).join('')}`
+  `${start},${titles}\n` +
+  rows.map((row) => `cord-cap,Other title,Size,${row.replace(' ', ',,,,')}\n`).join('')
 
 async function begin() {
   const shop = await startImportingShop()

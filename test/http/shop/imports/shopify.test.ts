@@ -3,7 +3,8 @@ import { Warnings } from '../../../../http/shop/imports/warnings.ts'
 import { listWarnings, startImportingShop } from './importing-shop.ts'
 
 const head =
-  'Handle,Title,Vendor,Status,Option1 Name,Option1 Value,Variant SKU,Variant Price,Variant Compare At Price,Image Src'
+  'Handle,Title,Vendor,Status,Option1 Name,Option1 Value,' +
+  'Variant SKU,Variant Price,Variant Compare At Price,Image Src'
 const hats = `${head}\nhat,Hat,Acme,draft,Size,S,H-S,1,5,s.jpg\nhat,,,,,M,H-M,2,5,m.jpg\nhat,,,,,L,H-L,3,5,\n`
 
 test.each([
@@ -83,7 +84,8 @@ test('what arrives with less is named by product', async () => {
   const { load, product } = await startImportingShop()
   const report = await load(
     [
-      'Handle,Title,Price,Status,Gift card,Barcodes,Variant Weight,Variant Weight Unit,Charge tax,Price / France,Cost per item,',
+      'Handle,Title,Price,Status,Gift card,Barcodes,Variant Weight,Variant Weight Unit,' +
+        'Charge tax,Price / France,Cost per item,',
       'a,A,1,unlisted,,,1.5,lb,FALSE,2,,note',
       'b,B,1,,TRUE,1; 2,heavy,kg,maybe,,,',
       `c,${'C'.repeat(501)},1,,,,,,,,,`,

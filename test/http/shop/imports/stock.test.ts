@@ -118,7 +118,8 @@ test.for(['Quantity', 'Stock', 'Price'])('a list of SKU and %s rejects a repeate
 test('WooCommerce’s stock is kept, except for a quantity that variations share', async () => {
   const { app, load } = await startImportingShop()
   const header =
-    'Type,SKU,Name,Parent,Regular price,In stock?,Stock,Backorders allowed?,Attribute 1 name,Attribute 1 value(s)'
+    'Type,SKU,Name,Parent,Regular price,In stock?,Stock,Backorders allowed?,' +
+    'Attribute 1 name,Attribute 1 value(s)'
   const variable = (name: string, stock: string, ...own: string[]) => [
     `variable,${name},${name},,,${stock},Size,"0, 1"`,
     ...own.map((cells, at) => `variation,${name}${at},${name},${name},5,${cells},Size,${at}`),

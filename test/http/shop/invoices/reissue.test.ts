@@ -39,7 +39,7 @@ test('after a correction, the order’s page offers a new invoice, and a double 
   expect((await clerk.get('/admin/invoices/CN-000002')).text).toContain('withdraws invoice INV-000001')
 })
 
-test('neither a credit note, nor the invoice of a canceled order or an erased customer is issued anew', async () => {
+test('credit notes and invoices of canceled orders or erased customers are not issued anew', async () => {
   const { app } = await stockedShop()
   await configure(app)
   const [canceled, erased] = [await buyLamps(app), await buyLamps(app)]

@@ -69,7 +69,10 @@ test('an invoice with net prices adds the tax, and states what is due', async ()
   await clerk.post(`/admin/orders/${id}/invoice`, {})
   const [invoice] = readDocuments(await clerk.get('/admin/invoices/INV-000001'))
   expect(invoice).toMatch(
-    /Subtotal \$259\.98 Shipping \(DHL\) Tax 19% \$4\.90 Tax 19% \$50\.33 Total \$315\.21 .*Amount due: \$315\.21/,
+    new RegExp(
+      String.raw`Subtotal \$259\.98 Shipping \(DHL\) Tax 19% \$4\.90 Tax 19% \$50\.33 ` +
+        String.raw`Total \$315\.21 .*Amount due: \$315\.21`,
+    ),
   )
 })
 
@@ -123,7 +126,7 @@ test('the lookup asks for the street of an address without a postal code', async
   expect(readDocuments(await lookUp(app, { ...lookup, proof: '12 marina walk tower b' }))).toHaveLength(1)
 })
 
-test('viewing issues nothing, and printing a selection issues what is missing, except for canceled orders', async () => {
+test('viewing issues nothing; printing issues what is missing, except for canceled orders', async () => {
   const { app, clerk } = await setUp()
   await setBrand(app, { name: 'Kiln', footer: { text: '1 Bazaar Street', links: [] } })
   const [first, second, canceled] = [

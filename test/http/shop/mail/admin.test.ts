@@ -93,7 +93,7 @@ test('a wrong address is marked and saves nothing, and a stale form overwrites n
   expect(cluster.network.mailServer.mails).toMatchObject([{ from: 'shop@example.org', to: 'bo@example.org' }])
 })
 
-test('with SMTP, the checklist asks for the sender address, and the email page for a public URL', async () => {
+test('with SMTP, the checklist asks for a sender address, and the email page for a public URL', async () => {
   const { clerk } = await startWithSmtp()
   const asksForSender = async () => (await clerk.get('/admin/setup')).text.includes('emails are sent from')
   expect(await asksForSender()).toBe(true)

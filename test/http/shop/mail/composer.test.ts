@@ -83,7 +83,8 @@ test('a confirmation has the legal texts in full only if the shop sells in the E
   const app = await mailingShop()
   const { settings } = app.node
   const text =
-    '<h2>Period</h2><p>14&nbsp;days,<br>\n see <a href="/pages/form">the form</a>.</p><ol><li><p>One</p><li>Two</ol>'
+    '<h2>Period</h2><p>14&nbsp;days,<br>\n see <a href="/pages/form">the form</a>.</p>' +
+    '<ol><li><p>One</p><li>Two</ol>'
   await settings.write(contentPagesSetting, [{ name: 'returns', title: 'Returns', text }], 0)
   await settings.write(legalSetting, { ...legalSetting.initial, pages: { withdrawal: 'returns' } }, 0)
   await order(app)
@@ -132,7 +133,7 @@ test('a reset link is mailed while it works, and the previous address learns of 
   expect(await readMails(app, 'merchant')).toEqual([])
 })
 
-test('no e-mail about an unpaid order repeats what was typed, and the parcel of a paid one names its address', async () => {
+test('no e-mail about an unpaid order repeats its input; a paid one’s parcel names its address', async () => {
   const app = await mailingShop()
   const text = 'pills.example'
   const typed = { name: text, address: text, city: text, region: text, postalCode: text, phone: text }

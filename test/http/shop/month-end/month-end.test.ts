@@ -28,7 +28,7 @@ async function setUp(nodes = 1) {
   return { app, apps, id, month }
 }
 
-test('every node has the same sums as JSON, as CSV and on the page, and an erasure changes none', async () => {
+test('every node has the same sums as JSON and CSV and on the page; an erasure changes none', async () => {
   const { app, apps, id, month } = await setUp(2)
   await app.node.orders.change(id, { to: 'shipped' })
   const { json, text } = await get(apps[1]!)

@@ -77,7 +77,7 @@ test('concurrent orders do not exceed the limit on guesses, and a valid code use
   expect(statuses.toSorted((one, other) => one - other)).toEqual([409, 409, 429, 429, 429, 429])
 })
 
-test('the losers of a sale do not use up the orders of their IP address, but each may only try so often', async () => {
+test('losing a sale does not use up an IP address’s orders, but attempts are limited', async () => {
   const app = await openWith({ orders: { address: only(2) }, refusedOrders: { shopper: only(2) } })
   await setStock(app.node, 'LAMP', 1)
   const statuses: number[] = []

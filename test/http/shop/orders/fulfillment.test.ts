@@ -122,7 +122,7 @@ describe('what needs no shipping', () => {
 })
 
 describe('a backorder', () => {
-  test('is in lists, on the product page, in its API and in the feed, with a date that moves with the day', async () => {
+  test('is in lists, the product page, its API and the feed, with a date that moves daily', async () => {
     const { app } = await stockedShop()
     const get = async (path: string) => await fetchFrom(app, path)
     const now = vi
@@ -206,7 +206,7 @@ test('a pickup is never said to ship, and its e-mail says where it is ready', as
   expect(mails.at(-1)!.text).toMatch(/You can now pick up[^]*Market Street 1/)
 })
 
-test('an export without the home tax still knows what needs no parcel, and what is on backorder', async () => {
+test('an export without the home tax still knows what needs no parcel and what is on backorder', async () => {
   const { app } = await stockedShop()
   await addCourse(app, 1_190)
   await allowBackorders(app.node, 'LAMP', 0)

@@ -99,7 +99,8 @@ test('reports survive the orders that release 1.0.0-rc.1 has accepted', async ()
   // A thousand such orders also overflow the integers of SQLite.
   const { shop } = host.stores.connections
   shop.run('UPDATE invoice_totals SET net = 5e18')
-  shop.run(`INSERT INTO invoice_totals SELECT period, time_zone, 'reissues', destination_country, tax_country, rate,
+  shop.run(`INSERT INTO invoice_totals
+    SELECT period, time_zone, 'reissues', destination_country, tax_country, rate,
     exemption, scope, name, documents, net, tax, shipping_net, shipping_gross FROM invoice_totals`)
   for (const hour of ['2020-01-01T00', '2020-01-01T01'])
     shop.run('INSERT INTO order_hours VALUES (?, 1, 0, 5e18, 0)', hour)

@@ -17,7 +17,7 @@ async function composeFor({ app }: TestNode, type: string, record: OrderRecord) 
   return await app.composeMail(event, 'customer')
 }
 
-test('the confirmation has the totals, how to pay, and a link that opens the order in any browser', async () => {
+test('the confirmation has totals, how to pay, and a link that opens the order in any browser', async () => {
   const app = await mailingShop()
   await configure(app.node, { payWithinHours: 48 })
   await putCode(app.node, 'TEN')
@@ -184,7 +184,7 @@ test('an erased customer gets no link while the order is open, and no e-mail aft
   expect(JSON.stringify(await readMails(app, 'merchant'))).not.toMatch(/Lovelace|ada@/)
 })
 
-test('an event that has no history entry of its own is not told as an expiry or a new tracking number', async () => {
+test('an event without its own history entry is not told as an expiry or a new tracking number', async () => {
   const app = await mailingShop()
   const placed = await order(app)
   const entry = { at: placed.createdAt, by: 'system', amount: placed.total } as const

@@ -214,7 +214,7 @@ test('a search leaves a tab without results, and an order leads to its neighbors
   expect(await follow(`/admin/orders/${third.id}/neighbor?direction=previous`)).toContain('open=to-ship')
 })
 
-test('a role that only reads gets no form, and changes nothing where one route does several things', async () => {
+test('a read-only role gets no form, and changes nothing where one route does several things', async () => {
   const app = await mailingShop()
   const { id } = await order(app, onDelivery)
   const token = String(

@@ -51,7 +51,7 @@ test('a client is an IPv4 address or an IPv6 /48, at any node and in any session
   expect(clients).toEqual(Array(4).fill({ client: expect.stringMatching(/^[\w-]{16}$/) }))
 })
 
-test('the limits on e-mail know the client of a password reset, and of an order without tracked stock', async () => {
+test('e-mail limits know the client of a password reset, and of an order without tracked stock', async () => {
   const { app } = await stockedShop()
   const { id } = (await (await fillCart(app, { LAMP: 1 })).order()).json
   const json = { email: 'ada@example.org' }

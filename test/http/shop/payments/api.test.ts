@@ -71,7 +71,7 @@ describe('a shopper', () => {
     expect(shopper.path).toBe(`/orders/${id}?new=true`)
   })
 
-  test('who returns before the payment is confirmed sees it as awaited, and the page polls for a limited time', async () => {
+  test('an early return shows the payment as awaited, and the page polls for a limited time', async () => {
     const { shopper, id } = await atPayment()
     const back = await shopper.open(`/orders/${id}?new=true&paying=1`)
     expect(back.text).toMatch(

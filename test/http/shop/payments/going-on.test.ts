@@ -65,7 +65,7 @@ test.each(['*', 'quoted'])(
   },
 )
 
-test('the cart and the checkout offer an unpaid order, and canceling it frees its code and stock', async () => {
+test('cart and checkout offer an unpaid order, and canceling it frees its code and stock', async () => {
   const app = await openShop()
   await setStock(app.node, 'LAMP', 1)
   const shopper = new Shopper(app)

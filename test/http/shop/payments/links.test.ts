@@ -18,7 +18,7 @@ async function placeOrder() {
   return { app, id, token, pay, nowMs, links: new OrderLinks(signer, '', nowMs), visitor: new Shopper(app) }
 }
 
-test('the link in an email shows the order and its invoice, lets its holder pay, and changes nothing', async () => {
+test('an email’s link shows the order and its invoice, allows payment, and changes nothing', async () => {
   const { id, pay, links, visitor } = await placeOrder()
   const url = links.url({ id })
   const { text, headers } = await visitor.open(url)

@@ -161,7 +161,7 @@ describe('the checkout', () => {
     expect(await order(app, 'on-delivery')).toMatchObject({ paymentMethod: 'on-delivery' })
   })
 
-  test('leads to the provider only if it was chosen, and offers no transfer within the deadline of a card', async () => {
+  test('leads to the provider only if chosen, and offers no transfer within a card’s deadline', async () => {
     const app = await openShop({ http })
     const pay = async (paymentMethod: string): Promise<Shopper> => {
       const shopper = await atCheckout(app)

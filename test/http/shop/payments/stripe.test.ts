@@ -159,7 +159,7 @@ test('the refund form refunds once, and a failed refund can be sent again from t
   expect(account.refunds).toHaveLength(1)
 })
 
-test('a lost dispute leaves the order unpaid, and neither it nor a late win is mailed as a refund', async () => {
+test('a lost dispute leaves the order unpaid; neither it nor a late win is mailed as a refund', async () => {
   const { account, app, id, admin, read, pay, deliver } = await start({}, { email: 'ada@example.org' })
   await pay()
   const payment = (await app.node.orders.get(id as OrderId)).order.history.at(-1)!.reference!

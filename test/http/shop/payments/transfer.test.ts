@@ -42,7 +42,7 @@ test('the image has the modules of the code inside its margin, and only euros ha
   expect([info.width, data[0], createTransferQr(way, 'CHF')]).toEqual([8 * (rows.length + 8), 255, null])
 })
 
-test('the order page, the e-mail, the API and the invoice have the account, and the search finds the reference', async () => {
+test('order page, e-mail, API and invoice have the account, and the search finds the reference', async () => {
   const { app } = await startShop({
     nodeConfig: { currency: 'EUR' },
     http: { publicUrl: 'https://shop.example' },

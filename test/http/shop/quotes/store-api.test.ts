@@ -36,7 +36,7 @@ describe('the cart', () => {
     })
   })
 
-  test('has the estimate, also for staff and in `cart-changed`, and its hash orders only at that total', async () => {
+  test('has the estimate, also for staff and in `cart-changed`, and its hash fixes the total', async () => {
     const { app, user, cart, order } = await withCart()
     await configure(app.node)
     const { hash } = await cart()
@@ -132,7 +132,7 @@ test('with rates, an address needs a country, unless the request retries an earl
   expect(await order({ hash: '*', contact }, 'before')).toMatchObject({ id, status: 'placed' })
 })
 
-test('an order can’t avoid a tax rate by leaving out the region or postal code, which a quote may', async () => {
+test('an order can’t avoid a tax rate by omitting the region or postal code, which a quote may', async () => {
   const { app, quote, order } = await withCart()
   const city = taxRate('US', '20', { region: 'NY', postalPrefix: '100' })
   await configure(app.node, { taxRates: [taxRate('US', '10', { region: 'NY' }), city] })

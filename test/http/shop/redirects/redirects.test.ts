@@ -95,7 +95,7 @@ test('staff list, search, edit and delete redirects, and only a manager leads to
   )
 })
 
-test('a product’s new handle keeps its variants, stock and collections, by form, API and import', async () => {
+test('a new handle keeps the variants, stock and collections, by form, API and import', async () => {
   const { app } = await stockedShop()
   const { send, visit, list } = createMover(app)
   const load = (body: string, type: string) =>
@@ -207,7 +207,7 @@ test('a handle that changed only its case is a target like any other', async () 
   expect(await visit('/old')).toBe('/products/Lamp')
 })
 
-test('an import warns of a product that returns under its old handle, and of a redirect that the home page hides', async () => {
+test('an import warns of a product under its old handle, and of a redirect the home page hides', async () => {
   const { app, load } = await startImportingShop()
   const file = 'Handle,Title,Variant Price\ncap,Cap,5\n'
   expect(listWarnings(await load(file))).toBe('')
@@ -250,7 +250,7 @@ test('files of redirects import like their dry runs, and an export imports again
   })
 })
 
-test('broken links are summed over the cluster, without noise and personal data, until they lead somewhere', async () => {
+test('broken links are summed over the cluster, without noise and personal data, until fixed', async () => {
   const { apps, app } = await stockedShop({ nodes: 2 })
   const [{ visit, add, send }, other] = [createMover(app), createMover(apps[1]!)]
   const version = app.host.stores.shop.applied().index

@@ -101,9 +101,10 @@ test('so do those of WooCommerce, in its languages and with WordPress’s slugs'
 })
 
 test('what has no counterpart, or is not published, stays a 404', async () => {
-  const paths = `/product/nothing/ /product/secret/ /products/secret/ /collections/summer /product-category/nothing/ /?p=7
-    /blogs/news /products/lamp.json /wp-login.php /policies/shipping-policy /de/admin /zz/products/lamp /api/products/
-    /de//evil.example /collections/sale/a+b+c+d+e+f /collections?page=9 /product/%ff /product/%00 /${'de/'.repeat(200)}`
+  const paths = `/product/nothing/ /product/secret/ /products/secret/ /collections/summer
+    /product-category/nothing/ /?p=7 /blogs/news /products/lamp.json /wp-login.php /policies/shipping-policy
+    /de/admin /zz/products/lamp /api/products/ /de//evil.example /collections/sale/a+b+c+d+e+f
+    /collections?page=9 /product/%ff /product/%00 /${'de/'.repeat(200)}`
   const expected = Object.fromEntries(paths.split(/\s+/).map((path) => [path, 404]))
   expect(await (await begin()).visitAll(expected)).toEqual(expected)
 })

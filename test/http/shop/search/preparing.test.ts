@@ -97,7 +97,7 @@ test('a search that has waited 20 seconds for the text index gets 503', async ()
   timers.mockRestore()
 })
 
-test('during a long build, shoppers get partial results that say so and are not cached, and staff find orders', async () => {
+test('in a long build, shoppers get uncached results marked as partial, and staff find orders', async () => {
   const { app } = await startShop()
   const { shop, clock } = app.host.parts
   const get = (path: string) => fetchFrom(app, path, { headers: asAdmin })

@@ -62,7 +62,7 @@ test('variants without unique options are selected by title', () => {
   expect(selectVariant(same, { sku: 'Blue-M' })).toMatchObject({ options: null, variant: { sku: 'Blue-M' } })
 })
 
-test('without JavaScript, a form with options adds the matching variant or reports that none exists', async () => {
+test('without JavaScript, a form with options adds the matching variant or says there is none', async () => {
   const { app } = await stockedShop()
   const variants = shirt.variants.map(({ sku, options, price }) => ({ sku, options, price }))
   const json = { title: 'Tee', options: shirt.options, variants }

@@ -182,7 +182,7 @@ test('an empty list of orders to ship points to those that await payment', async
   expect((await clerk.get('/admin/orders?open=to-ship&q=ada')).text).not.toContain(hint)
 })
 
-test('the dashboard asks for the recovery file until its code is entered, and again for a new one', async () => {
+test('the dashboard asks for the recovery file until its code is entered, and again if renewed', async () => {
   let current = 'ABCD-0123'
   const { app } = await startShop({ http: { readRecoveryCode: () => current } })
   const clerk = await AdminClient.at(app)

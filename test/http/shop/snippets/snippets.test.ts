@@ -68,7 +68,7 @@ test('a purchase is the return from paying, in the session that has ordered', as
   expect(headers.get('content-security-policy')).toMatch(/; sandbox (?!.*allow-(same-origin|top))/)
 })
 
-test('a shop whose snippets are gone or disabled serves what it did before, and a verification needs no banner', async () => {
+test('with snippets gone or disabled, a shop serves as before; a verification needs no banner', async () => {
   const { app } = await stockedShop()
   const read = async (path: string) => {
     const { headers, text } = await fetchFrom(app, path, page)
@@ -162,7 +162,7 @@ test('an owner adds, edits and deletes a snippet, and the audit log has each cha
   expect(JSON.stringify(json)).toContain(`${origin}/t.js`)
 })
 
-test('every admin route refuses a script that lacks the page token, also after the last snippet is deleted', async () => {
+test('every admin route refuses a script without the page token, also once no snippet is left', async () => {
   const { app } = await stockedShop()
   await putSnippets(app, [tracker])
   await putSnippets(app, [])

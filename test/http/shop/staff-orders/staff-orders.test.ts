@@ -99,7 +99,7 @@ test('the API creates, edits and exchanges an order, and the customer hears of e
   expect(page).toMatch(/order S-000002\..* Paid \$93.00 Used for an exchange \$44.00 Refunded \$44.00/)
 })
 
-test('the form needs an address only for a parcel, confirms the total that it showed, and makes one order', async () => {
+test('the form needs an address only for a parcel, confirms the shown total, and orders once', async () => {
   const app = await mailingShop()
   await configure(app.node)
   const clerk = await AdminClient.at(app)

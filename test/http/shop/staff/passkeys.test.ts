@@ -25,7 +25,7 @@ async function requestReset(app: TestNode, name: string): Promise<string> {
   return readToken(sent.mock.calls[0]?.[0].text ?? '')
 }
 
-test('a passkey logs in by itself at any node, once per challenge, if it verified its user at the shop’s origin', async () => {
+test('a user-verified passkey alone logs in at the shop origin, any node, once per challenge', async () => {
   const { app, apps } = await startShop({ nodes: 3, http })
   const { passkey, client: enrolled } = await hireWithPasskey(app, 'Ada', 'owner')
   for (const at of apps) expect(await isLoggedIn(enrolled, at)).toBe(true)
@@ -49,7 +49,7 @@ test('a passkey logs in by itself at any node, once per challenge, if it verifie
   expect(await use(app)).toBe(401)
 })
 
-test('with a passkey, neither the password nor a reset by e-mail is enough, nor is another person’s passkey', async () => {
+test('with a passkey, no password, reset by e-mail or other person’s passkey is enough', async () => {
   const { app } = await startShop({ http })
   const { client: own } = await hire(app, 'Ada', 'owner')
   const { client: earlier } = await logIn(app, 'Ada')

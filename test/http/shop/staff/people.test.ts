@@ -53,7 +53,7 @@ test('the admin token creates the first owner once, and rescues a locked-out one
   expect(await isLoggedIn(first)).toBe(true)
 })
 
-test('an invitation works once, and ends when it is renewed, revoked or expired, or its inviter leaves', async () => {
+test('an invitation works once, until renewed, revoked or expired, or its inviter leaves', async () => {
   const { app, logged } = await startShop()
   const used = await invite(app, 'Ada', 'owner')
   const accept = async (given: string) =>
@@ -100,7 +100,7 @@ test('a role change, a logout and a removal reach every node', async () => {
   await everywhere(open(kept), 303)
 })
 
-test('a session is no key, expires, and ends with the admin token, which alone works on a node that is not current', async () => {
+test('a session is no key, expires, and ends with the admin token, which a stale node needs', async () => {
   const { app } = await startShop()
   const { client } = await hire(app, 'Ada', 'owner')
   const operator = await AdminClient.at(app)
@@ -135,7 +135,7 @@ test('the admin token logs in and out without a primary', async () => {
   expect((await fetchFrom(app, '/admin/products', { headers })).status).toBe(303)
 })
 
-test('the last owner stays, also if two owners leave at once, and a key that expires gives no access', async () => {
+test('the last owner stays, also if two leave at once, and a key that expires gives no access', async () => {
   const { app } = await startShop()
   const owners = [await hire(app, 'Ada', 'owner'), await hire(app, 'Bo', 'owner')]
   await invite(app, 'Cy', 'owner')
@@ -169,7 +169,7 @@ test('owners are told about the keys of a removed person', async () => {
   expect((await ada.client.get('/admin/keys')).text).toContain('Bo is no longer an owner')
 })
 
-test('after a restore, sessions and links have ended, and only owners log in until one confirms the list', async () => {
+test('a restore ends sessions and links, and only owners log in until one confirms the list', async () => {
   const { app: lost } = await startShop()
   const [ada, pat] = [await hire(lost, 'Ada', 'owner'), await hire(lost, 'Pat', 'packer')]
   const { token } = await invite(lost, 'Bo', 'owner')
@@ -214,7 +214,7 @@ test('guessing reveals no address, writes nothing, and does not lock the owner o
   expect(write).not.toHaveBeenCalled()
 })
 
-test('links arrive by e-mail, a reset ends all sessions, and a stranger can cause only a few e-mails', async () => {
+test('links arrive by e-mail, a reset ends all sessions, and an outsider can cause few e-mails', async () => {
   const { app, cluster } = await startShop()
   cluster.network.hasSmtp = () => true
   await vi.waitFor(() => expect(app.node.mail.isOn()).toBe(true), waitMs)
@@ -244,7 +244,7 @@ test('links arrive by e-mail, a reset ends all sessions, and a stranger can caus
   ]).toEqual([false, true, 410])
 })
 
-test('a new password needs a recent login, and it and “Log out everywhere” end the other sessions', async () => {
+test('a new password needs a recent login, and it and “Log out everywhere” end other sessions', async () => {
   const { app } = await startShop()
   const { client } = await hire(app, 'Ada', 'packer')
   const next = { password: 'another long password' }

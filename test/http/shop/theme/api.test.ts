@@ -66,7 +66,7 @@ test('publishing names the draft that was seen, and discarding restores the publ
   expect(await read(app, 'theme/draft')).toMatchObject({ changes: [], theme: { corners: 'rounded' } })
 })
 
-test('the role catalog changes and publishes the style and the home page, and no words on an order', async () => {
+test('the role catalog changes and publishes the style and home page, and no words on an order', async () => {
   const { app } = await startShop()
   const { json } = await fetchFrom(app, '/api/admin/keys/editor', {
     method: 'PUT',
@@ -114,7 +114,8 @@ test.each([
 test('a font that the theme uses can’t be removed, and what browsers won’t load is pointed out', async () => {
   const { app } = await startShop()
   const css =
-    "@import 'https://a.example/a.css'; a{a:url(fonts/own.woff2) url(b.woff2) url(c.png) url(https://a.example/d.png)}"
+    "@import 'https://a.example/a.css'; " +
+    'a{a:url(fonts/own.woff2) url(b.woff2) url(c.png) url(https://a.example/d.png)}'
   const { json } = await patchDraft(app, { fonts: [font], headingFont: font.name, css })
   expect(String(json['warnings']).match(/(?<=load )\S+(?=\. )/g)).toEqual([
     'https://a.example/a.css',

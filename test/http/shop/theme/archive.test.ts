@@ -55,7 +55,7 @@ test('another shop imports an export, with its images and fonts, into its draft'
   expect((await fetchFrom(app, `/pictures/${image}/160.webp`)).status).toBe(200)
 })
 
-test('an import reads a compressed folder, names what it leaves out, and refuses what is no theme', async () => {
+test('an import reads a compressed folder, names what it omits, and refuses what is no theme', async () => {
   const { app } = await startShop()
   const folder = {
     'mine/theme.json': '{"name": "Other", "corners": "pill"}',

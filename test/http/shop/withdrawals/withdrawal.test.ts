@@ -52,7 +52,7 @@ test('without a primary, the page drafts the statement as an e-mail to the merch
   ])
 })
 
-test('a withdrawal takes two steps and no login, and its receipt has the content, date and time', async () => {
+test('a withdrawal takes two steps and no login, and its receipt has its text, date and time', async () => {
   const { app } = await stockedShop()
   await configure(app)
   await setBrand(app, { locale: 'de' })
@@ -185,7 +185,7 @@ test.each([
   },
 )
 
-test('a legal page is written from its place, and linked between the total and the order button', async () => {
+test('a legal page is written from its place, and linked between total and order button', async () => {
   const { app } = await stockedShop()
   const clerk = await AdminClient.at(app)
   expect((await clerk.get('/admin/pages?legal=privacy')).text).toContain('value="Privacy policy"')
@@ -204,7 +204,10 @@ test('a legal page is written from its place, and linked between the total and t
   await shopper.open('/products/lamp')
   await shopper.send('/cart/items')
   expect((await shopper.open('/checkout')).text).toMatch(
-    /id="totals"[^]*href="\/pages\/privacy-policy" target="_blank"[^]*id="order">Order with obligation to pay/,
+    new RegExp(
+      'id="totals"[^]*href="/pages/privacy-policy" target="_blank"[^]*' +
+        'id="order">Order with obligation to pay',
+    ),
   )
   await setBrand(app, { texts: { 'checkout.order': 'Commande avec obligation de paiement' } })
   expect((await shopper.open('/checkout')).text).toContain('id="order">Commande')

@@ -131,7 +131,7 @@ describe('members', () => {
     expect(retire('idn1', true)).toMatchObject({ ok: false, code: 'conflict' })
   })
 
-  test('member.declare replaces the record except for the operator’s settings, and its zone affects placement', () => {
+  test('member.declare replaces the record except operator settings, and its zone affects placement', () => {
     const shop = createStateMachine()
     const declare = (more: object) =>
       shop.run({ kind: 'member.declare', member: { ...memberJoin('n2'), ...more } })

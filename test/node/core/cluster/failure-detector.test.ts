@@ -79,7 +79,7 @@ class View {
   }
 }
 
-test('a restarted member’s heartbeats are accepted at once, although its sequence numbers restart', async () => {
+test('a restarted member’s heartbeats are accepted at once, though their numbering restarts', async () => {
   const view = new View()
   await view.life(1, 50)
   view.disconnected.emit(other)

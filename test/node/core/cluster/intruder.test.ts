@@ -33,7 +33,7 @@ test('destructive messages from a non-member have no effect', async () => {
   expect(cluster.violations).toEqual([])
 })
 
-test('a node that reaches only the intruder for a long time neither adopts nor spreads its member list', async () => {
+test('a node that long reaches only the intruder neither adopts nor spreads its member list', async () => {
   const cluster = await startCluster({ nodes: 3 })
   const [cut, ...others] = cluster.hosts as [Host, ...Host[]]
   cluster.network.pause(cut.id)

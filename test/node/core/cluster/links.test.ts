@@ -130,7 +130,7 @@ test('a partitioned minority stays in service, but does not treat its settings a
   expect(cluster.up.filter(({ api }) => !api.cluster.ready().ready)).toEqual([])
 })
 
-test('a successor does not act on the outside while a primary that only looks dead has its lease', async () => {
+test('a successor does not act externally while a primary that only looks dead has its lease', async () => {
   const cluster = await startCluster({ nodes: 3 })
   await cluster.waitForVoters()
   const [old, witness, third] = cluster.hosts as [Host, Host, Host]

@@ -45,7 +45,7 @@ const always = (percent: number) => () => percent
 const weight = (watching: LoadSimulation, name: string): number => watching.shares.get(id(name)) ?? 1
 
 describe('a member under sustained overload', () => {
-  test('loses 0.25 of its weight every two minutes, down to 0.25, and regains it after ten calm minutes', () => {
+  test('loses 0.25 of its weight every two minutes, down to 0.25, and regains it after ten calm ones', () => {
     const watching = new LoadSimulation()
     const others = { n2: always(30), n3: always(40) }
     watching.run(20 * minuteMs, { n1: always(98), ...others })

@@ -71,7 +71,7 @@ async function guestWithPair(
   return { user: guest.user.id, pair, others }
 }
 
-test('two members that were removed while partitioned together hand off the writes that they acknowledged', async () => {
+test('two members removed while partitioned together hand off their acknowledged writes', async () => {
   const cluster = await startCluster({ nodes: 5 })
   await cluster.waitFor('five voters', () => cluster.voters().length === 5)
   const sku = await getSku(cluster)
@@ -124,7 +124,7 @@ test('a member that was removed while down learns of it at startup and serves no
   expect(await readItemCount(cluster, others[0], user)).toBe(1)
 })
 
-test('member list changes spread even when there are more removed members than a message can hold', async () => {
+test('member list changes spread even with more removed members than a message can hold', async () => {
   const cluster = await startCluster({ nodes: 2, eligible: 1 })
   const [voter, other] = cluster.hosts as [Host, Host]
   const many = `WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i <= 10000)

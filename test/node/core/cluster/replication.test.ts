@@ -7,7 +7,7 @@ import { LagTracker } from '../../../../node/util/lag.ts'
 import { changeCatalog, stockedCluster } from '../../../fixtures/simulated-cluster.ts'
 import type { Host } from '../../../sim/machines/host.ts'
 
-test('a replica is behind until it has caught up once, and when it stalls, but not while it follows closely', () => {
+test('a replica is behind until it first catches up and when it stalls, not while it keeps up', () => {
   let nowMs = 0
   const lag = new LagTracker({ monotonicMs: () => nowMs } as Clock)
   const steps = [
@@ -47,7 +47,7 @@ test('an item that only one member cannot get makes that member behind, and is n
   ])
 })
 
-test('a voter that cannot store the log reports a log backlog, and every kind of data has a metric', async () => {
+test('a voter that cannot store the log reports a log backlog, and each data kind has a metric', async () => {
   const cluster = await stockedCluster(3)
   const primary = cluster.primary as Host
   const voter = cluster.hosts.find((host) => host !== primary) as Host

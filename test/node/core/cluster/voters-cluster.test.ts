@@ -39,7 +39,7 @@ async function remove(cluster: SimulatedCluster, host: Host, confirmed = false):
   host.kill({ dark: true })
 }
 
-test('grows from 1 to 3 to 5 voters and shrinks again, removing the primary too, while changes succeed', async () => {
+test('grows from 1 to 3 to 5 voters and back, removing the primary too, while changes succeed', async () => {
   const cluster = await startCluster({ nodes: 5 })
   await waitForVoters(cluster, 5)
   const counts = watchCounts(cluster)
@@ -56,7 +56,7 @@ test('grows from 1 to 3 to 5 voters and shrinks again, removing the primary too,
   expect(cluster.violations.filter((text) => !text.includes('was removed from the cluster'))).toEqual([])
 })
 
-test('an action that leaves a single replica of the orders changes nothing until it is confirmed', async () => {
+test('an action that leaves a single replica of the orders changes nothing until confirmed', async () => {
   const cluster = await startCluster({ nodes: 2 })
   await waitForVoters(cluster, 2)
   const both = cluster.voters()
@@ -85,7 +85,7 @@ test('an action that leaves a single replica of the orders changes nothing until
   await waitForVoters(cluster, 2)
 })
 
-test('of two concurrent removals that would leave a single replica, one succeeds and the other needs confirmation', async () => {
+test('of two concurrent removals that would leave one replica, only one succeeds unconfirmed', async () => {
   const cluster = await startCluster({ nodes: 3 })
   await waitForVoters(cluster, 3)
   const [via, ...others] = cluster.hosts as [Host, Host, Host]
@@ -131,7 +131,7 @@ test('a caught-up third node becomes a voter even if one of the two voters dies 
   await cluster.run(changeCatalog(third))
 })
 
-test('a voter is not removed while its only replacement is dead, and the error names the replacement', async () => {
+test('a voter is not removed while its only replacement is dead, which the error names', async () => {
   const cluster = await startCluster({ nodes: 3 })
   await waitForVoters(cluster, 3)
   const primary = cluster.primary as Host
@@ -161,7 +161,7 @@ test('a voter is not removed just after another one has died undetected, and ord
   await cluster.run(changeCatalog(primary))
 })
 
-test('a voter is replaced before its removal, even if it is the only voter or the request is repeated', async () => {
+test('a voter is replaced before its removal, even as the only voter or on a repeated request', async () => {
   const cluster = await startCluster({ nodes: 2, eligible: 1 })
   await waitForVoters(cluster, 1)
   const [only, other] = cluster.hosts as [Host, Host]

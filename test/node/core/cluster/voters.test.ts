@@ -86,7 +86,7 @@ describe('voter selection', () => {
     expect(settle([member('n1'), member('n2', dead)], config('n1 n2')).steps).toEqual([])
   })
 
-  test('the first learner waits for a second, so that a new cluster of three does not rest at two voters', () => {
+  test('the first learner waits for a second, so a new cluster of three does not rest at two voters', () => {
     const [one, two, three] = ['n1', 'n2', 'n3'].map((name) => member(name)) as [
       VoterCandidate,
       VoterCandidate,
@@ -168,7 +168,7 @@ describe('voter selection', () => {
     expect(formatDecision(decide(members, config('n1 n2 n3')))).toBe('none')
   })
 
-  test('a voter dead for replaceVoterAfterMs is replaced: learner, promoted, then the dead is removed', () => {
+  test('a voter dead for replaceVoterAfterMs is removed after a learner is promoted in its place', () => {
     const members = [member('n1'), member('n2', dead), member('n3'), member('n4')]
     expect(settle(members, config('n1 n2 n3')).steps).toEqual([
       'learner: n1 n2 n3 | n4',

@@ -4,7 +4,7 @@ import { expect, test } from 'vitest'
 import { changeCatalog, startCluster } from '../../../fixtures/simulated-cluster.ts'
 import type { Host } from '../../../sim/machines/host.ts'
 
-test('a draining voter with the only complete log is elected, and transfers leadership once another has caught up', async () => {
+test('a draining voter with the only complete log is elected, and yields once one catches up', async () => {
   const cluster = await startCluster({ nodes: 3 })
   await cluster.waitFor('three voters', () => cluster.voters().length === 3)
   const primary = cluster.primary as Host

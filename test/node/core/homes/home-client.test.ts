@@ -82,7 +82,7 @@ describe('a home server that dies', () => {
     expect(cluster.nowMs - beganAtMs).toBeLessThan(20)
   })
 
-  test('with the whole server set: 503 if the change did not happen, 504 if its outcome is unknown', async () => {
+  test('with the whole server set: 503 if the change did not happen, 504 if that is unknown', async () => {
     cluster = await stockedCluster(5)
     const { user, home, app } = await shopper()
     const set = cluster.serverSet(user)
@@ -138,7 +138,7 @@ test('when all members respond slowly, no user moves and all are served', async 
     expect((await cluster.run(app.api.carts.change(user, lamp))).cart.home.node).toBe(home.name)
 })
 
-test('a node that the home servers do not know as a member yet responds 503, not with their error', async () => {
+test('a node that the home servers don’t know as a member yet responds 503, not their error', async () => {
   cluster = await stockedCluster(5)
   const { user, app } = await shopper()
   for (const { parts } of cluster.serverSet(user)) {

@@ -163,7 +163,7 @@ describe('nodes', () => {
     )
   })
 
-  test('take over from a dead home server well within 300 ms, and from an unresponsive one in about 600 ms', async () => {
+  test('take over a dead home server well within 300 ms, an unresponsive one in about 600 ms', async () => {
     cluster = await stockedCluster(5)
     const user = cluster.guest()
     const at = outside(user)[0] as Host

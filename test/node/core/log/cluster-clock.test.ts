@@ -36,7 +36,7 @@ test('a primary whose clock is weeks ahead for 70 seconds does not speed up clus
   expect(clusterTime.advance()).toBe(startMs + 70_000)
 })
 
-test('a non-voter accepts the first announcement after startup fully, and rate-limits later ones', async () => {
+test('a non-voter accepts its first announcement after start fully, and rate-limits later ones', async () => {
   const { scheduler, start } = node('broadcast', 1_000 * dayMs)
   const clusterTime = start()
   clusterTime.onAnnouncement(1_003 * dayMs, initialCalendar)

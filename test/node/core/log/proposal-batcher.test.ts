@@ -16,7 +16,7 @@ async function replicatingPrimary(): Promise<{ cluster: DriverCluster; primary: 
   return { cluster, primary, index }
 }
 
-test('a proposal to an idle log is appended at once, and those during its commit share an append', async () => {
+test('a proposal to an idle log is appended at once; those during its commit share an append', async () => {
   const { cluster, primary, index } = await replicatingPrimary()
   for (const data of ['a', 'b', 'c']) {
     void primary.raftDriver.propose(data)

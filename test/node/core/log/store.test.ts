@@ -334,7 +334,7 @@ describe.each(storageBackends)('LocalDatabase in %s', (_kind, createBackend) => 
     expect(local.sales.watermark()).toBe(12)
   })
 
-  test('finds guests by creation day in carts and assignments, and reports whether anything was written', () => {
+  test('finds guests by creation day in carts and assignments, and reports whether it wrote anything', () => {
     const backend = createBackend()
     const stores = backend.open()
     const guests = [3, 1, 2].map((day) => createGuestId((20_000 + day) * 86_400_000, new Uint8Array(12)))

@@ -49,7 +49,7 @@ test('a port in use is reported in one line', async () => {
   })
 })
 
-test('a message sent right after connecting arrives, even before the other lane’s handshake completes', async () => {
+test('a message sent right after connecting arrives, even during the other lane’s handshake', async () => {
   const nodes = [await fixture.node(), await fixture.node(), await fixture.node(), await fixture.node()]
   for (const { handlers, transport } of nodes)
     handlers.greet = (peer) => {

@@ -85,7 +85,7 @@ test('a direct link that recovers is used at once, so the relay may fail', async
   expect(await fixture.settle(response)).toEqual({})
 })
 
-test('a member that sends on the other of two connections needs no ping, which would wait behind its data', async () => {
+test('a member sending on its other connection needs no ping, which would wait behind its data', async () => {
   const fixture = new SimulatedFixture(1)
   const [sender, receiver] = [await fixture.node(), await fixture.node()]
   await fixture.settle(

@@ -290,7 +290,7 @@ describe.each(fixtures)('transport over $name', ({ make }) => {
     expect(other.transport.refusals().size).toBe(0)
   })
 
-  test('a node without a cluster may only request to join, and becomes a peer once it has joined', async () => {
+  test('a node without a cluster may only request to join, and becomes a peer once joined', async () => {
     fresh()
     const member = await fixture.node()
     const joiner = await fixture.node({ cluster: null })
@@ -360,7 +360,7 @@ describe.each(fixtures)('transport over $name', ({ make }) => {
     expect(other.handlers.disconnectedFrom).toHaveLength(1)
   })
 
-  test('keys can rotate while connected; peers without a common key disconnect until they have one again', async () => {
+  test('keys rotate while connected; peers without a common key disconnect until they get one', async () => {
     const [one, other] = await pair()
     for (const { handlers } of [one, other]) handlers.respond = async () => ({ index: 1 })
     // A response on a lane shows that the new proof has arrived there.

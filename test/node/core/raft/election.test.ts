@@ -16,7 +16,7 @@ function heartbeat(term: number, round = 1): RaftMessage {
 }
 
 describe('campaigning', () => {
-  test('a sole voter becomes primary with a lease at its first tick, and commits once the entry is durable', () => {
+  test('a sole voter becomes primary with a lease at first tick, and commits an entry once durable', () => {
     const solo = new Solo({ config: parseConfig('n1') })
     const effects = solo.tick()
     expect(effects.hardState).toEqual({ term: 1, vote: 'n1' })
@@ -122,7 +122,7 @@ describe('voting', () => {
     expect(solo.to('n3')).toEqual([{ kind: 'vote-reply', term: 2, granted: true }])
   })
 
-  test('section 4.1: a non-member with an up-to-date log gets the vote; one with a stale log is ignored', () => {
+  test('section 4.1: a non-member with an up-to-date log gets the vote; a stale one is ignored', () => {
     const solo = new Solo({ config: three, terms: [2, 2] })
     expect(solo.receive('n9', vote(7, 1, 2)).hardState).toBeNull()
     solo.receive('n9', vote(7, 2, 2))

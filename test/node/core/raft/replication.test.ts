@@ -250,7 +250,7 @@ describe('membership', () => {
     expect(primaryOfThree().step(change('n1')).proposals).toEqual([invalid])
   })
 
-  test('section 4.2.2: a primary that removes itself does not count itself, and steps down once it is committed', () => {
+  test('section 4.2.2: a primary that removes itself does not count itself, and steps down on commit', () => {
     const solo = primaryOfThree()
     solo.step(change('n2 n3'))
     solo.acknowledge('n2')
@@ -275,7 +275,7 @@ describe('snapshots', () => {
     return solo
   }
 
-  test('a member that needs compacted entries gets a snapshot, and no appends until the transfer ends', () => {
+  test('a member needing compacted entries gets a snapshot, and no appends until the transfer ends', () => {
     const solo = behind()
     expect(solo.step(propose()).snapshotsWanted).toEqual([])
     expect(appendsTo(solo, 'n3')).toEqual([])
@@ -313,7 +313,7 @@ describe('snapshots', () => {
     expect(solo.to('n2')).toMatchObject([{ ok: true, matchIndex: 8 }])
   })
 
-  test('a snapshot installed while inputs were queued takes precedence, and its late report changes nothing', () => {
+  test('a snapshot installed while inputs were queued prevails, and its late report changes nothing', () => {
     const solo = new Solo({ config: three, terms: [1, 1], term: 3 })
     solo.log.install(7, 3, three)
     solo.receive('n2', append(3, 7, 3, [3], 8))

@@ -306,7 +306,9 @@ class Simulation {
     }
     if (this.#runUntil(faultPhaseMs + healMs, isDone)) return
     const states = [...this.#cluster.nodes.values()].map(({ id, raft, disk }) => {
-      const where = `${raft?.role} t${raft?.term} last ${raft?.lastIndex} commit ${raft?.commitIndex} applied ${disk.applied}`
+      const where =
+        `${raft?.role} t${raft?.term} last ${raft?.lastIndex} ` +
+        `commit ${raft?.commitIndex} applied ${disk.applied}`
       return `${id}: ${where} ${JSON.stringify(raft?.config)}`
     })
     throw new RaftViolation(`no progress after healing (from ${floor}):\n${states.join('\n')}`)

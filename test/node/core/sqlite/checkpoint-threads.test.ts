@@ -34,10 +34,12 @@ function runWithFault(fault: keyof typeof faults, steps: string): unknown {
     syncBuiltinESMExports()
     const seen = []
     checkpointThreadFailed.on((error) => seen.push(error.message))
-    const schema = { title: 'test.db', applicationId: 1, migrations: { test: ['CREATE TABLE pages (bytes BLOB)'] } }
+    const migrations = { test: ['CREATE TABLE pages (bytes BLOB)'] }
+    const schema = { title: 'test.db', applicationId: 1, migrations }
     const connection = new Connection(process.argv[1], openFile(process.argv[1], schema, true))
     function writeUntilDue() {
-      for (let count = 0; count < 16; count += 1) connection.run('INSERT INTO pages VALUES (zeroblob(400000))')
+      for (let count = 0; count < 16; count += 1)
+        connection.run('INSERT INTO pages VALUES (zeroblob(400000))')
     }
     ${steps}
     connection.close()
@@ -49,7 +51,7 @@ function runWithFault(fault: keyof typeof faults, steps: string): unknown {
 }
 
 test.each(["can't start", 'throws'] as const)(
-  'if the thread %s, that is reported, the event loop checkpoints, and the next checkpoint tries a thread again',
+  'if the thread %s, that is reported, the event loop checkpoints, and the next one tries a thread again',
   (fault) => {
     const steps = `
       for (let round = 0; round < 2; round += 1) {

@@ -62,7 +62,7 @@ test('a failed checkpoint makes the next transaction fail fatally', async () => 
 })
 
 test(
-  'a write never copies the backlog that a long reader left, but copies the last pages so that the WAL restarts',
+  'a write never copies a long reader’s backlog, but copies the last pages so that the WAL restarts',
   { tags: 'scale' },
   () => {
     const begin = vi.spyOn(Checkpointer.prototype, 'begin').mockReturnValue()

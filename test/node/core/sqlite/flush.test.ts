@@ -100,7 +100,7 @@ test('an fsync that fails with ENOSPC is fatal, because the state on disk is unk
   expect(failures).toHaveLength(1)
 })
 
-test('a WAL that was deleted before its first fsync is reported as lost, so that the database is rescued', async () => {
+test('a WAL deleted before its first fsync is reported as lost, so the database is rescued', async () => {
   const connection = open()
   fs.rmSync(`${connection.file}-wal`)
   await expect(connection.flushed()).rejects.toThrow(UnlinkedFileError)

@@ -46,9 +46,10 @@ test('every fsync has its own outcome, also while spare threads end', async () =
 })
 
 test('an fsync has its outcome even if the process has no descriptors left for a thread', () => {
+  const moduleUrl = new URL('../../../../node/core/sqlite/fsync-threads.ts', import.meta.url).href
   const script = `
     import { openSync } from 'node:fs'
-    import { fsyncOnOwnThread } from '${new URL('../../../../node/core/sqlite/fsync-threads.ts', import.meta.url).href}'
+    import { fsyncOnOwnThread } from '${moduleUrl}'
     const descriptor = openSync(process.argv[1], 'w')
     const { stdout } = process
     try {

@@ -30,7 +30,7 @@ function write(connection: Connection, pages: number): void {
 const readPages = ({ database }: Connection) =>
   (database.pragma('wal_checkpoint(NOOP)') as [{ log: number; checkpointed: number }])[0]
 
-test('no write restarts the WAL or blocks for an fsync, when the thread catches up and when it does not', async () => {
+test('no write restarts the WAL or blocks for an fsync, whether or not the thread catches up', async () => {
   const connection = open()
   const blocking = vi.spyOn(FileFlusher.prototype, 'flush')
   const counts = { paused: 0, byWrites: 0 }

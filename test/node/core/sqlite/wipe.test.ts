@@ -174,7 +174,8 @@ test('a page with a flipped bit loses no byte that the intact page needs', () =>
   const database = openFile(file, schema, true)
   database.exec(`PRAGMA secure_delete = OFF;
     WITH RECURSIVE ids (id) AS (SELECT 1 UNION ALL SELECT id + 1 FROM ids WHERE id < 1200)
-    INSERT INTO people SELECT id, (id * 7919 % 1201) || printf('%.60c', 'e'), printf('%.*c', id % 90, 'x') FROM ids;
+    INSERT INTO people
+      SELECT id, (id * 7919 % 1201) || printf('%.60c', 'e'), printf('%.*c', id % 90, 'x') FROM ids;
     DELETE FROM people WHERE id % 3 = 0 OR id BETWEEN 500 AND 800`)
   database.close()
   const bytes = readFileSync(file)

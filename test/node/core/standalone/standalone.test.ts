@@ -55,7 +55,7 @@ test('a non-voter that joins late gets the earlier increments and follows later 
   expect(late.parts.stores.log.lastIndex()).toBe(0)
 })
 
-test('a voter that missed compacted entries catches up from a snapshot, with its deduplication state', async () => {
+test('a voter that missed compacted entries catches up by snapshot, with deduplication state', async () => {
   const { cluster, primary, secondary } = await startVoters()
   const missedIndex = secondary.parts.stores.log.lastIndex() + 1
   cluster.kill(secondary)

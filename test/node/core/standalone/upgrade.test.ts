@@ -70,7 +70,7 @@ class Fleet extends CounterCluster {
   }
 }
 
-test('a changed rule takes effect when the upgrade is finalized, and until then every node can go back', async () => {
+test('a changed rule applies once the upgrade is finalized; until then any node can go back', async () => {
   const fleet = await new Fleet().boot()
   const upgrades = () => fleet.get('n4').parts.upgrades
   await fleet.install(second, 'n1', 'n2', 'n4')
@@ -115,7 +115,7 @@ test('an upgrade is finalized a day after the last node', async () => {
   expect(await fleet.measureStep()).toBe(10)
 })
 
-test('a voter that goes back while the upgrade is finalized halts, instead of applying the old rule', async () => {
+test('a voter that goes back during finalization halts and never applies the old rule', async () => {
   const fleet = await new Fleet().boot()
   await fleet.install(second, ...names)
   await fleet.measureStep()
@@ -136,7 +136,7 @@ test('a voter that goes back while the upgrade is finalized halts, instead of ap
   expect(parts.counter.readLocal('late')).toBe(10)
 })
 
-test('a release that no longer has the cluster’s rules does not start, and the node can go back', async () => {
+test('a release without the cluster’s rules does not start, and the node can go back', async () => {
   const fleet = await new Fleet().boot()
   await fleet.install(second, ...names)
   fleet.kill(fleet.get('n1'))

@@ -96,7 +96,7 @@ test('the background check finds a damaged list of free pages', async () => {
   expect(await findDamage([{ file }])).toHaveLength(1)
 })
 
-test('the background check finds a changed order or account by its digest, without other voters', async () => {
+test('a background check finds a changed order or account by its digest, without other voters', async () => {
   const stores = openStores(temporaryDirectory(), options())
   onTestFinished(() => stores.close())
   const { shop } = stores.connections

@@ -129,7 +129,7 @@ test.for(['the primary', 'both secondaries'])('an entry that fails only on %s is
   expect(cluster.hosts.flatMap(({ stores }) => stores.shop.skippedEntries())).toEqual([])
 })
 
-test('a voter that fails again soon after its repair stays halted, until it runs a good release', async () => {
+test('a voter that fails again soon after repair stays halted, until it runs a good release', async () => {
   const cluster = await stockedCluster(3)
   const faulty = cluster.hosts.find((host) => host !== cluster.primary)!
   let isFaulty = true
@@ -220,7 +220,7 @@ test('a voter that returns without knowing that the entry is committed lets the 
   await expectSales(cluster)
 })
 
-test('an acknowledged entry that fails when it is replayed after a power failure waits for an operator', async () => {
+test('an acknowledged entry that fails on replay after a power failure waits for an operator', async () => {
   const cluster = await stockedCluster(1)
   const host = cluster.primary!
   let isFaulty = false

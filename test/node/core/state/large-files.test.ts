@@ -85,7 +85,7 @@ async function writeUntilFlushed(path: string, count: number): Promise<string> {
   return 'written'
 }
 
-test('a file is flushed repeatedly while another writer fills it, and a failed flush is reported', async () => {
+test('a file is flushed repeatedly as another writer fills it, and a failed flush is reported', async () => {
   const path = join(temporaryDirectory(), 'large')
   expect(await flushWhile(path, writeUntilFlushed(path, 3))).toBe('written')
   Object.assign(disk, { flushedSizes: [], failure: new Error('I/O error') })

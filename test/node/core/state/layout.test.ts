@@ -78,19 +78,23 @@ test.for<[string, (each: Declaration) => boolean, string]>([
   [
     'sends to non-voters',
     ({ scope }) => scope === 'every-node',
-    `availability catalog_versions former_variants members settings products redirects removed_members variants
-     catalog cluster_id cluster_level currency former_members cluster_time_ms members_version placements timelines`,
+    `availability catalog_versions former_variants members settings products redirects
+     removed_members variants
+     catalog cluster_id cluster_level currency former_members cluster_time_ms
+     members_version placements timelines`,
   ],
   [
     'omits from backups',
     ({ backup }) => backup === false,
-    'catalog_versions command_results members removed_members applied last_change cluster_id replication_mode members_version placements skipped_entries state_digests',
+    `catalog_versions command_results members removed_members applied last_change cluster_id
+     replication_mode members_version placements skipped_entries state_digests`,
   ],
   [
     'does not scrub',
     ({ scrub }) => scrub === false,
     `catalog_versions command_results idempotency_results former_variants members products
-     accounts_digest applied last_change diverged replication_mode calendar cluster_time_ms orders_digest state_digests`,
+     accounts_digest applied last_change diverged replication_mode calendar cluster_time_ms
+     orders_digest state_digests`,
   ],
 ])('the shop %s only these rows', ([, matches, names]) => {
   const { tables, meta } = application.layout

@@ -46,7 +46,8 @@ test(
     database.pragma('wal_checkpoint(TRUNCATE)')
     const pages = database
       .prepare<[], { pgoffset: number; pgsize: number }>(
-        `SELECT pgoffset, pgsize FROM dbstat JOIN sqlite_schema USING (name) WHERE tbl_name IN ('orders', 'accounts')`,
+        `SELECT pgoffset, pgsize FROM dbstat JOIN sqlite_schema USING (name)
+         WHERE tbl_name IN ('orders', 'accounts')`,
       )
       .all()
     // Reading a zeroed page fails.

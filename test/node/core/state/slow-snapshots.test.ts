@@ -78,7 +78,7 @@ test('a snapshot arrives over a link that is too slow for a chunk of the largest
   expect(Buffer.concat(chunks)).toHaveLength(sizeBytes)
 })
 
-test('a new voter gets a full snapshot that is slow to make while the catalog and the log move on', async () => {
+test('a new voter gets a slowly made full snapshot while the catalog and the log move on', async () => {
   const limits = { logEntriesMax: 4, logStepEntriesMax: 2, snapshotChunkSizeBytes: 64 * 1024 }
   const cluster = await stockedCluster(2, { limits })
   const primary = cluster.primary as Host

@@ -43,7 +43,7 @@ async function begin(nodes = 3, owners = ['ada@example.test']) {
 
 const listKinds = ({ api }: Host): string[] => api.cluster.health().troubles.map(({ kind }) => kind)
 
-test('a dead host gets one e-mail, across restarts and changes of the sender, and one when it is back', async () => {
+test('a dead host gets one e-mail, across restarts and sender changes, and one when it is back', async () => {
   const { cluster, smtp, settle, n1, n2, n3 } = await begin()
   n3.kill()
   expect(await settle(afterMs - 1_000)).toEqual([])
@@ -108,7 +108,7 @@ test('a host that had no network does not send its old alerts when it is back', 
   expect(await settle()).toEqual(['Resolved: n1 is unresponsive'])
 })
 
-test('while the SMTP server fails, the status says so and the heartbeat stops; then the alert is sent', async () => {
+test('while the SMTP server fails, the status says so and heartbeats stop; then the alert goes', async () => {
   const { smtp, countPings, settle, n1, n3 } = await begin()
   smtp.isDown = true
   n3.kill()

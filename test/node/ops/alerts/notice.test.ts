@@ -64,7 +64,7 @@ test('a node that keeps crashing is one alert, whatever its absence is called', 
   expect(lines).toEqual([expect.stringMatching(/^\d\d? Alert: n2/), expect.stringMatching(/^105 Resolved/)])
 })
 
-test('a trouble that keeps returning stays open from its third time, until it has been gone for an hour', () => {
+test('a trouble that keeps returning stays open from its third time, until it is gone for an hour', () => {
   const { lines } = play(600, (minute) => [minute < 390 && minute % 20 < 10 && issue('backup-behind')])
   expect(lines.map((line) => line.split(':')[0])).toEqual([
     '5 Alert',

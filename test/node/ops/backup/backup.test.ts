@@ -21,7 +21,7 @@ async function register(cluster: SimulatedCluster, email: string): Promise<UserI
   return (await cluster.run((cluster.up[0] as Host).api.users.register({ email, password }))).user.id
 }
 
-test('a restored shop has the orders, accounts, carts and catalog, but none of the old cluster’s identity', async () => {
+test('a restored shop has the orders, accounts, carts and catalog, but a new cluster identity', async () => {
   const cluster = await stockedCluster(5, { eligible: 3 })
   const [n1, , , , last] = cluster.hosts as [Host, Host, Host, Host, Host]
   const { api } = n1
@@ -88,7 +88,7 @@ async function takeAround(
   return await cluster.run(takeBackup(host))
 }
 
-test('an order placed between cart export and snapshot appears once; a later order leaves its cart unchanged', async () => {
+test('an order between cart export and snapshot appears once; a later one alters no cart', async () => {
   const cluster = await stockedCluster(3)
   const [n1] = cluster.hosts as [Host]
   const [early, late] = [cluster.guest(), cluster.guest()]

@@ -35,7 +35,7 @@ async function startAlone(cluster: SimulatedCluster, survivor: Host): Promise<vo
   await waitForCopy(cluster)
 }
 
-test('a survivor gets the later orders with their numbers, and the images, even after its removal', async () => {
+test('a survivor gets the later orders with their numbers, and images, even after its removal', async () => {
   const { cluster, bucket, survivor } = await loseSecondary()
   const image = await addPoster(cluster)
   await cluster.run(cluster.primary!.api.cluster.removeMember(survivor.name, true))
@@ -91,7 +91,7 @@ test('a bucket that has more beyond a gap, or is damaged or down, needs its own 
   expect(await recover({ withoutBackup: true })).toContain('with 1 order:')
 })
 
-test('a takeover by mistake is undone by recovering the shop, and neither side’s orders are deleted', async () => {
+test('recovering the shop undoes a mistaken takeover, and neither side’s orders are deleted', async () => {
   const { cluster, bucket } = await startShop(1)
   const host = cluster.host('n1')
   const mistake = await bootFromBucket({ bucket }, cluster.nowMs + 1_000)
@@ -111,7 +111,7 @@ test('a takeover by mistake is undone by recovering the shop, and neither side�
   expect(await recoverHost(cluster, host, { bucket })).not.toContain('LACKS')
 })
 
-test('a restore follows the successor of a cluster that sold until it was stopped, and says what it lacks', async () => {
+test('a restore follows the successor of a cluster that sold until stopped, and names any gap', async () => {
   const { cluster, bucket } = await startShop(1)
   const old = cluster.primary!.stores.shop.clusterId()
   const successor = await bootFromBucket({ bucket }, cluster.nowMs + 1_000)

@@ -33,7 +33,7 @@ const email = 'ada@example.test'
 const at = ({ history }: OrderRecord) => ({ toMs: Date.parse(history.at(-1)!.at) })
 const toNumbers = (lines: readonly string[]) => lines.map((line) => line.split(' ')[0])
 
-test('--to ends at any order, within a segment and across full backups, and lists the later ones', async () => {
+test('--to ends at any order, in a segment and across full backups, and lists the later ones', async () => {
   const { cluster, bucket } = await startShop(1, { everyMs: 3_000 })
   const orders: OrderRecord[] = []
   while (orders.length < 12) {
@@ -86,7 +86,7 @@ test('every object that is changed, cut short or missing is refused by name', as
   }
 })
 
-test('an image that the shop itself lacks is no damage of the bucket, but one that was not uploaded is', async () => {
+test('an image that the shop itself lacks is no damage of the bucket, but one not uploaded is', async () => {
   const { cluster, bucket } = await startShop(1, { everyMs: 5_000 })
   bucket.findFault = (_node, key) => (key.includes('/images/') ? 'full' : null)
   const name = await addPoster(cluster)
@@ -109,7 +109,7 @@ test('an upload that is listed but unfinished is no damage', async () => {
   expect((await restore(bucket, { checksAll: true })).orders).toBe(1)
 })
 
-test('--allow-incomplete gets past a damaged full backup and a missing image, and verification reads older objects too', async () => {
+test('--allow-incomplete skips a bad full backup and a lost image; a check reads older objects', async () => {
   const { cluster, bucket } = await startShop(1, { everyMs: 10_000 })
   await addPoster(cluster)
   await sell(cluster)
@@ -203,7 +203,7 @@ test('the newest restore is the shop, --to reaches each history, and the old one
   expect(await restore(bucket, { checksAll: true })).toMatchObject({ orders: 2, images: 1 })
 })
 
-test('if a shop with another secret writes to the bucket beside the live one, the operator chooses', async () => {
+test('if a shop with another secret shares the live one’s bucket, the operator chooses', async () => {
   const { cluster, bucket } = await startShop(1)
   await bootFromBucket({ bucket }, 20_000, { keys: ['another'] })
   await cluster.runFor(40_000)
@@ -214,7 +214,7 @@ test('if a shop with another secret writes to the bucket beside the live one, th
   ).toBe(1)
 })
 
-test('the log of 1.0.0-rc.1 is refused with the steps, and the restored file can keep the prefix', async () => {
+test('the log of 1.0.0-rc.1 is refused with the steps, and its restore can keep the prefix', async () => {
   const { cluster, bucket } = await startShop(1)
   await addPoster(cluster)
   await sellAndCopy(cluster, email)

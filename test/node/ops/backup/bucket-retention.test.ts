@@ -86,7 +86,7 @@ test('daily backups reach back 30 days and no more than 31, with the erasures si
   expect(own.full.length).toBeLessThanOrEqual(24 + 31)
 })
 
-test('another timeline stays if it has more than was restored, or is newer, or this one has no backup', () => {
+test('another timeline stays if it has more than was restored, is newer, or this one has no backup', () => {
   const others = [createTimeline(2)]
   const through = (index: number) => ({ others, replaces: { [others[0]!.cluster]: index } })
   expect(listExpired(createTimeline(3), through(2))).toEqual(['full 2', 'part 2'])

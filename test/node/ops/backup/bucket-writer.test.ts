@@ -144,7 +144,7 @@ test.each(['down', 'hung', 'full'] as const)(
   },
 )
 
-test('a bucket that is down does not keep erased data in the log, and gets a full backup afterward', async () => {
+test('a bucket that is down keeps no erased data in the log, and gets a full backup afterward', async () => {
   const { cluster, bucket } = await startShop(3)
   const { api } = cluster.primary!
   const { id, history } = await sellAndCopy(cluster, email)
@@ -206,7 +206,7 @@ test('a key that can’t delete is no trouble', async () => {
   ])
 })
 
-test('retention keeps the newest backups with their log and images, and no foreign object is touched', async () => {
+test('retention keeps the newest backups with their log and images, and spares foreign objects', async () => {
   const { cluster, bucket } = await startShop(1, { everyMs: 10_000, keep: 2 })
   await bucket.put('shops/notes.txt', Buffer.from('mine'))
   const first = await addPoster(cluster)
@@ -268,7 +268,7 @@ test('another shop with the same URL writes nothing, and says why', async () => 
   expect(other.primary!.api.cluster.view().condition.remedy).toContain('holds another shop')
 })
 
-test('a single host that starts from an old copy of its disk does not mix its log into the bucket', async () => {
+test('a single host started from an old copy of its disk does not mix its log into the bucket', async () => {
   const { cluster, bucket } = await startShop(1)
   const host = cluster.primary!
   const copy = host.stores.serialize()

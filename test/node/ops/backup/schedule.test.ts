@@ -44,7 +44,7 @@ test(
 )
 
 test(
-  'on a full disk the next member takes over; if all are full, each retries every ten minutes and keeps its backups',
+  'on a full disk another member takes over; if all are full, each retries in ten minutes, keeping backups',
   { tags: 'scale' },
   async () => {
     const { cluster, disks } = await begin()
@@ -74,7 +74,7 @@ test(
   },
 )
 
-test('every member records an erased account and its guest next to its backups, also after a failure', async () => {
+test('members record an erased account and its guest beside their backups, also after failure', async () => {
   const { cluster, disks } = await begin()
   const failing = disks[2] as BackupDisk
   const noteErased = vi.spyOn(failing, 'noteErased').mockRejectedValueOnce(new Error('no response'))

@@ -122,7 +122,7 @@ async function startWithDirectory() {
   return { cluster, storage }
 }
 
-test('a flipped bit in the newest file is replaced at once, and takes the place of no intact one', async () => {
+test('a flipped bit in the newest file is replaced at once, and displaces no intact one', async () => {
   const { cluster, storage } = await startWithDirectory()
   await cluster.runFor(101_000)
   const [intact, damaged] = storage.files as [number, number]

@@ -35,7 +35,7 @@ test('an election closes no port, and neither does the loss of the quorum', asyn
   expect(await watch()).toEqual(['', 'n3'])
 })
 
-test('a node that is cut off closes within seconds, stays closed through a restart, and opens when it is back', async () => {
+test('a cut-off node closes within seconds, stays closed across a restart, and opens when back', async () => {
   const { cluster, watch, first } = await start()
   cluster.isolate(first)
   expect(await watch(6_000)).toEqual(['n1 n2 n3', 'n2 n3'])

@@ -17,7 +17,7 @@ const failed: Attempt = {
 }
 const situation = { nowMs, reach, lifetimeMs: null, isRequested: false }
 
-test('whatever hosts and operators do, an hour has at most five failed validations, and at least one attempt', () => {
+test('whatever hosts and operators do, an hour has an attempt, and at most five failed validations', () => {
   const step = fc.record({
     reach: fc.record({ count: fc.nat(5), isComplete: fc.boolean() }),
     isRequested: fc.boolean(),
@@ -37,7 +37,7 @@ test('whatever hosts and operators do, an hour has at most five failed validatio
   )
 })
 
-test('neither a huge Retry-After, nor years of failures, nor a clock that was wrong stops the attempts', () => {
+test('neither a huge Retry-After, nor years of failures, nor a once wrong clock stops the attempts', () => {
   expect(getRetryDelayMs({ ...failed, retryAfterMs: 1e15 }, situation)).toBe(dayMs)
   expect(getRetryDelayMs({ ...failed, number: 5_000 }, situation)).toBe(6 * hourMs)
   expect(getRetryDelayMs(failed, { ...situation, nowMs: nowMs - dayMs })).toBe(0)

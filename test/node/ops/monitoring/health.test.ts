@@ -49,7 +49,7 @@ describe('while orders are blocked', () => {
     expect(summarize(voters)).toBe(said)
   })
 
-  test('a node outside a cluster names no voters; a member without an announcement names the eligible members', () => {
+  test('a non-member names no voters; a member without an announcement names the eligible members', () => {
     expect(summarize('', { isMember: false })).toBe('not-a-member: Orders are waiting: n1 is in no cluster.')
     expect(summarize('', { isMember: false, isRemoved: true })).toContain('n1 was removed from the cluster.')
     expect(summarize('', { eligible: nodes('-n2 -n3 -n4') })).toContain(

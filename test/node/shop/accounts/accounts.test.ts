@@ -103,7 +103,7 @@ describe('accounts', () => {
     expect((await cluster.run(users.register(input))).user).toEqual(first.user)
   })
 
-  test('a retry after an erasure creates one new account; a retry after a password change is rejected', async () => {
+  test('a retry after erasure creates one new account; one after a password change is rejected', async () => {
     const { cluster, users, erasures } = await begin()
     const input = { email, password, id: 'account:1' as CommandId }
     const erased = (await cluster.run(users.register(input))).user.id
@@ -115,7 +115,7 @@ describe('accounts', () => {
     await expect(cluster.run(users.register(input))).rejects.toMatchObject({ code: 'email-taken' })
   })
 
-  test('a registration that commits but finds no home server is not reported as rejected, and can be retried', async () => {
+  test('a committed registration with no home server is not reported rejected, and can retry', async () => {
     const { cluster, users } = await begin(3)
     const input = { email, password, id: 'register-1' as CommandId }
     const { homes } = cluster.host('n1').parts
@@ -263,7 +263,7 @@ describe('a guest’s cart', () => {
 })
 
 describe('logout', () => {
-  test('takes effect locally before it is acknowledged, survives a restart, and spreads to other nodes', async () => {
+  test('applies locally before it is acknowledged, survives a restart, and reaches other nodes', async () => {
     const cluster = await startCluster({ nodes: 2 })
     const [one, two] = cluster.hosts as [Host, Host]
     const logout = one.api.users.revoke('token', wallStartMs + dayMs)

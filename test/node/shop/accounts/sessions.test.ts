@@ -38,7 +38,7 @@ async function expectRefused(
 }
 
 test(
-  'a password change, a logout everywhere and an erasure each revoke a stolen session, despite many other logouts',
+  'password change, logout everywhere and erasure each revoke a stolen session, despite many other logouts',
   { tags: 'scale' },
   async () => {
     const cluster = await startCluster({ nodes: 5, eligible: 3 })

@@ -10,8 +10,10 @@ const zoe = { kind: 'person', name: 'Zoë' }
 
 test('each kind of command is audited, or is known not to come from staff', () => {
   const others = [...application.commands.byKind.keys()].filter((kind) => !descriptions.has(kind))
-  const byNodes =
-    /^(cluster\.create|member\.(declare|weigh|complete-hand-off)|state\.check|restart\.|remote-images\.|\w+\.checkpoint)/
+  const byNodes = new RegExp(
+    String.raw`^(cluster\.create|member\.(declare|weigh|complete-hand-off)|state\.check|` +
+      String.raw`restart\.|remote-images\.|\w+\.checkpoint)`,
+  )
   const byShoppers = /^(account\.|tokens\.|address\.|guest\.|order\.(place|refuse)|withdrawal\.receive)/
   expect(others.filter((kind) => !byNodes.test(kind) && !byShoppers.test(kind)).sort()).toEqual([
     'audit.record',
@@ -29,7 +31,7 @@ test('each kind of command is audited, or is known not to come from staff', () =
   ])
 })
 
-test('a change at any node is recorded by its own log entry, on every voter, and a repetition is not', async () => {
+test('a change at any node is recorded by its own log entry on every voter; a repeat is not', async () => {
   const cluster = await stockedCluster(3)
   const { api } = cluster.up.find((host) => host !== cluster.primary)!
   const appliedIndex = () => cluster.primary!.stores.shop.applied().index

@@ -75,7 +75,7 @@ describe('acknowledgement', () => {
     expect(cluster.quantities(user)).toEqual([2, 2, 2])
   })
 
-  test('an unresponsive member adds no latency if another responds, and bounded latency if none does', async () => {
+  test('an unresponsive member adds no delay if another responds, and a bounded one otherwise', async () => {
     cluster = await stockedCluster(3)
     const user = cluster.guest()
     const { home: node } = await cluster.add(user, cluster.host('n1'))

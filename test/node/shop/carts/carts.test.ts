@@ -115,7 +115,7 @@ describe('takeover', () => {
     expect(cluster.nowMs - beganAtMs).toBeLessThan(300)
   })
 
-  test('without a read quorum the cart is served as incomplete after a second, and completes when a member returns', async () => {
+  test('without a read quorum the cart is served incomplete after 1 s, until a member returns', async () => {
     cluster = await stockedCluster(3)
     const user = cluster.guest()
     const { home: node } = await cluster.add(user, cluster.host('n1'))
@@ -141,7 +141,7 @@ describe('takeover', () => {
     expect((await cluster.run(next.parts.carts.viewAtHome(user))).total).toBe(2_000)
   })
 
-  test('a change to an incomplete cart is reported as incomplete, even if the rest has arrived since', async () => {
+  test('a change to an incomplete cart is reported as incomplete, even if the rest came since', async () => {
     cluster = await stockedCluster(3)
     const user = cluster.guest()
     const { home: node } = await cluster.add(user, cluster.host('n1'))
@@ -168,7 +168,7 @@ describe('takeover', () => {
     expect((await cluster.run(next.api.carts.view(user))).total).toBe(1_000)
   })
 
-  test('a member that joined the set while the home server was down reports the cart as incomplete, even after a restart', async () => {
+  test('a member added during a home server outage reports incomplete, even after a restart', async () => {
     cluster = await stockedCluster(3, { hasOwnVoters: true })
     const user = cluster.findGuestWithServerSet('n1', 'n2', 'n3')
     const { home } = await cluster.add(user, cluster.host('n1'))
@@ -186,7 +186,7 @@ describe('takeover', () => {
     expect(cluster.quantities(user)).toContain(1)
   })
 
-  test('concurrent home servers merge, and merged items are reported even if a response is lost', async () => {
+  test('concurrent home servers merge, and merged items are reported despite a lost response', async () => {
     cluster = await stockedCluster(3)
     const user = cluster.guest()
     const { home: node } = await cluster.add(user, cluster.host('n1'))
@@ -293,7 +293,7 @@ describe('a changed price', () => {
 })
 
 describe('order outcomes and erasures', () => {
-  test('an outcome reaches the whole server set even if the home server crashes right after the order', async () => {
+  test('an outcome reaches the server set even if the home server dies right after the order', async () => {
     cluster = await stockedCluster(3)
     const user = cluster.guest()
     const { home } = await cluster.add(user, cluster.host('n1'))
@@ -315,7 +315,7 @@ describe('order outcomes and erasures', () => {
     expect(cluster.quantities(user)).toEqual([0, 0, 0])
   })
 
-  test('an erased account’s cart is deleted on every member, including one that was down, and stays deleted', async () => {
+  test('an erased account’s cart is deleted on every member, even one that was down, for good', async () => {
     cluster = await stockedCluster(3)
     const password = 'correct horse'
     const { users, erasures } = cluster.host('n1').api

@@ -36,7 +36,7 @@ test('if the bootstrap node crashes early, its carts are complete on the next ho
   expect(await cluster.run(home.parts.carts.viewAtHome(user))).toMatchObject({ complete: true, total: 1_000 })
 })
 
-test('a change is reported as incomplete if the home server learns of its successor before responding', async () => {
+test('a change is reported incomplete if the home server learns of a successor meanwhile', async () => {
   cluster = await stockedCluster(3)
   const user = cluster.guest()
   const { home: node } = await cluster.add(user, cluster.host('n1'))
@@ -55,7 +55,7 @@ test('a change is reported as incomplete if the home server learns of its succes
   expect([node.parts.homes.isHome(user), cart.complete]).toEqual([false, false])
 })
 
-test('a new home server that missed a membership change does not report its stale cart as complete', async () => {
+test('a new home server that missed a membership change doesn’t report its stale cart complete', async () => {
   cluster = await stockedCluster(3, { hasOwnVoters: true })
   const [home, behind] = [cluster.host('n1'), cluster.host('n2')]
   // As on a full disk.

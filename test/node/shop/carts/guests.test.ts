@@ -84,7 +84,7 @@ async function logIn(): Promise<{ guest: UserId; account: UserId; home: Host }> 
   return { guest, account, home }
 }
 
-test('no restart, failover or join loads or merges a merged guest’s cart, but a late change is merged', async () => {
+test('no restart, failover or join loads or merges a merged guest’s cart; late changes merge', async () => {
   cluster = await stockedCluster(3)
   const { guest, account } = await logIn()
   for (let count = 0; count < 9; count += 1) await logIn()
@@ -114,7 +114,7 @@ test('no restart, failover or join loads or merges a merged guest’s cart, but 
   await cluster.waitFor('it is marked again', areAllMarked)
 })
 
-test('a guest’s cart gets no mark while the merge is under-replicated or it holds an order intent', async () => {
+test('a guest’s cart gets no mark while the merge is under-replicated or it holds an intent', async () => {
   cluster = await stockedCluster(2, { hasOwnVoters: true })
   cluster.host('n2').kill()
   await cluster.runFor(5_000)

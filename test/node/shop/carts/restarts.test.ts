@@ -95,7 +95,7 @@ test.for(['empty', 'outdated'])(
   },
 )
 
-test('a home server that is passed over learns of it before its successor acknowledges a change', async () => {
+test('a passed-over home server learns of it before its successor acknowledges a change', async () => {
   const cluster = await stockedCluster(3)
   // n1 needs the ack of n2, and sends its edits to n3 in a later batch.
   const [next, , former] = cluster.hosts as [Host, Host, Host]

@@ -41,7 +41,7 @@ test('copies that the product no longer uses are forgotten', () => {
   expect(applyImageCopies(fields('Lamp'), known).copies).toEqual([])
 })
 
-test('an image that is added again beside its copy appears once, but two images with the same content both stay', () => {
+test('an image added again beside its copy appears once, but two images with equal content both stay', () => {
   const before = fields('Lamp', { images: [copy, 'https://a'].map((src) => ({ src, alt: '' })) })
   expect(applyImageCopies(before, [copyOf('https://a')]).fields.images).toHaveLength(1)
   expect(applyImageCopies(before, [copyOf('https://b')], [copyOf('https://a')]).fields.images).toHaveLength(2)

@@ -52,7 +52,7 @@ async function restart(cluster: SimulatedCluster, host: Host, damage: () => void
 }
 
 describe('a corrupt catalog', () => {
-  test('a non-voter reports it, keeps serving, and installs a snapshot that two voters agree on', async () => {
+  test('a non-voter reports it, keeps serving, and installs a snapshot two voters agree on', async () => {
     const cluster = await startCluster({ nodes: 4, eligible: 3 })
     cluster.mayLog = /do not match its digest/
     const { others } = await settle(cluster, 3)

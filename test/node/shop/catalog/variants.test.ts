@@ -207,7 +207,8 @@ describe('storage', () => {
     const shop = createStateMachine()
     shop.change(replace('clog', { variants: [variant('A', 5)] }))
     expect(shop.shop.products.text(handle('clog'))).toContain(
-      '"variants":[{"id":"A","sku":"A","title":"","options":{},"price":{"amount":5,"currency":"USD"}}],"catalogVersion"',
+      '"variants":[{"id":"A","sku":"A","title":"","options":{},' +
+        '"price":{"amount":5,"currency":"USD"}}],"catalogVersion"',
     )
   })
 
@@ -255,7 +256,7 @@ describe('storage', () => {
     expect(shop.shop.orders.state()).toEqual(computeOrdersDigest([order]))
   })
 
-  test('a deleted variant keeps its label, whether a node has it from the log, a broadcast or a snapshot', async () => {
+  test('a deleted variant keeps its label, whether from the log, a broadcast or a snapshot', async () => {
     const shop = createStateMachine()
     const created = shop.change(clog({ ...sized('A', 'S'), title: 'Small' }, sized('', 'M')))
     const ids = readIds(shop)

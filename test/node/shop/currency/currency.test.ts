@@ -46,7 +46,7 @@ test('voters, non-voters and a restored cluster use the digits that the shop was
   expect(listCurrencies(restored)).toEqual(forints(2, 3))
 })
 
-test('a shop keeps its stored digits after ISO changes them, also when restored with the same flag', async () => {
+test('a shop keeps its stored digits after ISO changes them, also restored with the same flag', async () => {
   const nodeConfig = { currency: 'HUF' }
   const cluster = await startCluster({ nodes: 1, nodeConfig })
   const [host] = cluster.hosts as [Host]

@@ -99,7 +99,7 @@ describe('the total limit', () => {
   })
 })
 
-test('the log refuses a code before its start, after its end, when disabled, and below its minimum', async () => {
+test('the log refuses a code that is not yet valid, expired, disabled, or below its minimum', async () => {
   const shop = await startShop({})
   const nowMs = shop.at().running.clock.wallMs()
   const [earlier, later] = [-3_600_000, 3_600_000].map((ms) => new Date(nowMs + ms).toISOString()) as [
@@ -152,7 +152,7 @@ describe('once per customer', () => {
     expect(await shop.outcome(undefined, 'Ada@example.org')).toBe('already-used')
   })
 
-  test('is not used up by an unpaid order that somebody else places in the address, as a guest or with an account', async () => {
+  test('is not used up by another guest’s or account’s unpaid order under the same address', async () => {
     const shop = await startShop(once)
     const { user: guest } = await shop.order(undefined, 'ada@example.org')
     expect(await shop.outcome(guest, 'other@example.org')).toBe('already-used')

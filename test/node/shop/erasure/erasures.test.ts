@@ -174,7 +174,7 @@ test(
   },
 )
 
-test('a restore repeats the recorded erasures, but keeps the contact of orders that are open in the backup', async () => {
+test('a restore repeats recorded erasures, but keeps the contact of orders open in the backup', async () => {
   const cluster = await stockedCluster(1)
   const host = cluster.host('n1')
   const user = cluster.account()

@@ -106,7 +106,7 @@ test('a rejected event backs off without blocking other subjects', () => {
   expect(waits.at(-1)).toBe(3_600_000)
 })
 
-test('after concurrent timeouts, probes the receiver after one second with one new event and one retry', () => {
+test('after concurrent timeouts, probes the receiver after a second with one new event and one retry', () => {
   const queue = createQueue('abcdefghijkl')
   const sent = due(queue, 0)
   for (const number of sent) queue.recordOutcome(number, 'unavailable', 5, 1)
@@ -143,7 +143,7 @@ test('a new primary resumes the active and the deferred events without extending
   expect(next.progress()).toMatchObject({ cursor: 5, deferredCount: 0, dropped: [{ event: 1 }] })
 })
 
-test('a checkpoint that is not based on the last one changes nothing, and those of a new run delete the old rows', () => {
+test('a checkpoint not based on the last changes nothing, and a new run deletes the old rows', () => {
   const feed = new Feed('aa')
   feed.checkpoint(feed.fill(feed.resume()))
   const rows = feed.table.deferredRows(initialProgress)

@@ -245,7 +245,7 @@ test(
   },
 )
 
-test('an image that no member has shows in status and backups until its product changes, and blocks no removal', async () => {
+test('a lost image shows in status and backups until its product changes; it blocks no removal', async () => {
   const cluster = await stockedCluster(4)
   const [first, second] = cluster.hosts as Three
   await upload(cluster, first, 2)

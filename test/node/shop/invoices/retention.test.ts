@@ -51,7 +51,7 @@ test('only name and address outlast an erasure, and they leave every file when t
   expect(await listInvoices(cluster)).toEqual([{ ...issued, buyer: null }])
 })
 
-test('without a retention period, the invoice of an open order loses its buyer when the order closes', async () => {
+test('without a retention period, the invoice of an open order loses its buyer when it closes', async () => {
   const cluster = await stockedCluster(1)
   await setInvoicing(cluster, { invoiceRetentionYears: 0 })
   const { orders, erasures } = cluster.primary!.api
@@ -65,7 +65,7 @@ test('without a retention period, the invoice of an open order loses its buyer w
   expect(await findAfterPurge(cluster)).toEqual([])
 })
 
-test('a restore erases the buyers of erased orders, and deletes only those whose period is over', async () => {
+test('a restore erases buyers of erased orders, and deletes only those whose period is over', async () => {
   const cluster = await stockedCluster(1)
   await setInvoicing(cluster, { timeZone: 'America/New_York' })
   // The simulation begins on January 1, 2026 in UTC, which is still 2025 in New York.

@@ -92,7 +92,7 @@ test('a wrong password drops nothing in a week, and a changed setting retries at
   expect(received(cluster).toSorted()).toEqual(placed.toSorted())
 })
 
-test('a refused recipient is listed, delays and repeats nothing else, and is resent from any node', async () => {
+test('a refused recipient is listed, delays and repeats nothing else, and is resent anywhere', async () => {
   const cluster = await switchOn(await stockedCluster(3))
   const { mailServer } = cluster.network
   mailServer.refuse = ({ to }) =>
@@ -181,7 +181,7 @@ test(
   },
 )
 
-test('e-mails about unpaid orders wait at a limit, which a payment lifts and a password reset does not share', async () => {
+test('unpaid orders’ e-mails wait at a limit, which payment lifts and resets don’t share', async () => {
   const cluster = await switchOn(await stockedCluster(1))
   const { settings, orders, users } = first(cluster).api
   const limits = { unverifiedPerAddressMax: 2, unverifiedPerHourMax: 3 }
@@ -210,7 +210,7 @@ test('e-mails about unpaid orders wait at a limit, which a payment lifts and a p
   expect(await settle()).toEqual(['bo', 'di'])
 })
 
-test('a client that uses up the hourly limits delays no confirmation, copy or password reset of another', async () => {
+test('a client at the hourly limits delays no confirmation, copy or password reset of another', async () => {
   const cluster = await switchOn(await stockedCluster(1))
   const { settings, users } = first(cluster).api
   await cluster.run(settings.update(mailSetting, () => ({ ...addresses, unverifiedPerHourMax: 2 })))

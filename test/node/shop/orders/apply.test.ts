@@ -337,7 +337,7 @@ describe('accounts', () => {
     expect(shop.shop.accounts.get(user)?.passwordHash).toBe('h2')
   })
 
-  test('erasure deletes the contacts of closed orders, keeps orders and their digest, frees the e-mail', () => {
+  test('erasure deletes closed orders’ contacts, keeps orders and their digest, frees the e-mail', () => {
     const shop = lampShop()
     shop.run({ kind: 'account.create', account })
     shop.place({ contact: { name: 'Ada' }, note: 'n' })

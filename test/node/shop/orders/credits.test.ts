@@ -106,7 +106,7 @@ test('an amount on the shipping has its rate, and leaves the rest', () => {
   expect(walk(input, late, { to: 'refunded', shipping: true }).amount).toBe(490)
 })
 
-test('any credits stay within the order in each tax, give a return its full value, and finally sum to the order', () => {
+test('credits stay within each tax of the order, give a return its full value, and sum to the order', () => {
   const names = new Map([
     ['7', [{ name: 'RST', rate: '7' }]],
     [

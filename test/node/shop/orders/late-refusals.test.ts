@@ -54,7 +54,7 @@ test(
   },
 )
 
-test('a refusal without lines gets its contact if only the response was lost, also after a crash', async () => {
+test('a refusal without lines gets its contact if only the response was lost, even on a crash', async () => {
   const customer = await newCustomerWithCart()
   const { cluster, home } = customer
   const hash = await customer.hash()

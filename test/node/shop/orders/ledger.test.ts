@@ -215,7 +215,7 @@ test('a refund without an amount returns one payment at a time', () => {
   expect([order.record.status, order.restocked]).toEqual(['refunded', [3]])
 })
 
-test('units that a cancellation restocked can’t be returned again, even if goodwill had credited their value', () => {
+test('units restocked by canceling can’t be returned again, even if goodwill credited their value', () => {
   const order = walk({ to: 'paid' }, { to: 'credited', amount: 3_490 }, { to: 'cancelled' })
   expect(order.change({ to: 'refunded', lines: units(3), restock: true }).result).toMatchObject({
     data: { max: 0 },

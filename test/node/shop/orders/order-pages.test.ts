@@ -276,7 +276,7 @@ test(
   },
 )
 
-test('the primary sends a search to another voter, and answers it itself if that voter is cut off', async () => {
+test('the primary sends a search to another voter, and answers it itself if that is cut off', async () => {
   const cluster = await stockedCluster(3)
   await cluster.waitForVoters()
   const primary = cluster.primary!

@@ -237,7 +237,7 @@ describe('one key, one order', () => {
     },
   )
 
-  test('two home servers check out different carts under one key: one order, and only sold entries are removed', async () => {
+  test('two home servers, one key, two carts: one order, and only sold entries are removed', async () => {
     const customer = await newCustomer(2)
     await customer.add('LAMP')
     const [one, two] = await customer.separateHomes()
@@ -251,7 +251,7 @@ describe('one key, one order', () => {
     expect(customer.decided()).toHaveLength(1)
   })
 
-  test('two home servers, one key, two bodies: the first commit wins, and the other gets key-reused', async () => {
+  test('two home servers, one key, two bodies: first commit wins, the other gets key-reused', async () => {
     const customer = await newCustomer(2)
     const [one, two] = await customer.separateHomes()
     for (const home of [one, two]) await customer.add('LAMP', 1, home)

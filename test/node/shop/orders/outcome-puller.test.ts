@@ -51,7 +51,7 @@ test.each(['voters', 'non-voters'])(
 )
 
 test.each([false, true])(
-  'a non-voter that crashes at the write of a sale has the sale and the watermark, or neither (after the write: %s)',
+  'a non-voter that crashes writing a sale has the sale and the watermark, or neither (after the write: %s)',
   async (after) => {
     const cluster = await stockedCluster(3, { hasOwnVoters: true })
     const customer = await withLamp(cluster)
@@ -88,7 +88,7 @@ test('a replica that missed an outcome learns of the sale with the next edit', a
   expect(customer.items(other)).toEqual({ SHADE: 1 })
 })
 
-test('a home server that lags behind the log hides what it has sold, even after it reloads the cart', async () => {
+test('a home server behind the log hides what it has sold, even after it reloads the cart', async () => {
   const cluster = await stockedCluster(3)
   const customer = await withLamp(cluster)
   const home = await cluster.findHome(customer.user, customer.home)
@@ -100,7 +100,7 @@ test('a home server that lags behind the log hides what it has sold, even after 
   expect(await cluster.run(home.api.carts.view(customer.user))).toMatchObject({ items: [], complete: true })
 })
 
-test('a new home server reports a cart as incomplete until the voters have told it what is sold', async () => {
+test('a new home server reports a cart as incomplete until the voters tell it what is sold', async () => {
   const cluster = await stockedCluster(3, { hasOwnVoters: true })
   const customer = await withLamp(cluster)
   await cluster.waitFor('earlier server sets are forgotten', () =>

@@ -131,7 +131,7 @@ describe('a changed price', () => {
 })
 
 describe('entries that were sold', () => {
-  test('a second key for the same cart is refused with the order that bought it, even after a takeover', async () => {
+  test('a second key for the same cart is refused with its order, even after a takeover', async () => {
     const customer = await newCustomer(2)
     await customer.add('LAMP')
     const hash = await customer.hash()

@@ -120,7 +120,7 @@ describe('reading', () => {
     expect(list).toEqual({ items: [], next: null, stale: false })
   })
 
-  test('without a quorum, known orders are marked stale, and unknown ones are not reported as missing', async () => {
+  test('without a quorum, known orders are marked stale, and unknown ones not reported missing', async () => {
     const customer = await newCustomer(2)
     const { cluster, user, voters } = customer
     await customer.add()

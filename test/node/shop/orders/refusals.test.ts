@@ -77,7 +77,7 @@ test.each(Object.entries(causes))(
   },
 )
 
-test('one line that is not for sale is named, although more prices have changed than a refusal names', async () => {
+test('one line that is not for sale is named, though more prices changed than a refusal names', async () => {
   const customer = await newCustomerWithLargeCart()
   await customer.add('SHADE')
   const hash = await customer.hash()

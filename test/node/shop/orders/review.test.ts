@@ -91,7 +91,7 @@ test.for([true, false])(
   },
 )
 
-test('a finished order joins the review when it changes, and only its later credits get a credit note', async () => {
+test('a finished order joins the review on a change, and only later credits get credit notes', async () => {
   const { cluster, api, change, listReview, listEvents, unpaid, shipped } = await restoreShop()
   await change(shipped, { to: 'credited', reference: 'lost', amount: 1 })
   expect([await listReview(), await listEvents(shipped)]).toEqual([[unpaid, shipped], []])

@@ -83,7 +83,7 @@ test.each([false, true])(
   },
 )
 
-test('a home server that skips the sale of a cart that it serves hides the entries all the same', async () => {
+test('a home server that skips the sale of a cart it serves hides the entries all the same', async () => {
   const cluster = await withSmallPages(3, true)
   const customer = new Customer(cluster, 3)
   await customer.add()

@@ -37,7 +37,7 @@ async function awaitOutcome(customer: Customer) {
   return customer.decided()[0]
 }
 
-test('an order keeps its quote, and a retry finds it after the settings have changed and the code is used up', async () => {
+test('an order keeps its quote; a retry gets it after settings change and the code is used up', async () => {
   const { customer, request } = await quoted()
   const { order } = await customer.place('key', request)
   expect(order).toMatchObject({
@@ -120,7 +120,7 @@ test.for([
   expect((await customer.place('key', request)).order.reason).toBe(reason)
 })
 
-test('a pending order whose variant sold out meanwhile is refused, but reports no shortage once it is untracked', async () => {
+test('a pending order is refused if its variant sold out, with no shortage once untracked', async () => {
   const { customer, request, voter } = await quoted()
   const { cluster } = customer
   await placePending(customer, request)
@@ -129,7 +129,7 @@ test('a pending order whose variant sold out meanwhile is refused, but reports n
   expect(await awaitOutcome(customer)).toMatchObject({ shortages: [{ requested: 2, available: 2 }] })
 })
 
-test('a code for one use refuses the second customer, and a non-voter knows whether the shop has a code', async () => {
+test('a one-use code refuses the second customer, and a non-voter knows if the shop has a code', async () => {
   const { customer, request } = await quoted()
   const { cluster, home } = customer
   const other = new Customer(cluster, 1)

@@ -103,7 +103,7 @@ test.for(['paid', 'shipped', 'cancelled', 'expired'] as const)(
   },
 )
 
-test('a refusal tells the stock only if five or fewer are left, and nothing about a stock above the limit', () => {
+test('a refusal tells stock only if five or fewer are left, and nothing about one above the limit', () => {
   const { order, outcome } = openShop(6)
   expect(order({ v0: 7 }).shortages).toMatchObject([{ requested: 7, available: null }])
   order({ v0: 1 })

@@ -4,7 +4,7 @@ import { expect, test } from 'vitest'
 import { StripeConnection } from '../../../fixtures/stripe/connection.ts'
 import { StripeShop } from './stripe-shop.ts'
 
-test('on an account with Managed Payments and Adaptive Pricing, the merchant sells, in the shop’s currency', async () => {
+test('with Managed Payments and Adaptive Pricing, the merchant sells, in the shop’s currency', async () => {
   const shop = await new StripeShop().start()
   await shop.checkOut()
   expect(shop.account.sessions).toMatchObject([{ adaptive_pricing: { enabled: false } }])

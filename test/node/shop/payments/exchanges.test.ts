@@ -33,7 +33,7 @@ async function exchangeTwice() {
   }
 }
 
-test('an edit ends the session for the earlier amount, and a payment that was faster counts as it was made', async () => {
+test('an edit ends the session for the old amount, and a faster payment counts as it was made', async () => {
   const shop = await new StripeShop().start()
   const edit = (quantity: number) => {
     const base = { order: shop.id, revision: shop.order.history.length }

@@ -26,7 +26,7 @@ test('requests at all nodes, and a retry after a lost response, share one sessio
   expect(new Set(urls)).toEqual(new Set([shop.account.sessions[0]?.url]))
 })
 
-test('an error that Stripe stores under the key, or an address that it rejects, stops no payment', async () => {
+test('an error that Stripe stores under the key or an address that it rejects stops no payment', async () => {
   const shop = await new StripeShop().start()
   let posts = 0
   shop.account.intercept = ({ method }) =>
@@ -116,7 +116,7 @@ test('a direct debit holds the order until it fails, and no second session opens
   expect(shop.order).not.toHaveProperty('isPaymentProcessing')
 })
 
-test('events of other shops are ignored, and a session that a restore lost is recorded or reported', async () => {
+test('other shops’ events are ignored, and a session lost in a restore is recorded or reported', async () => {
   const shop = await new StripeShop().start()
   const own = shop.node.stores.shop.timelines.origin()!
   const payFor = async (name: string, order: string) => {
@@ -132,7 +132,7 @@ test('events of other shops are ignored, and a session that a restore lost is re
   expect((await shop.status()).backlog?.unmatchedPayments).toMatchObject([{ payment: unmatched }])
 })
 
-test('a payment whose order a restore lost is listed until it is settled, whatever Stripe still lists', async () => {
+test('a payment whose order a restore lost is listed until settled, whatever Stripe lists', async () => {
   const shop = await new StripeShop().start()
   const file = await shop.backUp()
   const order = await shop.place()
@@ -304,7 +304,7 @@ test.for([
   expect(expected && fromStripeAmount(expected, { code, digits })).toBe(expected && amount)
 })
 
-test('a session ends at the deadline, or as soon after it as Stripe allows, and a new one gains no time', async () => {
+test('a session ends at its deadline or as soon after as Stripe allows; a new one adds no time', async () => {
   const shop = await new StripeShop().start()
   const expiries: number[] = []
   shop.lose = ({ body }) => {

@@ -17,7 +17,7 @@ async function startPaid(): Promise<{ shop: StripeShop; payment: string }> {
   return { shop, payment: await shop.pay() }
 }
 
-test('a refund is made once, although its response is lost, the primary dies and the key expires', async () => {
+test('a refund is made once even if its response is lost, the primary dies and the key expires', async () => {
   const { shop } = await startPaid()
   shop.lose = ({ method }) =>
     shop.account.refunds.length > 0 ? 'request' : method === 'POST' ? 'response' : null
@@ -50,7 +50,7 @@ test('the idempotency key prevents a second refund while Stripe does not list th
   expect(shop.account.refunds).toHaveLength(1)
 })
 
-test('a reference refunds once, although one attempt read the order before its payment at Stripe', async () => {
+test('a reference refunds once, though one attempt read the order before its payment at Stripe', async () => {
   const { shop } = await startPaid()
   const { log } = shop.node.parts
   await shop.refund('a', { amount: 300 })
@@ -127,7 +127,7 @@ test.for(['refused', 'pending', 'succeeded'] as const)(
   },
 )
 
-test('refunds in Stripe’s dashboard are recorded once, even if their event precedes the payment’s', async () => {
+test('refunds in Stripe’s dashboard are recorded once, even if reported before the payment', async () => {
   const shop = await new StripeShop().start()
   const payment = shop.account.pay(await shop.checkOut())!
   shop.account.refundInDashboard(payment, 100)
@@ -142,7 +142,7 @@ test('refunds in Stripe’s dashboard are recorded once, even if their event pre
   expect(shop.steps).toEqual(['paid 2000', 'refunded 100', 'refunded 200'])
 })
 
-test('a refund that takes over one from the dashboard sends only the rest, also after a retry and a failure', async () => {
+test('a refund taking over a dashboard one sends only the rest, also after retry and failure', async () => {
   const { shop, payment } = await startPaid()
   const { account } = shop
   account.refundInDashboard(payment, 300)
@@ -267,7 +267,7 @@ test.for([{}, { amount: 2_000 }, { lines: [{ line: 0, quantity: 2 }] }])(
   },
 )
 
-test('a Stripe payment that staff recorded first is still refunded at Stripe, and recorded once', async () => {
+test('a Stripe payment first recorded by staff is still refunded at Stripe, and recorded once', async () => {
   const shop = await new StripeShop().start()
   const payment = shop.account.pay(await shop.checkOut())!
   shop.lose = () => 'request'

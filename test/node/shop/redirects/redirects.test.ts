@@ -11,7 +11,7 @@ import type { Handle } from '../../../../node/util/ids.ts'
 import { startCluster } from '../../../fixtures/simulated-cluster.ts'
 import type { Host } from '../../../sim/machines/host.ts'
 
-test('redirects, deletions and the most changed handles of a command reach a non-voter that was away', async () => {
+test('redirects, deletions and a command’s most changed handles reach a returning non-voter', async () => {
   const cluster = await startCluster({ nodes: 3, eligible: 1 })
   const [voter, follower, away] = cluster.hosts as [Host, Host, Host]
   const { id } = await cluster.run(follower.api.redirects.put({ path: '/old', target: '/new' }))

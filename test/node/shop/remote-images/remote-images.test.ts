@@ -71,7 +71,7 @@ const hat = replace('hat', {
   description: '<p><img src="//old.example/chart.jpg?a=1&amp;b=2" alt="Sizes"></p>',
 })
 
-test('all images are copied once, and importing the file again changes nothing, also on a non-voter', async () => {
+test('all images are copied once, and a second import changes nothing, also on a non-voter', async () => {
   const { cluster, hosts } = await start(4, { eligible: 3 })
   const file = [hat, withImages('cap', old('front'))]
   await importChanges(cluster, ...file)
@@ -108,7 +108,7 @@ test('copies in descriptions and variants survive garbage collection, and a back
   expect(first(restored).api.catalog.preview([hat]).outcomes).toMatchObject([{ outcome: 'unchanged' }])
 })
 
-test('a plain change copies nothing until an administrator asks, and versions cover many images', async () => {
+test('a plain change copies nothing until an admin asks, and versions cover many images', async () => {
   const { cluster, hosts } = await start(1)
   await cluster.changeCatalog(...range(150).map((index) => withImages(`a${index}`, old(index), old('logo'))))
   await cluster.changeCatalog(...range(150).map((index) => withImages(`b${index}`, old('logo'))))
@@ -178,7 +178,7 @@ test('temporary failures are retried, and no request is sent before Retry-After'
   expect((timesMs[2] ?? 0) - (timesMs[0] ?? 0)).toBeGreaterThan(39_000)
 })
 
-test('a permanent failure stays linked and listed until it is retried or the product is corrected', async () => {
+test('a permanent failure stays linked and listed until retried or the product is corrected', async () => {
   const { cluster, hosts } = await start(1)
   const secret = 'https://user:secret@old.example/private.jpg'
   const responses = new Map<string, DownloadResult>([

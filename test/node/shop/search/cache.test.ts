@@ -303,7 +303,8 @@ test('sourceHash names the code that the files depend on', () => {
   const files = globSync(
     [
       'node/shop/search/{text,index}/*.ts',
-      'node/shop/search/{arrays,columns,fingerprints,option-keys,option-pool,sorting,string-pool,variant-columns,cache/file}.ts',
+      'node/shop/search/{arrays,columns,fingerprints,option-keys,option-pool}.ts',
+      'node/shop/search/{sorting,string-pool,variant-columns,cache/file}.ts',
       'node/shop/catalog/{canonical,normalize}.ts',
       'node/util/unicode.ts',
       'node_modules/@orama/stemmers/package.json',

@@ -100,7 +100,8 @@ test('a prefix of very many words finds them all, and keeps further words from m
 
 test('only the start of a very long description is indexed', () => {
   const { shop } = memoryStores()
-  const description = `<p style="${'x'.repeat(descriptionLengthMax)}">first ${'. '.repeat(descriptionLengthMax)} last</p>`
+  const style = 'x'.repeat(descriptionLengthMax)
+  const description = `<p style="${style}">first ${'. '.repeat(descriptionLengthMax)} last</p>`
   put(shop, product('a', 1, { description }))
   expect([search(shop, 'first').total, search(shop, 'last').total]).toEqual([1, 0])
 })

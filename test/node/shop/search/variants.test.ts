@@ -147,7 +147,7 @@ test('one variant passes all filters, and counts agree, after any changes of pro
   )
 })
 
-test('many sold-out variants are loaded in steps, and one that leaves its product available counts nothing again', () => {
+test('many sold-out variants load in steps; one that leaves its product available causes no recount', () => {
   const { shop } = memoryStores()
   const many = Array.from({ length: 2_048 }, (_, number) => variant(`v${number}`))
   put(shop, product('many', 1, { variants: many }))

@@ -78,7 +78,7 @@ describe('a new order', () => {
     expect((await create({ lines: [lamps(1)] }, 'k')).number).toBe('S-000001')
   })
 
-  test('goes anywhere with a shipping price of its own, and has as long to pay online as by transfer', async () => {
+  test('goes anywhere with its own shipping price, with as long to pay online as by transfer', async () => {
     const { create } = await startShop({ payWithinHours: 48, payOnlineWithinMinutes: 30 })
     const own = { shippingMethod: 'Courier', shippingPrice: 2_000, paymentMethod: 'online' } as const
     const order = await create({ lines: [lamps(1)], contact: { country: 'FR' }, ...own })
@@ -164,7 +164,7 @@ describe('an edit', () => {
     ])
   })
 
-  test('is refused for an old revision, for lack of stock, if the order becomes free, and after shipping', async () => {
+  test('is refused for an old revision, lack of stock or a zero total, and after shipping', async () => {
     const { create, edit, change, count } = await startShop()
     const { id } = await create({ lines: [lamps(2)] })
     await change(id, { to: 'paid' })
@@ -198,7 +198,7 @@ describe('an exchange', () => {
     },
   )
 
-  test('of a partly shipped order takes back only what has shipped, and leaves the rest to ship', async () => {
+  test('of a partly shipped order takes back only what has shipped, and the rest still ships', async () => {
     const { create, change, get } = await startShop()
     const { id } = await create({ lines: [lamps(2)] })
     await change(id, { to: 'paid' })

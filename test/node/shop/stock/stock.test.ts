@@ -32,7 +32,7 @@ function freezeAvailability({ stores }: Host): void {
   stores.shop.availability.put = () => undefined
 }
 
-test('the last units sell once, and every node shows that within a second without a catalog version', async () => {
+test('the last units sell once, and all nodes show it within a second with no catalog version', async () => {
   const cluster = await stockedCluster(5, { eligible: 3 })
   await setLamps(cluster, 3)
   const users = Array.from({ length: 10 }, () => cluster.guest())
@@ -65,7 +65,7 @@ test('an order for more than is left takes nothing, says what is left, and keeps
   expect([(await customer.place('b')).order.status, await countLamps(cluster)]).toEqual(['placed', -1])
 })
 
-test('a refusal of a sold-out variant adds no log entry, and the buyer of the last unit can retry', async () => {
+test('refusing a sold-out variant adds no log entry, and the buyer of the last unit can retry', async () => {
   const buyer = await newCustomer()
   const { cluster } = buyer
   const late = new Customer(cluster, 1)
@@ -95,7 +95,7 @@ test('a restock counts at once, even at a non-voter that still shows the variant
   expect([home.api.stock.isSoldOut(lamp), (await customer.place('a')).order.status]).toEqual([true, 'placed'])
 })
 
-test('a pending order is refused if its variant sold out meanwhile, since a retry may have been told so', async () => {
+test('a pending order is refused if its variant sold out, since a retry may have been told so', async () => {
   const customer = await newCustomer()
   const { cluster, home } = customer
   await setLamps(cluster, 1)
@@ -189,7 +189,7 @@ test('a retried import does not undo an order, even if it forms other batches', 
   expect(await countLamps(cluster)).toBe(5)
 })
 
-test('stock moves with its variant and is deleted with it, but a sold-out id comes back sold out', async () => {
+test('stock moves and is deleted with its variant, but a sold-out id comes back sold out', async () => {
   const cluster = await stockedCluster(1)
   const { stock, catalog } = cluster.hosts[0]!.api
   const create = replace('lamp', { variants: [variant('LAMP')] })
@@ -221,7 +221,7 @@ test('a recovered non-voter keeps a variant sold out until it is restocked', asy
   expect(survivor.api.stock.isSoldOut(lamp)).toBe(false)
 })
 
-test('every node knows what is on backorder, also after a recovery, and a sale of such a variant fences no order', async () => {
+test('all nodes know the backorders, also after a recovery, and selling one fences no order', async () => {
   const cluster = await stockedCluster(4, { eligible: 3 })
   const survivor = cluster.hosts[3]!
   const expectBackordered = (units: number) =>

@@ -162,7 +162,7 @@ test(
   },
 )
 
-test('a webhook that fails for three days is disabled, and resumes from its cursor when enabled', async () => {
+test('a webhook failing for three days is disabled, and resumes from its cursor when enabled', async () => {
   const shop = await shopWithWebhook()
   const { cluster, receiver } = shop
   receiver.isDead = true

@@ -29,7 +29,7 @@ test('saving and deleting redirect to a confirmation, and deleting twice succeed
   expect((await clerk.get(path)).status).toBe(404)
 })
 
-test('a stale form overwrites only after its conflict was shown, which an invalid input does not skip', async () => {
+test('a stale form overwrites only after showing its conflict, which invalid input can’t skip', async () => {
   const { clerk, form, readLimit } = await openForm()
   await clerk.post(path, { ...form, usesMax: '1' })
   expect((await clerk.post(`${path}/delete`, form)).text).toContain('Someone else changed this code')

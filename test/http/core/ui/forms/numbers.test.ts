@@ -104,7 +104,7 @@ test.each([
   expect(splitValues(text, locale)).toEqual(values)
 })
 
-test('the product form, the bulk edit and the price filter of a German shop use the decimal comma', async () => {
+test('the product form, bulk edit and price filter of a German shop use the decimal comma', async () => {
   const { app } = await stockedShop()
   await app.node.settings.write(brandSetting, { locale: 'de-DE' }, 0)
   const clerk = await AdminClient.at(app)

@@ -19,7 +19,8 @@ test('a value that is a message is translated too', () => {
   expect(
     inGerman("the file can't be imported: line 2, column 3: the row has too many cells; delete some"),
   ).toBe(
-    'die Datei kann nicht importiert werden: Zeile 2, Spalte 3: die Zeile hat zu viele Zellen; löschen Sie einige',
+    'die Datei kann nicht importiert werden: Zeile 2, Spalte 3: ' +
+      'die Zeile hat zu viele Zellen; löschen Sie einige',
   )
 })
 

@@ -35,7 +35,7 @@ test('facets filter the list, and "change all" applies only to the filtered prod
   expect(preview.text).toContain('name="minPrice" value="10000"')
 })
 
-test('the list links to each product’s form, including drafts; saving it unedited changes nothing', async () => {
+test('the list links to each product’s form, drafts too; saving it unedited changes nothing', async () => {
   const { app, get, post, product } = await setUp()
   expect((await get('/admin/products')).text).toContain('href="/admin/products/secret"')
   const images = [{ src: '/drawings/Brass%20Lamp.svg', alt: 'A lamp' }]

@@ -124,7 +124,7 @@ test('saving an untouched form changes nothing, also after a step', { tags: 'sca
   )
 })
 
-test('variants keep their ids when options and values are renamed or moved, and SKUs and positions change', async () => {
+test('variant ids survive renamed or moved options and values, and new SKUs and positions', async () => {
   const { open, read, list, ids } = await setUp()
   const renamed = { 'option.0': 'Colour', 'choice.0.0': 'Orange', 'choice.1.0': 'M', 'choice.1.1': 'S' }
   const moved = await (await open()).submit({ ...renamed, 'sku.0': '', 'position.2': '1', step: 'up.1' })
@@ -141,7 +141,7 @@ test('variants keep their ids when options and values are renamed or moved, and 
   expect(read().variants.map(({ sku }) => sku)).toEqual([null, null, 'TEE'])
 })
 
-test('a new value or option extends only the combinations that exist, and is shown before it is saved', async () => {
+test('a new value or option extends only existing combinations, and is shown before saving', async () => {
   const { open, read, list, ids, before } = await setUp()
   const review = await (await open()).submit({ 'values.1': 'L', 'option.2': 'Fit', 'values.2': 'Slim' })
   expect([review.text.includes('2 variants added'), read()]).toEqual([true, before])

@@ -53,7 +53,8 @@ test('the unit price stands beside the price everywhere, in the shop’s languag
     items: [{ variants: [{ pricePerUnit: { price: usd(1_500) } }, { pricePerUnit }] }],
   })
   expect(await read('/products/tea')).toContain(
-    '"price":"4.90","priceCurrency":"USD","referenceQuantity":{"@type":"QuantitativeValue","value":250,"unitCode":"GRM"',
+    '"price":"4.90","priceCurrency":"USD",' +
+      '"referenceQuantity":{"@type":"QuantitativeValue","value":250,"unitCode":"GRM"',
   )
   const bags = { quantityValue: 1_500, quantityUnit: 'item', referenceValue: 100, referenceUnit: 'item' }
   await put(app, { title: 'Tea', variants: [{ ...small, unitPriceMeasurement: bags }] })

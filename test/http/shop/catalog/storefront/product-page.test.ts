@@ -134,7 +134,7 @@ test('a product with one variant is a plain Product', async () => {
   expect(data).not.toHaveProperty('hasVariant')
 })
 
-test('with 2,048 variants, a long option is a menu, and each variant has a URL on a page of bounded size', async () => {
+test('with 2,048 variants, a long option is a menu, and each variant has a bounded page', async () => {
   const page = await get('/products/screws?variant=screw-2047')
   expect(findAll(page, /<option value="([^"]+)" selected/g)).toEqual(['255 mm'])
   expect(findAll(page, /type="(radio)"/g)).toHaveLength(8)

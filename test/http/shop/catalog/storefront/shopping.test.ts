@@ -51,7 +51,7 @@ async function setUp() {
   return { app, node: app.node, put, get, read, cards, listRendered }
 }
 
-test('filters match one variant, which the card links to, in lists, searches, collections and the API', async () => {
+test('filters match one variant, linked by the card, in lists, search, collections and API', async () => {
   const { node, put, get, cards } = await setUp()
   await put('collections/tops', { title: 'Tops', filter: { categories: ['tops'] } })
   const redM = 'option=color:RED&option=Size:M'
@@ -79,7 +79,7 @@ test('filters match one variant, which the card links to, in lists, searches, co
     expect((await get(`/api/products?${query}`)).status).toBe(400)
 })
 
-test('a list offers only filters that narrow it, keeps the chosen ones, and is closed to crawlers once filtered', async () => {
+test('a list offers only narrowing filters, keeps chosen ones, and bars crawlers if filtered', async () => {
   const { node, get, read } = await setUp()
   const offered = async (query: string) =>
     Array.from(
@@ -117,7 +117,7 @@ test('a change renders again only the pages that show it', async () => {
   expect(await cards('/products/tee')).toEqual([])
 })
 
-test('the product page says what holds for its variant: delivery, free shipping, low stock or a backorder', async () => {
+test('the product page shows its variant’s delivery, free shipping, low stock or a backorder', async () => {
   const { app, node, put, read, listRendered } = await setUp()
   const days = (min: number, max: number) => ({ deliveryDays: { min, max } })
   await configure(node, {

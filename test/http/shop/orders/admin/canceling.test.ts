@@ -18,7 +18,7 @@ async function select(app: TestNode, action: string, orders: readonly OrderRecor
 const read = async (app: TestNode, path: string) =>
   (await fetchFrom(app, `/api/admin/${path}`, { headers: asAdmin })).json
 
-test('a bulk cancellation restocks once, and spares an order that was paid since the confirmation', async () => {
+test('a bulk cancellation restocks once, and spares an order paid since the confirmation', async () => {
   const app = await mailingShop()
   await setStock(app.node, 'SHIRT-S', 10)
   const [one, two, paid] = [await order(app), await order(app), await order(app)]
@@ -31,7 +31,7 @@ test('a bulk cancellation restocks once, and spares an order that was paid since
   expect((await readMails(app)).filter(({ subject }) => subject.includes('canceled'))).toHaveLength(2)
 })
 
-test('deleted spam is restocked, erased and unlisted without an e-mail, until money arrives for it', async () => {
+test('deleted spam is restocked, erased and unlisted without an e-mail, until money arrives', async () => {
   const app = await mailingShop()
   await setStock(app.node, 'SHIRT-S', 10)
   const [open, canceled] = [await order(app, { note: 'Buy pills' }), await order(app)]

@@ -92,7 +92,7 @@ describe('the list', () => {
 })
 
 describe('the order page', () => {
-  test('is the only place that ships an order on hold, which is marked and gets no packing slip', async () => {
+  test('is the only place that ships an order on hold, which is marked and has no packing slip', async () => {
     const { app, clerk, orders } = await setUp('Ada')
     const id = orders[0]!.id as OrderId
     const list = (await clerk.get('/admin/orders?open=to-ship')).text
@@ -176,7 +176,7 @@ describe('the order page', () => {
   })
 })
 
-test('the dashboard shows open orders, best sellers and problems, and renders without the sales summary', async () => {
+test('the dashboard shows open orders, best sellers and problems, also without a sales summary', async () => {
   const { app, clerk, orders } = await setUp('Ada', 'Grace')
   const { text } = await clerk.get('/admin')
   for (const seen of ['To do', 'Ada', '$519.96', '2 orders', 'Brass Lamp']) expect(text).toContain(seen)

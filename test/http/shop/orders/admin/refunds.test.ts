@@ -86,7 +86,7 @@ test('an amount can be for a line or the shipping, and staff can say later what 
   expect(await show(path)).not.toContain('names no item')
 })
 
-test('a refund shows its amount first, applies once, and appears for the shopper and the accountant', async () => {
+test('a refund shows its amount first, applies once, and appears for shopper and accountant', async () => {
   const { app, clerk, path, id, token, review, show, read, countLamps } = await setUp(31_089)
   const { summary, fields } = await review({ 'quantity-0': '1', shipping: 'true', amount: '2' })
   expect(summary).toContain(
@@ -131,7 +131,7 @@ test('nothing is refunded that the summary did not show, or from a stale page', 
   expect((await read())['refunded']).toEqual(usd(12_869))
 })
 
-test('a restocking fee is kept after shipping, up to the items’ value, and goes back with a refund of everything', async () => {
+test('a restocking fee is kept after shipping, up to the items’ value, until a full refund', async () => {
   const { clerk, path, review, send, show, read } = await setUp(31_089)
   const early = await send('/refunds', { reference: 'r', lines: [{ line: 0, quantity: 1 }], fee: usd(100) })
   expect([early.status, await show(`${path}/refund`)]).toEqual([

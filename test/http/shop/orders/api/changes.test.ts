@@ -32,7 +32,7 @@ test('short and double payments move the balance, and the payment page asks for 
   expect(back.json).toMatchObject({ status: 'paid', payment: 'paid', credited: usd(0), balance: usd(0) })
 })
 
-test('a refund is what its preview said, restocks once, and the feed has the amounts of each moment', async () => {
+test('a refund matches its preview, restocks once, and the feed has the amounts of each moment', async () => {
   const { app, send, countLamps } = await startPricedShop()
   await send('/payments', { reference: 'p', amount: usd(total) })
   await send('', { status: 'shipped' }, 'PATCH')

@@ -102,7 +102,7 @@ describe('the admin order list', () => {
 })
 
 describe('exports', () => {
-  test('CSV has a row per line, exact amounts and escaped formulas; JSON Lines has the API representation', async () => {
+  test('CSV has a row per line, exact amounts and escaped formulas; JSON Lines matches the API', async () => {
     const { app } = await stockedShop()
     await placeOrders(app, ['plain', '@note', 'a "b", c\nd'])
     const csv = await fetchFrom(app, '/api/admin/orders/export', { headers: asAdmin })

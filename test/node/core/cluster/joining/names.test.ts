@@ -41,7 +41,7 @@ test('a second host with a member’s name is refused, and the member rejoins af
   expect(second.stores.log.identity().clusterId).toBeNull()
 })
 
-test('a wiped node regains its name and vote once it is marked replaceable, and the voter count never drops', async () => {
+test('a wiped node marked replaceable regains its name and vote; the voter count never drops', async () => {
   const cluster = await startCluster({ nodes: 3 })
   const [primary, lost] = await threeVoters(cluster)
   const control = primary.api.cluster

@@ -17,7 +17,7 @@ test('a new member knows the earlier server sets that may still hold a cart', as
   expect(homes.earlierSets(user as never).map((set) => set.toSorted())).toContainEqual(before)
 })
 
-test('a logout at a node that has not joined yet later applies everywhere, regardless of its clock', async () => {
+test('a logout at a node that has not joined yet later applies everywhere, whatever its clock', async () => {
   const cluster = await stockedCluster(3)
   const newcomer = cluster.addHost()
   newcomer.setClock(1_000 * dayMs)

@@ -16,7 +16,7 @@ function restart(host: Host, keys: readonly string[]): void {
   host.start()
 }
 
-test('a node with the wrong secret is not ready, logs that once, and serves no cart until it is fixed', async () => {
+test('a node with a wrong secret is not ready, logs that once, and serves no cart until fixed', async () => {
   const cluster = await startCluster({ nodes: 3 })
   cluster.mayLog = /no member accepts this node/
   await cluster.waitFor('three voters', () => cluster.voters().length === 3)
@@ -41,7 +41,7 @@ test('a node with the wrong secret is not ready, logs that once, and serves no c
   await cluster.run(odd.api.carts.view(user))
 })
 
-test('a member keeps serving while its only accepting peer restarts and a third node has another secret', async () => {
+test('a member serves while its only accepting peer restarts and a third has another secret', async () => {
   const cluster = await startCluster({ nodes: 3 })
   cluster.mayLog = /no member accepts this node/
   await cluster.waitFor('three voters', () => cluster.voters().length === 3)

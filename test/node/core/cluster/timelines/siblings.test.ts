@@ -77,7 +77,7 @@ test(
   },
 )
 
-test('shops with different secrets and no route see each other in a shared backup directory; an unrelated shop sees nothing', async () => {
+test('related shops with no shared secret or route meet in a backup directory; others don’t', async () => {
   const schedules = [{ everyMs: 3_600_000, keep: 1, storage: new BackupDisk() }]
   const original = await startCluster({ nodes: 1, schedules })
   const file = await original.run(takeBackup(original.host('n1')))

@@ -25,7 +25,7 @@ async function recover(cluster: SimulatedCluster, survivor: Host, images?: Seria
   await cluster.waitFor('the survivor is primary', () => cluster.primary === survivor)
 }
 
-test('one backup restored twice, an older one after it, and a backup of a restored shop share no number', async () => {
+test('a backup restored twice, then an older one, and a restored shop’s backup share no number', async () => {
   const original = await stockedCluster(1)
   const older = await backUp(original)
   expect(await sellLamp(original)).toBe('S-000001')
@@ -45,7 +45,7 @@ test('one backup restored twice, an older one after it, and a backup of a restor
     expect(new Set(values.map((value) => Math.floor(value / 1e9))).size).toBe(shops.length)
 })
 
-test('a reader continues up to the fork, and is given the fork if it has read events that were lost', async () => {
+test('a reader continues up to the fork, and is given the fork if it has read lost events', async () => {
   const cluster = await stockedCluster(1)
   await sellLamp(cluster)
   const fork = newestEvent(cluster)
@@ -79,7 +79,7 @@ test('a lagging survivor reuses no number, and neither does a copy of its direct
   expect(new Set(numbers).size).toBe(4)
 })
 
-test('an order that only the partitioned primary has does not keep a number that the others reassigned', async () => {
+test('an order that only the partitioned primary has loses a number that the others reassigned', async () => {
   const cluster = await stockedCluster(3)
   const survivor = cluster.primary as Host
   const others = cluster.hosts.filter((host) => host !== survivor)

@@ -263,18 +263,21 @@ function describe(message: RaftMessage): string {
     case 'pre-vote':
     case 'vote': {
       const how = message.kind === 'vote' && message.transfer ? ', handed over' : ''
-      return `${message.kind} in term ${message.term}, log ends ${message.lastIndex}@${message.lastTerm}${how}`
+      const end = `${message.lastIndex}@${message.lastTerm}`
+      return `${message.kind} in term ${message.term}, log ends ${end}${how}`
     }
     case 'pre-vote-reply':
     case 'vote-reply':
       return `${message.granted ? 'grants' : 'refuses'} ${message.kind.slice(0, -6)} in term ${message.term}`
     case 'append': {
       const terms = message.entries.map(({ index, term }) => `${index}@${term}`).join(' ')
-      return `append after ${message.previousIndex}@${message.previousTerm}: ${terms || 'nothing'}, commit ${message.commitIndex}`
+      const previous = `${message.previousIndex}@${message.previousTerm}`
+      return `append after ${previous}: ${terms || 'nothing'}, commit ${message.commitIndex}`
     }
     case 'append-reply': {
       if (message.ok) return `has ${message.matchIndex}`
-      return `refuses after ${message.matchIndex}, try ${message.conflictIndex}@${message.conflictTerm}, term ${message.term}`
+      const conflict = `${message.conflictIndex}@${message.conflictTerm}`
+      return `refuses after ${message.matchIndex}, try ${conflict}, term ${message.term}`
     }
     case 'heartbeat':
       return `heartbeat, commit ${message.commitIndex}`

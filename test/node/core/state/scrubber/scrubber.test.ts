@@ -153,7 +153,7 @@ test('rows that keep changing back and forth cause no false positive', { tags: '
   expect(cluster.hosts.map(countDivergences)).toEqual([0, 0, 0, 0])
 })
 
-test('damage that SQLite found is repaired by a snapshot, once, and the last healthy voter never halts', async () => {
+test('damage found by SQLite is repaired once by snapshot; the last healthy voter never halts', async () => {
   const { cluster, primary, others } = await openShop()
   const replaceFile = (host: Host): Promise<boolean> =>
     cluster.run(host.parts.scrubber.replaceDamagedFile('for the test'))
@@ -182,7 +182,7 @@ test('voters that all find damage at the same moment do not all halt', async () 
   expect(await customer.place('second')).toMatchObject({ order: { status: 'placed' } })
 })
 
-test('if each voter is outvoted in another table, one stays in service, and the status names it', async () => {
+test('if each voter is outvoted in another table, one stays in service, and status names it', async () => {
   const { cluster, primary, others } = await openShop()
   damage(others[0], wrongHash)
   damage(others[1], "UPDATE order_contacts SET note = 'Ring twicd'")

@@ -1,7 +1,10 @@
-/** Autocomplete for the search box: suggests products and categories. The form also works without this script. */
-/* global parseHtml -- from shop.js, which precedes this file in the bundle */
+/**
+ * Autocomplete for the search box: suggests products and categories. The form also works without this script.
+ */
 {
-  /** The typing pause after which suggestions are fetched. It exceeds a fast typist's gap between keystrokes. */
+  /**
+   * The typing pause after which suggestions are fetched. It exceeds a fast typist's gap between keystrokes.
+   */
   const debounceMs = 150
   const lengthMin = 2
   const cacheSizeMax = 50
@@ -14,20 +17,30 @@
     'aria-controls': 'suggestions-list',
   }
 
-  /** An ARIA combobox, in which the focus stays in the input: https://www.w3.org/WAI/ARIA/apg/patterns/combobox/ */
+  /**
+   * An ARIA combobox, in which the focus stays in the input:
+   * https://www.w3.org/WAI/ARIA/apg/patterns/combobox/
+   */
   class Suggestions {
     #input
     #box = document.createElement('div')
-    /** An ARIA live region. It must exist before its content changes, or screen readers do not announce the change. */
+    /**
+     * An ARIA live region. It must exist before its content changes, or screen readers do not announce the
+     * change.
+     */
     #status = document.createElement('p')
     #list = document.createElement('div')
-    /** Responses by query text, oldest first. */
+    /**
+     * Responses by query text, oldest first.
+     * @type {Map<string, string>}
+     */
     #cache = new Map()
     #request = new AbortController()
     #timer = 0
     /** The index of the selected option, or -1 for the input itself. */
     #chosen = -1
 
+    /** @param {FormWith<'q'>} form */
     constructor(form) {
       this.#input = form.elements.q
       this.#box.className = 'suggestions popup'
@@ -43,7 +56,7 @@
       // Keep the focus in the input, or the list would close before the click on an option fires.
       this.#box.addEventListener('mousedown', (event) => event.preventDefault())
       form.addEventListener('focusout', ({ relatedTarget }) => {
-        if (!form.contains(relatedTarget)) this.#show(false)
+        if (!form.contains(/** @type {Node | null} */ (relatedTarget))) this.#show(false)
       })
     }
 
@@ -51,12 +64,14 @@
       return [...this.#list.querySelectorAll('[role=option]')]
     }
 
+    /** @param {boolean} isOpen */
     #show(isOpen) {
       this.#box.hidden = !isOpen
       this.#input.setAttribute('aria-expanded', String(isOpen))
       if (!isOpen) this.#choose(-1)
     }
 
+    /** @param {number} chosen */
     #choose(chosen) {
       this.#chosen = chosen
       for (const [index, option] of this.#options().entries()) {
@@ -87,10 +102,14 @@
       this.#choose(-1)
       const typed = this.#input.value.trim()
       if (typed.length < lengthMin) this.#clear()
-      else if (this.#cache.has(typed)) this.#fill(this.#cache.get(typed))
+      else if (this.#cache.has(typed)) this.#fill(/** @type {string} */ (this.#cache.get(typed)))
       else this.#timer = setTimeout(() => void this.#fetch(typed, this.#request.signal), debounceMs)
     }
 
+    /**
+     * @param {string} typed
+     * @param {AbortSignal} signal
+     */
     async #fetch(typed, signal) {
       try {
         const response = await fetch(`/suggestions?q=${encodeURIComponent(typed)}`, { signal })
@@ -98,13 +117,15 @@
         if (!response.ok) return this.#clear()
         const text = await response.text()
         this.#cache.set(typed, text)
-        if (this.#cache.size > cacheSizeMax) this.#cache.delete(this.#cache.keys().next().value)
+        if (this.#cache.size > cacheSizeMax)
+          this.#cache.delete(/** @type {string} */ (this.#cache.keys().next().value))
         if (!signal.aborted) this.#fill(text)
       } catch {
         if (!signal.aborted) this.#clear()
       }
     }
 
+    /** @param {string} text */
     #fill(text) {
       const response = parseHtml(text)
       this.#status.textContent = response.querySelector('.note')?.textContent.trim() ?? ''
@@ -113,6 +134,7 @@
       this.#show(document.activeElement === this.#input)
     }
 
+    /** @param {KeyboardEvent} event */
     #onKeyDown(event) {
       const { length } = this.#options()
       const isArrow = event.key === 'ArrowDown' || event.key === 'ArrowUp'
@@ -122,26 +144,27 @@
         this.#show(true)
         const step = event.key === 'ArrowDown' ? 1 : length
         this.#choose(((this.#chosen + 1 + step) % (length + 1)) - 1)
-      } else if (event.key === 'Enter' && this.#chosen >= 0) this.#options()[this.#chosen].click()
+      } else if (event.key === 'Enter' && this.#chosen >= 0) this.#options()[this.#chosen]?.click()
       else return
       event.preventDefault()
     }
   }
 
   const form = document.querySelector('.site-header form.search')
-  if (form !== null) new Suggestions(form)
+  if (form !== null) new Suggestions(/** @type {FormWith<'q'>} */ (form))
 
   /** Close facets and submenus on a click outside them, or on Escape. */
-  const openMenus = () => [
-    ...document.querySelectorAll(':is(details.facet, .site-menu:not(:popover-open) details)[open]'),
-  ]
+  const openMenus = () =>
+    /** @type {NodeListOf<HTMLDetailsElement>} */ (
+      document.querySelectorAll(':is(details.facet, .site-menu:not(:popover-open) details)[open]')
+    )
   document.addEventListener('click', ({ target }) => {
     for (const menu of openMenus()) if (!menu.contains(target)) menu.open = false
   })
   document.addEventListener('keydown', ({ key }) => {
     if (key !== 'Escape') return
     for (const menu of openMenus()) {
-      if (menu.contains(document.activeElement)) menu.querySelector('summary').focus()
+      if (menu.contains(document.activeElement)) menu.querySelector('summary')?.focus()
       menu.open = false
     }
   })

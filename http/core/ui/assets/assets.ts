@@ -6,7 +6,7 @@ import { logoExtensions, logoFiles, type LogoField } from '../theme/brand.ts'
 import type { Look } from '../theme/branding.ts'
 import { drawFavicon, linkFonts, logoPreviewStyles, themeStyles, toFontAssetName } from '../theme/styles.ts'
 import type { Theme } from '../theme/theme.ts'
-import { dropLayout, minifyCss, trimPico } from './minify.ts'
+import { minifyCss, minifyScript, trimPico } from './minify.ts'
 import type { AssetSource } from './sources.ts'
 import { waitingPage } from './waiting-page.ts'
 
@@ -60,7 +60,7 @@ function readSource(url: string, ownCss: string): Buffer {
   const bytes = readFileSync(fileURLToPath(url))
   if (url.endsWith('pico.min.css')) return Buffer.from(trimPico(bytes.toString(), ownCss))
   if (isOwnCss(url)) return Buffer.from(minifyCss(bytes.toString()))
-  return /(?<!\.min)\.js$/.test(url) ? Buffer.from(dropLayout(bytes.toString())) : bytes
+  return /(?<!\.min)\.js$/.test(url) ? Buffer.from(minifyScript(bytes.toString())) : bytes
 }
 
 function readAssets(sources: readonly AssetSource[]): Files {

@@ -38,8 +38,18 @@ export function trimPico(pico: string, ownCss: string): string {
 }
 
 /** Returns one of Souk's own scripts or styles without its whole-line comments and its indentation. */
-export function dropLayout(source: string): string {
+function dropLayout(source: string): string {
   return source.replaceAll(/^ *(\/\/.*|\/\*((?!\*\/)[^])*\*\/)\n/gm, '').replaceAll(/\n\s+/g, '\n')
+}
+
+/**
+ * Like `dropLayout`, and also removes the line breaks after `{`, `(` and `,`, and what only the type checker
+ * reads: type comments within a line, and `export`, which marks what the later files of a bundle use.
+ */
+export function minifyScript(source: string): string {
+  return dropLayout(source)
+    .replaceAll(/\/\*\* @type .*?\*\/ |^export (?=const|function)/gm, '')
+    .replaceAll(/^(?!.*\/\/)(.*[{(,])\n/gm, '$1')
 }
 
 /** Like `dropLayout`, and also removes the spaces and line breaks that only format CSS. */

@@ -1,16 +1,18 @@
 /**
- * A service worker that retries requests when a server fails, where the browser would show an error page and lose the
- * form's input. Browsers allow service workers only over HTTPS and on localhost.
+ * A service worker that retries requests when a server fails, where the browser would show an error page and
+ * lose the form's input. Browsers allow service workers only over HTTPS and on localhost.
  */
-/* global waitingPage -- the server prepends it to this file, in the shop's language (waiting-page.ts) */
-/** How long a failed request is retried. It matches how long a node retries when the shopper's home server fails. */
+/**
+ * How long a failed request is retried. It matches how long a node retries when the shopper's home server
+ * fails.
+ */
 const retryWindowMs = 8000
 const firstPauseMs = 100
 const pauseMsMax = 1000
 const retryableStatuses = new Set([502, 503, 504])
 /**
- * The timeout of one fetch attempt, needed because a stalled server keeps its connections open. It exceeds the time that
- * placing an order takes, even if the shopper's home server crashes meanwhile.
+ * The timeout of one fetch attempt, needed because a stalled server keeps its connections open. It exceeds
+ * the time that placing an order takes, even if the shopper's home server crashes meanwhile.
  */
 const attemptTimeoutMs = 15000
 /** After this time without a response, the worker checks whether the server is slow or gone. */
@@ -24,12 +26,20 @@ const longPaths = /^\/admin\/(export|orders\/export|bulk|import)/
 
 const htmlHeaders = { 'Content-Type': 'text/html; charset=utf-8' }
 
-/** The node that responded last, and the check of its connections that is in progress. */
+/**
+ * The node that responded last, and the check of its connections that is in progress.
+ * @type {string | null}
+ */
 let lastNode = null
+/** @type {Promise<string[]> | null} */
 let probing = null
-/** The URL and the pending response of the last file that a page has fetched for the next one. */
+/**
+ * The URL and the pending response of the last file that a page has fetched for the next one.
+ * @type {{ url: string, response: Promise<Response | null> } | null}
+ */
 let prefetched = null
 
+/** @param {number} durationMs */
 const sleep = (durationMs) => new Promise((resolve) => setTimeout(resolve, durationMs))
 
 // An update takes over once the shop's tabs are closed, so that no request loses the worker that serves it.
@@ -40,6 +50,7 @@ addEventListener('fetch', (event) => {
   if (isRetryable(event.request)) event.respondWith(handleFetch(event))
 })
 
+/** @param {Request} request */
 function isRetryable({ url, method, headers, referrer }) {
   const shop = `${location.origin}/`
   // Event streams are not retried here, because the browser reconnects them by itself.
@@ -51,6 +62,7 @@ function isRetryable({ url, method, headers, referrer }) {
   return method === 'POST' && isForm && referrer.startsWith(shop)
 }
 
+/** @param {FetchEvent} event */
 async function handleFetch(event) {
   const { request, clientId } = event
   if (request.mode !== 'navigate') return (await fetchResource(event)) ?? Response.error()
@@ -72,6 +84,7 @@ async function handleFetch(event) {
 /**
  * Fetches anything but a page. An image gets the response that the previous page has fetched with
  * `keepalive`, because a browser's cache may not share a response that is still arriving.
+ * @param {FetchEvent} event
  */
 async function fetchResource(event) {
   const { url, method, destination, keepalive } = event.request
@@ -90,12 +103,14 @@ async function fetchResource(event) {
 }
 
 /**
- * Fetches with exponential backoff. Returns the first response that is not retryable, otherwise the last one, or null after
- * a network error.
+ * Fetches with exponential backoff. Returns the first response that is not retryable, otherwise the last one,
+ * or null after a network error.
+ * @param {FetchEvent} event
  */
 async function fetchWithRetry({ request, preloadResponse }) {
   let endMs = null
   // Navigation preload: the browser has already sent the request while the worker was starting.
+  /** @type {Promise<Response | undefined> | undefined} */
   let preloaded = preloadResponse
   for (let pauseMs = firstPauseMs; ; pauseMs = Math.min(2 * pauseMs, pauseMsMax)) {
     const response = await fetchWithFailover(request, preloaded).catch(() => null)
@@ -110,8 +125,10 @@ async function fetchWithRetry({ request, preloadResponse }) {
 }
 
 /**
- * Makes one attempt. A server that loses its power or network closes no connection, and the browser would wait for minutes.
- * So if the server is gone, the request is sent again, and the first response wins.
+ * Makes one attempt. A server that loses its power or network closes no connection, and the browser would
+ * wait for minutes. So if the server is gone, the request is sent again, and the first response wins.
+ * @param {Request} request
+ * @param {Promise<Response | undefined> | undefined} preloaded
  */
 async function fetchWithFailover(request, preloaded) {
   const first = startAttempt(request, request.cache, preloaded)
@@ -121,41 +138,63 @@ async function fetchWithFailover(request, preloaded) {
   // The cache would make the copy wait for the first request.
   if ((await seemsLost(first.response)) && canOverlap(request))
     attempts.push(startAttempt(request, 'no-store'))
-  const [winner, response] = await Promise.race(attempts.map(async (one) => [one, await one.response]))
+  const [winner, response] = await Promise.race(
+    attempts.map(async (one) => /** @type {const} */ ([one, await one.response])),
+  )
   // The other one would keep its connection, and later requests for its URL would wait for it in the cache.
   for (const attempt of attempts) if (attempt !== winner) attempt.abort()
   lastNode = response.headers.get('souk-node') ?? lastNode
   return response
 }
 
-/** Resolves to true once a pending response is unlikely to arrive, or to false when it does. */
+/**
+ * Resolves to true once a pending response is unlikely to arrive, or to false when it does.
+ * @param {Promise<Response>} response
+ */
 async function seemsLost(response) {
   const node = lastNode
+  /**
+   * @template Value
+   * @param {Promise<Value>} promise
+   */
   const whileWaiting = (promise) => Promise.race([response.then(() => null), promise])
   if ((await whileWaiting(sleep(probeDelayMs))) === null) return false
   const nodes = await whileWaiting((probing ??= probeConnections().finally(() => (probing = null))))
   if (nodes === null) return false
   // A node may respond on a new connection although the old ones are dead, as after a change of the network.
-  if (nodes.length < probeCount || !nodes.includes(node)) return true
+  if (nodes.length < probeCount || !nodes.some((one) => one === node)) return true
   // The only dead connection may be that of the request, and a navigation preload has no timeout.
   return (await whileWaiting(sleep(attemptTimeoutMs))) !== null
 }
 
-/** An admin form may just be slow, and its copy would then be refused as a conflicting edit. It waits for its timeout. */
+/**
+ * An admin form may just be slow, and its copy would then be refused as a conflicting edit. It waits for its
+ * timeout.
+ * @param {Request} request
+ */
 function canOverlap({ method, url }) {
   return method === 'GET' || !new URL(url).pathname.startsWith('/admin')
 }
 
-/** Sends a request over each idle connection, and returns the nodes that respond. The timeout closes the dead connections. */
+/**
+ * Sends a request over each idle connection, and returns the nodes that respond. The timeout closes the dead
+ * connections.
+ */
 async function probeConnections() {
+  /** @type {RequestInit} */
   const options = { cache: 'no-store', signal: AbortSignal.timeout(probeTimeoutMs) }
   const probes = await Promise.allSettled(
     Array.from({ length: probeCount }, () => fetch('/healthz', options)),
   )
-  return probes.flatMap(({ value }) => value?.headers.get('souk-node') ?? [])
+  return probes.flatMap((probe) => ('value' in probe && probe.value.headers.get('souk-node')) || [])
 }
 
-/** Sends a request with a timeout, unless the browser has preloaded it. */
+/**
+ * Sends a request with a timeout, unless the browser has preloaded it.
+ * @param {Request} request
+ * @param {RequestCache} cache
+ * @param {Promise<Response | undefined>} [preloaded]
+ */
 function startAttempt(request, cache, preloaded) {
   const controller = new AbortController()
   const abort = () => controller.abort()

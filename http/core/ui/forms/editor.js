@@ -2,17 +2,29 @@
 
 /** The tags that the editor keeps. None of them runs a script or embeds a page. */
 const allowedTags = new Set(
-  'P BR UL OL LI B STRONG I EM U S H2 H3 H4 H5 H6 BLOCKQUOTE CODE PRE TABLE THEAD TBODY TR TH TD A SPAN DIV HR IMG SUB SUP DEL INS MARK DL DT DD CAPTION TFOOT FIGURE FIGCAPTION H1 FONT CENTER SMALL STRIKE SECTION ARTICLE COLGROUP COL ABBR CITE Q WBR'.split(
-    ' ',
-  ),
+  `P BR UL OL LI B STRONG I EM U S H2 H3 H4 H5 H6 BLOCKQUOTE CODE PRE TABLE THEAD TBODY TR TH TD A SPAN DIV
+  HR IMG SUB SUP DEL INS MARK DL DT DD CAPTION TFOOT FIGURE FIGCAPTION H1 FONT CENTER SMALL STRIKE SECTION
+  ARTICLE COLGROUP COL ABBR CITE Q WBR`.split(/\s+/),
 )
+
+/**
+ * The texts in the textarea's `data-labels`.
+ * @typedef {'bold' | 'italic' | 'heading' | 'paragraph' | 'bullets' | 'numbers' | 'clear'} Tool
+ * @typedef {'linkPrompt' | 'altPrompt' | 'uploading' | 'failed'} Prompt
+ * @typedef {Record<Tool | Prompt | 'toolbar' | 'link' | 'image' | 'source', string>} Labels
+ */
+
+/** Only the document of a hidden frame has no selection. */
+const selection = /** @type {Selection} */ (getSelection())
 
 /** Makes an attribute inert while it is in the editor. */
 const keptPrefix = 'data-kept-'
 
 /**
- * Returns the HTML for the editor. Other elements are replaced by their content, and other attributes are made inert or, unless
- * it `keepsAttributes`, removed. Parsing with DOMParser is safe: it runs no scripts and loads no resources.
+ * Returns the HTML for the editor. Other elements are replaced by their content, and other attributes are
+ * made inert or, unless it `keepsAttributes`, removed. Parsing with DOMParser is safe: it runs no scripts and
+ * loads no resources.
+ * @param {string} html
  */
 function sanitize(html, keepsAttributes = true) {
   // Even in DOMParser, an inline style would cause a report from the Content Security Policy.
@@ -39,59 +51,83 @@ function sanitize(html, keepsAttributes = true) {
   return { html: body.innerHTML, isLossless }
 }
 
-/** Returns the editor's HTML with the attributes that it came with. */
+/**
+ * Returns the editor's HTML with the attributes that it came with.
+ * @param {HTMLElement} editor
+ */
 const readEditor = (editor) =>
   editor.innerHTML.replace(/<[a-z][^<>]*>/gi, (tag) => tag.replaceAll(` ${keptPrefix}`, ' '))
 
-/** Completes what people type for a link, such as `example.org` or an email address. */
+/**
+ * Completes what people type for a link, such as `example.org` or an email address.
+ * @param {string} typed
+ */
 function toHref(typed) {
   if (/^(https?:|mailto:|tel:|\/)/i.test(typed)) return typed
   return /^[^/]+@/.test(typed) ? `mailto:${typed}` : `https://${typed}`
 }
 
-/** Puts the cursor into the editor, at the end unless it is there already. */
+/**
+ * Puts the cursor into the editor, at the end unless it is there already.
+ * @param {HTMLElement} editor
+ */
 function focusEditor(editor) {
-  const isInside = editor.contains(getSelection().anchorNode)
+  const isInside = editor.contains(selection.anchorNode)
   editor.focus()
   if (isInside) return
-  getSelection().selectAllChildren(editor.lastElementChild?.matches('p') ? editor.lastElementChild : editor)
-  getSelection().collapseToEnd()
+  selection.selectAllChildren(editor.lastElementChild?.matches('p') ? editor.lastElementChild : editor)
+  selection.collapseToEnd()
 }
 
+/**
+ * @param {HTMLElement} editor
+ * @param {Labels} labels
+ */
 function editLink(editor, labels) {
   focusEditor(editor)
-  const link = getSelection().anchorNode.parentElement.closest('a')
+  const link = selection.anchorNode?.parentElement?.closest('a')
   const typed = prompt(labels.linkPrompt, link?.getAttribute('href') ?? '')?.trim()
   if (typed === undefined) return
-  if (link !== null) getSelection().selectAllChildren(link)
+  if (link) selection.selectAllChildren(link)
   link?.removeAttribute(`${keptPrefix}href`)
   document.execCommand(typed === '' ? 'unlink' : 'createLink', false, toHref(typed))
 }
 
-/** Returns the URL of an uploaded image. @throws with the server's reason, if it gave one */
+/**
+ * Returns the URL of an uploaded image.
+ * @param {File} file
+ * @throws with the server's reason, if it gave one
+ */
 async function uploadImage(file) {
   const headers = { 'Content-Type': file.type || 'application/octet-stream' }
   const response = await fetch('/admin/pictures', { method: 'POST', body: file, headers, redirect: 'error' })
   if (response.status !== 201) throw new Error('upload refused', { cause: (await response.json()).detail })
   const row = new DOMParser().parseFromString(await response.text(), 'text/html')
-  return row.querySelector('[name$=".src"]').value
+  return /** @type {HTMLInputElement} */ (row.querySelector('[name$=".src"]')).value
 }
 
-/** Asks for a file, uploads it, and inserts it at the cursor. `status` shows the progress. */
+/**
+ * Asks for a file, uploads it, and inserts it at the cursor. `status` shows the progress.
+ * @param {HTMLElement} editor
+ * @param {Labels} labels
+ * @param {HTMLElement} status
+ */
 function insertImage(editor, labels, status) {
   focusEditor(editor)
-  const range = getSelection().getRangeAt(0).cloneRange()
+  const range = selection.getRangeAt(0).cloneRange()
   const chooser = createElement('input', { type: 'file', accept: 'image/*' })
-  chooser.addEventListener('change', async () => {
+  const insertChosen = async () => {
+    const file = chooser.files?.[0]
+    if (file === undefined) return
     const uploading = new AbortController()
-    editor.closest('form').addEventListener('submit', (event) => event.preventDefault(), {
+    editor.closest('form')?.addEventListener('submit', (event) => event.preventDefault(), {
       capture: true,
       signal: uploading.signal,
     })
     status.textContent = labels.uploading
     try {
       const image = createElement('img', {
-        src: await uploadImage(chooser.files[0]),
+        src: await uploadImage(file),
         alt: prompt(labels.altPrompt) ?? '',
       })
       // `insertHTML` would add inline styles, which the Content Security Policy forbids.
@@ -99,14 +135,18 @@ function insertImage(editor, labels, status) {
       editor.dispatchEvent(new Event('input', { bubbles: true }))
       status.textContent = ''
     } catch (error) {
-      status.textContent = `${labels.failed} ${error.cause ?? ''}`
+      status.textContent = `${labels.failed} ${/** @type {{ cause?: string }} */ (error).cause ?? ''}`
     }
     uploading.abort()
-  })
+  }
+  chooser.addEventListener('change', () => void insertChosen())
   chooser.click()
 }
 
-/** Each tool's symbol, the key of its title in the textarea's `data-labels`, and its command. */
+/**
+ * Each tool's symbol, the key of its title in the textarea's `data-labels`, and its command.
+ * @type {[symbol: string, title: Tool, command: string, value?: string][]}
+ */
 const tools = [
   ['B', 'bold', 'bold'],
   ['I', 'italic', 'italic'],
@@ -117,8 +157,19 @@ const tools = [
   ['⌫', 'clear', 'removeFormat'],
 ]
 
+/**
+ * @template {keyof HTMLElementTagNameMap} Tag
+ * @param {Tag} tag
+ * @param {Partial<HTMLElementTagNameMap[Tag]>} properties
+ * @returns {HTMLElementTagNameMap[Tag]}
+ */
 const createElement = (tag, properties) => Object.assign(document.createElement(tag), properties)
 
+/**
+ * @param {string} text
+ * @param {string} title
+ * @param {() => void} run
+ */
 function toolButton(text, title, run) {
   const button = createElement('button', { type: 'button', textContent: text, title, ariaLabel: title })
   // Prevents the click from clearing the editor's selection.
@@ -127,15 +178,27 @@ function toolButton(text, title, run) {
   return button
 }
 
+/** @param {ClipboardEvent} event */
+function pasteSanitized(event) {
+  const pasted = event.clipboardData?.getData('text/html')
+  if (!pasted) return
+  event.preventDefault()
+  document.execCommand('insertHTML', false, sanitize(pasted, false).html)
+}
+
 /**
- * Adds a rich-text editor in front of a textarea. The textarea remains the submitted field and serves as the HTML source
- * view.
+ * Adds a rich-text editor in front of a textarea. The textarea remains the submitted field and serves as the
+ * HTML source view.
+ * @param {HTMLTextAreaElement} area
  */
 function attachEditor(area) {
   const { html, isLossless } = sanitize(area.value)
-  const labels = JSON.parse(area.dataset.labels)
-  const field = area.closest('.field')
-  const name = createElement('div', { id: 'description-name', textContent: area.labels[0].textContent })
+  const labels = /** @type {Labels} */ (JSON.parse(area.dataset.labels ?? ''))
+  const field = /** @type {HTMLElement} */ (area.closest('.field'))
+  const name = createElement('div', {
+    id: 'description-name',
+    textContent: area.labels[0]?.textContent ?? '',
+  })
   const editor = createElement('div', { className: 'editor', role: 'textbox', ariaMultiLine: 'true' })
   editor.contentEditable = 'true'
   editor.setAttribute('aria-labelledby', name.id)
@@ -144,19 +207,15 @@ function attachEditor(area) {
   editor.addEventListener('focus', () => {
     if (editor.innerHTML !== '') return
     editor.innerHTML = '<p><br></p>'
-    getSelection().collapse(editor.firstChild, 0)
+    selection.collapse(editor.firstChild, 0)
   })
   editor.addEventListener('input', () => {
     const isEmpty = editor.textContent.trim() === '' && editor.querySelector('img') === null
     area.value = isEmpty ? '' : readEditor(editor)
   })
-  editor.addEventListener('paste', (event) => {
-    const pasted = event.clipboardData.getData('text/html')
-    if (pasted === '') return
-    event.preventDefault()
-    document.execCommand('insertHTML', false, sanitize(pasted, false).html)
-  })
+  editor.addEventListener('paste', pasteSanitized)
   const bar = createElement('div', { className: 'tools chips', role: 'toolbar', ariaLabel: labels.toolbar })
+  /** @param {boolean} isRich */
   const show = (isRich) => {
     field.hidden = isRich
     name.hidden = !isRich

@@ -1,12 +1,20 @@
-/** Progressive enhancement for the admin pages: row selection, keyboard shortcuts, Enter in rows, dropped files, and the menu's counts. */
+/**
+ * Progressive enhancement for the admin pages: row selection, keyboard shortcuts, Enter in rows, dropped
+ * files, and the menu's counts.
+ */
 
+/** @param {number} count */
 const describeSelection = (count) =>
-  document.querySelector('.admin-bar').dataset.selection.replace('{count}', count)
+  /** @type {WithData<'selection'>} */ (document.querySelector('.admin-bar')).dataset.selection.replace(
+    '{count}',
+    `${count}`,
+  )
 
 for (const list of document.querySelectorAll('form.selectable')) {
-  const all = list.querySelector('.pick-all')
+  const all = /** @type {HTMLInputElement | null} */ (list.querySelector('.pick-all'))
   const boxes = [...list.querySelectorAll('tbody input[type=checkbox]')]
   const count = list.querySelector('.count')
+  /** @type {number | null} */
   let last = null
   const updateSelection = () => {
     const selected = boxes.filter(({ checked }) => checked).length
@@ -23,30 +31,35 @@ for (const list of document.querySelectorAll('form.selectable')) {
     })
   }
   list.addEventListener('click', ({ target, shiftKey }) => {
-    const index = boxes.indexOf(target)
+    const clicked = /** @type {HTMLInputElement} */ (target)
+    const index = boxes.indexOf(clicked)
     if (index === -1) return
     if (shiftKey && last !== null)
       for (const box of boxes.slice(Math.min(index, last), Math.max(index, last)))
-        box.checked = target.checked
+        box.checked = clicked.checked
     last = index
     updateSelection()
   })
   updateSelection()
-  // Update the selection on `pageshow`: after Back, the browser restores checkboxes only after this script has run.
+  // Update the selection on `pageshow`: after Back, the browser restores checkboxes only after this script
+  // has run.
   addEventListener('pageshow', updateSelection)
 }
 
-// A barcode scanner sends Enter after each code. In a form with rows it goes to the same field of the next row, and never submits.
+// A barcode scanner sends Enter after each code. In a form with rows it goes to the same field of the next
+// row, and never submits.
 addEventListener('keydown', (event) => {
-  const { target: input, key, isComposing } = event
+  const { key, isComposing } = event
+  const input = /** @type {HTMLInputElement & { form: HTMLFormElement }} */ (event.target)
   const rows = 'tbody tr, [data-row]'
   if (key !== 'Enter' || isComposing || !input.matches?.(`form[method=post] :is(${rows}) input`)) return
   event.preventDefault()
   // The name of a row's field is that of its column, and then the row's id or index.
+  /** @param {HTMLInputElement} control */
   const toColumn = ({ name }) => name.split(/[.-]/)[0]
-  const column = [...input.form.querySelectorAll(`:is(${rows}) input:enabled:not([type=hidden])`)].filter(
-    (other) => toColumn(other) === toColumn(input),
-  )
+  const column = /** @type {HTMLInputElement[]} */ ([
+    ...input.form.querySelectorAll(`:is(${rows}) input:enabled:not([type=hidden])`),
+  ]).filter((other) => toColumn(other) === toColumn(input))
   const next = column
     .slice(column.indexOf(input))
     .find((other) => other.closest(rows) !== input.closest(rows))
@@ -64,11 +77,12 @@ addEventListener('keydown', (event) => {
 
 // On a page with a drop zone, files may be dropped anywhere. The page's script gets them as `files-dropped`.
 const dropZone = document.querySelector('.drop')
+/** @param {DragEvent} event */
 const canDrop = ({ dataTransfer }) => dropZone !== null && dataTransfer?.types.includes('Files') === true
 addEventListener('dragover', (event) => {
   if (!canDrop(event)) return
   event.preventDefault()
-  dropZone.classList.add('over')
+  dropZone?.classList.add('over')
 })
 addEventListener('dragleave', ({ relatedTarget }) => {
   if (relatedTarget === null) dropZone?.classList.remove('over')
@@ -76,15 +90,16 @@ addEventListener('dragleave', ({ relatedTarget }) => {
 addEventListener('drop', (event) => {
   if (!canDrop(event)) return
   event.preventDefault()
-  dropZone.classList.remove('over')
-  dispatchEvent(new CustomEvent('files-dropped', { detail: event.dataTransfer.files }))
+  dropZone?.classList.remove('over')
+  dispatchEvent(new CustomEvent('files-dropped', { detail: event.dataTransfer?.files }))
 })
 
 async function refreshCounts() {
   const response = await fetch('/admin/counts', { redirect: 'error', priority: 'low' })
+  /** @type {Record<string, string>} */
   const counts = await response.json()
   for (const count of document.querySelectorAll('.menu-count'))
-    count.textContent = counts[count.dataset.href] ?? ''
+    count.textContent = counts[/** @type {string} */ (count.dataset.href)] ?? ''
 }
 
 // If this fails, the menu keeps the counts that came with the page.

@@ -1,51 +1,77 @@
 /*
- * Keeps controls and content in step on a slow network. The newest read replaces earlier ones (hx-sync), writes run in order, and when
- * no request is left, the controls show what the server rendered.
+ * Keeps controls and content in step on a slow network. The newest read replaces earlier ones (hx-sync),
+ * writes run in order, and when no request is left, the controls show what the server rendered.
  */
-/* global htmx -- precedes this file in the bundle */
+
+/** @typedef {HTMLInputElement | HTMLSelectElement} Control */
 
 /** Controls that send a request when they change. */
 const liveControls = '[hx-trigger*=change] :is(select, input:not([type=hidden]))'
-/** The htmx GET requests that are in flight. */
+/**
+ * The htmx GET requests that are in flight.
+ * @type {Set<HtmxContext>}
+ */
 const reads = new Set()
-/** The number of write requests in flight or queued. `leave` is a page navigation that waits for them to finish. */
+/**
+ * The number of write requests in flight or queued. `leave` is a page navigation that waits for them to
+ * finish.
+ */
 let writes = 0
+/** @type {(() => void) | null} */
 let leave = null
-/** The control in which the user is typing. Its text is not submitted yet, so it must not be reset. */
+/**
+ * The control in which the user is typing. Its text is not submitted yet, so it must not be reset.
+ * @type {EventTarget | null}
+ */
 let typing = null
 
-/** Returns the property that holds a control's state, and the value that the server rendered for it. */
+/**
+ * Returns the property that holds a control's state, and the value that the server rendered for it.
+ * @param {Control} control
+ * @returns {[name: 'value' | 'checked', value: string | boolean | undefined]}
+ */
 function renderedState(control) {
-  if (control.matches('select')) return ['value', (control.querySelector('[selected]') ?? control[0]).value]
+  if (control.matches('select'))
+    return ['value', (control.querySelector('option[selected]') ?? control.item(0))?.value]
   return control.matches('[type=radio], [type=checkbox]')
     ? ['checked', control.defaultChecked]
     : ['value', control.defaultValue]
 }
 
+/** @param {Control} control */
 function isChanged(control) {
   const [name, value] = renderedState(control)
-  return control[name] !== value
+  return /** @type {HTMLInputElement} */ (control)[name] !== value
 }
 
 /**
- * Resets form controls to their server-rendered state once no request is pending. Swapping in new HTML is not enough,
- * because a control that the user has changed ignores its `value` and `checked` attributes.
+ * Resets form controls to their server-rendered state once no request is pending. Swapping in new HTML is not
+ * enough, because a control that the user has changed ignores its `value` and `checked` attributes.
+ * @param {string} selector
  */
 function showRendered(selector) {
   if (reads.size > 0 || writes > 0) return
-  for (const control of document.querySelectorAll(selector)) {
+  for (const control of /** @type {NodeListOf<Control>} */ (document.querySelectorAll(selector))) {
     const [name, value] = renderedState(control)
-    if (control !== typing && isChanged(control)) control[name] = value
+    if (control !== typing && isChanged(control))
+      /** @type {Record<typeof name, unknown>} */ (control)[name] = value
   }
 }
 
-/** Registers a pending write, which defers navigation until `endWrite`. Call it as soon as the write is queued. */
+/**
+ * Registers a pending write, which defers navigation until `endWrite`. Call it as soon as the write is
+ * queued.
+ */
 export function beginWrite() {
   writes += 1
   document.body.classList.add('writing')
 }
 
-/** Ends a write. If it failed (`isDone` is false), the pending navigation is canceled so that the error stays visible. */
+/**
+ * Ends a write. If it failed (`isDone` is false), the pending navigation is canceled so that the error stays
+ * visible.
+ * @param {boolean | void} isDone
+ */
 export function endWrite(isDone) {
   if (!isDone) leave = null
   writes -= 1
@@ -66,7 +92,8 @@ document.addEventListener('htmx:finally:request', ({ detail: { ctx } }) => {
   if (reads.delete(ctx)) showRendered(liveControls)
 })
 
-// Defer navigation while writes are pending: the next page would be rendered without them, and queued writes would be lost.
+// Defer navigation while writes are pending: the next page would be rendered without them, and queued writes
+// would be lost.
 addEventListener('click', (event) => {
   const href = event.target.closest?.('a[href]')?.href
   const isElsewhere = event.ctrlKey || event.metaKey || event.shiftKey
@@ -85,26 +112,27 @@ addEventListener('beforeunload', (event) => {
   for (const { request } of reads) request.abort()
 })
 
-// Reload the page after Back, because htmx's history restore would drop the elements that scripts added to the body. htmx's
-// own `history: 'reload'` option reloads too early, and keeps the scroll position of the page that the visitor left.
+// Reload the page after Back, because htmx's history restore would drop the elements that scripts added to
+// the body. htmx's own `history: 'reload'` option reloads too early, and keeps the scroll position of the
+// page that the visitor left.
 document.addEventListener('htmx:before:history:restore', (event) => {
   event.preventDefault()
   setTimeout(() => location.reload())
 })
 
-// After Back, browsers restore the visitor's last input in filter and sort controls, although the page shows the earlier
-// results. Reset the controls to match the page.
+// After Back, browsers restore the visitor's last input in filter and sort controls, although the page shows
+// the earlier results. Reset the controls to match the page.
 addEventListener('pageshow', ({ persisted }) => {
   if (persisted) typing = null
   else if (performance.getEntriesByType('navigation')[0]?.type !== 'back_forward') return
   showRendered(`${liveControls}, form[method=get] :is(select, input)`)
 })
 
-// Fire `change` for controls that the visitor changed before the scripts loaded, so that htmx sends their requests. The
-// microtask waits until the rest of the bundle has added its listeners.
+// Fire `change` for controls that the visitor changed before the scripts loaded, so that htmx sends their
+// requests. The microtask waits until the rest of the bundle has added its listeners.
 queueMicrotask(() => {
   htmx.process(document.body)
-  for (const control of document.querySelectorAll(liveControls))
+  for (const control of /** @type {NodeListOf<Control>} */ (document.querySelectorAll(liveControls)))
     if (isChanged(control) && !control.matches('[type=radio]:not(:checked)'))
       control.dispatchEvent(new Event('change', { bubbles: true }))
 })

@@ -4,25 +4,29 @@ const { serviceWorker } = navigator
 // By default, a browser asks for a new worker after every page. This way it asks once a day.
 serviceWorker?.register('/assets/worker.js', { scope: '/', updateViaCache: 'all' }).catch(() => {})
 
-const parseHtml = (text) => new DOMParser().parseFromString(text, 'text/html')
+/** @param {string} text */
+export const parseHtml = (text) => new DOMParser().parseFromString(text, 'text/html')
 
-function showNotice(text) {
+export function showNotice(text = '') {
   document.getElementById('lost')?.remove()
   const notice = document.createElement('p')
   notice.id = 'lost'
   notice.className = 'notice'
   notice.setAttribute('role', 'alert')
   notice.append(text)
-  document.querySelector('main').prepend(notice)
+  document.querySelector('main')?.prepend(notice)
   notice.scrollIntoView({ block: 'center' })
 }
 
-function showUnreachable() {
+export function showUnreachable() {
   showNotice(document.body.dataset.lost)
 }
 
-/** Extracts the message from the HTML of an error page, and shows it as a notice on the current page. */
-function showProblem(text) {
+/**
+ * Extracts the message from the HTML of an error page, and shows it as a notice on the current page.
+ * @param {string} text
+ */
+export function showProblem(text) {
   showNotice(parseHtml(text).querySelector('.problem > p')?.textContent ?? document.body.dataset.again)
 }
 
@@ -33,25 +37,29 @@ serviceWorker?.addEventListener('message', ({ data: { problem } }) => {
 
 // A page that is the same for everybody gets the name of the visitor's account from a cookie.
 const loginLink = document.querySelector('template#account')?.previousElementSibling
+/** @type {Element[]} */
 let accountLinks = []
 function showAccount() {
-  if (loginLink === undefined) return
+  if (!loginLink) return
   const [, name] = /(?:^|; )souk_account=([^;]+)/.exec(document.cookie) ?? []
-  const template = document.getElementById('account')
+  const template = /** @type {HTMLTemplateElement} */ (document.getElementById('account'))
   for (const element of [loginLink, ...accountLinks]) element.remove()
   if (name === undefined) return template.before(loginLink)
   accountLinks = [...template.content.cloneNode(true).children]
-  accountLinks[0].querySelector('span').textContent = new URLSearchParams(`name=${name}`).get('name')
+  const label = /** @type {HTMLElement} */ (accountLinks[0]?.querySelector('span'))
+  label.textContent = new URLSearchParams(`name=${name}`).get('name')
   template.before(...accountLinks)
 }
 if (document.cookie.includes('souk_account=')) showAccount()
 addEventListener('pageshow', ({ persisted }) => persisted && showAccount())
 
 // Back shows a stored page without revalidating it. Reload it if it has changed since, as after a new price.
+/** @param {PageTransitionEvent} event */
 async function revalidate({ persisted }) {
   const isStored = persisted || performance.getEntriesByType('navigation')[0]?.type === 'back_forward'
   if (!isStored || loginLink === undefined) return
   // Without a connection, the page stays as it is.
+  /** @param {RequestCache} cache */
   const read = (cache) =>
     fetch(location.href, { cache }).then(
       ({ headers }) => headers.get('etag'),
@@ -64,12 +72,12 @@ addEventListener('pageshow', (event) => void revalidate(event))
 
 // Each submit of an htmx form is a new change, so it needs a new idempotency key.
 document.addEventListener('htmx:config:request', ({ detail }) => {
-  const { body } = detail.ctx.request
-  if (body?.has('key')) body.set('key', `${body.get('key')}.${performance.now()}`)
+  const body = /** @type {FormData | undefined} */ (detail.ctx.request.body)
+  if (body?.has('key')) body.set('key', `${/** @type {string} */ (body.get('key'))}.${performance.now()}`)
 })
 
-// A page restored from the back/forward cache holds idempotency keys that may already be used. Renew them, except in the
-// checkout form, where resubmitting must not place a second order.
+// A page restored from the back/forward cache holds idempotency keys that may already be used. Renew them,
+// except in the checkout form, where resubmitting must not place a second order.
 addEventListener('pageshow', ({ persisted }) => {
   if (!persisted) return
   const keys = document.querySelectorAll('form:not([action="/checkout"]) input[name=key]')
@@ -78,24 +86,27 @@ addEventListener('pageshow', ({ persisted }) => {
 
 // Keep htmx from inserting an error response into the page, so that the page and its URL stay as they were.
 document.addEventListener('htmx:before:swap', (event) => {
-  if (event.detail.ctx.response.status >= 400) event.preventDefault()
+  if (/** @type {HtmxResponse} */ (event.detail.ctx.response).status >= 400) event.preventDefault()
 })
 document.addEventListener('htmx:error', ({ detail }) => {
   if (detail.ctx !== undefined) showUnreachable()
 })
 document.addEventListener('htmx:response:error', ({ detail }) => showProblem(detail.ctx.text ?? ''))
 
-// The error notice that was showing when each request began. A successful request removes only that notice, because a newer
-// one belongs to another request.
+// The error notice that was showing when each request began. A successful request removes only that notice,
+// because a newer one belongs to another request.
+/** @type {WeakMap<HtmxContext, HTMLElement | null>} */
 const noticesBefore = new WeakMap()
 document.addEventListener('htmx:config:request', ({ detail: { ctx } }) => {
   noticesBefore.set(ctx, document.getElementById('lost'))
 })
 document.addEventListener('htmx:after:request', ({ detail: { ctx } }) => {
-  if (ctx.response.status < 400) noticesBefore.get(ctx)?.remove()
+  if (/** @type {HtmxResponse} */ (ctx.response).status < 400) noticesBefore.get(ctx)?.remove()
 })
 
-// Replaces a broken image with the placeholder. Error events do not bubble, so the listener uses the capture phase.
+// Replaces a broken image with the placeholder. Error events do not bubble, so the listener uses the capture
+// phase.
+/** @param {HTMLImageElement} image */
 function showPlaceholder(image) {
   const { placeholder } = image.dataset ?? {}
   if (placeholder === undefined) return
@@ -103,5 +114,9 @@ function showPlaceholder(image) {
   image.removeAttribute('srcset')
   image.src = placeholder
 }
-document.addEventListener('error', ({ target }) => showPlaceholder(target), true)
+document.addEventListener(
+  'error',
+  ({ target }) => showPlaceholder(/** @type {HTMLImageElement} */ (target)),
+  true,
+)
 for (const image of document.images) if (image.complete && image.naturalWidth === 0) showPlaceholder(image)

@@ -1,27 +1,30 @@
-/** Refreshes the cluster status page on events. If the serving node fails, redirects to another node's page. */
+/**
+ * Refreshes the cluster status page on events. If the serving node fails, redirects to another node's page.
+ */
 const refreshMs = 5000
 /** Coalesces a burst of events into one refresh. */
 const coalesceMs = 300
 const reconnectDelayMs = 500
 /**
- * How many failed reconnects of the event stream the page tolerates before it looks for another node. That is enough for a
- * quick node restart or a load balancer's failover.
+ * How many failed reconnects of the event stream the page tolerates before it looks for another node. That is
+ * enough for a quick node restart or a load balancer's failover.
  */
 const failuresMax = 2
 /**
- * After this long without a successful response, the page looks for another node. A stalled node keeps its connections
- * open, so only a timeout detects it.
+ * After this long without a successful response, the page looks for another node. A stalled node keeps its
+ * connections open, so only a timeout detects it.
  */
 const unresponsiveAfterMs = 12_000
 const probeTimeoutMs = 1500
 
+/** @type {number | null} */
 let refreshing = null
 let failures = 0
 let lastResponseAtMs = performance.now()
 
 function refresh() {
   refreshing = null
-  document.getElementById('cluster').dispatchEvent(new Event('refresh'))
+  document.getElementById('cluster')?.dispatchEvent(new Event('refresh'))
 }
 
 function listen() {
@@ -37,7 +40,10 @@ function listen() {
 }
 
 /**
- * Resolves to `url` if a node responds there. It probes with an image, the only cross-origin request that the CSP allows.
+ * Resolves to `url` if a node responds there. It probes with an image, the only cross-origin request that the
+ * CSP allows.
+ * @param {string} url
+ * @returns {Promise<string>}
  */
 function probe(url) {
   return new Promise((resolve, reject) => {
@@ -52,9 +58,10 @@ function probe(url) {
 async function failOverIfNeeded() {
   const isUnresponsive = performance.now() - lastResponseAtMs > unresponsiveAfterMs
   if (failures > failuresMax || isUnresponsive) {
-    const urls = [...document.querySelectorAll('[data-url]')].map(({ dataset }) => dataset.url)
+    const urls = [...document.querySelectorAll('[data-url]')].flatMap(({ dataset }) => dataset.url ?? [])
     const others = urls.filter((url) => url !== location.origin)
-    // Probe the node that served this page first: it may only seem silent because the browser suspended this tab.
+    // Probe the node that served this page first: it may only seem silent because the browser suspended this
+    // tab.
     const own = probe(location.origin)
     const other = await own.catch(() => Promise.any(others.map(probe))).catch(() => location.origin)
     if (other !== location.origin) return location.replace(`${other}/cluster`)
@@ -63,7 +70,7 @@ async function failOverIfNeeded() {
 }
 
 document.addEventListener('htmx:after:request', ({ detail }) => {
-  if (detail.ctx.response.status < 400) lastResponseAtMs = performance.now()
+  if (/** @type {HtmxResponse} */ (detail.ctx.response).status < 400) lastResponseAtMs = performance.now()
 })
 listen()
 setInterval(refresh, refreshMs)

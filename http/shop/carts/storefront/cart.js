@@ -1,11 +1,12 @@
 /**
  * Progressive enhancement for the cart: the item count in the header, and changes without a page load.
  */
-/* global htmx, beginWrite, endWrite, parseHtml, showNotice, showUnreachable, showProblem -- from htmx, shop.js and choices.js, which precede this file in the bundle */
 {
   const fragmentHeaders = { 'HX-Request': 'true', Accept: 'text/html' }
 
-  /** Updates the item count in the header. It reads the count from a cookie, which saves a request per page. */
+  /**
+   * Updates the item count in the header. It reads the count from a cookie, which saves a request per page.
+   */
   const showItemCount = () => {
     const number = document.getElementById('cart-number')
     if (number === null) return
@@ -19,8 +20,8 @@
   document.addEventListener('htmx:after:request', showItemCount)
 
   /**
-   * The ARIA live region for "added to cart" messages. It must exist before its content changes, or screen readers do not
-   * announce the change.
+   * The ARIA live region for "added to cart" messages. It must exist before its content changes, or screen
+   * readers do not announce the change.
    */
   const added = document.createElement('div')
   added.id = 'added'
@@ -36,8 +37,10 @@
   addEventListener('pagehide', closeAdded)
 
   /**
-   * Adds an item to the cart, and resolves to whether that succeeded. Each call uses a fresh idempotency key, so that the
-   * service worker can retry it safely.
+   * Adds an item to the cart, and resolves to whether that succeeded. Each call uses a fresh idempotency key,
+   * so that the service worker can retry it safely.
+   * @param {string} action
+   * @param {URLSearchParams} body
    */
   const add = async (action, body) => {
     // Unlike `randomUUID`, this also works without HTTPS.
@@ -53,15 +56,19 @@
     return fragment?.querySelector('.error') === null
   }
 
-  /** The queue of add-to-cart requests. They run one at a time, because the first may create the guest session. */
+  /**
+   * The queue of add-to-cart requests. They run one at a time, because the first may create the guest
+   * session.
+   */
   let additions = Promise.resolve()
+  /** @type {Set<string>} */
   const waitingChoices = new Set()
 
   document.addEventListener('submit', (event) => {
     const { target: form } = event
     if (form.getAttribute('action') !== '/cart/items') return
     event.preventDefault()
-    const body = new URLSearchParams(new FormData(form))
+    const body = new URLSearchParams(/** @type {string[][]} */ ([...new FormData(form)]))
     // Ignore a repeated submit while an identical one is pending.
     const choice = String(body)
     if (waitingChoices.has(choice)) return
@@ -84,10 +91,19 @@
     true,
   )
 
-  /** The latest cart change request. Responses to earlier ones are not rendered: they would overwrite newer input. */
+  /**
+   * The latest cart change request. Responses to earlier ones are not rendered: they would overwrite newer
+   * input.
+   * @type {HtmxContext | null}
+   */
   let newest = null
-  /** The most recent change request whose response contained the cart. That cart is shown if a later change fails. */
+  /**
+   * The most recent change request whose response contained the cart. That cart is shown if a later change
+   * fails.
+   * @type {HtmxContext | null}
+   */
   let lastRendered = null
+  /** @type {Set<HtmxContext>} */
   const changes = new Set()
 
   document.addEventListener('htmx:config:request', ({ detail: { ctx } }) => {
@@ -97,6 +113,7 @@
     beginWrite()
   })
 
+  /** @param {HtmxContext} ctx */
   const endChange = async (ctx) => {
     const response = parseHtml(ctx.text ?? '')
     const hasCart = response.getElementById('cart') !== null
@@ -104,7 +121,8 @@
     if (hasCart) lastRendered = ctx
     if (ctx !== newest && refusal !== null) showNotice(refusal.textContent)
     // The latest change failed, so show the cart from the last successful response.
-    if (ctx === newest && !hasCart && lastRendered !== null) await htmx.swap((newest = lastRendered))
+    if (ctx === newest && !hasCart && lastRendered !== null)
+      await htmx.swap(/** @type {HtmxContext & { text: string }} */ (newest = lastRendered))
     endWrite(hasCart && refusal === null)
   }
 
@@ -118,17 +136,21 @@
   })
 
   document.addEventListener('click', (event) => {
-    const button = event.target.closest?.('.stepper .step')
+    const button = /** @type {HTMLButtonElement | null} */ (event.target.closest?.('.stepper .step'))
     if (!button) return
     event.preventDefault()
-    const input = button.parentElement.querySelector('input')
+    const input = /** @type {HTMLInputElement} */ (button.parentElement?.querySelector('input'))
     const count = Math.min(Math.max(Number(input.value) + Number(button.value), 0), Number(input.max))
     if (count === Number(input.value)) return
-    input.value = count
+    input.value = `${count}`
     input.dispatchEvent(new Event('change', { bubbles: true }))
   })
 
-  /** The id and row index of the focused element, saved before htmx replaces the cart's HTML, to restore the focus. */
+  /**
+   * The id and row index of the focused element, saved before htmx replaces the cart's HTML, to restore the
+   * focus.
+   * @type {{ id: string, index: number } | null}
+   */
   let focused = null
   const controls = () => [...document.querySelectorAll('#cart .cart button.link')]
 
@@ -137,10 +159,10 @@
     if (!ctx.sourceElement.matches('form.change')) return
     if (ctx !== newest) return event.preventDefault()
     const cart = document.getElementById('cart')
-    const { activeElement } = document
+    const activeElement = document.activeElement ?? document.body
     const row = activeElement.closest('#cart li')
-    focused = cart.contains(activeElement)
-      ? { id: activeElement.id, index: controls().indexOf(row?.querySelector('button.link')) }
+    focused = cart?.contains(activeElement)
+      ? { id: activeElement.id, index: controls().findIndex((one) => row?.contains(one)) }
       : null
   })
 
@@ -150,15 +172,18 @@
     focused = null
     const next =
       document.getElementById(id) ?? controls()[Math.min(Math.max(index, 0), controls().length - 1)]
-    ;(next ?? document.querySelector('#cart h1')).focus()
+    ;(next ?? document.querySelector('#cart h1'))?.focus()
   })
 
-  /** The sessionStorage key under which checkout.js keeps the form's input, until the order is placed or the shopper logs out. */
+  /**
+   * The sessionStorage key under which checkout.js keeps the form's input, until the order is placed or the
+   * shopper logs out.
+   */
   const draftKey = 'souk.checkout'
 
   if (document.querySelector('#order[data-new]')) sessionStorage.removeItem(draftKey)
   document.addEventListener('submit', ({ target }) => {
-    if (/^(\/account)?\/(logout|delete)$/.test(target.getAttribute('action')))
+    if (/^(\/account)?\/(logout|delete)$/.test(target.getAttribute('action') ?? ''))
       sessionStorage.removeItem(draftKey)
   })
 }

@@ -1,7 +1,7 @@
 {
   // A card's second photo is downloaded only when a mouse first points at the card.
   document.addEventListener('pointerover', ({ target, pointerType }) => {
-    const card = target.closest('.product-card[data-photo]')
+    const card = /** @type {WithData<'photo'> | null} */ (target.closest('.product-card[data-photo]'))
     if (pointerType !== 'mouse' || card === null || card.querySelector('.second-photo')) return
     const image = Object.assign(new Image(), { className: 'second-photo', alt: '', hidden: true })
     image.onload = () => (image.hidden = false)
@@ -11,15 +11,17 @@
 
   // A card lists the sizes of the main photo of its product's page, so the photo can load together with that
   // page. Unlike a prefetch link, `keepalive` works in Safari.
-  let [fetchedUrl, pressTimer] = [null, undefined]
+  let [fetchedUrl, pressTimer] = ['', 0]
+  /** @param {PointerEvent} event */
   const fetchPhoto = ({ target }) => {
-    const srcset = target.closest?.('.product-card:not([data-other-photo])')?.querySelector('img').srcset
+    const srcset = target.closest?.('.product-card:not([data-other-photo])')?.querySelector('img')?.srcset
     if (!srcset || navigator.connection?.saveData) return
     // The `sizes` of that photo (image.ts).
     const shownWidth = matchMedia('(max-width: 768px)').matches ? innerWidth - 32 : innerWidth / 2
     const sources = srcset.split(', ').map((source) => source.split(' '))
-    const isSharp = ([, width]) => Number.parseInt(width, 10) >= shownWidth * devicePixelRatio
-    const [url] = sources.find(isSharp) ?? sources.at(-1)
+    /** @param {string[]} source */
+    const isSharp = ([, width = '']) => Number.parseInt(width, 10) >= shownWidth * devicePixelRatio
+    const [url] = /** @type {[string]} */ (sources.find(isSharp) ?? sources.at(-1))
     if (url === fetchedUrl) return
     fetchedUrl = url
     // After a failure, the next page requests the photo itself.
@@ -37,7 +39,8 @@
   const from = document.referrer
   for (const link of document.querySelectorAll('.breadcrumbs [hidden] a'))
     if (from.startsWith(link.href) && /^([/?]|$)/.test(from.slice(link.href.length))) {
-      for (const item of link.closest('ul').querySelectorAll('li + li')) item.hidden = !item.contains(link)
+      for (const item of /** @type {HTMLElement} */ (link.closest('ul')).querySelectorAll('li + li'))
+        item.hidden = !item.contains(link)
       link.href = from
     }
 }

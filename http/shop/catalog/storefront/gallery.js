@@ -1,38 +1,50 @@
 /**
- * Progressive enhancement for a product's photos: thumbnails that follow the row, arrow keys, and the zoom dialog. The browser
- * does the swiping (scroll snap), the pinching, and Escape.
+ * Progressive enhancement for a product's photos: thumbnails that follow the row, arrow keys, and the zoom
+ * dialog. The browser does the swiping (scroll snap), the pinching, and Escape.
  */
-const dialog = document.querySelector('.zoom')
-const zoomRow = dialog.querySelector('.zoom-photos')
-const { previous, next, magnify, close } = Object.fromEntries(
-  Array.from(dialog.querySelectorAll('button'), (button) => [button.name, button]),
+const dialog = /** @type {HTMLDialogElement} */ (document.querySelector('.zoom'))
+const zoomRow = /** @type {HTMLElement} */ (dialog.querySelector('.zoom-photos'))
+const output = /** @type {HTMLOutputElement} */ (dialog.querySelector('output'))
+/** @typedef {Record<'previous' | 'next' | 'magnify' | 'close', HTMLButtonElement>} Buttons */
+const { previous, next, magnify, close } = /** @type {Buttons} */ (
+  Object.fromEntries(Array.from(dialog.querySelectorAll('button'), (button) => [button.name, button]))
 )
 // The gallery is looked up each time, because htmx may replace it when the variant changes.
-const findRow = () => document.querySelector('.product-images')
+const findRow = () => /** @type {HTMLElement} */ (document.querySelector('.product-images'))
 const findPhotos = () => [...document.querySelectorAll('.product-images a')]
 const findThumbnails = () => [...document.querySelectorAll('.thumbnails a')]
 
+/** @param {HTMLElement} row */
 const readIndex = (row) => Math.round(Math.abs(row.scrollLeft) / row.clientWidth) || 0
 
-/** Scrolls a row to a photo, and returns its index. The row wraps around at both ends. */
+/**
+ * Scrolls a row to a photo, and returns its index. The row wraps around at both ends.
+ * @param {HTMLElement} row
+ * @param {number} wanted
+ */
 function scrollRow(row, wanted) {
   const index = (wanted + row.children.length) % row.children.length
-  row.scrollLeft += row.children[index].getBoundingClientRect().left - row.getBoundingClientRect().left
+  const photo = /** @type {Element} */ (row.children[index])
+  row.scrollLeft += photo.getBoundingClientRect().left - row.getBoundingClientRect().left
   return index
 }
 
-/** Marks the current photo and its thumbnail. Only they are tab stops, so sixty photos take two presses of Tab. */
+/**
+ * Marks the current photo and its thumbnail. Only they are tab stops, so sixty photos take two presses of
+ * Tab.
+ */
 function markCurrent() {
   const current = readIndex(findRow())
   const thumbnails = findThumbnails()
   for (const links of [findPhotos(), thumbnails])
     for (const [index, link] of links.entries()) link.tabIndex = index === current ? 0 : -1
   for (const [index, link] of thumbnails.entries()) link.ariaCurrent = index === current ? 'true' : null
-  if (thumbnails.length === 0) return
-  const { parentElement: strip, offsetLeft, offsetWidth } = thumbnails[current]
-  strip.scrollLeft = offsetLeft - (strip.clientWidth - offsetWidth) / 2
+  const link = thumbnails[current]
+  const strip = link?.parentElement
+  if (strip) strip.scrollLeft = link.offsetLeft - (strip.clientWidth - link.offsetWidth) / 2
 }
 
+/** @param {number} wanted */
 function show(wanted) {
   const index = scrollRow(findRow(), wanted)
   markCurrent()
@@ -41,13 +53,16 @@ function show(wanted) {
 
 const isMagnified = () => magnify.ariaPressed === 'true'
 
-/** Magnifies the dialog's photo around a point, given as fractions of its frame, or shows it whole again. */
+/**
+ * Magnifies the dialog's photo around a point, given as fractions of its frame, or shows it whole again.
+ * @param {boolean} isOn
+ */
 function setMagnified(isOn, x = 0.5, y = 0.5) {
   magnify.ariaPressed = String(isOn)
   const current = zoomRow.children[readIndex(zoomRow)]
   for (const frame of zoomRow.children) frame.classList.toggle('magnified', isOn && frame === current)
   if (isOn)
-    current.scrollTo(
+    current?.scrollTo(
       x * (current.scrollWidth - current.clientWidth),
       y * (current.scrollHeight - current.clientHeight),
     )
@@ -55,23 +70,24 @@ function setMagnified(isOn, x = 0.5, y = 0.5) {
 
 function showPosition() {
   const position = `${readIndex(zoomRow) + 1} / ${zoomRow.children.length}`
-  const output = dialog.querySelector('output')
   if (output.value === position) return
   output.value = position
   setMagnified(false)
 }
 
+/** @param {number} step */
 function stepZoom(step) {
   scrollRow(zoomRow, readIndex(zoomRow) + step)
   showPosition()
 }
 
+/** @param {number} index */
 function openZoom(index) {
   const frames = findPhotos().map((link) => {
-    const { alt, dataset } = link.querySelector('img')
+    const { alt, dataset, src } = /** @type {HTMLImageElement} */ (link.querySelector('img'))
     const image = Object.assign(new Image(), { loading: 'lazy', alt })
     // Without `data-placeholder`, the page's image has failed, and shows the placeholder.
-    image.src = dataset.placeholder === undefined ? link.querySelector('img').src : link.href
+    image.src = dataset.placeholder === undefined ? src : link.href
     const frame = document.createElement('div')
     frame.append(image)
     return frame
@@ -95,10 +111,11 @@ zoomRow.addEventListener('click', ({ clientX, clientY }) => {
 })
 // The page goes on with the photo that the dialog showed last. A closed dialog has no scroll position.
 dialog.addEventListener('close', () => {
-  const index = Number.parseInt(dialog.querySelector('output').value, 10) - 1
-  findPhotos()[show(index)].focus({ preventScroll: true })
+  const index = Number.parseInt(output.value, 10) - 1
+  findPhotos()[show(index)]?.focus({ preventScroll: true })
 })
 
+/** @param {KeyboardEvent | MouseEvent} event */
 const hasModifier = (event) => event.ctrlKey || event.metaKey || event.shiftKey || event.altKey
 
 // In the capture phase, so that choices.js does not take the click for a navigation.
@@ -114,18 +131,22 @@ addEventListener(
   true,
 )
 
+/** @type {Record<string, [x: number, y: number]>} */
 const arrows = { ArrowLeft: [-1, 0], ArrowRight: [1, 0], ArrowUp: [0, -1], ArrowDown: [0, 1] }
 /** How far an arrow key moves a magnified photo. */
 const panPixels = 120
 
 addEventListener('keydown', (event) => {
-  const [x, y] = arrows[event.key] ?? []
-  if (x === undefined || hasModifier(event)) return
-  const links = [findPhotos(), findThumbnails()].find((all) => all.includes(event.target))
-  if (dialog.open && isMagnified()) zoomRow.querySelector('.magnified').scrollBy(x * panPixels, y * panPixels)
+  const arrow = arrows[event.key]
+  if (!arrow || hasModifier(event)) return
+  const [x, y] = arrow
+  /** @type {HTMLElement[] | undefined} */
+  const links = [findPhotos(), findThumbnails()].find((all) => all.some((link) => link === event.target))
+  if (dialog.open && isMagnified())
+    zoomRow.querySelector('.magnified')?.scrollBy(x * panPixels, y * panPixels)
   else if (dialog.open) stepZoom(x)
   else if (links !== undefined && x !== 0)
-    links[show(links.indexOf(event.target) + x)].focus({ preventScroll: true })
+    links[show(links.indexOf(event.target) + x)]?.focus({ preventScroll: true })
   else return
   event.preventDefault()
 })

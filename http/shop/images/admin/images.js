@@ -1,9 +1,15 @@
-/** Progressive enhancement for images in the product form: drag-and-drop upload, and reordering by mouse or keyboard. */
-const section = document.querySelector('.images')
+/**
+ * Progressive enhancement for images in the product form: drag-and-drop upload, and reordering by mouse or
+ * keyboard.
+ */
+const section = /** @type {WithData<'texts' | 'next'>} */ (document.querySelector('.images'))
+/**
+ * @type {Record<'offline' | 'expired' | 'failed' | 'busy' | 'moved' | `uploaded${'One' | 'Many'}`, string>}
+ */
 const texts = JSON.parse(section.dataset.texts)
-const list = section.querySelector('ol')
-const uploads = section.querySelector('.uploads')
-const chooser = section.querySelector('input[type=file]')
+const list = /** @type {HTMLElement} */ (section.querySelector('ol'))
+const uploads = /** @type {HTMLElement} */ (section.querySelector('.uploads'))
+const chooser = /** @type {HTMLInputElement} */ (section.querySelector('input[type=file]'))
 /** Two uploads at a time, so that one is transferred while the server processes the other. */
 const concurrentUploadsMax = 2
 const triesMax = 4
@@ -12,15 +18,25 @@ const retryableStatuses = new Set([0, 502, 503, 504])
 let nextIndex = Number(section.dataset.next)
 let running = 0
 let uploaded = 0
+/** @type {File[]} */
 const waiting = []
 
-section.classList.add('live')
-section.querySelector('.upload').remove()
+const listRows = () => /** @type {HTMLElement[]} */ ([...list.children])
 
+section.classList.add('live')
+section.querySelector('.upload')?.remove()
+
+/** @param {string} text */
 function announce(text) {
-  section.querySelector('.upload-status').textContent = text
+  section.querySelector('.upload-status')?.replaceChildren(text)
 }
 
+/**
+ * @param {File} file
+ * @param {number} index
+ * @param {HTMLProgressElement} progress
+ * @returns {Promise<XMLHttpRequest>}
+ */
 function send(file, index, progress) {
   return new Promise((resolve) => {
     const request = new XMLHttpRequest()
@@ -36,6 +52,7 @@ function send(file, index, progress) {
   })
 }
 
+/** @param {XMLHttpRequest} request */
 function describeFailure({ status, responseText, responseURL }) {
   if (status === 0) return texts.offline
   if (responseURL.includes('/admin/login')) return texts.expired
@@ -46,6 +63,7 @@ function describeFailure({ status, responseText, responseURL }) {
   }
 }
 
+/** @param {File} file */
 async function upload(file) {
   const row = document.createElement('li')
   const progress = document.createElement('progress')
@@ -72,13 +90,17 @@ async function upload(file) {
   uploaded += 1
 }
 
-/** Inserts an uploaded image's row at `index`, so that rows follow the order in which the files were chosen. */
+/**
+ * Inserts an uploaded image's row at `index`, so that rows follow the order in which the files were chosen.
+ * @param {string} html
+ * @param {number} index
+ */
 function insert(html, index) {
-  const later = [...list.children].find(({ dataset }) => Number(dataset.index) > index)
+  const later = listRows().find(({ dataset }) => Number(dataset.index) > index)
   if (later === undefined) list.insertAdjacentHTML('beforeend', html)
   else later.insertAdjacentHTML('beforebegin', html)
   const row = later === undefined ? list.lastElementChild : later.previousElementSibling
-  row.dataset.index = index
+  row?.setAttribute('data-index', `${index}`)
 }
 
 async function work() {
@@ -86,23 +108,24 @@ async function work() {
   for (let file = waiting.shift(); file !== undefined; file = waiting.shift()) await upload(file)
   running -= 1
   if (running > 0 || uploaded === 0) return
-  announce(uploaded === 1 ? texts.uploadedOne : texts.uploadedMany.replace('{count}', uploaded))
+  announce(uploaded === 1 ? texts.uploadedOne : texts.uploadedMany.replace('{count}', `${uploaded}`))
   uploaded = 0
 }
 
+/** @param {Iterable<File>} files */
 function enqueue(files) {
   waiting.push(...files)
   while (running < concurrentUploadsMax && waiting.length > 0) void work()
 }
 
 chooser.addEventListener('change', () => {
-  enqueue(chooser.files)
+  enqueue(chooser.files ?? [])
   chooser.value = ''
 })
 addEventListener('files-dropped', ({ detail: files }) => enqueue(files))
 
 // Block saving while uploads are running, because the product would be saved without those images.
-section.closest('form').addEventListener('submit', (event) => {
+section.closest('form')?.addEventListener('submit', (event) => {
   if (running === 0) return
   event.preventDefault()
   announce(texts.busy)
@@ -110,32 +133,34 @@ section.closest('form').addEventListener('submit', (event) => {
 
 /** Updates each row's position field to match the visible order. */
 function renumber() {
-  for (const [index, row] of [...list.children].entries()) {
+  for (const [index, row] of listRows().entries()) {
     row.draggable = true
-    row.querySelector('[name$=".place"]').value = index + 1
+    const place = /** @type {HTMLInputElement} */ (row.querySelector('[name$=".place"]'))
+    place.value = `${index + 1}`
   }
 }
 
 list.addEventListener('click', ({ target }) => {
-  const button = target.closest('.move')
+  const button = /** @type {HTMLButtonElement | null} */ (target.closest('.move'))
   if (button === null) return
-  const row = button.closest('li')
+  const row = /** @type {HTMLElement} */ (button.closest('li'))
   const other = button.value === '1' ? row.nextElementSibling : row.previousElementSibling
   if (other === null) return
   if (button.value === '1') other.after(row)
   else other.before(row)
   renumber()
   button.focus()
-  const position = [...list.children].indexOf(row) + 1
-  announce(texts.moved.replace('{position}', position).replace('{total}', list.children.length))
+  const position = listRows().indexOf(row) + 1
+  announce(texts.moved.replace('{position}', `${position}`).replace('{total}', `${list.children.length}`))
 })
 
+/** @type {HTMLElement | null} */
 let dragged = null
 list.addEventListener('dragstart', (event) => {
   // A drag that starts in an input moves text, not the image's row, so leave it to the browser.
   if (event.target.tagName === 'INPUT') return
   dragged = event.target.closest('li')
-  event.dataTransfer.effectAllowed = 'move'
+  if (event.dataTransfer) event.dataTransfer.effectAllowed = 'move'
 })
 list.addEventListener('dragover', (event) => {
   const row = event.target.closest('li')

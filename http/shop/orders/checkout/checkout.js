@@ -1,8 +1,15 @@
 /**
- * Progressive enhancement for the checkout: it keeps a draft of the input, and lets the server render the address fields,
- * shipping methods and total again while the shopper fills in the form.
+ * Progressive enhancement for the checkout: it keeps a draft of the input, and lets the server render the
+ * address fields, shipping methods and total again while the shopper fills in the form.
  */
-const form = document.querySelector('form.checkout')
+
+/**
+ * @typedef {Record<string, string | undefined>} Values
+ * @typedef {Record<string, string | boolean>} Draft
+ */
+
+/** A page without the form runs nothing but the last statement. */
+const form = /** @type {FormWith<never> & WithData<'live'>} */ (document.querySelector('form.checkout'))
 /** The names of the controls on which the page depends. */
 const liveNames = form?.dataset.live.split(' ').filter(Boolean) ?? []
 const typingPauseMs = 400
@@ -10,39 +17,60 @@ const pressMsMax = 1000
 /** The sessionStorage key that keeps the input. cart.js removes it. */
 const draftKey = 'souk.checkout'
 
-const readValues = () => Object.fromEntries(new FormData(form))
+/** @param {HTMLFormElement} from */
+const readValues = (from = form) => /** @type {Values} */ (Object.fromEntries(new FormData(from)))
+/** @param {Values} values */
 const describeLive = (values) => JSON.stringify(liveNames.map((name) => values[name]))
+/** @param {string} selector */
+const openPanel = (selector) => form.querySelector(selector)?.setAttribute('open', '')
 
+/** @returns {Draft} */
 function readDraft() {
   try {
-    return JSON.parse(sessionStorage.getItem(draftKey)) ?? {}
+    return JSON.parse(sessionStorage.getItem(draftKey) ?? '{}') ?? {}
   } catch {
     return {}
   }
 }
 
+/** @param {Draft} values */
 function saveDraft(values) {
   sessionStorage.setItem(draftKey, JSON.stringify({ ...readDraft(), ...values }))
 }
 
-/** Sets a control's value, unless it is a list without that option. */
+/**
+ * Sets a control's value, unless it is a list without that option.
+ * @param {HTMLInputElement & { options?: HTMLOptionsCollection }} control
+ * @param {string | boolean} value
+ */
 function setValue(control, value) {
   if (control.value === value) return
-  if (control.type === 'checkbox') control.checked = value
+  if (control.type === 'checkbox') control.checked = !!value
   else if (control.options === undefined || [...control.options].some((option) => option.value === value))
-    control.value = value
+    control.value = /** @type {string} */ (value)
 }
 
+/**
+ * @param {Element} from
+ * @param {Element} to
+ */
 function copyAttributes(from, to) {
   for (const name of to.getAttributeNames()) if (!from.hasAttribute(name)) to.removeAttribute(name)
   for (const { name, value } of from.attributes)
     if (to.getAttribute(name) !== value) to.setAttribute(name, value)
 }
 
-/** Replaces `old` with `fresh`. The focused control and its ancestors stay, which keeps the caret and a phone's keyboard. */
+/**
+ * Replaces `old` with `fresh`. The focused control and its ancestors stay, which keeps the caret and a
+ * phone's keyboard.
+ * @param {Element} old
+ * @param {Element} fresh
+ * @returns {void}
+ */
 function patch(old, fresh) {
-  const focused = document.activeElement
+  const focused = /** @type {Element} */ (document.activeElement)
   if (old.isEqualNode(fresh)) return
+  /** @param {Element} node */
   const holdsTwin = (node) => node.id === focused.id || node.querySelector(`#${focused.id}`) !== null
   if (!old.contains(focused) || focused.id === '' || old.tagName !== fresh.tagName || !holdsTwin(fresh))
     return old.replaceWith(fresh)
@@ -52,8 +80,8 @@ function patch(old, fresh) {
       old.replaceChildren(...fresh.childNodes)
     return
   }
-  const kept = [...old.children].find((child) => child.contains(focused))
-  const twin = [...fresh.children].find(holdsTwin)
+  const kept = /** @type {Element} */ ([...old.children].find((child) => child.contains(focused)))
+  const twin = /** @type {Element} */ ([...fresh.children].find(holdsTwin))
   const nodes = [...fresh.childNodes]
   for (const child of Array.from(old.childNodes)) if (child !== kept) child.remove()
   kept.before(...nodes.slice(0, nodes.indexOf(twin)))
@@ -61,9 +89,15 @@ function patch(old, fresh) {
   patch(kept, twin)
 }
 
-/** Shows the parts of `fresh` that depend on the input. What the shopper has typed since the values were `sent` stays. */
+/**
+ * Shows the parts of `fresh` that depend on the input. What the shopper has typed since the values were
+ * `sent` stays.
+ * @param {HTMLFormElement} fresh
+ * @param {Values} sent
+ * @param {string} step
+ */
 function show(fresh, sent, step) {
-  const [now, rendered] = [readValues(), Object.fromEntries(new FormData(fresh))]
+  const [now, rendered] = [readValues(), readValues(fresh)]
   const parts = [
     '#shipping',
     '#payment',
@@ -79,32 +113,50 @@ function show(fresh, sent, step) {
     parts.push('#discount')
   if (rendered.code) parts.push('#unpaid')
   if (step === 'update' && !rendered.code) rendered.code = now.code ?? ''
-  const { id } = document.activeElement
+  const { id } = /** @type {Element} */ (document.activeElement)
   for (const part of parts) {
-    patch(form.querySelector(part), fresh.querySelector(part))
-    for (const { name } of form.querySelectorAll(`${part} :is(input:not([type=hidden]), select, textarea)`))
-      setValue(form.elements[name], (now[name] === sent[name] ? rendered[name] : now[name]) ?? '')
+    patch(
+      /** @type {Element} */ (form.querySelector(part)),
+      /** @type {Element} */ (fresh.querySelector(part)),
+    )
+    const controls = form.querySelectorAll(`${part} :is(input:not([type=hidden]), select, textarea)`)
+    for (const { name } of /** @type {NodeListOf<HTMLInputElement>} */ (controls))
+      setValue(
+        /** @type {HTMLInputElement} */ (form.elements[name]),
+        (now[name] === sent[name] ? rendered[name] : now[name]) ?? '',
+      )
   }
-  if (rendered.code || rendered.discountCode) form.querySelector('#discount-panel')?.setAttribute('open', '')
+  if (rendered.code || rendered.discountCode) openPanel('#discount-panel')
   if (id !== '' && document.activeElement === document.body)
     (document.getElementById(id) ?? form.elements.code)?.focus()
-  const status = form.querySelector('#checkout-status')
-  const { textContent } = fresh.querySelector('#checkout-status')
+  const status = /** @type {Element} */ (form.querySelector('#checkout-status'))
+  const { textContent } = /** @type {Element} */ (fresh.querySelector('#checkout-status'))
   if (step !== 'update' || status.textContent !== textContent) status.textContent = textContent
   const { discountCode = '', region = '' } = readValues()
   saveDraft(parts.includes('.address') ? { discountCode, region } : { discountCode })
 }
 
-/** The request in flight. A newer one aborts it, so that responses can't arrive out of order. */
+/**
+ * The request in flight. A newer one aborts it, so that responses can't arrive out of order.
+ * @type {AbortController | null}
+ */
 let request = null
 let timer = 0
-/** What the next request does besides updating. It stays until a response is shown, so an abort can't lose it. */
+/**
+ * What the next request does besides updating. It stays until a response is shown, so an abort can't lose it.
+ */
 let pendingStep = 'update'
-/** Values from the draft that the form can't hold until the server has rendered it for them. */
+/**
+ * Values from the draft that the form can't hold until the server has rendered it for them.
+ * @type {Draft}
+ */
 let restored = {}
 /** The live values of the last request. */
 let requested = ''
-/** Resolves when no pointer is down. Changing the page during a click would move its target, or the total that it agrees to. */
+/**
+ * Resolves when no pointer is down. Changing the page during a click would move its target, or the total that
+ * it agrees to.
+ */
 let released = Promise.resolve()
 
 function cancelUpdate() {
@@ -118,8 +170,15 @@ async function update() {
   request = new AbortController()
   const { signal } = request
   const [sent, step] = [readValues(), pendingStep]
-  const body = new URLSearchParams({ ...sent, ...restored, step, code: step === 'apply' ? sent.code : '' })
-  const failure = form.querySelector('#update-failed')
+  const body = new URLSearchParams(
+    /** @type {Record<string, string>} */ ({
+      ...sent,
+      ...restored,
+      step,
+      code: step === 'apply' ? sent.code : '',
+    }),
+  )
+  const failure = /** @type {WithData<'text'>} */ (form.querySelector('#update-failed'))
   form.classList.add('updating')
   try {
     const headers = { 'HX-Request': 'true', Accept: 'text/html' }
@@ -129,7 +188,7 @@ async function update() {
     if (signal.aborted) return
     // The cart is empty, or was ordered.
     if (response.redirected) return location.assign(response.url)
-    show(page.querySelector('form.checkout'), sent, step)
+    show(/** @type {HTMLFormElement} */ (page.querySelector('form.checkout')), sent, step)
     ;[restored, requested, failure.textContent] = [{}, describeLive(readValues()), '']
   } catch {
     if (signal.aborted) return
@@ -139,8 +198,9 @@ async function update() {
   form.classList.remove('updating')
 }
 
+/** @param {InputEvent} event */
 function handleInput({ target }) {
-  const { name, type, checked, value } = target
+  const { name, type, checked, value } = /** @type {HTMLInputElement} */ (target)
   if (name !== '' && name !== 'code') saveDraft({ [name]: type === 'checkbox' ? checked : value })
   delete restored[name]
   if (name === 'country') delete restored.fieldsCountry
@@ -152,9 +212,10 @@ function handleInput({ target }) {
   timer = setTimeout(() => void update(), type === 'text' ? typingPauseMs : 0)
 }
 
+/** @param {SubmitEvent} event */
 function handleSubmit(event) {
-  const { name, value } = event.submitter ?? {}
-  const isEnterInCode = value === 'enter' && document.activeElement.id === 'code'
+  const { name, value = '' } = /** @type {HTMLButtonElement | null} */ (event.submitter) ?? {}
+  const isEnterInCode = value === 'enter' && document.activeElement?.id === 'code'
   if ((name !== 'step' && !isEnterInCode) || liveNames.length === 0) return cancelUpdate()
   event.preventDefault()
   pendingStep = isEnterInCode ? 'apply' : value
@@ -172,10 +233,13 @@ function holdUpdates() {
 /** Returns the values that the server rendered, whatever the browser or the shopper has entered since. */
 function readRendered() {
   const page = new DOMParser().parseFromString(form.outerHTML, 'text/html')
-  return Object.fromEntries(new FormData(page.querySelector('form')))
+  return readValues(/** @type {HTMLFormElement} */ (page.querySelector('form')))
 }
 
-/** Restores the draft, except where the shopper has typed while the script was loading, and updates the page for it. */
+/**
+ * Restores the draft, except where the shopper has typed while the script was loading, and updates the page
+ * for it.
+ */
 function restoreDraft() {
   const [rendered, typed] = [readRendered(), readValues()]
   const { discountCode, ...draft } = readDraft()
@@ -183,10 +247,10 @@ function restoreDraft() {
     if (form.elements[name] !== undefined && typed[name] === rendered[name])
       setValue(form.elements[name], value)
   const { country, company, vatId, hasBilling, note } = readValues()
-  if (note) form.querySelector('#note-panel').open = true
-  if (company || vatId || hasBilling) form.querySelector('#billing').open = true
+  if (note) openPanel('#note-panel')
+  if (company || vatId || hasBilling) openPanel('#billing')
   if (liveNames.length === 0) return
-  if (country !== rendered.country && country === draft.country)
+  if (country !== undefined && country !== rendered.country && country === draft.country)
     restored = { ...draft, fieldsCountry: country }
   if (hasBilling && !rendered.hasBilling)
     for (const [name, value] of Object.entries(draft)) if (name.startsWith('billing.')) restored[name] = value
@@ -198,7 +262,7 @@ function restoreDraft() {
 
 if (form !== null) {
   // Enter presses this button, wherever the focus is. Without its name, it orders.
-  form.querySelector('button[value=enter]').removeAttribute('name')
+  form.querySelector('button[value=enter]')?.removeAttribute('name')
   restoreDraft()
   form.addEventListener('input', handleInput)
   form.addEventListener('submit', handleSubmit)

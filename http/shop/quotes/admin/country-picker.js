@@ -1,12 +1,19 @@
-/** Progressive enhancement for the country picker: a search box, and an EU checkbox that follows its member states. */
+/**
+ * Progressive enhancement for the country picker: a search box, and an EU checkbox that follows its member
+ * states.
+ */
 
-const picker = document.querySelector('.country-picker')
-const search = picker.querySelector('[type=search]')
-const boxes = [...picker.querySelectorAll('[type=checkbox]')]
-const members = [...picker.querySelectorAll('.eu [type=checkbox]')]
-const eu = document.querySelector('[name=eu]')
+const picker = /** @type {HTMLElement} */ (document.querySelector('.country-picker'))
+const search = /** @type {HTMLInputElement} */ (picker.querySelector('[type=search]'))
+const boxes = [...picker.querySelectorAll('input[type=checkbox]')]
+const members = [...picker.querySelectorAll('.eu input[type=checkbox]')]
+const eu = /** @type {HTMLInputElement} */ (document.querySelector('[name=eu]'))
 
-const getName = (box) => box.closest('label').textContent.trim()
+/** @param {HTMLInputElement} box */
+const getLabel = (box) => /** @type {HTMLElement} */ (box.closest('label'))
+/** @param {HTMLInputElement} box */
+const getName = (box) => getLabel(box).textContent.trim()
+/** @param {string} text */
 const fold = (text) => text.normalize('NFD').replace(/\p{M}/gu, '').toLowerCase()
 
 function showCountries() {
@@ -14,7 +21,7 @@ function showCountries() {
   eu.checked = count === members.length
   eu.indeterminate = count > 0 && !eu.checked
   const single = boxes.filter((box) => box.checked && !(eu.checked && members.includes(box)))
-  document.querySelector('.chosen-countries').textContent = single.map(getName).join(', ')
+  document.querySelector('.chosen-countries')?.replaceChildren(single.map(getName).join(', '))
 }
 
 eu.addEventListener('change', () => {
@@ -29,7 +36,7 @@ showCountries()
 search.hidden = false
 search.addEventListener('input', () => {
   const wanted = fold(search.value.trim())
-  for (const box of boxes) box.closest('label').hidden = !fold(getName(box)).includes(wanted)
+  for (const box of boxes) getLabel(box).hidden = !fold(getName(box)).includes(wanted)
 })
 // Enter would submit the form.
 search.addEventListener('keydown', (event) => {

@@ -3,16 +3,24 @@ const consentKey = 'souk.consent'
 const consentLifetimeMs = 180 * 24 * 60 * 60 * 1000
 const hasGpc = navigator.globalPrivacyControl === true
 
-/** Returns a stored value, or null. A browser may refuse all storage. */
-function readStored(key) {
+/**
+ * Returns a stored value, or null. A browser may refuse all storage.
+ * @param {string} key
+ * @returns {unknown}
+ */
+export function readStored(key) {
   try {
-    return JSON.parse(localStorage.getItem(key))
+    return JSON.parse(localStorage.getItem(key) ?? 'null')
   } catch {
     return null
   }
 }
 
-function store(key, value) {
+/**
+ * @param {string} key
+ * @param {unknown} value
+ */
+export function store(key, value) {
   try {
     localStorage.setItem(key, JSON.stringify(value))
   } catch {
@@ -20,7 +28,9 @@ function store(key, value) {
   }
 }
 
-/** Deletes the cookies of trackers, such as `_ga`, `_fbp` and `_pk_id`, at this host and the domains above it. */
+/**
+ * Deletes the cookies of trackers, such as `_ga`, `_fbp` and `_pk_id`, at this host and the domains above it.
+ */
 function deleteTrackingCookies() {
   const labels = location.hostname.split('.')
   const domains = ['', ...labels.map((_, index) => labels.slice(index).join('.'))]
@@ -28,24 +38,35 @@ function deleteTrackingCookies() {
     for (const domain of domains) document.cookie = `${name}=; max-age=0; path=/; domain=${domain}`
 }
 
-/** Returns true or false, or undefined if the visitor has not been asked for all of the purpose's origins. */
+/**
+ * Returns true or false, or undefined if the visitor has not been asked for all of the purpose's origins.
+ * @param {Snippets.Choice | null} choice
+ * @param {Snippets.Purpose} purpose
+ */
 function findAnswer(choice, { name, origins }) {
   // Global Privacy Control declines, unless the visitor has accepted while it was on.
-  const isCurrent = choice?.expiresAtMs > Date.now() && (choice.hasGpc || !hasGpc)
+  const isCurrent = choice && choice.expiresAtMs > Date.now() && (choice.hasGpc || !hasGpc)
   const answer = isCurrent ? choice.answers?.[name] : undefined
   if (origins.every((origin) => answer?.origins?.includes(origin)) && answer) return answer.isGranted
   return hasGpc ? false : undefined
 }
 
-/** Asks for `purposes` unless the visitor has chosen. Calls `onConsent` with the granted ones, now and whenever they grow. */
+/**
+ * Asks for `purposes` unless the visitor has chosen. Calls `onConsent` with the granted ones, now and
+ * whenever they grow.
+ * @param {Snippets.Purpose[]} purposes
+ * @param {(granted: string[]) => void} onConsent
+ */
 export function askForConsent(purposes, onConsent) {
   if (purposes.length === 0) return onConsent([])
-  const banner = document.querySelector('.consent-banner')
+  const banner = /** @type {HTMLElement} */ (document.querySelector('.consent-banner'))
   const boxes = [...banner.querySelectorAll('input')]
+  /** @type {string[]} */
   let granted = []
+  /** @type {HTMLElement | null} */
   let opener = null
 
-  const apply = (choice) => {
+  const apply = (choice = /** @type {Snippets.Choice | null} */ (readStored(consentKey))) => {
     const before = granted
     granted = purposes.filter((purpose) => findAnswer(choice, purpose) === true).map(({ name }) => name)
     banner.hidden = purposes.every((purpose) => findAnswer(choice, purpose) !== undefined)
@@ -57,7 +78,7 @@ export function askForConsent(purposes, onConsent) {
   }
 
   const open = () => {
-    opener = document.activeElement
+    opener = /** @type {HTMLElement | null} */ (document.activeElement)
     banner.hidden = false
     banner.querySelector('details')?.setAttribute('open', '')
     banner.focus()
@@ -66,6 +87,7 @@ export function askForConsent(purposes, onConsent) {
   banner.addEventListener('click', ({ target }) => {
     const { value } = target.closest('button') ?? {}
     if (value === undefined) return
+    /** @param {string} name */
     const isGranted = (name) =>
       value === 'save' ? boxes.some((box) => box.name === name && box.checked) : value === 'accept'
     const answers = purposes.map(({ name, origins }) => [name, { origins, isGranted: isGranted(name) }])
@@ -86,13 +108,10 @@ export function askForConsent(purposes, onConsent) {
     open()
   })
   // The visitor may choose in another tab, or before going back to this page.
-  addEventListener(
-    'storage',
-    ({ key }) => (key ?? consentKey) === consentKey && apply(readStored(consentKey)),
-  )
-  addEventListener('pageshow', ({ persisted }) => persisted && apply(readStored(consentKey)))
+  addEventListener('storage', ({ key }) => (key ?? consentKey) === consentKey && apply())
+  addEventListener('pageshow', ({ persisted }) => persisted && apply())
 
-  apply(readStored(consentKey))
+  apply()
   if (location.hash === '#consent') {
     history.replaceState(history.state, '', location.pathname + location.search)
     open()

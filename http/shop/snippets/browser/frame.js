@@ -1,16 +1,27 @@
-/** Runs the snippets of the confirmation in their sandbox. It has no cookies or storage, so trackers get stand-ins. */
-/* global souk -- from runtime.js */
+/**
+ * Runs the snippets of the confirmation in their sandbox. It has no cookies or storage, so trackers get
+ * stand-ins.
+ */
 {
-  const { snippets } = JSON.parse(document.getElementById('snippet-data').textContent)
+  /** @type {{ snippets: Snippets.Snippet[] }} */
+  const { snippets } = JSON.parse(
+    /** @type {HTMLElement} */ (document.getElementById('snippet-data')).textContent,
+  )
+  /** @type {Snippets.Runtime | null} */
   let runtime = null
   let isPurchaseSent = false
 
-  /** Trackers recognize the visitor by the cookies that they have set on earlier pages. What they write here is not kept. */
+  /**
+   * Trackers recognize the visitor by the cookies that they have set on earlier pages. What they write here
+   * is not kept.
+   * @param {string[]} cookies
+   */
   const provideStorage = (cookies) => {
     const jar = new Map()
+    /** @param {string} cookie */
     const set = (cookie) => {
       const [, name, value] = /^\s*([^=;]+)=([^;]*)/.exec(cookie) ?? []
-      const [, expires] = /;\s*expires=([^;]+)/i.exec(cookie) ?? []
+      const [, expires = ''] = /;\s*expires=([^;]+)/i.exec(cookie) ?? []
       if (Date.parse(expires) < Date.now() || /;\s*max-age=(0|-)/i.test(cookie)) jar.delete(name)
       else if (name !== undefined) jar.set(name, value)
     }
@@ -21,6 +32,7 @@
     })
     for (const name of ['localStorage', 'sessionStorage']) {
       const items = new Map()
+      /** @type {Pick<Storage, 'getItem' | 'setItem' | 'removeItem'>} */
       const value = {
         getItem: (key) => items.get(key) ?? null,
         setItem: (key, item) => void items.set(key, String(item)),
@@ -30,7 +42,7 @@
     }
   }
 
-  addEventListener('message', ({ source, data }) => {
+  addEventListener('message', (/** @type {MessageEvent<Snippets.FrameMessage>} */ { source, data }) => {
     if (source !== parent) return
     if (runtime === null) {
       provideStorage(data.cookies)

@@ -1,8 +1,14 @@
 /** Starts the snippets of a page, or the frame of a confirmation, as far as the visitor consents. */
-/* global souk, askForConsent, readStored, store -- from runtime.js, and from consent.js, which precedes this file in the bundle */
+/**
+ * @param {Document} page
+ * @returns {Snippets.Data}
+ */
 const readData = (page) => JSON.parse(page.querySelector('script#snippet-data')?.textContent ?? '{}')
 
-/** Returns the element for the visible snippets of a placement. It lies outside the parts that htmx replaces. */
+/**
+ * Returns the element for the visible snippets of a placement. It lies outside the parts that htmx replaces.
+ * @param {string} placement
+ */
 function findParent(placement) {
   if (placement === 'head') return document.head
   const className = `${placement}-snippets`
@@ -17,6 +23,7 @@ function findParent(placement) {
   )
 }
 
+/** @param {Snippets.Data} data */
 function startPage(data) {
   const runtime = souk.startRuntime(data, findParent)
   if (data.event !== undefined) runtime.emit(data.event)
@@ -24,21 +31,26 @@ function startPage(data) {
   new MutationObserver(() => {
     for (const mark of document.querySelectorAll('[data-add-to-cart]')) {
       mark.remove()
-      runtime.emit({ name: 'add_to_cart', params: JSON.parse(mark.dataset.addToCart) })
+      runtime.emit({
+        name: 'add_to_cart',
+        params: JSON.parse(/** @type {string} */ (mark.dataset.addToCart)),
+      })
     }
   }).observe(document.body, { childList: true, subtree: true })
-  askForConsent(data.purposes, runtime.run)
+  askForConsent(data.purposes, (names) => void runtime.run(names))
 }
 
 const purchasesKey = 'souk.purchases'
 const purchasesMax = 30
 
+/** @param {Snippets.Data} first */
 function startConfirmation(first) {
   let data = first
+  /** @type {string[]} */
   let granted = []
   let isReady = false
   const frame = Object.assign(document.createElement('iframe'), data.frame, { referrerPolicy: 'no-referrer' })
-  frame.height = 0
+  frame.height = '0'
   frame.inert = true
 
   const send = () => {
@@ -46,13 +58,13 @@ function startConfirmation(first) {
     const { purposes, order, event } = data
     // Each purpose gets a purchase once. Without consent, nothing is stored.
     const marks = (purposes.length === 0 ? ['necessary'] : granted).map((name) => `${order.number} ${name}`)
-    const known = readStored(purchasesKey) ?? []
+    const known = /** @type {string[] | null} */ (readStored(purchasesKey)) ?? []
     const isNew = marks.length === 0 ? isFirstView : marks.some((mark) => !known.includes(mark))
     const cookies = document.cookie.split('; ').filter((cookie) => !cookie.startsWith('souk_'))
     const { color, font, colorScheme } = getComputedStyle(frame)
     const style = { color, font, colorScheme }
     // The frame has no origin that could be named.
-    frame.contentWindow.postMessage(
+    frame.contentWindow?.postMessage(
       { purposes, granted, order, event: isNew ? event : null, cookies, style },
       '*',
     )
@@ -62,7 +74,7 @@ function startConfirmation(first) {
 
   addEventListener('message', ({ source, data: { height } }) => {
     if (source !== frame.contentWindow || !Number.isFinite(height)) return
-    frame.height = Math.min(height, 2000)
+    frame.height = `${Math.min(height, 2000)}`
     frame.inert = height === 0
     if (isReady) return
     isReady = true
@@ -80,7 +92,8 @@ function startConfirmation(first) {
   })
 }
 
-// What keeps snippets out of the admin needs Fetch Metadata and opener policies, which work only over HTTPS and on localhost.
+// What keeps snippets out of the admin needs Fetch Metadata and opener policies, which work only over HTTPS
+// and on localhost.
 if (isSecureContext) {
   const data = readData(document)
   if (data.frame === undefined) startPage(data)

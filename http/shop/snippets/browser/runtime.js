@@ -1,33 +1,57 @@
 /** Runs snippets and delivers events to them, on a page or in the confirmation's frame. */
 // The block keeps its names from the snippets' scripts.
 {
-  /** The page's data: its snippets, the purposes that need consent, and its product or order. */
+  /**
+   * The page's data: its snippets, the purposes that need consent, and its product or order.
+   * @type {Omit<Snippets.Data, 'event'>}
+   */
   let data
-  /** Returns the element into which the snippets of a placement go. */
+  /**
+   * Returns the element into which the snippets of a placement go.
+   * @type {Snippets.FindParent}
+   */
   let findParent
   const inserted = new Set()
   /** How long a snippet waits for a script before the next one runs. */
   const scriptTimeoutMs = 10_000
 
-  /** The events so far. A snippet starts late, so its listeners also get those that it has missed. */
+  /**
+   * The events so far. A snippet starts late, so its listeners also get those that it has missed.
+   * @type {Event[]}
+   */
   const past = []
+  /**
+   * @param {EventTarget} target
+   * @param {string[]} names
+   */
   const replayMissedEvents = (target, names) => {
     const add = target.addEventListener.bind(target)
+    /** @param {string} name */
     const remember = (name) => past.push(new Event(name))
     for (const name of names) {
       if (name === 'load' && document.readyState !== 'complete') add(name, () => remember(name))
       else remember(name)
     }
+    /**
+     * @param {string} name
+     * @param {EventListenerOrEventListenerObject} listener
+     * @param {boolean | AddEventListenerOptions} [options]
+     */
     target.addEventListener = (name, listener, options) => {
       add(name, listener, options)
-      const missed = past.filter(({ type }) => type === name).slice(0, options?.once ? 1 : undefined)
+      const missed = past
+        .filter(({ type }) => type === name)
+        .slice(0, /** @type {AddEventListenerOptions | undefined} */ (options)?.once ? 1 : undefined)
       for (const event of missed)
         queue
-          .then(() => (listener.handleEvent ? listener.handleEvent(event) : listener.call(target, event)))
+          .then(() =>
+            'handleEvent' in listener ? listener.handleEvent(event) : listener.call(target, event),
+          )
           .catch(reportError)
     }
   }
 
+  /** @type {(...command: unknown[]) => void} */
   const gtag = function () {
     // Google's tags tell a command from other data by its type, so an array would not do.
     ;(globalThis.dataLayer ??= []).push(arguments)
@@ -39,8 +63,10 @@
     return { analytics_storage: analytics, ad_storage: ads, ad_user_data: ads, ad_personalization: ads }
   }
 
+  /** @type {string[]} */
   let granted = []
   let isStarted = false
+  /** @type {[Snippets.TrackedEvent[], Snippets.TrackedEvent[]]} */
   const [forTagManager, forGtag] = [[], []]
   const pushEvents = () => {
     if (!isStarted) return
@@ -54,19 +80,31 @@
       for (const { name, params } of forGtag.splice(0)) gtag('event', name, params)
   }
 
+  /**
+   * @param {string} text
+   * @param {(value: string | number) => string} encode
+   */
   const fillIn = (text, encode = String) =>
-    text.replaceAll(/\{\{\s*(product|order)\.(\w+)\s*\}\}/g, (written, object, key) =>
-      Object.hasOwn(data[object] ?? {}, key) ? encode(data[object][key] ?? '') : written,
+    text.replaceAll(
+      /\{\{\s*(product|order)\.(\w+)\s*\}\}/g,
+      (written, /** @type {'product' | 'order'} */ object, /** @type {string} */ key) =>
+        Object.hasOwn(data[object] ?? {}, key) ? encode(data[object]?.[key] ?? '') : written,
     )
 
-  /** Parses a snippet without loading anything. Values go into the parsed nodes, where they can't become markup or code. */
+  /**
+   * Parses a snippet without loading anything. Values go into the parsed nodes, where they can't become
+   * markup or code.
+   * @param {string} html
+   */
   const parse = (html) => {
     const template = document.createElement('template')
     template.innerHTML = html
     const { content } = template
     for (const element of content.querySelectorAll('noscript, meta:not([itemprop]), base, title:not(svg *)'))
       element.remove()
-    for (const parent of [content, ...content.querySelectorAll('*')]) {
+    /** @type {(DocumentFragment & Partial<Pick<Element, 'attributes' | 'matches'>> | Element)[]} */
+    const parents = [content, ...content.querySelectorAll('*')]
+    for (const parent of parents) {
       for (const attribute of parent.attributes ?? []) {
         const isCode = /^(src|srcset|srcdoc|href|action|style)$/.test(attribute.name)
         attribute.value = fillIn(attribute.value, isCode ? encodeURIComponent : String)
@@ -77,7 +115,11 @@
     return content
   }
 
-  /** Replaces a parsed script, which never runs, with a copy. Resolves when the next one may run. */
+  /**
+   * Replaces a parsed script, which never runs, with a copy. Resolves when the next one may run.
+   * @param {HTMLScriptElement} parsed
+   * @returns {Promise<Event | void>}
+   */
   const runScript = (parsed) =>
     new Promise((resolve) => {
       const script = document.createElement('script')
@@ -91,12 +133,16 @@
       else resolve()
     })
 
+  /** @param {Snippets.Snippet} snippet */
   const insert = async ({ html, placement }) => {
     const content = parse(html)
     const scripts = [...content.querySelectorAll('script')]
+    /** @param {Element} script */
     const isDeferred = (script) => Number(script.matches('[src][defer], [type=module]'))
     const isVisible = [...content.childNodes].some((node) =>
-      node instanceof Text ? node.data.trim() !== '' : node.matches?.(':not(script, style, link)'),
+      node instanceof Text
+        ? node.data.trim() !== ''
+        : /** @type {Element} */ (node).matches?.(':not(script, style, link)'),
     )
     // The head shows nothing.
     findParent(placement === 'head' && isVisible ? 'footer' : placement).append(content)
@@ -104,6 +150,7 @@
       await runScript(script)
   }
 
+  /** @param {string[]} names */
   const insertGranted = async (names) => {
     const due = (data.snippets ?? []).filter(
       (one) => !inserted.has(one) && ['necessary', ...names].includes(one.purpose),
@@ -127,10 +174,12 @@
   }
 
   // Snippets start once the page has been parsed, so that they always miss the same events.
+  /** @type {Promise<void>} */
   let queue = new Promise((resolve) => {
     if (document.readyState === 'complete') resolve()
     for (const name of ['DOMContentLoaded', 'load']) addEventListener(name, () => setTimeout(resolve))
   })
+  /** @type {Snippets.Runtime} */
   const runtime = {
     /** Runs the snippets that are necessary or have one of these purposes, each once and in their order. */
     run: (names) => (queue = queue.then(() => insertGranted(names))),

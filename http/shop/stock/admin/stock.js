@@ -1,20 +1,25 @@
-/** Progressive enhancement for the stock form: it marks edited rows, and warns before their edits are lost. */
+/**
+ * Progressive enhancement for the stock form: it marks edited rows, and warns before their edits are lost.
+ */
 const stockForm = document.querySelector('.stock-form')
 let isSaving = false
 
+/** @param {HTMLInputElement} input */
 function isEdited(input) {
   return input.type === 'checkbox'
     ? input.checked !== input.defaultChecked
     : input.value !== input.defaultValue
 }
 
-stockForm?.addEventListener('input', ({ target }) => {
-  const row = target.closest('tr')
-  if (target.name.startsWith('quantity.') && target.value !== '')
-    row.querySelector('[name^="tracked."]').checked = true
+stockForm?.addEventListener('input', (event) => {
+  const target = /** @type {HTMLInputElement} */ (event.target)
+  const row = /** @type {HTMLElement} */ (target.closest('tr'))
+  /** @param {string} column */
+  const findInput = (column) => /** @type {HTMLInputElement} */ (row.querySelector(`[name^="${column}."]`))
+  if (target.name.startsWith('quantity.') && target.value !== '') findInput('tracked').checked = true
   // The server starts tracking for any quantity that was entered.
   if (target.name.startsWith('tracked.') && !target.checked) {
-    const quantity = row.querySelector('[name^="quantity."]')
+    const quantity = findInput('quantity')
     quantity.value = quantity.defaultValue
   }
   row.classList.toggle('edited', [...row.querySelectorAll('input')].some(isEdited))

@@ -1,14 +1,24 @@
-/** Adds, moves and removes the rows of a list, and suggests products. Without it, each list has a few empty rows. */
+/**
+ * Adds, moves and removes the rows of a list, and suggests products. Without it, each list has a few empty
+ * rows.
+ */
 
-/** The server reads the rows in the order of the index that ends the name of each control. */
+/** @param {Element} row */
+const listControls = (row) => /** @type {NodeListOf<HTMLInputElement>} */ (row.querySelectorAll('[name]'))
+
+/**
+ * The server reads the rows in the order of the index that ends the name of each control.
+ * @param {HTMLElement} list
+ */
 function renumber(list) {
   for (const [index, row] of [...list.children].entries())
-    for (const control of row.querySelectorAll('[name]')) control.name = control.name.replace(/\d+$/, index)
+    for (const control of listControls(row)) control.name = control.name.replace(/\d+$/, `${index}`)
 }
 
+/** @param {Element} row */
 function clear(row) {
   row.querySelector('.error')?.remove()
-  for (const control of row.querySelectorAll('[name]')) {
+  for (const control of listControls(row)) {
     control.removeAttribute('aria-describedby')
     if (control.type === 'checkbox') control.checked = false
     else control.value = ''
@@ -16,51 +26,56 @@ function clear(row) {
   return row
 }
 
+/** @type {Record<string, (list: HTMLElement, row: HTMLElement) => void>} */
 const actions = {
   up: (_, row) => row.previousElementSibling?.before(row),
   down: (_, row) => row.nextElementSibling?.after(row),
   remove: (list, row) => (list.children.length > 1 ? row.remove() : clear(row)),
   add: (list) => {
     if (list.children.length < Number(list.dataset.max))
-      list.append(clear(list.lastElementChild.cloneNode(true)))
-    list.lastElementChild.querySelector('[name]').focus()
+      list.append(clear(/** @type {Element} */ (list.lastElementChild).cloneNode(true)))
+    list.lastElementChild?.querySelector('[name]')?.focus()
   },
 }
 
 document.addEventListener('click', ({ target }) => {
   const action = target.dataset.row
   if (action === undefined) return
-  const list = target.closest('.rows') ?? target.previousElementSibling
-  actions[action](list, target.closest('li'))
+  const list = /** @type {HTMLElement} */ (target.closest('.rows') ?? target.previousElementSibling)
+  actions[action]?.(list, /** @type {HTMLElement} */ (target.closest('li')))
   renumber(list)
-  if (action !== 'add') (target.isConnected ? target : list.nextElementSibling).focus()
+  if (action !== 'add')
+    (target.isConnected ? target : /** @type {HTMLElement} */ (list.nextElementSibling)).focus()
 })
 
+/** @param {HTMLInputElement} input */
 async function suggestProducts({ value, list }) {
   const response = await fetch(`/api/products?limit=10&nearest=true&q=${encodeURIComponent(value)}`)
   if (!response.ok) return
+  /** @type {{ items: { handle: string, title: string }[] }} */
   const { items } = await response.json()
-  list.replaceChildren(...items.map(({ handle, title }) => new Option(title, handle)))
+  list?.replaceChildren(...items.map(({ handle, title }) => new Option(title, handle)))
 }
 
 let timer = 0
-document.addEventListener('input', ({ target }) => {
+document.addEventListener('input', (event) => {
+  const target = /** @type {HTMLInputElement} */ (event.target)
   if (target.list?.id === 'found-products') {
     clearTimeout(timer)
     // Suggestions are optional: the server also finds a product by its title.
     timer = setTimeout(() => void suggestProducts(target).catch(() => {}), 200)
   }
   // A chosen page gives an empty label its title.
-  const label = target.closest('.rows li')?.querySelector('[name*=".label."]')
+  const label = target.closest('.rows li')?.querySelector('input[name*=".label."]')
   const chosen = [...(target.list?.options ?? [])].find(({ value }) => value === target.value)
   if (label?.value === '' && chosen !== undefined) label.value = chosen.label
 })
 
 // The preview opens at the section that is being edited.
-const frame = document.querySelector('.screen iframe')
+const frame = /** @type {HTMLIFrameElement & WithData<'anchor'>} */ (document.querySelector('.screen iframe'))
 function showAnchor() {
   const section = frame.contentDocument?.getElementById(frame.dataset.anchor)
-  if (section?.previousElementSibling) frame.contentWindow.scrollTo(0, section.offsetTop - 40)
+  if (section?.previousElementSibling) frame.contentWindow?.scrollTo(0, section.offsetTop - 40)
 }
 frame.addEventListener('load', showAnchor, { once: true })
 showAnchor()

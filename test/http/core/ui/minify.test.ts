@@ -1,7 +1,7 @@
-/** What is left of Pico. */
+/** What is left of Pico and of scripts. */
 
 import { expect, test } from 'vitest'
-import { trimPico } from '../../../../http/core/ui/assets/minify.ts'
+import { minifyScript, trimPico } from '../../../../http/core/ui/assets/minify.ts'
 
 test('an unused selector goes, and those that share its rule or only mention it stay', () => {
   const pico =
@@ -14,4 +14,16 @@ test('the root keeps the custom properties that a style reads and that Souk does
   const pico = `:root{--pico-a:1;--pico-b:url("x;y");--pico-c:3;--pico-d:4}${others}`
   const own = ':root:root {\n  --pico-c: 0;\n}\np {\n  top: var(\n    --pico-d\n  );\n}\n'
   expect(trimPico(pico, own)).toBe(`:root{--pico-a:1;--pico-d:4}${others}`)
+})
+
+test('a script loses its types, and line breaks that end no comment', () => {
+  const script = [
+    '/** @param {string} id */',
+    'export const find = (id) =>',
+    '  /** @type {Record<string, { a: 1 }>} */ (all)[/** @type {string} */ (id)]',
+    'call(',
+    '  1, // one,',
+    ')',
+  ]
+  expect(minifyScript(script.join('\n'))).toBe('const find = (id) =>\n(all)[(id)]\ncall(1, // one,\n)')
 })

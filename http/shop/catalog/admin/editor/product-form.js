@@ -1,19 +1,35 @@
-/** Progressive enhancement for the product form: live previews, the Enter key, and a warning about unsaved changes. */
-const form = document.querySelector('.product-edit')
+/**
+ * Progressive enhancement for the product form: live previews, the Enter key, and a warning about unsaved
+ * changes.
+ */
+
+/**
+ * @typedef {FormWith<'title' | 'description' | 'seoTitle' | 'seoDescription'>} Fields
+ * @typedef {Fields & WithData<'useImage' | 'imageName'>} ProductForm
+ */
+
+const form = /** @type {ProductForm} */ (document.querySelector('.product-edit'))
 const imageInputs = 'select[name^="image."]'
 const placeholderUrl = '/drawings/placeholder.svg'
 
-/** Shows the chosen image beside a variant's name. */
+/**
+ * Shows the chosen image beside a variant's name.
+ * @param {HTMLSelectElement} select
+ */
 function showImage(select) {
   const preview = select.closest('.variant-row')?.querySelector('img')
-  if (preview === undefined) return
+  if (!preview) return
   preview.dataset.own ??= preview.src
-  const chosen = form.elements[`picture.${select.value}.src`]?.closest('li').querySelector('img').src
+  const chosen = form.elements[`picture.${select.value}.src`]?.closest('li')?.querySelector('img')?.src
   preview.removeAttribute('srcset')
   preview.src = chosen ?? (select.value === '' ? placeholderUrl : preview.dataset.own)
 }
 
-/** Adds a row of the product's images to a variant's details, to choose from by sight. The select stays the input. */
+/**
+ * Adds a row of the product's images to a variant's details, to choose from by sight. The select stays the
+ * input.
+ * @param {HTMLElement} details
+ */
 function showImagePicker(details) {
   const select = details.querySelector(imageInputs)
   if (select === null) return
@@ -21,8 +37,8 @@ function showImagePicker(details) {
   const picker = document.createElement('div')
   picker.className = 'image-picker'
   for (const { value, text } of select.options) {
-    const image = form.elements[`picture.${value}.src`]?.closest('li').querySelector('img')
-    if (image === undefined) continue
+    const image = form.elements[`picture.${value}.src`]?.closest('li')?.querySelector('img')
+    if (!image) continue
     const button = document.createElement('button')
     button.type = 'button'
     button.value = value
@@ -38,28 +54,41 @@ function showImagePicker(details) {
     })
     picker.append(button)
   }
-  details.querySelector('.variant-fields').after(picker)
+  details.querySelector('.variant-fields')?.after(picker)
 }
 
-form.addEventListener('toggle', ({ target }) => target.open && showImagePicker(target), true)
+form.addEventListener(
+  'toggle',
+  ({ target }) => target instanceof HTMLDetailsElement && target.open && showImagePicker(target),
+  true,
+)
 
 form.addEventListener('image-added', ({ detail: index }) => {
   isEdited = true
-  for (const select of form.querySelectorAll(`${imageInputs}, [name="all.image"]`))
-    select.add(new Option(form.dataset.imageName.replace('{number}', index + 1), index))
+  for (const select of /** @type {NodeListOf<HTMLSelectElement>} */ (
+    form.querySelectorAll(`${imageInputs}, [name="all.image"]`)
+  ))
+    select.add(new Option(form.dataset.imageName.replace('{number}', `${index + 1}`), `${index}`))
   for (const details of form.querySelectorAll('details[open]')) showImagePicker(details)
 })
 
 function showSearchResult() {
   const { title, description, seoTitle, seoDescription, handle } = form.elements
-  const show = (name, text) => (form.querySelector(`[data-shows=${name}]`).textContent = text)
+  /**
+   * @param {string} name
+   * @param {string} text
+   */
+  const show = (name, text) => form.querySelector(`[data-shows=${name}]`)?.replaceChildren(text)
   const spaced = description.value.slice(0, 2000).replace(/<\/(p|li|h\d|t[dh]|div)>|<br/gi, ' $&')
   // Without their attributes, inline styles cause no report from the Content Security Policy.
   const bare = spaced.replace(/<style[^]*?(<\/style>|$)/gi, '').replace(/<(\w+)\s[^>]*>/g, '<$1>')
   const { body } = new DOMParser().parseFromString(bare, 'text/html')
   show('title', seoTitle.value.trim() || title.value)
   show('description', seoDescription.value.trim() || body.textContent)
-  const spellings = JSON.parse(form.querySelector('#seo').dataset.spellings)
+  /** @type {Record<string, string>} */
+  const spellings = JSON.parse(
+    /** @type {WithData<'spellings'>} */ (form.querySelector('#seo')).dataset.spellings,
+  )
   const slug = title.value
     .normalize('NFKC')
     .toLowerCase()
@@ -76,9 +105,10 @@ form.addEventListener('input', ({ target }) => {
   isEdited = true
   if (target.closest('#options, #variants') === null) showSearchResult()
   if (!target.matches(imageInputs)) return
-  showImage(target)
+  const select = /** @type {HTMLSelectElement} */ (target)
+  showImage(select)
   for (const button of target.closest('details')?.querySelectorAll('.image-picker button') ?? [])
-    button.setAttribute('aria-pressed', String(button.value === target.value))
+    button.setAttribute('aria-pressed', String(button.value === select.value))
 })
 
 // Enter would press "Save". In these inputs it means the button next to them.
@@ -86,10 +116,10 @@ form.addEventListener('keydown', (event) => {
   const group = event.target.closest('#options, .variant-tools')
   if (event.key !== 'Enter' || event.isComposing || event.target.tagName !== 'INPUT' || group === null) return
   event.preventDefault()
-  group.querySelector('[value=update]').click()
+  group.querySelector('[value=update]')?.click()
 })
 
 form.addEventListener('submit', ({ defaultPrevented, submitter }) => {
-  if (!defaultPrevented && submitter?.formTarget !== '_blank') isEdited = false
+  if (!defaultPrevented && submitter?.getAttribute('formtarget') !== '_blank') isEdited = false
 })
 addEventListener('beforeunload', (event) => isEdited && event.preventDefault())

@@ -1,0 +1,11 @@
+/** The globals of a service worker, which TypeScript's library declares only as members of its scope. */
+
+declare const clients: Clients
+declare const registration: ServiceWorkerRegistration
+declare function addEventListener<Name extends keyof ServiceWorkerGlobalScopeEventMap>(
+  name: Name,
+  listener: (event: ServiceWorkerGlobalScopeEventMap[Name]) => void,
+): void
+
+/** The server prepends it to worker.js, in the shop's language (waiting-page.ts). */
+declare const waitingPage: string

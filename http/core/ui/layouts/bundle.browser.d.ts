@@ -1,0 +1,17 @@
+/** What the files that `appendTo` adds to shop.js get from earlier ones, and the admin's events. */
+
+declare const htmx: typeof import('htmx.org').default
+type HtmxContext = import('htmx.org').HtmxRequestCtx
+type HtmxResponse = import('htmx.org').HtmxResponse
+
+declare const parseHtml: typeof import('./shop.js').parseHtml
+declare const showNotice: typeof import('./shop.js').showNotice
+declare const showProblem: typeof import('./shop.js').showProblem
+declare const showUnreachable: typeof import('./shop.js').showUnreachable
+declare const beginWrite: typeof import('./choices.js').beginWrite
+declare const endWrite: typeof import('./choices.js').endWrite
+
+interface WindowEventMap {
+  /** admin.js dispatches it for files that are dropped anywhere on a page with a drop zone. */
+  'files-dropped': CustomEvent<FileList>
+}

@@ -1,0 +1,51 @@
+/** What the scripts of snippets share with the server, with each other and with trackers. */
+
+declare namespace Snippets {
+  type Snippet = { html: string; placement: string; purpose: string }
+  type Purpose = { name: string; origins: string[] }
+  type TrackedEvent = { name: string; params: unknown }
+  type Values = { [key: string]: string | number | null }
+
+  /** The JSON of `#snippet-data`. A confirmation has `frame`, and has `order` once that is placed. */
+  type Data = {
+    purposes: Purpose[]
+    snippets?: Snippet[]
+    product?: Values
+    order?: Values
+    event?: TrackedEvent
+    frame?: { [attribute: string]: string }
+  }
+
+  /** What a confirmation posts to its frame. */
+  type FrameMessage = Pick<Data, 'purposes' | 'order'> & {
+    granted: string[]
+    event: TrackedEvent | null
+    cookies: string[]
+    style: { [property: string]: string }
+  }
+
+  /** The visitor's choice, as it is stored. */
+  type Choice = {
+    expiresAtMs: number
+    hasGpc: boolean
+    answers?: { [purpose: string]: { origins?: string[]; isGranted: boolean } }
+  }
+
+  /** The `arguments` of `gtag`, or an event for Tag Manager. */
+  type LayerEntry = { [index: number]: unknown; event?: unknown; ecommerce?: unknown }
+
+  type FindParent = (placement: string) => Element
+  type Runtime = { run: (purposes: string[]) => Promise<void>; emit: (event: TrackedEvent) => void }
+}
+
+/** From runtime.js. */
+declare var souk: {
+  startRuntime(data: Omit<Snippets.Data, 'event'>, findParent: Snippets.FindParent): Snippets.Runtime
+}
+/** The queue of Google's tags. Snippets may add anything. */
+declare var dataLayer: (Snippets.LayerEntry | null)[] | undefined
+
+/** From consent.js, which precedes page.js in its bundle. */
+declare const askForConsent: typeof import('./consent.js').askForConsent
+declare const readStored: typeof import('./consent.js').readStored
+declare const store: typeof import('./consent.js').store

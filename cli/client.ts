@@ -98,6 +98,7 @@ export type Problem = {
   readonly detail?: string
   readonly confirm?: string
   readonly consequence?: string
+  readonly removed?: boolean
   readonly awaitedBy?: readonly string[]
 }
 

@@ -11,6 +11,16 @@ export class ConfirmationRequiredError extends CliError {
   override readonly name = 'ConfirmationRequiredError'
 }
 
+/** A restart was not performed because the cluster can't spare the node. `reason` lacks the advice. */
+export class RestartRefusedError extends ConfirmationRequiredError {
+  readonly reason: string
+
+  constructor(reason: string) {
+    super(`${reason}. To restart anyway: sudo souk restart --yes`)
+    this.reason = reason
+  }
+}
+
 /** The action was not performed because members are still replicating data. The message shows their progress. */
 export class ReplicationPendingError extends CliError {
   override readonly name = 'ReplicationPendingError'

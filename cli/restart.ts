@@ -2,7 +2,7 @@
 
 import { spawnSync } from 'node:child_process'
 import { fetchClusterStatus, parseProblem, toCliError, tryFetch, type ClusterClient } from './client.ts'
-import { CliError, ConfirmationRequiredError, getErrorCode } from './errors.ts'
+import { CliError, RestartRefusedError, getErrorCode } from './errors.ts'
 import { slowPollIntervalMs, waitUntil, waitWithProgress } from './wait.ts'
 
 const logHint = 'See: sudo journalctl -u souk'
@@ -39,14 +39,16 @@ async function changeLease(client: ClusterClient, method: 'PUT' | 'DELETE'): Pro
   if (response === null) return `No node responds at ${client.url}.`
   if (response.ok) return null
   const problem = await parseProblem(response)
-  if (problem.confirm !== undefined)
-    throw new ConfirmationRequiredError(`${problem.consequence}. To restart anyway: sudo souk restart --yes`)
+  if (problem.confirm !== undefined) throw new RestartRefusedError(String(problem.consequence))
   const error = toCliError(response.status, problem)
   if (response.status !== 409 && response.status < 500) throw error
   return error.message
 }
 
-/** Waits until the cluster can spare the client's node. @throws ConfirmationRequiredError, at once if it never can. */
+/**
+ * Waits until the cluster can spare the client's node.
+ * @throws RestartRefusedError, at once if it never can.
+ */
 export async function waitForLease(client: ClusterClient, timeoutMs: number): Promise<void> {
   let blocker = null as string | null
   const tryAcquire = async (): Promise<boolean> => {
@@ -57,16 +59,15 @@ export async function waitForLease(client: ClusterClient, timeoutMs: number): Pr
     return blocker === null
   }
   if (await waitUntil(tryAcquire, timeoutMs, slowPollIntervalMs)) return
-  throw new ConfirmationRequiredError(
-    `the cluster can't spare this node now: ${blocker}\nTry again later. To restart anyway: sudo souk restart --yes`,
-  )
+  throw new RestartRefusedError(`the cluster can't spare this node now: ${blocker}\nTry again later`)
 }
 
 /**
  * Restarts the node of this host, or starts it if it is stopped. Returns its name when it is ready.
  * @param client A client for this host's own node.
  * @param restarted A client for that node after the restart, if its address changes.
- * @throws ConfirmationRequiredError if the cluster can't spare the node and `isForced` is false; otherwise CliError.
+ * @throws RestartRefusedError if the cluster can't spare the node and `isForced` is false; otherwise
+ * CliError.
  */
 export async function restartNode(
   client: ClusterClient,

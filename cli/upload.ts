@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto'
 import { createReadStream } from 'node:fs'
 import { stat } from 'node:fs/promises'
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { ImportResponse, ImportJob } from '../http/shop/imports/schemas.ts'
+import type { ImportResponse, ImportJobResponse } from '../http/shop/imports/schemas.ts'
 import { formatCount } from '../node/util/format-count.ts'
 import {
   tryFetch,
@@ -131,7 +131,7 @@ async function pollJob(
   client: ClusterClient,
   location: string,
   headers: ReturnType<ClusterClient['adminHeaders']>,
-): Promise<ImportJob | null> {
+): Promise<ImportJobResponse | null> {
   using progress = new Progress()
   let lastResponseAtMs = performance.now()
   while (performance.now() - lastResponseAtMs < unreachableTimeoutMs) {
@@ -139,7 +139,7 @@ async function pollJob(
     if (response?.status === 404) return null
     if (response?.ok === true) {
       lastResponseAtMs = performance.now()
-      const job = (await response.json()) as ImportJob
+      const job = (await response.json()) as ImportJobResponse
       if (job.endedAt !== null) return job
       const { state, read, done, products } = job
       progress.show(

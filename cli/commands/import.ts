@@ -1,5 +1,5 @@
 import { extname } from 'node:path'
-import type { ImportResponse, ImportWarning } from '../../http/shop/imports/schemas.ts'
+import type { ImportResponse, ImportWarningResponse } from '../../http/shop/imports/schemas.ts'
 import type { CopyStatus } from '../../node/shop/remote-images/status.ts'
 import { formatCount } from '../../node/util/format-count.ts'
 import { ClusterClient, clusterFlags } from '../client.ts'
@@ -27,7 +27,7 @@ function abbreviate(lines: readonly string[]): string[] {
   return [...lines.slice(0, linesShownMax), ...(rest > 0 ? [`… and ${formatCount(rest, 'more line')}`] : [])]
 }
 
-function formatWarning({ message, count, products }: ImportWarning): string {
+function formatWarning({ message, count, products }: ImportWarningResponse): string {
   if (count === 0) return `warning: ${message}`
   const isOfLines = products[0]?.handle === ''
   const handles = products.slice(0, productsShownMax).map(({ handle, line }) => (isOfLines ? line : handle))

@@ -8,7 +8,7 @@ import { Keyring } from '../../node/process/keyring.ts'
 import { readRecoveryCode } from '../../node/process/recovery-file.ts'
 import { isSoukError } from '../../node/util/errors.ts'
 import { fetchClusterStatus } from '../client.ts'
-import { CliError, ConfirmationRequiredError, getErrorMessage } from '../errors.ts'
+import { CliError, ConfirmationRequiredError, getErrorMessage, RestartRefusedError } from '../errors.ts'
 import type { HostCall } from './flags.ts'
 import type { Changes, Host } from './host.ts'
 import { Preflight, findDomain, withPortOf } from './preflight.ts'
@@ -162,7 +162,7 @@ export async function changeHost(host: Host, given: Changes, options: ChangeOpti
     if (error instanceof ConfirmationRequiredError) {
       await restore()
       if (view !== null) await machine.control('reload')
-      const reason = error.message.replace(/\.?\s*To restart anyway.*/, '')
+      const reason = error instanceof RestartRefusedError ? error.reason : error.message
       throw new ConfirmationRequiredError(
         `this change needs a restart, but ${reason}. To restart anyway, add --yes`,
       )

@@ -50,8 +50,8 @@ export async function waitUntilServing(
     }
     const { state, sentence, troubles } = view.condition
     if (!ready.ok) {
-      const { detail = sentence } = (await ready.json()) as Problem
-      if (detail.includes('removed from the cluster'))
+      const { detail = sentence, removed } = (await ready.json()) as Problem
+      if (removed)
         throw new CliError(
           `${view.node} was removed from the shop. To join again after \`souk remove\` has ended, first run ${host.moveDataCommand}`,
         )

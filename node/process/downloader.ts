@@ -2,7 +2,9 @@
 
 import type { IncomingMessage } from 'node:http'
 import type { Download, DownloadResult } from '../shop/remote-images/port.ts'
+import { withValues, type Message } from '../util/message.ts'
 import {
+  DeadlineError,
   ForbiddenAddressError,
   createSender,
   describeError,
@@ -24,7 +26,7 @@ type Options = {
   readonly timeouts?: typeof defaultTimeouts
 }
 
-function refused(reason: string): DownloadResult {
+function refused(reason: Message): DownloadResult {
   return { kind: 'refused', reason }
 }
 
@@ -49,7 +51,7 @@ async function get(send: Send, url: URL, signal: AbortSignal): Promise<IncomingM
 }
 
 async function readBody(response: IncomingMessage, sizeBytesMax: number): Promise<DownloadResult> {
-  const tooLarge = refused(`it is larger than ${sizeBytesMax / 2 ** 20} MB`)
+  const tooLarge = refused(withValues('it is larger than {size} MB', { size: sizeBytesMax / 2 ** 20 }))
   if (Number(response.headers['content-length']) > sizeBytesMax) return tooLarge
   const chunks: Buffer[] = []
   let sizeBytes = 0
@@ -81,7 +83,8 @@ export function createDownloader(options: Options, findHost?: ResolveHost): Down
     }
     if (!redirectStatuses.has(status) || received.location === undefined)
       return { kind: 'status', status, retryAfterMs: parseRetryAfterMs(received['retry-after']) }
-    if (redirects === redirectsMax) return refused(`it redirects more than ${redirectsMax} times`)
+    if (redirects === redirectsMax)
+      return refused(withValues('it redirects more than {count} times', { count: redirectsMax }))
     // Node decodes headers as Latin-1, but browsers read a location as UTF-8.
     const location = Buffer.from(received.location, 'latin1').toString()
     return await follow(URL.parse(location, url.href), redirects + 1, signal)
@@ -91,7 +94,7 @@ export function createDownloader(options: Options, findHost?: ResolveHost): Down
     try {
       return await withDeadline(timeouts.totalMs, (signal) => follow(URL.parse(url), 0, signal))
     } catch (error) {
-      const reason = describeError(error)
+      const reason = error instanceof DeadlineError ? error.reason : describeError(error)
       return error instanceof ForbiddenAddressError ? refused(reason) : { kind: 'no-response', reason }
     }
   }

@@ -12,6 +12,7 @@ import { isIP, type LookupFunction } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
 import ipaddr from 'ipaddr.js'
 import { postTimeoutMs, type CheckUrl, type OutgoingPost, type Post } from '../shop/webhooks/port.ts'
+import { formatMessage, withValues, type Message } from '../util/message.ts'
 
 /** Only this much of a response body is read, for diagnostics. */
 const responseSizeBytesMax = 1_024
@@ -139,7 +140,7 @@ export async function withDeadline<T>(
   const controller = new AbortController()
   const late = Promise.withResolvers<never>()
   const timer = setTimeout(() => {
-    late.reject(new Error(`no response within ${limitMs / 1_000} seconds`))
+    late.reject(new DeadlineError(limitMs))
     controller.abort()
   }, limitMs).unref()
   try {
@@ -191,6 +192,17 @@ export async function readBodyPrefix(response: IncomingMessage): Promise<string>
     if (sizeBytes >= responseSizeBytesMax) break
   }
   return Buffer.concat(chunks).subarray(0, responseSizeBytesMax).toString()
+}
+
+/** The error with which `withDeadline` rejects. */
+export class DeadlineError extends Error {
+  readonly reason: Message
+
+  constructor(limitMs: number) {
+    const reason = withValues('no response within {count} seconds', { count: limitMs / 1_000 })
+    super(formatMessage(reason))
+    this.reason = reason
+  }
 }
 
 /** Returns the error's message. If connecting failed at several addresses, returns the first failure's message. */

@@ -1,3 +1,5 @@
+import { formatMessage, type Message } from './message.ts'
+
 /** All error codes. Each code also names a page that documents the problem type. */
 export const errorCodes = [
   'invalid-request',
@@ -43,6 +45,14 @@ export type ErrorCode = (typeof errorCodes)[number]
 /** JSON data that becomes extension members of the RFC 9457 problem document. */
 export type ErrorData = { readonly [name: string]: unknown }
 
+/** Returns `data` with English messages in `errors`, its list of field errors. */
+function formatData(data: ErrorData): ErrorData {
+  const { errors } = data
+  if (!Array.isArray(errors)) return data
+  const format = (error: { message: Message }) => ({ ...error, message: formatMessage(error.message) })
+  return { ...data, errors: errors.map(format) }
+}
+
 /** An expected error with a code. Anything else that is thrown is a bug and is reported as `internal`. */
 export class SoukError extends Error {
   override readonly name = 'SoukError'
@@ -50,17 +60,27 @@ export class SoukError extends Error {
   readonly data: ErrorData
   /** The value of the `Retry-After` header. */
   readonly retryAfterSeconds: number | undefined
+  readonly #source: { readonly message: Message; readonly data: ErrorData }
 
   constructor(
     code: ErrorCode,
-    message: string,
+    message: Message,
     data: ErrorData = {},
     options: { retryAfterSeconds?: number; cause?: unknown } = {},
   ) {
-    super(message, options.cause === undefined ? undefined : { cause: options.cause })
+    super(formatMessage(message), options.cause === undefined ? undefined : { cause: options.cause })
     this.code = code
-    this.data = data
+    this.data = formatData(data)
     this.retryAfterSeconds = options.retryAfterSeconds
+    this.#source = { message, data }
+  }
+
+  /**
+   * The message and data as they were given, with ids and values, whereas `message` and `data` are English.
+   * Use it to translate the error or to pass it on.
+   */
+  get source(): { readonly message: Message; readonly data: ErrorData } {
+    return this.#source
   }
 }
 

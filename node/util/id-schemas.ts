@@ -14,10 +14,36 @@ import {
   type IncarnationId,
   type Tag,
 } from './ids.ts'
+import { formatMessage, type Message } from './message.ts'
 
 /** Returns a schema for well-formed text without NUL. Commands and messages use it instead of `z.string()`. */
 export function text(message = 'not well-formed text') {
   return z.string().refine(isCleanText, message)
+}
+
+/** Bounds the recursion for a message from another node. */
+const messageDepthMax = 16
+
+function isMessageValue(value: unknown, depth = 0): boolean {
+  if (typeof value === 'string') return isCleanText(value)
+  if (typeof value === 'number') return true
+  if (typeof value !== 'object' || value === null || depth === messageDepthMax) return false
+  const isValid = (item: unknown): boolean => isMessageValue(item, depth + 1)
+  if (Array.isArray(value)) return value.every(isValid)
+  const { id, values } = value as { id?: unknown; values?: unknown }
+  if (typeof id !== 'string' || typeof values !== 'object' || values === null) return false
+  return isCleanText(id) && Object.values(values).every(isValid)
+}
+
+/** Validates a `Message` whose texts are well-formed and have no NUL. */
+export const messageSchema = z.custom<Message>(
+  (value) => typeof value !== 'number' && !Array.isArray(value) && isMessageValue(value),
+  'not a message',
+)
+
+/** Returns a schema for a `Message` whose English text has at most `lengthMax` characters. */
+export function boundedMessage(lengthMax: number) {
+  return messageSchema.refine((message) => formatMessage(message).length <= lengthMax, 'too long')
 }
 
 /** Wraps an id parser in a schema, so that each id format is defined only once. */

@@ -2,6 +2,7 @@
 
 import { z } from 'zod'
 import { text } from './id-schemas.ts'
+import { toIssue, withValues } from './message.ts'
 
 /** The most keys of one object's metadata. */
 export const metadataKeysMax = 50
@@ -15,9 +16,12 @@ export type Metadata = { readonly [key: string]: string }
 /** A change of metadata. An empty string or null removes a key, and null in place of the whole removes all. */
 export type MetadataPatch = { readonly [key: string]: string | null } | null
 
-const keyRule = `a key has 1 to ${metadataKeyLengthMax} characters and no square brackets, and is not __proto__, constructor or prototype`
+const keyRule = withValues(
+  'a key has 1 to {count} characters and no square brackets, and is not __proto__, constructor or prototype',
+  { count: metadataKeyLengthMax },
+)
 /** The message for metadata with too many keys. */
-export const tooManyKeys = `metadata has at most ${metadataKeysMax} keys`
+export const tooManyKeys = withValues('metadata has at most {count} keys', { count: metadataKeysMax })
 
 function sortKeys<Value>(entries: [string, Value][]): { [key: string]: Value } {
   return Object.fromEntries(entries.sort(([one], [other]) => (one < other ? -1 : 1)))
@@ -34,9 +38,8 @@ function createSchema<Value extends string | null>(value: z.ZodType<Value, Value
   // Keys are checked first, because `z.record` drops `__proto__` in silence.
   const checkKeys = (raw: unknown, context: z.RefinementCtx): unknown => {
     const keys = typeof raw === 'object' && raw !== null ? Object.keys(raw) : []
-    if (keys.length > keysMax) context.addIssue({ code: 'custom', message: tooManyKeys })
-    else if (!keys.every((key) => keySchema.safeParse(key).success))
-      context.addIssue({ code: 'custom', message: keyRule })
+    if (keys.length > keysMax) context.addIssue(toIssue(tooManyKeys))
+    else if (!keys.every((key) => keySchema.safeParse(key).success)) context.addIssue(toIssue(keyRule))
     return raw
   }
   return z.preprocess(

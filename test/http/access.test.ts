@@ -205,7 +205,7 @@ describe('the cluster', () => {
       const waiting = await fetchFrom(app, `/readyz${query}`)
       expect([waiting.status, waiting.json['detail']]).toEqual([503, sentence])
     }
-    cluster.ready = () => ({ ready: false, reason: 'not a member yet' })
+    cluster.ready = () => ({ ready: false, reason: 'not a member yet', isRemoved: false })
     const unready = await fetchFrom(app, '/readyz')
     expect([unready.status, unready.headers.get('retry-after')]).toEqual([503, '1'])
     expect(unready.json['detail']).toContain('not a member yet')

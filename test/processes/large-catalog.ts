@@ -7,6 +7,7 @@ import { openStores } from '../../node/core/state/databases.ts'
 import { application } from '../../node/modules.ts'
 import type { ProductChange, ProductPatch } from '../../node/shop/catalog/product.ts'
 import { createIncarnationId, type CommandId, type Handle, type Sku } from '../../node/util/ids.ts'
+import { formatMessage } from '../../node/util/message.ts'
 import type { CommandBody, OpenedStores } from '../fixtures/stores.ts'
 
 const productsPerVersion = 200
@@ -47,7 +48,7 @@ function apply(stores: OpenedStores, body: CommandBody): void {
   const command: Command = { v: commandVersion, id, atMs, clusterTimeMs: atMs, body }
   stores.shop.transaction((tables) => {
     const { result } = applyEntry(application.commands, tables, command, index + 1)
-    if (!result.ok) throw new Error(`a seeded product was refused: ${result.message}`)
+    if (!result.ok) throw new Error(`a seeded product was refused: ${formatMessage(result.message)}`)
     stores.shop.setApplied({ index: index + 1, term, config })
   })
 }

@@ -6,6 +6,7 @@ import { IntlMessageFormat } from 'intl-messageformat'
 import { expect, test } from 'vitest'
 import de from '../../http/i18n/admin/de.json' with { type: 'json' }
 import errors from '../../http/i18n/admin/errors.de.json' with { type: 'json' }
+import { findTexts } from './messages.ts'
 import { repositoryFiles, root } from './sources.ts'
 
 const call = /(?<![\w.])(?:t|tHtml|msg)\(\s*(?:'((?:[^'\\\n]|\\.)*)'|"((?:[^"\\\n]|\\.)*)")/g
@@ -57,14 +58,39 @@ test('no text is built by a template, which could not be translated', () => {
 
 const placeholder = /\{\w+\}/g
 
-test('each literal part of a translated error message is in the source', () => {
-  const code = repositoryFiles()
-    .filter((path) => /^(node|http)\/.*\.ts$/.test(path))
-    .map((path) => readFileSync(join(root, path), 'utf8'))
-    .join('\n')
-    .replace(/\\(['"`])/g, '$1')
-  const isInSource = (key: string): boolean => key.split(placeholder).every((part) => code.includes(part))
-  expect(Object.keys(errors).filter((key) => !isInSource(key))).toEqual([])
+const files = repositoryFiles()
+  .filter((path) => /^(node|http)\/.*(?<!\.d)\.ts$/.test(path))
+  .map((path) => ({ path, source: readFileSync(join(root, path), 'utf8') }))
+/** The folders whose errors can reach the admin. Operators read the others, in English. */
+const shopFolders = /^(node\/(shop|util)|http\/(shop|core\/(auth|ui)))\//
+const parsed = files
+  .filter(({ path, source }) => shopFolders.test(path) || source.includes('withValues('))
+  .map(({ path, source }) => ({ path, ...findTexts(source) }))
+const englishOnly = readFileSync(join(root, 'test/repository/english-only.txt'), 'utf8')
+  .split('\n')
+  .filter((line) => line !== '' && !line.startsWith('#'))
+
+test('each translated error message is a string in the source', () => {
+  const literals = new Set(parsed.flatMap((file) => file.literals))
+  const isInSource = (id: string): boolean =>
+    literals.has(id) || files.some(({ source }) => source.includes(`'${id}'`) || source.includes(`"${id}"`))
+  expect(Object.keys(errors).filter((id) => !isInSource(id))).toEqual([])
+})
+
+test('each error message of the shop has a German translation, or is listed as English only', () => {
+  const isKnown = (text: string): boolean =>
+    Object.hasOwn(errors, text) || Object.hasOwn(de, text) || englishOnly.includes(text)
+  const unknown = parsed
+    .filter(({ path }) => shopFolders.test(path))
+    .flatMap(({ path, messages }) =>
+      messages.filter((text) => !isKnown(text)).map((text) => `${path}: ${text}`),
+    )
+  expect(unknown).toEqual([])
+})
+
+test('each message that is listed as English only is in the source, and has no translation', () => {
+  const messages = new Set(parsed.flatMap((file) => file.messages))
+  expect(englishOnly.filter((text) => !messages.has(text) || Object.hasOwn(errors, text))).toEqual([])
 })
 
 function listPlaceholders(text: string): string[] {
@@ -76,10 +102,4 @@ test('the translation of an error message has the placeholders of its key', () =
     ([key, translation]) => listPlaceholders(key).join() !== listPlaceholders(translation).join(),
   )
   expect(differing).toEqual([])
-})
-
-test('the key of an error message has text between its placeholders, and no placeholder twice', () => {
-  const isAmbiguous = (key: string): boolean =>
-    /^\{\w+\}$|\}\{/.test(key) || new Set(listPlaceholders(key)).size < listPlaceholders(key).length
-  expect(Object.keys(errors).filter(isAmbiguous)).toEqual([])
 })

@@ -34,7 +34,7 @@ export type SourceInfo = {
   readonly hasClass: boolean
 }
 
-type SyntaxNode = { readonly type: string; readonly start: number; readonly [field: string]: unknown }
+export type SyntaxNode = { readonly type: string; readonly start: number; readonly [field: string]: unknown }
 
 function isNode(value: unknown): value is SyntaxNode {
   return typeof value === 'object' && value !== null && 'type' in value && typeof value.type === 'string'
@@ -68,7 +68,7 @@ export function analyzeFile(path: string): SourceInfo {
 }
 
 /** Returns a node's children, except property names: `shop.performance` is not a use of `performance`. */
-function getChildren(node: SyntaxNode): SyntaxNode[] {
+export function getChildren(node: SyntaxNode): SyntaxNode[] {
   const label = node['computed'] === true ? null : labelField(node.type)
   const children: SyntaxNode[] = []
   for (const field in node) {

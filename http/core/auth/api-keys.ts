@@ -4,6 +4,7 @@ import type { NodeApi } from '../../../node/api.ts'
 import { apiKeyUsesName, type Setting } from '../../../node/shop/settings/setting.ts'
 import type { Logger } from '../../../node/util/clock.ts'
 import { SoukError, isSoukError } from '../../../node/util/errors.ts'
+import { withValues } from '../../../node/util/message.ts'
 import { roles, type Staff } from './roles.ts'
 import type { TokenSigner } from './tokens.ts'
 
@@ -160,11 +161,14 @@ export class ApiKeys {
       const former = known.find((key) => key.name === name)
       if (former !== undefined) {
         if (isNew && this.#recoverSecret(former, requestKey) === null)
-          throw new SoukError('conflict', `${name} has a key already`)
+          throw new SoukError('conflict', withValues('{name} has a key already', { name }))
         return known.map((key) => (key === former ? { ...key, role, ends } : key))
       }
       if (known.length >= keysMax)
-        throw new SoukError('conflict', `there are ${keysMax} keys already; revoke some`)
+        throw new SoukError(
+          'conflict',
+          withValues('there are {count} keys already; revoke some', { count: keysMax }),
+        )
       return [...known, fresh]
     })
     const key = keys.find((one) => one.name === name) ?? fresh
@@ -191,5 +195,8 @@ export class ApiKeys {
 /** Throws `forbidden` if a new API key would expire later than the key of the staff member who creates it. */
 function requireExpiryWithin({ ends: last }: Staff, ends: string | null): void {
   if (last === null || (ends !== null && Date.parse(ends) <= Date.parse(last))) return
-  throw new SoukError('forbidden', `your own key expires at ${last}, and this key must not outlive it`)
+  throw new SoukError(
+    'forbidden',
+    withValues('your own key expires at {time}, and this key must not outlive it', { time: last }),
+  )
 }

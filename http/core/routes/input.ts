@@ -13,6 +13,7 @@ import {
   requireValid,
 } from '../../../node/util/field-errors.ts'
 import { isCleanText, parseCommandId, type CommandId } from '../../../node/util/ids.ts'
+import { atField, getIssueMessage, nested, withValues } from '../../../node/util/message.ts'
 import { jsonSizeBytesMax } from '../limits.ts'
 import { getRouteFacts } from './facts.ts'
 import { keyField, keyLengthMax } from './request-schemas.ts'
@@ -34,7 +35,10 @@ export function listFieldErrors({ issues }: z.ZodError): FieldError[] {
           .map((key) => ({ path: [...issue.path, key], message: 'unknown field' }))
       : [],
   )
-  return [...unknown, ...issues.filter(({ code }) => code !== 'unrecognized_keys')]
+  const others = issues
+    .filter(({ code }) => code !== 'unrecognized_keys')
+    .map((issue) => ({ path: issue.path, message: getIssueMessage(issue) }))
+  return [...unknown, ...others]
     .slice(0, fieldErrorsMax)
     .map(({ path, message }) => ({ path: path.map((part) => shorten(String(part))).join('.'), message }))
 }
@@ -49,7 +53,7 @@ export function check<S extends z.ZodType>(schema: S, value: unknown, what: stri
     requireValid(errors)
   const first = errors[0]
   const where = first === undefined || first.path === '' ? what : `${what}: ${first.path}`
-  throw invalidRequest(`${where}: ${first?.message ?? 'not valid'}`, errors)
+  throw invalidRequest(atField(where, first?.message ?? 'not valid'), errors)
 }
 
 /** Validates a form with the schema of a JSON body. Fields that the schema lacks, such as `next`, are ignored. */
@@ -113,7 +117,7 @@ export function checkQuery<S extends z.ZodType>(
   const message = 'not well-formed text'
   for (const [path, value] of Object.entries(query))
     if (!(typeof value === 'string' ? isCleanText(value) : value.every(isCleanText)))
-      throw invalidRequest(`query: ${path}: ${message}`, [{ path, message }])
+      throw invalidRequest(atField(`query: ${path}`, message), [{ path, message }])
   return check(schema, query, 'query')
 }
 
@@ -145,7 +149,11 @@ function rejectEncoded(context: Context): void {
 }
 
 function tooLarge(sizeBytesMax: number): SoukError {
-  return new SoukError('too-large', `the body may have at most ${sizeBytesMax} bytes`, { sizeBytesMax })
+  return new SoukError(
+    'too-large',
+    withValues('the body may have at most {count} bytes', { count: sizeBytesMax }),
+    { sizeBytesMax },
+  )
 }
 
 /** Maps a connection reset to `invalid-request`, so that a client's disconnect is not logged as a server error. */
@@ -213,7 +221,12 @@ export function decodeText(bytes: Uint8Array, what: string): string {
   try {
     return utf8.decode(bytes)
   } catch (error) {
-    throw new SoukError('invalid-request', `${what} is not UTF-8`, {}, { cause: error })
+    throw new SoukError(
+      'invalid-request',
+      withValues('{what} is not UTF-8', { what: nested(what) }),
+      {},
+      { cause: error },
+    )
   }
 }
 
@@ -228,10 +241,16 @@ export function parseJson(text: string, what: string): unknown {
   try {
     value = JSON.parse(text)
   } catch (error) {
-    throw new SoukError('invalid-request', `${what} is not JSON`, {}, { cause: error })
+    throw new SoukError(
+      'invalid-request',
+      withValues('{what} is not JSON', { what: nested(what) }),
+      {},
+      { cause: error },
+    )
   }
   const invalid = findForbidden(value, '', 0)
-  if (invalid !== null) throw invalidRequest(`${what}: ${invalid.path}: ${invalid.message}`, [invalid])
+  if (invalid !== null)
+    throw invalidRequest(atField(nested(what), atField(invalid.path, invalid.message)), [invalid])
   return value
 }
 

@@ -1,6 +1,7 @@
 import { randomUUID } from 'node:crypto'
 import type { Logger } from '../../../node/util/clock.ts'
 import { isSoukError, type SoukError, type ErrorCode, type ErrorData } from '../../../node/util/errors.ts'
+import { formatMessage, type Message } from '../../../node/util/message.ts'
 
 type ProblemKind = {
   readonly status: number
@@ -248,6 +249,8 @@ export const problemKinds = {
 export type Problem = {
   readonly code: ErrorCode
   readonly status: (typeof problemKinds)[ErrorCode]['status']
+  /** The source of `body.detail`, which the admin translates. */
+  readonly message: Message
   readonly body: { readonly detail: string; readonly [name: string]: unknown }
   readonly headers: { readonly [name: string]: string }
 }
@@ -268,15 +271,15 @@ function createHeaders(code: ErrorCode, data: ErrorData, retryAfterSeconds?: num
 }
 
 /** Builds an RFC 9457 problem. Its standard fields, such as `title`, override keys of the same name in `data`. */
-function problem(code: ErrorCode, detail: string, data: ErrorData, retryAfterSeconds?: number): Problem {
+function problem(code: ErrorCode, message: Message, data: ErrorData, retryAfterSeconds?: number): Problem {
   const { status, title } = problemKinds[code]
-  const body = { ...data, type: `/problems/${code}`, title, status, detail }
-  return { code, status, body, headers: createHeaders(code, data, retryAfterSeconds) }
+  const body = { ...data, type: `/problems/${code}`, title, status, detail: formatMessage(message) }
+  return { code, status, message, body, headers: createHeaders(code, data, retryAfterSeconds) }
 }
 
 /** Converts a SoukError to a problem. */
-export function toProblem({ code, message, data, retryAfterSeconds }: SoukError): Problem {
-  if (code !== 'needs-confirmation') return problem(code, message, data, retryAfterSeconds)
+export function toProblem({ code, message, source, data, retryAfterSeconds }: SoukError): Problem {
+  if (code !== 'needs-confirmation') return problem(code, source.message, data, retryAfterSeconds)
   const how = `to proceed, send the request again with ?confirm=${String(data['confirm'])}`
   return problem(code, `${message}; ${how}`, { ...data, consequence: message })
 }

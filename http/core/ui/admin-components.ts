@@ -3,6 +3,7 @@
 import { html, raw } from 'hono/html'
 import { minuteMs, dayMs } from '../../../node/util/durations.ts'
 import { isSoukError, type ErrorCode } from '../../../node/util/errors.ts'
+import type { Message } from '../../../node/util/message.ts'
 import type { AppContext } from '../context.ts'
 import { msg, t } from './i18n/admin.ts'
 import { translateMessage } from './i18n/errors.ts'
@@ -63,7 +64,7 @@ const errorMessages: { readonly [code in ErrorCode]?: string } = {
 }
 
 /** Returns an error's message in the admin's language, with a capital and a final period. */
-export function toSentence(message: string): string {
+export function toSentence(message: Message): string {
   const text = translateMessage(message)
   return capitalize(/[.!?]$/.test(text) ? text : `${text}.`)
 }
@@ -71,7 +72,7 @@ export function toSentence(message: string): string {
 /** Returns a staff-facing message for a SoukError. Rethrows any other error. */
 export function describeError(error: unknown): string {
   if (!isSoukError(error)) throw error
-  const { code, message } = error
+  const { code, source } = error
   const known = errorMessages[code]
-  return known === undefined ? toSentence(message) : t(known)
+  return known === undefined ? toSentence(source.message) : t(known)
 }

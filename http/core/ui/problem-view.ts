@@ -49,14 +49,14 @@ export function shopperProblemView({ status, headers, body }: Problem, i18n: I18
 }
 
 /** Renders an error page for staff, with the problem's detail. */
-export function staffProblemView({ code, status, headers, body: { detail, requestId } }: Problem): View {
+export function staffProblemView({ code, status, headers, message, body: { requestId } }: Problem): View {
   const { title: exactTitle, meaning } = problemKinds[code]
   const language = getAdminLanguage()
   // The titles and meanings of the error codes document the API, and exist only in English.
   const title = language === 'en' ? exactTitle : getBuiltInMessages(language)[`problem.${kinds[status]}`]
   const body = html`<article class="problem">
     <h1>${title}</h1>
-    <p>${translateMessage(detail)}</p>
+    <p>${translateMessage(message)}</p>
     ${language === 'en' ? html`<p><small>${meaning}</small></p>` : ''}
     ${typeof requestId === 'string' ? html`<p><small>${t('Request ID: {requestId}', { requestId })}</small></p>` : ''}
     <p><a href="/admin" role="button" class="secondary">${t('Back to admin')}</a></p>

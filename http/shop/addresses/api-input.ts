@@ -6,6 +6,7 @@ import { isEmail, toStoredEmail } from '../../../node/util/email.ts'
 import type { SoukError } from '../../../node/util/errors.ts'
 import { type FieldError, invalidRequest } from '../../../node/util/field-errors.ts'
 import { omitUndefined } from '../../../node/util/id-schemas.ts'
+import { atField, formatMessage, withValues, type Message } from '../../../node/util/message.ts'
 import type { Address } from '../../../node/util/postal-address.ts'
 import type { AppContext } from '../../core/context.ts'
 import { normalizeRegion } from './regions.ts'
@@ -66,12 +67,19 @@ function normalizeContact<Given extends Contact>(given: Given): Given {
   return { ...given, ...(phone === null ? {} : { phone }), ...(isEmail(email) ? { email } : {}) }
 }
 
-function describeInvalid(name: string, country: string): string {
+function describeInvalid(name: string, country: string): Message {
   if (name === 'country') return 'not an ISO 3166-1 country code'
   const { regions, postalCode } = getAddressRules(country)
   return name === 'region'
-    ? `not the code or name of a region of ${country}, such as ${regions[0]?.code} or ${regions[0]?.name}`
-    : `not a postal code of ${country}, such as ${postalCode?.examples[0]}`
+    ? withValues('not the code or name of a region of {country}, such as {code} or {name}', {
+        country,
+        code: String(regions[0]?.code),
+        name: String(regions[0]?.name),
+      })
+    : withValues('not a postal code of {country}, such as {example}', {
+        country,
+        example: String(postalCode?.examples[0]),
+      })
 }
 
 /**
@@ -93,7 +101,10 @@ export function readAddress<Given extends Contact>(
     .filter(([name, problem]) => problem === 'invalid' || !isPartial(given) || isNeeded(name))
     .map(([name, problem]) => ({
       path: `${prefix}${name}`,
-      message: problem === 'missing' ? `required in ${country}` : describeInvalid(name, country),
+      message:
+        problem === 'missing'
+          ? withValues('required in {country}', { country })
+          : describeInvalid(name, country),
     }))
   return { address: address as Given, errors }
 }
@@ -128,6 +139,6 @@ export function readContactFields(
 
 /** Returns the `invalid-request` error for the errors of `readAddress`. */
 export function invalidAddress(errors: readonly FieldError[]): SoukError {
-  const details = errors.map(({ path, message }) => `${path}: ${message}`)
+  const details = errors.map(({ path, message }) => formatMessage(atField(path, message)))
   return invalidRequest(`body: ${details.join('; ')}`, errors)
 }

@@ -6,6 +6,7 @@ import type { TaxRate } from '../../../node/shop/quotes/tax-rate.ts'
 import { findSettingsErrors, normalizeSettings } from '../../../node/shop/quotes/validation.ts'
 import { isCountry } from '../../../node/util/countries.ts'
 import { requireValid, type FieldError } from '../../../node/util/field-errors.ts'
+import { withValues, type Message } from '../../../node/util/message.ts'
 import { normalizePostalCode } from './postal-codes.ts'
 import { findRegion, listRegions } from './regions.ts'
 import { getAddressRules } from './rules.ts'
@@ -24,8 +25,8 @@ function* checkRegion(prefix: string, { country, region }: Place): Generator<Fie
     return
   const message =
     listRegions(country).length === 0
-      ? `addresses in ${country} have no list of regions; leave it empty`
-      : `${region.slice(0, 100)} is not a region of ${country}`
+      ? withValues('addresses in {country} have no list of regions; leave it empty', { country })
+      : withValues('{region} is not a region of {country}', { region: region.slice(0, 100), country })
   yield { path: `${prefix}region`, message }
 }
 
@@ -33,19 +34,24 @@ function* checkRegion(prefix: string, { country, region }: Place): Generator<Fie
 const postcodePattern = /^[A-Z]{1,2}(?:\d[A-Z\d]?(?:\d[A-Z]{2})?)?$/
 
 /** Returns why no address of a country has these postal codes, or null. */
-function findPostalProblem(country: string, codes: string): string | null {
+function findPostalProblem(country: string, codes: string): Message | null {
   const rules = getAddressRules(country).postalCode
-  if (rules === null) return `addresses in ${country} have no postal code`
+  if (rules === null) return withValues('addresses in {country} have no postal code', { country })
   if (/[A-Z]/.test(codes) && !/[A-Z]/.test(rules.pattern))
-    return `postal codes in ${country} have only digits`
+    return withValues('postal codes in {country} have only digits', { country })
   const [first = ''] = codes.split(rangeMark)
   if (compactPostalCode(normalizePostalCode(country, first) ?? '') === first) return null
   if (postcodeCountries.has(country))
-    return postcodePattern.test(first) ? null : `${first} is not one area, district or whole postcode`
+    return postcodePattern.test(first)
+      ? null
+      : withValues('{code} is not one area, district or whole postcode', { code: first })
   const [shared = ''] = /^[A-Z]{2}/.exec(rules.pattern) ?? []
-  if (!first.startsWith(shared)) return `postal codes in ${country} begin with ${shared}`
+  if (!first.startsWith(shared))
+    return withValues('postal codes in {country} begin with {start}', { country, start: shared })
   const isLong = rules.examples.every((example) => compactPostalCode(example).length < first.length)
-  return isLong ? `${first} is too long for one postal code of ${country}` : null
+  return isLong
+    ? withValues('{code} is too long for one postal code of {country}', { code: first, country })
+    : null
 }
 
 function* checkPostalCodes(path: string, country: string, codes: string | null): Generator<FieldError> {

@@ -39,7 +39,7 @@ async function respondToChange({ shop, context, user }: ShopperRequest, change: 
     if (!isSoukError(error) || error.code !== 'not-for-sale') throw error
     const { data } = orderRecordSchema.shape.changes.safeParse(error.data['changes'])
     const changes = serializePriceChanges(shop, data)
-    throw new SoukError(error.code, error.message, { ...error.data, changes }, { cause: error })
+    throw new SoukError(error.code, error.source.message, { ...error.source.data, changes }, { cause: error })
   }
 }
 

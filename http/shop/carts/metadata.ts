@@ -5,6 +5,7 @@ import { toLineId } from '../../../crdt/lines.ts'
 import type { CartChange, CartView } from '../../../node/shop/carts/cart.ts'
 import type { UserId } from '../../../node/util/ids.ts'
 import { tryParseJson } from '../../../node/util/json.ts'
+import { toIssue } from '../../../node/util/message.ts'
 import {
   hasTooManyKeys,
   mergeMetadata,
@@ -20,7 +21,7 @@ import type { Html } from '../../core/ui/layouts/layout.ts'
 /** The metadata of a new cart line or order. Empty values are left out, like the blank inputs of a form. */
 export const newMetadataField = metadataPatchSchema
   .transform((patch) => mergeMetadata(undefined, patch))
-  .refine((metadata) => !hasTooManyKeys(metadata), tooManyKeys)
+  .refine((metadata) => !hasTooManyKeys(metadata), toIssue(tooManyKeys))
   .optional()
 
 /** Returns a form's unvalidated metadata: its fields `metadata[KEY]`, or the JSON in `metadata`, which keeps line breaks exact. */

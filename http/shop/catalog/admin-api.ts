@@ -10,7 +10,7 @@ import { computeCommandId, idempotencyKey, requireSameAsPath } from '../../core/
 import { changeHeaders, dryRunQuery, pageQuery } from '../../core/routes/request-schemas.ts'
 import { createListSchema } from '../../core/routes/response-schemas.ts'
 import { commitProductChange, toProductQuery, requireProduct, toHandles } from './actions.ts'
-import { bulkResponse, bulkBody, applyBulkChange } from './bulk.ts'
+import { bulkResponse, bulkBody, applyBulkChange, formatBulkReport } from './bulk.ts'
 import { toProductFields, toProductPatch } from './product-input.ts'
 import { productResponse, productListResponse, catalogHistoryResponse } from './response-schemas.ts'
 import {
@@ -158,7 +158,7 @@ export const productRoutes = [
     problems: ['no-primary', 'outcome-unknown', 'overloaded', 'disk-full'],
     handler: async ({ shop, context, staff, query, body }) => {
       const options = { dryRun: query.dryRun === true, key: idempotencyKey(context), by: staff.name }
-      return await applyBulkChange(shop, body, options)
+      return formatBulkReport(await applyBulkChange(shop, body, options))
     },
   }),
   administrator('catalog:read').get('/api/admin/history', {

@@ -8,6 +8,7 @@ import { describeVariant, findFormerPrice, type Variant } from '../../../node/sh
 import { SoukError } from '../../../node/util/errors.ts'
 import { invalidField } from '../../../node/util/field-errors.ts'
 import type { Handle } from '../../../node/util/ids.ts'
+import { formatMessage, isMessage, withValues, type Message } from '../../../node/util/message.ts'
 import { priceAmountMax } from '../../../node/util/money.ts'
 import type { AppContext } from '../../core/context.ts'
 import { listLimitMax } from '../../core/limits.ts'
@@ -15,7 +16,7 @@ import { priceBody } from '../../core/routes/money.ts'
 import { requireVersion } from '../../core/routes/versions.ts'
 import { ImportTally, sendAll } from '../imports/batches.ts'
 import { importProductsMax } from '../imports/limits.ts'
-import { importResponse } from '../imports/schemas.ts'
+import { formatWarning, type ImportReport, importResponse } from '../imports/schemas.ts'
 import { toProductQuery, parseProducts } from './actions.ts'
 import { handleField, filterText, filterName, saleEndField, taxClassField } from './schemas.ts'
 import { addTax, findAddedRate, needsPriorPrice, removeTax } from './shown-prices.ts'
@@ -37,7 +38,21 @@ export const bulkResponse = importResponse
   })
   .openapi('BulkAnswer')
 /** The result of a bulk edit. */
-export type BulkResponse = z.output<typeof bulkResponse>
+export type BulkReport = Omit<z.output<typeof bulkResponse>, 'rejected' | 'warnings'> &
+  Pick<ImportReport, 'warnings'> & { rejected: { handle: string; reason: Message }[] }
+
+/** Returns the result of a bulk edit as the API has it, with English messages. */
+export function formatBulkReport({
+  rejected,
+  warnings,
+  ...report
+}: BulkReport): z.output<typeof bulkResponse> {
+  return {
+    ...report,
+    rejected: rejected.map(({ handle, reason }) => ({ handle, reason: formatMessage(reason) })),
+    ...(warnings && { warnings: warnings.map(formatWarning) }),
+  }
+}
 
 /** A price change in percent. It has at most two decimals, because prices are computed in basis points. */
 const percent = z
@@ -176,15 +191,18 @@ function toProductChange(
   product: Product | null,
   seen: number,
   change: BulkBody['change'],
-): ProductChange | string {
+): ProductChange | Message {
   if (product === null) return 'there is no such product'
   const { handle, catalogVersion: ifMatch } = product
-  if (ifMatch > seen) return `it was changed in catalog version ${ifMatch}`
+  if (ifMatch > seen) return withValues('it was changed in catalog version {version}', { version: ifMatch })
   if (change.kind === 'status') return { op: 'merge', handle, fields: { status: change.status }, ifMatch }
   const variants = []
   for (const variant of product.variants) {
     const changed = changeVariant(shop, variant, change)
-    if (changed === null) return `the new price of ${describeVariant(variant)} is below zero or too high`
+    if (changed === null)
+      return withValues('the new price of {name} is below zero or too high', {
+        name: describeVariant(variant),
+      })
     variants.push({ id: variant.id, sku: variant.sku, ...changed })
   }
   return { op: 'merge', handle, fields: { variants }, ifMatch }
@@ -201,7 +219,10 @@ async function matchedHandles(shop: AppContext, { handles: listed, filter = {} }
     const page = shop.node.search.products(query)
     for (const { handle } of parseProducts(page)) handles.add(handle)
     if (handles.size > importProductsMax)
-      throw new SoukError('too-large', `one request changes at most ${importProductsMax} products`)
+      throw new SoukError(
+        'too-large',
+        withValues('one request changes at most {count} products', { count: importProductsMax }),
+      )
     cursor = page.next ?? undefined
     await setImmediate()
   } while (cursor !== undefined)
@@ -215,7 +236,8 @@ function checkSale({ node }: AppContext, change: BulkBody['change']): void {
   if (endsAt && Date.parse(endsAt) <= node.clusterTime.calendarMs())
     throw invalidField('change.endsAt', 'must be in the future')
   const step = getEndingStep(node.catalog.currency().digits)
-  if (priceEnding >= step) throw invalidField('change.priceEnding', `must be less than ${step}`)
+  if (priceEnding >= step)
+    throw invalidField('change.priceEnding', withValues('must be less than {max}', { max: step }))
 }
 
 /**
@@ -227,7 +249,7 @@ export async function applyBulkChange(
   shop: AppContext,
   body: BulkBody,
   options: { dryRun: boolean; key: string | undefined; by: string },
-): Promise<BulkResponse> {
+): Promise<BulkReport> {
   const { change, catalogVersion: seen = shop.node.catalog.version() } = body
   const changesPrices = change.kind.startsWith('price-') || change.kind.startsWith('sale-')
   if (body.catalogVersion === undefined && changesPrices && !options.dryRun)
@@ -244,7 +266,7 @@ export async function applyBulkChange(
     for (const [line, handle] of handles.entries()) {
       if (line % productsPerTick === 0) await setImmediate()
       const changed = toProductChange(shop, shop.node.catalog.product(handle), seen, change)
-      if (typeof changed === 'string') tally.reject({ line, reason: changed })
+      if (isMessage(changed)) tally.reject({ line, reason: changed })
       else yield JSON.stringify([line, changed])
     }
   }

@@ -4,6 +4,7 @@ import { isDeepStrictEqual } from 'node:util'
 import type { NodeApi } from '../../../node/api.ts'
 import { SoukError } from '../../../node/util/errors.ts'
 import { invalidRequest } from '../../../node/util/field-errors.ts'
+import { withValues } from '../../../node/util/message.ts'
 import { hasPermission, type Staff } from '../../core/auth/roles.ts'
 import { brandSetting, brandDefaultsSetting, type Brand } from '../../core/ui/theme/brand.ts'
 
@@ -49,7 +50,9 @@ function requireSameRestricted(before: Brand, after: Brand): void {
   if (changed.length > 0)
     throw new SoukError(
       'forbidden',
-      `only an owner or a manager may change ${changed.slice(0, 10).join(', ')}`,
+      withValues('only an owner or a manager may change {fields}', {
+        fields: changed.slice(0, 10).join(', '),
+      }),
     )
 }
 

@@ -197,13 +197,16 @@ function problemsHtml(shop: AppContext, dashboard: Dashboard): Html | '' {
     .filter(({ kind }) => kind === 'certificate' || kind === 'alias' || kind.startsWith('backup-'))
   // A node that catches up needs nobody.
   const needsNobody = condition.troubles.every(({ kind }) => kind === 'replicating')
+  const dates = condition.troubles[0]?.dates
   const problems = [
     ...(needsNobody
       ? []
       : [
           problemItem(
             '/cluster',
-            translateMessage(condition.sentence),
+            dates === undefined
+              ? translateMessage(condition.sentence)
+              : t('Invoices are on hold: the clocks have jumped from {calendar} to {clock}.', dates),
             ' ',
             translateMessage(condition.remedy ?? ''),
           ),

@@ -132,7 +132,7 @@ async function replace(shop: AppContext, context: Context, fields: DiscountField
     return await shop.node.discounts.put(fields, revision)
   } catch (error) {
     if (!isSoukError(error) || error.code !== 'not-found') throw error
-    throw new SoukError('precondition-failed', error.message, {}, { cause: error })
+    throw new SoukError('precondition-failed', error.source.message, {}, { cause: error })
   }
 }
 

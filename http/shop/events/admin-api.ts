@@ -49,7 +49,7 @@ async function read(shop: AppContext, query: FeedQuery): Promise<FeedPage> {
     if (!isSoukError(error) || !['too-old', 'other-timeline'].includes(error.code)) throw error
     const { newest, fork } = error.data as { newest: number; fork?: number | null }
     const forkMember = fork === undefined ? {} : { fork: fork?.toString() ?? null }
-    throw new SoukError(error.code, error.message, { ...forkMember, exports, latest: String(newest) })
+    throw new SoukError(error.code, error.source.message, { ...forkMember, exports, latest: String(newest) })
   }
 }
 

@@ -1,5 +1,6 @@
 import { imageWidths, type ImageSize } from '../../../node/shop/images/image.ts'
 import { SoukError } from '../../../node/util/errors.ts'
+import { withValues } from '../../../node/util/message.ts'
 import { Semaphore } from '../../../node/util/semaphore.ts'
 
 /** The pixel limit of an image: enough for 8,064 × 6,048. Decoding takes up to four bytes of memory per pixel. */
@@ -37,7 +38,10 @@ async function getSharp(): Promise<Sharp> {
 
 function toDecodeError(cause: unknown): SoukError {
   if (cause instanceof Error && /pixel limit/.test(cause.message))
-    return new SoukError('too-large', `an image can have at most ${imagePixelsMax / 1_000_000} megapixels`)
+    return new SoukError(
+      'too-large',
+      withValues('an image can have at most {count} megapixels', { count: imagePixelsMax / 1_000_000 }),
+    )
   const message = 'the file is damaged or is not a supported image: JPEG, PNG, WebP, AVIF or GIF'
   return new SoukError('invalid-request', message, {}, { cause })
 }

@@ -9,7 +9,7 @@ import { exportCatalog } from './catalog-export.ts'
 import { receiveImport } from './import.ts'
 import { getImportJobs } from './jobs.ts'
 import { importSizeBytesMax } from './limits.ts'
-import { importQuery, importResponse, importJobResponse } from './schemas.ts'
+import { formatJob, formatReport, importQuery, importResponse, importJobResponse } from './schemas.ts'
 
 const importTypes = ['text/csv', 'application/jsonl'] as const
 
@@ -42,20 +42,24 @@ export const importRoutes = [
       const options = { ...query, type, key: idempotencyKey(context), by: staff.name, role: staff.role }
       const jobs = getImportJobs(shop)
       const { id, ended } = await jobs.start(() => receiveImport(shop, streamUpload(context), options))
-      if (!wantsAsync(context)) return await ended
+      if (!wantsAsync(context)) return formatReport(await ended)
       const headers = { Location: `/api/admin/imports/${id}`, 'Preference-Applied': 'respond-async' }
-      return shop.responses.json(await jobs.get(id), 202, headers)
+      return shop.responses.json(formatJob(await jobs.get(id)), 202, headers)
     },
   }),
   administrator('catalog:read').get('/api/admin/imports', {
     summary: 'List recent imports, newest first, without the lists in their results',
     responses: { 200: createListSchema(importJobResponse) },
-    handler: async ({ shop }) => ({ items: await getImportJobs(shop).newestFirst(), next: null }),
+    handler: async ({ shop }) => ({
+      items: (await getImportJobs(shop).newestFirst()).map(formatJob),
+      next: null,
+    }),
   }),
   administrator('catalog:read').get('/api/admin/imports/{id}', {
     summary: 'Get an import’s progress, and its result or problem once it has finished',
     responses: { 200: importJobResponse },
-    handler: ({ shop, context }) => getImportJobs(shop).get(context.req.param('id') ?? ''),
+    handler: async ({ shop, context }) =>
+      formatJob(await getImportJobs(shop).get(context.req.param('id') ?? '')),
   }),
   administrator('catalog:read').get('/api/admin/imports/{id}/events', {
     ...streamEndpoint,
@@ -69,8 +73,8 @@ export const importRoutes = [
         subject: `import ${id}`,
         isAuthorized: () => true,
         subscribe: (channel) =>
-          imports.subscribe(id, (job) => channel.publish('progress', JSON.stringify(job))),
-        snapshot: async () => [{ event: 'progress', data: JSON.stringify(await imports.get(id)) }],
+          imports.subscribe(id, (job) => channel.publish('progress', JSON.stringify(formatJob(job)))),
+        snapshot: async () => [{ event: 'progress', data: JSON.stringify(formatJob(await imports.get(id))) }],
       })
     },
   }),

@@ -7,9 +7,10 @@ import { variantsMax } from '../../../node/shop/catalog/variant.ts'
 import type { ImportedProduct } from '../../../node/shop/stock/stock.ts'
 import { SoukError, isSoukError } from '../../../node/util/errors.ts'
 import { parseCommandId } from '../../../node/util/ids.ts'
+import { nested, withValues, type Message } from '../../../node/util/message.ts'
 import type { AppContext } from '../../core/context.ts'
 import type { Header } from './csv/table.ts'
-import type { ImportResponse } from './schemas.ts'
+import type { ImportReport } from './schemas.ts'
 import { previewBatch, type BatchResult as Result } from './stock.ts'
 import { Warnings } from './warnings.ts'
 
@@ -43,7 +44,7 @@ const priorPriceWarning =
   'Shoppers see a lower compare-at price, or none. In the EU it is at most the lowest price in the 30 days before the reduction.'
 
 /** An input line that was skipped, and why. */
-type RejectedLine = { readonly line: number; readonly reason: string }
+type RejectedLine = { readonly line: number; readonly reason: Message }
 /** A product change with its stock, the input line on which it starts, and the URLs that are to lead to the product. */
 export type LineChange = Readonly<ImportedProduct> & {
   readonly line: number
@@ -53,7 +54,7 @@ export type LineChange = Readonly<ImportedProduct> & {
 /** The size limit of one product's change. It is the limit of a log command, minus room for its other fields. */
 export const changeSizeBytesMax = catalogChangeSizeBytesMax - 4_096
 
-type Difference = NonNullable<ImportResponse['diff']>[number]
+type Difference = NonNullable<ImportReport['diff']>[number]
 
 /** A list that drops further items once it reaches a count or size limit. */
 class BoundedList<T> {
@@ -114,7 +115,9 @@ export class ImportTally {
     if (columns.length > ignoredColumnsMax)
       this.warnings.add(
         'unsupported',
-        `${columns.length - ignoredColumnsMax} more filled columns were not kept.`,
+        withValues('{count} more filled columns were not kept.', {
+          count: columns.length - ignoredColumnsMax,
+        }),
       )
   }
 
@@ -153,7 +156,7 @@ export class ImportTally {
   }
 
   /** Returns the import report, which includes `diff` only for a dry run. */
-  toReport(isDryRun: boolean): ImportResponse {
+  toReport(isDryRun: boolean): ImportReport {
     const { created, updated, unchanged } = this.counts
     const rejected = this.#rejected.items.toSorted((a, b) => a.line - b.line)
     const { catalogVersion, ignoredValues } = this
@@ -221,7 +224,10 @@ export async function retryBatch<Value>(isFirst: boolean, commit: () => Promise<
     } catch (error) {
       if (isFirst || !isSoukError(error)) throw error
       if (!retryableCodes.has(error.code) || performance.now() > deadlineMs) {
-        const message = `some changes were applied before an error occurred: ${error.message}; retry with the same Idempotency-Key`
+        const message = withValues(
+          'some changes were applied before an error occurred: {reason}; retry with the same Idempotency-Key',
+          { reason: nested(error.source.message) },
+        )
         throw new SoukError('outcome-unknown', message, {}, { cause: error })
       }
       await setTimeout(importRetryPauseMs)

@@ -2,6 +2,7 @@
 
 import { createHash, randomUUID } from 'node:crypto'
 import { z } from 'zod'
+import { nested, withValues } from '../../../node/util/message.ts'
 import type { AppContext } from '../../core/context.ts'
 import { needsPriorPrice } from '../catalog/shown-prices.ts'
 import { ImportTally, sendAll, type SendOptions } from './batches.ts'
@@ -11,7 +12,7 @@ import { openCustomers } from './lists/customers.ts'
 import { importList, writeItems, type ListReader } from './lists/list.ts'
 import { createRedirectWriter, openRedirects } from './lists/redirects.ts'
 import { spoolChanges, type ImportSource } from './read.ts'
-import { type ImportResponse, type ImportJob, importQuery } from './schemas.ts'
+import { type ImportReport, type ImportJob, importQuery } from './schemas.ts'
 import { Spool } from './spool.ts'
 
 type ImportOptions = z.output<typeof importQuery> &
@@ -63,7 +64,7 @@ async function importFile(
   { type, ...upload }: Upload,
   options: SendOptions & Importer,
   onProgress: OnProgress,
-): Promise<ImportResponse> {
+): Promise<ImportReport> {
   const tally = new ImportTally(shop.node.catalog.version(), needsPriorPrice(shop.node))
   const csv = type === 'text/csv' ? await openCsv(() => upload.file.chunks()) : null
   const list =
@@ -94,7 +95,10 @@ async function importFile(
   await writeItems(redirects, writer, { ...options, isFirst: options.dryRun }, (outcome) => {
     if (outcome === 'created') redirectsCreated += 1
     else if (typeof outcome === 'object')
-      tally.warnings.add('unsupported', `Old URLs got no redirect: ${outcome.reason}`)
+      tally.warnings.add(
+        'unsupported',
+        withValues('Old URLs got no redirect: {reason}', { reason: nested(outcome.reason) }),
+      )
   })
   return { ...tally.toReport(options.dryRun), ...(redirectsCreated > 0 && { redirectsCreated }) }
 }

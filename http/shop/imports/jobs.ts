@@ -8,7 +8,7 @@ import { defineService, type Services } from '../../core/context.ts'
 import { toProblemOrInternal } from '../../core/routes/problems.ts'
 import { initialCounts } from './batches.ts'
 import { PreviewFiles } from './preview-files.ts'
-import type { ImportResponse, ImportJob } from './schemas.ts'
+import type { ImportReport, ImportJob } from './schemas.ts'
 
 /** The most concurrent imports per node. All imports write to the same Raft log, so more would not be faster. */
 const concurrentImportsMax = 2
@@ -21,7 +21,7 @@ type Progress = Pick<ImportJob, 'state' | 'kind' | 'read' | 'products'> & typeof
 export type Importer = { readonly by: string; readonly role: Role }
 /** An uploaded file that is ready to be imported. */
 export type ImportTask = Pick<ImportJob, 'type' | 'dryRun' | 'by'> & {
-  readonly run: (onProgress: (progress: Progress) => void) => Promise<ImportResponse>
+  readonly run: (onProgress: (progress: Progress) => void) => Promise<ImportReport>
   /** Deletes the spooled file. */
   readonly drop: () => Promise<void>
   /** Set for a dry run whose file is retained. Returns the task that imports the file. */
@@ -29,7 +29,7 @@ export type ImportTask = Pick<ImportJob, 'type' | 'dryRun' | 'by'> & {
 }
 /** The retained file of a dry run. */
 type PreviewFile = Required<Pick<ImportTask, 'importFor' | 'drop'>>
-type Started = { readonly id: string; readonly ended: Promise<ImportResponse> }
+type Started = { readonly id: string; readonly ended: Promise<ImportReport> }
 
 const initialProgress: Progress = { state: 'reading', read: 0, products: 0, ...initialCounts }
 /** How often to poll an import that runs on another node. */
@@ -171,7 +171,7 @@ class ImportJobs {
   }
 
   /** Runs the job, then retains the file of a successful preview and deletes any other file. */
-  async #run(id: string, { run, drop, importFor }: ImportTask): Promise<ImportResponse> {
+  async #run(id: string, { run, drop, importFor }: ImportTask): Promise<ImportReport> {
     const end = (change: Partial<ImportJob>): void =>
       this.#change(id, { ...change, endedAt: new Date(this.#now()).toISOString() })
     try {
@@ -179,7 +179,8 @@ class ImportJobs {
       end({ state: 'done', answer: report })
       return report
     } catch (error) {
-      end({ state: 'failed', problem: toProblemOrInternal(this.#logger, error, { import: id }).body })
+      const { message, body } = toProblemOrInternal(this.#logger, error, { import: id })
+      end({ state: 'failed', problem: { message, body } })
       throw error
     } finally {
       this.#running -= 1

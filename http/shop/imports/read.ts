@@ -13,6 +13,7 @@ import type { Currency } from '../../../node/util/currencies.ts'
 import { SoukError, isSoukError } from '../../../node/util/errors.ts'
 import { compiled, omitUndefined } from '../../../node/util/id-schemas.ts'
 import type { Sku } from '../../../node/util/ids.ts'
+import { atField, withValues, type Message } from '../../../node/util/message.ts'
 import type { AppContext } from '../../core/context.ts'
 import { largeJsonSizeBytesMax } from '../../core/limits.ts'
 import { listFieldErrors, parseJson } from '../../core/routes/input.ts'
@@ -78,12 +79,15 @@ async function* readJsonLines(
     const text = line === 1 ? raw.replace(/^\uFEFF/, '') : raw
     if (text.trim() === '') continue
     const product = parseJsonChange(text, currency)
-    if (typeof product === 'string') tally.reject({ line, reason: product })
+    if ('reason' in product) tally.reject({ line, reason: product.reason })
     else if (seen.has(product.change.handle))
       tally.reject({ line, reason: 'the handle occurs twice in the file' })
     else {
       if (seen.size >= importProductsMax)
-        throw new SoukError('too-large', `an import can have at most ${importProductsMax} products`)
+        throw new SoukError(
+          'too-large',
+          withValues('an import can have at most {count} products', { count: importProductsMax }),
+        )
       seen.add(product.change.handle)
       yield { line, ...product }
     }
@@ -91,37 +95,43 @@ async function* readJsonLines(
 }
 
 /** Returns the line's change, or an error message. */
-function parseJsonChange(text: string, currency: Currency): Omit<LineChange, 'line'> | string {
+function parseJsonChange(text: string, currency: Currency): Omit<LineChange, 'line'> | { reason: Message } {
   try {
     const parsed = compiled(productLine).safeParse(parseJson(text, 'the line'))
-    if (!parsed.success) return issueText(parsed.error)
+    if (!parsed.success) return { reason: describeFirstIssue(parsed.error) }
     const { handle, previousHandle, variants, ...patch } = parsed.data
     const withoutStock = variants?.map(({ stock: _stock, ...variant }) => variant)
     const fields = toProductPatch({ ...patch, variants: withoutStock }, currency)
     const stocks = variants?.map(({ stock }) => (stock === null ? 'untracked' : (stock ?? null)))
     return { change: { op: 'merge', handle, ...omitUndefined({ previousHandle }), fields }, stock: stocks }
   } catch (error) {
-    if (isSoukError(error)) return error.message
+    if (isSoukError(error)) return { reason: error.source.message }
     throw error
   }
 }
 
-function issueText(error: z.ZodError): string {
+function describeFirstIssue(error: z.ZodError): Message {
   const { path = '', message = 'not valid' } = listFieldErrors(error)[0] ?? {}
-  return path === '' ? message : `${path}: ${message}`
+  return path === '' ? message : atField(path, message)
 }
 
 /** Warns of what a product keeps, but what has no effect. */
 function warnOfUnused(change: ProductChange, taxClasses: ReadonlySet<string>, warn: Warn): void {
   if (change.op === 'delete') return
   for (const name of findUnsupportedMarkup(change.fields.description ?? ''))
-    warn('markup', `Descriptions have markup that is kept, but that pages don't show: ${name}.`)
+    warn(
+      'markup',
+      withValues("Descriptions have markup that is kept, but that pages don't show: {name}.", { name }),
+    )
   const { images = [], variants = [] } = change.fields
   const sources = [...images.map(({ src }) => src), ...variants.flatMap(({ image }) => image ?? [])]
   if (sources.some((src) => findImageUrl(src) === null))
     warn('unsupported', "Images without a full URL (https://…) were kept, but pages don't show them.")
   for (const name of new Set(listTaxClasses(change)).difference(taxClasses)) {
-    const message = `The tax class ${quote(name)} was kept. The standard rate applies until a tax rate has this class.`
+    const message = withValues(
+      'The tax class {name} was kept. The standard rate applies until a tax rate has this class.',
+      { name: quote(name) },
+    )
     warn('assumption', message)
   }
 }
@@ -166,7 +176,7 @@ export async function spoolChanges(
     const checked = compiled(productChangeSchema).safeParse(wanted)
     const kept = stock.some((one) => one !== null) ? [stock] : []
     const text = checked.success ? JSON.stringify([line, checked.data, ...kept]) : ''
-    if (!checked.success) tally.reject({ line, reason: issueText(checked.error) })
+    if (!checked.success) tally.reject({ line, reason: describeFirstIssue(checked.error) })
     else if (Buffer.byteLength(text) > changeSizeBytesMax)
       tally.reject({ line, reason: 'the product is too large' })
     else {

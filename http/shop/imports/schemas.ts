@@ -1,4 +1,6 @@
 import { z } from '@hono/zod-openapi'
+import { formatMessage, type Message } from '../../../node/util/message.ts'
+import type { Problem } from '../../core/routes/problems.ts'
 import { dryRunQuery, flagSchema } from '../../core/routes/request-schemas.ts'
 import { timeField, responseObject } from '../../core/routes/response-schemas.ts'
 import { fieldChangeSchema } from '../catalog/response-schemas.ts'
@@ -35,7 +37,7 @@ const importWarningSchema = responseObject('ImportWarning', {
     .describe('The first of them. Customers and redirects have an empty `handle`'),
 })
 /** Something in an import that arrived with less than the file has, or was read on an assumption. */
-export type ImportWarning = z.output<typeof importWarningSchema>
+export type ImportWarning = Omit<z.output<typeof importWarningSchema>, 'message'> & { message: Message }
 
 /** The response schema of a finished import. */
 export const importResponse = responseObject('ImportAnswer', {
@@ -82,8 +84,31 @@ export const importResponse = responseObject('ImportAnswer', {
     .describe('For a dry run: the changes to the first 1,000 products'),
 })
 
-/** The result of a finished import. */
+/** The result of a finished import, as the API has it. */
 export type ImportResponse = z.output<typeof importResponse>
+
+/** The result of a finished import, with messages that the admin can translate. */
+export type ImportReport = Omit<ImportResponse, 'rejected' | 'warnings'> & {
+  rejected: { line: number; reason: Message }[]
+  warnings?: ImportWarning[] | undefined
+}
+
+/** Returns the report of an import as the API has it, with English messages. */
+export function formatReport({ rejected, warnings, ...report }: ImportReport): ImportResponse {
+  return {
+    ...report,
+    rejected: rejected.map((one) => ({ ...one, reason: formatMessage(one.reason) })),
+    ...(warnings && { warnings: warnings.map(formatWarning) }),
+  }
+}
+
+/** A warning as the API has it. */
+export type ImportWarningResponse = z.output<typeof importWarningSchema>
+
+/** Returns a warning as the API has it, in English. */
+export function formatWarning(warning: ImportWarning): ImportWarningResponse {
+  return { ...warning, message: formatMessage(warning.message) }
+}
 
 /** The response schema of an import job. */
 export const importJobResponse = responseObject('Import', {
@@ -107,4 +132,15 @@ export const importJobResponse = responseObject('Import', {
   importedAs: z.string().optional().describe('The import that applied this preview'),
 })
 /** The progress and result of an import job. */
-export type ImportJob = z.output<typeof importJobResponse>
+export type ImportJob = Omit<z.output<typeof importJobResponse>, 'answer' | 'problem'> & {
+  answer: ImportReport | null
+  problem: Pick<Problem, 'message' | 'body'> | null
+}
+
+/** An import as the API has it. */
+export type ImportJobResponse = z.output<typeof importJobResponse>
+
+/** Returns an import as the API has it, with English messages. */
+export function formatJob(job: ImportJob): ImportJobResponse {
+  return { ...job, answer: job.answer && formatReport(job.answer), problem: job.problem && job.problem.body }
+}

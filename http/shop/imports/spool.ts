@@ -5,6 +5,7 @@ import { mkdtempDisposable, open, type FileHandle } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { SoukError } from '../../../node/util/errors.ts'
+import { nested, withValues } from '../../../node/util/message.ts'
 
 const chunkSizeBytes = 128 * 1024
 
@@ -97,7 +98,13 @@ export async function* readLines(
     rest.push(last)
     restLength += last.length
     if (restLength > lineLengthMax)
-      throw new SoukError('invalid-request', `${what} has a line of more than ${lineLengthMax} characters`)
+      throw new SoukError(
+        'invalid-request',
+        withValues('{what} has a line of more than {count} characters', {
+          what: nested(what),
+          count: lineLengthMax,
+        }),
+      )
     yield* lines
   }
   decode(null)
@@ -111,7 +118,12 @@ function createUtf8Decoder(what: string): (chunk: Uint8Array | null) => string {
     try {
       return chunk === null ? decoder.decode() : decoder.decode(chunk, { stream: true })
     } catch (cause) {
-      throw new SoukError('invalid-request', `${what} is not UTF-8`, {}, { cause })
+      throw new SoukError(
+        'invalid-request',
+        withValues('{what} is not UTF-8', { what: nested(what) }),
+        {},
+        { cause },
+      )
     }
   }
 }

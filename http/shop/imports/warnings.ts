@@ -1,3 +1,4 @@
+import { formatMessage, type Message } from '../../../node/util/message.ts'
 import type { ImportWarning } from './schemas.ts'
 
 /** The most different warnings of an import. */
@@ -8,7 +9,7 @@ const importWarningProductsMax = 1_000
 const importWarningsSizeBytesMax = 256 * 1024
 
 /** Reports that something in a file arrived with less, or was read on an assumption. Equal messages are counted together. */
-export type Warn = (code: ImportWarning['code'], message: string) => void
+export type Warn = (code: ImportWarning['code'], message: Message) => void
 
 type Subject = ImportWarning['products'][number]
 
@@ -27,10 +28,10 @@ export class Warnings {
   #leftBytes = importWarningsSizeBytesMax
 
   /** Adds a warning about a product, or about the whole file if there is no `subject`. */
-  add(code: ImportWarning['code'], text: string, subject?: Subject): void {
-    const hasRoom = this.#byMessage.size < importWarningsMax || this.#byMessage.has(text)
-    const message = hasRoom ? text : overflowMessage
-    const warning = this.#byMessage.getOrInsertComputed(message, () => ({
+  add(code: ImportWarning['code'], given: Message, subject?: Subject): void {
+    const fits = this.#byMessage.size < importWarningsMax || this.#byMessage.has(formatMessage(given))
+    const message = fits ? given : overflowMessage
+    const warning = this.#byMessage.getOrInsertComputed(formatMessage(message), () => ({
       code,
       message,
       count: 0,

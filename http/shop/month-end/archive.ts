@@ -5,6 +5,7 @@ import type { z } from '@hono/zod-openapi'
 import type { Invoice, InvoiceQuery } from '../../../node/shop/invoices/invoice.ts'
 import { addMonths, type MonthSummary } from '../../../node/shop/invoices/month.ts'
 import { isSoukError, SoukError } from '../../../node/util/errors.ts'
+import { withValues } from '../../../node/util/message.ts'
 import { defineService, type AppContext, type AppRequest } from '../../core/context.ts'
 import { listLimitMax } from '../../core/limits.ts'
 import { toDay, toStartOfDay } from '../../core/ui/i18n/days.ts'
@@ -27,7 +28,9 @@ const getDownloads = defineService(() => ({ running: 0 }))
 
 function requireFreeSlot(shop: AppContext): void {
   if (getDownloads(shop).running < downloadsMax) return
-  const message = `${downloadsMax} archives are being downloaded; try again when one is done`
+  const message = withValues('{count} archives are being downloaded; try again when one is done', {
+    count: downloadsMax,
+  })
   throw new SoukError('overloaded', message, {}, { retryAfterSeconds: 60 })
 }
 

@@ -5,6 +5,7 @@ import { shortageSchema, type Shortage } from '../../../node/shop/stock/stock.ts
 import { SoukError, isSoukError, type ErrorData } from '../../../node/util/errors.ts'
 import { omitUndefined } from '../../../node/util/id-schemas.ts'
 import type { UserId } from '../../../node/util/ids.ts'
+import { withValues } from '../../../node/util/message.ts'
 import { orderTotalMax } from '../../../node/util/money.ts'
 import type { AppContext, AppRequest } from '../../core/context.ts'
 import { serializeMoney, encode } from '../../core/routes/money.ts'
@@ -32,7 +33,7 @@ const refusalMessages = {
   'out-of-stock': 'too few of some items are left',
   'unpaid-limit': 'the unpaid orders from this IP address would reserve more than the shop allows',
   'total-changed': 'the total has changed',
-  'too-large': `the total of an order is at most ${orderTotalMax} minor units`,
+  'too-large': withValues('the total of an order is at most {max} minor units', { max: orderTotalMax }),
   'discount-invalid': 'the discount code does not apply',
   'not-shippable': 'no shipping rate covers this order',
   conflict: 'the order was canceled before it was placed, or the shop could not place it',

@@ -2,6 +2,7 @@
 
 import type { OrderChange } from '../../../node/shop/orders/changes/order-change.ts'
 import { SoukError } from '../../../node/util/errors.ts'
+import { withValues } from '../../../node/util/message.ts'
 import { hasPermission, type Permission, type Staff } from '../../core/auth/roles.ts'
 
 const permissions = {
@@ -27,7 +28,10 @@ export function canChange(staff: Staff, to: OrderChange['to']): boolean {
 /** Requires a permission besides the one of the route. @throws `forbidden` */
 export function requirePermission(staff: Staff, permission: Permission): void {
   if (!hasPermission(staff, permission))
-    throw new SoukError('forbidden', `the role ${staff.role} lacks the permission ${permission}`)
+    throw new SoukError(
+      'forbidden',
+      withValues('the role {role} lacks the permission {permission}', { role: staff.role, permission }),
+    )
 }
 
 /** Requires the permission for a transition. @throws `forbidden` */

@@ -4,6 +4,7 @@ import { toCanonicalPath, urlLengthMax, type RedirectFields } from '../../../nod
 import { SoukError } from '../../../node/util/errors.ts'
 import { invalidField } from '../../../node/util/field-errors.ts'
 import { isCleanText } from '../../../node/util/ids.ts'
+import { withValues, type Message } from '../../../node/util/message.ts'
 import { normalizeUnicode } from '../../../node/util/unicode.ts'
 import { hasPermission, type Staff } from '../../core/auth/roles.ts'
 import type { AppContext } from '../../core/context.ts'
@@ -15,7 +16,7 @@ export function toSourcePath({ pathname, search }: URL): string {
   return toCanonicalPath(folded)
 }
 
-function invalid(field: keyof RedirectFields, message: string): SoukError {
+function invalid(field: keyof RedirectFields, message: Message): SoukError {
   return invalidField(field, message, message)
 }
 
@@ -52,7 +53,8 @@ export function parseRedirect(
     ['path', path],
     ['target', target],
   ] as const)
-    if (text.length > urlLengthMax) throw invalid(field, `a URL has at most ${urlLengthMax} characters`)
+    if (text.length > urlLengthMax)
+      throw invalid(field, withValues('a URL has at most {count} characters', { count: urlLengthMax }))
   if (!target.startsWith('/') && !hasPermission(staff, 'settings:write')) {
     const message = 'only an owner or a manager can redirect to another site'
     throw new SoukError('forbidden', message, { errors: [{ path: 'target', message }] })

@@ -1,10 +1,31 @@
-import { copyStatusSchema } from '../../../node/shop/remote-images/status.ts'
+import { z } from '@hono/zod-openapi'
+import {
+  copyStatusSchema,
+  failureSchema,
+  failuresPerPageMax,
+  type CopyStatus,
+} from '../../../node/shop/remote-images/status.ts'
+import { formatMessage } from '../../../node/util/message.ts'
 import { administrator } from '../../core/routes/endpoint.ts'
 import { responseObject } from '../../core/routes/response-schemas.ts'
 import { failuresQuery } from './schemas.ts'
 
 const path = '/api/admin/remote-images'
-const statusResponse = responseObject('RemoteImages', copyStatusSchema.shape)
+const statusResponse = responseObject('RemoteImages', {
+  ...copyStatusSchema.shape,
+  pauseReason: z.string().nullable(),
+  failures: z
+    .array(failureSchema.extend({ reason: z.string().describe('What went wrong, and what to do') }))
+    .max(failuresPerPageMax),
+})
+
+function formatStatus(status: CopyStatus): z.output<typeof statusResponse> {
+  return {
+    ...status,
+    pauseReason: status.pauseReason && formatMessage(status.pauseReason),
+    failures: status.failures.map((failure) => ({ ...failure, reason: formatMessage(failure.reason) })),
+  }
+}
 
 function startRoute(action: string, scope: 'catalog' | 'failures', summary: string) {
   return administrator('catalog:write').post(`${path}/${action}`, {
@@ -12,7 +33,7 @@ function startRoute(action: string, scope: 'catalog' | 'failures', summary: stri
     responses: { 202: statusResponse },
     handler: async ({ shop }) => {
       await shop.node.remoteImages.copy(scope)
-      return shop.responses.json(await shop.node.remoteImages.status(), 202, { Location: path })
+      return shop.responses.json(formatStatus(await shop.node.remoteImages.status()), 202, { Location: path })
     },
   })
 }
@@ -24,7 +45,7 @@ export const remoteImageRoutes = [
     query: failuresQuery,
     responses: { 200: statusResponse },
     problems: ['no-primary'],
-    handler: ({ shop, query }) => shop.node.remoteImages.status(query.cursor),
+    handler: async ({ shop, query }) => formatStatus(await shop.node.remoteImages.status(query.cursor)),
   }),
   startRoute('copy', 'catalog', 'Start copying the images of all products from other hosts'),
   startRoute('retry', 'failures', 'Try again to copy the images that failed'),

@@ -15,6 +15,7 @@ import { SoukError, isSoukError } from '../../../node/util/errors.ts'
 import { invalidField } from '../../../node/util/field-errors.ts'
 import { omitUndefined } from '../../../node/util/id-schemas.ts'
 import { parseSku, type Sku, type VariantId } from '../../../node/util/ids.ts'
+import { nested, withValues, type Message } from '../../../node/util/message.ts'
 import type { AppContext } from '../../core/context.ts'
 import type { EventFormat } from '../../core/events.ts'
 import { largeJsonSizeBytesMax } from '../../core/limits.ts'
@@ -103,7 +104,7 @@ const batchBody = requestObject('StockChanges', {
 /** The most variants that the error for an ambiguous SKU names. */
 const candidatesMax = 20
 
-function fieldError(code: 'not-found' | 'conflict', path: string, message: string, data = {}): SoukError {
+function fieldError(code: 'not-found' | 'conflict', path: string, message: Message, data = {}): SoukError {
   return new SoukError(code, message, { ...data, errors: [{ path, message }] })
 }
 
@@ -112,7 +113,8 @@ export function findBySku({ node }: AppContext, sku: Sku, path: string): Variant
   const all = node.catalog.variantsBySku(sku, candidatesMax)
   const inUse = all.filter(({ status }) => status !== 'archived')
   const [only, ...others] = inUse.length > 0 ? inUse : all
-  if (only === undefined) throw fieldError('not-found', path, `no variant has the SKU ${sku}`)
+  if (only === undefined)
+    throw fieldError('not-found', path, withValues('no variant has the SKU {sku}', { sku }))
   if (others.length === 0) return only
   const variants = [only, ...others].map(({ id }) => id)
   throw fieldError('conflict', path, `several variants have the SKU ${sku}; name one by its id`, { variants })
@@ -139,7 +141,12 @@ function findInBatch(shop: AppContext, { changes }: z.output<typeof batchBody>):
   return changes.map(({ variant, sku, ...fields }, at) => {
     const path = `changes.${at}.`
     const info = sku === undefined ? shop.node.catalog.variant(variant!) : findBySku(shop, sku, `${path}sku`)
-    if (info === null) throw fieldError('not-found', `${path}variant`, `no variant has the id ${variant}`)
+    if (info === null)
+      throw fieldError(
+        'not-found',
+        `${path}variant`,
+        withValues('no variant has the id {id}', { id: String(variant) }),
+      )
     return { info, fields, path }
   })
 }
@@ -170,9 +177,15 @@ function toConflictError(requested: readonly Requested[], error: unknown): SoukE
     if (quantity === undefined) continue
     conflicts.push({ variant: info.id, sku: info.sku, quantity })
     if (quantity === null) errors.push({ path: `${path}tracked`, message: 'the variant is not tracked' })
-    else errors.push({ path: `${path}expectedQuantity`, message: `the quantity is now ${quantity}` })
+    else
+      errors.push({
+        path: `${path}expectedQuantity`,
+        message: withValues('the quantity is now {quantity}', { quantity }),
+      })
   }
-  const message = `${errors[0]?.message}; nothing was changed`
+  const message = withValues('{reason}; nothing was changed', {
+    reason: nested(errors[0]?.message ?? 'the stock has changed'),
+  })
   return new SoukError('precondition-failed', message, { conflicts, errors })
 }
 

@@ -10,6 +10,7 @@ import {
 } from '../../../node/shop/images/image.ts'
 import { SoukError, isSoukError } from '../../../node/util/errors.ts'
 import { invalidRequest } from '../../../node/util/field-errors.ts'
+import { withValues } from '../../../node/util/message.ts'
 import { hasPermission } from '../../core/auth/roles.ts'
 import type { AppContext } from '../../core/context.ts'
 import type { AdminVisit } from '../../core/routes/admin-page.ts'
@@ -75,7 +76,10 @@ async function unzip(bytes: Buffer): Promise<ThemeFiles> {
       sizeBytes += entry.uncompressedSize
       // yauzl stops at the size that an entry declares.
       if (sizeBytes > archiveSizeBytesMax || entry.uncompressedSize > imageSizeBytesMax)
-        throw new SoukError('too-large', `${entry.fileName} is too large for a theme`)
+        throw new SoukError(
+          'too-large',
+          withValues('{name} is too large for a theme', { name: entry.fileName }),
+        )
       files.push([entry.fileName, await buffer(await archive.openReadStreamPromise(entry))])
     }
   } catch (cause) {
@@ -109,7 +113,7 @@ async function storeImages(shop: AppContext, files: ThemeFiles, fields: ThemeFie
     if ((await shop.node.images.readLocal(name)) !== null) continue
     const path = toImagePath(name)
     const file = files.get(path)
-    if (file === undefined) throw invalidRequest(`the archive lacks ${path}`)
+    if (file === undefined) throw invalidRequest(withValues('the archive lacks {path}', { path }))
     if (isDryRun) continue
     const { src } = await getUploader(shop).addFile(new File([new Uint8Array(file)], path))
     json = json.replaceAll(`/pictures/${name}/`, `/pictures/${parseImageUrl(src)!.name}/`)

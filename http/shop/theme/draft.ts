@@ -5,6 +5,7 @@ import { type ContentPage, contentPagesSetting } from '../../../node/shop/conten
 import { requireFits, type Rename } from '../../../node/shop/settings/setting.ts'
 import { SoukError } from '../../../node/util/errors.ts'
 import { omitUndefined } from '../../../node/util/id-schemas.ts'
+import { withValues } from '../../../node/util/message.ts'
 import { getRevision, requireRevision } from '../../../node/util/revisions.ts'
 import { hasPermission, type Staff } from '../../core/auth/roles.ts'
 import type { AppContext } from '../../core/context.ts'
@@ -68,7 +69,10 @@ function addChanges(shop: AppContext, staff: Staff, draft: ThemeFields, changes:
     filterFields(changes, (name, value) => !mayChange(staff, name) && !isDeepStrictEqual(value, theme[name])),
   )
   if (forbidden.length > 0)
-    throw new SoukError('forbidden', `only an owner or a manager may change ${forbidden.join(', ')}`)
+    throw new SoukError(
+      'forbidden',
+      withValues('only an owner or a manager may change {fields}', { fields: forbidden.join(', ') }),
+    )
   return dropPublished(shop, { ...draft, ...checkChanges(theme, changes) })
 }
 

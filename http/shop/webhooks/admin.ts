@@ -3,7 +3,8 @@ import { eventTypes, type EventType } from '../../../node/api.ts'
 import type { ReaderState } from '../../../node/shop/events/delivery/delivery.ts'
 import { webhookNamePattern, type WebhookView } from '../../../node/shop/webhooks/webhook.ts'
 import { isSoukError } from '../../../node/util/errors.ts'
-import { invalidRequest, invalidField } from '../../../node/util/field-errors.ts'
+import { getFieldErrors, invalidRequest, invalidField } from '../../../node/util/field-errors.ts'
+import { atField } from '../../../node/util/message.ts'
 import type { AppContext } from '../../core/context.ts'
 import { adminPage, type AdminVisit } from '../../core/routes/admin-page.ts'
 import { check } from '../../core/routes/input.ts'
@@ -183,8 +184,9 @@ function nameInput(input: InputTypes): Input<string> {
 
 /** Rethrows an error. The reason why delivery refuses a URL becomes a sentence of its own. */
 function explainRefusal(error: unknown): never {
-  if (!isSoukError(error) || !error.message.startsWith('url: ')) throw error
-  throw invalidField('url', error.message.replace('url', t('this URL can’t receive events')))
+  const refusal = isSoukError(error) ? getFieldErrors(error).find(({ path }) => path === 'url') : undefined
+  if (refusal === undefined) throw error
+  throw invalidField('url', atField(t('this URL can’t receive events'), refusal.message))
 }
 
 const editor = new Editor({

@@ -1,6 +1,7 @@
 import { z } from 'zod'
 import { errorCodes, type ErrorCode, type ErrorData, staleRevisionMessage } from '../../util/errors.ts'
-import { text } from '../../util/id-schemas.ts'
+import { messageSchema, text } from '../../util/id-schemas.ts'
+import type { Message } from '../../util/message.ts'
 
 /** Validates the result of a command. Results are stored by command id, so that a retry gets the same one. */
 export const commandResultSchema = z.discriminatedUnion('ok', [
@@ -8,7 +9,7 @@ export const commandResultSchema = z.discriminatedUnion('ok', [
   z.object({
     ok: z.literal(false),
     code: z.enum(errorCodes),
-    message: text(),
+    message: messageSchema,
     data: z.record(text(), z.unknown()),
   }),
 ])
@@ -47,7 +48,7 @@ export function succeeded<Value>(value: Value, reported?: Effect): ApplyOutcome<
 }
 
 /** Returns the outcome of a rejected command. The rejection is final for this command id. */
-export function failed(code: ErrorCode, message: string, data: ErrorData = {}): ApplyOutcome<never> {
+export function failed(code: ErrorCode, message: Message, data: ErrorData = {}): ApplyOutcome<never> {
   return { result: { ok: false, code, message, data: { ...data } } }
 }
 

@@ -2,7 +2,7 @@
 
 import { z } from 'zod'
 import { SoukError, errorCodes, isSoukError } from '../../util/errors.ts'
-import { compiled, memberIdSchema, text } from '../../util/id-schemas.ts'
+import { boundedMessage, compiled, memberIdSchema, text } from '../../util/id-schemas.ts'
 import { tryParseJson } from '../../util/json.ts'
 import type { RaftMessage } from '../raft/types.ts'
 import { helloSchema, proofSchema } from './handshake.ts'
@@ -16,7 +16,7 @@ const errorMessageLengthMax = 2_000
 /** The wire form of a `SoukError`. */
 export const wireErrorSchema = z.object({
   code: z.enum(errorCodes),
-  message: text().max(errorMessageLengthMax),
+  message: boundedMessage(errorMessageLengthMax),
   data: z.record(text(), z.unknown()),
   retryAfterSeconds: z.number().optional(),
 })
@@ -112,10 +112,16 @@ export function parseFrameValue(raw: unknown): ParsedFrame {
 export function errorToWire(error: unknown): WireError {
   if (!isSoukError(error))
     return { code: 'internal', message: 'internal error in the peer; see its log', data: {} }
-  const { code, data, retryAfterSeconds } = error
+  const { code, source, retryAfterSeconds } = error
   // Remove NULs and lone surrogates: the message may quote invalid input, and `slice` may split a surrogate pair.
-  const message = error.message.slice(0, errorMessageLengthMax).replaceAll('\0', '').toWellFormed()
-  return { code, message, data, ...(retryAfterSeconds === undefined ? {} : { retryAfterSeconds }) }
+  const clean = error.message.slice(0, errorMessageLengthMax).replaceAll('\0', '').toWellFormed()
+  const message = clean === error.message ? source.message : clean
+  return {
+    code,
+    message,
+    data: source.data,
+    ...(retryAfterSeconds === undefined ? {} : { retryAfterSeconds }),
+  }
 }
 
 /** Deserializes an error received from a peer. */

@@ -1,5 +1,6 @@
 import { SoukError, isSoukError } from '../../util/errors.ts'
 import type { MemberId } from '../../util/ids.ts'
+import { formatMessage } from '../../util/message.ts'
 import { errorToWire, type Frame, type ParsedFrame, type WireError, type RawRequest } from './frames.ts'
 import type { Hello, Proof } from './handshake.ts'
 import type { PeerConnection } from './peer-connection.ts'
@@ -212,7 +213,7 @@ export class Link {
   }
 
   #onRejected({ code, message }: WireError): void {
-    this.#host.linkRefused(this, new SoukError(code, `the peer refused this node: ${message}`))
+    this.#host.linkRefused(this, new SoukError(code, `the peer refused this node: ${formatMessage(message)}`))
     this.#pipe.close('refused by the peer')
   }
 

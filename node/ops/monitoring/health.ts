@@ -53,7 +53,12 @@ export type HealthIssue = {
   readonly sentence: string
   /** Advice for the operator, or null if no action is needed. */
   readonly remedy: string | null
+  /** The values in the sentence of `wrong-clock`. */
+  readonly dates?: DoubtedDates
 }
+
+/** The last trusted date, and the date to which the clocks have jumped. */
+type DoubtedDates = { readonly calendar: string; readonly clock: string }
 
 /** The cluster's health as one node sees it. */
 export type Health = {
@@ -105,7 +110,7 @@ export type HealthInput = {
   /** The nodes of other live clusters that stem from the same shop, for example through a restored backup. */
   readonly siblings: readonly string[]
   /** Set while the members' clocks contradict the calendar: the dates that each shows, as `2027-01-31`. */
-  readonly doubtedDates?: { readonly calendar: string; readonly clock: string } | undefined
+  readonly doubtedDates?: DoubtedDates | undefined
   readonly bucket?: BucketStatus | null
   /** The members whose backups fail while one is overdue. */
   readonly failingBackups?: readonly string[]
@@ -327,6 +332,7 @@ function findClockJump({ doubtedDates: dates }: HealthInput): HealthIssue | null
   return {
     kind: 'wrong-clock',
     nodes: [],
+    dates,
     sentence: `Invoices are on hold: the clocks have jumped from ${dates.calendar} to ${dates.clock}.`,
     remedy: 'Correct the clocks, or confirm that they are right (docs/operating.md, “A clock has jumped”).',
   }

@@ -204,9 +204,10 @@ export class StatusReporter {
   }
 
   /** Returns the result of `/readyz`. A missing primary does not make a node unready. */
-  ready(): { ready: boolean; reason: string } {
-    const reason = this.#options.readiness.reason()
-    return { ready: reason === null, reason: reason ?? 'ready' }
+  ready(): { ready: boolean; reason: string; isRemoved: boolean } {
+    const { readiness, members, selfId } = this.#options
+    const reason = readiness.reason()
+    return { ready: reason === null, reason: reason ?? 'ready', isRemoved: members.isRemoved(selfId) }
   }
 
   #primaryAddress(): NodeAddress | null {

@@ -2,6 +2,7 @@ import { hash as hashOnce } from 'node:crypto'
 import { compareLines } from '../../../crdt/lines.ts'
 import { SoukError } from '../../util/errors.ts'
 import type { VariantId, Sku } from '../../util/ids.ts'
+import { withValues } from '../../util/message.ts'
 import type { Metadata } from '../../util/metadata.ts'
 import { priceAmountMax } from '../../util/money.ts'
 import type { VariantInfo } from '../catalog/queries.ts'
@@ -110,7 +111,8 @@ export function sortBySku<Line extends { readonly sku: Sku | null }>(lines: read
  * @throws `not-found`, `not-for-sale`
  */
 export function checkForSale(variant: VariantId, info: VariantInfo | null): void {
-  if (info === null) throw new SoukError('not-found', `no variant has the id ${variant}`)
+  if (info === null)
+    throw new SoukError('not-found', withValues('no variant has the id {id}', { id: variant }))
   if (info.status === 'active') return
   throw new SoukError('not-for-sale', `${info.title} is not for sale`, {
     changes: [{ variant, sku: info.sku, old: info.price, new: null }],

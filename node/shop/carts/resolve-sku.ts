@@ -5,6 +5,7 @@ import { toLineId, type LineKey } from '../../../crdt/lines.ts'
 import type { CartEdit, RequestKey } from '../../../crdt/types.ts'
 import { SoukError } from '../../util/errors.ts'
 import type { Sku, VariantId } from '../../util/ids.ts'
+import { withValues } from '../../util/message.ts'
 import type { VariantTable } from '../catalog/variants-table.ts'
 import type { CartChange } from './cart.ts'
 
@@ -30,7 +31,7 @@ function findInCatalog({ variants }: Scope, sku: Sku): VariantId {
   const found = variants.findBySku(sku, candidatesMax)
   const forSale = found.filter(({ status }) => status === 'active').map(({ id }) => id)
   const id = requireUnambiguous(sku, forSale) ?? found[0]?.id
-  if (id === undefined) throw new SoukError('not-found', `no variant has the SKU ${sku}`)
+  if (id === undefined) throw new SoukError('not-found', withValues('no variant has the SKU {sku}', { sku }))
   return id
 }
 

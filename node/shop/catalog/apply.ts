@@ -3,6 +3,7 @@ import { formatInstant, type ApplyOutcome } from '../../core/log/outcome.ts'
 import { effect, failed, succeeded } from '../../core/module.ts'
 import { RunningDigest } from '../../util/digest.ts'
 import type { CatalogVersion, Handle, NodeName, VariantId } from '../../util/ids.ts'
+import { withValues, type Message } from '../../util/message.ts'
 import { decodeProduct, encodeProduct, haveSameContent, readPriceHistories } from './canonical.ts'
 import { diffProducts } from './diff.ts'
 import { applyImageCopies, hasRemoteImages } from './image-urls.ts'
@@ -82,11 +83,13 @@ function rejected(handle: Handle, rejection: Rejection): ProductOutcome {
 function checkIfMatch(change: ProductChange, before: Product | null): Rejection | null {
   const wanted = change.ifMatch
   if (wanted === undefined) return null
-  const unmet = (reason: string): Rejection => ({ code: 'precondition-failed', reason })
+  const unmet = (reason: Message): Rejection => ({ code: 'precondition-failed', reason })
   if (wanted === 'none') return before === null ? null : unmet('the product exists already')
   if (before === null) return unmet('the product does not exist')
   if (wanted === '*' || wanted === before.catalogVersion) return null
-  return unmet(`the product was changed in catalog version ${before.catalogVersion}`)
+  return unmet(
+    withValues('the product was changed in catalog version {version}', { version: before.catalogVersion }),
+  )
 }
 
 /** Records a change in the batch and its digest. Returns false if the version would exceed its size limit. */
@@ -105,7 +108,10 @@ function recordChange(batch: Batch, handle: Handle, before: Row | null, after: R
 
 const tooLarge: Rejection = {
   code: 'too-large',
-  reason: `one catalog version holds at most ${catalogVersionSizeBytesMax} bytes of products; send it in a batch of its own`,
+  reason: withValues(
+    'one catalog version holds at most {count} bytes of products; send it in a batch of its own',
+    { count: catalogVersionSizeBytesMax },
+  ),
 }
 
 function remove(batch: Batch, handle: Handle, before: Row | null): ProductOutcome {
@@ -221,7 +227,10 @@ function applyChange(batch: Batch, change: ProductChange): ProductOutcome {
   const unmet = checkIfMatch(change, before?.product ?? null)
   if (unmet !== null) return rejected(handle, unmet)
   if (current !== null && before !== null && current !== before)
-    return rejected(handle, { code: 'conflict', reason: `another product has the handle ${handle}` })
+    return rejected(handle, {
+      code: 'conflict',
+      reason: withValues('another product has the handle {handle}', { handle }),
+    })
   return change.op === 'delete' ? remove(batch, handle, before) : put(batch, change, before ?? current)
 }
 

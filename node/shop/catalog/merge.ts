@@ -1,11 +1,12 @@
 /** Computes a product's fields after a change. */
 
 import type { VariantId } from '../../util/ids.ts'
+import { nested, withValues, type MessageValue } from '../../util/message.ts'
 import { mergeMetadata } from '../../util/metadata.ts'
 import { productDefaults, type ProductChange, type ProductFields } from './product.ts'
 import { invalid, type Rejection } from './validation.ts'
 import { matchVariants } from './variant-matching.ts'
-import { describeVariant, variantDefaults, type Variant, type VariantPatch, variantTitle } from './variant.ts'
+import { findVariantName, variantDefaults, type Variant, type VariantPatch, variantTitle } from './variant.ts'
 
 type Options = ProductFields['options']
 type Upsert = Exclude<ProductChange, { op: 'delete' }>
@@ -45,21 +46,31 @@ function selectUsedOptions(options: Options, variants: readonly Variant[]): Opti
     .filter(({ values }) => values.length > 0)
 }
 
-function formatOptionNames({ options = {} }: VariantPatch): string {
-  const names = Object.keys(options).sort()
-  return names.length === 0 ? 'no options' : `the options ${names.join(', ')}`
+function joinOptionNames({ options = {} }: VariantPatch): string {
+  return Object.keys(options).sort().join(', ')
+}
+
+function describeOptions(names: string): MessageValue {
+  return names === '' ? nested('no options') : withValues('the options {names}', { names })
 }
 
 /** Rejects a patch that would leave variants with different options, between which shoppers could not choose. */
 function checkFits(patch: VariantPatch, match: Variant | undefined, other: Variant): Rejection | null {
   if (patch.options === undefined && match !== undefined) return null
-  const name = describeVariant(patch)
+  const name = findVariantName(patch) ?? nested('without a name')
   if (patch.options === undefined && Object.keys(other.options).length > 0)
-    return invalid(`variant ${name} does not identify one of the product's variants; give its option values`)
-  const [wanted, existing] = [formatOptionNames(patch), formatOptionNames(other)]
+    return invalid(
+      withValues("variant {name} does not identify one of the product's variants; give its option values", {
+        name,
+      }),
+    )
+  const [wanted, existing] = [joinOptionNames(patch), joinOptionNames(other)]
   if (wanted === existing) return null
   return invalid(
-    `variant ${name} has ${wanted}, but the product's other variants have ${existing}; delete them to change the options`,
+    withValues(
+      "variant {name} has {wanted}, but the product's other variants have {existing}; delete them to change the options",
+      { name, wanted: describeOptions(wanted), existing: describeOptions(existing) },
+    ),
   )
 }
 
@@ -117,7 +128,12 @@ function mergeVariants(
     if (misfit !== null) return misfit
     const base = change.op === 'merge' ? match : undefined
     const price = patch.price ?? base?.price
-    if (price === undefined) return invalid(`variant ${describeVariant(patch)} is new and has no price`)
+    if (price === undefined)
+      return invalid(
+        withValues('variant {name} is new and has no price', {
+          name: findVariantName(patch) ?? nested('without a name'),
+        }),
+      )
     const id = patch.id ?? match?.id ?? createId()
     const title = patch.title ?? base?.title ?? variantTitle(patch.options ?? {})
     // Even a replacement keeps the end, because a file can't name it. `sales.ts` drops it with the reduction.

@@ -2,6 +2,7 @@ import { z } from 'zod'
 import type { ErrorCode } from '../../util/errors.ts'
 import { digestSchema, handleSchema, text } from '../../util/id-schemas.ts'
 import type { Handle } from '../../util/ids.ts'
+import type { Message } from '../../util/message.ts'
 import { metadataPatchSchema, metadataSchema } from '../../util/metadata.ts'
 import {
   priceHistorySchema,
@@ -126,7 +127,7 @@ export type ProductOutcome = {
   handle: string
   outcome: 'created' | 'updated' | 'unchanged' | 'deleted' | 'absent' | 'rejected'
   code?: ErrorCode
-  reason?: string
+  reason?: Message
   /** Set if the change gave the product another handle. */
   previousHandle?: string
   /** How many variants the change did not name, and therefore deleted or kept. Absent if 0. */

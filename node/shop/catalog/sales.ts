@@ -3,6 +3,7 @@
 import { formatInstant } from '../../core/log/outcome.ts'
 import { dayMs } from '../../util/durations.ts'
 import type { VariantId } from '../../util/ids.ts'
+import { withValues } from '../../util/message.ts'
 import type { ProductFields } from './product.ts'
 import { invalid, type Rejection } from './validation.ts'
 import {
@@ -45,7 +46,9 @@ function settleSale(variant: Variant, before: Variant | undefined, nowMs: number
     return isDue ? { ...variant, price: regular, compareAtPrice: null, saleEndsAt: null } : variant
   if (isDue || saleEndsAt === before?.saleEndsAt) return { ...variant, saleEndsAt: null }
   const name = describeVariant(variant)
-  return invalid(`variant ${name} has an end of its sale, but no compare-at price above its price`)
+  return invalid(
+    withValues('variant {name} has an end of its sale, but no compare-at price above its price', { name }),
+  )
 }
 
 /** Returns the prior price of a reduced variant. `history` includes the price of `before`, if this change has ended it. */

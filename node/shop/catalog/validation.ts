@@ -1,14 +1,15 @@
 import type { ErrorCode } from '../../util/errors.ts'
 import type { Handle, VariantId } from '../../util/ids.ts'
+import { nested, withValues, type Message } from '../../util/message.ts'
 import { hasTooManyKeys, sumMetadataSizeBytes, tooManyKeys } from '../../util/metadata.ts'
 import { productMetadataSizeBytesMax, type ProductFields } from './product.ts'
 import { describeVariant, variantsMax, type Variant } from './variant.ts'
 
 /** Why a product change was rejected. */
-export type Rejection = { readonly code: ErrorCode; readonly reason: string }
+export type Rejection = { readonly code: ErrorCode; readonly reason: Message }
 
 /** Returns a rejection with the code `invalid-request`. */
-export function invalid(reason: string): Rejection {
+export function invalid(reason: Message): Rejection {
   return { code: 'invalid-request', reason }
 }
 
@@ -19,9 +20,20 @@ function checkOptions(fields: ProductFields): Rejection | null {
     for (const [name, value] of Object.entries(variant.options)) {
       const known = values.get(name)
       if (known === undefined)
-        return invalid(`variant ${describeVariant(variant)} has an unknown option ${name}`)
+        return invalid(
+          withValues('variant {name} has an unknown option {option}', {
+            name: describeVariant(variant),
+            option: name,
+          }),
+        )
       if (!known.has(value))
-        return invalid(`option ${name} of variant ${describeVariant(variant)} has an unknown value ${value}`)
+        return invalid(
+          withValues('option {option} of variant {name} has an unknown value {value}', {
+            option: name,
+            name: describeVariant(variant),
+            value,
+          }),
+        )
     }
   }
   return null
@@ -33,15 +45,28 @@ function checkCurrency(variant: Variant, currency: string): Rejection | null {
   )
   if (foreign === undefined) return null
   const name = describeVariant(variant)
-  return invalid(`the price of ${name} is in ${foreign.currency}, the shop's currency is ${currency}`)
+  return invalid(
+    withValues("the price of {name} is in {other}, the shop's currency is {currency}", {
+      name,
+      other: foreign.currency,
+      currency,
+    }),
+  )
 }
 
 function checkMetadata(fields: ProductFields): Rejection | null {
   if (hasTooManyKeys(fields.metadata)) return invalid(tooManyKeys)
   const crowded = fields.variants.find(({ metadata }) => hasTooManyKeys(metadata))
-  if (crowded !== undefined) return invalid(`variant ${describeVariant(crowded)}: ${tooManyKeys}`)
+  if (crowded !== undefined)
+    return invalid(
+      withValues('variant {name}: {reason}', { name: describeVariant(crowded), reason: nested(tooManyKeys) }),
+    )
   if (sumMetadataSizeBytes([fields, ...fields.variants]) <= productMetadataSizeBytesMax) return null
-  return invalid(`a product and its variants hold at most ${productMetadataSizeBytesMax} bytes of metadata`)
+  return invalid(
+    withValues('a product and its variants hold at most {count} bytes of metadata', {
+      count: productMetadataSizeBytesMax,
+    }),
+  )
 }
 
 /** Validates variant ids, currency, options and metadata. Returns null if the product is valid. */
@@ -51,16 +76,21 @@ export function validateFields(
   currency: string,
   findOwner: (variant: VariantId) => Handle | null,
 ): Rejection | null {
-  if (fields.variants.length > variantsMax) return invalid(`a product has at most ${variantsMax} variants`)
+  if (fields.variants.length > variantsMax)
+    return invalid(withValues('a product has at most {count} variants', { count: variantsMax }))
   const seen = new Set<VariantId>()
   for (const variant of fields.variants) {
-    if (seen.has(variant.id)) return invalid(`variant id ${variant.id} occurs twice in the product`)
+    if (seen.has(variant.id))
+      return invalid(withValues('variant id {id} occurs twice in the product', { id: variant.id }))
     seen.add(variant.id)
     const rejection = checkCurrency(variant, currency)
     if (rejection !== null) return rejection
     const owner = findOwner(variant.id)
     if (owner !== null && owner !== handle)
-      return { code: 'conflict', reason: `variant id ${variant.id} belongs to product ${owner}` }
+      return {
+        code: 'conflict',
+        reason: withValues('variant id {id} belongs to product {handle}', { id: variant.id, handle: owner }),
+      }
   }
   return checkOptions(fields) ?? checkMetadata(fields)
 }

@@ -84,9 +84,14 @@ export function exceedsPriorPrice(variant: Variant): boolean {
   return (findFormerPrice(variant)?.amount ?? 0) > (variant.priorPrice?.amount ?? 0)
 }
 
-/** Returns a name for a variant in a message: its SKU, or else its option values, title or id. */
-export function describeVariant({ id, sku, title, options = {} }: VariantPatch): string {
-  return [sku, Object.values(options).join(' / '), title, id].find(Boolean) ?? 'without a name'
+/** Returns a variant's SKU, or else its option values, title or id. */
+export function findVariantName({ id, sku, title, options = {} }: VariantPatch): string | undefined {
+  return [sku, Object.values(options).join(' / '), title, id].find(Boolean) ?? undefined
+}
+
+/** Returns a name for a variant in a message. */
+export function describeVariant(variant: VariantPatch): string {
+  return findVariantName(variant) ?? 'without a name'
 }
 
 /** Shopify's placeholder title for a product's only variant. It is hidden from shoppers. */

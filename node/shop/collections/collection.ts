@@ -4,6 +4,7 @@ import { z } from 'zod'
 import { SoukError } from '../../util/errors.ts'
 import type { FieldError } from '../../util/field-errors.ts'
 import { text } from '../../util/id-schemas.ts'
+import { nested, withValues } from '../../util/message.ts'
 import { priceAmountMax } from '../../util/money.ts'
 import { getRevision } from '../../util/revisions.ts'
 import type { Product } from '../catalog/product.ts'
@@ -128,8 +129,11 @@ export function checkHandles(
   const seen = new Set<string>()
   return handles.flatMap((handle, index) => {
     const path = `${field}.${index}`
-    if (seen.has(handle)) return [{ path, message: `this ${what} is listed twice` }]
+    if (seen.has(handle))
+      return [{ path, message: withValues('this {what} is listed twice', { what: nested(what) }) }]
     seen.add(handle)
-    return exists(handle) ? [] : [{ path, message: `there is no ${what} “${handle}”` }]
+    return exists(handle)
+      ? []
+      : [{ path, message: withValues('there is no {what} “{handle}”', { what: nested(what), handle }) }]
   })
 }

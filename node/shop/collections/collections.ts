@@ -1,6 +1,7 @@
 import { SoukError } from '../../util/errors.ts'
 import { invalidField, requireValid } from '../../util/field-errors.ts'
 import type { Handle } from '../../util/ids.ts'
+import { withValues } from '../../util/message.ts'
 import { requireRevision } from '../../util/revisions.ts'
 import type { CatalogService } from '../catalog/catalog.ts'
 import type { SettingsService } from '../settings/settings.ts'
@@ -65,9 +66,15 @@ export class CollectionService {
       const next = collectionSchema.parse(this.#validate(change(current), current))
       const others = collections.filter((collection) => collection !== current)
       if (others.some((other) => other.handle === next.handle))
-        throw invalidField('handle', `another collection has the handle “${next.handle}”`)
+        throw invalidField(
+          'handle',
+          withValues('another collection has the handle “{handle}”', { handle: next.handle }),
+        )
       if (others.length >= collectionsMax)
-        throw new SoukError('conflict', `a shop can have at most ${collectionsMax} collections`)
+        throw new SoukError(
+          'conflict',
+          withValues('a shop can have at most {count} collections', { count: collectionsMax }),
+        )
       const at = position === undefined ? (index < 0 ? others.length : index) : position - 1
       const renames = current === null || next.handle === handle ? [] : [{ from: handle, to: next.handle }]
       await this.#settings.write(collectionsSetting, others.toSpliced(at, 0, next), revision, renames)
@@ -94,7 +101,10 @@ export class CollectionService {
         throw invalidField('filter.maxPrice', 'must not be less than the minimum price')
     }
     if (products.length > chosenProductsMax)
-      throw invalidField('products', `a collection can have at most ${chosenProductsMax} chosen products`)
+      throw invalidField(
+        'products',
+        withValues('a collection can have at most {count} chosen products', { count: chosenProductsMax }),
+      )
     // A deleted product keeps its place, so that it returns with the next import.
     const kept = new Set(current?.products)
     const exists = (handle: string): boolean => kept.has(handle) || this.#catalog.hasProduct(handle as Handle)

@@ -3,6 +3,7 @@ import { formatInstant } from '../../core/log/outcome.ts'
 import { command, failed, succeeded } from '../../core/module.ts'
 import type { Connection } from '../../core/sqlite/connection.ts'
 import type { OrderId, UserId } from '../../util/ids.ts'
+import { withValues } from '../../util/message.ts'
 import type { OrderRows } from '../orders/orders-table.ts'
 import { noteSchema, type Note } from './customer.ts'
 
@@ -64,7 +65,7 @@ export const addNote = command('note.add', {
       orders.getHead(subject as OrderId) ?? (isAboutCustomer ? accounts.get(subject as UserId) : null)
     if (found === null) return failed('not-found', 'there is no such order or customer')
     if (notes.list(subject).length >= notesMax)
-      return failed('conflict', `there are ${notesMax} notes already`)
+      return failed('conflict', withValues('there are {count} notes already', { count: notesMax }))
     orders.addContactRow(subject as OrderId)
     notes.insert({ id: index, subject, isAboutCustomer, text, by, at: formatInstant(atMs) })
     return succeeded(index)

@@ -1,5 +1,6 @@
 import { SoukError, isSoukError } from '../../util/errors.ts'
 import type { MemberId } from '../../util/ids.ts'
+import { withValues } from '../../util/message.ts'
 import { noPrimary, overloaded } from '../../util/timing.ts'
 import { isValidImageFile, encodeImageFile, readSize } from './file.ts'
 import { imageSizeBytesMax, type ImageName, type ImageSize } from './image.ts'
@@ -61,7 +62,10 @@ export class ImageService {
     if (members.isRemoved(selfId)) throw noPrimary('this node was removed from the cluster')
     const { name, file } = encodeImageFile(sizes)
     if (file.byteLength > imageSizeBytesMax)
-      throw new SoukError('too-large', `the resized image must not exceed ${imageSizeBytesMax} bytes`)
+      throw new SoukError(
+        'too-large',
+        withValues('the resized image must not exceed {count} bytes', { count: imageSizeBytesMax }),
+      )
     await this.#inventory.write(name, file, clusterTime.nowMs())
     return { name, ...(await this.#replicate(name, file)) }
   }

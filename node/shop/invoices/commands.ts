@@ -1,6 +1,7 @@
 import { z } from 'zod'
 import { command, failed, staleRevision, succeeded } from '../../core/module.ts'
 import type { FieldError } from '../../util/field-errors.ts'
+import { withValues } from '../../util/message.ts'
 import type { InvoiceRows, InvoiceTable } from './invoices-table.ts'
 import { formatNumber, numberingSchema, type Numbering } from './numbering.ts'
 
@@ -12,7 +13,10 @@ function findError(invoices: InvoiceTable, before: Numbering, after: Numbering):
     const { series, first, last } = invoices.findSeries(prefix)
     if (last === 0 || firstNumber === first || firstNumber === last + 1) continue
     const number = formatNumber(series, last)
-    const message = `${number} is already issued; enter ${last + 1} to continue its series, or choose another prefix`
+    const message = withValues(
+      '{number} is already issued; enter {next} to continue its series, or choose another prefix',
+      { number, next: last + 1 },
+    )
     return { path: `${kind}.firstNumber`, message }
   }
   const { prefix, firstNumber } = after.invoices

@@ -5,6 +5,7 @@ import { dayMs } from '../../util/durations.ts'
 import { ignoreExpected, SoukError, isSoukError } from '../../util/errors.ts'
 import type { CommandId, OrderId } from '../../util/ids.ts'
 import { LruMap } from '../../util/lru.ts'
+import { withValues } from '../../util/message.ts'
 import { overloaded, pause } from '../../util/timing.ts'
 import type { OrderChange } from '../orders/changes/order-change.ts'
 import { getAmountDue, getDeadline, getLedger, sumOffset } from '../orders/ledger/ledger.ts'
@@ -253,7 +254,10 @@ export class StripeService {
     if (has('refunded')) return await this.#orders.change(id, change, command)
     if (!state.record.sessions.some(({ status }) => status === 'paid')) {
       if (isManual || sumOffset(current) <= 0) return await this.#orders.change(id, change, command)
-      const problem = `order ${current.exchangeFor?.number} paid for this one; credit or cancel the items here and refund that order, or record a manual refund`
+      const problem = withValues(
+        'order {number} paid for this one; credit or cancel the items here and refund that order, or record a manual refund',
+        { number: String(current.exchangeFor?.number) },
+      )
       throw new SoukError('conflict', problem, toErrorData({ problem, path: 'manual' }, current.status))
     }
     if (refundIdPattern.test(reference)) {

@@ -32,11 +32,7 @@ export const taxRateSchema = z.object({
   taxClass: taxClassSchema.nullable(),
   rate: percentSchema,
   /** The named taxes whose rates sum to `rate`. Each is rounded and shown separately. */
-  parts: z
-    .array(taxPartSchema)
-    .min(1)
-    .max(taxPartsMax, `a place has at most ${taxPartsMax} taxes`)
-    .optional(),
+  parts: z.array(taxPartSchema).min(1).max(taxPartsMax, 'a place has at most 4 taxes').optional(),
   /** How shipping is taxed: at this rate, not at all, or at the rates of the goods. Only the standard class decides. */
   shipping: z.enum(['taxed', 'untaxed', 'goods']),
   /** For a standard rate of 0: why there is no tax. */

@@ -2,6 +2,7 @@
 
 import { isCountry } from '../../util/countries.ts'
 import { toFieldErrors, type FieldError } from '../../util/field-errors.ts'
+import { nested, withValues } from '../../util/message.ts'
 import { normalizePercent } from '../../util/money.ts'
 import { Temporal } from '../../util/temporal.ts'
 import { checkoutSettingsSchema, hasRates, type CheckoutSettings } from './checkout-settings.ts'
@@ -30,7 +31,10 @@ function intersects(one: Range, other: Range): boolean {
 function* checkCountry(path: string, country: string): Generator<FieldError> {
   if (isCountry(country)) return
   const hint = country === 'UK' ? '; the United Kingdom is GB' : country === 'EL' ? '; Greece is GR' : ''
-  yield { path, message: `${country} is not a country code${hint}` }
+  yield {
+    path,
+    message: withValues('{country} is not a country code{hint}', { country, hint: nested(hint) }),
+  }
 }
 
 function* checkPlace(
@@ -50,13 +54,18 @@ function* checkPlaces(rate: ShippingRate, list: 'only' | 'except'): Generator<Fi
       !rate.countries.includes(place.country) &&
       (list === 'only' || !rate.countries.includes(otherCountries))
     )
-      yield { path: `${path}.country`, message: `${place.country} is not among the rate’s countries` }
+      yield {
+        path: `${path}.country`,
+        message: withValues('{country} is not among the rate’s countries', { country: place.country }),
+      }
     if (list === 'only' && (place.region ?? place.postalCodes) === null)
       yield { path, message: 'must have a region or postal codes' }
     if (first.length !== last.length || first > last)
       yield {
         path: `${path}.postalCodes`,
-        message: `the range ${place.postalCodes} must rise, and its ends must have the same length`,
+        message: withValues('the range {range} must rise, and its ends must have the same length', {
+          range: String(place.postalCodes),
+        }),
       }
   }
 }
@@ -89,10 +98,13 @@ function* checkShippingRate(rate: ShippingRate, earlier: readonly ShippingRate[]
     .flatMap(listAreas)
     .find((area) => areas.has(area))
   if (shared === undefined) return
-  const place = shared === otherCountries ? 'all other countries' : shared
+  const place = shared === otherCountries ? nested('all other countries') : shared
   yield {
     path: 'countries',
-    message: `overlaps another “${rate.name}” rate for ${place}; change the name, weight or order value of one`,
+    message: withValues(
+      'overlaps another “{name}” rate for {place}; change the name, weight or order value of one',
+      { name: rate.name, place },
+    ),
   }
 }
 
@@ -102,7 +114,10 @@ export function* checkTaxRate(rate: TaxRate): Generator<FieldError> {
   if (rate.country !== otherCountries) yield* checkPlace('', rate)
   else if (isLocal(rate)) yield { path: 'country', message: 'a region, postal code or city needs a country' }
   if (rate.parts !== undefined && sumPercents(rate.parts) !== rate.rate)
-    yield { path: 'parts', message: `the named taxes must add up to ${rate.rate}%` }
+    yield {
+      path: 'parts',
+      message: withValues('the named taxes must add up to {rate}%', { rate: rate.rate }),
+    }
   if (rate.exemption !== undefined && !isExempt)
     yield { path: 'exemption', message: 'only a standard rate of 0% has a reason for no tax' }
   if (rate.exemption?.reason === 'other' && rate.exemption.note === '')

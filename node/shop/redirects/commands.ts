@@ -2,6 +2,7 @@ import { z } from 'zod'
 import type { ApplyOutcome } from '../../core/log/outcome.ts'
 import { command, failed, staleRevision, succeeded } from '../../core/module.ts'
 import { text } from '../../util/id-schemas.ts'
+import type { Message } from '../../util/message.ts'
 import {
   checkChain,
   fullMessage,
@@ -18,7 +19,7 @@ import type { RedirectRows, RedirectTable } from './redirects-table.ts'
 /** Schema of a stored redirect that a command changes. Without `revision`, any will do. */
 const storedSchema = z.object({ id: text().max(100), revision: z.int().min(0).optional() })
 
-function refuse(code: 'conflict' | 'invalid-request', path: string, message: string): ApplyOutcome<never> {
+function refuse(code: 'conflict' | 'invalid-request', path: string, message: Message): ApplyOutcome<never> {
   return failed(code, message, { errors: [{ path, message }] })
 }
 

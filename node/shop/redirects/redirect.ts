@@ -2,12 +2,13 @@
 
 import { hash } from 'node:crypto'
 import { z } from 'zod'
-import { text } from '../../util/id-schemas.ts'
+import { messageSchema, text } from '../../util/id-schemas.ts'
+import { withValues, type Message } from '../../util/message.ts'
 
 /** The most redirects that staff can add, as at Shopify. A changed handle adds its redirect even beyond that. */
 export const redirectsMax = 100_000
 /** Why a full table takes no redirect. */
-export const fullMessage = `a shop can have at most ${redirectsMax} redirects`
+export const fullMessage = withValues('a shop can have at most {count} redirects', { count: redirectsMax })
 /** The length limit of a path or a target that staff enter, as at Shopify. */
 export const urlLengthMax = 1_024
 /** The most redirects of one command, and the most changed handles. */
@@ -77,7 +78,7 @@ export function toRedirectId(path: string): string {
 export function checkChain(
   { path, target }: RedirectFields,
   findTarget: (path: string) => string | null,
-): string | null {
+): Message | null {
   let next: string | null = target
   for (let length = 1; next?.startsWith('/'); length += 1) {
     const canonical = toCanonicalPath(next)
@@ -86,7 +87,7 @@ export function checkChain(
     // A handle that changed only its case has a redirect to itself.
     if (next !== null && toCanonicalPath(next) === canonical) return null
     if (next !== null && length === chainLengthMax)
-      return `more than ${chainLengthMax} redirects would follow each other`
+      return withValues('more than {count} redirects would follow each other', { count: chainLengthMax })
   }
   return null
 }
@@ -94,7 +95,7 @@ export function checkChain(
 /** Schema of what an import does with a redirect. */
 export const outcomeSchema = z.union([
   z.enum(['created', 'updated', 'unchanged']),
-  z.object({ reason: text() }),
+  z.object({ reason: messageSchema }),
 ])
 
 /** Returns what importing a redirect does to a table of `count` redirects. */

@@ -1,5 +1,6 @@
 import type { Core } from '../../core/wiring.ts'
 import { isSoukError } from '../../util/errors.ts'
+import { formatMessage, nested, withValues, type Message, type MessageValue } from '../../util/message.ts'
 import { formatImageUrl, type ImageSize } from '../images/image.ts'
 import { replicasMin, type ImageService } from '../images/images.ts'
 import type { DownloadResult, RemoteImagePorts } from './port.ts'
@@ -22,8 +23,8 @@ export type RemoteImageContext = Core<RemoteImageRows> & RemoteImagePorts & { re
  */
 export type Attempt =
   | { readonly kind: 'stored'; readonly copy: string }
-  | { readonly kind: 'temporary'; readonly reason: string; readonly retryAfterMs: number }
-  | { readonly kind: 'permanent' | 'paused'; readonly reason: string }
+  | { readonly kind: 'temporary'; readonly reason: Message; readonly retryAfterMs: number }
+  | { readonly kind: 'permanent' | 'paused'; readonly reason: Message }
 
 const replaceAdvice = 'Correct the URL, or upload the image on the product’s page.'
 const diskFull: Attempt = { kind: 'paused', reason: 'The primary’s disk is nearly full. Free some space.' }
@@ -34,34 +35,59 @@ const noReplica: Attempt = {
 }
 
 /** Truncates an error message, which may quote a remote host, to one line of well-formed text. */
-function cleanDetail(message: string): string {
-  return message
+function cleanDetail(message: Message): MessageValue {
+  const text = formatMessage(message)
+  const clean = text
     .slice(0, detailLengthMax)
     .toWellFormed()
     .replaceAll(/\p{Cc}+/gu, ' ')
     .trim()
+  return clean === text ? nested(message) : clean
 }
 
-function unusable(message: string): Attempt {
-  return { kind: 'permanent', reason: `The image can’t be copied: ${cleanDetail(message)}. ${replaceAdvice}` }
+function unusable(message: Message): Attempt {
+  return {
+    kind: 'permanent',
+    reason: withValues('The image can’t be copied: {reason}. {advice}', {
+      reason: cleanDetail(message),
+      advice: nested(replaceAdvice),
+    }),
+  }
 }
 
 function classifyFailure(result: Exclude<DownloadResult, { kind: 'body' }>): Attempt {
   if (result.kind !== 'status') {
     if (result.kind === 'refused') return unusable(result.reason)
-    const reason = `The download failed: ${cleanDetail(result.reason)}. Check that the host is up, and that the shop’s servers can reach it.`
+    const reason = withValues(
+      'The download failed: {reason}. Check that the host is up, and that the shop’s servers can reach it.',
+      { reason: cleanDetail(result.reason) },
+    )
     return { kind: 'temporary', reason, retryAfterMs: 0 }
   }
   const { status, retryAfterMs } = result
   if (status === 408 || status === 429 || status >= 500) {
-    const reason = `The host is busy or broken (HTTP ${status}). Retry when it works again.`
+    const reason = withValues('The host is busy or broken (HTTP {status}). Retry when it works again.', {
+      status,
+    })
     return { kind: 'temporary', reason, retryAfterMs: Math.min(retryAfterMs, retryAfterMsMax) }
   }
   if (status === 401 || status === 403) {
     const advice = 'Turn off its password or hotlink protection and retry, or upload the image.'
-    return { kind: 'permanent', reason: `The host denied access (HTTP ${status}). ${advice}` }
+    return {
+      kind: 'permanent',
+      reason: withValues('The host denied access (HTTP {status}). {advice}', {
+        status,
+        advice: nested(advice),
+      }),
+    }
   }
-  return { kind: 'permanent', reason: `The host has no image at this URL (HTTP ${status}). ${replaceAdvice}` }
+  return {
+    kind: 'permanent',
+    reason: withValues('The host has no image at this URL (HTTP {status}). {advice}', {
+      status,
+      advice: nested(replaceAdvice),
+    }),
+  }
 }
 
 async function store(
@@ -84,10 +110,13 @@ export async function attemptCopy(context: RemoteImageContext, url: string): Pro
     const result = await context.download(url)
     return result.kind === 'body' ? await store(context, result.bytes) : classifyFailure(result)
   } catch (error) {
-    const { code, message } = isSoukError(error) ? error : { code: null, message: String(error) }
+    const [code, message] = isSoukError(error) ? [error.code, error.source.message] : [null, String(error)]
     if (code === 'invalid-request' || code === 'too-large') return unusable(message)
     if (code === 'disk-full') return diskFull
     if (code === 'no-primary') return noReplica
-    return { kind: 'paused', reason: `The primary can’t store images: ${cleanDetail(message)}.` }
+    return {
+      kind: 'paused',
+      reason: withValues('The primary can’t store images: {reason}.', { reason: cleanDetail(message) }),
+    }
   }
 }

@@ -3,8 +3,9 @@
 import { z } from 'zod'
 import { command, succeeded } from '../../core/module.ts'
 import { assert } from '../../util/errors.ts'
-import { text } from '../../util/id-schemas.ts'
+import { boundedMessage, text } from '../../util/id-schemas.ts'
 import type { Handle } from '../../util/ids.ts'
+import { withValues } from '../../util/message.ts'
 import { applyCatalogChange } from '../catalog/apply.ts'
 import { parseProduct } from '../catalog/canonical.ts'
 import { findRemoteUrls } from '../catalog/image-urls.ts'
@@ -20,7 +21,7 @@ const imagesPerCommandMax = 400
 /** Maximum results in one command. */
 export const resultsMax = 100
 
-const reasonSchema = text().max(reasonLengthMax)
+const reasonSchema = boundedMessage(reasonLengthMax)
 const keySchema = text().length(16)
 const resultSchema = z.union([
   z.object({ key: keySchema, copy: text().refine((url) => parseImageUrl(url) !== null) }),
@@ -154,7 +155,10 @@ function pruneUses({ products, remoteImages }: RemoteImageRows, handle: Handle):
   for (const image of remoteImages.listImages(handle)) {
     if (!urls.has(image.url)) remoteImages.deleteUse(handle, image)
     else if (image.state === 'stored') {
-      const failure = `The new URL would make the product ${handle} too large. Shorten its description, and retry.`
+      const failure = withValues(
+        'The new URL would make the product {handle} too large. Shorten its description, and retry.',
+        { handle },
+      )
       remoteImages.update(image, { state: 'failed', copy: null, failure })
     }
   }

@@ -1,4 +1,5 @@
 import { isSoukError } from '../../util/errors.ts'
+import { formatMessage, type Message } from '../../util/message.ts'
 import { backoffMs, pause, repeatingTask } from '../../util/timing.ts'
 import { attemptCopy, type Attempt, type RemoteImageContext } from './attempt.ts'
 import {
@@ -46,7 +47,7 @@ export class ImageCopier {
   readonly #results: CopyResult[] = []
   #running = 0
   #lastHost = ''
-  #pause: { readonly reason: string; readonly untilMs: number } | null = null
+  #pause: { readonly reason: Message; readonly untilMs: number } | null = null
   #rewrittenAtMs = 0
 
   constructor(context: RemoteImageContext) {
@@ -102,7 +103,8 @@ export class ImageCopier {
     if (progress.pending === 0) this.#pause = null
     const pauseReason = this.#pause?.reason ?? null
     const results = [...this.#results]
-    if (results.length === 0 && (!log.isPrimary() || pauseReason === progress.pauseReason)) return
+    const isKnown = formatMessage(pauseReason ?? '') === formatMessage(progress.pauseReason ?? '')
+    if (results.length === 0 && (!log.isPrimary() || isKnown)) return
     await log.submit(recordResults, { results, pauseReason }, { waitLocal: true })
     for (const { key } of this.#results.splice(0, results.length)) this.#unrecorded.delete(key)
   }
@@ -173,9 +175,11 @@ export class ImageCopier {
     this.#context.clock.defer(() => this.#startDownloads())
   }
 
-  #pauseFor(reason: string): void {
+  #pauseFor(reason: Message): void {
     const { clock, logger } = this.#context
-    if (reason !== this.#pause?.reason) logger.warn({ reason }, 'paused copying remote images')
+    const text = formatMessage(reason)
+    if (text !== formatMessage(this.#pause?.reason ?? ''))
+      logger.warn({ reason: text }, 'paused copying remote images')
     this.#pause = { reason, untilMs: clock.monotonicMs() + pauseMs }
   }
 

@@ -1,3 +1,4 @@
+import type { Message } from '../../util/message.ts'
 import { backoffMs } from '../../util/timing.ts'
 
 /** Maximum concurrent downloads from one host. */
@@ -13,12 +14,12 @@ export class HostBreaker {
   /** The number of running downloads. */
   running = 0
   #failures = 0
-  #reason = ''
+  #reason: Message = ''
   #backoffUntilMs = 0
   #retryAfterUntilMs = 0
 
   /** The reason of the last failure if the host has failed for too long, otherwise null. */
-  get finalFailure(): string | null {
+  get finalFailure(): Message | null {
     return this.#failures >= hostFailuresMax ? this.#reason : null
   }
 
@@ -33,7 +34,7 @@ export class HostBreaker {
     this.#backoffUntilMs = 0
   }
 
-  recordFailure(failure: { reason: string; retryAfterMs: number }, nowMs: number, jitter: number): void {
+  recordFailure(failure: { reason: Message; retryAfterMs: number }, nowMs: number, jitter: number): void {
     this.#failures += 1
     this.#reason = failure.reason
     this.#retryAfterUntilMs = Math.max(this.#retryAfterUntilMs, nowMs + failure.retryAfterMs)

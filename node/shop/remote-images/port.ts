@@ -1,3 +1,4 @@
+import type { Message } from '../../util/message.ts'
 import type { ImageSize } from '../images/image.ts'
 
 /**
@@ -7,7 +8,7 @@ import type { ImageSize } from '../images/image.ts'
 export type DownloadResult =
   | { readonly kind: 'body'; readonly bytes: Uint8Array }
   | { readonly kind: 'status'; readonly status: number; readonly retryAfterMs: number }
-  | { readonly kind: 'no-response' | 'refused'; readonly reason: string }
+  | { readonly kind: 'no-response' | 'refused'; readonly reason: Message }
 
 /** Downloads a URL, following redirects. Never rejects, and takes bounded time and memory. */
 export type Download = (url: string) => Promise<DownloadResult>

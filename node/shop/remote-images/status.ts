@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { text } from '../../util/id-schemas.ts'
+import { messageSchema, text } from '../../util/id-schemas.ts'
 import type { CatalogHistoryEntry } from '../catalog/product.ts'
 
 /** Maximum length of the reason for a failure or a pause. */
@@ -9,13 +9,14 @@ export const failuresPerPageMax = 100
 /** Maximum products that a failure names. */
 export const productsPerFailureMax = 5
 
-const failureSchema = z.object({
+/** Schema of a remote image whose last attempt failed. */
+export const failureSchema = z.object({
   url: text().describe('The image’s URL, without credentials'),
   products: z
     .array(text())
     .max(productsPerFailureMax)
     .describe(`The handles of up to ${productsPerFailureMax} products that use the image`),
-  reason: text().describe('What went wrong, and what to do'),
+  reason: messageSchema,
   attempts: z.int().describe('0 if the image was not requested, because its host kept failing'),
   willRetry: z.boolean().describe('Whether another attempt follows automatically'),
 })
@@ -25,7 +26,7 @@ export type CopyFailure = z.infer<typeof failureSchema>
 /** Schema of the progress of copying, with one page of failures. */
 export const copyStatusSchema = z.object({
   state: z.enum(['idle', 'scanning', 'copying', 'paused']).describe('`scanning`: the counts are incomplete'),
-  pauseReason: text().nullable(),
+  pauseReason: messageSchema.nullable(),
   pending: z.int().describe('Distinct URLs that are still to be copied'),
   copied: z.int().describe('Distinct URLs that were copied since copying last started'),
   failed: z.int().describe('Distinct URLs that are no longer tried. Their products still link to them'),

@@ -2,6 +2,7 @@ import type { Database } from '../../core/module.ts'
 import type { Connection } from '../../core/sqlite/connection.ts'
 import type { Meta } from '../../core/sqlite/meta.ts'
 import type { Handle } from '../../util/ids.ts'
+import type { Message } from '../../util/message.ts'
 import { hashImageUrl } from '../catalog/image-urls.ts'
 import type { CatalogRows } from '../catalog/rows.ts'
 
@@ -18,7 +19,7 @@ export type RemoteImage = {
   readonly dueMs: number
   readonly copy: string | null
   /** The reason of the last failure. */
-  readonly failure: string | null
+  readonly failure: Message | null
 }
 
 /** The number of images in each state, and the work that an administrator has requested. */
@@ -28,7 +29,7 @@ type Progress = Readonly<Record<RemoteImage['state'], number>> & {
   /** The last handle that a scan of the whole catalog has read, or null if none is running. */
   readonly scanAfter: string | null
   readonly isRetrying: boolean
-  readonly pauseReason: string | null
+  readonly pauseReason: Message | null
 }
 
 /** The tables that this module's commands use. */
@@ -44,6 +45,13 @@ const noProgress: Progress = {
   pauseReason: null,
 }
 const select = 'SELECT id, key, url, host, state, attempts, due_ms AS dueMs, copy, failure FROM remote_images'
+
+/** A row of `remote_images`, whose `failure` is a fixed sentence, or the JSON of a message with values. */
+type Row = Omit<RemoteImage, 'failure'> & { readonly failure: string | null }
+
+function toImage(row: Row): RemoteImage {
+  return row.failure?.startsWith('{') ? { ...row, failure: JSON.parse(row.failure) as Message } : row
+}
 
 /** Returns the scheme, host and port of an absolute URL, without credentials. */
 function getOrigin(url: string): string {
@@ -74,7 +82,8 @@ export class RemoteImageTable {
   }
 
   get(key: string): RemoteImage | undefined {
-    return this.#connection.one(`${select} WHERE key = ?`, key)
+    const row = this.#connection.one<Row>(`${select} WHERE key = ?`, key)
+    return row && toImage(row)
   }
 
   /** Records that a product uses a URL. Returns the image, which is pending if it is new. */
@@ -101,16 +110,17 @@ export class RemoteImageTable {
 
   update(image: RemoteImage, change: Partial<Omit<RemoteImage, 'id' | 'key' | 'url' | 'host'>>): void {
     const { id, state, attempts, dueMs, copy, failure } = { ...image, ...change }
+    const stored = failure === null || typeof failure === 'string' ? failure : JSON.stringify(failure)
     const sql =
       'UPDATE remote_images SET state = ?, attempts = ?, due_ms = ?, copy = ?, failure = ? WHERE id = ?'
-    this.#connection.run(sql, state, attempts, dueMs, copy, failure, id)
+    this.#connection.run(sql, state, attempts, dueMs, copy, stored, id)
     this.#count(image.state, -1)
     this.#count(state, 1)
   }
 
   listImages(handle: Handle): RemoteImage[] {
     const sql = `${select} WHERE id IN (SELECT image FROM remote_image_uses WHERE handle = ?) ORDER BY id`
-    return this.#connection.all(sql, handle)
+    return this.#connection.all<Row>(sql, handle).map(toImage)
   }
 
   listProducts(image: number, limit: number): Handle[] {
@@ -149,12 +159,12 @@ export class RemoteImageTable {
   listDue(host: string, nowMs: number, limit: number, skipped: readonly string[] = []): RemoteImage[] {
     const sql = `${select} WHERE state = 'pending' AND host = ? AND due_ms <= ?
       AND key NOT IN (SELECT value FROM json_each(?)) ORDER BY due_ms, id LIMIT ?`
-    return this.#connection.all(sql, host, nowMs, JSON.stringify(skipped), limit)
+    return this.#connection.all<Row>(sql, host, nowMs, JSON.stringify(skipped), limit).map(toImage)
   }
 
   /** Returns the images after the id `after` whose last attempt failed. */
   listFailures(after: number, limit: number): RemoteImage[] {
     const sql = `${select} INDEXED BY remote_images_failing WHERE failure IS NOT NULL AND id > ? ORDER BY id LIMIT ?`
-    return this.#connection.all(sql, after, limit)
+    return this.#connection.all<Row>(sql, after, limit).map(toImage)
   }
 }

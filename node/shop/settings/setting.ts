@@ -1,5 +1,6 @@
 import type { z } from 'zod'
 import { SoukError } from '../../util/errors.ts'
+import { withValues } from '../../util/message.ts'
 
 /** The definition of a shop-wide setting: a named JSON document. The module that uses it supplies the schema. */
 export type Setting<Value> = {
@@ -30,7 +31,11 @@ export function requireFits({ isLarge = false }: Setting<unknown>, json: string)
   const [size, max] = isLarge
     ? [Buffer.byteLength(json), largeSettingSizeBytesMax]
     : [json.length, settingLengthMax]
-  if (size > max) throw new SoukError('too-large', `the setting is larger than ${max / 1_000} kB`)
+  if (size > max)
+    throw new SoukError(
+      'too-large',
+      withValues('the setting is larger than {size} kB', { size: max / 1_000 }),
+    )
 }
 
 /** The setting with the day of each API key's last use. It changes daily, even if the keys only read. */

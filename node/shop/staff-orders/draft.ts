@@ -2,7 +2,7 @@
 
 import { z } from 'zod'
 import { orderDetailsSchema } from '../../../crdt/order-details.ts'
-import { orderIdSchema, text, variantIdSchema } from '../../util/id-schemas.ts'
+import { messageSchema, orderIdSchema, text, variantIdSchema } from '../../util/id-schemas.ts'
 import { metadataSchema } from '../../util/metadata.ts'
 import { priceAmountSchema } from '../../util/money.ts'
 import { orderLinesMax } from '../carts/cart.ts'
@@ -67,7 +67,9 @@ export const previewSchema = z.object({
   /** What the customer then owes in all. Below 0, the shop owes it. */
   balance: z.int(),
   /** Why the draft would be refused. `path` names its field. */
-  rejection: z.object({ problem: text(), path: text().optional(), max: z.int().optional() }).nullable(),
+  rejection: z
+    .object({ problem: messageSchema, path: text().optional(), max: z.int().optional() })
+    .nullable(),
 })
 /** The prices of a draft, and why it would be refused. */
 export type Preview = z.infer<typeof previewSchema>

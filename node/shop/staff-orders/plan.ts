@@ -1,6 +1,7 @@
 /** Prices and checks a draft. The same function serves its preview and the state machine. */
 
 import type { VariantId } from '../../util/ids.ts'
+import { withValues } from '../../util/message.ts'
 import { orderTotalMax } from '../../util/money.ts'
 import { orderLinesMax } from '../carts/cart.ts'
 import { checkConditions, type AppliedDiscount, type DiscountRefusal } from '../discounts/discount.ts'
@@ -30,7 +31,10 @@ export type DraftPlan = PricedDraft &
     readonly units: ReadonlyMap<VariantId, number>
   }
 
-const tooLarge = { problem: `the total of an order is at most ${orderTotalMax} minor units`, path: 'lines' }
+const tooLarge = {
+  problem: withValues('the total of an order is at most {max} minor units', { max: orderTotalMax }),
+  path: 'lines',
+}
 
 function checkBase(tables: OrderRows, subject: Subject): Rejection | null {
   const { base } = subject
@@ -42,7 +46,9 @@ function checkBase(tables: OrderRows, subject: Subject): Rejection | null {
       ? 'the customer was erased'
       : getEdited(subject) === null
         ? (findExchangeProblem(base) ??
-          (isFull() ? `an order has at most ${relatedOrdersMax - 1} exchanges` : null))
+          (isFull()
+            ? withValues('an order has at most {count} exchanges', { count: relatedOrdersMax - 1 })
+            : null))
         : (findEditProblem(base) ??
           (invoice === undefined ? null : findReissueProblem(tables, base, invoice)))
   return problem === null ? null : { problem }
@@ -57,22 +63,32 @@ function checkOrigins(
   for (const [index, { variant, line, unitPrice }] of lines.entries()) {
     const isTwice = lines.findIndex((other) => other.line === line) < index
     if (line !== undefined && (order.lines[line]?.variant !== variant || isTwice))
-      return { problem: `line ${line} has another variant, or is named twice`, path: `lines.${index}.line` }
+      return {
+        problem: withValues('line {line} has another variant, or is named twice', { line }),
+        path: `lines.${index}.line`,
+      }
     const { origin, coming } = moves[index]!
     const old = order.lines[origin]
     if (old !== undefined && coming === 0 && (unitPrice ?? old.unitPrice) !== old.unitPrice) {
-      const problem = `${old.title} has shipped; keep its price here, and refund or credit an amount`
+      const problem = withValues('{title} has shipped; keep its price here, and refund or credit an amount', {
+        title: old.title,
+      })
       return { problem, path: `lines.${index}.unitPrice` }
     }
   }
   const kept = getRemainder(order).quantities
   for (const [line, shipped] of countReturnable(order).entries())
     if (kept[line]! - going[line]! < shipped) {
-      const problem = `${shipped} × ${order.lines[line]!.title} has shipped; keep it here, and exchange or refund it`
+      const problem = withValues('{count} × {title} has shipped; keep it here, and exchange or refund it', {
+        count: shipped,
+        title: order.lines[line]!.title,
+      })
       return { problem, path: 'lines' }
     }
   const isFull = items.lines.length > orderLinesMax
-  return isFull ? { problem: `an order has at most ${orderLinesMax} lines`, path: 'lines' } : null
+  return isFull
+    ? { problem: withValues('an order has at most {count} lines', { count: orderLinesMax }), path: 'lines' }
+    : null
 }
 
 function checkLines(tables: OrderRows, { lines, moves }: PricedDraft, units: DraftPlan['units']) {
@@ -80,12 +96,16 @@ function checkLines(tables: OrderRows, { lines, moves }: PricedDraft, units: Dra
   for (const [index, { variant, title }] of lines.entries()) {
     const [path, needed] = [`lines.${index}`, units.get(variant)!]
     if ((needed > 0 || moves[index]!.origin < 0) && tables.variants.get(variant) === null)
-      return { problem: `${title} is not in the catalog`, path: `${path}.variant` }
+      return { problem: withValues('{title} is not in the catalog', { title }), path: `${path}.variant` }
     const level = tables.stock.get(variant)
     if (needed > 0 && !canSell(level, needed)) {
       const max = Math.max(0, level!.quantity)
       return {
-        problem: `the order needs ${needed} × ${title}, and the stock is ${max}`,
+        problem: withValues('the order needs {count} × {title}, and the stock is {stock}', {
+          count: needed,
+          title,
+          stock: max,
+        }),
         path: `${path}.quantity`,
       }
     }

@@ -1,5 +1,6 @@
 /** Which orders can be edited, exchanged, or asked to be paid. */
 
+import { nested, withValues, type Message } from '../../util/message.ts'
 import { hasHold, isInReview } from '../orders/ledger/holds.ts'
 import { countReturnable, getRemainder, isOpenStatus, isSale, isUnpaid } from '../orders/ledger/ledger.ts'
 import { changesMax } from '../orders/ledger/state-machine.ts'
@@ -13,14 +14,17 @@ const editsMax = 10
 const historyLengthMax = 1_000_000
 
 /** Returns why an order can't be edited, or null. */
-export function findEditProblem(order: OrderRecord): string | null {
+export function findEditProblem(order: OrderRecord): Message | null {
   const { status, history, holds } = order
-  if (!isOpenStatus(status)) return `an order that is ${status} can't be edited`
-  if (isInReview(order) || hasHold(order, 'disputed')) return `the order is on hold: ${holds!.join(', ')}`
-  if (history.length >= changesMax) return `an order has at most ${changesMax} changes`
+  if (!isOpenStatus(status))
+    return withValues("an order that is {status} can't be edited", { status: nested(status) })
+  if (isInReview(order) || hasHold(order, 'disputed'))
+    return withValues('the order is on hold: {hold}', { hold: holds!.map(nested) })
+  if (history.length >= changesMax)
+    return withValues('an order has at most {count} changes', { count: changesMax })
   if (JSON.stringify(history).length > historyLengthMax) return 'the order is too large for another edit'
   const isFull = history.filter((entry) => entry.status === 'edited').length >= editsMax
-  return isFull ? `an order has at most ${editsMax} edits` : null
+  return isFull ? withValues('an order has at most {count} edits', { count: editsMax }) : null
 }
 
 /** Returns the units of each line that the customer has. An order that is complete also has those that needed no parcel. */
@@ -29,19 +33,20 @@ export function countExchangeable(order: OrderRecord): readonly number[] {
 }
 
 /** Returns why no item of an order can be exchanged, or null. */
-export function findExchangeProblem(order: OrderRecord): string | null {
+export function findExchangeProblem(order: OrderRecord): Message | null {
   if (!isSale(order.status) || sum(countExchangeable(order)) === 0)
     return 'only an item that has shipped can be exchanged'
   // Nothing else is left of the erasure of a guest.
   if (order.contact === undefined && isDelivered(order)) return 'the order has no contact, or it was erased'
   if (isInReview(order) || hasHold(order, 'disputed'))
-    return `the order is on hold: ${order.holds!.join(', ')}`
+    return withValues('the order is on hold: {hold}', { hold: order.holds!.map(nested) })
   return null
 }
 
 /** Returns why an order's customer can't be asked to pay, or null. */
-export function findRequestProblem(order: OrderRecord): string | null {
+export function findRequestProblem(order: OrderRecord): Message | null {
   if (!isUnpaid(order) || order.isPaymentProcessing === true) return 'nothing is due for the order'
-  if (order.holds !== undefined) return `the order is on hold: ${order.holds.join(', ')}`
+  if (order.holds !== undefined)
+    return withValues('the order is on hold: {hold}', { hold: order.holds.map(nested) })
   return order.contact?.email && order.erasure === undefined ? null : 'the order has no email address'
 }

@@ -1,5 +1,6 @@
 import { z } from 'zod'
 import { command, failed, succeeded } from '../../core/module.ts'
+import { withValues } from '../../util/message.ts'
 import { applyCatalogChange } from '../catalog/apply.ts'
 import { catalogOptionsShape, restoreResult, shrinkResult } from '../catalog/commands.ts'
 import { catalogChangeItemsMax } from '../catalog/product.ts'
@@ -40,7 +41,9 @@ export const updateStock = command('stock.update', {
   apply({ stock, variants }: StockRows, { changes }, { index }) {
     const unknown = changes.map(({ variant }) => variant).filter((variant) => variants.get(variant) === null)
     if (unknown.length > 0)
-      return failed('not-found', `no variant has the id ${unknown[0]}`, { variants: unknown })
+      return failed('not-found', withValues('no variant has the id {id}', { id: unknown[0]! }), {
+        variants: unknown,
+      })
     if (new Set(changes.map(({ variant }) => variant)).size < changes.length)
       return failed('invalid-request', 'a stock update names each variant once')
     const conflicts = changes.flatMap((change) => {
@@ -55,7 +58,10 @@ export const updateStock = command('stock.update', {
         ({ delta }, at) => delta !== undefined && Math.abs(levels[at]?.quantity ?? 0) > stockQuantityMax,
       )
     )
-      return failed('conflict', `a quantity would exceed ${stockQuantityMax} units`)
+      return failed(
+        'conflict',
+        withValues('a quantity would exceed {count} units', { count: stockQuantityMax }),
+      )
     for (const [at, { variant }] of changes.entries()) stock.set(variant, levels[at] ?? null, index)
     return succeeded(levels)
   },

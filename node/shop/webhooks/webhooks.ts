@@ -2,6 +2,7 @@ import { formatInstant } from '../../core/log/outcome.ts'
 import type { ResponseOf } from '../../core/network/messages.ts'
 import { SoukError } from '../../util/errors.ts'
 import { omitUndefined } from '../../util/id-schemas.ts'
+import { atField, withValues } from '../../util/message.ts'
 import { every } from '../../util/timing.ts'
 import type { Delivery, ReceiverResponse } from '../events/delivery/delivery.ts'
 import { Dispatcher, tickIntervalMs } from '../events/delivery/dispatcher.ts'
@@ -86,7 +87,7 @@ export class WebhookService {
     // Skip the URL check when disabling a webhook without changing its URL, so that disabling always works.
     const message = isOn || this.#get(name)?.url !== url ? await this.#context.checkUrl(url) : null
     if (message !== null)
-      throw new SoukError('invalid-request', `url: ${message}`, { errors: [{ path: 'url', message }] })
+      throw new SoukError('invalid-request', atField('url', message), { errors: [{ path: 'url', message }] })
     const fresh = { secret: generateSecret(random), endsAtMs: null, ...omitUndefined({ idempotencyKey }) }
     const after = await this.#resolveCursor('latest')
     let shown: string | null = null
@@ -99,11 +100,14 @@ export class WebhookService {
       const isOwn =
         newest === fresh || (idempotencyKey !== undefined && newest.idempotencyKey === idempotencyKey)
       if (idempotencyKey !== undefined && !isOwn)
-        throw new SoukError('conflict', `the webhook ${name} already exists`)
+        throw new SoukError('conflict', withValues('the webhook {name} already exists', { name }))
       shown = isOwn ? newest.secret : null
       if (before !== null) return { ...before, ...fields }
       if (Object.keys(this.#all()).length >= webhooksMax)
-        throw new SoukError('conflict', `a shop has at most ${webhooksMax} webhooks`)
+        throw new SoukError(
+          'conflict',
+          withValues('a shop has at most {count} webhooks', { count: webhooksMax }),
+        )
       return { ...fields, secrets: [fresh], run: this.#newRun(after) }
     })
     return shown
@@ -211,5 +215,5 @@ function toView(name: string, { url, events, disabled }: Webhook, reports: reado
 }
 
 function notFoundError(name: string): SoukError {
-  return new SoukError('not-found', `there is no webhook ${name}`)
+  return new SoukError('not-found', withValues('there is no webhook {name}', { name }))
 }

@@ -3,6 +3,7 @@
 import { expect, test } from 'vitest'
 import { createDownloader } from '../../../node/process/downloader.ts'
 import { startServer } from '../../fixtures/local-server.ts'
+import { inEnglish } from '../../fixtures/messages.ts'
 
 const options = { toPrivate: true, sizeBytesMax: 2 ** 20 }
 const resolve = async (host: string) => [
@@ -39,7 +40,8 @@ test.each([
   ['/cut', { kind: 'no-response' }],
 ])('downloading %s', async (path, expected) => {
   const { url } = await startHost()
-  expect(await createDownloader(options, resolve)(`${url}${path}`)).toMatchObject(expected)
+  const result = await createDownloader(options, resolve)(`${url}${path}`)
+  expect('reason' in result ? inEnglish(result) : result).toMatchObject(expected)
 })
 
 test.each([
@@ -48,7 +50,7 @@ test.each([
 ])('downloading %s times out', async (path, timeouts) => {
   const { url } = await startHost()
   const result = await createDownloader({ ...options, timeouts }, resolve)(`${url}${path}`)
-  expect(result).toEqual(failure('no-response', 'within 0.02 seconds'))
+  expect(inEnglish(result)).toEqual(failure('no-response', 'within 0.02 seconds'))
 })
 
 test('a private address is refused unless the operator allows it', async () => {

@@ -2,7 +2,7 @@
 
 import type { Context } from 'hono'
 import { SoukError, isSoukError } from '../../../../node/util/errors.ts'
-import { invalidRequest, type FieldError } from '../../../../node/util/field-errors.ts'
+import { getFieldErrors, invalidRequest } from '../../../../node/util/field-errors.ts'
 import { isCleanText } from '../../../../node/util/ids.ts'
 import { contentType } from '../../routes/input.ts'
 import { readForm, readMultipart } from '../../routes/page.ts'
@@ -63,7 +63,7 @@ export const correctFields = msg('Not saved. Correct the marked fields.')
 export function assignErrors(inputs: Inputs, error: SoukError): { errors: Errors; message: Html | '' } {
   const errors: { [name: string]: string } = {}
   let reason: string | undefined
-  for (const { path, message } of (error.data['errors'] ?? []) as FieldError[]) {
+  for (const { path, message } of getFieldErrors(error)) {
     const name = findControl(inputs, path)
     if (name === undefined) reason ??= `${t('Not saved.')} ${toSentence(message)}`
     else errors[name] ??= toSentence(message)

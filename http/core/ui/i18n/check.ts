@@ -1,6 +1,7 @@
 /** Validates translations, and a merchant's overrides of the built-in messages. */
 
 import { IntlMessageFormat } from 'intl-messageformat'
+import { formatMessage, nested, withValues, type Message } from '../../../../node/util/message.ts'
 import en from '../../../i18n/en.json' with { type: 'json' }
 import type { MessageKey } from './messages.ts'
 
@@ -42,26 +43,28 @@ function parseMessage(text: string): readonly Part[] {
 }
 
 /** Returns why `text` cannot override the message `name`, as a sentence without a period, or null if it can. */
-export function validateMessage(name: string, text: string): string | null {
+export function validateMessage(name: string, text: string): Message | null {
   if (!isMessageKey(name)) return 'unknown message key'
   let uses: string[]
   try {
     uses = listPlaceholders(parseMessage(text))
   } catch (error) {
     const code = error instanceof Error ? error.message : ''
-    return reasons[code] ?? `invalid ICU message (${code})`
+    return reasons[code] ?? withValues('invalid ICU message ({code})', { code })
   }
   const known = new Set(listPlaceholders(parseMessage(en[name])))
   const values = [...new Set([...known].map((use) => use.slice(0, use.lastIndexOf(':'))))]
   const unknown = uses.find((use) => !known.has(use) && !values.some((value) => use === `${value}:${plain}`))
   if (unknown === undefined) return null
   const value = unknown.slice(0, unknown.lastIndexOf(':'))
-  if (values.includes(value)) return `{${value}} can’t be used in this way here`
+  const placeholder = `{${value}}`
+  if (values.includes(value))
+    return withValues('{placeholder} can’t be used in this way here', { placeholder })
   const choice =
     values.length === 0
       ? 'this message takes none'
-      : `this message takes ${values.map((one) => `{${one}}`).join(', ')}`
-  return `unknown placeholder {${value}}: ${choice}`
+      : withValues('this message takes {placeholders}', { placeholders: values.map((one) => `{${one}}`) })
+  return withValues('unknown placeholder {placeholder}: {advice}', { placeholder, advice: nested(choice) })
 }
 
 /** Lists the messages that a language lacks, and those that are unknown, invalid, or leave out a placeholder. */
@@ -72,7 +75,7 @@ export function listLanguageProblems(messages: { readonly [name: string]: string
     const text = messages[name]
     if (!text) return `${name}: missing`
     const reason = validateMessage(name, text)
-    if (reason !== null) return `${name}: ${reason}`
+    if (reason !== null) return `${name}: ${formatMessage(reason)}`
     const unused = listNames(en[name as MessageKey]).difference(listNames(text))
     return [...unused].map((placeholder) => `${name}: lacks {${placeholder}}`)
   })

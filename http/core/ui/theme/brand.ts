@@ -5,6 +5,7 @@ import type { Setting } from '../../../../node/shop/settings/setting.ts'
 import { type FieldError, invalidRequest } from '../../../../node/util/field-errors.ts'
 import { omitUndefined } from '../../../../node/util/id-schemas.ts'
 import { isCleanText } from '../../../../node/util/ids.ts'
+import { atField } from '../../../../node/util/message.ts'
 import { check } from '../../routes/input.ts'
 import { validateMessage } from '../i18n/check.ts'
 import { presets } from './presets.ts'
@@ -132,6 +133,6 @@ export function checkBrand(value: unknown): Brand {
   const brand = check(brandBody, value, 'shop')
   const errors = listTextErrors(brand.texts)
   const first = errors[0]
-  if (first !== undefined) throw invalidRequest(`shop: ${first.path}: ${first.message}`, errors)
+  if (first !== undefined) throw invalidRequest(atField(`shop: ${first.path}`, first.message), errors)
   return brand
 }

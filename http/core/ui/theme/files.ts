@@ -2,6 +2,7 @@
 
 import { invalidRequest } from '../../../../node/util/field-errors.ts'
 import { omitUndefined } from '../../../../node/util/id-schemas.ts'
+import { withValues } from '../../../../node/util/message.ts'
 import { check, decodeText, parseJson } from '../../routes/input.ts'
 import { type Brand, brandBody, checkBrand, logoExtensions, logoFiles } from './brand.ts'
 import { splitFields, themeBody, type ThemeFields } from './theme.ts'
@@ -18,7 +19,7 @@ function readObject(files: ThemeFiles, name: string): object | undefined {
   if (bytes === undefined) return undefined
   const value = parseJson(decodeText(bytes, name), name)
   if (typeof value !== 'object' || value === null || Array.isArray(value))
-    throw invalidRequest(`${name} is not a JSON object`)
+    throw invalidRequest(withValues('{name} is not a JSON object', { name }))
   return value
 }
 
@@ -27,10 +28,15 @@ function readLogo(files: ThemeFiles, { stem, sizeBytesMax }: (typeof logoFiles)[
     .map(([type, extension]) => ({ type, name: `${stem}.${extension}` }))
     .filter(({ name }) => files.has(name))
   if (found === undefined) return undefined
-  if (another !== undefined) throw invalidRequest(`there are two logos: ${found.name} and ${another.name}`)
+  if (another !== undefined)
+    throw invalidRequest(
+      withValues('there are two logos: {first} and {second}', { first: found.name, second: another.name }),
+    )
   const bytes = files.get(found.name)!
   if (bytes.length > sizeBytesMax)
-    throw invalidRequest(`${found.name} is larger than ${sizeBytesMax / 1024} kB`)
+    throw invalidRequest(
+      withValues('{name} is larger than {size} kB', { name: found.name, size: sizeBytesMax / 1024 }),
+    )
   return { type: found.type, base64: bytes.toString('base64') }
 }
 

@@ -5,6 +5,7 @@ import { lengthsMax } from '../../../../node/shop/collections/collection.ts'
 import type { Setting } from '../../../../node/shop/settings/setting.ts'
 import { type FieldError, requireValid } from '../../../../node/util/field-errors.ts'
 import { omitUndefined, text } from '../../../../node/util/id-schemas.ts'
+import { withValues } from '../../../../node/util/message.ts'
 import { brandBody, hexColor, listTextErrors, type ResolvedBrand } from './brand.ts'
 import { builtInFonts } from './fonts.ts'
 import { presets } from './presets.ts'
@@ -152,7 +153,7 @@ export function splitFields<Value extends object>(
 function* findRepeats(path: string, names: readonly string[]): Generator<FieldError> {
   for (const [index, name] of names.entries())
     if (names.indexOf(name) !== index)
-      yield { path: `${path}.${index}`, message: `“${name}” is listed twice` }
+      yield { path: `${path}.${index}`, message: withValues('“{name}” is listed twice', { name }) }
 }
 
 function* checkSections(path: string, sections: readonly Section[]): Generator<FieldError> {
@@ -161,7 +162,10 @@ function* checkSections(path: string, sections: readonly Section[]): Generator<F
     sections.map(({ id }) => id),
   )
   if (new Set(sections.flatMap(listSectionCollections)).size > pageCollectionsMax)
-    yield { path, message: `a page can show at most ${pageCollectionsMax} collections` }
+    yield {
+      path,
+      message: withValues('a page can show at most {count} collections', { count: pageCollectionsMax }),
+    }
 }
 
 function* checkFonts({ fonts, headingFont, bodyFont }: Theme): Generator<FieldError> {
@@ -169,16 +173,21 @@ function* checkFonts({ fonts, headingFont, bodyFont }: Theme): Generator<FieldEr
   yield* findRepeats('fonts', names)
   for (const [index, { name, base64 }] of fonts.entries())
     if (!atob(base64.slice(0, 8)).startsWith('wOF2'))
-      yield { path: `fonts.${index}`, message: `${name} is not a WOFF2 font` }
+      yield { path: `fonts.${index}`, message: withValues('{name} is not a WOFF2 font', { name }) }
   const sizeBytes = fonts.reduce((sum, { base64 }) => sum + Buffer.byteLength(base64, 'base64'), 0)
   if (sizeBytes > themeLimits.fontsSizeBytes)
     yield {
       path: 'fonts',
-      message: `all fonts together can be at most ${themeLimits.fontsSizeBytes / 1024} kB`,
+      message: withValues('all fonts together can be at most {size} kB', {
+        size: themeLimits.fontsSizeBytes / 1024,
+      }),
     }
   for (const [path, name] of Object.entries({ headingFont, bodyFont }))
     if (!builtInFonts.has(name) && !names.includes(name))
-      yield { path, message: `the theme needs the font “${name}”, and would not have it` }
+      yield {
+        path,
+        message: withValues('the theme needs the font “{name}”, and would not have it', { name }),
+      }
 }
 
 function* checkRules(theme: Theme, changes: ThemeFields): Generator<FieldError> {
@@ -193,7 +202,10 @@ function* checkRules(theme: Theme, changes: ThemeFields): Generator<FieldError> 
     yield* checkSections(`pages.${index}.sections`, sections)
   for (const [index, { label, href, links }] of (menu ?? []).entries())
     if (href === null && links.length === 0)
-      yield { path: `menu.${index}.href`, message: `“${label}” needs a link or a submenu` }
+      yield {
+        path: `menu.${index}.href`,
+        message: withValues('“{label}” needs a link or a submenu', { label }),
+      }
   if ((fonts ?? headingFont ?? bodyFont) !== undefined) yield* checkFonts(theme)
   if (changes.darkLogo !== undefined && theme.logo === undefined)
     yield { path: 'darkLogo', message: 'a logo for dark mode needs a logo for light mode too' }

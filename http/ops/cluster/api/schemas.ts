@@ -8,6 +8,10 @@ const healthProblemSchema = z.object({
   nodes: z.array(z.string()).describe('The nodes that are affected or must be started'),
   sentence: z.string(),
   remedy: z.string().nullable(),
+  dates: z
+    .object({ calendar: z.string(), clock: z.string() })
+    .optional()
+    .describe('For `wrong-clock`: the last trusted date, and the date of the clocks'),
 })
 
 const backlogSchema = z.object({

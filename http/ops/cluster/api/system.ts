@@ -46,9 +46,10 @@ export const systemRoutes = [
     responses: { 200: z.object({ status: z.literal('ready') }) },
     problems: ['no-primary'],
     handler: ({ shop, query }) => {
-      const { ready, reason } = shop.node.cluster.ready()
+      const { ready, reason, isRemoved } = shop.node.cluster.ready()
       const isBrief = isRestricted(shop, '/cluster')
-      if (!ready) throw new SoukError('behind', isBrief ? 'not ready' : `not ready: ${reason}`)
+      if (!ready && isBrief) throw new SoukError('behind', 'not ready')
+      if (!ready) throw new SoukError('behind', `not ready: ${reason}`, isRemoved ? { removed: true } : {})
       if (query.orders !== undefined) {
         const { state, sentence } = shop.node.cluster.view().condition
         if (state === 'waiting') throw new SoukError('no-primary', isBrief ? 'Orders are waiting.' : sentence)

@@ -22,7 +22,7 @@ import { translateMessage } from '../../../core/ui/i18n/errors.ts'
 import { formatPrice } from '../../../core/ui/i18n/price.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
 import { previewRowsMax, differenceTable, warningTable } from '../../imports/admin/report.ts'
-import { type BulkResponse, applyBulkChange, bulkBody, getEndingStep } from '../bulk.ts'
+import { type BulkReport, applyBulkChange, bulkBody, getEndingStep } from '../bulk.ts'
 import { productLink } from '../paths.ts'
 import { readSaleEnd } from './sale-end.ts'
 import { listTaxClassChoices, parseTaxClassChoice } from './tax-classes.ts'
@@ -181,7 +181,7 @@ function parseBulkForm(shop: AppContext, form: FormValues) {
   }
 }
 
-function skippedHtml({ rejected }: BulkResponse): Html | '' {
+function skippedHtml({ rejected }: BulkReport): Html | '' {
   if (rejected.length === 0) return ''
   const items = rejected
     .slice(0, previewRowsMax)
@@ -190,7 +190,7 @@ function skippedHtml({ rejected }: BulkResponse): Html | '' {
     ${itemList(items)}`
 }
 
-function describeCounts({ updated, unchanged, rejected }: BulkResponse, isPreview: boolean): string {
+function describeCounts({ updated, unchanged, rejected }: BulkReport, isPreview: boolean): string {
   const counted = [
     isPreview
       ? t('{count, plural, one {# product} other {# products}} to update', { count: updated })

@@ -21,7 +21,7 @@ async function uploadAll(shop: AppContext, files: File[]): Promise<{ images: Ima
       images.push({ src, alt: '' })
     } catch (error) {
       if (!isSoukError(error)) throw error
-      errors.push(`${file.name}: ${translateMessage(error.message)}.`)
+      errors.push(`${file.name}: ${translateMessage(error.source.message)}.`)
     }
   }
   const uploaded = describeUploaded(images.length)

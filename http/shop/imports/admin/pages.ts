@@ -162,7 +162,7 @@ function jobView(shop: AppContext, job: ImportJob, message: Content = ''): View 
   const body = html`<section id="import" data-state="${state}" ${endedAt === null ? raw(polling) : ''}>
     <h1>${title}</h1>
     ${message} ${endedAt === null ? progress : ''}
-    ${alert(problem === null ? null : translateMessage(String(problem['detail'])))} ${countsHtml(job)}
+    ${alert(problem === null ? null : translateMessage(problem.message))} ${countsHtml(job)}
     ${nextStepHtml(job)} ${endedAt === null || job.dryRun || job.kind ? '' : imageCopyProgress()}
     ${answer === null ? '' : reportHtml(shop, answer, job.dryRun)}
     <p><a href="/admin/products">${t('Products')}</a> · <a href="${path}">${t('All imports')}</a></p>

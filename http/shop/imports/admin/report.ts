@@ -6,7 +6,7 @@ import { translateMessage } from '../../../core/ui/i18n/errors.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
 import { changeHtml } from '../../catalog/admin/changes.ts'
 import { productLink } from '../../catalog/paths.ts'
-import type { ImportResponse, ImportWarning } from '../schemas.ts'
+import type { ImportReport, ImportWarning } from '../schemas.ts'
 
 /** The most rows that a preview table shows. The API returns more. */
 export const previewRowsMax = 500
@@ -17,7 +17,7 @@ export function titledTable(title: string, name: string, heads: Cells, rows: rea
 }
 
 /** Renders the per-product diff of a dry run of an import or a bulk change. */
-export function differenceTable({ i18n }: AppContext, { diff = [] }: Pick<ImportResponse, 'diff'>): Html {
+export function differenceTable({ i18n }: AppContext, { diff = [] }: Pick<ImportReport, 'diff'>): Html {
   const rows = diff.slice(0, previewRowsMax).map((one) => {
     const { handle, change, title } = one
     return [
@@ -29,7 +29,7 @@ export function differenceTable({ i18n }: AppContext, { diff = [] }: Pick<Import
   ${diff.length > previewRowsMax ? html`<p>${t('Showing the first {count}. Use the API to see more.', { count: previewRowsMax })}</p>` : ''}`
 }
 
-function redirectTable({ diff = [] }: ImportResponse): Html[] {
+function redirectTable({ diff = [] }: ImportReport): Html[] {
   const rows = diff
     .slice(0, previewRowsMax)
     .map(({ title, fields: [target] }) => [
@@ -61,10 +61,7 @@ function warningHtml({ message, count, products }: ImportWarning, isDryRun: bool
 }
 
 /** Renders the warnings of an import or a bulk change. A dry run of an import names lines, because its products may not exist. */
-export function warningTable(
-  { warnings = [] }: Pick<ImportResponse, 'warnings'>,
-  namesLines: boolean,
-): Html[] {
+export function warningTable({ warnings = [] }: Pick<ImportReport, 'warnings'>, namesLines: boolean): Html[] {
   return titledTable(
     t('Warnings'),
     'list warnings',
@@ -73,7 +70,7 @@ export function warningTable(
   )
 }
 
-function untaxedHtml({ variantsUntaxed: count }: ImportResponse, isDryRun: boolean): Html | '' {
+function untaxedHtml({ variantsUntaxed: count }: ImportReport, isDryRun: boolean): Html | '' {
   if (count === undefined) return ''
   const values = { count, a: linkTo('/admin/products?untaxed=true') }
   const text = isDryRun
@@ -89,7 +86,7 @@ function untaxedHtml({ variantsUntaxed: count }: ImportResponse, isDryRun: boole
 }
 
 /** Renders what an import skips, what it does not keep, and what it changes. */
-export function reportHtml(shop: AppContext, report: ImportResponse, isDryRun: boolean): Html {
+export function reportHtml(shop: AppContext, report: ImportReport, isDryRun: boolean): Html {
   const { rejected, ignoredColumns = [], ignoredValues } = report
   const errorRows = rejected
     .slice(0, previewRowsMax)

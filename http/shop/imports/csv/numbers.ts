@@ -1,6 +1,7 @@
 /** Reads prices and weights in any locale's notation, without floating-point arithmetic on prices. */
 
 import { findIsoCurrency, type Currency } from '../../../../node/util/currencies.ts'
+import { withValues, type Message } from '../../../../node/util/message.ts'
 import { priceAmountMax, type Money } from '../../../../node/util/money.ts'
 import { parsePrice } from '../../../core/ui/i18n/price.ts'
 import { quote, type Warn } from '../warnings.ts'
@@ -80,30 +81,43 @@ export class NumberReader {
   }
 
   /** Returns a price, or why the cell is not one. If `rounds` is set, it accepts more decimal places than the currency has. */
-  readPrice(cell: string, warn: Warn, rounds = false): Money | string {
+  readPrice(cell: string, warn: Warn, rounds = false): Money | Message {
     const { code, digits } = this.currency
     const numeral = parseNumeral(cell)
     const isCurrency = (sign: string): boolean => currencySign.test(sign) || findIsoCurrency(sign) !== null
     if (numeral === null || (numeral.sign !== '' && !isCurrency(numeral.sign)))
-      return `${quote(cell)} is not a price`
+      return withValues('{value} is not a price', { value: quote(cell) })
     let { whole, fraction } = numeral
     const mark = numeral.isAmbiguous ? this.#decideMark(numeral) : numeral.mark
     if (mark !== numeral.mark) {
       if (mark === null)
-        return `the price ${quote(cell)} is ambiguous; write it with a decimal point and no thousands separator`
+        return withValues(
+          'the price {value} is ambiguous; write it with a decimal point and no thousands separator',
+          { value: quote(cell) },
+        )
       warn(
         'assumption',
-        `In prices such as 1${numeral.mark}299, "${numeral.mark}" was read as a thousands separator.`,
+        withValues('In prices such as 1{mark}299, "{separator}" was read as a thousands separator.', {
+          mark: String(numeral.mark),
+          separator: String(numeral.mark),
+        }),
       )
       whole += fraction
       fraction = ''
     }
     if (numeral.sign !== '' && numeral.sign !== code)
-      warn('assumption', `Prices marked ${quote(numeral.sign)} were read as ${code}, without conversion.`)
+      warn(
+        'assumption',
+        withValues('Prices marked {sign} were read as {currency}, without conversion.', {
+          sign: quote(numeral.sign),
+          currency: code,
+        }),
+      )
     const excess = fraction.slice(digits)
     const isNoise = floatingPointNoise.test(excess)
     const isRounded = (rounds || isNoise) && /[^0]/.test(excess)
-    if (isRounded && !isNoise) warn('shortened', `Prices were rounded to ${digits} decimal places.`)
+    if (isRounded && !isNoise)
+      warn('shortened', withValues('Prices were rounded to {count} decimal places.', { count: digits }))
     const parsed = parsePrice(`${whole}.${isRounded ? fraction.slice(0, digits) : fraction}`, digits)
     if (typeof parsed === 'string') return parsed
     const amount = parsed + (isRounded && Number(fraction[digits]) >= 5 ? 1 : 0)

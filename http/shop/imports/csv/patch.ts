@@ -13,6 +13,7 @@ import {
   type Variant,
   type VariantPatch,
 } from '../../../../node/shop/catalog/variant.ts'
+import { nested, withValues } from '../../../../node/util/message.ts'
 import type { FileProduct, FileVariant } from '../formats/format.ts'
 import { quote, type Warn } from '../warnings.ts'
 import { looksConverted } from './cells.ts'
@@ -32,18 +33,28 @@ const urlLengthMax = 2_000
 
 function shorten(text: string, lengthMax: number, name: string, warn: Warn): string {
   if (text.length <= lengthMax) return text
-  warn('shortened', `${name} were cut to ${lengthMax} characters.`)
+  warn(
+    'shortened',
+    withValues('{what} were cut to {count} characters.', { what: nested(name), count: lengthMax }),
+  )
   return text.slice(0, lengthMax).replace(/\p{Cs}$/u, '')
 }
 
 function fitList<Item>(items: Item[], name: string, warn: Warn): Item[] {
-  if (items.length > listLengthMax) warn('shortened', `Only the first ${listLengthMax} ${name} were kept.`)
+  if (items.length > listLengthMax)
+    warn(
+      'shortened',
+      withValues('Only the first {count} {what} were kept.', { count: listLengthMax, what: nested(name) }),
+    )
   return items.slice(0, listLengthMax)
 }
 
 function isUrlKept(url: string, warn: Warn): boolean {
   if (url.length > urlLengthMax)
-    warn('shortened', `Image URLs of more than ${urlLengthMax} characters were not kept.`)
+    warn(
+      'shortened',
+      withValues('Image URLs of more than {count} characters were not kept.', { count: urlLengthMax }),
+    )
   return url.length <= urlLengthMax
 }
 
@@ -98,7 +109,11 @@ function checkRepeatedSkus(variants: readonly FileVariant[]): void {
   for (const { line, patch } of variants) {
     if (!patch.sku || patch.options !== undefined || patch.title !== undefined) continue
     const first = lines.getOrInsert(patch.sku, line)
-    if (first !== line) throw new LineError(line, `the SKU ${quote(patch.sku)} is also in line ${first}`)
+    if (first !== line)
+      throw new LineError(
+        line,
+        withValues('the SKU {sku} is also in line {line}', { sku: quote(patch.sku), line: first }),
+      )
   }
 }
 
@@ -164,7 +179,10 @@ export function toPatch(
   if (variants.length > variantsMax)
     throw new LineError(
       line,
-      `the product has ${variants.length} variants, and Souk allows ${variantsMax}; split it`,
+      withValues('the product has {count} variants, and Souk allows {max}; split it', {
+        count: variants.length,
+        max: variantsMax,
+      }),
     )
   if (fields.title === undefined) checkRepeatedSkus(variants)
   const known = before?.variants ?? []

@@ -4,6 +4,7 @@ import { setImmediate } from 'node:timers/promises'
 import type { Currency } from '../../../../node/util/currencies.ts'
 import { SoukError } from '../../../../node/util/errors.ts'
 import type { Handle } from '../../../../node/util/ids.ts'
+import { nested, withValues } from '../../../../node/util/message.ts'
 import type { ImportTally, LineChange } from '../batches.ts'
 import { checkFileType, openFormat } from '../formats/detect.ts'
 import type { FormatContext, FormatReader, ParentReference, RowOwner, Rows } from '../formats/format.ts'
@@ -55,7 +56,7 @@ class CsvImport {
       return read()
     } catch (error) {
       if (!(error instanceof LineError)) throw error
-      this.#tally.reject({ line: error.line, reason: error.message })
+      this.#tally.reject({ line: error.line, reason: error.reason })
       return null
     }
   }
@@ -77,7 +78,10 @@ class CsvImport {
         references.set(key, (references.get(key) ?? 0) + 1)
       }
       if (Math.max(counts.size, references.size) > importProductsMax)
-        throw new SoukError('too-large', `an import can have at most ${importProductsMax} products`)
+        throw new SoukError(
+          'too-large',
+          withValues('an import can have at most {count} products', { count: importProductsMax }),
+        )
       await spool.appendLine(JSON.stringify([owner, row.line, row.cells]))
     }
     let resolved = 0
@@ -120,7 +124,10 @@ class CsvImport {
   #requireParent(reference: ParentReference, line: number): Handle {
     const handle = this.#resolve(reference)
     if (handle !== undefined) return handle
-    throw new LineError(line, `the variation's parent ${quote(reference.parent)} is not in the file`)
+    throw new LineError(
+      line,
+      withValues("the variation's parent {parent} is not in the file", { parent: quote(reference.parent) }),
+    )
   }
 
   /** Returns the product's change, or rejects its faulty lines and returns null. */
@@ -176,8 +183,15 @@ export function warnOfDialect(
     warnings.add(
       'assumption',
       mayQuote
-        ? `The file is not UTF-8, and was read as ${encoding}, as in ${quote(example)}. ${advice}`
-        : `The file is not UTF-8, and was read as ${encoding}. ${advice}`,
+        ? withValues('The file is not UTF-8, and was read as {encoding}, as in {example}. {advice}', {
+            encoding,
+            example: quote(example),
+            advice: nested(advice),
+          })
+        : withValues('The file is not UTF-8, and was read as {encoding}. {advice}', {
+            encoding,
+            advice: nested(advice),
+          }),
     )
   }
   if (wasWrapped)

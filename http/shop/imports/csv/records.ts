@@ -3,6 +3,7 @@
 import { finished } from 'node:stream/promises'
 import { setImmediate } from 'node:timers/promises'
 import { CsvError, parse } from 'csv-parse'
+import { nested, withValues, type Message } from '../../../../node/util/message.ts'
 import { decodeFile, readHead, type ByteSource, type DecodedFile } from './encoding.ts'
 import { Header, Row, unreadable } from './table.ts'
 
@@ -26,11 +27,18 @@ const bytesPerTick = 4_096
 
 const delimiters = [',', ';', '\t', '|']
 const quoteAdvice = 'put the whole cell in quotes, and write each quote inside it twice'
-const parseErrors: { readonly [code: string]: string } = {
+const parseErrors: { readonly [code: string]: Message } = {
   CSV_QUOTE_NOT_CLOSED: 'a quote is never closed; close it, or export the file again if it was cut off',
-  CSV_INVALID_CLOSING_QUOTE: `text follows a closing quote; ${quoteAdvice}`,
-  INVALID_OPENING_QUOTE: `a quote is in the middle of a cell; ${quoteAdvice}`,
-  CSV_MAX_RECORD_SIZE: `the row has more than ${recordLengthMax} characters; close its quotes, or shorten it`,
+  CSV_INVALID_CLOSING_QUOTE: withValues('text follows a closing quote; {advice}', {
+    advice: nested(quoteAdvice),
+  }),
+  INVALID_OPENING_QUOTE: withValues('a quote is in the middle of a cell; {advice}', {
+    advice: nested(quoteAdvice),
+  }),
+  CSV_MAX_RECORD_SIZE: withValues(
+    'the row has more than {count} characters; close its quotes, or shorten it',
+    { count: recordLengthMax },
+  ),
 }
 
 type Dialect = { readonly delimiter: string; readonly headerLine: number; readonly allowsQuotes?: boolean }
@@ -86,7 +94,7 @@ class RowParser {
     return null
   }
 
-  #fail(why: string, line: number, column: number): never {
+  #fail(why: Message, line: number, column: number): never {
     throw unreadable(why, { line, column: column + 1, title: this.#titles?.[column]?.trim() ?? '' })
   }
 

@@ -1,6 +1,7 @@
 import { SoukError } from '../../../../node/util/errors.ts'
-import { formatCount } from '../../../../node/util/format-count.ts'
+import { groupDigits } from '../../../../node/util/format-count.ts'
 import { isCleanText } from '../../../../node/util/ids.ts'
+import { formatMessage, nested, withValues, type Message } from '../../../../node/util/message.ts'
 import { quote } from '../warnings.ts'
 import { unescapeText } from './cells.ts'
 
@@ -8,19 +9,27 @@ import { unescapeText } from './cells.ts'
 export type Column = number | undefined
 
 /** Returns the error for a file that can't be imported at all. `column` is 1-based. */
-export function unreadable(why: string, at?: { line: number; column: number; title?: string }): SoukError {
-  if (at === undefined) return new SoukError('invalid-request', `the file can't be imported: ${why}`)
+export function unreadable(why: Message, at?: { line: number; column: number; title?: string }): SoukError {
+  const describe = (reason: Message) =>
+    withValues("the file can't be imported: {reason}", { reason: nested(reason) })
+  if (at === undefined) return new SoukError('invalid-request', describe(why))
   const { line, column, title = '' } = at
-  const place = `line ${line}, column ${column}${title === '' ? '' : ` (${quote(title)})`}`
-  return new SoukError('invalid-request', `the file can't be imported: ${place}: ${why}`, { line, column })
+  const located = withValues('line {line}, column {column}: {reason}', {
+    line,
+    column: title === '' ? column : `${column} (${quote(title)})`,
+    reason: nested(why),
+  })
+  return new SoukError('invalid-request', describe(located), { line, column })
 }
 
 /** An error in one line. The import skips the product that the line belongs to, and continues. */
 export class LineError extends Error {
   readonly line: number
-  constructor(line: number, reason: string) {
-    super(reason)
+  readonly reason: Message
+  constructor(line: number, reason: Message) {
+    super(formatMessage(reason))
     this.line = line
+    this.reason = reason
   }
 }
 
@@ -127,10 +136,15 @@ export class Row {
 export function checkRow(
   file: { readonly header: Header; readonly isUnterminated: (line: number) => boolean },
   { line, cells }: Row,
-): string | null {
+): Message | null {
   const width = file.header.titles.length
   const isCutOff = cells.length < width && file.isUnterminated(line)
   if (isCutOff || (cells.length > width && cells.slice(width).some((cell) => cell.trim() !== '')))
-    return `the line has ${formatCount(cells.length, 'field')}, the header has ${width}`
+    return cells.length === 1
+      ? withValues('the line has 1 field, the header has {width}', { width })
+      : withValues('the line has {count} fields, the header has {width}', {
+          count: groupDigits(cells.length),
+          width,
+        })
   return cells.every(isCleanText) ? null : 'the line contains a NUL character'
 }

@@ -2,6 +2,7 @@ import type { Measure } from '../../../../node/shop/catalog/unit-price.ts'
 import { taxClassSchema, weightGramsMax } from '../../../../node/shop/catalog/variant.ts'
 import { stockQuantityMax } from '../../../../node/shop/stock/stock.ts'
 import { parseSku, type Sku } from '../../../../node/util/ids.ts'
+import { isMessage, nested, withValues } from '../../../../node/util/message.ts'
 import type { Money } from '../../../../node/util/money.ts'
 import { parseUnit } from '../../catalog/unit-price.ts'
 import { quote, type Warn } from '../warnings.ts'
@@ -40,7 +41,13 @@ export class ValueReader {
 
   /** Reports that the product's value in a column is not kept, because it is not what `expected` names. */
   skip(column: Column, expected: string): undefined {
-    this.warn('unreadable-value', `Values in ${this.#name(column)} that are not ${expected} were not kept.`)
+    this.warn(
+      'unreadable-value',
+      withValues('Values in {column} that are not {expected} were not kept.', {
+        column: this.#name(column),
+        expected: nested(expected),
+      }),
+    )
   }
 
   #name(column: Column): string {
@@ -52,7 +59,7 @@ export class ValueReader {
     const text = row.text(column)
     if (!text) return undefined
     const price = this.#numbers.readPrice(text, this.warn, rounds)
-    if (typeof price === 'string') throw new LineError(row.line, price)
+    if (isMessage(price)) throw new LineError(row.line, price)
     return price
   }
 
@@ -64,7 +71,7 @@ export class ValueReader {
     const text = row.text(column)
     if (!text) return text === '' ? null : undefined
     const price = this.#numbers.readPrice(text, this.warn)
-    return typeof price === 'string' ? this.skip(column, 'clearly a price') : price
+    return isMessage(price) ? this.skip(column, 'clearly a price') : price
   }
 
   grams(row: Row, column: Column, gramsPerUnit: number | undefined): number | null | undefined {
@@ -118,10 +125,15 @@ export class ValueReader {
     const code = parseCode(cell)
     if (code !== null)
       return code.length > 255 ? this.skip(column, 'at most 255 characters long') : code || null
-    const problem = `A spreadsheet program has rounded values in ${this.#name(column)} to a form such as 4.00638E+12`
+    const problem = withValues(
+      'A spreadsheet program has rounded values in {column} to a form such as 4.00638E+12',
+      { column: this.#name(column) },
+    )
     this.warn(
       'unreadable-value',
-      `${problem}, so they were not kept. Import the original export to add them.`,
+      withValues('{problem}, so they were not kept. Import the original export to add them.', {
+        problem: nested(problem),
+      }),
     )
     return undefined
   }

@@ -1,6 +1,7 @@
 /** Chooses the reader for a file, or names the format that it has instead. */
 
 import type { SoukError } from '../../../../node/util/errors.ts'
+import { nested, withValues, type Message } from '../../../../node/util/message.ts'
 import { unreadable, type Header } from '../csv/table.ts'
 import { quote } from '../warnings.ts'
 import type { CsvFormat, FormatContext, FormatReader } from './format.ts'
@@ -15,13 +16,22 @@ const supported =
 const saveAsCsv = 'open it in a spreadsheet program and save it as CSV UTF-8'
 const unpack = 'unpack it and import the CSV file inside'
 /** Files that are not CSV, by their first bytes read as Latin-1. */
-const fileTypes: readonly (readonly [start: RegExp, description: string])[] = [
-  [/^PK[^]*(?:\[Content_Types\]\.xml|xl\/work)/, `an Excel workbook (XLSX); ${saveAsCsv}`],
-  [/^PK[^]{0,100}opendocument/, `an OpenDocument spreadsheet (ODS); ${saveAsCsv}`],
-  [/^PK[^]*Index\/Document\.iwa/, `a Numbers spreadsheet; ${saveAsCsv}`],
-  [/^PK\p{Cc}{2}/u, `a ZIP archive; ${unpack}`],
-  [/^\p{Cc}\x8b/u, `a gzip archive; ${unpack}`],
-  [/^\xd0\xcf.\xe0/, `an Excel workbook (XLS); ${saveAsCsv}`],
+const fileTypes: readonly (readonly [start: RegExp, description: Message])[] = [
+  [
+    /^PK[^]*(?:\[Content_Types\]\.xml|xl\/work)/,
+    withValues('an Excel workbook (XLSX); {advice}', { advice: nested(saveAsCsv) }),
+  ],
+  [
+    /^PK[^]{0,100}opendocument/,
+    withValues('an OpenDocument spreadsheet (ODS); {advice}', { advice: nested(saveAsCsv) }),
+  ],
+  [
+    /^PK[^]*Index\/Document\.iwa/,
+    withValues('a Numbers spreadsheet; {advice}', { advice: nested(saveAsCsv) }),
+  ],
+  [/^PK\p{Cc}{2}/u, withValues('a ZIP archive; {advice}', { advice: nested(unpack) })],
+  [/^\p{Cc}\x8b/u, withValues('a gzip archive; {advice}', { advice: nested(unpack) })],
+  [/^\xd0\xcf.\xe0/, withValues('an Excel workbook (XLS); {advice}', { advice: nested(saveAsCsv) })],
   [/^%PDF-/, 'a PDF document'],
   [/^(?:\x89PNG|\xff\xd8\xff|GIF8)/, 'an image'],
   [/^\s*<[^]*wordpress\.org\/export/, 'a WordPress export (WXR); use Products > Export in WooCommerce'],
@@ -67,8 +77,10 @@ const otherFormats: { readonly [description: string]: readonly string[] } = {
   ],
 }
 
-function refuse(description: string): SoukError {
-  return unreadable(`it is ${description}. ${supported}`)
+function refuse(description: Message): SoukError {
+  return unreadable(
+    withValues('it is {format}. {advice}', { format: nested(description), advice: nested(supported) }),
+  )
 }
 
 /** @throws `invalid-request` if a file that begins with these bytes is not CSV */
@@ -91,6 +103,9 @@ export function openFormat(header: Header, context: FormatContext): FormatReader
     const reader = open(header, context)
     if (reader !== null) return reader
   }
-  const why = `the header has no Handle column, and is not that of a known format: it begins with ${header.titles.slice(0, 3).map(quote).join(', ')}`
-  throw unreadable(`${why}. ${supported}`, { line: header.line, column: 1 })
+  const why = withValues(
+    'the header has no Handle column, and is not that of a known format: it begins with {titles}. {advice}',
+    { titles: header.titles.slice(0, 3).map(quote), advice: nested(supported) },
+  )
+  throw unreadable(why, { line: header.line, column: 1 })
 }

@@ -1,6 +1,7 @@
 /** Handles, option names and categories, which all formats derive in the same way. */
 
 import type { Handle, Sku } from '../../../../node/util/ids.ts'
+import { withValues } from '../../../../node/util/message.ts'
 import { parseCode } from '../csv/cells.ts'
 import { LineError, type Column, type Row } from '../csv/table.ts'
 import { quote, type Warn } from '../warnings.ts'
@@ -53,9 +54,12 @@ export function listSkuOwners(context: FormatContext, row: Row, column: Column):
 export function identifyBySku(context: FormatContext, row: Row, column: Column): Handle {
   const [handle, other] = listSkuOwners(context, row, column)
   const sku = quote(row.text(column) ?? '')
-  if (handle === undefined) throw new LineError(row.line, `no variant has the SKU ${sku}`)
+  if (handle === undefined) throw new LineError(row.line, withValues('no variant has the SKU {sku}', { sku }))
   if (other === undefined) return handle
-  throw new LineError(row.line, `several variants have the SKU ${sku}; change them in an export instead`)
+  throw new LineError(
+    row.line,
+    withValues('several variants have the SKU {sku}; change them in an export instead', { sku }),
+  )
 }
 
 /** @throws LineError if an option name is repeated, or can't be a key of an object */
@@ -63,7 +67,10 @@ export function checkOptionNames({ line }: Row, names: readonly string[]): void 
   const reserved = ['__proto__', 'constructor', 'prototype']
   for (const [index, name] of names.entries())
     if (reserved.includes(name) || (name !== '' && names.indexOf(name) < index))
-      throw new LineError(line, `${quote(name)} can't be the name of option ${index + 1}`)
+      throw new LineError(
+        line,
+        withValues("{name} can't be the name of option {number}", { name: quote(name), number: index + 1 }),
+      )
 }
 
 /** Returns the last level of a category such as "Kitchen > Kettles". */

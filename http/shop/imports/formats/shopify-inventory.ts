@@ -4,6 +4,7 @@ import type { ProductFields } from '../../../../node/shop/catalog/product.ts'
 import { singleVariantTitle, type Variant } from '../../../../node/shop/catalog/variant.ts'
 import { stockQuantityMax } from '../../../../node/shop/stock/stock.ts'
 import { handleSchema } from '../../../../node/util/id-schemas.ts'
+import { withValues } from '../../../../node/util/message.ts'
 import { parseCode } from '../csv/cells.ts'
 import { LineError, normalizeTitle, unreadable, type Header, type Row } from '../csv/table.ts'
 import type { ValueReader } from '../csv/values.ts'
@@ -107,7 +108,7 @@ function readProduct(reading: Reading, rows: Rows, before: ProductFields | null)
     if (repeated !== undefined)
       throw new LineError(
         repeated[1]!.line,
-        `this variant and location are also in line ${repeated[0]!.line}`,
+        withValues('this variant and location are also in line {line}', { line: repeated[0]!.line }),
       )
     const units = own.flatMap((row) => readUnits(reading, row)).filter((count) => count !== undefined)
     if (units.length > 1)
@@ -140,7 +141,8 @@ export const shopifyInventory: CsvFormat = (header, context) => {
     const text = row.text(columns.handle)
     if (!text) return identifyBySku(context, row, columns.sku)
     const { data: handle } = handleSchema.safeParse(text)
-    if (handle === undefined) throw new LineError(row.line, `${quote(text)} is not a valid handle`)
+    if (handle === undefined)
+      throw new LineError(row.line, withValues('{value} is not a valid handle', { value: quote(text) }))
     return handle
   }
   return {

@@ -6,6 +6,7 @@ import { singleVariantTitle, type VariantPatch } from '../../../../node/shop/cat
 import type { ImportedStock } from '../../../../node/shop/stock/stock.ts'
 import { handleSchema } from '../../../../node/util/id-schemas.ts'
 import type { Handle } from '../../../../node/util/ids.ts'
+import { nested, withValues } from '../../../../node/util/message.ts'
 import { parseBoolean } from '../csv/cells.ts'
 import { LineError, type Header, type Row } from '../csv/table.ts'
 import { findGramsPerUnit, type ValueReader } from '../csv/values.ts'
@@ -50,7 +51,10 @@ const attributeColumns = [
 function readHandle(row: Row, text: string): Handle {
   const handle = handleSchema.safeParse(text).data
   if (handle !== undefined) return handle
-  throw new LineError(row.line, text === '' ? 'the handle is empty' : `${quote(text)} is not a valid handle`)
+  throw new LineError(
+    row.line,
+    text === '' ? 'the handle is empty' : withValues('{value} is not a valid handle', { value: quote(text) }),
+  )
 }
 
 /** Returns a function that finds each row's handle. If the first row has none, the titles stand in for missing handles. */
@@ -79,10 +83,16 @@ function readStatus({ columns, values }: Reading, row: Row): ProductStatus | und
   const published = row.text(columns.published) ?? ''
   if (status === '' && published === '') return undefined
   if (!['active', 'draft', 'archived', 'unlisted', ''].includes(status))
-    throw new LineError(row.line, `${quote(status)} is not a valid status; use active, draft or archived`)
+    throw new LineError(
+      row.line,
+      withValues('{value} is not a valid status; use active, draft or archived', { value: quote(status) }),
+    )
   const isPublished = published === '' || parseBoolean(published)
   if (isPublished === undefined)
-    throw new LineError(row.line, `Published must be TRUE or FALSE, not ${quote(published)}`)
+    throw new LineError(
+      row.line,
+      withValues('Published must be TRUE or FALSE, not {value}', { value: quote(published) }),
+    )
   if (status === 'unlisted') values.warn('unsupported', 'Souk has no unlisted products, so they are drafts.')
   if (status === 'archived') return 'archived'
   return isPublished && (status === 'active' || status === '') ? 'active' : 'draft'
@@ -156,7 +166,11 @@ function readOptions(columns: ShopifyColumns, names: readonly string[], row: Row
   for (const [at, { index, value: column }] of columns.options.entries()) {
     const [name, value] = [names[at], row.text(column)]
     if (!value) continue
-    if (!name) throw new LineError(row.line, `option ${index + 1} has a value but no name`)
+    if (!name)
+      throw new LineError(
+        row.line,
+        withValues('option {number} has a value but no name', { number: index + 1 }),
+      )
     options ??= {}
     options[name] = value
   }
@@ -259,7 +273,12 @@ function readProduct(reading: Reading, rows: Rows, before: ProductFields | null)
   if (columns.options.some(({ linkedTo }) => rows.some((row) => row.isFilled(linkedTo)))) {
     const problem =
       'Options are linked to Shopify metafields, so the file has only internal names such as "sky-blue"'
-    values.warn('linked-options', `${problem}. Give their values the names that shoppers should see.`)
+    values.warn(
+      'linked-options',
+      withValues('{problem}. Give their values the names that shoppers should see.', {
+        problem: nested(problem),
+      }),
+    )
   }
   const hasNoOptions = isPlain(columns, variantRows)
   const variants = variantRows.map((row) => {

@@ -2,6 +2,7 @@
 
 import { variantsMax, type VariantPatch, type Variant } from '../../../../node/shop/catalog/variant.ts'
 import { dayMs } from '../../../../node/util/durations.ts'
+import { withValues } from '../../../../node/util/message.ts'
 import { parseBoolean } from '../csv/cells.ts'
 import { LineError, type Row } from '../csv/table.ts'
 import type { ValueReader } from '../csv/values.ts'
@@ -143,7 +144,10 @@ export function readKnownVariants(reading: WooReading, rows: readonly Row[]): Fi
 }
 
 function tooManyVariants({ line }: Row): LineError {
-  return new LineError(line, `the variations make more than ${variantsMax} variants; split the product`)
+  return new LineError(
+    line,
+    withValues('the variations make more than {count} variants; split the product', { count: variantsMax }),
+  )
 }
 
 /** Returns each combination of one value per option. @throws LineError if there are too many */

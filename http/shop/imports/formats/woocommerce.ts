@@ -2,6 +2,7 @@
 
 import type { ProductFields, ProductStatus } from '../../../../node/shop/catalog/product.ts'
 import type { Handle } from '../../../../node/util/ids.ts'
+import { withValues, type Message } from '../../../../node/util/message.ts'
 import { listSpellings, listWordPressSlugs } from '../../redirects/slugs.ts'
 import { parseBoolean, parseCode } from '../csv/cells.ts'
 import { LineError, unreadable, type Column, type Row } from '../csv/table.ts'
@@ -79,13 +80,15 @@ class Parents {
 }
 
 function readStatus({ columns, values }: WooReading, row: Row, type: string): ProductStatus | undefined {
-  const draft = (message: string): ProductStatus => {
+  const draft = (message: Message): ProductStatus => {
     values.warn('unsupported', message)
     return 'draft'
   }
   if (type === 'external') return draft('External products are sold at another site, so they are drafts.')
   if (type !== 'simple' && type !== 'variable')
-    return draft(`Souk has no products of the type ${quote(type)}, so they are drafts.`)
+    return draft(
+      withValues('Souk has no products of the type {type}, so they are drafts.', { type: quote(type) }),
+    )
   const published = row.text(columns.published)
   // WooCommerce writes 0 for private, -1 for draft and 2 for pending.
   if (published && parseBoolean(published) !== true && !/^publish(ed)?$/i.test(published)) return 'draft'

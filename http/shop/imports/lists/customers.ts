@@ -9,6 +9,7 @@ import { countryCodes, isCountry } from '../../../../node/util/countries.ts'
 import { isEmail, toComparableEmail, toStoredEmail } from '../../../../node/util/email.ts'
 import { SoukError } from '../../../../node/util/errors.ts'
 import { omitUndefined } from '../../../../node/util/id-schemas.ts'
+import { withValues } from '../../../../node/util/message.ts'
 import { addressSchema, type Address } from '../../../../node/util/postal-address.ts'
 import { hasPermission } from '../../../core/auth/roles.ts'
 import type { AppContext } from '../../../core/context.ts'
@@ -184,7 +185,7 @@ export function openCustomers(
       return readCustomer(columns, row, notes)
     },
     toKey: ({ email }) => toComparableEmail(email),
-    describeRepeated: (first) => `this email address is also in line ${first}`,
+    describeRepeated: (first) => withValues('this email address is also in line {line}', { line: first }),
     write: async (batch, id) => {
       const customers = batch.map(([, customer]) => customer)
       const created = options.dryRun

@@ -4,18 +4,19 @@ import { createHash } from 'node:crypto'
 import { setImmediate } from 'node:timers/promises'
 import { SoukError } from '../../../../node/util/errors.ts'
 import { parseCommandId, type CommandId } from '../../../../node/util/ids.ts'
+import { withValues, type Message } from '../../../../node/util/message.ts'
 import { retryBatch, type ImportTally } from '../batches.ts'
 import type { CsvFile } from '../csv/records.ts'
 import { checkRow, LineError, type Column, type Row } from '../csv/table.ts'
 import { importProductsMax } from '../limits.ts'
-import type { ImportResponse } from '../schemas.ts'
+import type { ImportReport } from '../schemas.ts'
 import { Spool } from '../spool.ts'
 import type { Warn } from '../warnings.ts'
 
 /** An item and its line. */
 type Numbered<Item> = readonly [line: number, item: Item]
 /** What an import does with an item. */
-export type ItemOutcome = 'created' | 'updated' | 'unchanged' | { readonly reason: string }
+export type ItemOutcome = 'created' | 'updated' | 'unchanged' | { readonly reason: Message }
 /** How a reader reports what it does not keep. */
 export type RowNotes = { readonly warn: Warn; readonly ignore: (column: Column) => void }
 
@@ -27,14 +28,14 @@ export type ListWriter<Item> = {
 
 /** Reads the rows of one file. */
 export type ListReader<Item> = ListWriter<Item> & {
-  readonly kind: NonNullable<ImportResponse['kind']>
+  readonly kind: NonNullable<ImportReport['kind']>
   /** True if the first line is a row, and no header. */
   readonly hasNoHeader?: boolean
   /** @throws LineError */
   readonly read: (row: Row, notes: RowNotes) => Item
   /** Two items with the same key are about the same thing. The second is rejected. */
   readonly toKey: (item: Item) => string
-  readonly describeRepeated: (firstLine: number) => string
+  readonly describeRepeated: (firstLine: number) => Message
 }
 
 /** Yield to the event loop after this many rows. */
@@ -69,7 +70,7 @@ async function spoolItems<Item>(
       await items.appendLine(JSON.stringify([line, item]))
     } catch (error) {
       if (!(error instanceof LineError)) throw error
-      tally.reject({ line, reason: error.message })
+      tally.reject({ line, reason: error.reason })
     }
   }
   if (reader.hasNoHeader === true) await add(header.toRow())
@@ -77,7 +78,10 @@ async function spoolItems<Item>(
   for await (const row of file.rows) {
     await add(row)
     if (lines.size > importProductsMax)
-      throw new SoukError('too-large', `an import can have at most ${importProductsMax} lines`)
+      throw new SoukError(
+        'too-large',
+        withValues('an import can have at most {count} lines', { count: importProductsMax }),
+      )
     if ((count += 1) % rowsPerTick !== 0) continue
     onProgress(lines.size)
     await setImmediate()

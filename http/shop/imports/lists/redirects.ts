@@ -6,6 +6,7 @@ import {
   type RedirectFields,
 } from '../../../../node/shop/redirects/redirect.ts'
 import { isSoukError } from '../../../../node/util/errors.ts'
+import { withValues } from '../../../../node/util/message.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { isShadowed } from '../../redirects/actions.ts'
 import { parseRedirect } from '../../redirects/input.ts'
@@ -114,7 +115,7 @@ export function openRedirects(
         )
       return fields
     } catch (error) {
-      throw isSoukError(error) ? new LineError(line, error.message) : error
+      throw isSoukError(error) ? new LineError(line, error.source.message) : error
     }
   }
   return {
@@ -123,6 +124,6 @@ export function openRedirects(
     hasNoHeader: columns.hasNoHeader === true,
     read,
     toKey: ({ path }) => path,
-    describeRepeated: (first) => `this path is also in line ${first}`,
+    describeRepeated: (first) => withValues('this path is also in line {line}', { line: first }),
   }
 }

@@ -254,7 +254,8 @@ export function describeOrderError(error: unknown): string {
   const { status, errors } = error.data as { status?: OrderStatus; errors?: FieldError[] }
   if (errors?.[0]?.path === 'ignoreHolds')
     return t('The order is on hold. To ship it anyway, open it and confirm that.')
-  const isTooLate = status !== undefined && error.message.startsWith(`an order that is ${status}`)
+  const { message } = error.source
+  const isTooLate = status !== undefined && typeof message !== 'string' && 'status' in message.values
   return isTooLate
     ? t('The order’s status has changed to “{status}”.', { status: t(statusLabels[status]) })
     : describeError(error)

@@ -5,6 +5,7 @@ import type { Context } from 'hono'
 import { orderLinesMax } from '../../../../node/shop/carts/cart.ts'
 import { SoukError } from '../../../../node/util/errors.ts'
 import { omitUndefined } from '../../../../node/util/id-schemas.ts'
+import { withValues } from '../../../../node/util/message.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { administrator } from '../../../core/routes/endpoint.ts'
 import { pathId, readUpload, requireType } from '../../../core/routes/input.ts'
@@ -163,7 +164,10 @@ export const shipmentRoutes = [
       const selected = await loadSelection(shop, query.orders)
       const other = selected?.find((order) => !needsLabel(shop, order))
       if (other !== undefined)
-        throw new SoukError('conflict', `the order ${other.id} has no parcel that is ready to ship`)
+        throw new SoukError(
+          'conflict',
+          withValues('the order {id} has no parcel that is ready to ship', { id: other.id }),
+        )
       return await exportAddresses(request, query.decimalMark, selected)
     },
   }),

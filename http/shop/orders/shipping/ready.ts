@@ -8,6 +8,7 @@ import { SoukError } from '../../../../node/util/errors.ts'
 import { invalidRequest } from '../../../../node/util/field-errors.ts'
 import { orderIdSchema } from '../../../../node/util/id-schemas.ts'
 import type { VariantId } from '../../../../node/util/ids.ts'
+import { withValues } from '../../../../node/util/message.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { listLimitMax } from '../../../core/limits.ts'
 import { check } from '../../../core/routes/input.ts'
@@ -47,7 +48,8 @@ export async function mapInBatches<Item, Result>(
  * @throws `invalid-request` for a malformed id or too many ids, `not-found`, `no-primary`
  */
 export async function loadOrders(shop: AppContext, ids: readonly string[]): Promise<OrderRecord[]> {
-  if (ids.length > listLimitMax) throw invalidRequest(`select at most ${listLimitMax} orders at a time`)
+  if (ids.length > listLimitMax)
+    throw invalidRequest(withValues('select at most {count} orders at a time', { count: listLimitMax }))
   const wanted = [...new Set(ids)].map((id) => check(orderIdSchema, id, 'form: pick'))
   const found = await mapInBatches(wanted, async (id) => (await shop.node.orders.get(id)).order)
   return found.toSorted((one, other) => Date.parse(one.createdAt) - Date.parse(other.createdAt))

@@ -12,6 +12,7 @@ import {
 } from '../../../../node/shop/orders/shipments/shipments.ts'
 import { isSoukError } from '../../../../node/util/errors.ts'
 import { isCleanText } from '../../../../node/util/ids.ts'
+import { withValues } from '../../../../node/util/message.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { computeCommandId } from '../../../core/routes/input.ts'
 import { msg } from '../../../core/ui/i18n/admin.ts'
@@ -77,7 +78,9 @@ export async function readTrackingFile(bytes: Buffer, carrier: string): Promise<
   const found: TrackingRow[] = []
   for await (const row of rows) {
     if (found.length === trackingFileLimits.rows)
-      throw unreadable(`it has more than ${trackingFileLimits.rows} rows; split it`)
+      throw unreadable(
+        withValues('it has more than {count} rows; split it', { count: trackingFileLimits.rows }),
+      )
     // What is cut off here is still too long to be accepted.
     const read = (column: number | undefined, lengthMax = textLengthMax): string =>
       (row.cell(column) ?? '')

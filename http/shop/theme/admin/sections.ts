@@ -3,6 +3,7 @@
 import { html } from 'hono/html'
 import { SoukError } from '../../../../node/util/errors.ts'
 import { invalidRequest } from '../../../../node/util/field-errors.ts'
+import { withValues } from '../../../../node/util/message.ts'
 import { requireRevision } from '../../../../node/util/revisions.ts'
 import type { Permission } from '../../../core/auth/roles.ts'
 import { adminPage, type AdminVisit } from '../../../core/routes/admin-page.ts'
@@ -53,7 +54,8 @@ async function editSections(visit: AdminVisit, change: (sections: Section[]) => 
   const { name } = loadPage(visit)
   await editDraft(visit.shop, visit.staff, (theme) => {
     const sections = change(getSections(theme, name))
-    if (sections.length > sectionsMax) throw invalidRequest(`a page can have at most ${sectionsMax} sections`)
+    if (sections.length > sectionsMax)
+      throw invalidRequest(withValues('a page can have at most {count} sections', { count: sectionsMax }))
     if (name === null) return { home: sections }
     const others = theme.pages.filter((page) => page.name !== name)
     return { pages: sections.length === 0 ? others : [...others, { name, sections }] }

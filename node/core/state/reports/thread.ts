@@ -1,5 +1,6 @@
 import { Worker } from 'node:worker_threads'
 import { CorruptDatabaseError, SoukError, type ErrorCode } from '../../../util/errors.ts'
+import { formatMessage, type Message } from '../../../util/message.ts'
 import type { Connection } from '../../sqlite/connection.ts'
 import type { Report, StepExecutor } from './report.ts'
 
@@ -15,7 +16,7 @@ export type ThreadRequest = StepRequest | { readonly end: number } | 'exit'
 /** The outcome of a step. `corrupt` and `bug` stand for errors that are no `SoukError`. */
 export type StepResponse =
   | { readonly step: IteratorResult<void, unknown> }
-  | { readonly code: ErrorCode | 'corrupt' | 'bug'; readonly message: string }
+  | { readonly code: ErrorCode | 'corrupt' | 'bug'; readonly message: Message }
 
 /** Runs steps on a worker thread, which starts with the first step. The thread has the file open only during a step. */
 export class ReportThread implements StepExecutor {
@@ -42,8 +43,11 @@ export class ReportThread implements StepExecutor {
     this.#connection.verifyFiles()
     if ('step' in response) return response.step as IteratorResult<void, Result>
     const { code, message } = response
-    if (code === 'corrupt') this.#connection.fail(new CorruptDatabaseError(this.#connection.file, message))
-    throw code === 'corrupt' || code === 'bug' ? new Error(message) : new SoukError(code, message)
+    if (code === 'corrupt')
+      this.#connection.fail(new CorruptDatabaseError(this.#connection.file, formatMessage(message)))
+    throw code === 'corrupt' || code === 'bug'
+      ? new Error(formatMessage(message))
+      : new SoukError(code, message)
   }
 
   end(id: number): void {

@@ -34,7 +34,7 @@ async function runStep({ id, url, request, isOverdue }: StepRequest): Promise<It
 
 function toResponse(thrown: unknown): StepResponse {
   const error = translateError(file, thrown)
-  if (isSoukError(error)) return { code: error.code, message: error.message }
+  if (isSoukError(error)) return { code: error.code, message: error.source.message }
   if (error instanceof CorruptDatabaseError) return { code: 'corrupt', message: error.reason }
   // A failed read, such as one without a free descriptor, has changed nothing, so the node need not stop.
   if (error instanceof StorageError) return { code: 'internal', message: `the database ${error.reason}` }

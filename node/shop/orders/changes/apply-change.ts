@@ -6,6 +6,7 @@ import { formatInstant, type ApplyOutcome } from '../../../core/log/outcome.ts'
 import { failed, succeeded } from '../../../core/module.ts'
 import { omitUndefined } from '../../../util/id-schemas.ts'
 import type { LogIndex, OrderId, UserId } from '../../../util/ids.ts'
+import { withValues } from '../../../util/message.ts'
 import { listExchanges, listRelated, planOffsets, sumHeld } from '../ledger/exchanges.ts'
 import { isInReview, withHold } from '../ledger/holds.ts'
 import { countDocuments, issueDocuments, listDocuments, listDueDocuments } from '../ledger/invoicing.ts'
@@ -270,7 +271,9 @@ function checkHeld(
   const max = Math.max(0, sumHeld(related))
   if (related.length === 1 || amount <= max) return null
   return {
-    problem: `at most ${max} minor units can be refunded: what was paid and not yet refunded`,
+    problem: withValues('at most {max} minor units can be refunded: what was paid and not yet refunded', {
+      max,
+    }),
     path: 'amount',
     max,
   }

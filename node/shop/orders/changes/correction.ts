@@ -4,6 +4,7 @@ import { isSameContact, type Contact } from '../../../../crdt/order-details.ts'
 import type { EntryPosition } from '../../../core/log/commands.ts'
 import { failed } from '../../../core/module.ts'
 import { normalizeEmail } from '../../../util/email.ts'
+import { nested, withValues } from '../../../util/message.ts'
 import { isOpenStatus, isSale } from '../ledger/ledger.ts'
 import { changesMax, withHistory } from '../ledger/state-machine.ts'
 import type { OrderRecord } from '../order.ts'
@@ -21,10 +22,18 @@ function checkDestination({ pricing }: OrderRows, order: OrderRecord, contact: C
   if (quote === undefined || path === undefined || quote.shippingMethod?.pickup !== undefined) return null
   const advice = 'cancel the order, and place a new one'
   if (path === 'country' && before.country !== undefined)
-    return { problem: `shipping and tax depend on the country; ${advice}`, path }
+    return {
+      problem: withValues('shipping and tax depend on the country; {advice}', { advice: nested(advice) }),
+      path,
+    }
   return pricing.isTaxedAlike(lines, quote, before, contact)
     ? null
-    : { problem: `this address has another tax than the order was charged; ${advice}`, path }
+    : {
+        problem: withValues('this address has another tax than the order was charged; {advice}', {
+          advice: nested(advice),
+        }),
+        path,
+      }
 }
 
 /** Returns why the shipping method of a parcel that has yet to ship does not fit another address, or null. */
@@ -36,7 +45,10 @@ function checkShipping({ pricing }: OrderRows, order: OrderRecord, contact: Cont
   if (price === was || price === quote.shippingMethod.price) return null
   const difference = price === null ? 'is not offered' : 'has another price'
   return {
-    problem: `the shipping method “${quote.shippingMethod.name}” ${difference} for this address`,
+    problem: withValues('the shipping method “{name}” {difference} for this address', {
+      name: quote.shippingMethod.name,
+      difference: nested(difference),
+    }),
     path: 'ignoreShippingRates',
   }
 }
@@ -57,10 +69,17 @@ export function applyCorrection(
   if (before.contact !== undefined && isSameContact(before.contact, contact)) return toOutcome(before, null)
   if (revision !== undefined && revision !== history.length)
     return failed('precondition-failed', 'the order has changed since', { status })
-  if (!isSale(status)) return reject({ problem: `an order that is ${status} can't be corrected` }, before)
+  if (!isSale(status))
+    return reject(
+      { problem: withValues("an order that is {status} can't be corrected", { status: nested(status) }) },
+      before,
+    )
   if (before.contact === undefined) return reject({ problem: 'the order has no contact to correct' }, before)
   if (history.length >= changesMax)
-    return reject({ problem: `an order has at most ${changesMax} changes` }, before)
+    return reject(
+      { problem: withValues('an order has at most {count} changes', { count: changesMax }) },
+      before,
+    )
   const rejection =
     checkDestination(tables, before, contact) ??
     (ignoreShippingRates ? null : checkShipping(tables, before, contact))

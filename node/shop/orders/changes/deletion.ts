@@ -4,6 +4,7 @@ import type { EntryPosition } from '../../../core/log/commands.ts'
 import { formatInstant, type ApplyOutcome } from '../../../core/log/outcome.ts'
 import { failed, succeeded } from '../../../core/module.ts'
 import { omitUndefined } from '../../../util/id-schemas.ts'
+import { nested, withValues } from '../../../util/message.ts'
 import { withHold } from '../ledger/holds.ts'
 import { findReasonToKeep, omitPersonalData } from '../order.ts'
 import type { OrderRows } from '../orders-table.ts'
@@ -21,7 +22,12 @@ export function applyDeletion(
   if (before === null) return failed('not-found', 'no such order')
   const { status } = before
   const reason = tables.invoices.listHeads(id).length > 0 ? 'it has an invoice' : findReasonToKeep(before)
-  if (reason !== null) return failed('conflict', `the order can't be deleted, because ${reason}`, { status })
+  if (reason !== null)
+    return failed(
+      'conflict',
+      withValues("the order can't be deleted, because {reason}", { reason: nested(reason) }),
+      { status },
+    )
   if (before.isDeleted === true && status !== 'placed') return succeeded(null)
   const { index, atMs } = position
   // The review does not list a deleted order, so it must not wait for one.

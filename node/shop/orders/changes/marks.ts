@@ -4,6 +4,7 @@ import type { EntryPosition } from '../../../core/log/commands.ts'
 import { formatInstant, type ApplyOutcome } from '../../../core/log/outcome.ts'
 import { failed, succeeded } from '../../../core/module.ts'
 import type { LogIndex, OrderId } from '../../../util/ids.ts'
+import { nested, withValues } from '../../../util/message.ts'
 import { listExchanges } from '../ledger/exchanges.ts'
 import { hasHold, withHold } from '../ledger/holds.ts'
 import { isOpenStatus } from '../ledger/ledger.ts'
@@ -83,7 +84,11 @@ export function applyConfirmation(
   if (order === null) return failed('not-found', 'no such order')
   const { confirmBy, ...confirmed } = order
   if (!isOpenStatus(order.status))
-    return failed('conflict', `an order that is ${order.status} can't be confirmed`, { status: order.status })
+    return failed(
+      'conflict',
+      withValues("an order that is {status} can't be confirmed", { status: nested(order.status) }),
+      { status: order.status },
+    )
   if (confirmBy === undefined) return succeeded(null)
   tables.orders.rewrite(confirmed, null)
   tables.deadlines.delete(id)

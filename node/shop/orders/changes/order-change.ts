@@ -3,6 +3,7 @@
 import { z } from 'zod'
 import { contactSchema } from '../../../../crdt/order-details.ts'
 import { orderIdSchema, text, userIdSchema } from '../../../util/id-schemas.ts'
+import type { Message } from '../../../util/message.ts'
 import { metadataPatchSchema } from '../../../util/metadata.ts'
 import { orderLinesMax } from '../../carts/cart.ts'
 import {
@@ -111,7 +112,7 @@ export type Plan = Partial<
   >
 >
 /** Why a transition is not allowed. `path` names the field at fault, and `max` its limit, in units or minor units. */
-export type Rejection = { readonly problem: string; readonly path?: string; readonly max?: number }
+export type Rejection = { readonly problem: Message; readonly path?: string; readonly max?: number }
 
 /** Schema of the body of `order.correct`. */
 export const correctionBody = transitionBody.pick({ order: true, by: true, revision: true }).extend({

@@ -4,6 +4,7 @@ import type { EntryPosition } from '../../../core/log/commands.ts'
 import { formatInstant, type ApplyOutcome } from '../../../core/log/outcome.ts'
 import { failed, succeeded } from '../../../core/module.ts'
 import type { OrderId } from '../../../util/ids.ts'
+import { nested, withValues, type Message } from '../../../util/message.ts'
 import { computeReversal } from '../../invoices/reversal.ts'
 import { isInReview } from '../ledger/holds.ts'
 import { issueDocuments, listDocuments, listDueDocuments } from '../ledger/invoicing.ts'
@@ -15,14 +16,17 @@ import type { OrderRows } from '../orders-table.ts'
 const documentsMax = 100
 
 /** Returns why an order's invoice can't be issued anew now, or null. */
-export function findReissueProblem(tables: OrderRows, order: OrderRecord, number: string): string | null {
-  if (!isSale(order.status)) return `an order that is ${order.status} gets no new invoice`
+export function findReissueProblem(tables: OrderRows, order: OrderRecord, number: string): Message | null {
+  if (!isSale(order.status))
+    return withValues('an order that is {status} gets no new invoice', { status: nested(order.status) })
   if (tables.invoices.get(number)!.erasure !== undefined) return 'the customer was erased'
   if (isInReview(order) || order.withheldDocuments !== undefined)
     return 'a restore may have lost documents of this order; release it, and issue those first'
   if (tables.calendar().isDoubted) return 'invoices are on hold, because the servers’ clocks have jumped'
   const isFull = tables.invoices.listNumbers(order.id).length >= documentsMax
-  return isFull ? `an order with ${documentsMax} documents gets no new invoice` : null
+  return isFull
+    ? withValues('an order with {count} documents gets no new invoice', { count: documentsMax })
+    : null
 }
 
 /**

@@ -2,6 +2,7 @@
 
 import { sumByVariant } from '../../../../crdt/lines.ts'
 import { omitUndefined } from '../../../util/id-schemas.ts'
+import { withValues } from '../../../util/message.ts'
 import { canSell } from '../../stock/stock.ts'
 import { isInReview } from '../ledger/holds.ts'
 import { countDocuments, listDueDocuments } from '../ledger/invoicing.ts'
@@ -52,7 +53,13 @@ export function checkLimits(tables: OrderRows, before: OrderRecord, after: Order
   const needed = before.lines.map((line, index) => ({ ...line, quantity: earlier[index]! - later[index]! }))
   for (const { variant, title, quantity: units } of sumByVariant(needed)) {
     if (units > 0 && (tables.variants.get(variant) === null || !canSell(tables.stock.get(variant), units)))
-      return { problem: `the order needs ${units} × ${title}, and fewer are in stock`, path }
+      return {
+        problem: withValues('the order needs {count} × {title}, and fewer are in stock', {
+          count: units,
+          title,
+        }),
+        path,
+      }
   }
   const discount = findDiscount(tables, before)
   if (discount === null || isSale(before.status) || hasShipment(before)) return null
@@ -62,7 +69,9 @@ export function checkLimits(tables: OrderRows, before: OrderRecord, after: Order
     (discount.usesMax !== null && discount.uses >= discount.usesMax) ||
     (discount.isOncePerCustomer &&
       (discounts.hasUsed(discount, customer.user) || discounts.hasEmailUsed(discount, customer)))
-  return isUsedUp ? { problem: `the code ${discount.code} was used up by other orders`, path } : null
+  return isUsedUp
+    ? { problem: withValues('the code {code} was used up by other orders', { code: discount.code }), path }
+    : null
 }
 
 /**

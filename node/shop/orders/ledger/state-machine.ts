@@ -2,6 +2,7 @@
 
 import type { ErrorData } from '../../../util/errors.ts'
 import { omitUndefined } from '../../../util/id-schemas.ts'
+import { nested, withValues } from '../../../util/message.ts'
 import { orderTotalMax } from '../../../util/money.ts'
 import {
   computeCredit,
@@ -91,12 +92,20 @@ function readLines(change: OrderChange, order: OrderRecord, remainder: Remainder
   for (const [index, { line, quantity, amount }] of lines.entries()) {
     const path = `lines.${index}`
     if (line >= quantities.length)
-      return { problem: `the order has no line ${line}`, path: `${path}.line`, max: quantities.length - 1 }
+      return {
+        problem: withValues('the order has no line {line}', { line }),
+        path: `${path}.line`,
+        max: quantities.length - 1,
+      }
     if (quantity === 0 && amount === undefined)
       return { problem: 'a line needs a quantity or an amount', path }
     const max = remainder.quantities[line]! - quantities[line]!
     if (quantity > max)
-      return { problem: `at most ${max} of line ${line} can be returned`, path: `${path}.quantity`, max }
+      return {
+        problem: withValues('at most {max} of line {line} can be returned', { max, line }),
+        path: `${path}.quantity`,
+        max,
+      }
     quantities[line]! += quantity
   }
   const values = valueKept(getQuote(order), remainder, quantities)
@@ -104,7 +113,7 @@ function readLines(change: OrderChange, order: OrderRecord, remainder: Remainder
     const max = values[line]! - reductions[line]!
     if (amount > max)
       return {
-        problem: `at most ${max} minor units are left of line ${line}`,
+        problem: withValues('at most {max} minor units are left of line {line}', { max, line }),
         path: `lines.${index}.amount`,
         max,
       }
@@ -129,7 +138,11 @@ function readGoods(change: OrderChange, order: OrderRecord, remainder: Remainder
   if (shipping && !remainder.hasShipping)
     return { problem: 'the order has no shipping left to credit', path: 'shipping' }
   if ((shippingAmount ?? 0) > max)
-    return { problem: `at most ${max} minor units are left of the shipping`, path: 'shippingAmount', max }
+    return {
+      problem: withValues('at most {max} minor units are left of the shipping', { max }),
+      path: 'shippingAmount',
+      max,
+    }
   if (alreadyCredited && !namesGoods(change))
     return { problem: 'name the lines or the shipping that the earlier amount was for', path: 'lines' }
   if (alreadyCredited && sumGross(remainder.unassigned) === 0)
@@ -153,7 +166,11 @@ export function prepareCredit(
     return { problem: 'a fee can be kept only after the order has shipped', path: 'fee' }
   const max = fee === 0 ? 0 : (createCredit(0).fee ?? 0)
   if (fee <= max) return createCredit
-  return { problem: `the fee is at most ${max} minor units: the value of the items`, path: 'fee', max }
+  return {
+    problem: withValues('the fee is at most {max} minor units: the value of the items', { max }),
+    path: 'fee',
+    max,
+  }
 }
 
 function planCredit(change: OrderChange, order: OrderRecord): Plan | Rejection {
@@ -165,7 +182,7 @@ function planCredit(change: OrderChange, order: OrderRecord): Plan | Rejection {
   const max = credit.total - createCredit(0).total
   if (amount <= max) return { credit }
   return {
-    problem: `at most ${max} minor units can be credited: the rest of the order’s value`,
+    problem: withValues('at most {max} minor units can be credited: the rest of the order’s value', { max }),
     path: 'amount',
     max,
   }
@@ -189,7 +206,9 @@ export function planRefund(change: OrderChange, order: OrderRecord): Plan | Reje
   const isWhole = change.amount === undefined && !namesGoods(change)
   if ((max === 0 && !(isWhole && zeroPayments > 0)) || (change.amount ?? 0) > max)
     return {
-      problem: `at most ${max} minor units can be refunded: what was paid and not yet refunded`,
+      problem: withValues('at most {max} minor units can be refunded: what was paid and not yet refunded', {
+        max,
+      }),
       path: 'amount',
       max,
     }
@@ -227,7 +246,11 @@ function planChargeback({ amount }: OrderChange, order: OrderRecord): Plan | Rej
   const max = Math.max(0, getCashLedger(order).paid - sumChargedBack(order))
   if (max > 0 && (amount ?? max) <= max)
     return { status: 'refunded', amount: amount ?? max, isChargeback: true }
-  return { problem: `at most ${max} minor units can be charged back: what was paid`, path: 'amount', max }
+  return {
+    problem: withValues('at most {max} minor units can be charged back: what was paid', { max }),
+    path: 'amount',
+    max,
+  }
 }
 
 /** Gives up what is owed for an order that is no longer open. Its documents and its tax stay. */
@@ -248,7 +271,11 @@ function planPayment(change: OrderChange, order: OrderRecord): Plan | Rejection 
   const max = Math.max(0, paidMax - paid)
   return amount <= max
     ? { amount }
-    : { problem: `the payments of an order are at most ${paidMax} minor units`, path: 'amount', max }
+    : {
+        problem: withValues('the payments of an order are at most {max} minor units', { max: paidMax }),
+        path: 'amount',
+        max,
+      }
 }
 
 /** Returns whether a change refunds a whole payment or all that is left, which can happen only once per payment. */
@@ -284,10 +311,17 @@ export function planTransition(change: OrderChange, order: OrderRecord): Plan | 
     credited: isSale(status) || (status === 'refunded' && namesGoods(change)),
     reopened: canReopen(order),
   }[to]
-  if (!isPossible) return { problem: `an order that is ${status} can't become ${to}` }
+  if (!isPossible)
+    return {
+      problem: withValues("an order that is {status} can't become {to}", {
+        status: nested(status),
+        to: nested(to),
+      }),
+    }
   if (to === 'cancelled' && hasShipment(order))
     return { problem: 'part of the order has shipped; credit the rest, or cancel its shipments first' }
-  if (!hasRoom(change, order)) return { problem: `an order has at most ${changesMax} changes` }
+  if (!hasRoom(change, order))
+    return { problem: withValues('an order has at most {count} changes', { count: changesMax }) }
   if (to === 'cancelled') return {}
   if (to === 'reopened') return planReopening(order)
   if (to === 'shipped' || to === 'shipment-cancelled') return planShipment(change, order)

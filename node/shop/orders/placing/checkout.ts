@@ -13,6 +13,7 @@ import { formatInstant } from '../../../core/log/outcome.ts'
 import { SoukError, assert } from '../../../util/errors.ts'
 import { compiled, omitUndefined } from '../../../util/id-schemas.ts'
 import type { OrderId, Tag, UserId } from '../../../util/ids.ts'
+import { withValues } from '../../../util/message.ts'
 import { sumMetadataSizeBytes } from '../../../util/metadata.ts'
 import { orderTotalMax } from '../../../util/money.ts'
 import {
@@ -149,13 +150,18 @@ export function createIntent(document: CartDocument, input: CheckoutInput): Prop
   if (now.verdict !== 'agreed' && sold === null && !input.complete) return null
   const { cartHash: seenHash, lines, tags, dots, verdict } = sold ?? now
   if (verdict === 'agreed' && cartTotal(lines) > orderTotalMax)
-    throw new SoukError('too-large', `the total of an order is at most ${orderTotalMax} minor units`)
+    throw new SoukError(
+      'too-large',
+      withValues('the total of an order is at most {max} minor units', { max: orderTotalMax }),
+    )
   const metadataSizeBytes = sumMetadataSizeBytes(lines)
   // Merged carts can exceed what one accepts.
   if (metadataSizeBytes > cartMetadataSizeBytesMax)
     throw new SoukError(
       'too-large',
-      `an order’s lines hold at most ${cartMetadataSizeBytesMax} bytes of metadata`,
+      withValues('an order’s lines hold at most {count} bytes of metadata', {
+        count: cartMetadataSizeBytesMax,
+      }),
     )
   const intent = compiled(orderIntentSchema).safeParse({
     id,

@@ -3,6 +3,7 @@
  * unless staff record that it has left (P25).
  */
 
+import { nested, withValues } from '../../../util/message.ts'
 import type { OrderChange, Plan, Rejection } from '../changes/order-change.ts'
 import { isInReview } from '../ledger/holds.ts'
 import { countReturnable, isOpenStatus, isSale } from '../ledger/ledger.ts'
@@ -62,19 +63,32 @@ function toLineUnits(counts: readonly number[]): LineUnits[] {
 function planNew(change: OrderChange, order: OrderRecord): Plan | Rejection {
   const { lines: named, ignoreHolds = false, hasLeft = false } = change
   if (!isOpenStatus(order.status) && !hasLeft)
-    return { problem: `an order that is ${order.status} can't become shipped`, path: 'hasLeft' }
+    return {
+      problem: withValues("an order that is {status} can't become {to}", {
+        status: nested(order.status),
+        to: nested('shipped'),
+      }),
+      path: 'hasLeft',
+    }
   // In review, a shipment is the record of a parcel that has left already.
   if (order.holds !== undefined && !isInReview(order) && !ignoreHolds && !hasLeft)
-    return { problem: `the order is on hold: ${order.holds.join(', ')}`, path: 'ignoreHolds' }
+    return {
+      problem: withValues('the order is on hold: {hold}', { hold: order.holds.map(nested) }),
+      path: 'ignoreHolds',
+    }
   const unshipped = countUnshipped(order)
   const left = countShippable(order, hasLeft)
   for (const [index, { line, quantity }] of (named ?? []).entries()) {
     const max = left[line]
     if (max === undefined)
-      return { problem: `the order has no line ${line}`, path: `lines.${index}.line`, max: left.length - 1 }
+      return {
+        problem: withValues('the order has no line {line}', { line }),
+        path: `lines.${index}.line`,
+        max: left.length - 1,
+      }
     if (quantity > max)
       return {
-        problem: `at most ${max} of line ${line} are left to ship`,
+        problem: withValues('at most {max} of line {line} are left to ship', { max, line }),
         path: `lines.${index}.quantity`,
         max,
       }
@@ -98,7 +112,12 @@ function planCancellation(change: OrderChange, order: OrderRecord): Plan | Rejec
   if (shipment.lines.length === 0 || change.onlyOvershipped === true)
     return { shipment: shipment.number, overshipped: [...(shipment.overshipped ?? [])] }
   if (!isSale(order.status))
-    return { problem: `an order that is ${order.status} can't become shipment-cancelled` }
+    return {
+      problem: withValues("an order that is {status} can't become {to}", {
+        status: nested(order.status),
+        to: nested('shipment-cancelled'),
+      }),
+    }
   // Shipping closes an order, which completes an erasure.
   if (order.status === 'shipped' && order.contact === undefined)
     return { problem: 'the order has no contact, or it was erased, so it could not ship again' }
@@ -154,7 +173,11 @@ export function checkReturn({ lines = [] }: OrderChange, order: OrderRecord): Re
   for (const [index, { line, quantity }] of lines.entries()) {
     const max = left[line] ?? 0
     if (quantity > max)
-      return { problem: `at most ${max} of line ${line} have shipped`, path: `lines.${index}.quantity`, max }
+      return {
+        problem: withValues('at most {max} of line {line} have shipped', { max, line }),
+        path: `lines.${index}.quantity`,
+        max,
+      }
     left[line] = max - quantity
   }
   return null

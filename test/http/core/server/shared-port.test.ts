@@ -62,7 +62,7 @@ describe('with SO_REUSEPORT', needs(linux), () => {
     const [n1, , n3] = apps as [TestNode, TestNode, TestNode]
     const { cluster } = n3.node
     const ready = cluster.ready.bind(cluster)
-    cluster.ready = () => ({ ready: false, reason: 'starting' })
+    cluster.ready = () => ({ ready: false, reason: 'starting', isRemoved: false })
     for (const app of apps) await share(app)
     await until('both respond', async () => (await probeMany(address, 40)).join() === 'n1,n2')
     cluster.ready = ready

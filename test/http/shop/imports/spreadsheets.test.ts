@@ -4,6 +4,7 @@ import { parse } from 'csv-parse/sync'
 import { expect, test } from 'vitest'
 import { NumberReader } from '../../../../http/shop/imports/csv/numbers.ts'
 import { initialCurrency } from '../../../../node/util/currencies.ts'
+import { isMessage } from '../../../../node/util/message.ts'
 import { asAdmin } from '../../../fixtures/shop.ts'
 import { listWarnings, startImportingShop } from './importing-shop.ts'
 
@@ -89,7 +90,7 @@ test.each([
   for (const cell of cells) numbers.observe(cell)
   let count = 0
   const prices = cells.map((cell) => numbers.readPrice(cell, () => void (count += 1)))
-  expect([prices.map((price) => (typeof price === 'string' ? null : price.amount)), count]).toEqual([
+  expect([prices.map((price) => (isMessage(price) ? null : price.amount)), count]).toEqual([
     amounts,
     warningsCount,
   ])

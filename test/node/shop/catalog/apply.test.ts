@@ -5,6 +5,7 @@ import type { ApplyOutcome } from '../../../../node/core/log/outcome.ts'
 import { catalogVersionSizeBytesMax } from '../../../../node/shop/catalog/apply.ts'
 import type { CatalogChangeResult, ProductChange } from '../../../../node/shop/catalog/product.ts'
 import { emptyDigest } from '../../../../node/util/digest.ts'
+import { formatMessage } from '../../../../node/util/message.ts'
 import { computeCatalogDigest } from '../../../fixtures/catalog-digest.ts'
 import {
   TestStateMachine,
@@ -21,10 +22,10 @@ import {
 } from '../../../fixtures/stores.ts'
 
 function outcomes(outcome: ApplyOutcome): string[] {
-  if (!outcome.result.ok) throw new Error(outcome.result.message)
+  if (!outcome.result.ok) throw new Error(formatMessage(outcome.result.message))
   const { outcomes: list } = outcome.result.value as CatalogChangeResult
   return list.map((one) =>
-    one.code === undefined ? one.outcome : `${one.outcome} ${one.code}: ${one.reason}`,
+    one.code === undefined ? one.outcome : `${one.outcome} ${one.code}: ${formatMessage(one.reason ?? '')}`,
   )
 }
 

@@ -14,6 +14,8 @@ import { variantsMax, type Variant, type VariantPatch } from '../../../../node/s
 import { findReferences } from '../../../../node/shop/images/references.ts'
 import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
 import type { VariantId } from '../../../../node/util/ids.ts'
+import { withValues } from '../../../../node/util/message.ts'
+import { inEnglish } from '../../../fixtures/messages.ts'
 import {
   copySnapshot,
   createStateMachine,
@@ -181,7 +183,7 @@ describe('a change that names some variants', () => {
     [{ ...sized('X', ''), options: { Color: 'Red' } }, /has the options Color, but/],
     [{ sku: sku('S'), compareAtPrice: { amount: 1, currency: 'EUR' } }, /is in EUR/],
   ])('is rejected if %j does not fit', (patch, reason) => {
-    expect(toOutcome(createClog().change(keeping(patch)))).toMatchObject({
+    expect(inEnglish(toOutcome(createClog().change(keeping(patch))))).toMatchObject({
       reason: expect.stringMatching(reason),
     })
   })
@@ -228,7 +230,7 @@ describe('storage', () => {
     replica.transaction((tables) => applyVersion(tables, catalogVersionSchema.parse(version)))
     expect([...replica.products.texts()]).toEqual([...shop.shop.products.texts()])
     expect(toOutcome(shop.change(keeping(sized('CLOG', 'one more'))))).toMatchObject({
-      reason: 'a product has at most 2048 variants',
+      reason: withValues('a product has at most {count} variants', { count: 2048 }),
     })
   })
 

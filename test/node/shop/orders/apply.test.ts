@@ -7,6 +7,7 @@ import type { OrderIntent } from '../../../../crdt/types.ts'
 import type { ApplyOutcome } from '../../../../node/core/log/outcome.ts'
 import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
 import type { UserId } from '../../../../node/util/ids.ts'
+import { formatMessage } from '../../../../node/util/message.ts'
 import { summarize } from '../../../fixtures/reports.ts'
 import {
   createStateMachine,
@@ -36,7 +37,7 @@ function lampShop(): TestStateMachine {
 }
 
 function toOrder(outcome: ApplyOutcome): OrderRecord {
-  if (!outcome.result.ok) throw new Error(outcome.result.message)
+  if (!outcome.result.ok) throw new Error(formatMessage(outcome.result.message))
   const { tags: _tags, ...order } = outcome.result.value as OrderRecord & { tags?: unknown }
   return order
 }

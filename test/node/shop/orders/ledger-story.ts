@@ -14,6 +14,7 @@ import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
 import { countOvershipped } from '../../../../node/shop/orders/shipments/shipments.ts'
 import type { Draft } from '../../../../node/shop/staff-orders/draft.ts'
 import type { OrderId } from '../../../../node/util/ids.ts'
+import { formatMessage } from '../../../../node/util/message.ts'
 import { exportingSettings } from '../../../fixtures/invoices.ts'
 import { LedgerShop, toLines, type Items } from '../../../fixtures/ledger-shop.ts'
 import { orderId, variantId, type CommandBody } from '../../../fixtures/stores.ts'
@@ -122,7 +123,7 @@ export class Story {
       this.applied.push(command)
       if (result.ok) continue
       // A command that throws is a conflict too, but names no status.
-      assert.ok(!isFact && 'status' in result.data, result.message)
+      assert.ok(!isFact && 'status' in result.data, formatMessage(result.message))
       assert.deepEqual(read(), before)
       this.applied.pop()
       return false

@@ -8,6 +8,7 @@ import {
 import { setSetting } from '../../../../node/shop/settings/commands.ts'
 import { largeSettingSizeBytesMax } from '../../../../node/shop/settings/setting.ts'
 import type { Handle } from '../../../../node/util/ids.ts'
+import { inEnglish } from '../../../fixtures/messages.ts'
 import { startCluster } from '../../../fixtures/simulated-cluster.ts'
 import type { Host } from '../../../sim/machines/host.ts'
 
@@ -77,11 +78,11 @@ test.for([
 test('a full table takes no new redirect, and a chain has an end', () => {
   const next = (path: string): string | null =>
     /^\/\d+$/.test(path) ? `/${Number(path.slice(1)) + 1}` : null
-  expect(planImport({ path: '/a', target: '/b' }, next, redirectsMax)).toEqual({
+  expect(inEnglish(planImport({ path: '/a', target: '/b' }, next, redirectsMax))).toEqual({
     reason: expect.stringContaining('at most'),
   })
   expect(planImport({ path: '/1', target: '/b' }, next, redirectsMax)).toBe('updated')
-  expect(planImport({ path: '/a', target: '/1' }, next, 0)).toEqual({
+  expect(inEnglish(planImport({ path: '/a', target: '/1' }, next, 0))).toEqual({
     reason: expect.stringContaining('follow each other'),
   })
 })

@@ -10,6 +10,7 @@ import type { CopyStatus } from '../../../../node/shop/remote-images/status.ts'
 import { dayMs } from '../../../../node/util/durations.ts'
 import { SoukError } from '../../../../node/util/errors.ts'
 import { restoredCluster, takeBackup } from '../../../fixtures/backups.ts'
+import { inEnglish } from '../../../fixtures/messages.ts'
 import {
   stockedCluster,
   type ClusterSpec,
@@ -193,7 +194,7 @@ test('a permanent failure stays linked and listed until it is retried or the pro
     withImages('cap', old('gone')),
   )
   const { failures } = await waitForStatus(cluster)
-  expect(failures).toMatchObject([
+  expect(inEnglish(failures)).toMatchObject([
     { url: old('gone'), products: ['cap', 'hat'], reason: expect.stringContaining('404'), willRetry: false },
     { url: old('private'), reason: expect.stringContaining('denied access'), attempts: 1 },
     { url: old('page'), reason: expect.stringContaining('not a supported image') },
@@ -263,7 +264,7 @@ test.each(['the primary', 'the other members'])(
 test('an image fails if its new URL does not fit into the description', async () => {
   const { cluster } = await start(1)
   await importChanges(cluster, replace('hat', { description: '<img src=//a>'.padEnd(descriptionLengthMax) }))
-  expect((await waitForStatus(cluster)).failures).toMatchObject([
+  expect(inEnglish((await waitForStatus(cluster)).failures)).toMatchObject([
     { reason: expect.stringContaining('Shorten') },
   ])
 })

@@ -13,6 +13,7 @@ import {
 } from '../../../../../node/shop/catalog/variant.ts'
 import { invalidRequest } from '../../../../../node/util/field-errors.ts'
 import type { Handle, VariantId } from '../../../../../node/util/ids.ts'
+import { getIssueMessage } from '../../../../../node/util/message.ts'
 import type { Metadata } from '../../../../../node/util/metadata.ts'
 import { priceAmountMax } from '../../../../../node/util/money.ts'
 import type { AppContext } from '../../../../core/context.ts'
@@ -61,7 +62,9 @@ function describeIssue(name: string, issue: z.core.$ZodIssue | undefined): strin
   if (name === 'weightGrams') return t('Enter a whole number of grams, such as 250.')
   return name === 'status'
     ? t('Select a status.')
-    : t('Invalid value: {reason}.', { reason: translateMessage(String(issue?.message)) })
+    : t('Invalid value: {reason}.', {
+        reason: translateMessage(issue ? getIssueMessage(issue) : 'not valid'),
+      })
 }
 
 /** Returns the patch of the metadata input `name`, unless its text is that of `before`. */

@@ -1,24 +1,40 @@
 import { expect, test } from 'vitest'
+import { z } from 'zod'
+import { check } from '../../../../../http/core/routes/input.ts'
+import { toProblem } from '../../../../../http/core/routes/problems.ts'
 import { withAdminLanguage } from '../../../../../http/core/ui/i18n/admin.ts'
 import { translateMessage } from '../../../../../http/core/ui/i18n/errors.ts'
+import { unreadable } from '../../../../../http/shop/imports/csv/table.ts'
+import { commandResultSchema, failed } from '../../../../../node/core/log/outcome.ts'
+import { errorFromWire, errorToWire, wireErrorSchema } from '../../../../../node/core/network/frames.ts'
+import { isSoukError } from '../../../../../node/util/errors.ts'
+import { getFieldErrors, invalidField } from '../../../../../node/util/field-errors.ts'
+import { messageSchema } from '../../../../../node/util/id-schemas.ts'
+import { nested, toIssue, withValues, type Message } from '../../../../../node/util/message.ts'
 
-const inGerman = (message: string): string => withAdminLanguage('de', () => translateMessage(message))
+const inGerman = (message: Message): string => withAdminLanguage('de', () => translateMessage(message))
+const notInCatalog = (title: string) => withValues('{title} is not in the catalog', { title })
+const viaJson = (value: unknown): unknown => JSON.parse(JSON.stringify(value))
 
 test('a message is translated, and keeps its values', () => {
   expect(inGerman('the price is missing')).toBe('der Preis fehlt')
-  expect(inGerman('at most 2 of line 1 are left to ship')).toBe(
+  expect(inGerman(withValues('at most {max} of line {line} are left to ship', { max: 2, line: 1 }))).toBe(
     'von Position 1 sind nur noch 2 Stück zu versenden',
   )
-  expect(inGerman('$& {title} is not in the catalog')).toBe('$& {title} ist nicht im Katalog')
 })
 
+test.each(['Categories', 'the price is missing', '$& {title}', 'x'.repeat(1_000)])(
+  'a merchant’s text is never translated or expanded (%#)',
+  (title) => expect(inGerman(notInCatalog(title))).toBe(`${title} ist nicht im Katalog`),
+)
+
 test('a value that is a message is translated too', () => {
-  expect(inGerman("an order that is cancelled can't be edited")).toBe(
-    'eine Bestellung im Status „storniert“ kann nicht bearbeitet werden',
+  const hold = ['cancelled', 'paid'].map(nested)
+  expect(inGerman(withValues('the order is on hold: {hold}', { hold }))).toBe(
+    'die Bestellung ist gesperrt: storniert, bezahlt',
   )
-  expect(
-    inGerman("the file can't be imported: line 2, column 3: the row has too many cells; delete some"),
-  ).toBe(
+  const error = unreadable('the row has too many cells; delete some', { line: 2, column: 3 })
+  expect(inGerman(error.source.message)).toBe(
     'die Datei kann nicht importiert werden: Zeile 2, Spalte 3: die Zeile hat zu viele Zellen; löschen Sie einige',
   )
 })
@@ -26,13 +42,52 @@ test('a value that is a message is translated too', () => {
 test.each([
   ['unknown', 'the moon is in the way'],
   ['already translated', 'Nicht gespeichert: Der Preis fehlt.'],
-  ['very long', `${'x'.repeat(1_000)} is not in the catalog`],
+  ['finished English', 'Lamp is not in the catalog'],
 ])('a message that is %s stays as it is', (_kind, message) => {
   expect(inGerman(message)).toBe(message)
 })
 
-test('in English, and outside the admin, a message stays as it is', () => {
-  const message = 'the price is missing'
-  expect(withAdminLanguage('en', () => translateMessage(message))).toBe(message)
-  expect(translateMessage(message)).toBe(message)
+test('in English, and outside the admin, a message is English', () => {
+  const message = notInCatalog('Lamp')
+  expect(withAdminLanguage('en', () => translateMessage(message))).toBe('Lamp is not in the catalog')
+  expect(translateMessage(message)).toBe('Lamp is not in the catalog')
+})
+
+test('an error from another node is English in the API, and German in the admin', () => {
+  const sent = errorToWire(invalidField('variant', notInCatalog('Lamp')))
+  const error = errorFromWire(wireErrorSchema.parse(viaJson(sent)))
+  expect(toProblem(error).body).toMatchObject({
+    detail: 'variant: Lamp is not in the catalog',
+    errors: [{ path: 'variant', message: 'Lamp is not in the catalog' }],
+  })
+  expect(inGerman(toProblem(error).message)).toBe('variant: Lamp ist nicht im Katalog')
+  expect(getFieldErrors(error).map(({ message }) => inGerman(message))).toEqual(['Lamp ist nicht im Katalog'])
+})
+
+test('the stored result of a rejected command keeps the id and values', () => {
+  const { result } = failed('conflict', notInCatalog('Lamp'))
+  expect(commandResultSchema.parse(viaJson(result))).toMatchObject({ message: notInCatalog('Lamp') })
+})
+
+test('a zod issue keeps the id and values', async () => {
+  const schema = z.object({ variant: z.string().refine(() => false, toIssue(notInCatalog('Lamp'))) })
+  const error: unknown = await Promise.try(() => check(schema, { variant: '' }, 'body')).catch(
+    (thrown: unknown) => thrown,
+  )
+  expect(isSoukError(error) && [error.message, inGerman(error.source.message)]).toEqual([
+    'body: variant: Lamp is not in the catalog',
+    'body: variant: Lamp ist nicht im Katalog',
+  ])
+})
+
+const deep = Array.from({ length: 20 }).reduce<unknown>((inner) => ({ id: '{a}', values: { a: inner } }), '')
+
+test.each([
+  ['a number', 1],
+  ['without values', { id: 'a' }],
+  ['with a null value', { id: '{a}', values: { a: null } }],
+  ['with a NUL', notInCatalog('\0')],
+  ['nested too deeply', deep],
+])('a message from another node is rejected if it is %s', (_kind, message) => {
+  expect(messageSchema.safeParse(message).success).toBe(false)
 })

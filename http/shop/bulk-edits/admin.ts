@@ -21,12 +21,13 @@ import { msg, t } from '../../core/ui/i18n/admin.ts'
 import { translateMessage } from '../../core/ui/i18n/errors.ts'
 import { formatPrice } from '../../core/ui/i18n/price.ts'
 import type { Html, View } from '../../core/ui/layouts/layout.ts'
+import { previewRowsMax, differenceTable, warningTable } from '../imports/admin/report.ts'
+import type { BulkReport } from '../bulk.ts'
+import { applyBulkChange, bulkBody, getEndingStep } from './actions.ts'
+import { productLink } from '../catalog/paths.ts'
 import { readSaleEnd } from '../catalog/admin/sale-end.ts'
 import { listTaxClassChoices, parseTaxClassChoice } from '../catalog/admin/tax-classes.ts'
-import { productLink } from '../catalog/paths.ts'
 import { productSelectionForms } from '../catalog/slots.ts'
-import { previewRowsMax, differenceTable, warningTable } from '../imports/admin/report.ts'
-import { type BulkResponse, applyBulkChange, bulkBody, getEndingStep } from './actions.ts'
 
 const actions = [
   ['active', msg('Publish')],
@@ -191,7 +192,7 @@ function parseBulkForm(shop: AppContext, form: FormValues) {
   }
 }
 
-function skippedHtml({ rejected }: BulkResponse): Html | '' {
+function skippedHtml({ rejected }: BulkReport): Html | '' {
   if (rejected.length === 0) return ''
   const items = rejected
     .slice(0, previewRowsMax)
@@ -200,7 +201,7 @@ function skippedHtml({ rejected }: BulkResponse): Html | '' {
     ${itemList(items)}`
 }
 
-function describeCounts({ updated, unchanged, rejected }: BulkResponse, isPreview: boolean): string {
+function describeCounts({ updated, unchanged, rejected }: BulkReport, isPreview: boolean): string {
   const counted = [
     isPreview
       ? t('{count, plural, one {# product} other {# products}} to update', { count: updated })

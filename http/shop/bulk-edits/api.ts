@@ -2,7 +2,7 @@ import { largeJsonSizeBytesMax } from '../../core/limits.ts'
 import { administrator } from '../../core/routes/endpoint.ts'
 import { idempotencyKey } from '../../core/routes/input.ts'
 import { changeHeaders, dryRunQuery } from '../../core/routes/request-schemas.ts'
-import { bulkResponse, bulkBody, applyBulkChange } from './actions.ts'
+import { bulkResponse, bulkBody, applyBulkChange, formatBulkReport } from './actions.ts'
 
 /** The endpoint that changes many products. */
 export const bulkRoutes = [
@@ -16,7 +16,7 @@ export const bulkRoutes = [
     problems: ['no-primary', 'outcome-unknown', 'overloaded', 'disk-full'],
     handler: async ({ shop, context, staff, query, body }) => {
       const options = { dryRun: query.dryRun === true, key: idempotencyKey(context), by: staff.name }
-      return await applyBulkChange(shop, body, options)
+      return formatBulkReport(await applyBulkChange(shop, body, options))
     },
   }),
 ]

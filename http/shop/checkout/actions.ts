@@ -16,6 +16,7 @@ import { discountRefusalResponse } from '../quotes/schemas.ts'
 import { getOrderLimiter } from './order-limiter.ts'
 import { requireOfferedMethod } from './payment-methods.ts'
 import { explainNotShippable } from './quote.ts'
+import { withValues } from '../../../node/util/message.ts'
 
 /** Returns the shortages of an `out-of-stock` error, and none for any other error. */
 export function readShortages({ data }: SoukError): Shortage[] {
@@ -31,7 +32,7 @@ const refusalMessages = {
   'out-of-stock': 'too few of some items are left',
   'unpaid-limit': 'the unpaid orders from this IP address would reserve more than the shop allows',
   'total-changed': 'the total has changed',
-  'too-large': `the total of an order is at most ${orderTotalMax} minor units`,
+  'too-large': withValues('the total of an order is at most {max} minor units', { max: orderTotalMax }),
   'discount-invalid': 'the discount code does not apply',
   'not-shippable': 'no shipping rate covers this order',
   conflict: 'the order was canceled before it was placed, or the shop could not place it',

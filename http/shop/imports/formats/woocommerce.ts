@@ -2,6 +2,7 @@
 
 import type { ProductFields, ProductStatus } from '../../../../node/shop/catalog/product.ts'
 import type { Handle } from '../../../../node/util/ids.ts'
+import { withValues, type Message } from '../../../../node/util/message.ts'
 import { parseBoolean, parseCode, quote } from '../../../core/csv/cells.ts'
 import { LineError, unreadable, type Column, type Row } from '../../../core/csv/table.ts'
 import { listSpellings, listWordPressSlugs } from '../../redirects/slugs.ts'
@@ -9,21 +10,8 @@ import type { CsvFormat, FileProduct, FormatContext, RowOwner, Rows } from './fo
 import { UniqueHandles, deriveHandle, identifyBySku, listSkuOwners, readCategoryPath } from './names.ts'
 import { findWooColumns, type WooColumns } from './woocommerce-columns.ts'
 import { readStock } from './woocommerce-stock.ts'
-import {
-  addParagraphs,
-  decodeName,
-  formatAttributeTable,
-  splitList,
-  unescapeLines,
-} from './woocommerce-text.ts'
-import {
-  readAttributes,
-  readKnownVariants,
-  readVariant,
-  readVariations,
-  type Attribute,
-  type WooReading,
-} from './woocommerce-variants.ts'
+import { addParagraphs, decodeName, formatAttributeTable, splitList, unescapeLines } from './woocommerce-text.ts'
+import { readAttributes, readKnownVariants, readVariant, readVariations, type Attribute, type WooReading } from './woocommerce-variants.ts'
 
 /** Returns a row's type without `virtual` and `downloadable`. */
 function readType(columns: WooColumns, row: Row): string {
@@ -78,13 +66,15 @@ class Parents {
 }
 
 function readStatus({ columns, values }: WooReading, row: Row, type: string): ProductStatus | undefined {
-  const draft = (message: string): ProductStatus => {
+  const draft = (message: Message): ProductStatus => {
     values.warn('unsupported', message)
     return 'draft'
   }
   if (type === 'external') return draft('External products are sold at another site, so they are drafts.')
   if (type !== 'simple' && type !== 'variable')
-    return draft(`Souk has no products of the type ${quote(type)}, so they are drafts.`)
+    return draft(
+      withValues('Souk has no products of the type {type}, so they are drafts.', { type: quote(type) }),
+    )
   const published = row.text(columns.published)
   // WooCommerce writes 0 for private, -1 for draft and 2 for pending.
   if (published && parseBoolean(published) !== true && !/^publish(ed)?$/i.test(published)) return 'draft'

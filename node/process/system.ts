@@ -5,9 +5,9 @@ import { statfsSync } from 'node:fs'
 import { promisify } from 'node:util'
 import { destination, pino, type DestinationStream } from 'pino'
 import type { CancelTimer, Clock, DiskSpace, PasswordHasher, Random } from '../util/clock.ts'
+import { Semaphore } from '../util/concurrency.ts'
 import { SoukError } from '../util/errors.ts'
 import type { LogLevel, ProcessLog } from '../util/log-level.ts'
-import { Semaphore } from '../util/semaphore.ts'
 
 /** Timers of at least this length are coalesced to multiples of it, because wakeups dominate an idle node's CPU use. */
 const wakeIntervalMs = 50

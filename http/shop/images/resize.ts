@@ -1,6 +1,6 @@
 import { imageWidths, type ImageSize } from '../../../node/shop/images/image.ts'
+import { Semaphore } from '../../../node/util/concurrency.ts'
 import { SoukError } from '../../../node/util/errors.ts'
-import { Semaphore } from '../../../node/util/semaphore.ts'
 
 /** The pixel limit of an image: enough for 8,064 × 6,048. Decoding takes up to four bytes of memory per pixel. */
 const imagePixelsMax = 50_000_000

@@ -1,7 +1,7 @@
 import { readdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
+import { Semaphore } from '../../util/concurrency.ts'
 import type { LogIndex, UserId } from '../../util/ids.ts'
-import { Semaphore } from '../../util/semaphore.ts'
 import type { Application } from '../application.ts'
 import type { Connection } from '../sqlite/connection.ts'
 import { createInlineExecutor, type StepExecutor } from './reports/report.ts'

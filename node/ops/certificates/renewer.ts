@@ -1,8 +1,8 @@
 import type { Core } from '../../core/wiring.ts'
 import type { SettingsService } from '../../shop/settings/settings.ts'
+import type { Semaphore } from '../../util/concurrency.ts'
 import { formatDuration } from '../../util/durations.ts'
 import { isSoukError } from '../../util/errors.ts'
-import type { Semaphore } from '../../util/semaphore.ts'
 import { repeatingTask } from '../../util/timing.ts'
 import { PrivateKeys } from './keys.ts'
 import {

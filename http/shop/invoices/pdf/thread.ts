@@ -1,9 +1,9 @@
 import { once } from 'node:events'
 import { Worker } from 'node:worker_threads'
 import type { Invoice as Ubl } from '@e-invoice-eu/core'
+import { Semaphore } from '../../../../node/util/concurrency.ts'
 import { dayMs } from '../../../../node/util/durations.ts'
 import { SoukError } from '../../../../node/util/errors.ts'
-import { Semaphore } from '../../../../node/util/semaphore.ts'
 import type { Sheet } from '../sheet.ts'
 
 /** A logo as SVG, or as RGB pixels of three bytes each. */

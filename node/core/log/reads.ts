@@ -1,7 +1,7 @@
 import type { z } from 'zod'
 import type { Actor } from '../../util/actor.ts'
 import type { Environment } from '../../util/environment.ts'
-import { SoukError, isSoukError, assert } from '../../util/errors.ts'
+import { SoukError, assert } from '../../util/errors.ts'
 import type { LogIndex, MemberId, Term } from '../../util/ids.ts'
 import { Watermark, noPrimary, withTimeout } from '../../util/timing.ts'
 import type { RpcRouter } from '../network/rpc.ts'
@@ -9,6 +9,7 @@ import type { ClusterClock } from './cluster-clock.ts'
 import type { CommandChecks } from './commands.ts'
 import type { RaftDriver } from './driver.ts'
 import type { ClusterLevel } from './feature-level.ts'
+import { Hedge, isRetryable } from './hedge.ts'
 import { reportTimeoutMs } from './limits.ts'
 import { readIndexRpc, voterQueryRpc } from './messages.ts'
 import type { LogRows } from './rows.ts'
@@ -109,61 +110,63 @@ export class VoterReads {
   }
 
   /**
-   * Sends a query to any voter, with retries, and returns the unvalidated response. An overdue attempt stays open beside the
-   * next, and the first response counts (hedged requests; Dean and Barroso, "The Tail at Scale"). So a slow cluster still
-   * serves reads. A report is too costly for that. Once this node's own handler runs, the query waits for it.
+   * Sends a query to any voter, with retries, and returns the unvalidated response.
+   * @throws `no-primary` or `overloaded` if no voter served it in time, or `invalid-request`.
    */
-  async send(message: VoterQuery, options: QueryOptions): Promise<unknown> {
-    const { isLinearizable = true, isReport = false } = options
+  send(message: VoterQuery, options: QueryOptions): Promise<unknown> {
+    const { isLinearizable = true, isReport = false, timeoutMs = queryTimeoutMs } = options
+    const deadlineMs = this.#options.clock.monotonicMs() + timeoutMs
+    return isReport
+      ? this.#sendReport(message, isLinearizable, deadlineMs)
+      : this.#sendHedged(message, isLinearizable, deadlineMs)
+  }
+
+  /** An overdue attempt stays open beside the next, so that a slow cluster still serves reads. */
+  async #sendHedged(message: VoterQuery, isLinearizable: boolean, deadlineMs: number): Promise<unknown> {
     const { clock, selfId } = this.#options
-    let deadlineMs = clock.monotonicMs() + (options.timeoutMs ?? queryTimeoutMs)
-    let lastError = null as SoukError | null
-    const outcome = Promise.withResolvers<{ value: unknown }>()
-    let isLocalAttemptOpen = false
-    let handlerFailure: Promise<void> | undefined
-    for (let attempt = 0; ; attempt += 1) {
-      const remainingMs = deadlineMs - clock.monotonicMs()
-      if (remainingMs <= 0) break
-      const voter = (isReport && attempt === 0 ? this.#pickSecondary() : null) ?? this.#pickVoter(attempt)
-      const isLocal = voter === selfId
-      if (voter !== null && !(isLocal && isLocalAttemptOpen)) {
-        isLocalAttemptOpen ||= isLocal
-        const timeoutMs = isReport ? this.#waitMs() : Math.min(remainingMs, queryTimeoutMs)
-        const [failure, overdue] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()]
-        const cancel = isReport
-          ? null
-          : clock.timer(Math.min(timeoutMs, queryAttemptTimeoutMs), overdue.resolve)
-        const onReady = (): void => {
-          handlerFailure = failure.promise
-        }
-        const attempted = isLocal
-          ? this.queryLocally(message, isLinearizable, timeoutMs, onReady)
-          : this.#queryAt(voter, message, { isLinearizable, timeoutMs, isReport })
-        attempted.then(
-          (value) => outcome.resolve({ value }),
-          (error: unknown) => {
-            // Don't retry a query that is rejected as invalid, because every voter would reject it.
-            if (!isSoukError(error) || error.code === 'invalid-request') return outcome.reject(error)
-            lastError = error
-            if (isLocal) isLocalAttemptOpen = false
-            // The first attempt at a report may have waited for a failed voter until after the deadline.
-            if (isReport && attempt === 0 && error.code !== 'overloaded')
-              deadlineMs = Math.max(deadlineMs, clock.monotonicMs() + queryAttemptTimeoutMs)
-            failure.resolve()
-          },
+    const hedge = new Hedge(clock)
+    const sendTo = (voter: MemberId | null, timeoutMs: number) => {
+      if (voter === null || (voter === selfId && hedge.hasLocal)) return undefined
+      const overdueMs = Math.min(timeoutMs, queryAttemptTimeoutMs)
+      if (voter === selfId)
+        return hedge.addLocal(
+          (onReady) => this.queryLocally(message, isLinearizable, timeoutMs, onReady),
+          overdueMs,
         )
-        const response = await Promise.race([outcome.promise, failure.promise, overdue.promise]).finally(() =>
-          cancel?.(),
-        )
-        if (response) return response.value
-      }
-      const nextAttempt = this.#primary.waitForPrimary().then(() => handlerFailure)
-      const response = await Promise.race([outcome.promise, nextAttempt])
-      if (response) return response.value
+      const options = { isLinearizable, timeoutMs, isReport: false }
+      return hedge.addRemote(this.#queryAt(voter, message, options), overdueMs)
     }
-    throw lastError?.code === 'overloaded'
-      ? lastError
-      : noPrimary('no voter could serve a linearizable read in time')
+    for (let attempt = 0; ; attempt += 1) {
+      const timeoutMs = Math.min(deadlineMs - clock.monotonicMs(), queryTimeoutMs)
+      if (timeoutMs <= 0) throw notServed(hedge.lastError)
+      const response =
+        (await sendTo(this.#pickVoter(attempt), timeoutMs)) ??
+        (await hedge.pause(this.#primary.waitForPrimary()))
+      if (response !== undefined) return response.value
+    }
+  }
+
+  /** A report is too costly for hedging, so each attempt ends before the next begins. */
+  async #sendReport(message: VoterQuery, isLinearizable: boolean, deadlineMs: number): Promise<unknown> {
+    const { clock, selfId } = this.#options
+    let lastError: SoukError | null = null
+    for (let attempt = 0; clock.monotonicMs() < deadlineMs; attempt += 1) {
+      const voter = (attempt === 0 ? this.#pickSecondary() : null) ?? this.#pickVoter(attempt)
+      const timeoutMs = this.#waitMs()
+      try {
+        if (voter === selfId) return await this.queryLocally(message, isLinearizable, timeoutMs)
+        if (voter !== null)
+          return await this.#queryAt(voter, message, { isLinearizable, timeoutMs, isReport: true })
+      } catch (error) {
+        if (!isRetryable(error)) throw error
+        lastError = error
+        // The first attempt may have waited for a failed voter until after the deadline.
+        if (attempt === 0 && error.code !== 'overloaded')
+          deadlineMs = Math.max(deadlineMs, clock.monotonicMs() + queryAttemptTimeoutMs)
+      }
+      await this.#primary.waitForPrimary()
+    }
+    throw notServed(lastError)
   }
 
   /**
@@ -263,6 +266,11 @@ export class VoterReads {
     const why = 'this node has not applied the newest log entries yet'
     throw new SoukError('behind', why, {}, { retryAfterSeconds: 1 })
   }
+}
+
+function notServed(lastError: SoukError | null): SoukError {
+  if (lastError?.code === 'overloaded') return lastError
+  return noPrimary('no voter could serve a linearizable read in time')
 }
 
 function invalidQuery(kind: string): SoukError {

@@ -1,0 +1,70 @@
+import type { Clock } from '../../util/clock.ts'
+import { isSoukError, type SoukError } from '../../util/errors.ts'
+
+/** The response of the first attempt that succeeded, or undefined if a wait has ended without one. */
+type Response = { readonly value: unknown } | undefined
+
+/** Returns whether another voter may serve a query that failed. Every voter would reject an invalid one. */
+export function isRetryable(error: unknown): error is SoukError {
+  return isSoukError(error) && error.code !== 'invalid-request'
+}
+
+/**
+ * The open attempts at one query, of which the first response counts (hedged requests; Dean and Barroso,
+ * "The Tail at Scale"). Each wait ends with that response, or rejects with an error that is not retryable.
+ */
+export class Hedge {
+  readonly #clock: Clock
+  readonly #first = Promise.withResolvers<Response>()
+  #lastError: SoukError | null = null
+  #local: { readonly ended: Promise<undefined>; readonly isHandling: () => boolean } | null = null
+
+  constructor(clock: Clock) {
+    this.#clock = clock
+  }
+
+  /** Why the latest attempt failed, or null if none has. */
+  get lastError(): SoukError | null {
+    return this.#lastError
+  }
+
+  /** Whether an attempt at this node is open. */
+  get hasLocal(): boolean {
+    return this.#local !== null
+  }
+
+  /** Adds an attempt at another node, and waits until it has failed or is overdue. */
+  addRemote(response: Promise<unknown>, overdueMs: number): Promise<Response> {
+    return this.#waitAtMost(this.#track(response), overdueMs)
+  }
+
+  /** Like `addRemote`, for an attempt at this node, which calls `onReady` when its handler begins. */
+  addLocal(send: (onReady: () => void) => Promise<unknown>, overdueMs: number): Promise<Response> {
+    let isHandling = false
+    const ended = this.#track(send(() => (isHandling = true))).finally(() => (this.#local = null))
+    this.#local = { ended, isHandling: () => isHandling }
+    return this.#waitAtMost(ended, overdueMs)
+  }
+
+  /** Waits for `delay`, and then for this node's handler if it runs, because no attempt would be faster. */
+  pause(delay: Promise<void>): Promise<Response> {
+    const ended = delay.then(() => (this.#local?.isHandling() ? this.#local.ended : undefined))
+    return Promise.race([this.#first.promise, ended])
+  }
+
+  /** Records the outcome of an attempt. Never rejects. */
+  async #track(response: Promise<unknown>): Promise<undefined> {
+    try {
+      this.#first.resolve({ value: await response })
+    } catch (error) {
+      if (isRetryable(error)) this.#lastError = error
+      else this.#first.reject(error)
+    }
+  }
+
+  #waitAtMost(ended: Promise<undefined>, delayMs: number): Promise<Response> {
+    const overdue = Promise.withResolvers<undefined>()
+    const cancel = this.#clock.timer(delayMs, () => overdue.resolve(undefined))
+    return Promise.race([this.#first.promise, ended, overdue.promise]).finally(cancel)
+  }
+}

@@ -1,7 +1,8 @@
 /** The thread of `BackupKey`. */
 
-import { parentPort, workerData } from 'node:worker_threads'
+import { workerData } from 'node:worker_threads'
 import { Decrypter, Encrypter, identityToRecipient } from 'age-encryption'
+import { serve } from '../core/thread.ts'
 import { joinPieces } from '../util/join-pieces.ts'
 
 /** A request to the thread. It aborts `output` with a text if the input or the key is invalid. */
@@ -40,4 +41,4 @@ async function respond(request: AgeRequest): Promise<void> {
   }
 }
 
-parentPort!.on('message', (request: AgeRequest) => void respond(request))
+await serve((request: AgeRequest) => void respond(request))

@@ -4,7 +4,7 @@
 
 import { hash } from 'node:crypto'
 import { readFileSync } from 'node:fs'
-import { Worker } from 'node:worker_threads'
+import { Thread } from '../core/thread.ts'
 import { SoukError } from '../util/errors.ts'
 import type { AgeRequest } from './age-thread.ts'
 import { UsageError } from './command-line.ts'
@@ -21,7 +21,6 @@ const tagSizeBytes = 16
 const idleMs = 60_000
 
 type Pieces = AsyncIterable<Uint8Array> | Iterable<Uint8Array>
-type Thread = { readonly worker: Worker; readonly ended: AbortSignal }
 
 /** Returns the text of a new key file. */
 export async function createBackupKey(): Promise<string> {
@@ -52,9 +51,7 @@ export class BackupKey {
   readonly identity: string
   /** Tells keys apart, and reveals nothing of them. */
   readonly id: string
-  #thread: Thread | null = null
-  #running = 0
-  #idleTimer: NodeJS.Timeout | undefined
+  readonly #thread: Thread<AgeRequest>
 
   /** Parses a file of `age-keygen`, or a recovery file. @throws UsageError, which does not repeat the text */
   constructor(text: string) {
@@ -63,6 +60,7 @@ export class BackupKey {
       throw new UsageError('a backup key is a file of age-keygen, with one line AGE-SECRET-KEY-1…')
     this.identity = identity
     this.id = hash('sha256', `souk backup key ${identity}`).slice(0, 8)
+    this.#thread = new Thread(new URL('./age-thread.ts', import.meta.url), { workerData: identity, idleMs })
   }
 
   /** Yields the age file of the pieces. @throws What `pieces` throws, or `storage-failed` */
@@ -79,7 +77,8 @@ export class BackupKey {
   }
 
   async *#transform(operation: AgeRequest['operation'], pieces: Pieces): AsyncGenerator<Uint8Array> {
-    const { worker, ended } = this.#acquire()
+    using running = this.#thread.acquire()
+    const { worker, ended } = running
     // An error loses its class on the way through the thread.
     const inputErrors: unknown[] = []
     const source = (async function* () {
@@ -101,32 +100,8 @@ export class BackupKey {
         throw new SoukError('invalid-request', 'the backup is damaged, or is encrypted with another key')
       throw new SoukError('storage-failed', `the backup key is invalid, or its thread failed to ${operation}`)
     } finally {
-      this.#release(worker)
       // The source may hold a snapshot open.
       await source.return()
     }
-  }
-
-  #acquire(): Thread {
-    clearTimeout(this.#idleTimer)
-    this.#running += 1
-    if (this.#thread === null || this.#thread.ended.aborted) {
-      const worker = new Worker(new URL('./age-thread.ts', import.meta.url), { workerData: this.identity })
-      const end = new AbortController()
-      worker.on('error', () => end.abort()).on('exit', () => end.abort())
-      this.#thread = { worker, ended: end.signal }
-    }
-    this.#thread.worker.ref()
-    return this.#thread
-  }
-
-  #release(worker: Worker): void {
-    this.#running -= 1
-    if (this.#running > 0) return
-    worker.unref()
-    this.#idleTimer = setTimeout(() => {
-      this.#thread = null
-      void worker.terminate()
-    }, idleMs).unref()
   }
 }

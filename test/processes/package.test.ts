@@ -6,10 +6,11 @@ import { once } from 'node:events'
 import { globSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { Worker } from 'node:worker_threads'
+import { pathToFileURL } from 'node:url'
 import { unzipSync } from 'fflate'
 import { afterAll, beforeAll, expect, onTestFailed, onTestFinished, test } from 'vitest'
 import { ClusterClient } from '../../cli/client.ts'
+import { Thread } from '../../node/core/thread.ts'
 import { addSampleCheckout } from '../../scripts/cluster/sample-shop.ts'
 import { buyerContact } from '../fixtures/invoices.ts'
 import { claimBasePort } from '../fixtures/ports.ts'
@@ -172,10 +173,8 @@ test('every chunk that is loaded on first use can be loaded', async () => {
 test('the bundle renders the same e-invoice as the checkout', async () => {
   const logo = { svg: '<svg viewBox="0 0 90 20"><text y="15">Souk</text></svg>' }
   const render = async (path: string): Promise<Buffer> => {
-    const worker = new Worker(path)
-    onTestFinished(() => worker[Symbol.asyncDispose]())
-    worker.postMessage({ ...toPdfRequest(), logo })
-    return Buffer.from((await once(worker, 'message'))[0] as Uint8Array)
+    const thread = new Thread<object, Uint8Array>(pathToFileURL(path))
+    return Buffer.from(await thread.call({ ...toPdfRequest(), logo }))
   }
   const bundled = await render(join(out, 'bundle/lib/http-shop-invoices-pdf-worker.js'))
   expect(bundled.includes('factur-x.xml')).toBe(true)

@@ -61,6 +61,7 @@ const layers: readonly Layer[] = [
   },
   { path: 'node/core/sqlite/', packages: /^better-sqlite3$/, usesNode: true },
   { path: 'node/core/raft/' },
+  { path: 'node/core/thread.ts', usesNode: true },
   { path: 'node/util/', packages: /^(@prometheus-io\/client|ipaddr\.js|temporal-polyfill\/implementation)$/ },
 ]
 
@@ -108,7 +109,7 @@ function isValueFile(path: string): boolean {
 }
 
 /** The files outside http/ that it may import, besides value files. */
-const knownToHttp = nodeFiles('api', 'ops/monitoring/status')
+const knownToHttp = nodeFiles('api', 'core/thread', 'ops/monitoring/status')
 /** The files of node/ that the CLI may import. It reaches nodes over HTTP; only commands such as `start` load one. */
 const knownToCli = nodeFiles(
   'main',
@@ -213,7 +214,7 @@ const usedByPure = nodeFiles('core/(module|log/limits|cluster/backlog|network/ha
 
 /** The files that may use clocks, randomness and timers directly. All others get them through ports. */
 const impureFiles =
-  /^(cli\/|examples\/|node\/(main\.ts$|core\/network\/|process\/)|http\/|scripts\/|test\/|bench\/)/
+  /^(cli\/|examples\/|node\/(main\.ts$|core\/(network\/|thread\.ts$)|process\/)|http\/|scripts\/|test\/|bench\/)/
 const impureModule = /^(node:)?(timers(\/promises)?|perf_hooks)$/
 const impureUse =
   /^(Date|performance|setTimeout|setInterval|setImmediate|Math\.random|process\.hrtime|crypto\.(random.+|getRandomValues))$/

@@ -1,11 +1,9 @@
-/** The worker thread that renders PDFs. Only it loads the libraries. An error ends it. */
+/** The worker thread that renders PDFs. Only it loads the libraries. */
 
-import { on } from 'node:events'
 import { constants, getPriority, setPriority } from 'node:os'
 import { buffer } from 'node:stream/consumers'
-import { parentPort } from 'node:worker_threads'
 import PDFDocument from 'pdfkit'
-import { assert } from '../../../../node/util/errors.ts'
+import { serve } from '../../../../node/core/thread.ts'
 import { attachEInvoice } from './factur-x.ts'
 import { fonts } from './fonts.ts'
 import { drawSheet } from './layout.ts'
@@ -48,6 +46,4 @@ async function renderLeniently(request: PdfRequest): Promise<Uint8Array> {
   }
 }
 
-assert(parentPort !== null, 'this file is started as a thread')
-for await (const [request] of on(parentPort, 'message') as AsyncIterable<[PdfRequest]>)
-  parentPort.postMessage(await renderLeniently(request))
+await serve(renderLeniently)

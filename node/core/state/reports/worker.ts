@@ -1,12 +1,12 @@
 /** The worker thread that runs reports. It keeps its normal priority, because a person waits for the result. */
 
-import { on } from 'node:events'
-import { parentPort, workerData } from 'node:worker_threads'
+import { workerData } from 'node:worker_threads'
 import Database from 'better-sqlite3'
 import { closing } from '../../../util/closing.ts'
-import { CorruptDatabaseError, StorageError, assert, isSoukError } from '../../../util/errors.ts'
+import { CorruptDatabaseError, SoukError, StorageError, assert } from '../../../util/errors.ts'
 import { Connection, translateError } from '../../sqlite/connection.ts'
 import { limitPageCache } from '../../sqlite/open.ts'
+import { serve } from '../../thread.ts'
 import type { Report, Steps } from './report.ts'
 import type { StepRequest, StepResponse, ThreadRequest } from './thread.ts'
 
@@ -32,19 +32,15 @@ async function runStep({ id, url, request, isOverdue }: StepRequest): Promise<It
   return runs.getOrInsertComputed(id, () => report.read(reader, request)).next(isOverdue)
 }
 
-function toResponse(thrown: unknown): StepResponse {
+function handleFailure(thrown: unknown): StepResponse {
   const error = translateError(file, thrown)
-  if (isSoukError(error)) return { code: error.code, message: error.message }
-  if (error instanceof CorruptDatabaseError) return { code: 'corrupt', message: error.reason }
+  if (error instanceof CorruptDatabaseError) return { corruption: error.reason }
   // A failed read, such as one without a free descriptor, has changed nothing, so the node need not stop.
-  if (error instanceof StorageError) return { code: 'internal', message: `the database ${error.reason}` }
-  return { code: 'bug', message: error instanceof Error ? (error.stack ?? error.message) : String(error) }
+  throw error instanceof StorageError ? new SoukError('internal', `the database ${error.reason}`) : error
 }
 
-assert(parentPort !== null, 'this file is started as a thread')
-for await (const [message] of on(parentPort, 'message') as AsyncIterable<[ThreadRequest]>) {
-  if (message === 'exit') break
-  if ('end' in message) runs.delete(message.end)
-  else parentPort.postMessage(await runStep(message).then((step) => ({ step }), toResponse))
-}
-parentPort.close()
+await serve((request: ThreadRequest) =>
+  'end' in request
+    ? void runs.delete(request.end)
+    : runStep(request).then((step): StepResponse => ({ step }), handleFailure),
+)

@@ -1,12 +1,11 @@
 /** The worker thread that runs the integrity check. */
 
-import { parentPort, workerData } from 'node:worker_threads'
 import Database from 'better-sqlite3'
 import { closing } from '../../../util/closing.ts'
 import { RunningDigest, emptyDigest } from '../../../util/digest.ts'
-import { assert } from '../../../util/errors.ts'
 import { limitPageCache } from '../../sqlite/open.ts'
 import { lowerThreadPriority } from '../../sqlite/thread-priority.ts'
+import { serve } from '../../thread.ts'
 import type { RunningDigestSpec } from '../layout.ts'
 import type { IntegrityJob, IntegrityReport } from './integrity.ts'
 
@@ -58,10 +57,11 @@ async function findDamage(job: IntegrityJob): Promise<string | null> {
 }
 
 lowerThreadPriority()
-assert(parentPort !== null, 'this file is started as a thread')
-const report: IntegrityReport[number][] = []
-for (const job of workerData as IntegrityJob[]) {
-  const reason = await findDamage(job)
-  if (reason !== null) report.push({ file: job.file, reason })
-}
-parentPort.postMessage(report)
+await serve(async (jobs: readonly IntegrityJob[]) => {
+  const report: IntegrityReport[number][] = []
+  for (const job of jobs) {
+    const reason = await findDamage(job)
+    if (reason !== null) report.push({ file: job.file, reason })
+  }
+  return report
+})

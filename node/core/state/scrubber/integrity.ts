@@ -1,6 +1,5 @@
-import { once } from 'node:events'
-import { Worker } from 'node:worker_threads'
 import { CorruptDatabaseError } from '../../../util/errors.ts'
+import { Thread } from '../../thread.ts'
 import type { Layout } from '../layout.ts'
 
 /** A database file to check. `runningDigests` names the stored digests to recompute from its rows and compare. */
@@ -14,7 +13,7 @@ export type IntegrityReport = readonly { readonly file: string; readonly reason:
  * @throws If a file can't be read for another reason, such as an I/O error.
  */
 export async function findDamage(jobs: readonly IntegrityJob[]): Promise<CorruptDatabaseError[]> {
-  const thread = new Worker(new URL('./integrity-thread.ts', import.meta.url), { workerData: jobs })
-  const [report] = (await once(thread, 'message')) as [IntegrityReport]
+  const url = new URL('./integrity-thread.ts', import.meta.url)
+  const report = await new Thread<typeof jobs, IntegrityReport>(url).call(jobs)
   return report.map(({ file, reason }) => new CorruptDatabaseError(file, reason))
 }

@@ -35,21 +35,3 @@ export async function waitWithProgress(
   await waitUntil(isClear, timeoutMs, slowPollIntervalMs)
   return blocker
 }
-
-/** Maps `items` with at most `limit` concurrent tasks. The results are in the order of `items`. */
-export async function mapBounded<T, R>(
-  items: readonly T[],
-  limit: number,
-  task: (item: T) => Promise<R>,
-): Promise<R[]> {
-  const results: R[] = []
-  let next = 0
-  const worker = async (): Promise<void> => {
-    while (next < items.length) {
-      const index = next++
-      results[index] = await task(items[index] as T)
-    }
-  }
-  await Promise.all(Array.from({ length: Math.min(limit, items.length) }, worker))
-  return results
-}

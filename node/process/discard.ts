@@ -1,12 +1,13 @@
 /** `souk backup discard`: deletes the backups of another cluster from the bucket. */
 
 import { listObjects, listBucket, type StoredTimeline } from '../ops/backup/bucket/keys.ts'
-import { forEachConcurrently, isRefused, type Bucket } from '../ops/backup/bucket/port.ts'
+import { concurrentRequestsMax, isRefused, type Bucket } from '../ops/backup/bucket/port.ts'
 import { BucketReader } from '../ops/backup/bucket/reader.ts'
 import { findSpan, listCompleteBackups } from '../ops/backup/bucket/retention.ts'
 import { replayTimeline, type ReplayPorts } from '../ops/backup/restore/bucket-replay.ts'
 import { listLostOrders, listUnreplayed } from '../ops/backup/restore/bucket-restore.ts'
 import type { RestoringStores } from '../ops/backup/restore/restore.ts'
+import { mapConcurrently } from '../util/concurrency.ts'
 import { SoukError, isSoukError } from '../util/errors.ts'
 import { formatCount } from '../util/format-count.ts'
 import { openBucket, type BackupSource } from './backup-target.ts'
@@ -94,9 +95,11 @@ export async function discardTimeline(
     )
   // Manifests go first, so that an interruption leaves no backup that lacks a part.
   for (const objects of [timeline.full, listObjects({ ...timeline, full: [] })])
-    await forEachConcurrently(objects, ({ key }) => bucket.delete(key)).catch((error: unknown) => {
-      if (!isRefused(error)) throw error
-      throw new UsageError('this key can’t delete; repeat with the --s3-credentials-file of one that can')
-    })
+    await mapConcurrently(objects, concurrentRequestsMax, ({ key }) => bucket.delete(key)).catch(
+      (error: unknown) => {
+        if (!isRefused(error)) throw error
+        throw new UsageError('this key can’t delete; repeat with the --s3-credentials-file of one that can')
+      },
+    )
   return [...facts, 'its backups are deleted; the status notices that within ten minutes']
 }

@@ -6,7 +6,6 @@ import { promisify } from 'node:util'
 import { destination, pino, type DestinationStream } from 'pino'
 import type { CancelTimer, Clock, DiskSpace, PasswordHasher, Random } from '../util/clock.ts'
 import { Semaphore } from '../util/concurrency.ts'
-import { SoukError } from '../util/errors.ts'
 import type { LogLevel, ProcessLog } from '../util/log-level.ts'
 
 /** Timers of at least this length are coalesced to multiples of it, because wakeups dominate an idle node's CPU use. */
@@ -121,30 +120,21 @@ const registrationsWaitingMax = 8
 const scryptAsync = promisify<string, Uint8Array, number, object, Buffer>(scrypt)
 const hashPattern = /^scrypt\$(\d{1,2})\$(\d{1,2})\$(\d{1,2})\$([A-Za-z0-9_-]{22})\$([A-Za-z0-9_-]{43})$/
 
-/** Returns a concurrency limiter with a bounded queue. Work beyond the queue fails with `overloaded`. */
-function createLimiter(runningMax: number, waitingMax: number): <T>(work: () => Promise<T>) => Promise<T> {
-  const semaphore = new Semaphore(runningMax)
-  return async (work) => {
-    if (semaphore.waitingCount < waitingMax) return await semaphore.run(work)
-    const message = 'too many logins and registrations are in progress'
-    throw new SoukError('overloaded', message, {}, { retryAfterSeconds: 2 })
-  }
-}
-
 /**
  * Returns an scrypt hasher that throws `overloaded` under excess load. Hashes have the form `scrypt$log2(N)$r$p$SALT$HASH`
  * (base64url), so that the cost can be raised later.
  */
 export function systemPasswordHasher(cost = scryptCost): PasswordHasher {
-  const limitHashes = createLimiter(hashesRunningMax, hashesWaitingMax)
+  const message = 'too many logins and registrations are in progress'
+  const hashes = new Semaphore(hashesRunningMax, { waitingMax: hashesWaitingMax, message })
   // Registrations get at most one slot, so that a flood of them can't block logins.
-  const limitRegistrations = createLimiter(1, registrationsWaitingMax)
+  const registrations = new Semaphore(1, { waitingMax: registrationsWaitingMax, message })
   return {
     hash: (password, requester) => {
-      const work = (): Promise<string> => limitHashes(() => hashPassword(password, cost))
-      return requester === 'anonymous' ? limitRegistrations(work) : work()
+      const work = (): Promise<string> => hashes.run(() => hashPassword(password, cost))
+      return requester === 'anonymous' ? registrations.run(work) : work()
     },
-    verify: (password, hash) => limitHashes(() => verifyPassword(password, hash, cost)),
+    verify: (password, hash) => hashes.run(() => verifyPassword(password, hash, cost)),
   }
 }
 

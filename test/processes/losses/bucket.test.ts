@@ -7,10 +7,11 @@ import sharp from 'sharp'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { parse } from 'yaml'
 import { listBucket, type StoredTimeline } from '../../../node/ops/backup/bucket/keys.ts'
-import { forEachConcurrently } from '../../../node/ops/backup/bucket/port.ts'
+import { concurrentRequestsMax } from '../../../node/ops/backup/bucket/port.ts'
 import type { ClusterView } from '../../../node/ops/monitoring/status.ts'
 import { createBackupKey } from '../../../node/process/backup-key.ts'
 import { checkBucket, openBucket } from '../../../node/process/backup-target.ts'
+import { mapConcurrently } from '../../../node/util/concurrency.ts'
 import { ignoreExpected } from '../../../node/util/errors.ts'
 import { soukCommand } from '../../fixtures/bundle.ts'
 import { until, withCluster, type TestCluster } from '../../fixtures/real-cluster.ts'
@@ -104,7 +105,9 @@ for (const kind of s3Kinds)
       )
       // In its first seconds, SeaweedFS fails some concurrent uploads.
       const put = (key: string) => bucket.put(key, Buffer.from('abc')).then(() => true, ignoreExpected)
-      await forEachConcurrently(keys, (key) => until('the object is stored', () => put(key)))
+      await mapConcurrently(keys, concurrentRequestsMax, (key) =>
+        until('the object is stored', () => put(key)),
+      )
       await server.open('many-more').put(keys[0]!, Buffer.from('other'))
       const listed = await Array.fromAsync(bucket.list('shops/'))
       expect(listed.map(({ key, sizeBytes }) => `${key} ${sizeBytes}`).toSorted()).toEqual(
@@ -265,7 +268,9 @@ test(
     })
     const bucket = openBucket({ ...server.flags, backupTo: env.SOUK_BACKUP_TO })
     // The listing of versions has more than one page.
-    await forEachConcurrently(Array(1_100).keys(), (number) => bucket.put(`shops/0/${number}`, Buffer.of(1)))
+    await mapConcurrently(Array(1_100).keys(), concurrentRequestsMax, (number) =>
+      bucket.put(`shops/0/${number}`, Buffer.of(1)),
+    )
     const objects = (await Array.fromAsync(bucket.list('shops/'))).filter(
       ({ key }) => !key.startsWith('shops/0/'),
     )

@@ -5,6 +5,7 @@ import type { Invoice, InvoiceHead } from '../../../../node/shop/invoices/invoic
 import { isInReview } from '../../../../node/shop/orders/ledger/holds.ts'
 import { isSale } from '../../../../node/shop/orders/ledger/ledger.ts'
 import type { OrderReadResult, OrderRecord } from '../../../../node/shop/orders/order.ts'
+import { mapConcurrently } from '../../../../node/util/concurrency.ts'
 import type { OrderId } from '../../../../node/util/ids.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { listLimitMax } from '../../../core/limits.ts'
@@ -153,9 +154,7 @@ export async function printInvoices(shop: AppContext, orders: readonly OrderReco
     await shop.node.orders.issueInvoice(order.id, shop.branding.brand.name)
     return await loadInvoices(shop, order.id)
   }
-  const found: Invoice[][] = []
-  for (let at = 0; at < orders.length; at += issueConcurrency)
-    found.push(...(await Promise.all(orders.slice(at, at + issueConcurrency).map(load))))
+  const found = await mapConcurrently(orders, issueConcurrency, load)
   const without = orders.filter((_order, index) => found[index]!.length === 0).map(formatOrderNumber)
   const invoices = found.flat()
   const count =

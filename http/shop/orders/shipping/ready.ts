@@ -4,6 +4,7 @@ import { getAmountDue, isOpenStatus } from '../../../../node/shop/orders/ledger/
 import type { OrderPage, OrderRecord } from '../../../../node/shop/orders/order.ts'
 import { listUnshippedLines } from '../../../../node/shop/orders/shipments/fulfillment.ts'
 import { listShipments } from '../../../../node/shop/orders/shipments/shipments.ts'
+import { mapConcurrently } from '../../../../node/util/concurrency.ts'
 import { SoukError } from '../../../../node/util/errors.ts'
 import { invalidRequest } from '../../../../node/util/field-errors.ts'
 import { orderIdSchema } from '../../../../node/util/id-schemas.ts'
@@ -15,7 +16,7 @@ import { toOrderQuery } from '../schemas.ts'
 
 /** A pick list of all orders to ship ends with the page on which it reaches this many. */
 const pickedOrdersMax = 2_000
-const concurrency = 20
+const concurrentReadsMax = 20
 
 /** Returns whether the order is open, has no hold, and is paid if it must be paid first. */
 export function isReadyToShip({ node }: AppContext, order: OrderRecord): boolean {
@@ -31,17 +32,6 @@ export function getAmountToCollect(order: OrderRecord, shipment?: number): numbe
   return order.paymentMethod === 'on-delivery' && isFirst ? getAmountDue(order) : 0
 }
 
-/** Maps items a few at a time, and keeps their order. */
-export async function mapInBatches<Item, Result>(
-  items: readonly Item[],
-  map: (item: Item) => Promise<Result>,
-): Promise<Result[]> {
-  const results: Result[] = []
-  for (let at = 0; at < items.length; at += concurrency)
-    results.push(...(await Promise.all(items.slice(at, at + concurrency).map(map))))
-  return results
-}
-
 /**
  * Loads orders by id, sorted oldest first.
  * @throws `invalid-request` for a malformed id or too many ids, `not-found`, `no-primary`
@@ -49,8 +39,10 @@ export async function mapInBatches<Item, Result>(
 export async function loadOrders(shop: AppContext, ids: readonly string[]): Promise<OrderRecord[]> {
   if (ids.length > listLimitMax) throw invalidRequest(`select at most ${listLimitMax} orders at a time`)
   const wanted = [...new Set(ids)].map((id) => check(orderIdSchema, id, 'form: pick'))
-  const found = await mapInBatches(wanted, async (id) => (await shop.node.orders.get(id)).order)
-  return found.toSorted((one, other) => Date.parse(one.createdAt) - Date.parse(other.createdAt))
+  const found = await mapConcurrently(wanted, concurrentReadsMax, (id) => shop.node.orders.get(id))
+  return found
+    .map(({ order }) => order)
+    .toSorted((one, other) => Date.parse(one.createdAt) - Date.parse(other.createdAt))
 }
 
 /** Reads a page of the orders to ship, oldest first. @throws `no-primary`, because a stale page may list shipped orders */

@@ -10,6 +10,7 @@ import {
   listShipments,
   listTrackingNumbers,
 } from '../../../../node/shop/orders/shipments/shipments.ts'
+import { mapConcurrently } from '../../../../node/util/concurrency.ts'
 import { isSoukError } from '../../../../node/util/errors.ts'
 import { isCleanText } from '../../../../node/util/ids.ts'
 import type { AppContext } from '../../../core/context.ts'
@@ -20,7 +21,9 @@ import { readCsv } from '../../imports/csv/records.ts'
 import { unreadable } from '../../imports/csv/table.ts'
 import { splitTracking, toTracking } from '../carriers.ts'
 import { formatRevision } from '../serializers.ts'
-import { isReadyToShip, mapInBatches } from './ready.ts'
+import { isReadyToShip } from './ready.ts'
+
+const concurrentOrdersMax = 20
 
 /** The limits of one file. */
 export const trackingFileLimits = { rows: 1_000, sizeBytes: 2 * 1024 * 1024 }
@@ -171,7 +174,7 @@ export async function importTracking(
   options: Options,
 ): Promise<TrackingResult[]> {
   const groups = Map.groupBy(rows, ({ reference }) => parseOrderNumber(parseCode(reference) ?? ''))
-  const results = await mapInBatches([...groups], async ([number, group]) => {
+  const results = await mapConcurrently(groups, concurrentOrdersMax, async ([number, group]) => {
     let order: OrderRecord | null = null
     let outcomes: Outcome[] = group.map(() => 'unknown-order')
     try {

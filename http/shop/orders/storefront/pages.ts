@@ -8,6 +8,7 @@ import { withLineMetadata } from '../../../../node/shop/orders/metadata.ts'
 import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
 import { hasParcel, isPickup } from '../../../../node/shop/orders/shipments/fulfillment.ts'
 import { hasShipment } from '../../../../node/shop/orders/shipments/shipments.ts'
+import { mapConcurrently } from '../../../../node/util/concurrency.ts'
 import { SoukError, isSoukError } from '../../../../node/util/errors.ts'
 import { omitUndefined } from '../../../../node/util/id-schemas.ts'
 import { isGuest } from '../../../../node/util/ids.ts'
@@ -268,9 +269,7 @@ async function reorder({ shop, context }: Visit): Promise<Response> {
       return false
     }
   }
-  const added: boolean[] = []
-  for (let at = 0; at < order.lines.length; at += changeConcurrency)
-    added.push(...(await Promise.all(lines.slice(at, at + changeConcurrency).map(add))))
+  const added = await mapConcurrently(lines, changeConcurrency, add)
   const isMissing = added.includes(false)
   const cart = await shop.node.carts.view(user)
   return seeOther(shop, `/cart${isMissing ? '?missing=true' : ''}`, itemCountCookie(shop, context, cart))

@@ -2,11 +2,12 @@
 
 import { fencingRecordSchema, type FencingRecord } from '../../../core/network/handshake.ts'
 import type { Core } from '../../../core/wiring.ts'
+import { mapConcurrently } from '../../../util/concurrency.ts'
 import { SoukError } from '../../../util/errors.ts'
 import type { ClusterId } from '../../../util/ids.ts'
 import { tryParseJson } from '../../../util/json.ts'
 import { createKey, formatFencingPrefix } from './keys.ts'
-import { forEachConcurrently, type Bucket } from './port.ts'
+import { concurrentRequestsMax, type Bucket } from './port.ts'
 
 /** Each restore, recovery and change of the secret adds a record, and nothing deletes one. */
 const recordsMax = 1_000
@@ -25,7 +26,7 @@ export async function readFencingRecords(
   for await (const { key, sizeBytes } of bucket.list(formatFencingPrefix(origin)))
     if (sizeBytes <= recordSizeBytesMax && keys.push(key) === recordsMax) break
   const records = new Map<string, FencingRecord | null>()
-  await forEachConcurrently(keys, async (key) => {
+  await mapConcurrently(keys, concurrentRequestsMax, async (key) => {
     if (known.has(key)) return void records.set(key, known.get(key)!)
     const bytes = await bucket.get(key)
     if (bytes === null) return

@@ -1,11 +1,12 @@
 import { getTrustedMs } from '../../../core/log/calendar.ts'
 import type { SnapshotMetadata } from '../../../core/state/snapshots/copy.ts'
+import { mapConcurrently } from '../../../util/concurrency.ts'
 import { SoukError, ignoreExpected } from '../../../util/errors.ts'
 import { joinPieces } from '../../../util/join-pieces.ts'
 import { getTimelineId, upload, type BucketContext } from './context.ts'
 import type { ImageShipper } from './image-shipper.ts'
 import { formatStem } from './keys.ts'
-import { forEachConcurrently } from './port.ts'
+import { concurrentRequestsMax } from './port.ts'
 import { uploadMsMax } from './retention.ts'
 
 /** Hashing a part of this size takes about 10 ms. */
@@ -33,7 +34,7 @@ export async function uploadFullBackup(context: BucketContext, imageShipper: Ima
     }
   } catch (error) {
     // The parts may be what fills the bucket. If this fails too, retention deletes them.
-    await forEachConcurrently(keys, (key) => bucket.delete(key)).catch(ignoreExpected)
+    await mapConcurrently(keys, concurrentRequestsMax, (key) => bucket.delete(key)).catch(ignoreExpected)
     throw error
   }
   const { applied, stats } = await snapshot.promise

@@ -1,9 +1,10 @@
 import { imageNameSchema, type ImageName } from '../../../shop/images/image.ts'
+import { mapConcurrently } from '../../../util/concurrency.ts'
 import { TimeSlice, yieldToEventLoop } from '../../../util/timing.ts'
 import { getTimelineId, upload, type BucketContext } from './context.ts'
 import { formatImageStem, matchesKey, type StoredImage, type StoredObject } from './keys.ts'
 import { decodeObject, encodeBlock, encodeObject } from './objects.ts'
-import { forEachConcurrently } from './port.ts'
+import { concurrentRequestsMax } from './port.ts'
 
 const namesPerTurn = 2_000
 
@@ -46,13 +47,17 @@ export class ImageShipper {
     while (this.#cursor !== imageInventory.cursor()) {
       const page = imageInventory.page(this.#cursor)
       const readAtMs = clock.monotonicMs()
-      await forEachConcurrently(new Set(page.images.map(({ name }) => name)), async (name) => {
-        // An image that no member has is listed again when it returns.
-        const file = this.#seenAtMs.has(name) ? null : await images.file(name)
-        if (file === null) return
-        await upload(context, formatImageStem(getTimelineId(context).origin, name), file)
-        this.#seenAtMs.set(name, clock.monotonicMs())
-      })
+      await mapConcurrently(
+        new Set(page.images.map(({ name }) => name)),
+        concurrentRequestsMax,
+        async (name) => {
+          // An image that no member has is listed again when it returns.
+          const file = this.#seenAtMs.has(name) ? null : await images.file(name)
+          if (file === null) return
+          await upload(context, formatImageStem(getTimelineId(context).origin, name), file)
+          this.#seenAtMs.set(name, clock.monotonicMs())
+        },
+      )
       this.#cursor = page.cursor
       if (page.isLast) progress.imagesSinceMs = readAtMs
       await yieldToEventLoop(clock)

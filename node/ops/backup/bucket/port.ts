@@ -34,19 +34,5 @@ export function isRefused(error: unknown): boolean {
   return isSoukError(error) && error.data['isRefused'] === true
 }
 
-const concurrentRequestsMax = 8
-
-/** Runs `work` for each item, a few at a time. Rejects with the first error, once no work is running. */
-export async function forEachConcurrently<Item>(
-  items: Iterable<Item>,
-  work: (item: Item) => Promise<unknown>,
-): Promise<void> {
-  const iterator = items[Symbol.iterator]()
-  const errors: unknown[] = []
-  const run = async (): Promise<void> => {
-    for (let next = iterator.next(); next.done !== true && errors.length === 0; next = iterator.next())
-      await work(next.value).catch((error: unknown) => errors.push(error))
-  }
-  await Promise.all(Array.from({ length: concurrentRequestsMax }, run))
-  if (errors.length > 0) throw errors[0]
-}
+/** The most requests that one task sends to a bucket at once. */
+export const concurrentRequestsMax = 8

@@ -1,5 +1,6 @@
 import { clockToleranceMs, getTrustedMs } from '../../../core/log/calendar.ts'
 import { isDamaged } from '../../../core/log/checksums.ts'
+import { mapConcurrently } from '../../../util/concurrency.ts'
 import { dayMs } from '../../../util/durations.ts'
 import { SoukError, isSoukError } from '../../../util/errors.ts'
 import { TimeSlice, backoffMs, every, withTimeout } from '../../../util/timing.ts'
@@ -17,7 +18,7 @@ import {
 } from './keys.ts'
 import { LogShipper } from './log-shipper.ts'
 import { computeEntryCrc } from './objects.ts'
-import { forEachConcurrently, isRefused } from './port.ts'
+import { concurrentRequestsMax, isRefused } from './port.ts'
 import type { Task } from './progress.ts'
 import {
   findExpired,
@@ -268,7 +269,9 @@ export class BucketWriter {
     // Manifests go first, so that an interruption leaves no backup that lacks a part.
     try {
       for (const objects of [old, expiredImages, expired])
-        await forEachConcurrently<StoredObject>(objects, ({ key }) => bucket.delete(key))
+        await mapConcurrently<StoredObject, void>(objects, concurrentRequestsMax, ({ key }) =>
+          bucket.delete(key),
+        )
     } catch (error) {
       if (!isRefused(error)) throw error
       if (this.#canDelete)

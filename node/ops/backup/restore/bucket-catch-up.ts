@@ -4,10 +4,11 @@ import type { ClusterIndexes } from '../../../core/cluster/timelines/timeline.ts
 import type { LogStore } from '../../../core/log/store.ts'
 import type { LogEntry } from '../../../core/raft/types.ts'
 import type { ImageName } from '../../../shop/images/image.ts'
+import { mapConcurrently } from '../../../util/concurrency.ts'
 import type { LogIndex } from '../../../util/ids.ts'
 import { listRecords, readFencingRecords } from '../bucket/fencing.ts'
 import { listBucket, type TimelineId } from '../bucket/keys.ts'
-import { forEachConcurrently, type Bucket } from '../bucket/port.ts'
+import { concurrentRequestsMax, type Bucket } from '../bucket/port.ts'
 import { BucketReader, describeTimeline, listClusters } from '../bucket/reader.ts'
 import { findReach, isAbandoned } from '../bucket/retention.ts'
 import { readSegments } from './bucket-replay.ts'
@@ -105,8 +106,9 @@ export async function compareWithBucket(
       .map((timeline) => describeTimeline(timeline, records)),
     async catchUp(log, images) {
       const missing = listing.images.filter((image) => image.origin === origin && !images.has(image.name))
-      await forEachConcurrently(
+      await mapConcurrently(
         Map.groupBy(missing, ({ name }) => name),
+        concurrentRequestsMax,
         async ([name, copies]) => {
           // The status names an image that is in use and that no member has.
           const file = await reader.read(copies)

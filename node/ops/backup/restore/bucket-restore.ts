@@ -5,6 +5,7 @@ import { formatInstant } from '../../../core/log/outcome.ts'
 import type { EmailChangeId } from '../../../shop/accounts/email-changes-table.ts'
 import type { ImageName } from '../../../shop/images/image.ts'
 import { placeOrder } from '../../../shop/orders/commands.ts'
+import { mapConcurrently } from '../../../util/concurrency.ts'
 import { SoukError, isSoukError } from '../../../util/errors.ts'
 import type { ClusterId, LogIndex, OrderId } from '../../../util/ids.ts'
 import { tryParseJson } from '../../../util/json.ts'
@@ -20,7 +21,7 @@ import {
   type StoredTimeline,
 } from '../bucket/keys.ts'
 import { decodeObject, erasureSchema, readErasures, type Erasure } from '../bucket/objects.ts'
-import { forEachConcurrently, type Bucket } from '../bucket/port.ts'
+import { concurrentRequestsMax, type Bucket } from '../bucket/port.ts'
 import { BucketReader, chooseTimeline, describeTimeline, listClusters } from '../bucket/reader.ts'
 import { findReach, isAbandoned, listCompleteBackups } from '../bucket/retention.ts'
 import type { Summary } from '../file.ts'
@@ -244,8 +245,9 @@ class Restore {
       this.#notes.push(
         'erasures from before encryption was turned on are repeated only if this history has them',
       )
-    await forEachConcurrently(
+    await mapConcurrently(
       Map.groupBy(needed, ({ from, through }) => `${from}-${through}`).values(),
+      concurrentRequestsMax,
       async (copies) => {
         const bytes = await this.#reader.read(copies)
         if (typeof bytes === 'string') this.#onDamage(`${bytes}, so erased people may come back`)
@@ -273,7 +275,7 @@ class Restore {
     if (size > 0) this.#notes.push(`images that are in use, and that the shop itself lacked: ${size}`)
     const [listedNames, unusable] = [new Set(listed), [] as ImageName[]]
     let count = 0
-    await forEachConcurrently(names, async (name) => {
+    await mapConcurrently(names, concurrentRequestsMax, async (name) => {
       const file = await this.#reader.read(copies.get(name) ?? [], formatImageStem(origin, name))
       if (typeof file === 'string')
         return used.has(name) || listedNames.has(name) ? this.#onDamage(file) : void unusable.push(name)
@@ -298,10 +300,14 @@ class Restore {
     }
     // What was written before encryption began waits only for its deletion.
     const isReadable = ({ key }: StoredObject): boolean => describeEncryption(key) === null
-    await forEachConcurrently(related.flatMap(listObjects).filter(isReadable), async (object) => {
-      const bytes = reader.checked.has(object.key) ? null : await reader.read([object])
-      if (typeof bytes === 'string') refuse(bytes)
-    })
+    await mapConcurrently(
+      related.flatMap(listObjects).filter(isReadable),
+      concurrentRequestsMax,
+      async (object) => {
+        const bytes = reader.checked.has(object.key) ? null : await reader.read([object])
+        if (typeof bytes === 'string') refuse(bytes)
+      },
+    )
     for (const each of related) {
       const complete = new Set(listCompleteBackups(each).map(({ upload }) => upload))
       for (const [position, backup] of each.full.entries()) {

@@ -1,10 +1,10 @@
 import { isHigher } from '../../../core/homes/selection.ts'
 import type { RequestOf, ResponseOf } from '../../../core/network/messages.ts'
 import type { Lane } from '../../../core/network/port.ts'
+import { Semaphore } from '../../../util/concurrency.ts'
 import { Emitter } from '../../../util/emitter.ts'
 import { SoukError, isSoukError } from '../../../util/errors.ts'
 import type { MemberId, UserId } from '../../../util/ids.ts'
-import { KeyedMutex } from '../../../util/keyed-mutex.ts'
 import { yieldToEventLoop } from '../../../util/timing.ts'
 import type { CartContext, CartVersion } from '../carts-table.ts'
 import { isOverdueGuest } from '../guest-expiry.ts'
@@ -26,7 +26,7 @@ export class CartReplicator {
   readonly #store: CartStore
   readonly #backlog: CartBacklog
   readonly #cursors: CartCursors
-  readonly #turns = new KeyedMutex<'bulk'>()
+  readonly #turns = new Semaphore(1)
   /** Emitted when a peer has brought a newer home assignment. */
   readonly reassigned = new Emitter<[user: UserId]>()
 
@@ -130,12 +130,11 @@ export class CartReplicator {
     const { clock, homes, members, selfId } = this.#context
     if (request.items[0]?.bytes === null) {
       // Many senders' probes may arrive at once, so handle one per event loop tick.
-      using _lock = await this.#turns.lock('bulk')
-      await prefetch(
-        this.#context,
-        request.items.map(({ user }) => user),
-      )
-      await yieldToEventLoop(clock)
+      const users = request.items.map(({ user }) => user)
+      await this.#turns.run(async () => {
+        await prefetch(this.#context, users)
+        await yieldToEventLoop(clock)
+      })
     }
     // Probes are about idle carts, and must not displace the cached sets of active users.
     const isMine = ({ user, bytes }: CartTransfer): boolean =>

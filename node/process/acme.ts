@@ -10,6 +10,7 @@ import {
   type Certificate,
   type OrderFailure,
 } from '../ops/certificates/port.ts'
+import { exponentialDelayMs } from '../util/timing.ts'
 import { parseCertificate } from './certificate.ts'
 import { describeError, withDeadline } from './http-client.ts'
 
@@ -135,7 +136,8 @@ class OrderRun {
   /** Returns the order once the CA has finished working on it. */
   async #poll(client: Client, first: Order, signal: AbortSignal): Promise<Order> {
     let order = first
-    for (let delayMs = pollDelay.minMs; ['pending', 'processing'].includes(order.status); delayMs *= 2) {
+    for (let round = 1; ['pending', 'processing'].includes(order.status); round += 1) {
+      const delayMs = exponentialDelayMs(round, pollDelay)
       await sleep(Math.min(pollDelay.maxMs, Math.max(delayMs, this.#last.retryAfterMs)), null, { signal })
       order = await client.getOrder(order)
     }

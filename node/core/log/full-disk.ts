@@ -1,6 +1,7 @@
 import type { Clock, Logger } from '../../util/clock.ts'
 import type { SoukError } from '../../util/errors.ts'
 import type { MemberId, Term } from '../../util/ids.ts'
+import { exponentialDelayMs } from '../../util/timing.ts'
 import type { Raft } from '../raft/raft.ts'
 import type { RaftInput } from '../raft/types.ts'
 import { isDiskFull } from '../sqlite/disk-full.ts'
@@ -14,7 +15,7 @@ const applyRetryDelayMs = 500
 /** Handles a full disk for the Raft driver: filters the inputs of the core, and retries writes with backoff. */
 export class DiskFullGuard {
   readonly #ports: { log: LogStore; clock: Clock; logger: Logger }
-  readonly #retryDelayMinMs: number
+  readonly #backoff: { minMs: number; maxMs: number }
   #error: SoukError | null = null
   #failures = 0
   #retryAtMs = 0
@@ -27,7 +28,7 @@ export class DiskFullGuard {
    */
   constructor(ports: { log: LogStore; clock: Clock; logger: Logger }, electionTimeoutMs: number) {
     this.#ports = ports
-    this.#retryDelayMinMs = electionTimeoutMs
+    this.#backoff = { minMs: electionTimeoutMs, maxMs: Math.max(electionTimeoutMs, retryDelayMaxMs) }
   }
 
   /** The error that blocks log writes, or null while the disk accepts them. */
@@ -61,10 +62,8 @@ export class DiskFullGuard {
   recordFailure(error: SoukError): boolean {
     const isFirstFailure = this.#error === null
     this.#error = error
-    const delayMs = this.#retryDelayMinMs * 2 ** this.#failures
-    if (delayMs < retryDelayMaxMs) this.#failures += 1
-    const boundedMs = Math.max(this.#retryDelayMinMs, Math.min(retryDelayMaxMs, delayMs))
-    this.#retryAtMs = this.#ports.clock.monotonicMs() + boundedMs
+    this.#failures += 1
+    this.#retryAtMs = this.#ports.clock.monotonicMs() + exponentialDelayMs(this.#failures, this.#backoff)
     return isFirstFailure
   }
 

@@ -1,14 +1,13 @@
 import type { CancelTimer, Clock, Logger, Random } from '../../util/clock.ts'
 import type { MemberId } from '../../util/ids.ts'
+import { exponentialDelayMs } from '../../util/timing.ts'
 
 /** Jitter for the first dials, so that nodes that start together don't all dial at once. */
 const initialJitterMs = 100
 /** How long to wait before dialing a new member. That member dials first, so waiting avoids a second connection. */
 const newcomerWaitMs = 1_000
-/** Initial reconnect backoff. Doubles up to `backoffMaxMs`. */
-const backoffMinMs = 100
-/** The longest reconnect backoff. It is low, because dials in a data center are cheap and a healed link should be used soon. */
-const backoffMaxMs = 2_000
+/** The maximum is low, because dials in a data center are cheap and a healed link should be used soon. */
+const backoff = { minMs: 100, maxMs: 2_000 }
 /** After a disconnect, the node with the higher peer id waits this long for the other node to dial. */
 const higherIdDelayMs = 3_000
 /** The delay before redialing a peer after a rejected handshake. It is long, as the fix usually needs an operator. */
@@ -129,7 +128,7 @@ export class Reconnector {
   #nextDelayMs(target: Target): number {
     const waitsForOther = this.#options.selfId > target.peer.id && target.attempts === 0
     if (waitsForOther) return this.#jittered(higherIdDelayMs)
-    return this.#jittered(Math.min(backoffMaxMs, backoffMinMs * 2 ** Math.min(target.attempts, 16)))
+    return this.#jittered(exponentialDelayMs(target.attempts + 1, backoff))
   }
 
   #schedule(target: Target, delayMs: number): void {

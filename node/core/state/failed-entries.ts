@@ -1,6 +1,6 @@
 import { SoukError, ignoreExpected } from '../../util/errors.ts'
 import type { LogIndex, MemberId } from '../../util/ids.ts'
-import { outcomeUnknown, pause } from '../../util/timing.ts'
+import { exponentialDelayMs, outcomeUnknown, pause } from '../../util/timing.ts'
 import type { Dependencies } from '../cluster/dependencies.ts'
 import type { EntryFailure } from '../log/commands.ts'
 import { quorumSize } from '../raft/quorum.ts'
@@ -10,7 +10,7 @@ import { entryStateRpc, type EntryState } from './messages.ts'
 
 const requestTimeoutMs = 500
 /** The other voters normally reach the entry within a round trip, so the first polls are quick. */
-const pollDelayMs = { min: 10, max: 1_000 }
+const pollBackoff = { minMs: 10, maxMs: 1_000 }
 /** A node that has no verdict after this time gives up the primary role, so that writes fail or wait at once. */
 const blockAfterMs = 2_000
 
@@ -122,7 +122,7 @@ export class FailedEntries {
     // A node that keeps failing has a faulty release, and more snapshots would only burden the primary.
     const mayRepair = startMs - this.#repairedAtMs >= repairCooldownMs
     let absent = this.#listAbsent(failure)
-    for (let delayMs = pollDelayMs.min; ; delayMs = Math.min(2 * delayMs, pollDelayMs.max)) {
+    for (let round = 1; ; round += 1) {
       const voters = primaryTracker.voters()
       const states = await this.#poll(index, false)
       if (applier.failure !== failure) return
@@ -143,7 +143,7 @@ export class FailedEntries {
         const mayLead = states.includes('behind')
         raftDriver.block = { index, haltReason: null, wantsSnapshot: false, mayLead }
       }
-      await pause(clock, delayMs)
+      await pause(clock, exponentialDelayMs(round, pollBackoff))
     }
   }
 

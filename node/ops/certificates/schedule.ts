@@ -1,6 +1,7 @@
 /** Decides when to order a certificate. The numbers follow https://letsencrypt.org/docs/rate-limits/. */
 
 import { hourMs } from '../../util/durations.ts'
+import { exponentialDelayMs } from '../../util/timing.ts'
 import type { Attempt, Entry, Reach } from './state.ts'
 
 /** Let's Encrypt allows five failed validations per hour. Retries leave two for the moment when the cause is fixed. */
@@ -46,7 +47,7 @@ export function getRetryDelayMs(last: Attempt, { nowMs, reach, lifetimeMs, isReq
   const scale = Math.min(1, (lifetimeMs ?? Infinity) / publicLifetimeMsMin)
   const isAwaitingHosts = lifetimeMs === null && !reach.isComplete && last.failedValidationsAtMs.length > 0
   const backoffMs = Math.max(
-    Math.min(backoff.maxMs, backoff.minMs * 2 ** (last.number - 1)),
+    exponentialDelayMs(last.number, backoff),
     isAwaitingHosts ? incompleteDelayMs : 0,
     last.number >= lastingFailure.attempts ? lastingFailure.delayMs : 0,
   )

@@ -4,6 +4,7 @@ import type { CancelTimer } from '../../util/clock.ts'
 import { emptyDigest } from '../../util/digest.ts'
 import { isSoukError } from '../../util/errors.ts'
 import type { CatalogVersion, Digest, MemberId } from '../../util/ids.ts'
+import { exponentialDelayMs } from '../../util/timing.ts'
 import { CatalogHasher } from './hasher.ts'
 import { catalogDigestRpc } from './messages.ts'
 import type { CatalogVersionRecord } from './product.ts'
@@ -18,8 +19,7 @@ const suspicionPauseMs = 10_000
 /** A voter tells peers that its catalog is intact only if its last scrub ended less than this long ago. */
 const freshMs = 10_000
 /** Bounds of the exponential backoff between attempts to verify or repair a catalog that may be corrupt. */
-const retryDelayMinMs = 1_000
-const retryDelayMaxMs = 60_000
+const retryBackoff = { minMs: 1_000, maxMs: 60_000 }
 /** If the catalog is corrupt again this soon after a repair, the node raises an alarm instead of repairing it. */
 const repairMemoryMs = 30 * 60_000
 const requestTimeoutMs = 2_000
@@ -50,7 +50,7 @@ export class CatalogScrubber {
   #wasReplaced = false
   #endedAtMs = Number.NEGATIVE_INFINITY
   #repairedAtMs = Number.NEGATIVE_INFINITY
-  #retryDelayMs = retryDelayMinMs
+  #retries = 0
   #problem: string | null = null
   #hasAlarm = false
   /** True if a storage check found corruption in catalog data that the catalog digest does not cover. */
@@ -160,12 +160,12 @@ export class CatalogScrubber {
     if (this.#isDamaged) return this.#retry()
     if (this.#problem !== null) this.#options.logger.info({}, 'the catalog is intact again')
     this.#problem = null
-    this.#retryDelayMs = retryDelayMinMs
+    this.#retries = 0
   }
 
   #retry(): void {
-    this.#schedule(this.#retryDelayMs * (0.5 + this.#options.random.next()))
-    this.#retryDelayMs = Math.min(this.#retryDelayMs * 2, retryDelayMaxMs)
+    this.#retries += 1
+    this.#schedule(exponentialDelayMs(this.#retries, retryBackoff) * (0.5 + this.#options.random.next()))
   }
 
   async #repair(): Promise<void> {

@@ -10,6 +10,7 @@ import { requireFits, type Setting } from '../../../../node/shop/settings/settin
 import type { Logger } from '../../../../node/util/clock.ts'
 import { SoukError, isSoukError } from '../../../../node/util/errors.ts'
 import { invalidRequest } from '../../../../node/util/field-errors.ts'
+import { exponentialDelayMs } from '../../../../node/util/timing.ts'
 import { brandDefaultsSetting, type Brand } from './brand.ts'
 import { parseThemeFiles, themeFilePattern } from './files.ts'
 import { checkChanges, defaultTheme, splitFields, themeDefaultsSetting, type ThemeFields } from './theme.ts'
@@ -18,8 +19,7 @@ import { checkChanges, defaultTheme, splitFields, themeDefaultsSetting, type The
  * The backoff range for retrying to store the theme in the replicated settings. An election can block that write for
  * seconds, and a lost quorum for much longer.
  */
-const retryMinMs = 1_000
-const retryMaxMs = 60_000
+const retryBackoff = { minMs: 1_000, maxMs: 60_000 }
 
 /** The defaults that a directory sets. Field by field, what staff have set overrides them. */
 export type ThemeDirectory = { readonly brand: Brand; readonly theme: ThemeFields }
@@ -76,11 +76,7 @@ export class ThemePublisher {
   }
 
   async #publishWithRetry(directory: ThemeDirectory): Promise<void> {
-    for (
-      let delayMs = retryMinMs;
-      this.#directory === directory;
-      delayMs = Math.min(2 * delayMs, retryMaxMs)
-    ) {
+    for (let attempt = 1; this.#directory === directory; attempt += 1) {
       try {
         const written = [
           await this.#write(brandDefaultsSetting, directory.brand),
@@ -91,7 +87,7 @@ export class ThemePublisher {
       } catch (error) {
         if (!isSoukError(error)) throw error
         this.#logger.debug({ reason: error.message }, 'could not publish the theme; retrying')
-        await sleep(delayMs, null, { ref: false })
+        await sleep(exponentialDelayMs(attempt, retryBackoff), null, { ref: false })
       }
     }
   }

@@ -86,7 +86,7 @@ export class ResponseCache {
   /** How many requests got a cached response, and for how many one was rendered. */
   readonly counts = { hits: 0, misses: 0 }
   readonly #deps: Dependencies
-  readonly #texts = new LruMap<string, Entry>(cacheSizeBytesMax)
+  readonly #rendered = new LruMap<string, Entry>(cacheSizeBytesMax)
   /** The routes on the `files` budget have their own limit, so that photos and cheap requests can't evict pages. */
   readonly #files = new LruMap<string, Entry>(cacheSizeBytesMax)
   readonly #refused = new LruMap<string, true>(refusedMax)
@@ -96,7 +96,7 @@ export class ResponseCache {
   }
 
   get sizeBytes(): number {
-    return this.#texts.size + this.#files.size
+    return this.#rendered.size + this.#files.size
   }
 
   /**
@@ -143,13 +143,13 @@ export class ResponseCache {
       return send(cached)
     }
     this.counts.misses += 1
-    this.#texts.delete(key)
+    this.#rendered.delete(key)
     this.#files.delete(key)
     const reads = new ReadSet()
     const store = (representation: Representation): Response => {
       const entry = toEntry(getServedRoute(context), reads, representation, encoding)
       const { cost } = entry.route.spec
-      const entries = cost !== 'free' && cost.budget === 'files' ? this.#files : this.#texts
+      const entries = cost !== 'free' && cost.budget === 'files' ? this.#files : this.#rendered
       if (url.length <= urlLengthMax) this.#admit(entries, key, entry)
       return send(entry)
     }
@@ -159,7 +159,7 @@ export class ResponseCache {
   }
 
   #find(key: string): Entry | undefined {
-    return this.#files.get(key) ?? this.#texts.get(key)
+    return this.#files.get(key) ?? this.#rendered.get(key)
   }
 
   /** Once it is full, the cache admits a response only on its second request, so that a crawler evicts nothing. */

@@ -84,9 +84,9 @@ async function findErrors({ node }: AppContext, form: ReadForm): Promise<Errors>
   const { draft, errors, customerErrors, addressErrors } = form
   if (!hasErrors(addressErrors)) return { ...errors, ...customerErrors }
   const { quote } = await node.staffOrders.preview(draft)
-  const isDelivered =
+  const needsDelivery =
     quote.shippingMethod?.pickup === undefined && node.quotes.requiresShipping({ items: draft.lines })
-  return { ...errors, ...customerErrors, ...(isDelivered && addressErrors) }
+  return { ...errors, ...customerErrors, ...(needsDelivery && addressErrors) }
 }
 
 /** Saves a confirmed draft, and returns its order. A second click finds what the first has done. */

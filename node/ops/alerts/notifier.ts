@@ -43,10 +43,8 @@ export class Notifier {
   readonly duty: Duty
   readonly #context: NotifierContext
   readonly #tracker: TroubleTracker
-  /**
-   * The latest text of each trouble that this node has seen, and that the tracker follows. Most severe first.
-   */
-  #texts = new Map<string, Trouble>()
+  /** Each trouble that the tracker follows, as this node last saw it. Most severe first. */
+  #seenTroubles = new Map<string, Trouble>()
   #ownKeys: string[] = []
   #notice: Notice | null
   #tickedAtMs: number
@@ -67,7 +65,7 @@ export class Notifier {
     })
     rpc.handle(alertDetailsRpc, async () => ({
       notice: this.#notice,
-      troubles: [...this.#texts.values()].slice(0, troublesMax),
+      troubles: [...this.#seenTroubles.values()].slice(0, troublesMax),
     }))
   }
 
@@ -123,10 +121,10 @@ export class Notifier {
     this.#tickedAtMs = nowMs
     const open = this.#notice?.open.map(({ key }) => key) ?? []
     this.#tracker.observe(new Set([...this.#ownKeys, ...peerKeys]), open, elapsedMs)
-    const earlier = [...this.#texts.values()].filter(
+    const earlier = [...this.#seenTroubles.values()].filter(
       ({ key }) => this.#tracker.has(key) && !this.#ownKeys.includes(key),
     )
-    this.#texts = new Map([...troubles, ...earlier].map((trouble) => [trouble.key, trouble]))
+    this.#seenTroubles = new Map([...troubles, ...earlier].map((trouble) => [trouble.key, trouble]))
   }
 
   #situation(): Situation {
@@ -143,7 +141,7 @@ export class Notifier {
     const details = await collectReports(this.#context, alertDetailsRpc, {})
     for (const { notice } of details) if (notice !== null) this.#adopt(notice)
     if (!isTurn || !isNoticeDue(this.#situation())) return
-    const troubles = new Map(this.#texts)
+    const troubles = new Map(this.#seenTroubles)
     for (const trouble of details.flatMap((each) => each.troubles))
       if (!troubles.has(trouble.key)) troubles.set(trouble.key, trouble)
     const id = Buffer.from(random.bytes(16)).toString('hex')

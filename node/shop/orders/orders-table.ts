@@ -14,7 +14,7 @@ import type { InvoiceRows } from '../invoices/invoices-table.ts'
 import type { StockRows } from '../stock/stock-table.ts'
 import { putBalance } from './balances/order-balances.ts'
 import type { DeadlineTable } from './changes/deadlines-table.ts'
-import { isInReview, toReviewed } from './ledger/holds.ts'
+import { isInReview, putInReview } from './ledger/holds.ts'
 import { formatOrderNumber } from './order-number.ts'
 import {
   pickPersonalData,
@@ -176,7 +176,7 @@ export class OrderTable {
     if (row === undefined) return null
     const order = toOrder(row)
     const isOld = order.number !== null && row.changed_index <= (this.review.throughIndex() ?? -1)
-    return isOld ? toReviewed(order) : order
+    return isOld ? putInReview(order) : order
   }
 
   insert(order: OrderRecord, index: LogIndex, tags: readonly Tag[]): void {

@@ -8,7 +8,7 @@ import { omitUndefined } from '../../util/id-schemas.ts'
 import type { OrderId } from '../../util/ids.ts'
 import { appendEntry, applyTransition } from '../orders/changes/apply-change.ts'
 import type { TransitionBody } from '../orders/changes/order-change.ts'
-import { isInReview, toReviewed } from '../orders/ledger/holds.ts'
+import { isInReview, putInReview } from '../orders/ledger/holds.ts'
 import { getAmountDue, getLedger } from '../orders/ledger/ledger.ts'
 import { findByReference } from '../orders/ledger/references.ts'
 import {
@@ -88,7 +88,7 @@ export function appendReport(
   const index = stripe.catchUpIndex()
   const isOld =
     index !== null && (orders.getHead(order.id)!.index <= index || orders.review.hasIntent(order.id))
-  appendEntry(tables, isOld ? toReviewed(order) : order, entry, position)
+  appendEntry(tables, isOld ? putInReview(order) : order, entry, position)
 }
 
 /** Returns whether a session asks for what its order still needs. Otherwise it must expire. */

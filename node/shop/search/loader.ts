@@ -42,7 +42,7 @@ export class ProductLoader {
   readonly #index: TextIndex
   readonly #logger: Logger
   readonly #lists: SteppedTask
-  readonly #texts: SteppedTask
+  readonly #textIndexing: SteppedTask
   readonly #caches: Caches
   #languageCode = 'en'
   #loadingLanguage: Promise<void> | null = null
@@ -55,7 +55,7 @@ export class ProductLoader {
     this.#index = index
     this.#logger = logger
     this.#lists = new SteppedTask(clock, () => lists.prepare())
-    this.#texts = new SteppedTask(clock, () => this.#lists.running === null && index.prepare())
+    this.#textIndexing = new SteppedTask(clock, () => this.#lists.running === null && index.prepare())
   }
 
   /** Returns a promise while the columns are being loaded, otherwise null. */
@@ -86,7 +86,9 @@ export class ProductLoader {
 
   /** The text index is restored after the language has loaded, because its file must be for that language. */
   #start(): Promise<void> | null {
-    return this.startLists() ?? this.#loadingLanguage ?? this.#caches.texts.restore() ?? this.#texts.start()
+    return (
+      this.startLists() ?? this.#loadingLanguage ?? this.#caches.texts.restore() ?? this.#textIndexing.start()
+    )
   }
 
   #follow(first: Promise<void>) {

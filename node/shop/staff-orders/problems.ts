@@ -4,7 +4,7 @@ import { hasHold, isInReview } from '../orders/ledger/holds.ts'
 import { countReturnable, getRemainder, isOpenStatus, isSale, isUnpaid } from '../orders/ledger/ledger.ts'
 import { changesMax } from '../orders/ledger/state-machine.ts'
 import type { OrderRecord } from '../orders/order.ts'
-import { isDelivered } from '../orders/shipments/fulfillment.ts'
+import { needsDelivery } from '../orders/shipments/fulfillment.ts'
 import { sum } from '../quotes/rounding.ts'
 
 /** The most edits of an order. Each keeps the earlier lines in its history. */
@@ -33,7 +33,7 @@ export function findExchangeProblem(order: OrderRecord): string | null {
   if (!isSale(order.status) || sum(countExchangeable(order)) === 0)
     return 'only an item that has shipped can be exchanged'
   // Nothing else is left of the erasure of a guest.
-  if (order.contact === undefined && isDelivered(order)) return 'the order has no contact, or it was erased'
+  if (order.contact === undefined && needsDelivery(order)) return 'the order has no contact, or it was erased'
   if (isInReview(order) || hasHold(order, 'disputed'))
     return `the order is on hold: ${order.holds!.join(', ')}`
   return null

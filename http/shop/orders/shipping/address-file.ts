@@ -1,7 +1,7 @@
 /** The file of addresses from which a carrier's software prints labels. */
 
 import type { OrderPage, OrderRecord } from '../../../../node/shop/orders/order.ts'
-import { isDelivered, listUnshippedLines } from '../../../../node/shop/orders/shipments/fulfillment.ts'
+import { needsDelivery, listUnshippedLines } from '../../../../node/shop/orders/shipments/fulfillment.ts'
 import { sum } from '../../../../node/shop/quotes/rounding.ts'
 import { SoukError } from '../../../../node/util/errors.ts'
 import type { AppContext, AppRequest } from '../../../core/context.ts'
@@ -18,7 +18,7 @@ import { getAmountToCollect, isReadyToShip, readOrdersToShip } from './ready.ts'
 
 /** Returns whether an order needs a label now. */
 export function needsLabel(shop: AppContext, order: OrderRecord): boolean {
-  return isReadyToShip(shop, order) && isDelivered(order)
+  return isReadyToShip(shop, order) && needsDelivery(order)
 }
 
 /** Leaves out the mark that keeps `1012 EE` as text in a spreadsheet, because a carrier would print it. Only a formula keeps it. */

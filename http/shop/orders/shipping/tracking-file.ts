@@ -4,7 +4,7 @@ import { Readable } from 'node:stream'
 import type { OrderChange } from '../../../../node/shop/orders/changes/order-change.ts'
 import { parseOrderNumber } from '../../../../node/shop/orders/order-number.ts'
 import { trackingNumbersMax, type OrderRecord } from '../../../../node/shop/orders/order.ts'
-import { isDelivered } from '../../../../node/shop/orders/shipments/fulfillment.ts'
+import { needsDelivery } from '../../../../node/shop/orders/shipments/fulfillment.ts'
 import {
   listAllShipments,
   listShipments,
@@ -123,7 +123,7 @@ function planChange(
   const last =
     order.status === 'shipped' && order.contact !== undefined ? listShipments(order).at(-1) : undefined
   const isAmiss = last === undefined && !isReadyToShip(shop, order)
-  if (!isDelivered(order) || (isAmiss && (!hasLeft || order.status === 'shipped'))) return 'not-ready'
+  if (!needsDelivery(order) || (isAmiss && (!hasLeft || order.status === 'shipped'))) return 'not-ready'
   const all = [...listTrackingNumbers(last ?? {}), ...numbers]
   if (all.length > trackingNumbersMax) return 'too-many'
   const shipment = toTracking(

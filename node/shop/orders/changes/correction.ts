@@ -8,7 +8,7 @@ import { isOpenStatus, isSale } from '../ledger/ledger.ts'
 import { changesMax, withHistory } from '../ledger/state-machine.ts'
 import type { OrderRecord } from '../order.ts'
 import type { OrderRows } from '../orders-table.ts'
-import { isDelivered } from '../shipments/fulfillment.ts'
+import { needsDelivery } from '../shipments/fulfillment.ts'
 import { createEntry, reject, toOutcome, update, type Changed } from './apply-change.ts'
 import type { CorrectionBody, Rejection } from './order-change.ts'
 
@@ -30,7 +30,7 @@ function checkDestination({ pricing }: OrderRows, order: OrderRecord, contact: C
 /** Returns why the shipping method of a parcel that has yet to ship does not fit another address, or null. */
 function checkShipping({ pricing }: OrderRows, order: OrderRecord, contact: Contact): Rejection | null {
   const { quote, lines, contact: before = {} } = order
-  if (!quote?.shippingMethod || !isOpenStatus(order.status) || !isDelivered(order)) return null
+  if (!quote?.shippingMethod || !isOpenStatus(order.status) || !needsDelivery(order)) return null
   // The rates may have changed since the order, so the old address is priced again too.
   const [was, price] = [before, contact].map((place) => pricing.findShippingPrice(lines, quote, place))
   if (price === was || price === quote.shippingMethod.price) return null

@@ -21,7 +21,7 @@ export function isInReview(order: Pick<OrderRecord, 'holds'>): boolean {
 }
 
 /** Puts an order in review, without its deadline. The events after its first `revision` history entries are held back. */
-export function toReviewed(
+export function putInReview(
   { payBy: _payBy, ...order }: OrderRecord,
   revision = order.history.length,
 ): OrderRecord {

@@ -9,7 +9,7 @@ import { paymentTermDaysDefault, type Seller } from '../../quotes/seller.ts'
 import type { OrderRecord } from '../order.ts'
 import type { OrderRows } from '../orders-table.ts'
 import { getInstructions, paymentSetting } from '../payment-methods.ts'
-import { isDelivered } from '../shipments/fulfillment.ts'
+import { needsDelivery } from '../shipments/fulfillment.ts'
 import { findShippedAt, listShipments } from '../shipments/shipments.ts'
 import { getAmountDue, getDeadline, getLedger, getQuote, isUnpaid, listCredits } from './ledger.ts'
 
@@ -49,7 +49,7 @@ export function toBuyer(
   if (contact === undefined) return { buyer: invoice?.buyer ?? null, email: null, erasure: 'retained' }
   if (invoice !== null) return { buyer: invoice.buyer, email: contact.email ?? null }
   const { email = null, phone: _phone, company, vatId, billingAddress, ...address } = contact
-  const recipient = billingAddress !== undefined && isDelivered(order) ? address : undefined
+  const recipient = billingAddress !== undefined && needsDelivery(order) ? address : undefined
   return { buyer: { ...(billingAddress ?? address), ...omitUndefined({ company, vatId, recipient }) }, email }
 }
 

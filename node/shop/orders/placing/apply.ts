@@ -13,7 +13,7 @@ import type { Customer } from '../../discounts/discounts-table.ts'
 import { hasRates } from '../../quotes/checkout-settings.ts'
 import type { Quote } from '../../quotes/quote.ts'
 import { canSell, lowQuantityMax, type Shortage } from '../../stock/stock.ts'
-import { toReviewed } from '../ledger/holds.ts'
+import { putInReview } from '../ledger/holds.ts'
 import { getOrderAtRevision } from '../ledger/state-machine.ts'
 import { isClosed, pickPersonalData, omitPersonalData, type OrderRecord } from '../order.ts'
 import type { OrderRows } from '../orders-table.ts'
@@ -178,7 +178,7 @@ export function insert(
   tags: readonly Tag[],
 ): Created {
   const isRestored = tables.timelines.current() !== null && tables.orders.review.hasIntent(created.id)
-  const order = isRestored ? toReviewed(created, 0) : created
+  const order = isRestored ? putInReview(created, 0) : created
   if (isRestored) tables.deadlines.suspend(order.id)
   tables.orders.insert(order, index, tags)
   return succeeded({ ...omitPersonalData(order), tags }, orderChanged(order))

@@ -81,7 +81,7 @@ export function isPickup({ quote }: OrderRecord): boolean {
 }
 
 /** Returns whether an order has a parcel that goes to its address. */
-export function isDelivered(order: OrderRecord): boolean {
+export function needsDelivery(order: OrderRecord): boolean {
   return hasParcel(order) && !isPickup(order)
 }
 

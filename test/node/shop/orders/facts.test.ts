@@ -2,7 +2,7 @@
 
 import { describe, expect, test } from 'vitest'
 import type { OrderChange } from '../../../../node/shop/orders/changes/order-change.ts'
-import { toReviewed } from '../../../../node/shop/orders/ledger/holds.ts'
+import { putInReview } from '../../../../node/shop/orders/ledger/holds.ts'
 import { countUnshipped } from '../../../../node/shop/orders/shipments/fulfillment.ts'
 import { dayMs } from '../../../../node/util/durations.ts'
 import type { OrderId } from '../../../../node/util/ids.ts'
@@ -251,7 +251,7 @@ test('a write-off can be voided, pays nothing out, and does not cover a later de
 test('an order that is canceled and reopened in review keeps its one invoice', () => {
   const shop = new LedgerShop()
   const order = shop.change(shop.create({ vase: 1 }), 'paid')
-  shop.voter.shop.orders.rewrite(toReviewed(shop.get(order)), null)
+  shop.voter.shop.orders.rewrite(putInReview(shop.get(order)), null)
   shop.change(order, 'cancelled', 'reopened')
   shop.run({ kind: 'order.release', order, issueDocuments: true, notify: false })
   expect(shop.listDocuments(order).map(({ total }) => total)).toEqual([10_490])

@@ -2,6 +2,7 @@
 
 import { randomUUID } from 'node:crypto'
 import { html, raw } from 'hono/html'
+import { isOnlyOffset } from '../../../../node/shop/orders/ledger/exchanges.ts'
 import {
   countReturned,
   getAmountDue,
@@ -42,7 +43,6 @@ import { msg, t } from '../../../core/ui/i18n/admin.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
 import { recipientLines } from '../../addresses/billing.ts'
 import { listTrackingLinks } from '../carriers.ts'
-import { isOnlyOffset } from '../cash.ts'
 import { parseRevision, formatRevision } from '../serializers.ts'
 import { isReadyToShip } from '../shipping/ready.ts'
 

@@ -1,6 +1,7 @@
 /** The card with an order's money, where staff record payments and refunds, and send a refund through Stripe. */
 
 import { html } from 'hono/html'
+import { isOnlyOffset } from '../../../../node/shop/orders/ledger/exchanges.ts'
 import { hasHold } from '../../../../node/shop/orders/ledger/holds.ts'
 import {
   getAmountDue,
@@ -32,7 +33,6 @@ import {
 import { formatAmount, readAmount } from '../../../core/ui/forms/numbers.ts'
 import { msg, t, tHtml } from '../../../core/ui/i18n/admin.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
-import { isOnlyOffset } from '../cash.ts'
 import { canChange } from '../permissions.ts'
 import { stepForm } from './components.ts'
 

@@ -2,7 +2,11 @@ import { html } from 'hono/html'
 import { z } from 'zod'
 import { withLineMetadata } from '../../../../node/shop/orders/metadata.ts'
 import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
-import { listUnshippedLines, pickLines } from '../../../../node/shop/orders/shipments/fulfillment.ts'
+import {
+  getAmountToCollect,
+  listUnshippedLines,
+  pickLines,
+} from '../../../../node/shop/orders/shipments/fulfillment.ts'
 import {
   listContents,
   listShipments,
@@ -21,7 +25,7 @@ import { metadataHtml } from '../../carts/metadata.ts'
 import { printInvoices } from '../../invoices/admin/pages.ts'
 import { canChange, requirePermission } from '../permissions.ts'
 import { pathOrder } from '../schemas.ts'
-import { createPickList, getAmountToCollect, loadOrders, type PickList } from '../shipping/ready.ts'
+import { createPickList, loadOrders, type PickList } from '../shipping/ready.ts'
 import { addressHtml, explainNotPacked, formatOrderNumber } from './components.ts'
 import { selectionLimits, selectionPage } from './selection.ts'
 

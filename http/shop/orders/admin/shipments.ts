@@ -6,6 +6,7 @@ import { canReopen, getDeadline, isOpenStatus, isSale } from '../../../../node/s
 import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
 import {
   countUnshipped,
+  getAmountToCollect,
   hasParcel,
   isBackordered,
   isPickup,
@@ -37,7 +38,7 @@ import { t, tHtml } from '../../../core/ui/i18n/admin.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
 import { lineMetadataHtml } from '../metadata.ts'
 import { canChange } from '../permissions.ts'
-import { getAmountToCollect, isReadyToShip } from '../shipping/ready.ts'
+import { isReadyToShip } from '../shipping/ready.ts'
 import { orderHref, stepForm, trackingHtml, unitsInput } from './components.ts'
 import { carrierField, carrierList } from './ship.ts'
 

@@ -14,6 +14,7 @@ import {
 import { withLineMetadata } from '../../../../node/shop/orders/metadata.ts'
 import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
 import {
+  getAmountToCollect,
   hasParcel,
   isBackordered,
   isPickup,
@@ -45,7 +46,6 @@ import { recipientLines } from '../../addresses/billing.ts'
 import { listLegalTexts } from '../../content/mail.ts'
 import { trackingUrl } from '../carriers.ts'
 import { isLinkable } from '../order-links.ts'
-import { getAmountToCollect } from '../shipping/ready.ts'
 import { listRefusalDetails } from '../storefront/components.ts'
 import {
   formatZonedTime,

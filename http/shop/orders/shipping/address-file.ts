@@ -1,7 +1,11 @@
 /** The file of addresses from which a carrier's software prints labels. */
 
 import type { OrderPage, OrderRecord } from '../../../../node/shop/orders/order.ts'
-import { needsDelivery, listUnshippedLines } from '../../../../node/shop/orders/shipments/fulfillment.ts'
+import {
+  getAmountToCollect,
+  listUnshippedLines,
+  needsDelivery,
+} from '../../../../node/shop/orders/shipments/fulfillment.ts'
 import { sum } from '../../../../node/shop/quotes/rounding.ts'
 import { SoukError } from '../../../../node/util/errors.ts'
 import type { AppContext, AppRequest } from '../../../core/context.ts'
@@ -14,7 +18,7 @@ import {
   type Columns,
   type DecimalMark,
 } from '../../imports/csv/report.ts'
-import { getAmountToCollect, isReadyToShip, readOrdersToShip } from './ready.ts'
+import { isReadyToShip, readOrdersToShip } from './ready.ts'
 
 /** Returns whether an order needs a label now. */
 export function needsLabel(shop: AppContext, order: OrderRecord): boolean {

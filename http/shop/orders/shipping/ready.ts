@@ -1,9 +1,8 @@
 /** The orders that are ready to ship, and what to pick for them. */
 
-import { getAmountDue, isOpenStatus } from '../../../../node/shop/orders/ledger/ledger.ts'
+import { isOpenStatus } from '../../../../node/shop/orders/ledger/ledger.ts'
 import type { OrderPage, OrderRecord } from '../../../../node/shop/orders/order.ts'
 import { listUnshippedLines } from '../../../../node/shop/orders/shipments/fulfillment.ts'
-import { listShipments } from '../../../../node/shop/orders/shipments/shipments.ts'
 import { mapConcurrently } from '../../../../node/util/concurrency.ts'
 import { SoukError } from '../../../../node/util/errors.ts'
 import { invalidRequest } from '../../../../node/util/field-errors.ts'
@@ -21,15 +20,6 @@ const concurrentReadsMax = 20
 /** Returns whether the order is open, has no hold, and is paid if it must be paid first. */
 export function isReadyToShip({ node }: AppContext, order: OrderRecord): boolean {
   return isOpenStatus(order.status) && order.holds === undefined && !node.payments.isAwaited(order)
-}
-
-/**
- * Returns what the carrier must collect with a shipment, by default the next one, in minor units. The first shipment of an
- * order that is paid on delivery collects all that is due, so that no customer is asked twice.
- */
-export function getAmountToCollect(order: OrderRecord, shipment?: number): number {
-  const isFirst = listShipments(order)[0]?.number === shipment
-  return order.paymentMethod === 'on-delivery' && isFirst ? getAmountDue(order) : 0
 }
 
 /**

@@ -1,6 +1,7 @@
 /** Storefront components that display an order. */
 
 import { html } from 'hono/html'
+import { isOnlyOffset } from '../../../../node/shop/orders/ledger/exchanges.ts'
 import { hasHold, isInReview } from '../../../../node/shop/orders/ledger/holds.ts'
 import {
   countFulfillable,
@@ -39,7 +40,6 @@ import { metadataHtml } from '../../carts/metadata.ts'
 import { itemTitle } from '../../carts/storefront/components.ts'
 import { totalsHtml } from '../../quotes/totals.ts'
 import { listTrackingLinks } from '../carriers.ts'
-import { isOnlyOffset } from '../cash.ts'
 import { deliveryText, discountRefusalText, shortageText, unpaidLimitText } from './explanations.ts'
 
 function nameShipped(order: OrderRecord) {

@@ -72,3 +72,14 @@ export function planOffsets(read: ReadOrder, changed: OrderRecord): OffsetChange
   settle(findFirst(read, changed))
   return changes
 }
+
+/** Returns whether an order counts as refunded, although its money only went to an exchange's other order. */
+export function isOnlyOffset(order: OrderRecord): boolean {
+  const { payment, history } = order
+  const refunds = history.filter(({ status }) => status === 'refunded')
+  return (
+    (payment === 'refunded' || payment === 'partially-refunded') &&
+    refunds.length > 0 &&
+    refunds.every(({ exchange }) => exchange)
+  )
+}

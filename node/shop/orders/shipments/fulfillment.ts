@@ -2,10 +2,10 @@
 
 import { countBackordered } from '../../stock/stock.ts'
 import { hasHold } from '../ledger/holds.ts'
-import { countFulfillable, isOpenStatus, isUnpaid, listShippedLines } from '../ledger/ledger.ts'
+import { countFulfillable, getAmountDue, isOpenStatus, isUnpaid, listShippedLines } from '../ledger/ledger.ts'
 import type { OrderRecord } from '../order.ts'
 import type { OrderRows } from '../orders-table.ts'
-import { countShipped, hasShipment, type LineUnits } from './shipments.ts'
+import { countShipped, hasShipment, listShipments, type LineUnits } from './shipments.ts'
 
 type Line = OrderRecord['lines'][number]
 
@@ -95,4 +95,13 @@ export function isReadyToComplete(order: OrderRecord): boolean {
 export function isBackordered(order: OrderRecord): boolean {
   const isWaiting = (line: Line): boolean => line.backordered !== undefined
   return order.lines.some(isWaiting) && listUnshippedLines(order).some(isWaiting)
+}
+
+/**
+ * Returns what the carrier must collect with a shipment, by default the next one, in minor units. The first
+ * shipment of an order that is paid on delivery collects all that is due, so that no customer is asked twice.
+ */
+export function getAmountToCollect(order: OrderRecord, shipment?: number): number {
+  const isFirst = listShipments(order)[0]?.number === shipment
+  return order.paymentMethod === 'on-delivery' && isFirst ? getAmountDue(order) : 0
 }

@@ -106,7 +106,7 @@ async function measureSouk(tree: Tree, products: Iterable<SampleProduct>): Promi
   const search = (q: string): void => {
     const query = { q, nearest: true, status: 'active', sort: 'relevance', limit: 24 } as const
     // Voids the caches, as a catalog change does.
-    shop.products.generation += 1
+    shop.products.invalidate()
     shop.lists.page(query)
     shop.facets.compute(query)
   }

@@ -33,13 +33,22 @@ export class ProductTable {
   readonly writing = new Emitter<[handle: Handle]>()
   /** Emitted after a product's row was written or deleted. The transaction may still roll back. */
   readonly written = new Emitter<[id: number]>()
-  /** Increases whenever product rows may have changed. What is derived from them is valid for one generation. */
-  generation = 0
+  #generation = 0
 
   constructor(connection: Connection, variants: VariantTable) {
     this.#variants = variants
     this.#connection = connection
-    connection.onReset(() => (this.generation += 1))
+    connection.onReset(() => this.invalidate())
+  }
+
+  /** Increases whenever product rows may have changed. What is derived from them is valid for one value. */
+  get generation(): number {
+    return this.#generation
+  }
+
+  /** Begins a new generation. */
+  invalidate(): void {
+    this.#generation += 1
   }
 
   /** Returns the stored JSON, which omits defaults. */
@@ -64,7 +73,7 @@ export class ProductTable {
   }
 
   #emitWritten(id: number): void {
-    this.generation += 1
+    this.invalidate()
     this.written.emit(id)
   }
 

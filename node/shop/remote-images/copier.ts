@@ -160,10 +160,8 @@ export class ImageCopier {
     const breaker = this.#useHost(image.host)
     this.#unrecorded.add(image.key)
     this.#running += 1
-    breaker.running += 1
-    const attempt = await attemptCopy(this.#context, image.url)
+    const attempt = await breaker.track(attemptCopy(this.#context, image.url))
     this.#running -= 1
-    breaker.running -= 1
     if (attempt.kind === 'paused') {
       this.#unrecorded.delete(image.key)
       return this.#pauseFor(attempt.reason)

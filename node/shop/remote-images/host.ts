@@ -10,8 +10,7 @@ const hostBackoff = { minMs: 1_000, maxMs: 300_000 }
 
 /** A circuit breaker for one host, so that an outage costs a few requests however many images the host has. */
 export class HostBreaker {
-  /** The number of running downloads. */
-  running = 0
+  #running = 0
   #failures = 0
   #reason = ''
   #backoffUntilMs = 0
@@ -24,7 +23,13 @@ export class HostBreaker {
 
   canStart(nowMs: number): boolean {
     const runningMax = this.#failures < failuresTolerated ? downloadsPerHostMax : 1
-    return this.running < runningMax && nowMs >= Math.max(this.#backoffUntilMs, this.#retryAfterUntilMs)
+    return this.#running < runningMax && nowMs >= Math.max(this.#backoffUntilMs, this.#retryAfterUntilMs)
+  }
+
+  /** Counts a download until it has ended. */
+  track<T>(download: Promise<T>): Promise<T> {
+    this.#running += 1
+    return download.finally(() => (this.#running -= 1))
   }
 
   /** Forgets the failures, but not a delay that the host has asked for. */

@@ -134,7 +134,7 @@ export class ProductColumns implements Cacheable {
   }
 
   restore(take: TakePart): void {
-    this.#products.generation += 1
+    this.#products.invalidate()
     this.#startFullLoad(this.#takeParts(take))
   }
 
@@ -185,7 +185,7 @@ export class ProductColumns implements Cacheable {
   prepare(): boolean {
     if (this.#fullLoad === null && this.#countNames() > this.#namesMax) {
       // Increment the generation to invalidate cached results, whose codes the rebuild changes.
-      this.#products.generation += 1
+      this.#products.invalidate()
       this.#startFullLoad(this.#loadAll())
     }
     return this.#step()

@@ -95,7 +95,7 @@ export class SearchService {
     const loadSynonyms = (): void => {
       shop.ranking.setSynonyms(settings.read(synonyms).value)
       // Increment the generation to invalidate the cached search results.
-      shop.products.generation += 1
+      shop.products.invalidate()
     }
     loadSynonyms()
     settings.onChange(loadSynonyms)

@@ -66,7 +66,7 @@ export class TextIndex implements Cacheable {
     if (language === this.#language) return
     this.#language = language
     this.#isUsable = false
-    this.#products.generation += 1
+    this.#products.invalidate()
   }
 
   get cacheKey(): string {

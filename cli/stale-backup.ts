@@ -1,4 +1,4 @@
-import type { BucketStatus } from '../node/ops/backup/bucket/progress.ts'
+import type { BucketStatus } from '../node/ops/backup/bucket/status.ts'
 import type { BackupDate } from '../node/process/backup-age.ts'
 import { formatDuration } from '../node/util/durations.ts'
 

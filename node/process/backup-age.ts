@@ -2,7 +2,7 @@
 
 import { statSync } from 'node:fs'
 import { listBucket } from '../ops/backup/bucket/keys.ts'
-import { hashBucketUrl } from '../ops/backup/bucket/progress.ts'
+import { hashBucketUrl } from '../ops/backup/bucket/status.ts'
 import { verifyBackup } from '../ops/backup/file.ts'
 import { findNewestBackupAtMs } from './backup-directory.ts'
 import type { S3Flags } from './backup-flags.ts'

@@ -1,5 +1,6 @@
 import { defineModule } from '../../core/module.ts'
 import { accountsModule } from '../../shop/accounts/module.ts'
+import { cartsModule } from '../../shop/carts/module.ts'
 import { catalogModule } from '../../shop/catalog/module.ts'
 import { eventsModule } from '../../shop/events/module.ts'
 import { imagesModule } from '../../shop/images/module.ts'
@@ -7,8 +8,10 @@ import { ordersModule } from '../../shop/orders/module.ts'
 import { BackupService } from './backups.ts'
 import { BeaconExchange } from './beacons.ts'
 import { guardBucket, watchBucket } from './bucket/fencing.ts'
+import { BucketPeers } from './bucket/peers.ts'
 import type { BucketSettings } from './bucket/port.ts'
 import { BucketProgress } from './bucket/progress.ts'
+import { TaskStates } from './bucket/tasks.ts'
 import { BucketWriter } from './bucket/writer.ts'
 import { BackupDamage } from './damage.ts'
 import {
@@ -29,7 +32,7 @@ export type BackupPorts = {
 /** Online backups of the whole shop: on demand, on a schedule, and continuously. */
 export const backupModule = defineModule({
   name: 'backup',
-  needs: [catalogModule, imagesModule, accountsModule, ordersModule, eventsModule],
+  needs: [catalogModule, imagesModule, cartsModule, accountsModule, ordersModule, eventsModule],
   fields: [backupHeartbeat, bucketHeartbeat, damageHeartbeat],
   rpcs: [backupOpenRpc, backupCartsRpc],
   digest: null,
@@ -64,9 +67,12 @@ export const backupModule = defineModule({
       gauge('backup_interval_seconds', 'Interval between scheduled backups.', age.everyMs / 1_000)
     })
     const beacons = new BeaconExchange({ ...core, store: schedule?.storage ?? null })
-    const progress = new BucketProgress(core, continuous?.bucket ?? null)
+    const progress = new BucketProgress(core)
+    const tasks = new TaskStates(core.clock)
+    const peers = new BucketPeers(core, continuous?.bucket ?? null, progress, tasks)
+    services.carts.acknowledged.on(() => progress.addCartChange())
     core.metrics.collect(({ gauge }) => {
-      const status = progress.status()
+      const status = peers.status()
       if (status === null) return
       const { ageMs, lagMs, error } = status
       if (ageMs !== null)
@@ -83,7 +89,24 @@ export const backupModule = defineModule({
     const bucketWriter =
       guarded === null
         ? {}
-        : new BucketWriter({ ...core, ...services, ...guarded, backups, backupDamage, progress })
-    return { backups, backupDamage, backupScheduler, beacons, bucketProgress: progress, bucketWriter }
+        : new BucketWriter({
+            ...core,
+            ...services,
+            ...guarded,
+            backups,
+            backupDamage,
+            progress,
+            peers,
+            tasks,
+          })
+    return {
+      backups,
+      backupDamage,
+      backupScheduler,
+      beacons,
+      bucketProgress: progress,
+      bucketPeers: peers,
+      bucketWriter,
+    }
   },
 })

@@ -47,13 +47,13 @@ export const monitoringModule = defineModule({
   rpcs: [clusterEventsRpc],
   digest: null,
   counters: { terms_won_total: 'Times that this node became primary.' },
-  create: (core, { backupDamage, backupScheduler, bucketProgress, certificates }) => {
+  create: (core, { backupDamage, backupScheduler, bucketPeers, certificates }) => {
     provideSelfReport(core)
     const status = new StatusReporter({
       ...core,
       backupDamage,
       backupScheduler,
-      bucketProgress,
+      bucketPeers,
       certificates,
     })
     core.metrics.collect(statusCollector(status))

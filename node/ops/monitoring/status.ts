@@ -8,7 +8,7 @@ import { cartsHeartbeat } from '../../shop/carts/messages.ts'
 import type { OrderTable } from '../../shop/orders/orders-table.ts'
 import { SoukError } from '../../util/errors.ts'
 import type { MemberId, NodeName } from '../../util/ids.ts'
-import type { BucketProgress } from '../backup/bucket/progress.ts'
+import type { BucketPeers } from '../backup/bucket/peers.ts'
 import type { BackupDamage } from '../backup/damage.ts'
 import type { BackupScheduler } from '../backup/schedule.ts'
 import type { CertificateService } from '../certificates/certificates.ts'
@@ -36,7 +36,7 @@ type StatusReporterOptions = Core<{ readonly orders: OrderTable }> & {
   readonly backupScheduler: Pick<BackupScheduler, 'listFailing' | 'listAbandoned'>
   readonly backupDamage: Pick<BackupDamage, 'latest'>
   readonly certificates: CertificateService
-  readonly bucketProgress: Pick<BucketProgress, 'status' | 'listAbandoned'>
+  readonly bucketPeers: Pick<BucketPeers, 'status' | 'listAbandoned'>
 }
 
 /** Builds the responses of `/api/cluster` and `/readyz` from local state and heartbeats. */
@@ -74,7 +74,7 @@ export class StatusReporter {
       orders: primaryTracker.voters().includes(selfId) ? { count, digest } : null,
       settled: this.#options.replication.isSettled(),
       fetching: findPulling(reports).map(({ node }) => node),
-      backup: this.#options.bucketProgress.status(),
+      backup: this.#options.bucketPeers.status(),
       upgrade: this.upgrade(),
       homes: {
         takeovers: metrics.value('takeovers_total'),
@@ -161,12 +161,12 @@ export class StatusReporter {
       siblings: this.#options.siblings.nodes(),
       members: members.list().map((member) => this.#toMemberState(member)),
       cutLinks: this.#options.links.cutLinks(),
-      bucket: this.#options.bucketProgress.status(),
+      bucket: this.#options.bucketPeers.status(),
       failingBackups: this.#options.backupScheduler
         .listFailing()
         .flatMap((id) => members.get(id)?.node ?? []),
       abandoned: {
-        clusters: this.#options.bucketProgress.listAbandoned(),
+        clusters: this.#options.bucketPeers.listAbandoned(),
         files: this.#options.backupScheduler.listAbandoned(),
       },
       backupDamage: this.#options.backupDamage.latest(),

@@ -53,6 +53,8 @@ export class CartService {
   readonly #redactor: CartRedactor
   /** Emitted when a cart changes on its home server. `view` is lazy, so unwatched carts are not priced. */
   readonly changed = new Emitter<[user: UserId, view: () => CartView]>()
+  /** Emitted when this node acknowledges a change as the cart's home server. */
+  readonly acknowledged = new Emitter<[]>()
   /** Emitted for an order without an outcome that has waited a while, or that a new home server found in a cart. */
   readonly intentPending = new Emitter<[intent: OrderIntent]>()
   /** Emitted when a member subscribes to a cart whose home server is this node. */
@@ -227,6 +229,7 @@ export class CartService {
 
     const wanted = nodeConfig.cartAcks
     const acks = await this.replicate(user, committed)
+    this.acknowledged.emit()
     metrics.add('cart_changes_total')
     if (acks < wanted) metrics.add('cart_changes_under_replicated_total')
 

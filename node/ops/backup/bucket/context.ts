@@ -8,8 +8,10 @@ import { pause } from '../../../util/timing.ts'
 import type { BackupService } from '../backups.ts'
 import type { BackupDamage } from '../damage.ts'
 import { createKey, type TimelineId } from './keys.ts'
+import type { BucketPeers } from './peers.ts'
 import type { BucketSettings } from './port.ts'
 import type { BucketProgress } from './progress.ts'
+import type { TaskStates } from './tasks.ts'
 
 /** Healthy servers fail a request now and then. That must not start a backup of thousands of parts over. */
 const retryDelaysMs = [200, 1_000]
@@ -18,6 +20,8 @@ const retryDelaysMs = [200, 1_000]
 export type BucketContext = Core<AccountRows> &
   BucketSettings & {
     readonly progress: BucketProgress
+    readonly peers: BucketPeers
+    readonly tasks: TaskStates
     readonly backups: Pick<BackupService, 'catchUp' | 'takeBase'>
     readonly backupDamage: BackupDamage
     readonly images: Pick<ImageService, 'file'>

@@ -36,14 +36,12 @@ export class ImageShipper {
   /** Uploads the images that the bucket lacks. */
   async ship(): Promise<void> {
     const context = this.#context
-    const { imageInventory, images, clock, progress } = context
+    const { imageInventory, images, clock, peers, tasks } = context
     await imageInventory.load()
     if (this.#isRescanDue) this.#cursor = null
     this.#isRescanDue = false
     if (this.#cursor === imageInventory.cursor()) return
-    progress.imagesSinceMs = clock.monotonicMs()
-    using cleanup = new DisposableStack()
-    cleanup.defer(() => void (progress.imagesSinceMs = Infinity))
+    using _timing = tasks.timeUpload('images')
     while (this.#cursor !== imageInventory.cursor()) {
       const page = imageInventory.page(this.#cursor)
       const readAtMs = clock.monotonicMs()
@@ -59,9 +57,9 @@ export class ImageShipper {
         },
       )
       this.#cursor = page.cursor
-      if (page.isLast) progress.imagesSinceMs = readAtMs
+      if (page.isLast) tasks.setWaitingSince('images', readAtMs)
       await yieldToEventLoop(clock)
-      if (!progress.isWriter('images')) return
+      if (!peers.isWriter('images')) return
     }
   }
 

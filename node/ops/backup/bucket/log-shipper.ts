@@ -45,17 +45,13 @@ export class LogShipper {
 
   /** Uploads the changes that are committed now. */
   async ship(): Promise<void> {
-    const { progress, stores, clock } = this.#context
+    const { progress, stores, tasks } = this.#context
     const end = findEndIndex(stores)
     // A segment is deleted as a whole. Ending one at the erasure keeps later entries from prolonging the erased data's stay.
     for (const through of [Math.min(stores.shop.erasedIndex(), end), end])
       while (progress.shippedIndex < Math.min(through, findEndIndex(stores)) && !this.isDetached()) {
-        progress.shippingSinceMs = clock.monotonicMs()
-        try {
-          await this.#uploadSegment(progress.shippedIndex + 1, through)
-        } finally {
-          progress.shippingSinceMs = Infinity
-        }
+        using _timing = tasks.timeUpload('log')
+        await this.#uploadSegment(progress.shippedIndex + 1, through)
       }
   }
 

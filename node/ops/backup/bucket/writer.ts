@@ -19,7 +19,6 @@ import {
 import { LogShipper } from './log-shipper.ts'
 import { computeEntryCrc } from './objects.ts'
 import { concurrentRequestsMax, isRefused } from './port.ts'
-import type { Task } from './progress.ts'
 import {
   findExpired,
   findExpiredImages,
@@ -28,6 +27,7 @@ import {
   listCompleteBackups,
   segmentsMax,
 } from './retention.ts'
+import type { Task } from './tasks.ts'
 import { BucketVerifier } from './verifier.ts'
 
 const tickMs = 1_000
@@ -53,7 +53,7 @@ type ShopListing = {
   readonly images: readonly StoredImage[]
 }
 
-/** Runs continuous backup on the voter that `BucketProgress` chooses. No task waits for another, and no request for a task. */
+/** Runs continuous backup on the voter that `BucketPeers` chooses. No task waits for another, and no request for a task. */
 export class BucketWriter {
   readonly #context: BucketContext
   readonly #log: LogShipper
@@ -77,18 +77,19 @@ export class BucketWriter {
   }
 
   start(): void {
-    every(this.#context.clock, tickMs, () => {
-      this.#context.progress.update()
+    const { clock, peers, progress } = this.#context
+    every(clock, tickMs, () => {
+      progress.update(peers.listReports())
       this.#startTasks()
     })
   }
 
   /** Uploads what is waiting. Every voter ships the log, because the writer may be stopping too. */
   async flushBeforeStop(): Promise<void> {
-    const { clock, logger, primaryTracker, progress, raftDriver } = this.#context
+    const { clock, logger, peers, primaryTracker, progress, raftDriver } = this.#context
     if (clock.isStopped || !primaryTracker.followsLog() || raftDriver.halted !== null) return
     if (this.#context.fence.isCopy()) return
-    progress.update()
+    progress.update(peers.listReports())
     const uploads = Promise.all([this.#log.ship(), this.#isListed() ? this.#images.ship() : undefined])
     const createError = () => new SoukError('too-slow', 'the bucket did not respond in time')
     await withTimeout(clock, uploads, flushTimeoutMs, createError).catch((error: unknown) => {
@@ -99,16 +100,18 @@ export class BucketWriter {
 
   /** Returns whether this node has a current listing. */
   #isListed(): boolean {
-    const { progress } = this.#context
-    return this.#listed !== null && this.#listed.atMs >= this.#outdatedAtMs && !progress.isFailing('listing')
+    const { tasks } = this.#context
+    return this.#listed !== null && this.#listed.atMs >= this.#outdatedAtMs && !tasks.isFailing('listing')
   }
 
   #startTasks(): void {
-    const { progress, stores, clock, everyMs } = this.#context
+    const { peers, progress, tasks, stores, clock, everyMs } = this.#context
     if (clock.isStopped || stores.shop.lastChange().index === 0) return
-    if (!progress.isWriter('listing')) progress.abandoned = []
     const nowMs = clock.monotonicMs()
-    if (!progress.isWriter('listing')) this.#outdatedAtMs = nowMs
+    if (!peers.isWriter('listing')) {
+      peers.reportAbandoned([])
+      this.#outdatedAtMs = nowMs
+    }
     const listedAtMs = this.#listed?.atMs ?? -Infinity
     const isListed = this.#isListed()
     const isDetached = this.#log.isDetached()
@@ -121,7 +124,7 @@ export class BucketWriter {
     this.#run('images', isListed, () => this.#images.ship())
     this.#run('retention', isListed, () => this.#prune())
     // A snapshot is expensive, so none is made for a bucket that refuses even a segment.
-    this.#run('full', isListed && !progress.isFailing('log'), () => this.#takeIfDue())
+    this.#run('full', isListed && !tasks.isFailing('log'), () => this.#takeIfDue())
     this.#run('listing', isListingDue, () => this.#list())
     this.#run('verification', isListed && this.#verifier.isDue, async () => {
       if (await this.#verifier.verify()) this.#outdatedAtMs = clock.monotonicMs()
@@ -129,15 +132,15 @@ export class BucketWriter {
   }
 
   #run(task: Task, isDue: boolean, work: () => Promise<void>): void {
-    const { progress, clock, logger, metrics, random } = this.#context
+    const { peers, tasks, clock, logger, metrics, random } = this.#context
     const run = this.#runs.getOrInsertComputed(task, () => ({ nextMs: -Infinity, failures: 0 }))
-    if (!progress.isWriter(task)) return void progress.setFailure(task, null)
+    if (!peers.isWriter(task)) return void tasks.setFailure(task, null)
     if (!isDue || clock.monotonicMs() < run.nextMs) return
     run.nextMs = Infinity
     work().then(
       () => {
         Object.assign(run, { nextMs: -Infinity, failures: 0 })
-        if (progress.setFailure(task, null)) logger.info({ task }, 'continuous backup has resumed')
+        if (tasks.setFailure(task, null)) logger.info({ task }, 'continuous backup has resumed')
       },
       (error: unknown) => {
         run.nextMs = -Infinity
@@ -150,7 +153,7 @@ export class BucketWriter {
         if (task === 'full' || run.failures === 1) this.#outdatedAtMs = clock.monotonicMs()
         metrics.add('backup_errors_total')
         const reason = error instanceof Error ? error.message : String(error)
-        if (progress.setFailure(task, reason))
+        if (tasks.setFailure(task, reason))
           logger[isSoukError(error) ? 'warn' : 'error'](
             { task, reason },
             'continuous backup failed; retrying',
@@ -168,14 +171,16 @@ export class BucketWriter {
 
   /** Compares the bucket with what this node expects. Whatever is missing there, a new full backup replaces. */
   async #list(): Promise<void> {
-    const { progress, clock, stores } = this.#context
+    const { peers, progress, clock, stores } = this.#context
     const atMs = clock.monotonicMs()
     // A listing may miss segments that arrive while it runs.
     let expectedIndex = progress.shippedIndex
     const listing = await this.#verifier.inspect(() => this.#listShop())
     const { own, others } = listing
     const { replaces } = stores.shop.timelines.current() ?? {}
-    progress.abandoned = others.filter((other) => isAbandoned(other, replaces)).map(({ cluster }) => cluster)
+    peers.reportAbandoned(
+      others.filter((other) => isAbandoned(other, replaces)).map(({ cluster }) => cluster),
+    )
     const complete = listCompleteBackups(own)
     const newest = complete.at(-1)
     const reach = newest === undefined ? null : findReach(own, newest)

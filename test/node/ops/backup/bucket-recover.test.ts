@@ -46,7 +46,7 @@ test('a survivor gets the later orders with their numbers, and the images, even 
   await startAlone(cluster, survivor)
   expect(survivor.stores.shop.orders.get(id)?.number).toBe(number)
   expect(await cluster.run(survivor.api.images.file(image))).not.toBeNull()
-  expect(survivor.parts.bucketProgress.listAbandoned()).toEqual([])
+  expect(survivor.parts.bucketPeers.listAbandoned()).toEqual([])
 })
 
 test('entries that an isolated primary never committed give way to those of the bucket', async () => {
@@ -104,7 +104,7 @@ test('a takeover by mistake is undone by recovering the shop, and neither sideâ€
   await recoverHost(cluster, host, { bucket, withoutBackup: true })
   await startAlone(cluster, host)
   await mistake.waitFor('the other one stops', () => mistake.up.length === 0)
-  expect(host.parts.bucketProgress.listAbandoned()).toEqual([strayCluster])
+  expect(host.parts.bucketPeers.listAbandoned()).toEqual([strayCluster])
   expect((await restore(bucket, { cluster: strayCluster })).shop.orders.get(stray.id)).not.toBeNull()
   // What an earlier cluster has is no reason to prefer the bucket.
   host.kill()

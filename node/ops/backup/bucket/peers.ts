@@ -1,0 +1,104 @@
+import type { Core } from '../../../core/wiring.ts'
+import type { ClusterId, MemberId } from '../../../util/ids.ts'
+import { abandonedMax, bucketHeartbeat, type BucketReport } from '../messages.ts'
+import type { Bucket } from './port.ts'
+import type { BucketProgress } from './progress.ts'
+import { hashBucketUrl, toBucketStatus, type BucketStatus } from './status.ts'
+import type { Task, TaskStates } from './tasks.ts'
+
+/** The next voter ships the log too while the upload of a segment takes longer than this. */
+const slowAfterMs = 2_000
+
+/** Exchanges reports about the bucket by heartbeat, and derives from them which voter writes. */
+export class BucketPeers {
+  readonly #core: Core
+  readonly #urlHash: string | null
+  readonly #progress: BucketProgress
+  readonly #tasks: TaskStates
+  #abandoned: readonly ClusterId[] = []
+
+  constructor(core: Core, bucket: Bucket | null, progress: BucketProgress, tasks: TaskStates) {
+    this.#core = core
+    this.#urlHash = bucket && hashBucketUrl(bucket.url)
+    this.#progress = progress
+    this.#tasks = tasks
+    if (bucket === null) return
+    core.fields.provide(bucketHeartbeat, () => (this.#location === null ? {} : { bucket: this.#report() }))
+    core.logReaders.add(() => (this.#location === null ? null : progress.retainedAfter))
+  }
+
+  /** Null if this node has no bucket, or belongs to a copy. It then only shows what the others report. */
+  get #location(): string | null {
+    return this.#core.fence.isCopy() ? null : this.#urlHash
+  }
+
+  /** Returns the reports of the other live members that have the same bucket. */
+  listReports(): BucketReport[] {
+    return this.#core.failureDetector.livePeers().flatMap((id) => this.#readReport(id) ?? [])
+  }
+
+  /** Returns whether this node should run a task: all voters before it are dead or fail. Two writers at once are harmless. */
+  isWriter(task: Task): boolean {
+    const { selfId, raftDriver, primaryTracker, failureDetector } = this.#core
+    if (this.#location === null || !primaryTracker.followsLog() || raftDriver.halted !== null) return false
+    for (const id of this.#listVoters()) {
+      if (id === selfId) return true
+      const report = this.#readReport(id)
+      const isUnknown = failureDetector.lastHeartbeat(id) === null && !failureDetector.isWarmedUp()
+      if (isUnknown || (report?.canWrite === true && !(task === 'log' && report.isSlow))) return false
+    }
+    return false
+  }
+
+  /** Returns the cluster's status, or null if no member has a bucket. */
+  status(): BucketStatus | null {
+    const reports = this.#listVoters().flatMap((id) => this.#readReport(id) ?? [])
+    return toBucketStatus(this.#core, reports, this.#location)
+  }
+
+  /** Reports the abandoned timelines in this node's last listing, while it is the writer. */
+  reportAbandoned(clusters: readonly ClusterId[]): void {
+    this.#abandoned = clusters.slice(0, abandonedMax)
+  }
+
+  /** Returns the clusters whose changes are in the bucket, and neither in this shop nor given up. */
+  listAbandoned(): ClusterId[] {
+    return [...new Set(this.#listVoters().flatMap((id) => this.#readReport(id)?.abandoned ?? []))]
+  }
+
+  /** Returns the voters with the primary first, because it is the first to know that an entry is committed. */
+  #listVoters(): MemberId[] {
+    const { primaryTracker } = this.#core
+    const primary = primaryTracker.primary()?.id
+    return primaryTracker
+      .voters()
+      .toSorted((one, other) => Number(other === primary) - Number(one === primary))
+  }
+
+  /** Returns the report of a live member that has the same bucket, or null. */
+  #readReport(id: MemberId): BucketReport | null {
+    const { selfId, failureDetector } = this.#core
+    if (id === selfId) return this.#location === null ? null : this.#report()
+    const report = bucketHeartbeat.read(failureDetector.lastHeartbeat(id) ?? {}).bucket
+    if (report === undefined || !failureDetector.alive(id)) return null
+    return report.location === (this.#location ?? report.location) ? report : null
+  }
+
+  #report(): BucketReport {
+    const { shippedIndex, copied, cartsChangedAtMs, lagMs } = this.#progress
+    const { halted } = this.#core.raftDriver
+    const failure = this.#tasks.findFailure()
+    return {
+      location: this.#location!,
+      shippedIndex,
+      copied,
+      cartsChangedAtMs,
+      lagMs: Math.max(lagMs, this.#tasks.getWaitedMs('images')),
+      isSlow: this.#tasks.getWaitedMs('log') > slowAfterMs,
+      canWrite: halted === null && this.#tasks.canWrite,
+      error: (failure?.reason ?? halted)?.slice(0, 300) ?? null,
+      failingMs: failure?.failingMs ?? 0,
+      abandoned: [...this.#abandoned],
+    }
+  }
+}

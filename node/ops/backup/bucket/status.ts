@@ -1,0 +1,55 @@
+import { hash } from 'node:crypto'
+import { getTrustedMs } from '../../../core/log/calendar.ts'
+import { formatInstant } from '../../../core/log/outcome.ts'
+import type { Core } from '../../../core/wiring.ts'
+import type { BucketReport } from '../messages.ts'
+
+/** A change that is not in the bucket after this long is a health issue, and so is a failure that lasts as long. */
+const lagMsMax = 10_000
+
+/** The state of continuous backup, as `/api/cluster` shows it. */
+export type BucketStatus = {
+  /** Tells buckets apart, without naming them. See `hashBucketUrl`. */
+  readonly location: string
+  /** The time of the newest state that can be restored, or null if none is known. */
+  readonly copiedAt: string | null
+  readonly ageMs: number | null
+  /** How long the oldest change that is not in the bucket has waited. 0 in an idle shop, however old its copy. */
+  readonly lagMs: number
+  /** Why the last attempt failed, if no voter can use the bucket. */
+  readonly error: string | null
+  readonly isBehind: boolean
+}
+
+/** Returns the `location` of the bucket with this `s3://` URL. */
+export function hashBucketUrl(url: string): string {
+  return hash('sha256', url).slice(0, 8)
+}
+
+/**
+ * Returns the cluster's status from the reports of its live voters, or null if no member has a bucket.
+ * `location` is that of this node's bucket.
+ */
+export function toBucketStatus(
+  { clusterTime, failureDetector, stores }: Core,
+  reports: readonly BucketReport[],
+  location: string | null,
+): BucketStatus | null {
+  const report = reports.find(({ canWrite }) => canWrite) ?? reports[0]
+  if (report === undefined) {
+    const error = 'no live voter has this --backup-to'
+    const isBehind = failureDetector.isWarmedUp()
+    return location === null ? null : { location, copiedAt: null, ageMs: null, lagMs: 0, error, isBehind }
+  }
+  const { copied, error, failingMs } = report
+  // A report is up to two seconds old. A lag of 0 must still mean that this node has nothing newer.
+  const lagMs = Math.max(report.lagMs, Number(stores.shop.lastChange().index > (copied?.index ?? 0)))
+  return {
+    location: report.location,
+    copiedAt: copied && formatInstant(copied.atMs),
+    ageMs: copied && Math.round(Math.max(lagMs, getTrustedMs(clusterTime) - copied.atMs)),
+    lagMs,
+    error,
+    isBehind: Math.max(lagMs, failingMs) > lagMsMax,
+  }
+}

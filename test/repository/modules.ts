@@ -214,7 +214,7 @@ const usedByPure = nodeFiles('core/(module|log/limits|cluster/backlog|network/ha
 
 /** The files that may use clocks, randomness and timers directly. All others get them through ports. */
 const impureFiles =
-  /^(cli\/|examples\/|node\/(main\.ts$|core\/(network\/|thread\.ts$)|process\/)|http\/|scripts\/|test\/|bench\/)/
+  /^((cli|examples|http|scripts|test|bench)\/|node\/((main|core\/thread)\.ts$|core\/network\/|process\/))/
 const impureModule = /^(node:)?(timers(\/promises)?|perf_hooks)$/
 const impureUse =
   /^(Date|performance|setTimeout|setInterval|setImmediate|Math\.random|process\.hrtime|crypto\.(random.+|getRandomValues))$/

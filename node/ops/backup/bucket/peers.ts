@@ -37,7 +37,10 @@ export class BucketPeers {
     return this.#core.failureDetector.livePeers().flatMap((id) => this.#readReport(id) ?? [])
   }
 
-  /** Returns whether this node should run a task: all voters before it are dead or fail. Two writers at once are harmless. */
+  /**
+   * Returns whether this node should run a task: all voters before it are dead or fail. Two writers at once
+   * are harmless.
+   */
   isWriter(task: Task): boolean {
     const { selfId, raftDriver, primaryTracker, failureDetector } = this.#core
     if (this.#location === null || !primaryTracker.followsLog() || raftDriver.halted !== null) return false
@@ -66,7 +69,7 @@ export class BucketPeers {
     return [...new Set(this.#listVoters().flatMap((id) => this.#readReport(id)?.abandoned ?? []))]
   }
 
-  /** Returns the voters with the primary first, because it is the first to know that an entry is committed. */
+  /** Returns the voters with the primary first, because it knows first that an entry is committed. */
   #listVoters(): MemberId[] {
     const { primaryTracker } = this.#core
     const primary = primaryTracker.primary()?.id

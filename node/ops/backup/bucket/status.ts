@@ -4,7 +4,7 @@ import { formatInstant } from '../../../core/log/outcome.ts'
 import type { Core } from '../../../core/wiring.ts'
 import type { BucketReport } from '../messages.ts'
 
-/** A change that is not in the bucket after this long is a health issue, and so is a failure that lasts as long. */
+/** A change that waits for the bucket this long is a health issue, and so is a failure that lasts as long. */
 const lagMsMax = 10_000
 
 /** The state of continuous backup, as `/api/cluster` shows it. */
@@ -14,7 +14,7 @@ export type BucketStatus = {
   /** The time of the newest state that can be restored, or null if none is known. */
   readonly copiedAt: string | null
   readonly ageMs: number | null
-  /** How long the oldest change that is not in the bucket has waited. 0 in an idle shop, however old its copy. */
+  /** How long the oldest change has waited for the bucket. 0 in an idle shop, however old its copy. */
   readonly lagMs: number
   /** Why the last attempt failed, if no voter can use the bucket. */
   readonly error: string | null

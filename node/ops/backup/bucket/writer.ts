@@ -53,7 +53,10 @@ type ShopListing = {
   readonly images: readonly StoredImage[]
 }
 
-/** Runs continuous backup on the voter that `BucketPeers` chooses. No task waits for another, and no request for a task. */
+/**
+ * Runs continuous backup on the voter that `BucketPeers` chooses. No task waits for another, and no request
+ * for a task.
+ */
 export class BucketWriter {
   readonly #context: BucketContext
   readonly #log: LogShipper

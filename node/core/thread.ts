@@ -1,6 +1,7 @@
 /** Calls to a worker thread: `Thread` sends them, and `serve` responds in the thread's file. */
 
 import { on, once } from 'node:events'
+import { constants, getPriority, setPriority } from 'node:os'
 import { Worker, parentPort, type WorkerOptions } from 'node:worker_threads'
 import { Semaphore } from '../util/concurrency.ts'
 import { SoukError, StorageError, assert } from '../util/errors.ts'
@@ -114,6 +115,13 @@ export async function serve<Request>(handle: (request: Request) => unknown): Pro
       parentPort.postMessage(toReply(error))
     }
   }
+}
+
+/** Makes this thread yield the CPU to requests and Raft. Only Linux has per-thread priorities. */
+export function lowerThreadPriority(): void {
+  const lowered = constants.priority.PRIORITY_BELOW_NORMAL
+  // Under `nice`, the priority may be lower already, and raising it throws without privileges.
+  if (process.platform === 'linux' && getPriority() < lowered) setPriority(lowered)
 }
 
 function toReply(error: unknown): Reply<never> {

@@ -7,9 +7,9 @@ import { parentPort, receiveMessageOnPort, workerData } from 'node:worker_thread
 import Database from 'better-sqlite3'
 import { closing } from '../../util/closing.ts'
 import { StorageError, assert } from '../../util/errors.ts'
+import { lowerThreadPriority } from '../thread.ts'
 import { checkpointStates, type CheckpointJob } from './checkpoints.ts'
 import { translateError } from './connection.ts'
-import { lowerThreadPriority } from './thread-priority.ts'
 
 /**
  * A job repeats the checkpoint at most this many times, to copy pages that were written meanwhile. SQLite reuses the WAL

@@ -1,17 +1,14 @@
 /** The worker thread that renders PDFs. Only it loads the libraries. */
 
-import { constants, getPriority, setPriority } from 'node:os'
 import { buffer } from 'node:stream/consumers'
 import PDFDocument from 'pdfkit'
-import { serve } from '../../../../node/core/thread.ts'
+import { lowerThreadPriority, serve } from '../../../../node/core/thread.ts'
 import { attachEInvoice } from './factur-x.ts'
 import { fonts } from './fonts.ts'
 import { drawSheet } from './layout.ts'
 import type { PdfRequest } from './thread.ts'
 
-// Orders come first. Only Linux has per-thread priorities.
-if (process.platform === 'linux')
-  setPriority(Math.max(getPriority(), constants.priority.PRIORITY_BELOW_NORMAL))
+lowerThreadPriority()
 
 async function render(request: PdfRequest): Promise<Uint8Array> {
   const { sheet, eInvoice, locale, paper } = request

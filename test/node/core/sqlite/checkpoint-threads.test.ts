@@ -70,7 +70,7 @@ test('closing does not wait for a thread that has not taken the job', () => {
 test('a thread keeps a priority that is already lower, because raising it needs privileges', () => {
   const script = `
     import { getPriority } from 'node:os'
-    import { lowerThreadPriority } from '${folder}thread-priority.ts'
+    import { lowerThreadPriority } from '${folder}../thread.ts'
     lowerThreadPriority()
     process.stdout.write(String(getPriority()))`
   const node = [process.execPath, '--input-type=module', '-e', script]

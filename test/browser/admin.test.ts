@@ -45,10 +45,8 @@ describe('in a browser', needs(chromium), () => {
     await printed.waitForSelector('.sheet')
     await printed.waitForLoadState()
     await printed.emulateMedia({ media: 'print' })
-    expect([
-      await printed.locator('.sheet').count(),
-      await printed.locator('.admin-bar').isVisible(),
-    ]).toEqual([2, false])
+    expect(await printed.locator('.sheet').count()).toBe(2)
+    expect(await printed.locator('.admin-bar').isVisible()).toBe(false)
     await printed.close()
     await page.getByRole('button', { name: 'Ship with tracking numbers' }).click()
     await page.getByLabel('Carrier').fill('DHL')

@@ -49,10 +49,8 @@ describe('a purchase', needs(chromium), () => {
     await tabTo(page, '.step[value="1"]')
     for (let count = 0; count < 3; count += 1) await keyboard.press('Enter')
     await page.waitForSelector('[role=status]:has-text("updated to 4")')
-    expect([await hasFocus(page, '.step[value="1"]'), await page.textContent('#cart-number')]).toEqual([
-      true,
-      '4',
-    ])
+    expect(await hasFocus(page, '.step[value="1"]')).toBe(true)
+    expect(await page.textContent('#cart-number')).toBe('4')
     await tabTo(page, '#checkout')
     await keyboard.press('Enter')
     await page.waitForSelector('.checkout')

@@ -34,12 +34,15 @@ async function drop(page: Page, files: { [name: string]: Buffer }): Promise<void
   }`)
 }
 
+type Seen = { path: string; isLoaded: boolean }
+
 /** Returns the displayed URL of each matching image, and whether it has loaded. */
-async function seen(page: Page, selector: string): Promise<[string, boolean][]> {
+async function seen(page: Page, selector: string): Promise<Seen[]> {
   const texts =
     await page.evaluate<string>(`JSON.stringify(Array.from(document.querySelectorAll(${JSON.stringify(selector)}),
-    (image) => [new URL(image.currentSrc || image.src).pathname, image.complete && image.naturalWidth > 0]))`)
-  return JSON.parse(texts) as [string, boolean][]
+    (image) => ({ path: new URL(image.currentSrc || image.src).pathname,
+      isLoaded: image.complete && image.naturalWidth > 0 })))`)
+  return JSON.parse(texts) as Seen[]
 }
 
 describe('images in a browser', needs(chromium), () => {
@@ -73,8 +76,8 @@ describe('images in a browser', needs(chromium), () => {
     await page.goto('/products/lamp')
     await shot(page, 'product-images')
     const [main] = await seen(page, '.product-images img')
-    expect(main?.[1]).toBe(true)
-    expect(main?.[0].split('/')[2]).toBe(second?.[0].split('/')[2])
+    expect(main?.isLoaded).toBe(true)
+    expect(main?.path.split('/')[2]).toBe(second?.path.split('/')[2])
     expect(await page.getByAltText('The lamp in blue').count()).toBe(1)
     // The browser logs the 400 for the file that is not an image.
     expect(wrong.filter((text) => !text.includes('status of 400'))).toEqual([])
@@ -107,7 +110,7 @@ describe('images in a browser', needs(chromium), () => {
     await last.scrollIntoViewIfNeeded()
     await expect
       .poll(async () => (await seen(page, '.product-card img')).at(-1))
-      .toEqual([expect.stringMatching(/^\/pictures\//), true])
+      .toEqual({ path: expect.stringMatching(/^\/pictures\//), isLoaded: true })
     await shot(page, 'browse-phone')
   })
 
@@ -138,7 +141,7 @@ describe('images in a browser', needs(chromium), () => {
     await fetchFrom(shop.app, '/api/admin/products/gone', { method: 'PUT', headers: asAdmin, json })
     const { page } = await open()
     await page.goto('/products/gone')
-    const placeholder = [['/drawings/placeholder.svg', true]]
+    const placeholder = [{ path: '/drawings/placeholder.svg', isLoaded: true }]
     await expect.poll(async () => await seen(page, '.product-images img')).toEqual(placeholder)
     const { page: plain } = await open(false)
     await plain.goto('/products/gone')

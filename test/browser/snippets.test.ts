@@ -54,11 +54,9 @@ describe('snippets', needs(chromium), () => {
       value: 259.98,
       items: [{ item_id: 'LAMP', item_name: 'Brass Lamp', price: 129.99, quantity: 2 }],
     })
-    expect([party.requests.join().includes('noscript'), await isAsked(page), errors]).toEqual([
-      false,
-      false,
-      [],
-    ])
+    expect(party.requests.join()).not.toContain('noscript')
+    expect(await isAsked(page)).toBe(false)
+    expect(errors).toEqual([])
   })
 
   test('a choice holds for each purpose until it is withdrawn, expires, or the origins grow', async () => {
@@ -72,14 +70,16 @@ describe('snippets', needs(chromium), () => {
     await page.click('button[value=save]')
     await expect.poll(listHits, patience).toEqual(['gtag view_item'])
     await open(page, '/products/lamp')
-    expect([await isAsked(page), await readLoaded()]).toEqual([false, ['gtag']])
+    expect(await isAsked(page)).toBe(false)
+    expect(await readLoaded()).toEqual(['gtag'])
 
     const other = await page.context().newPage()
     await other.goto('/login')
     await other.click('text=Cookie preferences')
     await Promise.all([page.waitForEvent('load'), other.click('button[value=decline]')])
     await open(page, '/products/lamp')
-    expect([await isAsked(page), await readLoaded()]).toEqual([false, []])
+    expect(await isAsked(page)).toBe(false)
+    expect(await readLoaded()).toEqual([])
     expect(await page.evaluate('document.cookie')).not.toContain('_ga')
 
     await page.click('text=Cookie preferences')
@@ -90,11 +90,13 @@ describe('snippets', needs(chromium), () => {
       marker,
     ])
     await open(page, '/products/lamp')
-    expect([await isAsked(page), await readLoaded()]).toEqual([true, ['gtag']])
+    expect(await isAsked(page)).toBe(true)
+    expect(await readLoaded()).toEqual(['gtag'])
     await page.click('button[value=accept]')
     await page.clock.setFixedTime(Date.now() + 181 * 24 * 60 * 60 * 1000)
     await open(page, '/products/lamp')
-    expect([await isAsked(page), await readLoaded()]).toEqual([true, []])
+    expect(await isAsked(page)).toBe(true)
+    expect(await readLoaded()).toEqual([])
   })
 
   test('Global Privacy Control declines, even after an earlier consent', async () => {
@@ -104,7 +106,8 @@ describe('snippets', needs(chromium), () => {
     await page.click('button[value=accept]')
     await page.addInitScript('navigator.globalPrivacyControl = true')
     await open(page, '/products/lamp')
-    expect([await isAsked(page), await page.evaluate('typeof fbq')]).toEqual([false, 'undefined'])
+    expect(await isAsked(page)).toBe(false)
+    expect(await page.evaluate('typeof fbq')).toBe('undefined')
   })
 
   test('a widget runs in order with its styles and the product’s data, and broken HTML stays in its place', async () => {
@@ -123,7 +126,9 @@ describe('snippets', needs(chromium), () => {
     await expect.poll(() => page.textContent('main #reviews'), patience).toBe(`${title} at 129.99`)
     const read = '[reviews.title, getComputedStyle(reviews).marginTop, getComputedStyle(reviews).paddingTop]'
     expect(await page.evaluate(read)).toEqual([title, '7px', '9px'])
-    expect([await page.isVisible('body > footer'), await isAsked(page), errors]).toEqual([true, false, []])
+    expect(await page.isVisible('body > footer')).toBe(true)
+    expect(await isAsked(page)).toBe(false)
+    expect(errors).toEqual([])
   })
 
   test('a purchase is reported once, from a frame that sees neither the page nor its URL', async () => {
@@ -188,8 +193,8 @@ describe('snippets', needs(chromium), () => {
     expect(probes).toEqual({ statuses: [403], framed: null })
     // A window that is out of reach looks closed.
     await expect
-      .poll(() => page.evaluate('opened.map(({ closed }) => closed)'), patience)
-      .toEqual([true, true, true])
+      .poll(() => page.evaluate('opened.map(({ closed }) => (closed ? "closed" : "open"))'), patience)
+      .toEqual(['closed', 'closed', 'closed'])
     const submitted = page.waitForResponse('**/admin/logout')
     await page.evaluate(`document.body.appendChild(Object.assign(document.createElement('form'),
       { method: 'post', action: '/admin/logout' })).submit()`)

@@ -52,7 +52,8 @@ describe('requirements', () => {
   const otherMachine: Requirement = { name: 'Linux', isMet: false, remedy: null }
 
   test('programs are found on PATH', () => {
-    expect([program('sh').isMet, program('no-such-program').isMet]).toEqual([true, false])
+    expect(program('sh').isMet).toBe(true)
+    expect(program('no-such-program').isMet).toBe(false)
   })
 
   test('a missing program is an error in CI only', () => {

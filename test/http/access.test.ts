@@ -14,7 +14,8 @@ describe('problems', () => {
   test.each(errorCodes)('%s has a page', async (code) => {
     const { app } = await stockedShop()
     const page = await fetchFrom(app, `/problems/${code}`)
-    expect([page.status, page.text.includes(problemKinds[code].title)]).toEqual([200, true])
+    expect(page.status).toBe(200)
+    expect(page.text).toContain(problemKinds[code].title)
   })
 
   test('each error code has its documented status', () => {
@@ -95,7 +96,9 @@ describe('problems', () => {
       throw new TypeError('a secret detail')
     }
     const { status, json, text: body } = await fetchFrom(app, '/api/products?q=hidden')
-    expect([status, json['type'], body.includes('secret')]).toEqual([500, '/problems/internal', false])
+    expect(status).toBe(500)
+    expect(json['type']).toBe('/problems/internal')
+    expect(body).not.toContain('secret')
     expect(logged).toMatchObject([
       { level: 'error', data: { requestId: json['requestId'], route: '/api/products' } },
     ])
@@ -173,7 +176,8 @@ describe('the cluster', () => {
     const primary = '/api/admin/cluster/primary'
     const { term, primary: before } = app.node.cluster.view()
     const { json } = await fetchFrom(app, primary, { method: 'POST', ...admin })
-    expect([json['node'] === before?.node, json['term']]).toEqual([false, term + 1])
+    expect(json['node'] === before?.node).toBe(false)
+    expect(json['term']).toEqual(term + 1)
     const toFirst = { json: { node: 'n1' }, ...admin }
     await vi.waitFor(async () => expect((await fetchFrom(app, primary, toFirst)).status).toBe(200), 10_000)
     expect((await fetchFrom(app, primary, { json: { node: 'n9' }, ...admin })).status).toBe(404)

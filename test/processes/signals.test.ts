@@ -91,7 +91,8 @@ test('SIGHUP reloads the secret, the token and the log level; an invalid file ch
   writeFileSync(secret, 'no secret')
   await hangUp()
   expect(linesWith('line 1: expected KEYID:BASE64KEY')).toBe(1)
-  expect([await statusFor('another-administrator-token'), await node.isReady()]).toEqual([200, true])
+  expect(await statusFor('another-administrator-token')).toBe(200)
+  expect(await node.isReady()).toBe(true)
   // Metrics are served only on the admin port.
   expect(await node.getStatus('/metrics')).toBe(404)
   child.kill('SIGTERM')

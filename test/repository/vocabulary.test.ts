@@ -78,3 +78,12 @@ test('no file of the product names a release before 1.0', () => {
   const samples = ['since 0.10.0.', 'Release 0.9 lacks it', '10.0.0.1', '0.0.0.0', 'a share of 0.5']
   expect(samples.filter((text) => earlyRelease.test(text))).toEqual(samples.slice(0, 2))
 })
+
+/** Matches an expected array that begins with two booleans, of which a reader must count the positions. */
+const booleanTuple = /\.to(Equal|StrictEqual|MatchObject)\([\s[]+(true|false),\s+(true|false)\b/
+
+test('tests assert named values, not tuples of booleans', () => {
+  const files = repositoryFiles().filter((path) => /^test\/.*\.ts$/.test(path))
+  expect(files.filter((path) => booleanTuple.test(read(path)))).toEqual([])
+  expect(`.toEqual(${JSON.stringify([true, false], null, 2)})`).toMatch(booleanTuple)
+})

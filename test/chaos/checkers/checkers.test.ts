@@ -112,7 +112,7 @@ describe('the timeline of a run', () => {
     const back: HistoryLine = { type: 'node', node: 'n1', condition: 'live', atMs: 30 }
     const cut: HistoryLine = { type: 'cut', pairs: [['n2', 'n3']], atMs: 20 }
     const timeline = createTimeline([dead, cut, back])
-    expect([5, 15, 25, 35].map((atMs) => timeline.hasMajorityAt(atMs))).toEqual([true, true, false, true])
+    expect([5, 15, 25, 35].filter((atMs) => timeline.hasMajorityAt(atMs))).toEqual([5, 15, 35])
     expect([15, 25, 35].map((atMs) => timeline.stableMajoritySince(atMs))).toEqual([10, null, 30])
   })
 

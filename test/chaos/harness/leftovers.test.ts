@@ -28,12 +28,12 @@ async function startRun(): Promise<Run> {
     removeLeftovers()
     rmSync(directory, { recursive: true, force: true })
   })
-  const resources = (): boolean[] => [
-    readFileSync('/proc/mounts', 'utf8').includes(directory),
-    existsSync(`/var/run/netns/souk-chaos-${child.pid}-1`),
-    existsSync(`/sys/class/net/sk${child.pid}`),
-  ]
-  expect(resources()).toEqual([true, true, true])
+  const resources = () => ({
+    hasMount: readFileSync('/proc/mounts', 'utf8').includes(directory),
+    hasNamespace: existsSync(`/var/run/netns/souk-chaos-${child.pid}-1`),
+    hasBridge: existsSync(`/sys/class/net/sk${child.pid}`),
+  })
+  expect(resources()).toEqual({ hasMount: true, hasNamespace: true, hasBridge: true })
   return { end, resources }
 }
 
@@ -41,14 +41,14 @@ describe('a run', needs(...missing), () => {
   test.each(['SIGINT', 'SIGTERM', 'SIGHUP', 'a crash'] as const)('leaves nothing after %s', async (how) => {
     const run = await startRun()
     await run.end(how)
-    expect(run.resources()).toEqual([false, false, false])
+    expect(run.resources()).toEqual({ hasMount: false, hasNamespace: false, hasBridge: false })
   })
 
   test('cleans up after a run that was killed, and spares one that is alive', async () => {
     const [killed, alive] = [await startRun(), await startRun()]
     await killed.end('SIGKILL')
     removeLeftovers()
-    expect(killed.resources()).toEqual([false, false, false])
-    expect(alive.resources()).toEqual([true, true, true])
+    expect(killed.resources()).toEqual({ hasMount: false, hasNamespace: false, hasBridge: false })
+    expect(alive.resources()).toEqual({ hasMount: true, hasNamespace: true, hasBridge: true })
   })
 })

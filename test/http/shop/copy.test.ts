@@ -17,9 +17,8 @@ test('a copy has a banner and no sitemap, is not indexed, runs no snippet, and o
   const look = async () => {
     const { text } = await fetchFrom(app, '/products/lamp')
     return {
-      hasBanner: [text, (await fetchFrom(app, '/admin', { headers })).text].map((page) =>
-        page.includes('copy-banner'),
-      ),
+      hasBanner: text.includes('copy-banner'),
+      hasAdminBanner: (await fetchFrom(app, '/admin', { headers })).text.includes('copy-banner'),
       isIndexed: !text.includes('noindex'),
       hasSitemap: (await fetchFrom(app, '/robots.txt')).text.includes('Sitemap'),
       hasSnippet: text.includes('a.example/t.js'),
@@ -27,12 +26,12 @@ test('a copy has a banner and no sitemap, is not indexed, runs no snippet, and o
     }
   }
   const live = { isIndexed: true, hasSitemap: true, hasSnippet: true }
-  expect(await look()).toEqual({ ...live, hasBanner: [false, false], methods: ['online'] })
+  expect(await look()).toEqual({ ...live, hasBanner: false, hasAdminBanner: false, methods: ['online'] })
   // A member that joins a copy learns that after its start, when it may have cached pages.
   const [id, parent] = ['7', '1'].map((digit) => digit.repeat(32)) as [ClusterId, ClusterId]
   app.host.stores.shop.transaction((tables) =>
     forkTimeline(tables, { id, parent, members: [], isCopy: true }),
   )
   const copy = { isIndexed: false, hasSitemap: false, hasSnippet: false }
-  expect(await look()).toEqual({ ...copy, hasBanner: [true, true], methods: [] })
+  expect(await look()).toEqual({ ...copy, hasBanner: true, hasAdminBanner: true, methods: [] })
 })

@@ -23,16 +23,19 @@ test('is valid until something that it has read changes, also if that was missin
   reads.record(() => [read('a'), read('a')])
   read('b')
   createTable().put('a', 1)
-  expect([reads.size, reads.isUnchanged(), reads.verify(), table.readCount]).toEqual([1, true, true, 3])
+  expect(reads.size).toBe(1)
+  expect(reads.isUnchanged()).toBe(true)
+  expect(reads.verify()).toBe(true)
+  expect(table.readCount).toBe(3)
   put('b', 1)
-  expect([reads.isUnchanged(), reads.verify(), reads.isUnchanged(), table.readCount]).toEqual([
-    false,
-    true,
-    true,
-    4,
-  ])
+  expect(reads.isUnchanged()).toBe(false)
+  expect(reads.verify()).toBe(true)
+  expect(reads.isUnchanged()).toBe(true)
+  expect(table.readCount).toBe(4)
   put('a', 1)
-  expect([reads.verify(), reads.verify(), reads.isUnchanged()]).toEqual([false, false, false])
+  expect(reads.verify()).toBe(false)
+  expect(reads.verify()).toBe(false)
+  expect(reads.isUnchanged()).toBe(false)
 })
 
 test('always repeats the reads of a source without a version', () => {
@@ -40,7 +43,9 @@ test('always repeats the reads of a source without a version', () => {
   table.version = null
   const reads = new ReadSet()
   reads.record(() => read('a'))
-  expect([reads.isUnchanged(), reads.verify(), reads.isUnchanged()]).toEqual([false, true, false])
+  expect(reads.isUnchanged()).toBe(false)
+  expect(reads.verify()).toBe(true)
+  expect(reads.isUnchanged()).toBe(false)
   put('a', 1)
   expect(reads.verify()).toBe(false)
 })

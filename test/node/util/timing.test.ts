@@ -58,6 +58,7 @@ test('a watermark wait ends when the target is reached or on timeout, and leaks 
   watermark.notify()
   expect([watermark.waiterCount, timers.size]).toEqual([1, 1])
   for (const fire of timers) fire()
-  expect(await Promise.all(waits)).toEqual([true, true, false])
+  const [one, two, three] = await Promise.all(waits)
+  expect({ one, two, three }).toEqual({ one: true, two: true, three: false })
   expect(watermark.waiterCount).toBe(0)
 })

@@ -83,7 +83,9 @@ describe('behind a caching nginx', needs(...nginx.requirements), () => {
       const others = browsers.filter((one) => one.name !== name).map((one) => `${one.name}( Example|@)`)
       for (const path of privatePaths) {
         const { status, headers, text } = await open(path)
-        expect([path, status < 400, headers['cache-status']]).toEqual([path, true, 'MISS'])
+        expect(path).toEqual(path)
+        expect(status).toBeLessThan(400)
+        expect(headers['cache-status']).toBe('MISS')
         expect(text).not.toMatch(new RegExp(others.join('|'), 'i'))
         keys.push(...Array.from(text.matchAll(/name="key" value="([^"]+)"/g), ([, key]) => key))
       }
@@ -106,7 +108,7 @@ describe('behind a caching nginx', needs(...nginx.requirements), () => {
     await setStock(shop.app.node, 'LAMP', 0)
     const isKnown = (app: TestShop['app']) =>
       fetchFrom(app, '/api/products/lamp').then(({ text }) => text.includes('"available":false'))
-    await expect.poll(() => Promise.all(shop.apps.map(isKnown))).toEqual([true, true, true])
+    for (const app of shop.apps) await expect.poll(() => isKnown(app)).toBe(true)
     await expectEverywhere('Sold out')
   })
 

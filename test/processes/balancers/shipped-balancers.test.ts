@@ -105,7 +105,9 @@ for (const shipped of shippedBalancers) {
       for (const path of [...plain, ...disguised, ...readOtherwise]) {
         nodes.expect()
         const { status } = await client.request(path)
-        expect([path, [400, 403].includes(status), nodes.received]).toEqual([path, true, []])
+        expect(path).toEqual(path)
+        expect([400, 403].includes(status)).toBe(true)
+        expect(nodes.received).toEqual([])
       }
       expect((await client.request('/products/cluster-of-lamps')).status).toBe(200)
     })
@@ -114,7 +116,8 @@ for (const shipped of shippedBalancers) {
       for (const request of [{}, order, withoutKey, { ...order, method: 'PATCH' }, { method: 'DELETE' }]) {
         nodes.expect('busy', 'busy')
         const [status, nodeCount] = await outcome(request)
-        expect([status, nodeCount > 1]).toEqual([200, true])
+        expect(status).toBe(200)
+        expect(nodeCount).toBeGreaterThan(1)
       }
     })
 

@@ -111,7 +111,8 @@ test('init names all problems at once, and changes nothing', requirements, async
   const message = await a.init({}, { ...acme, SOUK_BACKUP_TO: '/mnt/backups' }).catch(String)
   expect(message.match(/(?<=^ {2})\w+/gm)?.toSorted()).toEqual(['acme', 'backup', 'dns', 'ports'])
   await expect(a.init({}, { SOUK_SMTP_URL: 'mail.example' })).rejects.toThrow('--smtp-url')
-  expect([existsSync(a.machine.configDirectory), a.machine.starts]).toEqual([false, 0])
+  expect(existsSync(a.machine.configDirectory)).toBe(false)
+  expect(a.machine.starts).toBe(0)
 })
 
 test('init notices a host of the domain that has only its redirect port open', requirements, async () => {

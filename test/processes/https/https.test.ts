@@ -66,7 +66,8 @@ test(
       ...files.map((path) => readFileSync(path, 'latin1')),
       ...hosts.map(({ log }) => log),
     ].join()
-    expect(['BEGIN CERTIFICATE', 'PRIVATE KEY'].map((text) => written.includes(text))).toEqual([true, false])
+    expect(written.includes('BEGIN CERTIFICATE')).toBe(true)
+    expect(written.includes('PRIVATE KEY')).toBe(false)
 
     // Like a browser, the client reuses its connections, and tries the next address if one refuses.
     const lookup: LookupFunction = (_name, _options, done) =>

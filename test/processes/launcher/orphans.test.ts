@@ -36,7 +36,7 @@ test.each(['SIGTERM', 'SIGKILL'] as const)(
     })
     const [line] = (await once(child.stdout, 'data')) as [Buffer]
     const { directory, pids } = JSON.parse(line.toString()) as { directory: string; pids: number[] }
-    expect(pids.map(isAlive)).toEqual([true, true])
+    expect(pids.filter(isAlive)).toHaveLength(2)
     child.kill(signal)
     await until('the nodes are gone', () => !pids.some(isAlive))
     await until('their directory is gone', () => !existsSync(directory))

@@ -50,7 +50,8 @@ describe('determinism', () => {
       const value = one.below(4)
       counts[value] = (counts[value] ?? 0) + 1
     }
-    expect(counts.map((count) => Math.abs(count - 1000) < 150)).toEqual([true, true, true, true])
+    expect(counts).toHaveLength(4)
+    for (const count of counts) expect(Math.abs(count - 1000)).toBeLessThan(150)
     for (let draw = 0; draw < 100; draw += 1) expect(one.next()).toBeLessThan(1)
   })
 })

@@ -38,7 +38,9 @@ test('a secret is returned once, and again only to a retry with the same idempot
   expect([repeated.status, repeated.json['key']]).toEqual([200, made.json['key']])
   // Another request for the same name neither reveals nor replaces the secret.
   const set = await put(other, 'mailer', { role: 'reader' })
-  expect([set.status, 'key' in set.json, set.json['role']]).toEqual([200, false, 'reader'])
+  expect(set.status).toBe(200)
+  expect('key' in set.json).toBe(false)
+  expect(set.json['role']).toBe('reader')
   const list = await fetchFrom(one, keys, { headers: asAdmin })
   expect(list.json['items']).toMatchObject([{ name: 'mailer' }])
   expect(list.text).not.toContain(String(made.json['key']).slice(5))
@@ -46,7 +48,8 @@ test('a secret is returned once, and again only to a retry with the same idempot
   // After a revocation, the same request creates a new key.
   await fetchFrom(one, `${keys}/mailer`, { method: 'DELETE', headers: asAdmin })
   const anew = await put(one, 'mailer', { role: 'orders' }, again)
-  expect([anew.status, anew.json['key'] === made.json['key']]).toEqual([201, false])
+  expect(anew.status).toBe(201)
+  expect(anew.json['key'] === made.json['key']).toBe(false)
 })
 
 test('a revocation takes effect at once on the receiving node and soon on all, also for open streams', async () => {
@@ -139,7 +142,8 @@ test('staff log in with their key, see what their role allows, and are notified 
   expect(products.text).toContain('href="/admin/import"')
   expect(products.text).not.toMatch(/href="\/admin\/(orders|keys|webhooks)"/)
   const found = await clerk.get('/admin/search?q=lamp')
-  expect([found.status, found.text.includes('Orders')]).toEqual([200, false])
+  expect(found.status).toBe(200)
+  expect(found.text).not.toContain('Orders')
   const refused = await clerk.get('/admin/orders')
   expect([refused.status, refused.text]).toEqual([
     403,

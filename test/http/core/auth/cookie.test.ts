@@ -34,7 +34,8 @@ test('no response to a cookie-authenticated GET contains the session token', asy
     if (shown(await fetchFrom(app, path, { headers })).includes(token)) telling.push(path)
   expect(telling).toEqual([])
   const { json } = await fetchFrom(app, '/api/session', { headers })
-  expect([json['user']?.['id'], 'token' in json]).toEqual([user, false])
+  expect(json['user']?.['id']).toEqual(user)
+  expect('token' in json).toBe(false)
   expect((await fetchFrom(app, '/api/session', { token })).json['token']).toBe(token)
 })
 
@@ -55,7 +56,8 @@ test('a password change sets a new cookie and returns the token only to bearer c
   const byCookie = await change('battery staple', 'correct horse', {
     headers: { cookie: readCookie(byToken) },
   })
-  expect([byCookie.status, 'token' in byCookie.json]).toEqual([200, false])
+  expect(byCookie.status).toBe(200)
+  expect('token' in byCookie.json).toBe(false)
   const fresh = { headers: { cookie: readCookie(byCookie) } }
   expect([
     (await fetchFrom(app, '/api/session', fresh)).status,

@@ -125,7 +125,9 @@ test('login, registration and reset all revoke the guest’s token; a retry with
     await fetchFrom(n1, '/api/cart/items', { token, json: { sku: 'LAMP', quantity: 1 } })
     const request = await toRequest(token)
     const { status } = await fetchFrom(n1, ...request)
-    expect([request[0], status < 400, await isAccepted(n1, token)]).toEqual([request[0], true, false])
+    expect(request[0]).toEqual(request[0])
+    expect(status).toBeLessThan(400)
+    expect(await isAccepted(n1, token)).toBe(false)
     await expect.poll(() => isAccepted(n2, token), pollOptions).toBe(false)
     expect((await fetchFrom(n2, ...request)).status).toBe(status)
   }
@@ -138,5 +140,6 @@ test('login, registration and reset all revoke the guest’s token; a retry with
     token: visitor.token,
     json: { email, password: 'wrong' },
   })
-  expect([failed.status, await isAccepted(n1, visitor.token)]).toEqual([401, true])
+  expect(failed.status).toBe(401)
+  expect(await isAccepted(n1, visitor.token)).toBe(true)
 })

@@ -175,7 +175,8 @@ test('a crawler neither grows the cache beyond its limit nor evicts a page', asy
   for (let number = 0; number < 1.2 * (cacheSizeBytesMax / 60_000); number += 1)
     await fetchFrom(app, `/products/lamp?visit=${number}`)
   const sizeBytes = await readMetric(app, 'size_bytes')
-  expect([sizeBytes > 0.9 * cacheSizeBytesMax, sizeBytes <= cacheSizeBytesMax]).toEqual([true, true])
+  expect(sizeBytes).toBeGreaterThan(0.9 * cacheSizeBytesMax)
+  expect(sizeBytes).toBeLessThanOrEqual(cacheSizeBytesMax)
   const before = await readMetric(app, 'misses_total')
   await fetchFrom(app, '/products/shirt')
   // The full cache admits a page that is requested twice.

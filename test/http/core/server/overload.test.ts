@@ -50,13 +50,15 @@ describe('the load shedder', () => {
   test('sheds nothing in a long tick with few requests', () => {
     find(tickRequestsMin - 1)
     nowMs += 10 * tickBudgetMs
-    expect([load.shouldShed('/api/cart'), load.shouldShed('/api/cart')]).toEqual([false, true])
+    expect(load.shouldShed('/api/cart')).toBe(false)
+    expect(load.shouldShed('/api/cart')).toBe(true)
   })
 
   test('limits the requests in flight', async () => {
     const responses = Array.from({ length: requestsInFlightMax }, () => Promise.withResolvers<string>())
     const counted = responses.map(({ promise }) => load.count(promise))
-    expect([load.inFlight, load.shouldShed('/api/orders')]).toEqual([requestsInFlightMax, true])
+    expect(load.inFlight).toEqual(requestsInFlightMax)
+    expect(load.shouldShed('/api/orders')).toBe(true)
     responses[0]?.resolve('one is answered')
     expect(await counted[0]).toBe('one is answered')
     expect(load.shouldShed('/api/orders')).toBe(false)

@@ -174,7 +174,8 @@ describe('connections at --https', needs(program('openssl')), () => {
     sockets[0]!.write(Uint8Array.of(22, 3, 1, 2, 0))
     await vi.waitFor(() => {
       sockets[0]!.write('a')
-      expect(sockets.map(({ closed }) => closed)).toEqual([true, true, true])
+      expect(sockets.filter(({ closed }) => closed)).toHaveLength(3)
+      expect(sockets).toHaveLength(3)
     }, 20_000)
   })
 

@@ -146,7 +146,8 @@ describe('a crawled node', () => {
     const responses = await Promise.all([...crawler, get('/api/products/lamp', '2001:db8:1::1')])
     expect(served.indexOf('/api/products/lamp')).toBeOneOf([1, 2, 3])
     const shed = responses.filter(({ status }) => status === 503)
-    expect(shed.map(({ headers }) => headers.has('retry-after'))).toEqual([true, true])
+    expect(shed).toHaveLength(2)
+    for (const { headers } of shed) expect(headers.has('retry-after')).toBe(true)
     expect((await readMetric(app, 'cache_misses_total')) - missesBefore).toBe(3)
   })
 

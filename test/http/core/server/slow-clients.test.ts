@@ -164,7 +164,8 @@ test('a large body is streamed to the app, and an aborted body logs no error', a
   const headers = { authorization: `Bearer ${adminToken}`, 'content-type': 'application/jsonl' }
   const url = `http://127.0.0.1:${server.port}/api/admin/import?dryRun=true`
   const response = await fetch(url, { method: 'POST', headers, body })
-  expect([response.status, body.length > 200_000]).toEqual([200, true])
+  expect(response.status).toBe(200)
+  expect(body.length).toBeGreaterThan(200_000)
   expect(await response.json()).toMatchObject({ created: 0 })
   const { socket } = send(`${head('/api/session', 100)}{`)
   await untilMetric('bodies_coming', 1)

@@ -45,5 +45,6 @@ test('the search finds customers for the roles that may read them', async () => 
   await placeGuestOrder(app, 'Ada')
   const finds = async (role: string) =>
     (await (await hire(app, role, role)).client.get('/admin/search?q=ada')).text.includes('/admin/customers/')
-  expect([await finds('manager'), await finds('packer')]).toEqual([true, false])
+  expect(await finds('manager')).toBe(true)
+  expect(await finds('packer')).toBe(false)
 })

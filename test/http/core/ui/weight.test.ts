@@ -67,7 +67,8 @@ async function expectFirstVisit(pagePath: string, sizeBytesMax: number): Promise
     [[pagePath, page] as const, ...got].map(([path, { sentBytes }]) => [path, sentBytes]),
   )
   const total = Object.values(sizes).reduce((sum, size) => sum + size)
-  expect([total < sizeBytesMax, sizes]).toEqual([true, sizes])
+  expect(total).toBeLessThan(sizeBytesMax)
+  expect(sizes).toEqual(sizes)
   for (const [path, { headers }] of got)
     expect([path, headers['cache-control']]).toEqual([path, 'public, max-age=31536000, immutable'])
   return text

@@ -30,7 +30,8 @@ describe('sessions', () => {
     )
     const { email, password } = account
     const on = await fetchFrom(n1, '/api/session', { json: { email, password } })
-    expect([on.status, on.json['token'] === made.json['token']]).toEqual([200, false])
+    expect(on.status).toBe(200)
+    expect(on.json['token'] === made.json['token']).toBe(false)
     const token = String(on.json['token'])
     expect((await fetchFrom(n1, '/api/session', { token })).json).toMatchObject({
       token,
@@ -177,7 +178,8 @@ describe('sessions', () => {
       statuses.push((await fetchFrom(n1, '/api/session', { json: wrong })).status)
     expect(new Set(statuses.slice(0, 20))).toEqual(new Set([401]))
     const last = await fetchFrom(n1, '/api/session', { json: wrong })
-    expect([last.status, Number(last.headers.get('retry-after')) > 0]).toEqual([429, true])
+    expect(last.status).toBe(429)
+    expect(Number(last.headers.get('retry-after'))).toBeGreaterThan(0)
   })
 
   test('cross-site writes with the cookie are rejected (CSRF)', async () => {

@@ -66,7 +66,8 @@ test('the filter of the product list is saved, and errors are shown at their fie
   }
   for (const [name, mistake] of Object.entries(mistakes)) {
     const response = await clerk.post(addPath, { ...fields, ...mistake })
-    expect([response.status, response.text.includes(`id="${name}-error"`)]).toEqual([400, true])
+    expect(response.status).toBe(400)
+    expect(response.text).toContain(`id="${name}-error"`)
     expect(readSettingsForm(response)).toMatchObject({ 'tags.0': 'linen', ...mistake })
   }
   await clerk.post(addPath, fields)

@@ -97,7 +97,8 @@ test('the form keeps its input on error, and saves only values that differ from 
   expect(refused.status).toBe(400)
   expect(await refused.text()).toContain('Typed for long')
   const oversized = await send({}, new File([new Uint8Array(101 * 1024)], 'a.png', { type: 'image/png' }))
-  expect([oversized.status, (await oversized.text()).includes('id="logo-error"')]).toEqual([413, true])
+  expect(oversized.status).toBe(413)
+  expect(await oversized.text()).toContain('id="logo-error"')
   const drawing = '<svg xmlns="http://www.w3.org/2000/svg"><script>alert(1)</script></svg>'
   const saved = await send({ footer: 'Kiln Street' }, new File([drawing], 'a.svg', { type: 'image/svg+xml' }))
   expect([saved.status, saved.headers.get('location')]).toEqual([303, '/admin/shop?saved=true'])

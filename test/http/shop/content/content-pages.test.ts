@@ -34,11 +34,14 @@ test('the URL survives a title change, and a conflict loses neither the saved ch
   const fields = { title: 'Imprint', text: '<p>Here</p><script>alert(1)</script>' }
   await clerk.post('/admin/pages', { ...fields, revision: '0' })
   const shown = await fetchFrom(app, '/pages/imprint', { headers: browser })
-  expect([shown.status, shown.text.includes('alert(1)')]).toEqual([200, false])
+  expect(shown.status).toBe(200)
+  expect(shown.text).not.toContain('alert(1)')
   const again = await clerk.post('/admin/pages', { title: 'Imprint', text: 'Typed for long', revision: '0' })
-  expect([again.status, again.text.includes('Typed for long')]).toEqual([400, true])
+  expect(again.status).toBe(400)
+  expect(again.text).toContain('Typed for long')
   const late = await clerk.post('/admin/pages/imprint', { title: 'Legal', text: 'Also typed', revision: '0' })
-  expect([late.status, late.text.includes('Also typed')]).toEqual([412, true])
+  expect(late.status).toBe(412)
+  expect(late.text).toContain('Also typed')
   const revision = /name="revision" value="(\d+)"/.exec(late.text)?.[1] ?? ''
   await clerk.post('/admin/pages/imprint', { title: 'Legal', text: 'Also typed', revision })
   expect((await fetchFrom(app, '/pages/imprint', { headers: browser })).text).toContain('<h1>Legal</h1>')
@@ -62,7 +65,8 @@ test('a validation error does not mask a concurrent edit', async () => {
     title: 'Imprint',
     revision: revisionIn(wrong.text),
   })
-  expect([late.status, late.text.includes('Someone else changed')]).toEqual([412, true])
+  expect(late.status).toBe(412)
+  expect(late.text).toContain('Someone else changed')
 })
 
 test('resubmitting a new page after a lost response creates it once', async () => {
@@ -93,13 +97,13 @@ test('saving a concurrently deleted page recreates it, and deleting twice succee
     text: 'For long',
     revision: seen,
   })
-  expect([late.status, late.text.includes('For long')]).toEqual([412, true])
+  expect(late.status).toBe(412)
+  expect(late.text).toContain('For long')
 })
 
 test('a stored name is accepted even if this runtime’s Unicode version lacks its letters', () => {
   const unassignedCharacter = '\u{50000}'
   const pages = [{ name: unassignedCharacter, title: 'Imprint', text: '' }]
-  expect(
-    [contentPagesSchema, contentPagesSetting.schema].map((schema) => schema.safeParse(pages).success),
-  ).toEqual([false, true])
+  expect(contentPagesSchema.safeParse(pages).success).toBe(false)
+  expect(contentPagesSetting.schema.safeParse(pages).success).toBe(true)
 })

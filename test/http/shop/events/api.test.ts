@@ -45,9 +45,11 @@ test('a client reads each order once, page by page, and resumes from its cursor'
   expect(start).toMatchObject({ items: [], more: false })
   const placed = [await order(app, 'a'), await order(app, 'b'), await order(app, 'c')]
   const first = (await fetchFrom(app, `${path}?after=${start['next']}&limit=2`, { headers: asAdmin })).json
-  expect([toOrderNumbers(first['items']!), first['more']]).toEqual([placed.slice(0, 2), true])
+  expect(toOrderNumbers(first['items']!)).toEqual(placed.slice(0, 2))
+  expect(first['more']).toBe(true)
   const rest = (await fetchFrom(app, `${path}?after=${first['next']}`, { headers: asAdmin })).json
-  expect([toOrderNumbers(rest['items']!), rest['more']]).toEqual([placed.slice(2), false])
+  expect(toOrderNumbers(rest['items']!)).toEqual(placed.slice(2))
+  expect(rest['more']).toBe(false)
   const products = await fetchFrom(app, `${path}?types=product`, { headers: asAdmin })
   expect(products.json['items']?.map(({ type, data }) => [type, data?.['product']?.['handle']])).toEqual([
     ['product.created', 'shirt'],

@@ -145,9 +145,7 @@ test('without a quorum, an export has no stock and says so', async () => {
   const { app, cluster } = await stockedShop({ nodes: 3 })
   cluster.isolate(app.host)
   const { headers, text } = await fetchFrom(app, '/api/admin/export?format=jsonl', { headers: asAdmin })
-  expect([headers.get('souk-stale'), text.includes('LAMP'), text.includes('"stock"')]).toEqual([
-    'true',
-    true,
-    false,
-  ])
+  expect(headers.get('souk-stale')).toBe('true')
+  expect(text).toContain('LAMP')
+  expect(text).not.toContain('"stock"')
 })

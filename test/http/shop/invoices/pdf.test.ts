@@ -211,9 +211,7 @@ test('a PDF says so if, and only if, its font lacks a character', scale, async (
     const without = await thread.render({ ...request, unprintableNotice: '' }, 'staff')
     return !Buffer.from(without).equals(await thread.render(request, 'staff'))
   }
-  expect([await hasNotice('Żółć Nguyễn Ελλάς Україна שלום محمد'), await hasNotice('山田')]).toEqual([
-    false,
-    true,
-  ])
+  expect(await hasNotice('Żółć Nguyễn Ελλάς Україна שלום محمد')).toBe(false)
+  expect(await hasNotice('山田')).toBe(true)
   await thread.stop()
 })

@@ -73,7 +73,8 @@ test('the dashboard says why emails wait, and they go out once that is fixed', a
 test('a wrong address is marked and saves nothing, and a stale form overwrites nothing', async () => {
   const { app, cluster, clerk } = await startWithSmtp()
   const wrong = await clerk.post('/admin/mail', { ...addresses, merchantAddress: 'owner@', test: 'on' })
-  expect([wrong.status, wrong.text.includes('id="merchantAddress-error"')]).toEqual([400, true])
+  expect(wrong.status).toBe(400)
+  expect(wrong.text).toContain('id="merchantAddress-error"')
   expect(readFormFields(wrong.text, 'settings-form')).toMatchObject({ merchantAddress: 'owner@' })
   const empty = await clerk.post('/admin/mail', { ...addresses, unverifiedPerHourMax: '' })
   expect(empty.text).toContain('id="unverifiedPerHourMax-error"')

@@ -108,7 +108,8 @@ test('a withdrawal’s receipt repeats typed text only to the address of a paid 
   const [full, short] = (await readMails(app)).slice(2)
   expect(full?.text).toMatch(/Received: .*\d:\d\d.*UTC[^]*Buy pills[^]*pills\.example/)
   expect(short).toMatchObject({ to: 'stranger@example.org', text: expect.stringContaining('S-000001') })
-  expect([full, short].map((mail) => mail?.text.includes('leaves out'))).toEqual([false, true])
+  expect(full!.text).not.toContain('leaves out')
+  expect(short!.text).toContain('leaves out')
   expect(JSON.stringify(short)).not.toMatch(/pills|Lovelace|token=/)
   expect((await readMails(app, 'merchant')).slice(1)).toMatchObject([
     { subject: 'Withdrawal from order S-000001' },

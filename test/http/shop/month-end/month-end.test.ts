@@ -58,7 +58,8 @@ test('the page names the orders without an invoice, and links to those that are 
   expect(text).toMatch(/2 paid or shipped orders[^]*\$529\.76[^]*S-000001[^]*add the seller/)
   expect(text).toMatch(/\$264\.88 <small><a href="[^"]*open=shipped-unpaid"\s*>1 order/)
   const list = await clerk.get('/admin/orders?status=&open=shipped-unpaid')
-  expect([list.text.includes('S-000001'), list.text.includes('S-000002')]).toEqual([false, true])
+  expect(list.text).not.toContain('S-000001')
+  expect(list.text).toContain('S-000002')
 })
 
 test('a payment in January leaves the balances of December, and of its year, as they were', async () => {

@@ -34,7 +34,8 @@ describe('what needs no shipping', () => {
     expect((await app.node.orders.change(id, { to: 'shipped' })).history).toHaveLength(4)
     const clerk = await AdminClient.at(app)
     const { text } = await clerk.get(`/admin/orders/${id}`)
-    expect([text.includes('Completed'), /Packing slip|Tracking number/.test(text)]).toEqual([true, false])
+    expect(text).toContain('Completed')
+    expect(/Packing slip|Tracking number/.test(text)).toBe(false)
     const refund = {
       to: 'refunded',
       reference: 'b',
@@ -88,7 +89,8 @@ describe('what needs no shipping', () => {
     await addCourse(app)
     await pay(app, await order(app, 'COURSE'))
     const { text } = await (await AdminClient.at(app)).get('/admin/invoices/INV-000001')
-    expect([text.includes('Paid on'), text.includes('before shipment')]).toEqual([true, false])
+    expect(text).toContain('Paid on')
+    expect(text).not.toContain('before shipment')
   })
 
   test('keeps a free order within the limits on unpaid orders if it takes tracked stock', async () => {
@@ -172,8 +174,10 @@ describe('a backorder', () => {
       await shopper.open('/checkout')
       await shopper.send('/checkout', { ...ada, step: 'update' })
       pages.push(await shopper.send('/checkout'))
-      for (const { text } of [...pages, ...(await readMails(app))])
-        expect([text.includes('ships later'), text.includes('Delivery in')]).toEqual([true, false])
+      for (const { text } of [...pages, ...(await readMails(app))]) {
+        expect(text).toContain('ships later')
+        expect(text).not.toContain('Delivery in')
+      }
       const [mail] = await readMails(app)
       for (const body of [mail!.text, mail!.html])
         expect(body).toMatch(new RegExp(`ships later[^]*${units} on backorder`))
@@ -196,10 +200,8 @@ test('a pickup is never said to ship, and its e-mail says where it is ready', as
   const id = await order(app, 'LAMP')
   await pay(app, id)
   const page = await (await AdminClient.at(app)).get(`/admin/orders/${id}`)
-  expect([page.text.includes('Ready for pickup'), page.text.includes('Tracking number')]).toEqual([
-    true,
-    false,
-  ])
+  expect(page.text).toContain('Ready for pickup')
+  expect(page.text).not.toContain('Tracking number')
   await app.node.orders.change(id, { to: 'shipped' })
   const mails = await readMails(app)
   for (const { text } of mails) expect(text).not.toMatch(/Shipping address|shipped|ships|on the way/)

@@ -135,10 +135,8 @@ test('the confirmation and the shipping notice follow the payment method', async
 
   const [online, ...onDelivery] = await readMails(app)
   expectTexts(online?.text, 'Pay now:\nhttps://pay.example/?reference=')
-  expect(onDelivery.map(({ text }) => text.includes('Please pay $112.80 when you receive'))).toEqual([
-    true,
-    true,
-  ])
+  expect(onDelivery).toHaveLength(2)
+  for (const { text } of onDelivery) expect(text).toContain('Please pay $112.80 when you receive')
 })
 
 test('only a late refusal is mailed', async () => {

@@ -51,10 +51,8 @@ test('the form of an edit warns, and the API refuses one that has not confirmed 
   const { app, id, clerk } = await start()
   await call(app, 'shipments/pick-list')
   const { text } = await clerk.get(`/admin/orders/${id}/edit`)
-  expect([text.includes('Packing began'), readFormFields(text, 'draft')['ignorePacking']]).toEqual([
-    true,
-    undefined,
-  ])
+  expect(text).toContain('Packing began')
+  expect(readFormFields(text, 'draft')['ignorePacking']).toBeUndefined()
   const headers = { ...asAdmin, 'if-match': (await call(app, `orders/${id}`)).headers.get('etag') }
   const edit = (more: object) =>
     call(app, `orders/${id}/lines`, {

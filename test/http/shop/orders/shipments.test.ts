@@ -46,12 +46,10 @@ test('each shipment has one e-mail and one slip, and only the first collects on 
   ])
   const clerk = await AdminClient.at(app)
   const { text } = await clerk.get(`/admin/orders/${id}/slip`)
-  expect(
-    text
-      .split('class="sheet"')
-      .slice(1)
-      .map((sheet) => sheet.includes('$')),
-  ).toEqual([true, false])
+  expect(text.split('class="sheet"').slice(1)).toEqual([
+    expect.stringContaining('$'),
+    expect.not.stringContaining('$'),
+  ])
   await call(app, `orders/${id}/shipments/1/tracking`, { method: 'PUT', json: { tracking: '1Z4' } })
   const { json } = await call(app, `orders/${id}/shipments/2/cancel`, { method: 'POST' })
   expect(json).toMatchObject({
@@ -76,9 +74,9 @@ test('a double click on the order page makes one shipment, and the rest can be c
     { lines: one, additionalTracking: ['B'] },
   ])
   const { text } = await clerk.get(path)
-  expect(
-    ['Partially shipped', 'Cancel remaining items', 'Cancel order'].map((part) => text.includes(part)),
-  ).toEqual([true, true, false])
+  expect(text).toContain('Partially shipped')
+  expect(text).toContain('Cancel remaining items')
+  expect(text).not.toContain('Cancel order')
   expect(
     readFormFields((await clerk.get(`${path}/refund?unshipped=true`)).text, 'refund')['quantity-0'],
   ).toBe('1')

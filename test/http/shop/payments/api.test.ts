@@ -161,7 +161,8 @@ describe('an integration', () => {
     const cookie = { cookie: `souk_session=${shopper.cookie('souk_session')}` }
     for (const path of [`/api/orders/${id}`, '/api/orders']) {
       const { text, status } = await fetchFrom(app, path, { headers: cookie })
-      expect([status, text.includes('secret-1') || text.includes('Zoe')]).toEqual([200, false])
+      expect(status).toBe(200)
+      expect(text.includes('secret-1') || text.includes('Zoe')).toBe(false)
     }
   })
 })
@@ -204,7 +205,8 @@ test('a free order needs no payment and is ready to ship', async () => {
   await shopper.post('/cart/items', { sku: 'LAMP', quantity: '1', key: 'a' })
   await shopper.open('/checkout')
   await shopper.send('/checkout', ada)
-  expect([shopper.path.endsWith('?new=true'), shopper.text.includes('Pay now')]).toEqual([true, false])
+  expect(shopper.path.endsWith('?new=true')).toBe(true)
+  expect(shopper.text).not.toContain('Pay now')
   const clerk = await AdminClient.at(app)
   const list = await clerk.get(String((await clerk.get('/admin/orders')).headers.get('location')))
   expect(list.text).toMatch(/aria-current="page">To ship[^]*S-000001[^]*To ship<\/span>/)
@@ -227,7 +229,8 @@ test('the admin UI ships paid orders and lists unpaid orders separately', async 
   expect((await clerk.get('/admin/orders?open=unpaid')).text).toMatch(/S-000001[^]*Awaiting payment/)
   expect((await clerk.get('/admin/orders?open=paid')).text).not.toContain('S-000001')
   const early = await clerk.post('/admin/orders/ship', { [`pick.${id}`]: 'on', key: 'k' })
-  expect([early.status, early.text.includes('Not paid yet')]).toEqual([409, true])
+  expect(early.status).toBe(409)
+  expect(early.text).toContain('Not paid yet')
   await clerk.post(`/admin/orders/${id}`, { status: 'paid', reference: 'bank 7', revision: '2', key: 'p' })
   expect((await clerk.get('/admin/orders?open=paid')).text).toContain('S-000001')
   expect((await clerk.get('/admin/orders?open=unpaid')).text).not.toContain('S-000001')

@@ -13,7 +13,7 @@ describe('the EPC QR code', () => {
   test('is a square without a margin', () => {
     const rows = createEpcMatrix(account, 1_680, 'S-000123')!
     expect(rows.map((row) => row.length)).toEqual(rows.map(() => rows.length))
-    expect(rows[0]!.slice(0, 8)).toEqual([true, true, true, true, true, true, true, false])
+    expect(rows[0]!.slice(0, 8).map(Number).join('')).toBe('11111110')
   })
 
   test.each([

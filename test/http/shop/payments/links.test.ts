@@ -31,10 +31,8 @@ test('the link in an email shows the order and its invoice, lets its holder pay,
   const invoice = await visitor.open(
     /href="([^"]*\/invoices\/[^"]*)"/.exec((await visitor.open(url)).text)![1]!,
   )
-  expect([invoice.text.includes('Heidestraße'), invoice.headers.get('referrer-policy')]).toEqual([
-    true,
-    'no-referrer',
-  ])
+  expect(invoice.text).toContain('Heidestraße')
+  expect(invoice.headers.get('referrer-policy')).toBe('no-referrer')
 })
 
 test('a shopper who returns in another browser sees the payment arrive, but not the recipient', async () => {
@@ -68,11 +66,9 @@ test('a token that is forged, expired or for another order offers the lookup', a
   for (const one of wrong)
     for (const page of ['', '/pay']) {
       const { status, text } = await visitor.open(`/orders/${id}${page}?token=${one}`)
-      expect([status, /no longer valid[^]*\/find-order/.test(text), text.includes('Lamp')]).toEqual([
-        404,
-        true,
-        false,
-      ])
+      expect(status).toBe(404)
+      expect(/no longer valid[^]*\/find-order/.test(text)).toBe(true)
+      expect(text).not.toContain('Lamp')
     }
 })
 

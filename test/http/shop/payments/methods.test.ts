@@ -78,11 +78,9 @@ describe('the checkout', () => {
     const shopper = await atCheckout(app)
     await put(app, { bankTransfer })
     const { status, text } = await shopper.send('/checkout', { ...ada, paymentMethod: 'on-delivery' })
-    expect([status, text.includes('no longer available'), await listNumbers(app, 'any')]).toEqual([
-      409,
-      true,
-      [],
-    ])
+    expect(status).toBe(409)
+    expect(text).toContain('no longer available')
+    expect(await listNumbers(app, 'any')).toEqual([])
     expect((await shopper.send('/checkout')).text).toContain('IBAN DE99')
   })
 

@@ -150,9 +150,7 @@ test('an address that the order’s method leaves out or prices differently need
   const page = `/admin/orders/${id}/address`
   const form = { ...readFormFields((await clerk.get(page)).text, '[^"]*correction'), postalCode: '10010' }
   const refused = await clerk.post(page, form)
-  expect([listErrors(refused), refused.text.includes('is not offered')]).toEqual([
-    ['ignoreShippingRates'],
-    true,
-  ])
+  expect(listErrors(refused)).toEqual(['ignoreShippingRates'])
+  expect(refused.text).toContain('is not offered')
   expect((await clerk.post(page, { ...form, ignoreShippingRates: 'on' })).status).toBe(303)
 })

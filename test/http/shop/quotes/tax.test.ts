@@ -274,7 +274,8 @@ test('the page of an order says that its place had no rate', async () => {
     const { order } = await app.node.orders.place(user as UserId, request)
     return (await clerk.get(`/admin/orders/${order.id}`)).text.includes('This place had no tax rate')
   }
-  expect([await isWarned({}), await isWarned({ region: 'OR' })]).toEqual([false, true])
+  expect(await isWarned({})).toBe(false)
+  expect(await isWarned({ region: 'OR' })).toBe(true)
 })
 
 describe('a rate with a first day', () => {

@@ -43,15 +43,20 @@ const shirt: Product = {
 
 test('each selection resolves to a variant, and unavailable values are disabled', () => {
   const white = selectVariant(shirt, {})
-  expect([white.variant.sku, white.isExact]).toEqual(['White-S', true])
+  expect(white.variant.sku).toBe('White-S')
+  expect(white.isExact).toBe(true)
   expect(white.options?.[1]?.values).toEqual([
     { value: 'S', isChosen: true, isAvailable: true, isSoldOut: false },
     { value: 'M', isChosen: false, isAvailable: true, isSoldOut: false },
   ])
   const blue = selectVariant(shirt, { option1: 'Blue', option2: 'S' })
-  expect([blue.variant.sku, blue.isExact]).toEqual(['Blue-M', false])
-  expect(blue.options?.[0]?.values.map(({ isAvailable }) => isAvailable)).toEqual([true, true])
-  expect(blue.options?.[1]?.values.map(({ isAvailable }) => isAvailable)).toEqual([false, true])
+  expect(blue.variant.sku).toBe('Blue-M')
+  expect(blue.isExact).toBe(false)
+  expect(blue.options?.[0]?.values).toMatchObject([{ isAvailable: true }, { isAvailable: true }])
+  expect(blue.options?.[1]?.values).toMatchObject([
+    { value: 'S', isAvailable: false },
+    { value: 'M', isAvailable: true },
+  ])
   expect(selectVariant(shirt, { sku: 'White-M' }).variant.sku).toBe('White-M')
   expect(listPhotos(shirt, blue.variant)[0]?.src).toBe('b.jpg')
   expect(listPhotos(shirt, white.variant)[0]?.src).toBe('a.jpg')
@@ -91,7 +96,8 @@ test('a typo is corrected, and both the page and the API report the correction',
   expect(text).toContain('No results for “linnen shrit”. Showing results for “linen shirt”.')
   expect((await page(app, '/?q=linen+lamp')).text).toContain('No exact matches for “linen lamp”.')
   const strict = await fetchFrom(app, '/api/products?q=shrit')
-  expect([strict.json['total'], 'nearest' in strict.json]).toEqual([0, false])
+  expect(strict.json['total']).toBe(0)
+  expect('nearest' in strict.json).toBe(false)
   const near = await fetchFrom(app, '/api/products?q=shrit&nearest=true')
   expect(near.json).toMatchObject({ total: 1, nearest: { q: 'shirt', fits: 'all' } })
 })
@@ -181,11 +187,13 @@ test('saved synonyms apply to the next search', async () => {
   expect(saved.headers.get('location')).toBe('/admin/synonyms?saved=')
   expect((await fetchFrom(app, '/api/products?q=luminaire')).json['total']).toBe(1)
   const late = await post(app, '/admin/synonyms', 'revision=0&text=lamp+%3D+light', cookie)
-  expect([late.status, late.text.includes('lamp = light')]).toEqual([412, true])
+  expect(late.status).toBe(412)
+  expect(late.text).toContain('lamp = light')
   const write = app.node.settings.write.bind(app.node.settings)
   app.node.settings.write = async () => await Promise.reject(new SoukError('no-primary', 'an election'))
   const early = await post(app, '/admin/synonyms', 'revision=0&text=lamp+%3D+light', cookie)
-  expect([early.status, early.text.includes('lamp = light')]).toEqual([503, true])
+  expect(early.status).toBe(503)
+  expect(early.text).toContain('lamp = light')
   app.node.settings.write = write
   expect((await post(app, '/admin/synonyms', 'revision=0&text=lamp', cookie)).text).toContain('Line 1 needs')
   const { json } = await fetchFrom(app, '/api/admin/synonyms', { headers: asAdmin })

@@ -22,7 +22,8 @@ async function openAdmin() {
       headers: asAdmin,
       ...(json && { json }),
     })
-    expect([path, response.status < 300]).toEqual([path, true])
+    expect(path).toEqual(path)
+    expect(response.status).toBeLessThan(300)
     return response.json
   }
   const read = async () => (await send('GET', 'setup')) as unknown as Checklist
@@ -166,7 +167,8 @@ test('the dashboard shows the checklist until every step is done or skipped', as
 
   expect((await clerk.post('/admin/setup/skip', { step: 'nothing' })).status).toBe(400)
   await clerk.post('/admin/setup/skip', { step: 'legal' })
-  expect([(await read()).ready, await isShown()]).toEqual([true, false])
+  expect((await read()).ready).toBe(true)
+  expect(await isShown()).toBe(false)
   expect((await clerk.get('/admin/setup')).text).toContain('Undo: Add your legal pages')
   await clerk.post('/admin/setup/unskip', { step: 'legal' })
   expect(await isShown()).toBe(true)

@@ -38,11 +38,9 @@ test('only shared pages allow the origins and scripts of their snippets', async 
   const paths = ['/cart', '/checkout', '/login', '/register', '/forgot', '/account', '/withdraw', '/orders']
   for (const path of [...paths, `/orders/${id}?new=true`, '/admin', '/admin/products/lamp', '/cluster']) {
     const { headers, text } = await fetchFrom(app, path, { token, headers: clerk.headers() })
-    expect([path, headers.get('content-security-policy'), text.includes(`${origin}/t.js`)]).toEqual([
-      path,
-      strictPolicy,
-      false,
-    ])
+    expect(path).toEqual(path)
+    expect(headers.get('content-security-policy')).toEqual(strictPolicy)
+    expect(text).not.toContain(`${origin}/t.js`)
     expect(headers.get('cross-origin-opener-policy')).toBe('same-origin')
     expect([path, headers.get('referrer-policy')]).toEqual([path, 'origin'])
   }
@@ -179,7 +177,9 @@ test('every admin route refuses a script that lacks the page token, also after t
   for (const { method, path } of [...routes, { method: 'post', path: '/admin/logout' }]) {
     const url = `${path.replaceAll(/:\w+(\{.*?\})?/g, 'a.css')}?page-token=guess`
     const { status, text } = await send(url, method.toUpperCase(), method === 'get' ? 'no-cors' : 'navigate')
-    expect([path, status, text.includes('page-token')]).toEqual([path, 403, false])
+    expect(path).toEqual(path)
+    expect(status).toBe(403)
+    expect(text).not.toContain('page-token')
   }
   const [, action] = /action="(\/admin\/logout[^"]+)"/.exec((await send('/admin', 'GET', 'navigate')).text)!
   expect((await send(action!, 'POST', 'navigate')).status).toBe(303)

@@ -66,5 +66,6 @@ test('the pages, e-mails and exports of orders with random histories have no gap
     ({ text }) => /shop\.example(\/orders\/\S+)/.exec(text)?.[1] ?? [],
   )
   for (const link of new Set(links)) await show(link)
-  expect([links.length > 0, texts.filter((text) => /undefined|NaN/.test(text))]).toEqual([true, []])
+  expect(links.length).toBeGreaterThan(0)
+  expect(texts.filter((text) => /undefined|NaN/.test(text))).toEqual([])
 })

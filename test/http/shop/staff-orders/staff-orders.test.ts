@@ -83,7 +83,8 @@ test('the API creates, edits and exchanges an order, and the customer hears of e
   ])
   const amounts = mails.map(({ text }) => /Please pay (\S+) by bank/.exec(text)?.[1])
   expect(amounts).toEqual(['$49.00', '$93.00', '$93.00', undefined, undefined, '$98.99'])
-  expect([mails[0]?.text.includes('Ada Lovelace'), await readMails(app, 'merchant')]).toEqual([true, []])
+  expect(mails[0]?.text.includes('Ada Lovelace')).toBe(true)
+  expect(await readMails(app, 'merchant')).toEqual([])
 
   // What paid for the exchange is no refund to the customer.
   await call(
@@ -93,7 +94,8 @@ test('the API creates, edits and exchanges an order, and the customer hears of e
     { 'Idempotency-Key': 'd' },
   )
   const refund = (await readMails(app)).at(-1)!.text
-  expect([refund.includes('$44.00'), refund.includes('$88.00')]).toEqual([true, false])
+  expect(refund).toContain('$44.00')
+  expect(refund).not.toContain('$88.00')
   const { pathname, search } = new URL(/http\S+\?token=\S+/.exec(refund)![0])
   const page = (await fetchFrom(app, pathname + search)).text.replace(/(<[^>]+>|\s)+/g, ' ')
   expect(page).toMatch(/order S-000002\..* Paid \$93.00 Used for an exchange \$44.00 Refunded \$44.00/)
@@ -112,7 +114,8 @@ test('the form needs an address only for a parcel, confirms the total that it sh
   }
   expect((await clerk.post(path, { ...form, name: 'Ada', confirm: '4900' })).status).toBe(400)
   const stale = await clerk.post(path, { ...form, ...ada, confirm: '5890' })
-  expect([stale.status, stale.text.includes('The total has changed')]).toEqual([409, true])
+  expect(stale.status).toBe(409)
+  expect(stale.text).toContain('The total has changed')
   const sent = await Promise.all([1, 2].map(() => clerk.post(path, { ...form, ...ada, confirm: '4900' })))
   const { items } = await app.node.orders.list({ limit: 5 })
   expect(sent.map(({ headers }) => headers.get('location'))).toEqual(

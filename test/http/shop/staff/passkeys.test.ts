@@ -58,11 +58,9 @@ test('with a passkey, neither the password nor a reset by e-mail is enough, nor 
   const other = await hireWithPasskey(app, 'Pat', 'packer')
   const { client, response } = await logIn(app, 'Ada')
   const ticket = readTicket(response.text)
-  expect([await isLoggedIn(own), await isLoggedIn(earlier), await isLoggedIn(client)]).toEqual([
-    true,
-    false,
-    false,
-  ])
+  expect(await isLoggedIn(own)).toBe(true)
+  expect(await isLoggedIn(earlier)).toBe(false)
+  expect(await isLoggedIn(client)).toBe(false)
   expect((await client.post(path, { ticket, credential: await other.passkey.assert(client) })).status).toBe(
     401,
   )
@@ -72,7 +70,8 @@ test('with a passkey, neither the password nor a reset by e-mail is enough, nor 
   const thief = new AdminClient(app)
   const token = await requestReset(app, 'Ada')
   const { text } = await thief.post('/admin/new-password', { token, password: 'the password of a thief' })
-  expect([text.includes('Use your passkey'), await isLoggedIn(thief)]).toEqual([true, false])
+  expect(text).toContain('Use your passkey')
+  expect(await isLoggedIn(thief)).toBe(false)
 })
 
 test('an owner with a passkey can require one, and people without one can then only add one', async () => {

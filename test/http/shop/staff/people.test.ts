@@ -48,7 +48,8 @@ test('the admin token creates the first owner once, and rescues a locked-out one
   ).toBe(409)
   const id = String((await call(app, 'GET', '')).json['items']?.[0]?.['id'])
   const token = readToken((await rescuer.post(`/admin/staff/${id}/reset`, {})).text)
-  expect([await isLoggedIn(first), (await logIn(app, 'Ada')).response.status]).toEqual([false, 401])
+  expect(await isLoggedIn(first)).toBe(false)
+  expect((await logIn(app, 'Ada')).response.status).toBe(401)
   await first.post('/admin/new-password', { token, password: 'another long password' })
   expect(await isLoggedIn(first)).toBe(true)
 })
@@ -119,7 +120,8 @@ test('a session is no key, expires, and ends with the admin token, which alone w
   expect(await isLoggedIn(await AdminClient.at(app))).toBe(true)
   stale.mockRestore()
   app.app.setAdminToken('another-token-of-the-administrator')
-  expect([await isLoggedIn(operator), await isLoggedIn(client)]).toEqual([false, true])
+  expect(await isLoggedIn(operator)).toBe(false)
+  expect(await isLoggedIn(client)).toBe(true)
   skip(app, staffSessionLifetimeMs)
   expect(await isLoggedIn(client)).toBe(false)
 })
@@ -181,11 +183,9 @@ test('after a restore, sessions and links have ended, and only owners log in unt
     await stop()
   })
   expect((await app.node.audit.list({ q: 'pat', limit: 9 })).items).toHaveLength(2)
-  expect([
-    await isLoggedIn(ada.client, app),
-    await isLoggedIn(pat.client, app),
-    await openLink(app, token),
-  ]).toEqual([false, false, 410])
+  expect(await isLoggedIn(ada.client, app)).toBe(false)
+  expect(await isLoggedIn(pat.client, app)).toBe(false)
+  expect(await openLink(app, token)).toBe(410)
   const { client } = await logIn(app, 'Ada')
   expect((await client.get('/admin')).text).toContain('confirm the staff list')
   await invite(app, 'Cy', 'packer')
@@ -237,11 +237,9 @@ test('links arrive by e-mail, a reset ends all sessions, and a stranger can caus
   const tokens = sent.mock.calls.slice(1).map(([{ text }]) => readToken(text))
   expect(tokens).toHaveLength(resetMailsPerHourMax)
   await stranger.post('/admin/new-password', { token: tokens[0] ?? '', password: 'another long password' })
-  expect([
-    await isLoggedIn(client),
-    await isLoggedIn(stranger),
-    await openLink(app, tokens[1] ?? ''),
-  ]).toEqual([false, true, 410])
+  expect(await isLoggedIn(client)).toBe(false)
+  expect(await isLoggedIn(stranger)).toBe(true)
+  expect(await openLink(app, tokens[1] ?? '')).toBe(410)
 })
 
 test('a new password needs a recent login, and it and “Log out everywhere” end the other sessions', async () => {
@@ -250,12 +248,14 @@ test('a new password needs a recent login, and it and “Log out everywhere” e
   const next = { password: 'another long password' }
   const { client: other } = await logIn(app, 'Ada')
   await client.post('/admin/profile/password', next)
-  expect([await isLoggedIn(client), await isLoggedIn(other)]).toEqual([true, false])
+  expect(await isLoggedIn(client)).toBe(true)
+  expect(await isLoggedIn(other)).toBe(false)
   const { client: third } = await logIn(app, 'Ada', next.password)
   skip(app, recentLoginMs)
   expect((await client.post('/admin/profile/name', { name: 'Ada L.' })).status).toBe(303)
   expect((await client.post('/admin/profile/password', { password })).status).toBe(401)
   expect(await isLoggedIn(third)).toBe(true)
   await client.post('/admin/profile/log-out', {})
-  expect([await isLoggedIn(client), await isLoggedIn(third)]).toEqual([false, false])
+  expect(await isLoggedIn(client)).toBe(false)
+  expect(await isLoggedIn(third)).toBe(false)
 })

@@ -30,7 +30,8 @@ test('the product form saves its stock, which survives a step, and the list show
 test('an invalid quantity saves nothing', async () => {
   const { submit, read } = await start()
   const { status, text } = await submit({ title: 'Lantern', 'stock_quantity.0': 'many' })
-  expect([status, text.includes('Enter a whole number')]).toEqual([400, true])
+  expect(status).toBe(400)
+  expect(text).toContain('Enter a whole number')
   expect(await read()).toEqual(['Brass Lamp', 8])
 })
 

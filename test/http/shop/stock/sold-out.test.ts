@@ -54,7 +54,10 @@ test('a product can be sent back with its ETag, whatever sells out and whatever 
   expect(created.json['variants']).toMatchObject([0, 1].map(() => ({ ...odd, available: true })))
   await setStock(app, 'SHIRT-M', 0)
   const { json, headers } = await fetchFrom(app, path, { headers: asAdmin })
-  expect(json['variants']).toMatchObject([true, false].map((available) => ({ ...odd, available })))
+  expect(json['variants']).toMatchObject([
+    { ...odd, available: true },
+    { ...odd, available: false },
+  ])
   await setStock(app, 'SHIRT-S', 0)
   const back = await fetchFrom(app, path, {
     method: 'PUT',

@@ -27,10 +27,8 @@ test('only the preview shows a draft, until it is published for all nodes', asyn
   expect((await clerk.get(sheets[0]!)).text).toContain('--souk-fill:#123456')
   expect((await clerk.get(sheets.at(-1)!)).text).toBe(fields.css)
   expect(text).toContain('href="/admin/theme/preview?path=%2Fproducts"')
-  expect([/<script[^>]+src/.test(text), headers.get('content-security-policy')]).toEqual([
-    false,
-    expect.not.stringMatching(/script-src|connect-src/),
-  ])
+  expect(/<script[^>]+src/.test(text)).toBe(false)
+  expect(headers.get('content-security-policy')).toEqual(expect.not.stringMatching(/script-src|connect-src/))
   for (const path of ['/admin/theme/preview', sheets[0]!])
     expect((await fetchFrom(app, path)).status).toBe(303)
 
@@ -43,8 +41,10 @@ test('only the preview shows a draft, until it is published for all nodes', asyn
 test('the preview shows any shared page, and says so for other addresses', async () => {
   const clerk = await AdminClient.at(await themedShop())
   const show = (path: string) => clerk.get(`/admin/theme/preview?path=${encodeURIComponent(path)}`)
-  for (const path of ['/products/lamp', '/collections', '/collections/picks?sort=price'])
-    expect([path, (await show(path)).text.includes('Not in the preview')]).toEqual([path, false])
+  for (const path of ['/products/lamp', '/collections', '/collections/picks?sort=price']) {
+    expect(path).toEqual(path)
+    expect((await show(path)).text).not.toContain('Not in the preview')
+  }
   for (const path of [
     '/cart',
     '/admin',
@@ -53,8 +53,10 @@ test('the preview shows any shared page, and says so for other addresses', async
     '/products/none',
     '//',
     '/sitemap.xml',
-  ])
-    expect([path, (await show(path)).text.includes('Not in the preview')]).toEqual([path, true])
+  ]) {
+    expect(path).toEqual(path)
+    expect((await show(path)).text).toContain('Not in the preview')
+  }
 })
 
 test('publishing names the draft that was seen, and discarding restores the published theme', async () => {
@@ -148,11 +150,9 @@ test('sections appear in order, and shoppers find no trace of what is unpublishe
   )
   await publishTheme(app, { home: [{ type: 'products', products: ['secret', 'gone'] }] })
   const home = await page(app)
-  expect([home.includes('secret'), home.includes('New arrivals'), home.match(/<h1/g)?.length]).toEqual([
-    false,
-    true,
-    1,
-  ])
+  expect(home).not.toContain('secret')
+  expect(home).toContain('New arrivals')
+  expect(home.match(/<h1/g)?.length).toBe(1)
 })
 
 test('a content page has sections, and every page stays linked whatever the columns list', async () => {

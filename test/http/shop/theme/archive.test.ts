@@ -94,7 +94,8 @@ test('an archive’s snippets run only if an owner asks for them, and only owner
   expect((await read(app, 'snippets'))['snippets']).toEqual([])
   expect((await importArchive(app, bytes, '?snippets=true')).json['changes']).toEqual(['snippets'])
   const exported = await Promise.all([asAdmin, manager].map((headers) => exportArchive(app, headers)))
-  expect(exported.map((one) => 'snippets.json' in unzipSync(one))).toEqual([true, false])
+  expect(Object.keys(unzipSync(exported[0]!))).toContain('snippets.json')
+  expect(Object.keys(unzipSync(exported[1]!))).not.toContain('snippets.json')
 })
 
 test('an import keeps the shop’s other texts, and changes nothing if its snippets are refused', async () => {

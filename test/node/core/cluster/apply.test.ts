@@ -35,17 +35,16 @@ describe('members', () => {
       currencyDigits: 2,
       member: memberJoin('n2'),
     })
-    expect([again.result.ok, again.membersChanged, shop.shop.currency.code()]).toEqual([
-      false,
-      undefined,
-      'USD',
-    ])
+    expect(again.result.ok).toBe(false)
+    expect(again.membersChanged).toBeUndefined()
+    expect(shop.shop.currency.code()).toBe('USD')
   })
 
   test('a join sets the list version to its log index, and is idempotent', () => {
     const shop = createStateMachine()
     const first = join(shop, 'n2')
-    expect([first.membersChanged, shop.shop.members.version()]).toEqual([true, shop.index])
+    expect(first.membersChanged).toBe(true)
+    expect(shop.shop.members.version()).toEqual(shop.index)
     const version = shop.index
     const again = join(shop, 'n2')
     expect(again.result).toEqual(first.result)
@@ -113,7 +112,7 @@ describe('members', () => {
     const shop = createStateMachine()
     const retire = (memberId: string, confirmed = false) =>
       shop.run({ kind: 'member.retire', id: id(memberId), confirmed }).result
-    const eligible = () => shop.shop.members.all().map((member) => member.eligible)
+    const eligible = () => shop.shop.members.all().flatMap((member) => (member.eligible ? member.node : []))
     for (const name of ['n2', 'n3']) join(shop, name)
     expect(retire('idn3')).toMatchObject({ ok: true, value: { member: { node: 'n3', eligible: false } } })
     expect(retire('idn2')).toEqual({
@@ -122,12 +121,11 @@ describe('members', () => {
       message: 'committed data would be on one disk, that of n1',
       data: { confirm: 'one-disk' },
     })
-    expect([retire('idn3').ok, retire('nobody'), eligible()]).toEqual([
-      true,
-      expect.objectContaining({ code: 'not-found' }),
-      [true, true, false],
-    ])
-    expect([retire('idn2', true).ok, eligible()]).toEqual([true, [true, false, false]])
+    expect(retire('idn3').ok).toBe(true)
+    expect(retire('nobody')).toEqual(expect.objectContaining({ code: 'not-found' }))
+    expect(eligible()).toEqual(['n1', 'n2'])
+    expect(retire('idn2', true).ok).toBe(true)
+    expect(eligible()).toEqual(['n1'])
     expect(retire('idn1', true)).toMatchObject({ ok: false, code: 'conflict' })
   })
 
@@ -165,7 +163,9 @@ test('a member’s weight survives its restart, and is reset when the operator s
     shop.run({ kind: 'member.weigh', id: id(memberId), weight })
   const digest = () => shop.shop.transaction((tables) => computeStateDigest(tables))
   const before = digest()
-  expect([weigh(0.5).membersChanged, shareOf(), digest() === before]).toEqual([true, 0.5, false])
+  expect(weigh(0.5).membersChanged).toBe(true)
+  expect(shareOf()).toBe(0.5)
+  expect(digest() === before).toBe(false)
   expect([weigh(0.5).membersChanged, shop.shop.members.all()[1]?.capacity]).toEqual([undefined, 1])
   join(shop, 'n2', 'idn2', { p2p: 'elsewhere:1' })
   expect(shareOf()).toBe(0.5)
@@ -177,7 +177,8 @@ test('a member’s weight survives its restart, and is reset when the operator s
   allow(shop, 'idn2')
   join(shop, 'n2', 'fresh')
   expect(shareOf()).toBeUndefined()
-  expect([weigh(0.25, 'fresh').membersChanged, weigh(1, 'fresh').membersChanged]).toEqual([true, true])
+  expect(weigh(0.25, 'fresh').membersChanged).toBe(true)
+  expect(weigh(1, 'fresh').membersChanged).toBe(true)
   expect(shop.shop.members.all()[1]).not.toHaveProperty('weight')
   expect(weigh(0.5, 'nobody').result).toMatchObject({ ok: false, code: 'not-found' })
 })

@@ -23,7 +23,7 @@ const quiet = {
 class View {
   readonly scheduler = new Scheduler()
   readonly gone: string[] = []
-  readonly changes: boolean[] = []
+  readonly changes: ('alive' | 'dead')[] = []
   readonly failureDetector: FailureDetector
   readonly connected = new Emitter<[peer: PeerInfo]>()
   readonly disconnected = new Emitter<[peer: MemberId]>()
@@ -56,7 +56,7 @@ class View {
       },
       raftDriver: { input: ({ member }: { member: string }) => this.gone.push(member) },
     } as unknown as ConstructorParameters<typeof FailureDetector>[0])
-    this.failureDetector.changed.on((_, alive) => this.changes.push(alive))
+    this.failureDetector.changed.on((_, alive) => this.changes.push(alive ? 'alive' : 'dead'))
     this.failureDetector.start()
   }
 
@@ -84,9 +84,9 @@ test('a restarted member’s heartbeats are accepted at once, although its seque
   await view.life(1, 50)
   view.disconnected.emit(other)
   await view.scheduler.runFor(100)
-  expect(view.changes).toEqual([true, false])
+  expect(view.changes).toEqual(['alive', 'dead'])
   await view.life(2, 10)
-  expect(view.changes).toEqual([true, false, true])
+  expect(view.changes).toEqual(['alive', 'dead', 'alive'])
   expect(view.failureDetector.lastSeenMs(other)).toBe(0)
 })
 

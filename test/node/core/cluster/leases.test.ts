@@ -98,7 +98,8 @@ test('a resumed primary never claims to be primary, whichever event it handles f
   // Immediately after SIGCONT, before any timer or message.
   expect(life.replica.parts.raftDriver.isPrimary()).toBe(false)
   const { primary: reportedPrimary, leaseRemainingMs } = life.api.cluster.view()
-  expect([reportedPrimary?.node === name, leaseRemainingMs]).toEqual([false, 0])
+  expect(reportedPrimary?.node === name).toBe(false)
+  expect(leaseRemainingMs).toBe(0)
   await expect(
     life.replica.parts.log.proposeLocally({ id: 'c:late' as never, body: { kind: 'erasure.continue' } }, 100),
   ).rejects.toMatchObject({ code: 'no-primary' })

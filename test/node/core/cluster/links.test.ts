@@ -126,7 +126,9 @@ test('a partitioned minority stays in service, but does not treat its settings a
   const cluster = await startFive()
   cutLinks(cluster, 'n3-n1 n3-n2 n3-n4 n5-n1 n5-n2 n5-n4')
   await cluster.runFor(11_000)
-  expect(cluster.up.map(({ api }) => api.settings.isCurrent())).toEqual([true, true, false, true, false])
+  expect(cluster.up).toHaveLength(5)
+  const outdated = cluster.up.filter(({ api }) => !api.settings.isCurrent())
+  expect(outdated.map(({ name }) => name)).toEqual(['n3', 'n5'])
   expect(cluster.up.filter(({ api }) => !api.cluster.ready().ready)).toEqual([])
 })
 

@@ -95,7 +95,8 @@ test('a node that lost its rows neither expires nor revives data by its wrong cl
   holder.setClock(60 * dayMs)
   holder.start()
   await cluster.runFor(15_000)
-  expect([knows(holder), holder.stores.local.assignments.get(user.id)?.user]).toEqual([true, user.id])
+  expect(knows(holder)).toBe(true)
+  expect(holder.stores.local.assignments.get(user.id)?.user).toEqual(user.id)
 })
 
 test('a node restarted with flags that apply only at join time warns once', async () => {

@@ -19,11 +19,14 @@ test('a replica is behind until it has caught up once, and when it stalls, but n
     [14, 25],
     [25, 25],
   ] as const
-  const results = steps.map(([own, newest]) => {
+  const behind = steps.filter(([own, newest]) => {
     nowMs += 1_500
     return lag.measure(own, newest).isBehind
   })
-  expect(results).toEqual([false, true, false, false, false, true, false])
+  expect(behind).toEqual([
+    [1, 9],
+    [14, 25],
+  ])
 })
 
 test('an item that only one member cannot get makes that member behind, and is not reported as lost', () => {

@@ -74,9 +74,9 @@ test('an action that leaves a single replica of the orders changes nothing until
   await cluster.runFor(1_000)
   expect(cluster.voters()).toEqual(both)
   const members = one.api.cluster.view().members
-  expect(members.map(({ eligible, draining }) => [eligible, draining])).toEqual([
-    [true, false],
-    [true, false],
+  expect(members).toMatchObject([
+    { eligible: true, draining: false },
+    { eligible: true, draining: false },
   ])
   const control = one.api.cluster
   await cluster.run(control.patchMember(other.name, { eligible: false }, true))

@@ -37,7 +37,8 @@ test('carts and votes follow a node that restarts in another zone', { tags: 'sca
   const users = Array.from({ length: 50 }, () => cluster.guest())
   const isSpread = (): boolean =>
     users.every((user) => new Set(cluster.serverSet(user).map(({ nodeConfig }) => nodeConfig.zone)).size > 1)
-  expect([zones(cluster), isSpread()]).toEqual(['aaab', true])
+  expect(zones(cluster)).toBe('aaab')
+  expect(isSpread()).toBe(true)
   restartIn(cluster.host('n3'), 'b')
   await cluster.waitFor('all know it', () => zones(cluster) === 'aabb')
   expect(isSpread()).toBe(true)

@@ -116,7 +116,9 @@ test('a home server whose catalog is older than what the shopper saw is replaced
   const { user, home, app } = await shopper()
   home.api.catalog.waitForVersion = async () => await Promise.resolve(false)
   const { cart } = await cluster.run(app.api.carts.change(user, lamp))
-  expect([cart.home.node === home.name, cart.complete, cart.total]).toEqual([false, true, 2_000])
+  expect(cart.home.node === home.name).toBe(false)
+  expect(cart.complete).toBe(true)
+  expect(cart.total).toBe(2_000)
 })
 
 test('a home server that stalled checks for a successor before it serves again', async () => {

@@ -41,7 +41,8 @@ describe('server sets', () => {
       for (const id of serverSet(user(number), list, 3)) places.set(id, (places.get(id) ?? 0) + 1)
     expect(places.size).toBe(zones.length)
     const shares = [...places.values()].map((count) => (count * zones.length) / (6_000 * 3))
-    expect([Math.min(...shares) > 0.95, Math.max(...shares) < 1.05]).toEqual([true, true])
+    expect(Math.min(...shares)).toBeGreaterThan(0.95)
+    expect(Math.max(...shares)).toBeLessThan(1.05)
   })
 
   test('give each member users in proportion to its capacity', () => {

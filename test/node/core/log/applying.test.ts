@@ -105,7 +105,11 @@ describe('an entry that a replay cannot apply', () => {
     const { stores, errors, apply } = createFixture()
     const bad = encodeEntry('bad', catalogChange('lamp', collidingInSqlite))
     const applied = apply([encodeEntry('begin', begin), bad, encodeEntry('good', catalogChange('chair'))])
-    expect(applied.map(({ outcome }) => outcome?.result.ok)).toEqual([true, false, true])
+    expect(applied.map(({ outcome }) => outcome?.result)).toMatchObject([
+      { ok: true },
+      { ok: false },
+      { ok: true },
+    ])
     expect(stores.shop.results.get('bad' as CommandId)).toMatchObject({ ok: false, code: 'conflict' })
     expect(stores.shop.versions.current().version).toBe(1)
     expect(stores.shop.applied().index).toBe(3)
@@ -127,7 +131,11 @@ describe('an entry that a replay cannot apply', () => {
       encodeEntry('erase', erase),
       encodeEntry('after', catalogChange('chair')),
     ])
-    expect(applied.map(({ outcome }) => outcome?.result.ok)).toEqual([true, false, true])
+    expect(applied.map(({ outcome }) => outcome?.result)).toMatchObject([
+      { ok: true },
+      { ok: false },
+      { ok: true },
+    ])
     expect(stores.shop.accounts.get(user)).toEqual(account)
     expect([stores.shop.versions.current().version, stores.shop.applied().index]).toEqual([2, 4])
     expect(errors).toHaveLength(1)

@@ -102,9 +102,11 @@ describe('a failed proposal', () => {
   test('is retried while the primary’s disk is full, and finally reports disk-full', async () => {
     const full = new SoukError('disk-full', 'full')
     const { code, tookMs } = await client([full]).code(3_000)
-    expect([code, tookMs >= 3_000]).toEqual(['disk-full', true])
+    expect(code).toBe('disk-full')
+    expect(tookMs).toBeGreaterThanOrEqual(3_000)
     const later = await client([full, full, new SoukError('too-large', 'from another primary')]).code(3_000)
-    expect([later.code, later.tookMs < 1_000]).toEqual(['too-large', true])
+    expect(later.code).toBe('too-large')
+    expect(later.tookMs).toBeLessThan(1_000)
   })
 
   test('reports disk-full at once on a sole voter, unless it may already be in the log', async () => {

@@ -218,7 +218,8 @@ describe('the disk under a follower’s log is full', () => {
     const committed = primary.raftDriver.raft.commitIndex
     expect(await cluster.propose(primary, 'waits')).toMatch(/^\d+ \d+$/)
     await cluster.scheduler.runFor(5_000)
-    expect([primary.isPrimary, primary.raftDriver.raft.commitIndex]).toEqual([true, committed])
+    expect(primary.isPrimary).toBe(true)
+    expect(primary.raftDriver.raft.commitIndex).toEqual(committed)
     expect(await cluster.scheduler.settle(primary.raftDriver.readIndex(), 1_000)).toBe(committed)
     two.log = 'fine'
     await cluster.until('it is committed', () => primary.raftDriver.raft.commitIndex === committed + 1)

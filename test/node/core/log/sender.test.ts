@@ -48,9 +48,11 @@ test('ordinary messages are sent at once, with one flush per receiver', () => {
 test('a commit heartbeat is deferred, and requests another cycle', () => {
   const { sender, log } = watched()
   sender.send([{ to: one, message: heartbeat(2, 6) }], true)
-  expect([log, sender.hasDeferred]).toEqual([[], true])
+  expect(log).toEqual([])
+  expect(sender.hasDeferred).toBe(true)
   sender.sendDeferred([])
-  expect([log, sender.hasDeferred]).toEqual([[[one, heartbeat(2, 6)]], false])
+  expect(log).toEqual([[one, heartbeat(2, 6)]])
+  expect(sender.hasDeferred).toBe(false)
 })
 
 test('an append to the same member in the next cycle replaces the heartbeat', () => {

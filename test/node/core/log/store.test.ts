@@ -162,8 +162,8 @@ describe.each(storageBackends)('LogStore in %s', (_kind, createBackend) => {
     const later = backend.reopen(stores)
     expect(later.log.peerIncarnation(peer)).toEqual(known)
     expect(later.log.incarnation()).toEqual({ starts: 2, id: expect.not.stringMatching(first.id), age: 0 })
-    const hasLived = [0, 1, 2].map((age) => later.log.hasIncarnation({ id: first.id, age }))
-    expect(hasLived).toEqual([true, true, false])
+    const livedAges = [0, 1, 2].filter((age) => later.log.hasIncarnation({ id: first.id, age }))
+    expect(livedAges).toEqual([0, 1])
     expect(later.log.hasIncarnation({ id: 'f'.repeat(32) as IncarnationId, age: 0 })).toBe(false)
     later.close()
   })
@@ -326,11 +326,7 @@ describe.each(storageBackends)('LocalDatabase in %s', (_kind, createBackend) => 
     expect([local.revocations.dropRevokedBefore(25, 1), local.revocations.dropRevokedBefore(25, 9)]).toEqual([
       1, 1,
     ])
-    expect([t1, t2, t3].map(({ id }) => local.revocations.has({ id, user, since: 0 }))).toEqual([
-      false,
-      false,
-      true,
-    ])
+    expect([t1, t2, t3].filter(({ id }) => local.revocations.has({ id, user, since: 0 }))).toEqual([t3])
     expect(local.sales.watermark()).toBe(12)
   })
 

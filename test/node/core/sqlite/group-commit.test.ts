@@ -94,7 +94,8 @@ test.each(['write', 'writeLater', 'writeDurably'] as const)('%s waits for its fs
   endBurst()
   fireTimers()
   await nextTurn()
-  expect([transactions, isAcknowledged]).toEqual([[['a']], false])
+  expect(transactions).toEqual([['a']])
+  expect(isAcknowledged).toBe(false)
   release()
   await written
 })

@@ -80,7 +80,8 @@ test('a restart fsyncs the WAL, the database and the new header, each before the
     { log: 1, checkpointed: 0 },
   ])
   const [first, second, third] = flushed.mock.contexts
-  expect([first === second, first === third]).toEqual([false, true])
+  expect(first === second).toBe(false)
+  expect(first === third).toBe(true)
   expect(connection.database.pragma('synchronous', { simple: true })).toBe(1)
 })
 

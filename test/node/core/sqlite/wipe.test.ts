@@ -166,7 +166,8 @@ test('wiping waits for a reader of an older snapshot, which still sees its rows'
     expect(count()).toBe(100)
     reader.close()
   })
-  expect([reader.open, twins.hasDeleted()]).toEqual([false, false])
+  expect(reader.open).toBe(false)
+  expect(twins.hasDeleted()).toBe(false)
 })
 
 test('a page with a flipped bit loses no byte that the intact page needs', () => {

@@ -47,7 +47,8 @@ describe.each(storageBackends)('ShopDatabase, expiry in %s', (_kind, createBacke
       expect(() => tables.transaction(failing)).toThrow('undone')
     })
     const { shop } = backend.reopen(stores)
-    expect([shop.clusterTimeMs(), shop.results.hasDayCapacity(shop.clusterTimeMs())]).toEqual([dayMs, true])
+    expect(shop.clusterTimeMs()).toEqual(dayMs)
+    expect(shop.results.hasDayCapacity(shop.clusterTimeMs())).toBe(true)
     expect([shop.results.get(first), shop.results.get(second)]).toEqual([{ ok: true, value: 1 }, null])
     shop.transaction((tables) => {
       tables.setClusterTimeMs(2 * dayMs)

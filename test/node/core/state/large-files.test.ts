@@ -47,8 +47,8 @@ function createFile(steps: number): string {
 
 test('a flush is due after each step of writes', () => {
   const isFlushDue = createFlushCounter()
-  const halves = Array.from({ length: 4 }, () => isFlushDue(stepSizeBytes / 2))
-  expect(halves).toEqual([false, true, false, true])
+  const dueHalves = [1, 2, 3, 4].filter(() => isFlushDue(stepSizeBytes / 2))
+  expect(dueHalves).toEqual([2, 4])
 })
 
 const removers: ((path: string) => Promise<void> | void)[] = [removeInSteps, removeInStepsSync]
@@ -68,7 +68,8 @@ test.each([fs.linkSync, fs.symlinkSync])('deleting a link (%o) does not truncate
   // Files are freed in order, so this one comes last.
   await removeInSteps(createFile(2))
   await expect.poll(flushedSteps).toEqual([1])
-  expect([fs.existsSync(`${path}.link`), fs.statSync(path).size]).toEqual([false, 4 * stepSizeBytes])
+  expect(fs.existsSync(`${path}.link`)).toBe(false)
+  expect(fs.statSync(path).size).toEqual(4 * stepSizeBytes)
 })
 
 /** Creates a file, and appends to it until it was flushed `count` times. */

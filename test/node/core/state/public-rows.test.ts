@@ -27,8 +27,8 @@ test.each(storageBackends)(
       ...decompressBlocks(createChunkReader([await source.read(0, source.sizeBytes)])),
     ])
     await source.close()
-    const found = ['"handle":"lamp"', 'gift_cards', 'private'].map((text) => bytes.includes(text))
-    expect(found).toEqual([true, true, false])
+    const found = ['"handle":"lamp"', 'gift_cards', 'private'].filter((text) => bytes.includes(text))
+    expect(found).toEqual(['"handle":"lamp"', 'gift_cards'])
   },
 )
 

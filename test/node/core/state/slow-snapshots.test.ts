@@ -47,7 +47,8 @@ test('the removal of a voter names the member that it waits for, until that has 
   const remove = () => cluster.run(primary.api.cluster.removeMember(leaving.name))
   await expect(remove()).rejects.toMatchObject({ code: 'conflict', data: { awaitedBy: [next.name] } })
   await remove()
-  expect([begun, isVoter(next)]).toEqual([['full'], true])
+  expect(begun).toEqual(['full'])
+  expect(isVoter(next)).toBe(true)
 })
 
 test('the versions after a catalog snapshot are retained while it is made and installed', async () => {

@@ -318,7 +318,8 @@ describe.each(storageBackends)('ShopStore tables in %s', (_kind, createBackend) 
     stores.shop.transaction((tables) => tables.accounts.delete(otherUser, 9))
     const { shop } = backend.reopen(stores)
     expect([shop.accounts.get(user), shop.accounts.byEmail(`${user}@example.com`)]).toEqual([null, null])
-    expect([user, 'u-else' as UserId].map((id) => shop.accounts.isErased(id))).toEqual([true, false])
+    expect(shop.accounts.isErased(user)).toBe(true)
+    expect(shop.accounts.isErased('u-else' as UserId)).toBe(false)
     expect([shop.accounts.erasedIndex(), shop.accounts.newestIndex()]).toEqual([9, 9])
     expect(shop.accounts.erasedSince(0, 9)).toEqual([
       { index: 7, user },
@@ -358,25 +359,23 @@ describe.each(storageBackends)('ShopStore tables in %s', (_kind, createBackend) 
     local.eraseUser(user)
     local.eraseUser(user)
     const again = backend.reopen(stores).local
-    expect([again.carts.head(user), again.assignments.get(user), again.isErased(user)]).toEqual([
-      null,
-      null,
-      true,
-    ])
+    expect(again.carts.head(user)).toBeNull()
+    expect(again.assignments.get(user)).toBeNull()
+    expect(again.isErased(user)).toBe(true)
     expect(again.outbox.get(orderId(1))?.intent.contact).toEqual({ name: 'Ada' })
     expect(again.carts.head(otherUser)?.hash).toBe('h')
-    expect([again.assignments.get(otherUser)?.user, again.isErased(otherUser)]).toEqual([otherUser, false])
+    expect(again.assignments.get(otherUser)?.user).toEqual(otherUser)
+    expect(again.isErased(otherUser)).toBe(false)
     expect(again.outbox.get(orderId(2))?.intent.note).toBe('n')
     const isOver = (id: string, one: UserId, since: number): boolean =>
       again.revocations.has({ id, user: one, since })
-    expect([isOver('x', user, 99), isOver('x', otherUser, 0), isOver('t', otherUser, 0)]).toEqual([
-      true,
-      false,
-      true,
-    ])
+    expect(isOver('x', user, 99)).toBe(true)
+    expect(isOver('x', otherUser, 0)).toBe(false)
+    expect(isOver('t', otherUser, 0)).toBe(true)
     // A lower index that arrives later does not undo the revocation.
     for (const index of [60, 50]) again.revocations.revokeBefore(otherUser, index)
-    expect([isOver('x', otherUser, 59), isOver('x', otherUser, 60)]).toEqual([true, false])
+    expect(isOver('x', otherUser, 59)).toBe(true)
+    expect(isOver('x', otherUser, 60)).toBe(false)
   })
 
   test('following the log from its first entry starts from empty rows', () => {

@@ -41,8 +41,10 @@ test('a restored shop has the orders, accounts, carts and catalog, but none of t
   const file = await cluster.run(takeBackup(last))
   const shop = extractShopDatabase(file)
   expect(shop.includes('ada@example.test')).toBe(true)
-  for (const { id, nodeConfig } of cluster.hosts)
-    expect([shop.includes(id), shop.includes(nodeConfig.p2p)]).toEqual([false, false])
+  for (const { id, nodeConfig } of cluster.hosts) {
+    expect(shop.includes(id)).toBe(false)
+    expect(shop.includes(nodeConfig.p2p)).toBe(false)
+  }
   const restored = await restoredCluster(file)
   const other = (restored.hosts[1] as Host).api
   expect(other.catalogReplicator.state().digest).toBe(api.catalogReplicator.state().digest)

@@ -133,7 +133,8 @@ test('a recovered copy stays a copy, and a directory that is recovered as one st
     await recoverHost(cluster, survivor, { bucket, copy })
     survivor.start()
     await cluster.runFor(10_000)
-    expect([survivor.api.isCopy(), cluster.up.length]).toEqual([true, 3])
+    expect(survivor.api.isCopy()).toBe(true)
+    expect(cluster.up.length).toBe(3)
     expect(cluster.hosts.flatMap(({ parts }) => parts.siblings.nodes())).toEqual([])
     survivor.kill()
   }

@@ -94,12 +94,10 @@ test('an idle shop writes nothing and stays healthy, across elections and restar
   await cluster.fastForward(660_000)
   expect(bucket.writes).toEqual(writes)
   const { condition, backup, appliedIndex } = cluster.host('n2').api.cluster.view()
-  expect([condition.state, backup?.lagMs, backup!.ageMs! > 600_000, appliedIndex > index]).toEqual([
-    'well',
-    0,
-    true,
-    true,
-  ])
+  expect(condition.state).toBe('well')
+  expect(backup?.lagMs).toBe(0)
+  expect(backup!.ageMs!).toBeGreaterThan(600_000)
+  expect(appliedIndex).toBeGreaterThan(index)
   await sellAndCopy(cluster)
   expect((await restore(bucket, { checksAll: true })).orders).toBe(2)
 })
@@ -200,10 +198,8 @@ test('a key that can’t delete is no trouble', async () => {
   bucket.canDelete = false
   await sellAndCopy(cluster)
   await cluster.runFor(30_000)
-  expect([listKeys(bucket, 'full').length > 1, cluster.primary!.api.cluster.view().condition.state]).toEqual([
-    true,
-    'well',
-  ])
+  expect(listKeys(bucket, 'full').length).toBeGreaterThan(1)
+  expect(cluster.primary!.api.cluster.view().condition.state).toBe('well')
 })
 
 test('retention keeps the newest backups with their log and images, and no foreign object is touched', async () => {
@@ -223,10 +219,8 @@ test('retention keeps the newest backups with their log and images, and no forei
   expect(counts).toEqual([2, 1, 1, 1])
   expect(bucket.writes.filter((write) => write.includes(second))).toHaveLength(1)
   expect(['full', 'part', 'log'].map((kind) => listKeys(bucket, kind).length)).toEqual([2, 2, 1])
-  expect([
-    bucket.objects.has('shops/notes.txt'),
-    (await restore(bucket, { checksAll: true })).orders,
-  ]).toEqual([true, 4])
+  expect(bucket.objects.has('shops/notes.txt')).toBe(true)
+  expect((await restore(bucket, { checksAll: true })).orders).toBe(4)
 })
 
 test.each(['log', 'part', 'full', 'images'])(
@@ -254,7 +248,8 @@ test('a large backup goes in parts, and a failed part is sent again under a new 
   let parts = 0
   bucket.findFault = (_node, key) => (key.includes('/part/') && ++parts === 2 ? 'unanswered' : null)
   await cluster.runFor(30_000)
-  expect([listKeys(bucket, 'part').length > 2, listKeys(bucket, 'log')]).toEqual([true, []])
+  expect(listKeys(bucket, 'part').length).toBeGreaterThan(2)
+  expect(listKeys(bucket, 'log')).toEqual([])
   expect((await restore(bucket, { checksAll: true })).catalogVersion).toBe(101)
 })
 

@@ -165,10 +165,7 @@ test.each([
     const { cluster } = await start()
     const chain = await waitForCertificate(cluster)
     const file = await cluster.run(takeBackup(cluster.host('n1')))
-    expect([chain, 'PRIVATE KEY'].map((text) => extractShopDatabase(file).includes(text))).toEqual([
-      true,
-      false,
-    ])
+    expect([chain, 'PRIVATE KEY'].filter((text) => extractShopDatabase(file).includes(text))).toEqual([chain])
     const domain = Object.assign(new SimulatedDomain(), { secret })
     await waitForCertificate(await restoredCluster(file, { https: domain.connect }))
     expect(domain.orders).toHaveLength(orders)
@@ -205,7 +202,7 @@ test('each alias gets a certificate, and one that points elsewhere stops no othe
   domain.moved.add('old.test')
   cluster.setClusterTime(61 * dayMs)
   await cluster.runFor(30_000)
-  expect(listChains().map((chain, index) => chain === before[index])).toEqual([false, false, true])
+  expect(listChains().filter((chain, index) => chain === before[index])).toEqual([before[2]])
   expect(api.cluster.view().condition.troubles).toMatchObject([
     { kind: 'alias', sentence: expect.stringContaining('old.test') },
   ])
@@ -220,5 +217,6 @@ test('an early replacement gives every node a new certificate from a new account
   expect(getChain(cluster.host('n2'))).toBe(old)
   await waitForCertificate(cluster, old)
   await cluster.runFor(10_000)
-  expect([domain.orders.length, certificates.answerChallenge('token') === answer]).toEqual([2, false])
+  expect(domain.orders.length).toBe(2)
+  expect(certificates.answerChallenge('token') === answer).toBe(false)
 })

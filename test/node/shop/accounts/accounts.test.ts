@@ -64,12 +64,7 @@ describe('guests', () => {
     cluster.setClusterTime(0)
     const bornDaysAgo = (days: number): UserId =>
       createGuestId(wallStartMs + cluster.nowMs - days * dayMs, cluster.random.bytes(12))
-    expect([0, 30, 31, 400].map((days) => users.isExpired(bornDaysAgo(days)))).toEqual([
-      false,
-      false,
-      true,
-      true,
-    ])
+    expect([0, 30, 31, 400].filter((days) => users.isExpired(bornDaysAgo(days)))).toEqual([31, 400])
     expect(users.isExpired(cluster.account())).toBe(false)
   })
 })
@@ -267,8 +262,11 @@ describe('logout', () => {
     const cluster = await startCluster({ nodes: 2 })
     const [one, two] = cluster.hosts as [Host, Host]
     const logout = one.api.users.revoke('token', wallStartMs + dayMs)
-    const seen = logout.then(() => [one, two].map(({ api }) => isRevoked(api.users, 'token')))
-    expect(await cluster.run(seen)).toEqual([true, false])
+    const seen = logout.then(() => ({
+      atOne: isRevoked(one.api.users, 'token'),
+      atTwo: isRevoked(two.api.users, 'token'),
+    }))
+    expect(await cluster.run(seen)).toEqual({ atOne: true, atTwo: false })
     await cluster.waitFor('the other knows', () => isRevoked(two.api.users, 'token'))
     for (const host of cluster.hosts) {
       host.kill()
@@ -285,7 +283,8 @@ describe('logout', () => {
     let isAcknowledged = false
     const logout = users.revoke('token', wallStartMs + dayMs).then(() => void (isAcknowledged = true))
     await cluster.runFor(1_000)
-    expect([isRevoked(users, 'token'), isAcknowledged]).toEqual([true, false])
+    expect(isRevoked(users, 'token')).toBe(true)
+    expect(isAcknowledged).toBe(false)
     flushed.mockRestore()
     fsync.resolve()
     await cluster.run(logout)
@@ -339,7 +338,8 @@ describe('logout', () => {
             expiresAtMs: laterMs,
           })),
         )
-      expect(['t-0-0', 't-299-99'].map((id) => isRevoked(api.users, id))).toEqual([true, true])
+      expect(isRevoked(api.users, 't-0-0')).toBe(true)
+      expect(isRevoked(api.users, 't-299-99')).toBe(true)
     },
   )
 

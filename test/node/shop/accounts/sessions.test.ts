@@ -56,17 +56,17 @@ test(
     const change = users.changePassword({ user: stolen.user, current: password, password: 'battery staple' })
     const since = await cluster.run(change)
     const fresh = { ...stolen, id: 'fresh', since }
-    expect([isRevoked(via, stolen), isRevoked(via, fresh)]).toEqual([true, false])
+    expect(isRevoked(via, stolen)).toBe(true)
+    expect(isRevoked(via, fresh)).toBe(false)
     await expectRefused(cluster, connected, stolen)
     const later = await logIn(cluster, other, 'later', 'battery staple')
     const { api } = away.start()
     await cluster.waitFor('who was away is ready', () => api.cluster.ready().ready)
-    for (const host of cluster.hosts)
-      expect([isRevoked(host, fresh), isRevoked(host, later), isRevoked(host, stolen)]).toEqual([
-        false,
-        false,
-        true,
-      ])
+    for (const host of cluster.hosts) {
+      expect(isRevoked(host, fresh)).toBe(false)
+      expect(isRevoked(host, later)).toBe(false)
+      expect(isRevoked(host, stolen)).toBe(true)
+    }
 
     away.kill()
     await cluster.run(other.api.users.logOutEverywhere(stolen.user))
@@ -125,5 +125,7 @@ test('revocations are purged from shop.db once their tokens have expired', () =>
   for (let number = 0; number < 20; number += 1) revoke(`ended-${number}`, nowMs - 6 * dayMs)
   for (let number = 0; number < 20; number += 1) revoke(`long-ago-${number}`, nowMs - 8 * dayMs)
   const kept = applying.shop.accounts.revokedSince(0, 100).flatMap(({ tokens }) => tokens.map(({ id }) => id))
-  expect([kept.length, kept[0], kept.some((id) => id.startsWith('long-ago'))]).toEqual([21, 'good', false])
+  expect(kept.length).toBe(21)
+  expect(kept[0]).toBe('good')
+  expect(kept.some((id) => id.startsWith('long-ago'))).toBe(false)
 })

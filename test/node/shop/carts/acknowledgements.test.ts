@@ -42,7 +42,8 @@ describe('acknowledgement', () => {
     // A replica merges the first change of a cart, and appends the second.
     for (const change of ['first', 'second']) {
       expect((await cluster.add(user, home)).acks).toBeGreaterThanOrEqual(2)
-      expect([change, durableHashes.has(readHash(home))]).toEqual([change, true])
+      expect(change).toEqual(change)
+      expect(durableHashes.has(readHash(home))).toBe(true)
       await cluster.runFor(1_000)
     }
   })

@@ -115,7 +115,8 @@ test('the backlog keeps its counts without a sweep, yields during one, and starv
     2,
     { undelivered: 11_999, oldestUndeliveredMs: 19_999 },
   ])
-  expect([backlog.hasWaitedSince(0), backlog.hasWaitedSince(1)]).toEqual([false, true])
+  expect(backlog.hasWaitedSince(0)).toBe(false)
+  expect(backlog.hasWaitedSince(1)).toBe(true)
   for (const number of [1, 2]) backlog.backOff(user(number))
   time.nowMs += 60_000
   expect((await backlog.sweep(2, false)).due).toEqual(['3', '4'])

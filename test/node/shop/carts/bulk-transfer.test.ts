@@ -221,10 +221,12 @@ test(
     for (const { parts } of [first, second]) await cluster.run(parts.carts.erase(erased))
     arrival.resolve()
     await cluster.waitFor('the old row is stored', () => has(second, changed))
-    expect([new Set(cluster.quantities(changed)), has(second, erased)]).toEqual([new Set([1, 2]), false])
+    expect(new Set(cluster.quantities(changed))).toEqual(new Set([1, 2]))
+    expect(has(second, erased)).toBe(false)
     rpc.dispatch = dispatch
     await expectPlaced(cluster, [changed])
-    expect([cluster.quantities(changed), has(second, erased)]).toEqual([[2, 2], false])
+    expect(cluster.quantities(changed)).toEqual([2, 2])
+    expect(has(second, erased)).toBe(false)
   },
 )
 

@@ -52,7 +52,8 @@ test('a change is reported as incomplete if the home server learns of its succes
   const { cart } = await cluster.run(
     node.parts.carts.changeAtHome(user, { kind: 'set', item: 'LAMP', quantity: 5 }),
   )
-  expect([node.parts.homes.isHome(user), cart.complete]).toEqual([false, false])
+  expect(node.parts.homes.isHome(user)).toBe(false)
+  expect(cart.complete).toBe(false)
 })
 
 test('a new home server that missed a membership change does not report its stale cart as complete', async () => {

@@ -92,7 +92,7 @@ test('a rejected item does not affect the rest of its batch', async () => {
   )
   const own = acks.filter(({ member }) => member === node.id).map(({ user }) => user)
   assert.deepEqual(own, [users[0], users[2]])
-  expect(users.map((user) => node.stores.local.carts.head(user) !== null)).toEqual([true, false, true])
+  expect(users.filter((user) => node.stores.local.carts.head(user) !== null)).toEqual([users[0], users[2]])
 })
 
 test('a redelivered batch, in any order, changes nothing and is acknowledged again', async () => {

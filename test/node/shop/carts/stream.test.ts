@@ -195,6 +195,6 @@ test(
       await cluster.add(user, home)
     const isBlocking = ({ parts }: Host, index: number): boolean =>
       parts.homes.data.hasWaitedSince((startsMs[index] as number) + 3_000)
-    expect(cluster.hosts.map(isBlocking)).toEqual([false, false, false])
+    expect(cluster.hosts.filter(isBlocking).map(({ name }) => name)).toEqual([])
   },
 )

@@ -156,5 +156,6 @@ test('a page ends near a megabyte, however long the histories of its orders are'
       api.orders.change(id, { to: 'paid', amount: 1, reference: `${count}`.padEnd(200, 'x') }),
     )
   const { events, isEnd } = await cluster.run(api.feed.read({ after: null, types: [], limit: 200 }))
-  expect([JSON.stringify(events).length < 1_100_000, isEnd]).toEqual([true, false])
+  expect(JSON.stringify(events).length).toBeLessThan(1_100_000)
+  expect(isEnd).toBe(false)
 })

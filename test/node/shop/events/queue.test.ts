@@ -148,8 +148,10 @@ test('a checkpoint that is not based on the last one changes nothing, and those 
   feed.checkpoint(feed.fill(feed.resume()))
   const rows = feed.table.deferredRows(initialProgress)
   const readers = [{ progress: { ...initialProgress, run: '2' }, deferred: [], removed: [] }]
-  expect([feed.table.put({ revision: 0, writer: '', readers }), rows.after(0, 9).length]).toEqual([false, 1])
-  expect([feed.table.put({ revision: 1, writer: '', readers }), rows.after(0, 9).length]).toEqual([true, 0])
+  expect(feed.table.put({ revision: 0, writer: '', readers })).toBe(false)
+  expect(rows.after(0, 9).length).toBe(1)
+  expect(feed.table.put({ revision: 1, writer: '', readers })).toBe(true)
+  expect(rows.after(0, 9).length).toBe(0)
 })
 
 /** Returns when an e-mail is first dropped while every attempt has this outcome, or null. */

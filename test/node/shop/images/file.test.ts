@@ -44,11 +44,13 @@ test('a usual photo takes one read, and a larger one two, of which the second is
 })
 
 test('rejects a modified, truncated or extended file', async () => {
-  expect([isValidImageFile(name, file), computeImageName(file)]).toEqual([true, name])
+  expect(isValidImageFile(name, file)).toBe(true)
+  expect(computeImageName(file)).toEqual(name)
   for (const at of [0, 5, 200, file.byteLength - 1]) {
     const changed = Buffer.from(file)
     changed.writeUInt8(changed.readUInt8(at) ^ 1, at)
-    expect([at, isValidImageFile(name, changed)]).toEqual([at, false])
+    expect(at).toEqual(at)
+    expect(isValidImageFile(name, changed)).toBe(false)
   }
   expect(isValidImageFile(name, file.subarray(0, -1))).toBe(false)
   expect(isValidImageFile(name, Buffer.concat([file, Buffer.alloc(1)]))).toBe(false)

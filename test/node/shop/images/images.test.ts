@@ -33,8 +33,10 @@ test('an image survives the crash of the node that acknowledged it', async () =>
   const { name, acks, wanted } = await cluster.run(first.api.images.add(createSizes(1)))
   first.kill()
   expect([acks, wanted]).toEqual([2, 2])
-  for (const host of others)
-    expect([host.name, await isServed(cluster, host, name)]).toEqual([host.name, true])
+  for (const host of others) {
+    expect(host.name).toEqual(host.name)
+    expect(await isServed(cluster, host, name)).toBe(true)
+  }
 })
 
 test.each(['the receiving node', 'a replica'])('an upload waits for the write of %s', async (who) => {
@@ -43,7 +45,8 @@ test.each(['the receiving node', 'a replica'])('an upload waits for the write of
   const slow = who === 'a replica' ? others : [first]
   for (const host of slow) slowDownImages(host, 200)
   const { name, acks } = await cluster.run(first.api.images.add(createSizes(1)))
-  expect([acks, slow.some(({ images }) => images.files.has(name))]).toEqual([2, true])
+  expect(acks).toBe(2)
+  expect(slow.some(({ images }) => images.files.has(name))).toBe(true)
 })
 
 test('the upload result reports when there is only one replica', async () => {

@@ -296,7 +296,8 @@ test('a period is in the month of each of its instants, in every time zone', () 
       const issuedAt = new Date(Date.UTC(2026, months, 1, 0, minutes, 0, ms)).toISOString()
       const [month, period] = [toMonth({ issuedAt, timeZone }), toPeriod(issuedAt)]
       const { from, to } = getWidestRange(month)
-      expect([toMonth({ issuedAt: period, timeZone }), from <= period && period < to]).toEqual([month, true])
+      expect(toMonth({ issuedAt: period, timeZone })).toEqual(month)
+      expect(from <= period && period < to).toBe(true)
     },
   )
   fc.assert(check, { numRuns: cases(5_000, 300) })

@@ -63,7 +63,9 @@ describe.each([2_000, 0])('an order with a total of %i', (total) => {
   test.each(ways)('%s: it is %s, and its payment %s', (path, status, payment) => {
     const shop = placed(total / 2)
     const outcome = walk(shop, path)
-    expect([outcome?.result.ok, orderIn(shop).status, orderIn(shop).payment]).toEqual([true, status, payment])
+    expect(outcome?.result.ok).toBe(true)
+    expect(orderIn(shop).status).toEqual(status)
+    expect(orderIn(shop).payment).toEqual(payment)
     expect(outcome?.order).toEqual(orderIn(shop))
     expect(
       orderIn(shop)

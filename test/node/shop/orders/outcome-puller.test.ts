@@ -173,7 +173,8 @@ test.each(['voter', 'non-voter'])(
     expect((await customer.place('key-1', {}, home)).order.status).toBe('placed')
     home.kill()
     const view = await cluster.run((others[0] as Host).api.carts.view(customer.user))
-    expect([view.items, view.complete]).toEqual([[], true])
+    expect(view.items).toEqual([])
+    expect(view.complete).toBe(true)
   },
 )
 

@@ -101,12 +101,10 @@ test('each shipment has its own tracking, which is searched, corrected once, and
   )
   const find = (q: string): number => voter.shop.orders.page({ q, limit: 9 }).items.length
   const findAll = (q: string): number => find(q) + find(`${q} item`)
-  expect(['aa1', 'BB2', 'CC3', 'XX9', 'tracking'].map(findAll).map(Boolean)).toEqual([
-    true,
-    true,
-    true,
-    false,
-    false,
+  expect(['aa1', 'BB2', 'CC3', 'XX9', 'tracking'].filter((q) => findAll(q) > 0)).toEqual([
+    'aa1',
+    'BB2',
+    'CC3',
   ])
   expect(order.listEvents()).toEqual(['partially-shipped', 'partially-shipped', 'changed'])
   voter.run({ kind: 'orders.erase', orders: [order.id] })

@@ -84,7 +84,8 @@ test.for([
       const draft = { lines, discountCode, edit: { order: order.id } }
       return voter.run({ kind: 'order.edit', hash: `${voter.index}`, draft }).result
     }
-    expect([edit('ONE').ok, edit(null).ok]).toEqual([true, true])
+    expect(edit('ONE').ok).toBe(true)
+    expect(edit(null).ok).toBe(true)
     expect(edit('ONE')).toMatchObject(result)
   },
 )

@@ -351,6 +351,8 @@ test.each([
   ['ISK', 0, 1, 999_999],
   ['IDR', 2, 50, 999_999_999_999],
 ])('Stripe charges %s with %i digits from %i through %i', (code, digits, min, max) => {
-  const results = [min - 1, min, max, max + 1].map((amount) => canChargeAtStripe(amount, { code, digits }))
-  expect(results).toEqual([false, true, true, false])
+  const chargeable = [min - 1, min, max, max + 1].filter((amount) =>
+    canChargeAtStripe(amount, { code, digits }),
+  )
+  expect(chargeable).toEqual([min, max])
 })

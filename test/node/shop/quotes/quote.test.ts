@@ -163,7 +163,8 @@ describe('for any cart', () => {
           const exact = shop.pricesIncludeTax
             ? ((net + charged) * Number(rate)) / (100 + Number(rate))
             : (net * Number(rate)) / 100
-          expect([Number.isInteger(net) && net >= 0, Math.abs(charged - exact) < 0.501]).toEqual([true, true])
+          expect(Number.isInteger(net) && net >= 0).toBe(true)
+          expect(Math.abs(charged - exact)).toBeLessThan(0.501)
         }
       }),
     )

@@ -198,7 +198,8 @@ test('a permanent failure stays linked and listed until it is retried or the pro
     { url: old('private'), reason: expect.stringContaining('denied access'), attempts: 1 },
     { url: old('page'), reason: expect.stringContaining('not a supported image') },
   ])
-  expect(sources(first(cluster), 'hat').map(isCopy)).toEqual([false, false, false, true])
+  const kinds = sources(first(cluster), 'hat').map((source) => (isCopy(source) ? 'copy' : 'remote'))
+  expect(kinds).toEqual(['remote', 'remote', 'remote', 'copy'])
   await cluster.changeCatalog(withImages('hat', secret), withImages('unrequested', old('other')))
   await waitForStatus(cluster, ({ failed }) => failed === 2)
   responses.delete(old('gone'))

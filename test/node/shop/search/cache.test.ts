@@ -290,11 +290,11 @@ test(
       await cluster.run(Promise.resolve(host.api.search.preparingLists('needle')))
       const { total } = host.api.search.products({ q: 'needle', sort: 'relevance', limit: 1 })
       const { productColumns, textIndex } = host.parts.shop
-      return [total, productColumns.loadedRows < 10, textIndex.loadedRows < 10]
+      return { total, usesColumns: productColumns.loadedRows < 10, usesIndex: textIndex.loadedRows < 10 }
     }
-    expect(await restart()).toEqual([2, true, true])
+    expect(await restart()).toEqual({ total: 2, usesColumns: true, usesIndex: true })
     host.caches.files.get('search-index')!.fill(1, 1_000, 1_010)
-    expect(await restart()).toEqual([2, true, false])
+    expect(await restart()).toEqual({ total: 2, usesColumns: true, usesIndex: false })
   },
 )
 

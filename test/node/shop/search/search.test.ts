@@ -195,6 +195,9 @@ test('a large catalog is loaded in steps, including changes made between steps',
   shop.transaction(({ products }) => {
     for (let number = 0; number < 2 * stepRows + 100; number += 1) products.delete(handle(`p${number * 2}`))
   })
-  expect([1, 2, 3].map(() => shop.lists.prepare())).toEqual([true, true, false])
+  expect(
+    [1, 2, 3].filter(() => shop.lists.prepare()),
+    'the steps that leave work',
+  ).toEqual([1, 2])
   expect(readAllPages(shop, query).items).toEqual(queryModel(stores, query))
 })

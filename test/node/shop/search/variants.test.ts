@@ -154,7 +154,10 @@ test('many sold-out variants are loaded in steps, and one that leaves its produc
   const query = { sort: 'title', limit: 1 } as const
   const before = shop.facets.computeForVariants(query)
   shop.transaction(() => many.slice(1).forEach(({ id }) => setStock(shop, id, 0)))
-  expect([1, 2, 3].map(() => shop.lists.prepare())).toEqual([true, true, false])
+  expect(
+    [1, 2, 3].filter(() => shop.lists.prepare()),
+    'the steps that leave work',
+  ).toEqual([1, 2])
   expect(shop.facets.computeForVariants(query)).toBe(before)
   shop.transaction(() => setStock(shop, many[0]!.id, 0))
   expect(shop.facets.computeForVariants(query).available).toBe(0)

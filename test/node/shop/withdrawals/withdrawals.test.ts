@@ -85,11 +85,9 @@ test('a withdrawal is late only after the delivery time and the period', async (
     applyEntry(application.commands, shop, command as Command, shop.applied().index + count)
     return shop.withdrawals.get(id)?.isLate
   }
-  expect([isLate(1, shipped, 17.9), isLate(2, shipped, 18.1), isLate(3, unshipped, 400)]).toEqual([
-    false,
-    true,
-    false,
-  ])
+  expect(isLate(1, shipped, 17.9)).toBe(false)
+  expect(isLate(2, shipped, 18.1)).toBe(true)
+  expect(isLate(3, unshipped, 400)).toBe(false)
 })
 
 test('receipts are limited, and statements that match no paid order do not use up those of one', async () => {

@@ -138,7 +138,8 @@ test('concurrent edits on two nodes get a conflict instead of a lost update', as
   expect((await post('/admin/products/lamp', again, other)).status).toBe(303)
   expect(await product('lamp')).toMatchObject({ title: 'Brass Lamp', vendor: 'Other' })
   const stale = await post('/admin/products/lamp/delete', { version: '4', key: 'k' })
-  expect([stale.status, stale.text.includes('Not deleted')]).toEqual([412, true])
+  expect(stale.status).toBe(412)
+  expect(stale.text).toContain('Not deleted')
   expect((await post('/admin/products/lamp/delete', { version: '5', key: 'k' })).status).toBe(303)
   expect((await product('lamp'))['type']).toBe('/problems/not-found')
   await vi.waitFor(
@@ -187,7 +188,8 @@ test('a new product needs an unused handle', async () => {
   const filled = { ...fields, title: 'Vase', 'sku.0': 'VASE', 'price.0': '12.50' }
   expect((await post('/admin/new', { ...filled, handle: 'Not A Handle!' })).status).toBe(400)
   const taken = await post('/admin/new', { ...filled, handle: 'lamp' })
-  expect([taken.status, taken.text.includes('value="Vase"')]).toEqual([400, true])
+  expect(taken.status).toBe(400)
+  expect(taken.text).toContain('value="Vase"')
   const made = await post('/admin/new', { ...filled, handle: 'vase' })
   expect([made.status, made.headers.get('location')]).toEqual([303, '/admin/products/vase?saved=true'])
   expect(await product('vase')).toMatchObject({
@@ -266,7 +268,8 @@ test('the preview renders the storefront page and saves nothing', async () => {
   const { app, get, post } = await setUp()
   const fields = readFormFields((await get('/admin/products/secret')).text)
   const preview = await post('/admin/products/secret/preview', { ...fields, title: 'Almost Ready' })
-  expect([preview.status, preview.text.includes('Almost Ready')]).toEqual([200, true])
+  expect(preview.status).toBe(200)
+  expect(preview.text).toContain('Almost Ready')
   expect(preview.text).toContain('action="/cart/items"')
   expect((await post('/admin/products/-/preview', { title: 'New', status: 'draft' })).text).toContain(
     'Preview unavailable',

@@ -144,7 +144,8 @@ test('variants keep their ids when options and values are renamed or moved, and 
 test('a new value or option extends only the combinations that exist, and is shown before it is saved', async () => {
   const { open, read, list, ids, before } = await setUp()
   const review = await (await open()).submit({ 'values.1': 'L', 'option.2': 'Fit', 'values.2': 'Slim' })
-  expect([review.text.includes('2 variants added'), read()]).toEqual([true, before])
+  expect(review.text).toContain('2 variants added')
+  expect(read()).toEqual(before)
   await review.submit()
   expect(list()).toEqual([
     [ids[0], 'orange-1 / S / Slim'],
@@ -181,7 +182,9 @@ test('variants that shoppers could not tell apart are refused at the field', asy
     ['value.0.1', 'M', 'value-0-0'],
   ] as const) {
     const { status, text, fields } = await page.submit({ [name]: value })
-    expect([status, text.includes(`id="error-${id}"`), fields[name]]).toEqual([400, true, value])
+    expect(status).toBe(400)
+    expect(text).toContain(`id="error-${id}"`)
+    expect(fields[name]).toEqual(value)
   }
   const blank = await (await page.submit({ step: 'add' })).submit()
   expect(blank.text).toContain('id="error-value-3-0"')

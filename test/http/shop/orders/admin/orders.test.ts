@@ -28,7 +28,8 @@ describe('the list', () => {
       expect(text).toContain(seen)
     expect(text.indexOf('S-000001')).toBeLessThan(text.indexOf('S-000002'))
     const found = (await clerk.get('/admin/orders?status=&q=grace')).text
-    expect([found.includes('Grace'), found.includes('Ada')]).toEqual([true, false])
+    expect(found).toContain('Grace')
+    expect(found).not.toContain('Ada')
     expect((await clerk.get('/admin/orders')).headers.get('location')).toBe('/admin/orders?status=&q=grace')
   })
 
@@ -128,7 +129,8 @@ describe('the order page', () => {
     )
     // A form loaded before the shipment must not overwrite the tracking number.
     const late = await clerk.post(path, { ...fields, key: 'other', tracking: '99' })
-    expect([late.status, late.text.includes('has changed since you opened the page')]).toEqual([409, true])
+    expect(late.status).toBe(409)
+    expect(late.text).toContain('has changed since you opened the page')
     await clerk.post(path, { ...fields, shipment: '1', revision: '3', key: 'third', tracking: '0035' })
     const { text } = await clerk.get(path)
     for (const seen of ['0035', 'Shipped by Zoë', 'Tracking updated by Zoë', '1 Bazaar Street<br />Lisbon'])
@@ -185,10 +187,8 @@ test('the dashboard shows open orders, best sellers and problems, and renders wi
   await vi.waitFor(async () => expect((await clerk.get('/admin')).text).toContain('$259.98'), 10_000)
   app.node.orders.summary = () => Promise.reject(new SoukError('no-primary', 'no voter'))
   const without = await clerk.get('/admin')
-  expect([without.status, without.text.includes('Sales figures are temporarily unavailable')]).toEqual([
-    200,
-    true,
-  ])
+  expect(without.status).toBe(200)
+  expect(without.text).toContain('Sales figures are temporarily unavailable')
 })
 
 test('the admin search finds products, and orders by number, name and email', async () => {

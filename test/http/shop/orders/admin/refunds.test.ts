@@ -35,7 +35,8 @@ test('a short payment is recorded with its amount, and a wrong one keeps its inp
   expect(form['amount']).toBe('310.89')
   for (const amount of ['0', '-5', '1.234', 'ten']) {
     const wrong = await clerk.post(path, { ...form, amount, reference: 'bank 7' })
-    expect([wrong.status, wrong.text.includes('id="amount-error"')]).toEqual([400, true])
+    expect(wrong.status).toBe(400)
+    expect(wrong.text).toContain('id="amount-error"')
     expect(readFormFields(wrong.text, 'paid')).toMatchObject({ amount, reference: 'bank 7' })
   }
   await clerk.post(path, { ...form, amount: '300', reference: 'bank 7' })
@@ -123,10 +124,12 @@ test('nothing is refunded that the summary did not show, or from a stale page', 
   expect((await review({ amount: '311' })).summary).toContain('Enter at most $310.89')
   const { fields } = await review({ 'quantity-0': '1', reference: 're' })
   const edited = await clerk.post(`${path}/refund`, { ...fields, 'quantity-0': '2' })
-  expect([edited.status, edited.text.includes('$257.38')]).toEqual([400, true])
+  expect(edited.status).toBe(400)
+  expect(edited.text).toContain('$257.38')
   await send('/refunds', { reference: 'other', lines: [{ line: 0, quantity: 1 }] })
   const stale = await clerk.post(`${path}/refund`, fields)
-  expect([stale.status, stale.text.includes('has changed since you opened')]).toEqual([409, true])
+  expect(stale.status).toBe(409)
+  expect(stale.text).toContain('has changed since you opened')
   expect(readFormFields(stale.text, 'refund')).toMatchObject({ 'quantity-0': '1', reference: 're' })
   expect((await read())['refunded']).toEqual(usd(12_869))
 })
@@ -182,9 +185,9 @@ test('an address is corrected by its country’s rules', async () => {
     address: '2 Elm St',
   }
   const wrong = await clerk.post(`${path}/address`, { ...form, postalCode: '1', email: 'ada' })
-  expect([wrong.status, wrong.text.match(/class="error"/g)?.length, wrong.text.includes('2 Elm St')]).toEqual(
-    [400, 2, true],
-  )
+  expect(wrong.status).toBe(400)
+  expect(wrong.text.match(/class="error"/g)).toHaveLength(2)
+  expect(wrong.text).toContain('2 Elm St')
   for (let time = 0; time < 2; time += 1) expect((await clerk.post(`${path}/address`, form)).status).toBe(303)
   expect(await show(path)).toMatch(/Address corrected by Zoë[^]*2 Elm St/)
   expect((await clerk.post(`${path}/address`, { ...form, address: '3 Oak St' })).status).toBe(409)

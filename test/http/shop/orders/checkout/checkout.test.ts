@@ -82,7 +82,8 @@ describe('the checkout', () => {
     expect(moved.text).toContain('The price was $129.99 when you ordered.')
     expectInputPreserved(shopper)
     await shopper.send('/checkout')
-    expect([shopper.text.includes('Thank you'), orders()[0]?.total]).toEqual([true, 16_899])
+    expect(shopper.text).toContain('Thank you')
+    expect(orders()[0]?.total).toBe(16_899)
   })
 
   test('keeps the idempotency key when no primary is available, so a retry places no second order', async () => {
@@ -102,7 +103,8 @@ describe('the checkout', () => {
     expect(shopper.form('/checkout')['key']).toBe(key)
     app.node.orders.place = place
     await shopper.send('/checkout')
-    expect([shopper.text.includes('Thank you'), orders().length]).toEqual([true, 1])
+    expect(shopper.text).toContain('Thank you')
+    expect(orders().length).toBe(1)
   })
 
   test('the link to more orders uses the shop’s language', async () => {

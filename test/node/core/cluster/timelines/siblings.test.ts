@@ -84,10 +84,10 @@ test('shops with different secrets and no route see each other in a shared backu
   original.host('n1').changeKeys(['another'])
   const restored = await restoredCluster(file, { nodes: 1, seed: 2, schedules })
   const shops = [original, restored, await startCluster({ nodes: 1, seed: 3, schedules })]
-  const run = async (running: readonly SimulatedCluster[]): Promise<boolean[]> => {
+  const run = async (running: readonly SimulatedCluster[]): Promise<string[]> => {
     for (let step = 0; step < 20; step += 1) for (const shop of running) await shop.runFor(2_500)
-    return running.map((shop) => seesSibling(shop.host('n1')))
+    return running.map((shop) => (seesSibling(shop.host('n1')) ? 'sibling' : 'alone'))
   }
-  expect(await run(shops)).toEqual([true, true, false])
-  expect(await run([restored])).toEqual([false])
+  expect(await run(shops)).toEqual(['sibling', 'sibling', 'alone'])
+  expect(await run([restored])).toEqual(['alone'])
 })

@@ -124,7 +124,8 @@ test('without a majority no node is repaired, and an error is logged', async () 
   damage(others[0], wrongTotal)
   await cluster.waitFor('both have finished a pass', () => cluster.up.every((host) => countPasses(host) > 0))
   expect(cluster.violations).toHaveLength(2)
-  expect([primary, others[0]].map(isHalted)).toEqual([false, false])
+  expect(isHalted(primary)).toBe(false)
+  expect(isHalted(others[0])).toBe(false)
   await cluster.poll('the status names both', () =>
     primary.api.cluster
       .view()
@@ -191,7 +192,8 @@ test('if each voter is outvoted in another table, one stays in service, and the 
   await cluster.poll('the status tells of it', () => readTroubles().includes('damaged'))
   // Each voter reaches its damaged table at another time.
   await cluster.waitFor('the others halt', () => others.every(isHalted))
-  expect([primary, ...others].map(isHalted)).toEqual([false, true, true])
+  expect(isHalted(primary)).toBe(false)
+  expect(others.filter(isHalted)).toHaveLength(2)
 })
 
 test('on a slow disk, a node reads few uncached rows per tick, for its own pass and for others', async () => {

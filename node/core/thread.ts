@@ -125,7 +125,7 @@ export function lowerThreadPriority(): void {
 }
 
 function toReply(error: unknown): Reply<never> {
-  if (error instanceof SoukError) return { expected: { ...error, message: error.message } }
+  if (error instanceof SoukError) return { expected: Object.assign({ message: error.message }, error) }
   if (error instanceof StorageError) return { storage: { file: error.file, reason: error.reason } }
   return { unexpected: error instanceof Error ? (error.stack ?? error.message) : String(error) }
 }

@@ -12,7 +12,7 @@ import { removeLeftovers } from './leftovers.ts'
 const isWanted = (name: AbilityName): boolean => name === 'partitions' || name === 'small disks'
 const missing = explainUnavailable(await probeAbilities(isWanted), isWanted)
 
-type Run = { end(how: NodeJS.Signals | 'a crash'): Promise<void>; resources(): boolean[] }
+type Run = { end(how: NodeJS.Signals | 'a crash'): Promise<void>; resources(): Record<string, boolean> }
 
 async function startRun(): Promise<Run> {
   const child = spawn(process.execPath, [fileURLToPath(new URL('leftovers-child.ts', import.meta.url))])

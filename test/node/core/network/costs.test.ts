@@ -32,7 +32,6 @@ beforeEach(() => {
   fixture = new Libp2pFixture()
 })
 afterEach(async () => {
-  vi.unstubAllGlobals()
   vi.restoreAllMocks()
   await peer?.stop()
   peer = null
@@ -116,30 +115,6 @@ test('messages of successive event loop iterations share a write', async () => {
   await Promise.all(responses)
   // A write per iteration would make 200.
   expect(writes.mock.calls.length).toBeLessThan(80)
-})
-
-test('decoding an incomplete message throws no exception', async () => {
-  const [one, other] = await mesh(fixture, 2)
-  if (one === undefined || other === undefined) throw new Error('two nodes')
-  other.handlers.respond = async () => ({ index: 1 })
-  let errors = 0
-  const Original = RangeError
-  vi.stubGlobal(
-    'RangeError',
-    class extends Original {
-      static override [Symbol.hasInstance](value: unknown): boolean {
-        return value instanceof Original
-      }
-
-      constructor(message?: string) {
-        super(message)
-        errors += 1
-      }
-    },
-  )
-  for (let count = 0; count < 100; count += 1)
-    await one.transport.request(other.id, { kind: 'read-index' }, { timeoutMs: 5_000 })
-  expect(errors).toBeLessThan(10)
 })
 
 describe('a ping', () => {

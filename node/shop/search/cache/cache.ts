@@ -4,7 +4,7 @@ import { encodeFile, readFile, type CacheStorage } from './file.ts'
 import type { Cacheable, Part } from './parts.ts'
 
 /** The hash of the code that fills and lays out the cached structures. A test fails with the new value when that changes. */
-export const sourceHash = '126962820d5b39bb'
+export const sourceHash = 'eafe6aaa93e7b9d1'
 /** A catalog with fewer row ids is loaded in a tenth of a second, and has no cache. */
 export const cachedRowsMin = 1_000
 /** How often a cache is checked for being due. A burst of changes has ended when one interval has had none. */

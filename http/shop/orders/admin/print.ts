@@ -2,12 +2,8 @@ import { html } from 'hono/html'
 import { z } from 'zod'
 import { withLineMetadata } from '../../../../node/shop/orders/metadata.ts'
 import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
-import { listUnshippedLines, pickLines } from '../../../../node/shop/orders/shipments/fulfillment.ts'
-import {
-  listContents,
-  listShipments,
-  type Shipment,
-} from '../../../../node/shop/orders/shipments/shipments.ts'
+import { getAmountToCollect, listUnshippedLines, pickLines } from '../../../../node/shop/orders/shipments/fulfillment.ts'
+import { listContents, listShipments, type Shipment } from '../../../../node/shop/orders/shipments/shipments.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { adminPage, type AdminVisit } from '../../../core/routes/admin-page.ts'
 import { check } from '../../../core/routes/input.ts'
@@ -20,7 +16,7 @@ import type { Html, View } from '../../../core/ui/layouts/layout.ts'
 import { metadataHtml } from '../../carts/metadata.ts'
 import { canChange, requirePermission } from '../permissions.ts'
 import { pathOrder } from '../schemas.ts'
-import { createPickList, getAmountToCollect, loadOrders, type PickList } from '../shipping/ready.ts'
+import { createPickList, loadOrders, type PickList } from '../shipping/ready.ts'
 import { orderSheets } from '../slots.ts'
 import { addressHtml, explainNotPacked, formatOrderNumber } from './components.ts'
 import { selectionLimits, selectionPage } from './selection.ts'

@@ -1,24 +1,18 @@
 /** The file of addresses from which a carrier's software prints labels. */
 
 import type { OrderPage, OrderRecord } from '../../../../node/shop/orders/order.ts'
-import { isDelivered, listUnshippedLines } from '../../../../node/shop/orders/shipments/fulfillment.ts'
+import { getAmountToCollect, listUnshippedLines, needsDelivery } from '../../../../node/shop/orders/shipments/fulfillment.ts'
 import { sum } from '../../../../node/shop/quotes/rounding.ts'
 import { SoukError } from '../../../../node/util/errors.ts'
 import type { AppContext, AppRequest } from '../../../core/context.ts'
-import {
-  formatHeader,
-  formatRows,
-  type Cell,
-  type Columns,
-  type DecimalMark,
-} from '../../../core/csv/report.ts'
+import { formatHeader, formatRows, type Cell, type Columns, type DecimalMark } from '../../../core/csv/report.ts'
 import { formatPages } from '../../../core/routes/responses.ts'
 import { formatPrice } from '../../../core/ui/i18n/price.ts'
-import { getAmountToCollect, isReadyToShip, readOrdersToShip } from './ready.ts'
+import { isReadyToShip, readOrdersToShip } from './ready.ts'
 
 /** Returns whether an order needs a label now. */
 export function needsLabel(shop: AppContext, order: OrderRecord): boolean {
-  return isReadyToShip(shop, order) && isDelivered(order)
+  return isReadyToShip(shop, order) && needsDelivery(order)
 }
 
 /** Leaves out the mark that keeps `1012 EE` as text in a spreadsheet, because a carrier would print it. Only a formula keeps it. */

@@ -1,9 +1,9 @@
 /** The orders that are ready to ship, and what to pick for them. */
 
-import { getAmountDue, isOpenStatus } from '../../../../node/shop/orders/ledger/ledger.ts'
+import { isOpenStatus } from '../../../../node/shop/orders/ledger/ledger.ts'
 import type { OrderPage, OrderRecord } from '../../../../node/shop/orders/order.ts'
 import { listUnshippedLines } from '../../../../node/shop/orders/shipments/fulfillment.ts'
-import { listShipments } from '../../../../node/shop/orders/shipments/shipments.ts'
+import { mapConcurrently } from '../../../../node/util/concurrency.ts'
 import { SoukError } from '../../../../node/util/errors.ts'
 import { invalidRequest } from '../../../../node/util/field-errors.ts'
 import { orderIdSchema } from '../../../../node/util/id-schemas.ts'
@@ -16,31 +16,11 @@ import { toOrderQuery } from '../schemas.ts'
 
 /** A pick list of all orders to ship ends with the page on which it reaches this many. */
 const pickedOrdersMax = 2_000
-const concurrency = 20
+const concurrentReadsMax = 20
 
 /** Returns whether the order is open, has no hold, and is paid if it must be paid first. */
 export function isReadyToShip({ node }: AppContext, order: OrderRecord): boolean {
   return isOpenStatus(order.status) && order.holds === undefined && !node.payments.isAwaited(order)
-}
-
-/**
- * Returns what the carrier must collect with a shipment, by default the next one, in minor units. The first shipment of an
- * order that is paid on delivery collects all that is due, so that no customer is asked twice.
- */
-export function getAmountToCollect(order: OrderRecord, shipment?: number): number {
-  const isFirst = listShipments(order)[0]?.number === shipment
-  return order.paymentMethod === 'on-delivery' && isFirst ? getAmountDue(order) : 0
-}
-
-/** Maps items a few at a time, and keeps their order. */
-export async function mapInBatches<Item, Result>(
-  items: readonly Item[],
-  map: (item: Item) => Promise<Result>,
-): Promise<Result[]> {
-  const results: Result[] = []
-  for (let at = 0; at < items.length; at += concurrency)
-    results.push(...(await Promise.all(items.slice(at, at + concurrency).map(map))))
-  return results
 }
 
 /**
@@ -51,8 +31,10 @@ export async function loadOrders(shop: AppContext, ids: readonly string[]): Prom
   if (ids.length > listLimitMax)
     throw invalidRequest(withValues('select at most {count} orders at a time', { count: listLimitMax }))
   const wanted = [...new Set(ids)].map((id) => check(orderIdSchema, id, 'form: pick'))
-  const found = await mapInBatches(wanted, async (id) => (await shop.node.orders.get(id)).order)
-  return found.toSorted((one, other) => Date.parse(one.createdAt) - Date.parse(other.createdAt))
+  const found = await mapConcurrently(wanted, concurrentReadsMax, (id) => shop.node.orders.get(id))
+  return found
+    .map(({ order }) => order)
+    .toSorted((one, other) => Date.parse(one.createdAt) - Date.parse(other.createdAt))
 }
 
 /** Reads a page of the orders to ship, oldest first. @throws `no-primary`, because a stale page may list shipped orders */

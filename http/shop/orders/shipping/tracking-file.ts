@@ -4,12 +4,13 @@ import { Readable } from 'node:stream'
 import type { OrderChange } from '../../../../node/shop/orders/changes/order-change.ts'
 import { parseOrderNumber } from '../../../../node/shop/orders/order-number.ts'
 import { trackingNumbersMax, type OrderRecord } from '../../../../node/shop/orders/order.ts'
-import { isDelivered } from '../../../../node/shop/orders/shipments/fulfillment.ts'
+import { needsDelivery } from '../../../../node/shop/orders/shipments/fulfillment.ts'
 import {
   listAllShipments,
   listShipments,
   listTrackingNumbers,
 } from '../../../../node/shop/orders/shipments/shipments.ts'
+import { mapConcurrently } from '../../../../node/util/concurrency.ts'
 import { isSoukError } from '../../../../node/util/errors.ts'
 import { isCleanText } from '../../../../node/util/ids.ts'
 import { withValues } from '../../../../node/util/message.ts'
@@ -21,7 +22,9 @@ import { computeCommandId } from '../../../core/routes/input.ts'
 import { msg } from '../../../core/ui/i18n/admin.ts'
 import { splitTracking, toTracking } from '../carriers.ts'
 import { formatRevision } from '../serializers.ts'
-import { isReadyToShip, mapInBatches } from './ready.ts'
+import { isReadyToShip } from './ready.ts'
+
+const concurrentOrdersMax = 20
 
 /** The limits of one file. */
 export const trackingFileLimits = { rows: 1_000, sizeBytes: 2 * 1024 * 1024 }
@@ -130,7 +133,7 @@ function planChange(
   const last =
     order.status === 'shipped' && order.contact !== undefined ? listShipments(order).at(-1) : undefined
   const isAmiss = last === undefined && !isReadyToShip(shop, order)
-  if (!isDelivered(order) || (isAmiss && (!hasLeft || order.status === 'shipped'))) return 'not-ready'
+  if (!needsDelivery(order) || (isAmiss && (!hasLeft || order.status === 'shipped'))) return 'not-ready'
   const all = [...listTrackingNumbers(last ?? {}), ...numbers]
   if (all.length > trackingNumbersMax) return 'too-many'
   const shipment = toTracking(
@@ -181,7 +184,7 @@ export async function importTracking(
   options: Options,
 ): Promise<TrackingResult[]> {
   const groups = Map.groupBy(rows, ({ reference }) => parseOrderNumber(parseCode(reference) ?? ''))
-  const results = await mapInBatches([...groups], async ([number, group]) => {
+  const results = await mapConcurrently(groups, concurrentOrdersMax, async ([number, group]) => {
     let order: OrderRecord | null = null
     let outcomes: Outcome[] = group.map(() => 'unknown-order')
     try {

@@ -46,7 +46,7 @@ test('a survivor gets the later orders with their numbers, and images, even afte
   await startAlone(cluster, survivor)
   expect(survivor.stores.shop.orders.get(id)?.number).toBe(number)
   expect(await cluster.run(survivor.api.images.file(image))).not.toBeNull()
-  expect(survivor.parts.bucketProgress.listAbandoned()).toEqual([])
+  expect(survivor.parts.bucketPeers.listAbandoned()).toEqual([])
 })
 
 test('entries that an isolated primary never committed give way to those of the bucket', async () => {
@@ -104,7 +104,7 @@ test('recovering the shop undoes a mistaken takeover, and neither side’s order
   await recoverHost(cluster, host, { bucket, withoutBackup: true })
   await startAlone(cluster, host)
   await mistake.waitFor('the other one stops', () => mistake.up.length === 0)
-  expect(host.parts.bucketProgress.listAbandoned()).toEqual([strayCluster])
+  expect(host.parts.bucketPeers.listAbandoned()).toEqual([strayCluster])
   expect((await restore(bucket, { cluster: strayCluster })).shop.orders.get(stray.id)).not.toBeNull()
   // What an earlier cluster has is no reason to prefer the bucket.
   host.kill()
@@ -133,7 +133,8 @@ test('a recovered copy stays a copy, and a directory that is recovered as one st
     await recoverHost(cluster, survivor, { bucket, copy })
     survivor.start()
     await cluster.runFor(10_000)
-    expect([survivor.api.isCopy(), cluster.up.length]).toEqual([true, 3])
+    expect(survivor.api.isCopy()).toBe(true)
+    expect(cluster.up.length).toBe(3)
     expect(cluster.hosts.flatMap(({ parts }) => parts.siblings.nodes())).toEqual([])
     survivor.kill()
   }

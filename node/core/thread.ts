@@ -126,9 +126,9 @@ export function lowerThreadPriority(): void {
 
 function toReply(error: unknown): Reply<never> {
   if (error instanceof SoukError) {
- const { code, source, retryAfterSeconds } = error
- return { expected: { code, source, ...(retryAfterSeconds !== undefined && { retryAfterSeconds }) } }
- }
+    const { code, source, retryAfterSeconds } = error
+    return { expected: { code, source, ...(retryAfterSeconds !== undefined && { retryAfterSeconds }) } }
+  }
   if (error instanceof StorageError) return { storage: { file: error.file, reason: error.reason } }
   return { unexpected: error instanceof Error ? (error.stack ?? error.message) : String(error) }
 }

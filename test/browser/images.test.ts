@@ -2,12 +2,12 @@
 
 import { join } from 'node:path'
 import type { Page } from 'playwright-core'
+import sharp from 'sharp'
 import { describe, expect, test } from 'vitest'
 import { asAdmin, fetchFrom, stock } from '../fixtures/shop.ts'
 import { needs } from '../harness/requirements.ts'
 import { chromium } from './browser.ts'
 import { logInToAdmin, visitedShop } from './visited-shop.ts'
-import sharp from 'sharp'
 
 const shots = process.env['SOUK_SHOTS']
 const shot = async (page: Page, name: string): Promise<void> => {

@@ -21,12 +21,12 @@ import { msg, t } from '../../core/ui/i18n/admin.ts'
 import { translateMessage } from '../../core/ui/i18n/errors.ts'
 import { formatPrice } from '../../core/ui/i18n/price.ts'
 import type { Html, View } from '../../core/ui/layouts/layout.ts'
-import { previewRowsMax, differenceTable, warningTable } from '../imports/admin/report.ts'
-import { type BulkReport, applyBulkChange, bulkBody, getEndingStep } from './actions.ts'
-import { productLink } from '../catalog/paths.ts'
 import { readSaleEnd } from '../catalog/admin/sale-end.ts'
 import { listTaxClassChoices, parseTaxClassChoice } from '../catalog/admin/tax-classes.ts'
+import { productLink } from '../catalog/paths.ts'
 import { productSelectionForms } from '../catalog/slots.ts'
+import { previewRowsMax, differenceTable, warningTable } from '../imports/admin/report.ts'
+import { type BulkReport, applyBulkChange, bulkBody, getEndingStep } from './actions.ts'
 
 const actions = [
   ['active', msg('Publish')],

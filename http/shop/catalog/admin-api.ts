@@ -12,7 +12,14 @@ import { createListSchema } from '../../core/routes/response-schemas.ts'
 import { commitProductChange, toProductQuery, requireProduct, toHandles } from './actions.ts'
 import { toProductFields, toProductPatch } from './product-input.ts'
 import { productResponse, productListResponse, catalogHistoryResponse } from './response-schemas.ts'
-import { catalogWriteProblems, pathHandle, adminProductsQuery, productBody, productPatchBody, historyQuery } from './schemas.ts'
+import {
+  catalogWriteProblems,
+  pathHandle,
+  adminProductsQuery,
+  productBody,
+  productPatchBody,
+  historyQuery,
+} from './schemas.ts'
 import { serializeProductList, toProductResponse } from './serializers.ts'
 
 /** Returns the catalog version in a product's ETag, or null for any other tag. A write does not depend on what is sold out. */

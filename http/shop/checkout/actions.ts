@@ -4,6 +4,7 @@ import type { OrderRecord, PlaceOrderResult } from '../../../node/shop/orders/or
 import { shortageSchema, type Shortage } from '../../../node/shop/stock/stock.ts'
 import { SoukError, isSoukError, type ErrorData } from '../../../node/util/errors.ts'
 import { omitUndefined } from '../../../node/util/id-schemas.ts'
+import { withValues } from '../../../node/util/message.ts'
 import { orderTotalMax } from '../../../node/util/money.ts'
 import type { AppRequest } from '../../core/context.ts'
 import { serializeMoney, encode } from '../../core/routes/money.ts'
@@ -16,7 +17,6 @@ import { discountRefusalResponse } from '../quotes/schemas.ts'
 import { getOrderLimiter } from './order-limiter.ts'
 import { requireOfferedMethod } from './payment-methods.ts'
 import { explainNotShippable } from './quote.ts'
-import { withValues } from '../../../node/util/message.ts'
 
 /** Returns the shortages of an `out-of-stock` error, and none for any other error. */
 export function readShortages({ data }: SoukError): Shortage[] {

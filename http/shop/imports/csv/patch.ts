@@ -1,9 +1,18 @@
 /** Turns a product from a file into the patch that changes the catalog's product, and nothing that the file leaves out. */
 
 import { deriveOptions } from '../../../../node/shop/catalog/merge.ts'
-import { descriptionLengthMax, type ProductFields, type ProductPatch } from '../../../../node/shop/catalog/product.ts'
+import {
+  descriptionLengthMax,
+  type ProductFields,
+  type ProductPatch,
+} from '../../../../node/shop/catalog/product.ts'
 import { matchVariants } from '../../../../node/shop/catalog/variant-matching.ts'
-import { variantTitle, variantsMax, type Variant, type VariantPatch } from '../../../../node/shop/catalog/variant.ts'
+import {
+  variantTitle,
+  variantsMax,
+  type Variant,
+  type VariantPatch,
+} from '../../../../node/shop/catalog/variant.ts'
 import { nested, withValues } from '../../../../node/util/message.ts'
 import { quote, looksConverted } from '../../../core/csv/cells.ts'
 import { LineError } from '../../../core/csv/table.ts'

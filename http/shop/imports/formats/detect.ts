@@ -2,8 +2,8 @@
 
 import type { SoukError } from '../../../../node/util/errors.ts'
 import { nested, withValues, type Message } from '../../../../node/util/message.ts'
-import { unreadable, type Header } from '../../../core/csv/table.ts'
 import { quote } from '../../../core/csv/cells.ts'
+import { unreadable, type Header } from '../../../core/csv/table.ts'
 import type { CsvFormat, FormatContext, FormatReader } from './format.ts'
 import { shopifyInventory } from './shopify-inventory.ts'
 import { shopify } from './shopify.ts'

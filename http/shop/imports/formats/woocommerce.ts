@@ -10,8 +10,21 @@ import type { CsvFormat, FileProduct, FormatContext, RowOwner, Rows } from './fo
 import { UniqueHandles, deriveHandle, identifyBySku, listSkuOwners, readCategoryPath } from './names.ts'
 import { findWooColumns, type WooColumns } from './woocommerce-columns.ts'
 import { readStock } from './woocommerce-stock.ts'
-import { addParagraphs, decodeName, formatAttributeTable, splitList, unescapeLines } from './woocommerce-text.ts'
-import { readAttributes, readKnownVariants, readVariant, readVariations, type Attribute, type WooReading } from './woocommerce-variants.ts'
+import {
+  addParagraphs,
+  decodeName,
+  formatAttributeTable,
+  splitList,
+  unescapeLines,
+} from './woocommerce-text.ts'
+import {
+  readAttributes,
+  readKnownVariants,
+  readVariant,
+  readVariations,
+  type Attribute,
+  type WooReading,
+} from './woocommerce-variants.ts'
 
 /** Returns a row's type without `virtual` and `downloadable`. */
 function readType(columns: WooColumns, row: Row): string {

@@ -2,8 +2,16 @@ import { html } from 'hono/html'
 import { z } from 'zod'
 import { withLineMetadata } from '../../../../node/shop/orders/metadata.ts'
 import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
-import { getAmountToCollect, listUnshippedLines, pickLines } from '../../../../node/shop/orders/shipments/fulfillment.ts'
-import { listContents, listShipments, type Shipment } from '../../../../node/shop/orders/shipments/shipments.ts'
+import {
+  getAmountToCollect,
+  listUnshippedLines,
+  pickLines,
+} from '../../../../node/shop/orders/shipments/fulfillment.ts'
+import {
+  listContents,
+  listShipments,
+  type Shipment,
+} from '../../../../node/shop/orders/shipments/shipments.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { adminPage, type AdminVisit } from '../../../core/routes/admin-page.ts'
 import { check } from '../../../core/routes/input.ts'

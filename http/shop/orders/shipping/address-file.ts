@@ -1,11 +1,21 @@
 /** The file of addresses from which a carrier's software prints labels. */
 
 import type { OrderPage, OrderRecord } from '../../../../node/shop/orders/order.ts'
-import { getAmountToCollect, listUnshippedLines, needsDelivery } from '../../../../node/shop/orders/shipments/fulfillment.ts'
+import {
+  getAmountToCollect,
+  listUnshippedLines,
+  needsDelivery,
+} from '../../../../node/shop/orders/shipments/fulfillment.ts'
 import { sum } from '../../../../node/shop/quotes/rounding.ts'
 import { SoukError } from '../../../../node/util/errors.ts'
 import type { AppContext, AppRequest } from '../../../core/context.ts'
-import { formatHeader, formatRows, type Cell, type Columns, type DecimalMark } from '../../../core/csv/report.ts'
+import {
+  formatHeader,
+  formatRows,
+  type Cell,
+  type Columns,
+  type DecimalMark,
+} from '../../../core/csv/report.ts'
 import { formatPages } from '../../../core/routes/responses.ts'
 import { formatPrice } from '../../../core/ui/i18n/price.ts'
 import { isReadyToShip, readOrdersToShip } from './ready.ts'

@@ -1,6 +1,7 @@
 /** The worker thread that runs reports. It keeps its normal priority, because a person waits for the result. */
 
 import { workerData } from 'node:worker_threads'
+import Database from 'better-sqlite3'
 import { closing } from '../../../util/closing.ts'
 import { CorruptDatabaseError, SoukError, StorageError, assert } from '../../../util/errors.ts'
 import { Connection, translateError } from '../../sqlite/connection.ts'
@@ -8,7 +9,6 @@ import { limitPageCache } from '../../sqlite/open.ts'
 import { serve } from '../../thread.ts'
 import type { Report, Steps } from './report.ts'
 import type { StepRequest, StepResponse, ThreadRequest } from './thread.ts'
-import Database from 'better-sqlite3'
 
 const file = workerData as string
 const runs = new Map<number, Steps<unknown>>()

@@ -3,7 +3,7 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
-import { presets } from '../../http/core/ui/theme/presets.ts'
+import { presets } from '../../node/util/theme/presets.ts'
 import { asAdmin, fetchFrom, type TestNode } from '../fixtures/shop.ts'
 import { needs } from '../harness/requirements.ts'
 import { createPhoto, put } from '../http/shop/collections/client.ts'

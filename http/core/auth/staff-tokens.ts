@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import type { NodeApi } from '../../../node/api.ts'
-import type { People } from './people.ts'
+import type { People } from '../../../node/shop/staff/people.ts'
 import { signToken, verifyToken, type TokenSigner } from './tokens.ts'
 
 /** What a token is for. One never counts as another. */

@@ -4,7 +4,7 @@ import {
   parseImageUrl,
   imageWidths,
   type ImageUrlParts,
-} from '../../../node/shop/images/image.ts'
+} from '../../../node/util/image.ts'
 import type { Html } from './layouts/layout.ts'
 
 /** The `sizes` attribute for each use of an image. */

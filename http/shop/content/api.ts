@@ -19,7 +19,7 @@ import {
   brandSchema,
   brandSizeBytesMax,
   checkBrand,
-} from '../../core/ui/theme/brand.ts'
+} from '../../../node/util/theme/brand.ts'
 import { writePages } from '../theme/draft.ts'
 import { writeBrand } from './permissions.ts'
 import { contentPageHref } from './storefront.ts'

@@ -1,4 +1,4 @@
-import { imageWidths, type ImageSize } from '../../../node/shop/images/image.ts'
+import { imageWidths, type ImageSize } from '../../../node/util/image.ts'
 import { SoukError } from '../../../node/util/errors.ts'
 import { Semaphore } from '../../../node/util/semaphore.ts'
 

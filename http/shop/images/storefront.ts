@@ -1,6 +1,6 @@
 import { readdirSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
-import { imageNameSchema } from '../../../node/shop/images/image.ts'
+import { imageNameSchema } from '../../../node/util/image.ts'
 import { SoukError } from '../../../node/util/errors.ts'
 import type { AppContext } from '../../core/context.ts'
 import { sharedFile, type SharedVisit } from '../../core/routes/shared.ts'

@@ -1,7 +1,7 @@
 import { z } from '@hono/zod-openapi'
 import type { Context } from 'hono'
 import type { NodeApi } from '../../../node/api.ts'
-import { formatImageUrl, type ImageSize } from '../../../node/shop/images/image.ts'
+import { formatImageUrl, type ImageSize } from '../../../node/util/image.ts'
 import { SoukError } from '../../../node/util/errors.ts'
 import { defineService } from '../../core/context.ts'
 import { largeForm } from '../../core/limits.ts'

@@ -1,5 +1,5 @@
 import { invalidField } from '../../../node/util/field-errors.ts'
-import type { ApiKey } from '../../core/auth/api-keys.ts'
+import type { ApiKey } from '../../../node/shop/staff/api-keys.ts'
 import { parseStaffName } from '../../core/auth/roles.ts'
 import type { AppContext } from '../../core/context.ts'
 import { t } from '../../core/ui/i18n/admin.ts'

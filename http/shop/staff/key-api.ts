@@ -1,7 +1,7 @@
 import { z } from '@hono/zod-openapi'
 import type { Context } from 'hono'
 import { SoukError } from '../../../node/util/errors.ts'
-import type { ApiKey } from '../../core/auth/api-keys.ts'
+import type { ApiKey } from '../../../node/shop/staff/api-keys.ts'
 import { roles, parseStaffName } from '../../core/auth/roles.ts'
 import type { AppContext } from '../../core/context.ts'
 import { administrator } from '../../core/routes/endpoint.ts'

@@ -1,6 +1,6 @@
 import { html } from 'hono/html'
 import { dayMs } from '../../../node/util/durations.ts'
-import type { ApiKey, PutKeyResult } from '../../core/auth/api-keys.ts'
+import type { ApiKey, PutKeyResult } from '../../../node/shop/staff/api-keys.ts'
 import { roles } from '../../core/auth/roles.ts'
 import type { AppContext } from '../../core/context.ts'
 import { adminPage } from '../../core/routes/admin-page.ts'

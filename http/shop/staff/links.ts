@@ -2,7 +2,7 @@
 
 import { z } from 'zod'
 import { hourMs } from '../../../node/util/durations.ts'
-import type { Person } from '../../core/auth/people.ts'
+import type { Person } from '../../../node/shop/staff/people.ts'
 import { defineService, type AppContext, type AppRequest } from '../../core/context.ts'
 import { WindowCounter } from '../../core/server/rate-limits/window-counter.ts'
 import { t } from '../../core/ui/i18n/admin.ts'

@@ -3,7 +3,7 @@
 import { setImmediate } from 'node:timers/promises'
 import { html } from 'hono/html'
 import { actingAs } from '../../core/auth/actor.ts'
-import type { Person } from '../../core/auth/people.ts'
+import type { Person } from '../../../node/shop/staff/people.ts'
 import type { AppRequest } from '../../core/context.ts'
 import { readForm } from '../../core/routes/page.ts'
 import { costs } from '../../core/server/rate-limits/costs.ts'

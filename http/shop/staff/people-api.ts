@@ -1,5 +1,5 @@
 import { z } from '@hono/zod-openapi'
-import type { Person } from '../../core/auth/people.ts'
+import type { Person } from '../../../node/shop/staff/people.ts'
 import { jobRoles } from '../../core/auth/roles.ts'
 import type { AppContext } from '../../core/context.ts'
 import { administrator } from '../../core/routes/endpoint.ts'

@@ -1,7 +1,7 @@
 /** The pages on which owners invite, change and remove staff. */
 
 import { html } from 'hono/html'
-import type { Person } from '../../core/auth/people.ts'
+import type { Person } from '../../../node/shop/staff/people.ts'
 import { jobRoles } from '../../core/auth/roles.ts'
 import type { AppContext } from '../../core/context.ts'
 import { adminPage, type AdminVisit } from '../../core/routes/admin-page.ts'

@@ -7,7 +7,7 @@ import {
   imageSizeBytesMax,
   imageWidths,
   parseImageUrl,
-} from '../../../node/shop/images/image.ts'
+} from '../../../node/util/image.ts'
 import { SoukError, isSoukError } from '../../../node/util/errors.ts'
 import { invalidRequest } from '../../../node/util/field-errors.ts'
 import { hasPermission } from '../../core/auth/roles.ts'
@@ -15,9 +15,9 @@ import type { AppContext } from '../../core/context.ts'
 import type { AdminVisit } from '../../core/routes/admin-page.ts'
 import { decodeText, parseJson } from '../../core/routes/input.ts'
 import { t } from '../../core/ui/i18n/admin.ts'
-import { logoExtensions, logoFiles, type LogoField } from '../../core/ui/theme/brand.ts'
+import { logoExtensions, logoFiles, type LogoField } from '../../../node/util/theme/brand.ts'
 import { parseThemeFiles, themeFilePattern, type ThemeFiles } from '../../core/ui/theme/files.ts'
-import { applyFields, checkChanges, type ThemeFields } from '../../core/ui/theme/theme.ts'
+import { applyFields, checkChanges, type ThemeFields } from '../../../node/util/theme/theme.ts'
 import { getUploader } from '../images/uploads.ts'
 import { streamZip, type ZipEntry } from '../month-end/zip.ts'
 import { checkSnippets, writeSnippets } from '../snippets/actions.ts'

@@ -8,9 +8,9 @@ import { omitUndefined } from '../../../node/util/id-schemas.ts'
 import { getRevision, requireRevision } from '../../../node/util/revisions.ts'
 import { hasPermission, type Staff } from '../../core/auth/roles.ts'
 import type { AppContext } from '../../core/context.ts'
-import { brandSetting } from '../../core/ui/theme/brand.ts'
-import { presets } from '../../core/ui/theme/presets.ts'
-import { listSectionCollections, type Section } from '../../core/ui/theme/sections.ts'
+import { brandSetting } from '../../../node/util/theme/brand.ts'
+import { presets } from '../../../node/util/theme/presets.ts'
+import { listSectionCollections, type Section } from '../../../node/util/theme/sections.ts'
 import {
   applyFields,
   checkChanges,
@@ -20,7 +20,7 @@ import {
   type Theme,
   type ThemeField,
   type ThemeFields,
-} from '../../core/ui/theme/theme.ts'
+} from '../../../node/util/theme/theme.ts'
 
 /** The fields that the role `catalog` may change: those that put no words on the checkout or an order. */
 const catalogFields: ReadonlySet<string> = new Set([

@@ -5,9 +5,9 @@ import type { SharedContext } from '../../core/context.ts'
 import { formatDecimal } from '../../core/ui/forms/numbers.ts'
 import { getAdminLanguage, msg, t } from '../../core/ui/i18n/admin.ts'
 import { listAdjustments } from '../../core/ui/theme/colors.ts'
-import { type Link, listSectionCollections, type Section } from '../../core/ui/theme/sections.ts'
+import { type Link, listSectionCollections, type Section } from '../../../node/util/theme/sections.ts'
 import { listBrokenUrls } from '../../core/ui/theme/styles.ts'
-import type { Theme } from '../../core/ui/theme/theme.ts'
+import type { Theme } from '../../../node/util/theme/theme.ts'
 import { findTarget } from './storefront/navigation.ts'
 
 const adjustmentTexts = {

@@ -12,8 +12,8 @@ import {
   listSectionCollections,
   type Section,
   trimmed,
-} from '../../core/ui/theme/sections.ts'
-import { checkChanges, themeSetting } from '../../core/ui/theme/theme.ts'
+} from '../../../node/util/theme/sections.ts'
+import { checkChanges, themeSetting } from '../../../node/util/theme/theme.ts'
 
 /** Validates a welcome. */
 export const welcomeSchema = z.strictObject({

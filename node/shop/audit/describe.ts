@@ -30,7 +30,7 @@ import { apiKeyUsesName } from '../settings/setting.ts'
 import { createOrder, editOrder, requestPayment } from '../staff-orders/commands.ts'
 import { importProducts, updateStock } from '../stock/commands.ts'
 import { updateWithdrawal } from '../withdrawals/commands.ts'
-import { diffValues } from './diff.ts'
+import { diffValues } from '../../util/audit.ts'
 import type { Audited } from './entry.ts'
 
 type Rows = PaymentRows & NoteRows & ClusterRows & RedirectRows

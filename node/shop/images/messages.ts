@@ -3,7 +3,7 @@ import { fields } from '../../core/cluster/fields.ts'
 import { heartbeatSchema } from '../../core/cluster/messages.ts'
 import { rpc } from '../../core/network/messages.ts'
 import { text } from '../../util/id-schemas.ts'
-import { imageNameSchema } from './image.ts'
+import { imageNameSchema } from '../../util/image.ts'
 
 /** A whole image file in base64. It is sent as one message, no larger than a snapshot chunk. */
 const file = text().max(6 * 1024 * 1024)

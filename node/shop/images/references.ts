@@ -1,5 +1,5 @@
 import { TimeSlice } from '../../util/timing.ts'
-import { findImageNames, type ImageName } from './image.ts'
+import { findImageNames, type ImageName } from '../../util/image.ts'
 import type { ImageContext } from './inventory.ts'
 
 /** Most products searched for image references before yielding to the event loop. */

@@ -1,6 +1,6 @@
 import type { Core } from '../../core/wiring.ts'
 import { isSoukError } from '../../util/errors.ts'
-import { formatImageUrl, type ImageSize } from '../images/image.ts'
+import { formatImageUrl, type ImageSize } from '../../util/image.ts'
 import { replicasMin, type ImageService } from '../images/images.ts'
 import type { DownloadResult, RemoteImagePorts } from './port.ts'
 import type { RemoteImageRows } from './table.ts'

@@ -9,7 +9,7 @@ import { applyCatalogChange } from '../catalog/apply.ts'
 import { parseProduct } from '../catalog/canonical.ts'
 import { findRemoteUrls } from '../catalog/image-urls.ts'
 import { catalogChangeItemsMax, type ImageCopy } from '../catalog/product.ts'
-import { parseImageUrl } from '../images/image.ts'
+import { parseImageUrl } from '../../util/image.ts'
 import { copyAuthor, reasonLengthMax } from './status.ts'
 import type { RemoteImage, RemoteImageRows } from './table.ts'
 

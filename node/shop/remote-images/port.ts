@@ -1,4 +1,4 @@
-import type { ImageSize } from '../images/image.ts'
+import type { ImageSize } from '../../util/image.ts'
 
 /**
  * The result of a download: the body, a status other than 200, a network error or timeout, or a refusal by one of this

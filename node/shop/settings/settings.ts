@@ -8,7 +8,7 @@ import { trackReads } from '../../util/read-set.ts'
 import { Watermark } from '../../util/timing.ts'
 import { setSetting } from './commands.ts'
 import { settingChanges } from './messages.ts'
-import { parseReadable } from './readable.ts'
+import { parseReadable } from '../records/readable.ts'
 import { requireFits, type Rename, type Setting, type SettingValue } from './setting.ts'
 import type { SettingRows } from './settings-table.ts'
 

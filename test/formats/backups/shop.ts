@@ -2,8 +2,8 @@
 
 import { randomUUID } from 'node:crypto'
 import sharp from 'sharp'
-import { brandDefaultsSetting } from '../../../http/core/ui/theme/brand.ts'
-import { themeDefaultsSetting } from '../../../http/core/ui/theme/theme.ts'
+import { brandDefaultsSetting } from '../../../node/util/theme/brand.ts'
+import { themeDefaultsSetting } from '../../../node/util/theme/theme.ts'
 import { acmeSetting } from '../../../node/ops/certificates/state.ts'
 import { dayMs, minuteMs } from '../../../node/util/durations.ts'
 import { takeBackup } from '../../fixtures/backups.ts'

@@ -7,7 +7,7 @@ import {
   getImageDirectory,
   createImageWriter,
 } from '../../../node/process/image-directory.ts'
-import type { ImageName } from '../../../node/shop/images/image.ts'
+import type { ImageName } from '../../../node/util/image.ts'
 
 const name = 'a'.repeat(32) as ImageName
 const other = 'b'.repeat(32) as ImageName

@@ -1,7 +1,7 @@
 /** Checks that acknowledged images stay readable, and that removing a member waits until the others have its images. */
 
 import { isValidImageFile } from '../../../node/shop/images/file.ts'
-import type { ImageName } from '../../../node/shop/images/image.ts'
+import type { ImageName } from '../../../node/util/image.ts'
 import type { Cluster } from '../machines/cluster.ts'
 import type { Host, SimIncarnation } from '../machines/host.ts'
 

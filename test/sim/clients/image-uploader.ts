@@ -1,4 +1,4 @@
-import { formatImageUrl, type ImageName } from '../../../node/shop/images/image.ts'
+import { formatImageUrl, type ImageName } from '../../../node/util/image.ts'
 import { replace, variant } from '../../fixtures/stores.ts'
 import { hasImageReplica } from '../faults/losses.ts'
 import type { Cluster } from '../machines/cluster.ts'

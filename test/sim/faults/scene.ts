@@ -1,4 +1,4 @@
-import type { ImageName } from '../../../node/shop/images/image.ts'
+import type { ImageName } from '../../../node/util/image.ts'
 import { BackupDisk } from '../../fixtures/backups.ts'
 import type { SimShopper } from '../clients/shopper.ts'
 import type { Cluster } from '../machines/cluster.ts'

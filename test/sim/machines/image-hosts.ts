@@ -1,4 +1,4 @@
-import type { ImageSize } from '../../../node/shop/images/image.ts'
+import type { ImageSize } from '../../../node/util/image.ts'
 import type { DownloadResult, RemoteImagePorts } from '../../../node/shop/remote-images/port.ts'
 import { SoukError } from '../../../node/util/errors.ts'
 import type { SimClock } from './scheduler.ts'

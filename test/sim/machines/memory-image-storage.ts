@@ -1,4 +1,4 @@
-import type { ImageName } from '../../../node/shop/images/image.ts'
+import type { ImageName } from '../../../node/util/image.ts'
 import type { StoredImage, ImageStorage } from '../../../node/shop/images/storage.ts'
 
 /** In-memory image storage of a simulated host, which survives restarts. */

@@ -1,6 +1,6 @@
 /** The images and embedded media of a description. */
 
-import { parseImageUrl } from '../../../../node/shop/images/image.ts'
+import { parseImageUrl } from '../../../../node/util/image.ts'
 import { findImageUrl, formatSourceSet } from '../image.ts'
 import { parseStyle, type Attributes } from './parse.ts'
 

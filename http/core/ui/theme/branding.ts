@@ -6,7 +6,7 @@ import { trackValue } from '../../../../node/util/read-set.ts'
 import { getAdminLanguage } from '../i18n/admin.ts'
 import { validateMessage } from '../i18n/check.ts'
 import { I18n } from '../i18n/messages.ts'
-import { brandSetting, brandDefaultsSetting, resolveBrand, type Brand, type ResolvedBrand } from './brand.ts'
+import { brandSetting, brandDefaultsSetting, resolveBrand, type Brand, type ResolvedBrand } from '../../../../node/util/theme/brand.ts'
 import {
   applyFields,
   defaultTheme,
@@ -15,7 +15,7 @@ import {
   themeSetting,
   type Theme,
   type ThemeFields,
-} from './theme.ts'
+} from '../../../../node/util/theme/theme.ts'
 
 /** What an `I18n` depends on. */
 type Language = Pick<ResolvedBrand, 'locale' | 'texts'> & { readonly timeZone: string }

@@ -5,14 +5,14 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { isDeepStrictEqual } from 'node:util'
 import type { NodeApi } from '../../../../node/api.ts'
-import { findImageNames } from '../../../../node/shop/images/image.ts'
+import { findImageNames } from '../../../../node/util/image.ts'
 import { requireFits, type Setting } from '../../../../node/shop/settings/setting.ts'
 import type { Logger } from '../../../../node/util/clock.ts'
 import { SoukError, isSoukError } from '../../../../node/util/errors.ts'
 import { invalidRequest } from '../../../../node/util/field-errors.ts'
-import { brandDefaultsSetting, type Brand } from './brand.ts'
+import { brandDefaultsSetting, type Brand } from '../../../../node/util/theme/brand.ts'
 import { parseThemeFiles, themeFilePattern } from './files.ts'
-import { checkChanges, defaultTheme, splitFields, themeDefaultsSetting, type ThemeFields } from './theme.ts'
+import { checkChanges, defaultTheme, splitFields, themeDefaultsSetting, type ThemeFields } from '../../../../node/util/theme/theme.ts'
 
 /**
  * The backoff range for retrying to store the theme in the replicated settings. An election can block that write for

@@ -16,7 +16,7 @@ import { attempt } from '../../../core/ui/forms/submission.ts'
 import { linkTo, msg, t, tHtml } from '../../../core/ui/i18n/admin.ts'
 import { productImage } from '../../../core/ui/image.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
-import { listSectionCollections } from '../../../core/ui/theme/sections.ts'
+import { listSectionCollections } from '../../../../node/util/theme/sections.ts'
 import { collectionPath } from '../actions.ts'
 import { addPath, editHref, listPath } from './components.ts'
 

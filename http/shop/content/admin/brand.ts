@@ -23,7 +23,7 @@ import {
   checkBrand,
   type Brand,
   type ResolvedBrand,
-} from '../../../core/ui/theme/brand.ts'
+} from '../../../../node/util/theme/brand.ts'
 import { isLimited, pickRestricted, writeBrand } from '../permissions.ts'
 
 /** Says what shoppers get in a locale, unless it is a language that a native speaker has reviewed. */

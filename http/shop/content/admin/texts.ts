@@ -10,7 +10,7 @@ import { section } from '../../../core/ui/forms/fields.ts'
 import { msg, t } from '../../../core/ui/i18n/admin.ts'
 import { getBuiltInMessages, type MessageKey } from '../../../core/ui/i18n/messages.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
-import { brandFormSizeBytesMax, brandSetting, checkBrand } from '../../../core/ui/theme/brand.ts'
+import { brandFormSizeBytesMax, brandSetting, checkBrand } from '../../../../node/util/theme/brand.ts'
 import { isCatalogText, isLimited, writeBrand } from '../permissions.ts'
 
 const path = '/admin/texts'

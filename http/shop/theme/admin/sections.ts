@@ -25,7 +25,7 @@ import {
   sectionSchema,
   sectionsMax,
   withIds,
-} from '../../../core/ui/theme/sections.ts'
+} from '../../../../node/util/theme/sections.ts'
 import { contentPageHref } from '../../content/storefront.ts'
 import { imageFormLimits } from '../../images/uploads.ts'
 import { editDraft, readDraft, withRevision } from '../draft.ts'

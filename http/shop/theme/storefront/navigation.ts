@@ -3,8 +3,8 @@
 import { legalPageKinds } from '../../../../node/shop/content/legal.ts'
 import type { SharedContext } from '../../../core/context.ts'
 import type { NavigationItem, StorefrontParts } from '../../../core/ui/layouts/parts.ts'
-import type { Link } from '../../../core/ui/theme/sections.ts'
-import { themeLimits } from '../../../core/ui/theme/theme.ts'
+import type { Link } from '../../../../node/util/theme/sections.ts'
+import { themeLimits } from '../../../../node/util/theme/theme.ts'
 import { collectionPath } from '../../collections/actions.ts'
 import { contentPageHref } from '../../content/storefront.ts'
 

@@ -1,4 +1,4 @@
-import { imageNameSchema, type ImageName } from '../../../shop/images/image.ts'
+import { imageNameSchema, type ImageName } from '../../../util/image.ts'
 import { TimeSlice, yieldToEventLoop } from '../../../util/timing.ts'
 import { getTimelineId, upload, type BucketContext } from './context.ts'
 import { formatImageStem, matchesKey, type StoredImage, type StoredObject } from './keys.ts'

@@ -8,7 +8,7 @@
  */
 
 import { createHash } from 'node:crypto'
-import type { ImageName } from '../../../shop/images/image.ts'
+import type { ImageName } from '../../../util/image.ts'
 import type { Random } from '../../../util/clock.ts'
 import { SoukError } from '../../../util/errors.ts'
 import type { ClusterId } from '../../../util/ids.ts'

@@ -3,7 +3,7 @@
 import type { ClusterIndexes } from '../../../core/cluster/timelines/timeline.ts'
 import type { LogStore } from '../../../core/log/store.ts'
 import type { LogEntry } from '../../../core/raft/types.ts'
-import type { ImageName } from '../../../shop/images/image.ts'
+import type { ImageName } from '../../../util/image.ts'
 import type { LogIndex } from '../../../util/ids.ts'
 import { listRecords, readFencingRecords } from '../bucket/fencing.ts'
 import { listBucket, type TimelineId } from '../bucket/keys.ts'

@@ -3,7 +3,7 @@
 import { mergeIndexes } from '../../../core/cluster/timelines/timeline.ts'
 import { formatInstant } from '../../../core/log/outcome.ts'
 import type { EmailChangeId } from '../../../shop/accounts/email-changes-table.ts'
-import type { ImageName } from '../../../shop/images/image.ts'
+import type { ImageName } from '../../../util/image.ts'
 import { placeOrder } from '../../../shop/orders/commands.ts'
 import { SoukError, isSoukError } from '../../../util/errors.ts'
 import type { ClusterId, LogIndex, OrderId } from '../../../util/ids.ts'

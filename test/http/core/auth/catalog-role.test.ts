@@ -2,7 +2,7 @@
 
 import { expect, test } from 'vitest'
 import { getBuiltInMessages } from '../../../../http/core/ui/i18n/messages.ts'
-import { brandSetting, type Brand } from '../../../../http/core/ui/theme/brand.ts'
+import { brandSetting, type Brand } from '../../../../node/util/theme/brand.ts'
 import { isCatalogText } from '../../../../http/shop/content/permissions.ts'
 import { buyLamps, configure } from '../../../fixtures/invoices.ts'
 import { asAdmin, fetchFrom, stockedShop } from '../../../fixtures/shop.ts'

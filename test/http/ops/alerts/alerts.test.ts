@@ -1,7 +1,7 @@
 /** The recipients of alerts, the test alert, and the probe for uptime monitors. */
 
 import { expect, test } from 'vitest'
-import { staffSetting, type Person } from '../../../../http/core/auth/people.ts'
+import { staffSetting, type Person } from '../../../../node/shop/staff/people.ts'
 import { mailSetting } from '../../../../node/shop/mail/mail.ts'
 import { asAdmin, fetchFrom, startShop } from '../../../fixtures/shop.ts'
 import { AdminClient } from '../../admin-client.ts'

@@ -1,7 +1,7 @@
 /** Addresses in the checkout, the address book and the API. */
 
 import { describe, expect, test } from 'vitest'
-import { brandSetting } from '../../../../http/core/ui/theme/brand.ts'
+import { brandSetting } from '../../../../node/util/theme/brand.ts'
 import { initialCheckoutSettings } from '../../../../node/shop/quotes/checkout-settings.ts'
 import { parseUserId } from '../../../../node/util/ids.ts'
 import { fetchFrom, stockedShop, type TestResponse } from '../../../fixtures/shop.ts'

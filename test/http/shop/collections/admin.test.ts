@@ -1,7 +1,7 @@
 /** The admin's forms for collections and the home page, as a browser without JavaScript submits them. */
 
 import { expect, test } from 'vitest'
-import { findImageNames } from '../../../../node/shop/images/image.ts'
+import { findImageNames } from '../../../../node/util/image.ts'
 import { fetchFrom, stockedShop, type TestNode, type TestResponse } from '../../../fixtures/shop.ts'
 import { AdminClient, readFormFields } from '../../admin-client.ts'
 import { publishTheme } from '../theme/client.ts'

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { brandSetting } from '../../../../http/core/ui/theme/brand.ts'
+import { brandSetting } from '../../../../node/util/theme/brand.ts'
 import { startShop } from '../../../fixtures/shop.ts'
 import { AdminClient, readFormFields } from '../../admin-client.ts'
 

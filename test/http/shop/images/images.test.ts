@@ -4,7 +4,7 @@ import sharp from 'sharp'
 import type { Sharp } from 'sharp'
 import { expect, test } from 'vitest'
 import { productImage } from '../../../../http/core/ui/image.ts'
-import { imageWidths, parseImageUrl } from '../../../../node/shop/images/image.ts'
+import { imageWidths, parseImageUrl } from '../../../../node/util/image.ts'
 import {
   asAdmin,
   fetchFrom,

@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto'
 import sharp from 'sharp'
 import { expect, test } from 'vitest'
-import { brandSetting, type Brand } from '../../../../http/core/ui/theme/brand.ts'
+import { brandSetting, type Brand } from '../../../../node/util/theme/brand.ts'
 import { contentPagesSetting } from '../../../../node/shop/content/content-page.ts'
 import { legalSetting } from '../../../../node/shop/content/legal.ts'
 import { configure, shippingRate } from '../../../fixtures/checkout.ts'

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { draftSetting, themeSetting } from '../../../../http/core/ui/theme/theme.ts'
+import { draftSetting, themeSetting } from '../../../../node/util/theme/theme.ts'
 import { legalSetting } from '../../../../node/shop/content/legal.ts'
 import { pathsPerVisitorMax } from '../../../../node/shop/redirects/broken-links.ts'
 import type { Handle } from '../../../../node/util/ids.ts'

@@ -1,7 +1,7 @@
 /** The theme's forms, as a browser without JavaScript submits them. */
 
 import { expect, test } from 'vitest'
-import { presets } from '../../../../http/core/ui/theme/presets.ts'
+import { presets } from '../../../../node/util/theme/presets.ts'
 import { asAdmin, fetchFrom, stockedShop, type TestNode } from '../../../fixtures/shop.ts'
 import { AdminClient, readFormFields } from '../../admin-client.ts'
 import { put } from '../collections/client.ts'

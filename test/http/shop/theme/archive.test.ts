@@ -2,7 +2,7 @@
 
 import { strToU8, unzipSync, zipSync } from 'fflate'
 import { expect, test } from 'vitest'
-import { findImageNames } from '../../../../node/shop/images/image.ts'
+import { findImageNames } from '../../../../node/util/image.ts'
 import { asAdmin, fetchFrom, startShop, type TestNode } from '../../../fixtures/shop.ts'
 import { font, page, publishTheme, read, themedShop } from './client.ts'
 

@@ -3,7 +3,7 @@
 import { expect, test, vi } from 'vitest'
 import { createEmptyTimeline, type StoredTimeline } from '../../../../node/ops/backup/bucket/keys.ts'
 import { findExpired, findExpiredImages, segmentsMax } from '../../../../node/ops/backup/bucket/retention.ts'
-import type { ImageName } from '../../../../node/shop/images/image.ts'
+import type { ImageName } from '../../../../node/util/image.ts'
 import { dayMs, hourMs } from '../../../../node/util/durations.ts'
 import { clusterId } from '../../../fixtures/stores.ts'
 

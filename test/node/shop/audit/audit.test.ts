@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { actingAs } from '../../../../http/core/auth/actor.ts'
 import { application } from '../../../../node/modules.ts'
 import { descriptions } from '../../../../node/shop/audit/describe.ts'
-import { diffValues } from '../../../../node/shop/audit/diff.ts'
+import { diffValues } from '../../../../node/util/audit.ts'
 import { putCode } from '../../../fixtures/checkout.ts'
 import { stockedCluster } from '../../../fixtures/simulated-cluster.ts'
 

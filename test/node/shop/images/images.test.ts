@@ -1,7 +1,7 @@
 /** Image storage and replication in simulated clusters. */
 
 import { expect, test } from 'vitest'
-import { formatImageUrl, type ImageName, type ImageSize } from '../../../../node/shop/images/image.ts'
+import { formatImageUrl, type ImageName, type ImageSize } from '../../../../node/util/image.ts'
 import { imageStoreRpc } from '../../../../node/shop/images/messages.ts'
 import { dayMs } from '../../../../node/util/durations.ts'
 import { restoredCluster, takeBackup } from '../../../fixtures/backups.ts'

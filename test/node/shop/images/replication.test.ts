@@ -7,7 +7,7 @@ import { createChunkReader } from '../../../../node/core/state/snapshots/format.
 import { verifyBackup } from '../../../../node/ops/backup/file.ts'
 import { describeBackup } from '../../../../node/process/restore.ts'
 import { nextWindow } from '../../../../node/shop/images/fetch-window.ts'
-import { formatImageUrl, type ImageName } from '../../../../node/shop/images/image.ts'
+import { formatImageUrl, type ImageName } from '../../../../node/util/image.ts'
 import { ImageInventory, type ImageContext } from '../../../../node/shop/images/inventory.ts'
 import { dayMs } from '../../../../node/util/durations.ts'
 import { every } from '../../../../node/util/timing.ts'

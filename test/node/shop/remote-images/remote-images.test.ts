@@ -2,7 +2,7 @@
 
 import { expect, onTestFinished, test } from 'vitest'
 import { descriptionLengthMax, type ProductChange } from '../../../../node/shop/catalog/product.ts'
-import { parseImageUrl } from '../../../../node/shop/images/image.ts'
+import { parseImageUrl } from '../../../../node/util/image.ts'
 import { attemptsMax, downloadsMax } from '../../../../node/shop/remote-images/copier.ts'
 import { downloadsPerHostMax, hostFailuresMax } from '../../../../node/shop/remote-images/host.ts'
 import type { DownloadResult } from '../../../../node/shop/remote-images/port.ts'

@@ -4,7 +4,7 @@
  */
 
 import { expect, test } from 'vitest'
-import { brandSetting } from '../../../../../http/core/ui/theme/brand.ts'
+import { brandSetting } from '../../../../../node/util/theme/brand.ts'
 import en from '../../../../../http/i18n/en.json' with { type: 'json' }
 import { asAdmin, fetchFrom, startShop } from '../../../../fixtures/shop.ts'
 

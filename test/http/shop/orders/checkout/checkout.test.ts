@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { brandSetting } from '../../../../../http/core/ui/theme/brand.ts'
+import { brandSetting } from '../../../../../node/util/theme/brand.ts'
 import { SoukError } from '../../../../../node/util/errors.ts'
 import { asAdmin, fetchFrom, lamp, stockedShop } from '../../../../fixtures/shop.ts'
 import { Shopper, ada } from '../../../../fixtures/shopper.ts'

@@ -1,8 +1,8 @@
 /** Schemas of the sections that the home page and content pages are made of, and of links. */
 
 import { z } from '@hono/zod-openapi'
-import { defineImageSchema, lengthsMax } from '../../../../node/shop/collections/collection.ts'
-import { text } from '../../../../node/util/id-schemas.ts'
+import { defineImageSchema, lengthsMax } from '../../shop/collections/collection.ts'
+import { text } from '../id-schemas.ts'
 
 /** The most sections on a page. */
 export const sectionsMax = 20

@@ -1,13 +1,13 @@
 import { randomUUID } from 'node:crypto'
 import { z } from 'zod'
-import type { NodeApi } from '../../../node/api.ts'
-import type { Setting } from '../../../node/shop/settings/setting.ts'
-import { dayMs } from '../../../node/util/durations.ts'
-import { normalizeEmail } from '../../../node/util/email.ts'
-import { SoukError } from '../../../node/util/errors.ts'
-import { invalidField } from '../../../node/util/field-errors.ts'
-import { t } from '../ui/i18n/admin.ts'
-import { jobRoles, type Staff } from './roles.ts'
+import type { NodeApi } from '../../api.ts'
+import type { Setting } from '../settings/setting.ts'
+import { dayMs } from '../../util/durations.ts'
+import { normalizeEmail } from '../../util/email.ts'
+import { SoukError } from '../../util/errors.ts'
+import { invalidField } from '../../util/field-errors.ts'
+import { t } from '../../../http/core/ui/i18n/admin.ts'
+import { jobRoles, type Staff } from '../../../http/core/auth/roles.ts'
 
 /** The limit of people. They are stored in one setting, at about 400 bytes each, and as much again for a passkey. */
 const peopleMax = 100

@@ -1,11 +1,11 @@
 import { createHash, randomUUID } from 'node:crypto'
 import { z } from 'zod'
-import type { NodeApi } from '../../../node/api.ts'
-import { apiKeyUsesName, type Setting } from '../../../node/shop/settings/setting.ts'
-import type { Logger } from '../../../node/util/clock.ts'
-import { SoukError, isSoukError } from '../../../node/util/errors.ts'
-import { roles, type Staff } from './roles.ts'
-import type { TokenSigner } from './tokens.ts'
+import type { NodeApi } from '../../api.ts'
+import { apiKeyUsesName, type Setting } from '../settings/setting.ts'
+import type { Logger } from '../../util/clock.ts'
+import { SoukError, isSoukError } from '../../util/errors.ts'
+import { roles, type Staff } from '../../../http/core/auth/roles.ts'
+import type { TokenSigner } from '../../../http/core/auth/tokens.ts'
 
 /** The limit of API keys. They are stored in one setting, at about 300 bytes each. */
 const keysMax = 500

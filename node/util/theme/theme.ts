@@ -1,12 +1,12 @@
 /** The theme: how the storefront looks, apart from the shop's name and language. */
 
 import { z } from '@hono/zod-openapi'
-import { lengthsMax } from '../../../../node/shop/collections/collection.ts'
-import type { Setting } from '../../../../node/shop/settings/setting.ts'
-import { type FieldError, requireValid } from '../../../../node/util/field-errors.ts'
-import { omitUndefined, text } from '../../../../node/util/id-schemas.ts'
+import { lengthsMax } from '../../shop/collections/collection.ts'
+import type { Setting } from '../../shop/settings/setting.ts'
+import { type FieldError, requireValid } from '../field-errors.ts'
+import { omitUndefined, text } from '../id-schemas.ts'
 import { brandBody, hexColor, listTextErrors, type ResolvedBrand } from './brand.ts'
-import { builtInFonts } from './fonts.ts'
+import { builtInFonts } from '../../../http/core/ui/theme/fonts.ts'
 import { presets } from './presets.ts'
 import {
   createSection,

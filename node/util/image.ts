@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { text } from '../../util/id-schemas.ts'
+import { text } from './id-schemas.ts'
 
 /** The content hash that identifies an image: 32 lowercase hex digits. */
 export type ImageName = string & { readonly __brand: 'ImageName' }

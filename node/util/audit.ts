@@ -1,7 +1,7 @@
 /** Compares two JSON values field by field. */
 
-import { fieldChange, limitChanges } from '../catalog/diff.ts'
-import { fieldChangesMax, type FieldChange } from '../catalog/product.ts'
+import { fieldChange, limitChanges } from '../shop/catalog/diff.ts'
+import { fieldChangesMax, type FieldChange } from '../shop/catalog/product.ts'
 
 /** The fields by which the objects of a list are told apart. */
 const namingFields = ['name', 'handle', 'country', 'region', 'postalPrefix', 'taxClass']

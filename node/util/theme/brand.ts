@@ -1,12 +1,12 @@
 /** Schemas and defaults of the merchant's branding: name, logo, colors, footer, texts and locale. */
 
 import { z } from '@hono/zod-openapi'
-import type { Setting } from '../../../../node/shop/settings/setting.ts'
-import { type FieldError, invalidRequest } from '../../../../node/util/field-errors.ts'
-import { omitUndefined } from '../../../../node/util/id-schemas.ts'
-import { isCleanText } from '../../../../node/util/ids.ts'
-import { check } from '../../routes/input.ts'
-import { validateMessage } from '../i18n/check.ts'
+import type { Setting } from '../../shop/settings/setting.ts'
+import { type FieldError, invalidRequest } from '../field-errors.ts'
+import { omitUndefined } from '../id-schemas.ts'
+import { isCleanText } from '../ids.ts'
+import { check } from '../../../http/core/routes/input.ts'
+import { validateMessage } from '../../../http/core/ui/i18n/check.ts'
 import { presets } from './presets.ts'
 
 const text = (lengthMax: number): z.ZodString =>

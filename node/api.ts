@@ -7,6 +7,15 @@ import type { ClusterTime } from './util/clock.ts'
 import type { NodeName, UserId } from './util/ids.ts'
 import { trackValue } from './util/read-set.ts'
 
+// `http/core` imports nothing from the modules. These are the types that it needs.
+export type { Audience, MailDocument } from './shop/mail/mail.ts'
+export type { RecordKind, Stored } from './shop/records/kind.ts'
+export type { Setting, SettingValue } from './shop/settings/setting.ts'
+export type { ApiKey } from './shop/staff/api-key.ts'
+export type { ApiKeys } from './shop/staff/api-keys.ts'
+export type { People } from './shop/staff/people.ts'
+export type { Person } from './shop/staff/person.ts'
+
 /** What `http/` may call: the services of all modules, and a few values from the core. Expected errors are SoukErrors. */
 export type NodeApi = ReturnType<typeof createApi>
 

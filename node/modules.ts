@@ -33,12 +33,16 @@ import { stockModule } from './shop/stock/module.ts'
 import { webhooksModule } from './shop/webhooks/module.ts'
 import { withdrawalsModule } from './shop/withdrawals/module.ts'
 import { featureLevel } from './util/feature-level.ts'
+import { recordsModule } from './shop/records/module.ts'
+import { staffModule } from './shop/staff/module.ts'
+import { themeModule } from './shop/theme/module.ts'
 
 /** The shop. To add a feature, append its module to this list. */
 export const application = defineApplication({
   featureLevel,
   modules: [
     currencyModule,
+    recordsModule,
     settingsModule,
     certificatesModule,
     joinTokensModule,
@@ -51,9 +55,11 @@ export const application = defineApplication({
     remoteImagesModule,
     cartsModule,
     accountsModule,
+    staffModule,
     discountsModule,
     quotesModule,
     contentModule,
+    themeModule,
     redirectsModule,
     invoicesModule,
     ordersModule,

@@ -3,10 +3,8 @@ import type { OpenAPIHono } from '@hono/zod-openapi'
 import type { Context } from 'hono'
 import type { NodeApi } from '../../node/api.ts'
 import type { ProcessLog } from '../../node/util/log-level.ts'
-import { ApiKeys } from '../../node/shop/staff/api-keys.ts'
 import { Authenticator } from './auth/auth.ts'
 import type { PasswordLinks } from './auth/password-links.ts'
-import { People } from '../../node/shop/staff/people.ts'
 import { StaffTokens } from './auth/staff-tokens.ts'
 import { SessionTokens, type TokenSigner } from './auth/tokens.ts'
 import { combineEventFormats } from './events.ts'
@@ -147,8 +145,7 @@ function createAuthServices(
     () => node.users.cluster(),
     (user) => node.getHomeAddress(user)?.node ?? null,
   )
-  const apiKeys = new ApiKeys(node.settings, { signer, now: () => node.clusterTime.calendarMs(), logger })
-  const people = new People(node)
+  const { apiKeys, people } = node
   const credentials = { tokens, apiKeys, people, staffTokens: new StaffTokens(node, signer, people) }
   const auth = new Authenticator({ node, signer, clientIps, publicUrl, logger, ...credentials }, adminToken)
   return { ...credentials, auth }

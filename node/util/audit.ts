@@ -1,7 +1,58 @@
-/** Compares two JSON values field by field. */
+/** What commands tell the audit log, and how two JSON values are compared field by field. */
 
-import { fieldChange, limitChanges } from '../shop/catalog/diff.ts'
-import { fieldChangesMax, type FieldChange } from '../shop/catalog/product.ts'
+import { z } from 'zod'
+import { text } from './id-schemas.ts'
+
+/** The most changed fields that one entry lists. */
+export const fieldChangesMax = 20
+/** The length limit of a recorded value. Longer ones are truncated, because they are only displayed. */
+const textLengthMax = 200
+
+/** Schema of a changed field. `field` is a path such as `variants.SKU.price`. An absent value is null. */
+export const fieldChangeSchema = z.object({
+  field: text(),
+  before: text().nullable(),
+  after: text().nullable(),
+})
+/** The old and the new value of a field. */
+export type FieldChange = z.infer<typeof fieldChangeSchema>
+
+/** Schema of what a command has done. It never holds a secret, or the personal data of a customer. */
+export const auditedSchema = z.object({
+  /** `NOUN.VERB`, such as `order.refunded`. */
+  action: text(),
+  /** What staff call it: an order's number, a handle, a code, or the name of a setting. It may be empty. */
+  subject: text(),
+  /** The id of the subject, if its page needs one. */
+  subjectId: text().optional(),
+  /** Both values are null for a field whose values are withheld. */
+  changes: z.array(fieldChangeSchema),
+})
+/** The part of an audit entry that follows from the command. */
+export type Audited = z.infer<typeof auditedSchema>
+/** Gets the result of a command that has succeeded, and returns its entries. */
+export type Describe = (result: unknown) => Audited[]
+/** The top-level fields of which an entry says only that they have changed. */
+export type SecretFields<Field extends string = string> = readonly Field[] | 'all'
+
+function truncate(value: string): string {
+  return value.length <= textLengthMax ? value : `${value.slice(0, textLengthMax - 1).toWellFormed()}…`
+}
+
+/** Returns a changed field, with texts that are short enough to keep. */
+export function fieldChange(field: string, before: string | null, after: string | null): FieldChange {
+  return {
+    field: truncate(field),
+    before: before === null ? null : truncate(before),
+    after: after === null ? null : truncate(after),
+  }
+}
+
+/** Cuts a list of changes to `fieldChangesMax`. A final field `…` marks truncation. */
+export function limitChanges(all: FieldChange[]): FieldChange[] {
+  if (all.length <= fieldChangesMax) return all
+  return [...all.slice(0, fieldChangesMax - 1), { field: '…', before: null, after: null }]
+}
 
 /** The fields by which the objects of a list are told apart. */
 const namingFields = ['name', 'handle', 'country', 'region', 'postalPrefix', 'taxClass']
@@ -37,24 +88,57 @@ function toChange(field: string, before: string | null, after: string | null): F
   if (before === null || after === null) return fieldChange(field, before, after)
   let common = 0
   while (common < before.length && before[common] === after[common]) common += 1
-  const cut = (text: string): string =>
-    common > contextLength ? `…${text.slice(common - contextLength).toWellFormed()}` : text
+  const cut = (value: string): string =>
+    common > contextLength ? `…${value.slice(common - contextLength).toWellFormed()}` : value
   return fieldChange(field, cut(before), cut(after))
 }
 
-function* compare(path: readonly string[], before: unknown, after: unknown): Generator<FieldChange> {
+type Difference = [path: readonly string[], before: string | null, after: string | null]
+
+function* compare(path: readonly string[], before: unknown, after: unknown): Generator<Difference> {
   const [was, is] = [format(before), format(after)]
   if (was === is) return
-  if ((was !== null && !isNested(before)) || (is !== null && !isNested(after)))
-    return yield toChange(path.join('.'), was, is)
+  if ((was !== null && !isNested(before)) || (is !== null && !isNested(after))) return yield [path, was, is]
   const [old, now] = [listFields(before), listFields(after)]
   for (const name of new Set([...old.keys(), ...now.keys()]))
     yield* compare([...path, name], old.get(name), now.get(name))
 }
 
-/** Lists the first fields that differ, by their paths. Only those that match `shown` have their values. */
-export function diffValues(before: unknown, after: unknown, shown: RegExp | null = /^/): FieldChange[] {
-  const changes = [...compare([], before, after).take(fieldChangesMax + 1)]
-  const withhold = ({ field }: FieldChange): FieldChange => ({ field, before: null, after: null })
-  return limitChanges(changes.map((change) => (shown?.test(change.field) ? change : withhold(change))))
+/** Lists the first fields that differ, by their paths. Those in `secretFields` have no values. */
+export function diffValues(before: unknown, after: unknown, secretFields: SecretFields = []): FieldChange[] {
+  const isSecret = ([first = '']: readonly string[]) => secretFields === 'all' || secretFields.includes(first)
+  const changes = compare([], before, after)
+    .take(fieldChangesMax + 1)
+    .map(([path, was, is]) =>
+      isSecret(path) ? fieldChange(path.join('.'), null, null) : toChange(path.join('.'), was, is),
+    )
+  return limitChanges([...changes])
+}
+
+/** Describes the change of a value, which is null while it does not exist. Equal values give no entry. */
+export function describeChange(
+  noun: string,
+  subject: string,
+  [before, after]: readonly [before: unknown, after: unknown],
+  secretFields: SecretFields = [],
+): Audited[] {
+  const verb = before === null ? 'created' : after === null ? 'deleted' : 'updated'
+  const changes = diffValues(before, after, secretFields)
+  return changes.length === 0 ? [] : [{ action: `${noun}.${verb}`, subject, changes }]
+}
+
+/** Reads a value now, and returns the function that describes how it has changed since. */
+export function watch(noun: string, subject: string, read: () => unknown): () => Audited[] {
+  const before = read()
+  return () => describeChange(noun, subject, [before, read()])
+}
+
+/** Describes a batch as one entry with a count, which names none of its items. */
+export function describeBatch(action: string, field: string, count: number): Audited[] {
+  return count === 0 ? [] : [{ action, subject: '', changes: [fieldChange(field, null, String(count))] }]
+}
+
+/** Returns the description of an action without changed fields. */
+export function named(action: string, subject = ''): () => Audited[] {
+  return () => [{ action, subject, changes: [] }]
 }

@@ -6,3 +6,12 @@ export function tryParseJson(text: string): unknown {
     return undefined
   }
 }
+
+/** Returns whether two JSON values are equal, whatever the order of their keys. Undefined fields don't count. */
+export function isSameJson(one: unknown, other: unknown): boolean {
+  if (one === other) return true
+  if (typeof one !== 'object' || typeof other !== 'object' || one === null || other === null) return false
+  if (Array.isArray(one) !== Array.isArray(other)) return false
+  const [left, right] = [new Map(Object.entries(one)), new Map(Object.entries(other))]
+  return [...new Set([...left.keys(), ...right.keys()])].every((key) => isSameJson(left.get(key), right.get(key)))
+}

@@ -8,8 +8,6 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { z } from 'zod'
-import { apiKeysSetting, apiKeyUsesSetting } from '../../node/shop/staff/api-keys.ts'
-import { staffSetting } from '../../node/shop/staff/people.ts'
 import { skippedSetting } from '../../http/shop/setup/checklist.ts'
 import { recoveryCodesSetting } from '../../http/shop/setup/recovery.ts'
 import { sampleSetting } from '../../http/shop/setup/sample.ts'
@@ -22,9 +20,15 @@ import { raftMessageSchema } from '../../node/core/network/raft-messages.ts'
 import { application } from '../../node/modules.ts'
 import { beaconSchema } from '../../node/ops/backup/beacons.ts'
 import { summarySchema } from '../../node/ops/backup/file.ts'
-import { joinTokensSetting } from '../../node/ops/join-tokens/join-tokens.ts'
+import { joinTokenRecords } from '../../node/ops/join-tokens/join-tokens.ts'
 import type { Setting } from '../../node/shop/settings/setting.ts'
 import { repositoryFiles, root } from '../repository/sources.ts'
+import { staffSetting, personRecords } from '../../node/shop/staff/person.ts'
+import { apiKeyRecords, apiKeyUseRecords } from '../../node/shop/staff/api-key.ts'
+import { collectionRecords } from '../../node/shop/collections/collection.ts'
+import { pageRecords } from '../../node/shop/content/content-page.ts'
+import { snippetRecords } from '../../http/shop/snippets/schemas.ts'
+import { webhookRecords } from '../../node/shop/webhooks/webhook.ts'
 
 /** Returns the JSON Schema of the accepted input, without the descriptions. */
 function toJsonSchema(schema: z.ZodType): unknown {
@@ -60,13 +64,10 @@ function toEntries(schemas: Readonly<Record<string, z.ZodType>>): [string, unkno
 async function findSettings(): Promise<Setting<unknown>[]> {
   // No other file imports these, and knip does not follow a computed import.
   const settings = new Set<Setting<unknown>>([
-    apiKeysSetting,
-    apiKeyUsesSetting,
     recoveryCodesSetting,
     staffSetting,
     skippedSetting,
     sampleSetting,
-    joinTokensSetting,
   ])
   for (const path of repositoryFiles().filter((file) => /^(http|node)\/.*\.ts$/.test(file))) {
     const source = readFileSync(join(root, path), 'utf8')
@@ -112,13 +113,15 @@ describe('formats', () => {
     await expectGolden('commands', [...shared, ...bodies])
   })
 
-  it('keeps the settings', async () => {
+  it('keeps the settings, and the records that backups of releases have', async () => {
     const settings = await findSettings()
     // A release that rejects a newer one's field would use the setting's default.
     const strict = settings.filter(({ schema }) =>
       JSON.stringify(toJsonSchema(schema)).includes('"additionalProperties":false'),
     )
     expect(strict.filter(({ isDivisible }) => !isDivisible).map(({ name }) => name)).toEqual([])
+    const kinds = [apiKeyRecords, apiKeyUseRecords, collectionRecords, joinTokenRecords, pageRecords, personRecords, snippetRecords, webhookRecords]
+    await expectGolden('records', kinds.map(({ kind, schema }) => [kind, toJsonSchema(schema)]))
     await expectGolden(
       'settings',
       settings.map(({ name, schema, isDivisible }) => [

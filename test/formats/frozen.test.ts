@@ -74,15 +74,20 @@ test.for([
   expect(passing.map(([name]) => name)).toEqual(allowed)
 })
 
+/** The lists among the settings of 1.0.0-rc.1. A migration makes them records, as `backups.test.ts` shows. */
+const migratedLists = ['api-key-uses', 'api-keys', 'collections', 'join-tokens', 'pages', 'snippets (divisible)', 'staff.properties.people', 'staff.required.1', 'staff.required.2', 'webhooks']
+
 describe.for(releases)('for the backup files of $version', (release) => {
   test('no migration has changed', needs(history), () => {
     expect(compare(release, 'migrations', () => growth.none)).toEqual([])
   })
 
-  test.for(['settings', 'backup'])('the formats in %s.txt have only grown', needs(history), (name) => {
-    expect(
-      compare(release, name, (key) => (key.endsWith('(divisible)') ? growth.choices : growth.fields)),
-    ).toEqual([])
+  const hasRecords = release.version !== '1.0.0-rc.1'
+  const names = ['settings', 'backup', ...(hasRecords ? ['records'] : [])]
+
+  test.for(names)('the formats in %s.txt have only grown', needs(history), (name) => {
+    const changes = compare(release, name, (key) => (key.endsWith('(divisible)') ? growth.choices : growth.fields))
+    expect(changes.sort()).toEqual(name === 'settings' && !hasRecords ? migratedLists : [])
   })
 })
 

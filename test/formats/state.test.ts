@@ -3,18 +3,7 @@
 import { expect, test } from 'vitest'
 import { computeStateDigest } from '../../node/core/state/state-digest.ts'
 import { application } from '../../node/modules.ts'
-import {
-  TestStateMachine,
-  intent,
-  memberJoin,
-  memoryStores,
-  orderId,
-  otherUser,
-  replace,
-  tag,
-  user,
-  type CommandBody,
-} from '../fixtures/stores.ts'
+import { TestStateMachine, intent, memberJoin, memoryStores, orderId, otherUser, replace, tag, user, type CommandBody, settingWrite } from '../fixtures/stores.ts'
 
 const address = {
   name: 'Ada',
@@ -32,7 +21,7 @@ const history = [
   { kind: 'cluster.create', currency: 'USD', currencyDigits: 2, member: memberJoin('n1') },
   { kind: 'member.declare', member: { ...memberJoin('n2'), zone: 'north' } },
   { kind: 'catalog.write', changes: [replace('lamp'), replace('desk')], by: 'test' },
-  { kind: 'setting.set', name: 'brand', revision: 0, json: '{}' },
+  { kind: 'records.write', ...settingWrite('brand', '{}') },
   { kind: 'account.create', account: { ...account, id: user } },
   { kind: 'account.create', account: { ...account, id: otherUser, email: 'bob@example.org' } },
   { kind: 'address.save', user, address: { ...address, id: 'home' } },

@@ -164,7 +164,6 @@ export const pureFiles = [
   'core/state/entries',
   'core/state/scrubber/verdict',
   'core/state/state-digest',
-  'shop/audit/diff',
   'ops/backup/scheduler-choice',
   'shop/carts/guest-expiry',
   'shop/carts/pricing',
@@ -189,6 +188,7 @@ export const pureFiles = [
   'shop/orders/changes/apply-metadata',
   'shop/orders/review/apply-review',
   'shop/orders/changes/deletion',
+  'shop/orders/audit',
   'shop/orders/ledger/exchanges',
   'shop/orders/placing/intent',
   'shop/orders/ledger/invoicing',
@@ -255,6 +255,8 @@ function checkFileImport(path: string, { target, typeOnly }: Import): string | n
   if (moduleImports.has(to.path) && moduleImports.get(from.path)?.includes(to.path) === false)
     return `${to.path} is not among the module's needs`
   if (path.startsWith('crdt/') && target.startsWith('node/core/')) return 'crdt/ is independent of the core'
+  if (path.startsWith('http/core/') && /^node\/(shop|ops)\//.test(target))
+    return 'http/core/ knows the modules only by the types of node/api.ts'
   if (
     path.startsWith('http/') &&
     !target.startsWith('http/') &&

@@ -1,11 +1,9 @@
 import { randomUUID } from 'node:crypto'
 import { z } from 'zod'
-import type { NodeApi } from '../../../node/api.ts'
+import type { NodeApi, ApiKey, ApiKeys, People, Person } from '../../../node/api.ts'
 import { dayMs } from '../../../node/util/durations.ts'
 import { SoukError } from '../../../node/util/errors.ts'
 import type { UserId } from '../../../node/util/ids.ts'
-import { toKeyStaff, type ApiKeys } from '../../../node/shop/staff/api-keys.ts'
-import type { People, Person } from '../../../node/shop/staff/people.ts'
 import { toTokenStaff, type Staff } from './roles.ts'
 import type { StaffTokens } from './staff-tokens.ts'
 import type { TokenSigner } from './tokens.ts'
@@ -38,9 +36,14 @@ type Dependencies = {
   readonly apiKeys: ApiKeys
 }
 
+/** Returns the identity of whoever has the key. */
+export function toKeyStaff({ id, name, role, ends }: ApiKey): Staff {
+  return { kind: 'key', id, name, role, ends }
+}
+
 /** @throws `behind` if this node may have missed that a person was removed or a key revoked */
-export function requireCurrent({ settings }: NodeApi): void {
-  if (settings.isCurrent()) return
+export function requireCurrent({ records }: NodeApi): void {
+  if (records.isCurrent()) return
   const message =
     'this node cannot reach the primary, so it rejects API keys and people’s logins; use another node or the admin token'
   throw new SoukError('behind', message, {}, { retryAfterSeconds: 1 })

@@ -1,6 +1,5 @@
 import { z } from 'zod'
-import type { NodeApi } from '../../../node/api.ts'
-import type { People } from '../../../node/shop/staff/people.ts'
+import type { NodeApi, People } from '../../../node/api.ts'
 import { signToken, verifyToken, type TokenSigner } from './tokens.ts'
 
 /** What a token is for. One never counts as another. */
@@ -39,7 +38,7 @@ export class StaffTokens {
   /** Waits briefly until this node knows the people that the token's issuer knew. */
   async catchUp(token: string): Promise<void> {
     const revision = this.#open(token)?.revision ?? 0
-    if (revision > this.#people.revision()) await this.#node.settings.waitForRevision(revision)
+    if (revision > this.#people.revision()) await this.#node.records.waitForRevision(revision)
   }
 
   #open(token: string): z.infer<typeof envelopeSchema> | null {

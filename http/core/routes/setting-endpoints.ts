@@ -1,7 +1,6 @@
 /** GET and PUT for what the merchant sets, with its revision as the ETag (RFC 9110, section 13.1.1). */
 
 import { z } from '@hono/zod-openapi'
-import type { SettingValue, Setting } from '../../../node/shop/settings/setting.ts'
 import { invalidField } from '../../../node/util/field-errors.ts'
 import type { Permission, Staff } from '../auth/roles.ts'
 import type { AppContext } from '../context.ts'
@@ -10,6 +9,7 @@ import type { RouteFacts } from './facts.ts'
 import { readHeader } from './input.ts'
 import { requestObject } from './request-schemas.ts'
 import { toEtagHeader, replaceSpec, readIfMatch, unmatchedRevision } from './versions.ts'
+import type { SettingValue, Setting } from '../../../node/api.ts'
 
 type Operation = Pick<EndpointSpec, 'summary' | 'problems'> & RouteFacts & { readonly permission: Permission }
 type Operations = { readonly get: Operation; readonly put: Operation }
@@ -69,42 +69,56 @@ const revisionField = z
   .min(0)
   .describe('The revision that you last read; initially 0. A request needs this field or If-Match')
 
+/** Where a value with a revision is stored. A null `revision` replaces any. `write` returns the new one. */
+type Store<Value> = {
+  readonly read: (shop: AppContext) => SettingValue<Value> | Promise<SettingValue<Value>>
+  readonly write: (shop: AppContext, value: Value, revision: number | null, staff: Staff) => Promise<number>
+}
+type Converting<Value, Shape extends z.ZodRawShape> =
+  Fields<Shape> extends Value ? unknown : Conversion<Value, Fields<Shape>>
+
 /**
- * Returns the endpoints of a setting. A PUT names the revision that it replaces, by If-Match or by `revision` in its body. If
- * it has both, both must hold. `If-Match: *` alone replaces any revision.
+ * Returns the endpoints of a value with a revision, such as a whole list of records. A PUT names the revision
+ * that it replaces, by If-Match or by `revision` in its body. If it has both, both must hold. `If-Match: *`
+ * alone replaces any revision.
  */
+export function revisedEndpoints<Value, Shape extends z.ZodRawShape>(
+  path: string,
+  store: Store<Value>,
+  options: Omit<SettingOptions<Value, Shape>, 'write'> & Converting<Value, Shape>,
+) {
+  const plain: Omit<SettingOptions<Value, Shape>, 'write'> = options
+  const { get, put, name, fields, fromJson, toJson = (value) => value as object } = plain
+  return singletonEndpoints(path, {
+    get,
+    put,
+    body: requestObject(`${name}Input`, { ...(fields as object), revision: revisionField.optional() }),
+    response: requestObject(name, { ...fields, revision: revisionField }),
+    read: store.read,
+    serialize: ({ value, revision }, shop) => ({ ...toJson(value, shop), revision }),
+    write: async ({ shop, context, staff, body: { revision: inBody, ...json } }, ifMatch) => {
+      const value = fromJson === undefined ? (json as Value) : fromJson(json as Fields<Shape>)
+      const required = inBody ?? ifMatch
+      if (required === null && readHeader(context, 'if-match') === undefined)
+        throw invalidField('revision', 'required without an If-Match header')
+      const revision = (ifMatch ?? required) === required ? required : unmatchedRevision
+      return { value, revision: await store.write(shop, value, revision, staff) }
+    },
+  })
+}
+
+/** Returns the endpoints of a setting. See `revisedEndpoints`. */
 export function settingEndpoints<Value, Shape extends z.ZodRawShape>(
   path: string,
   setting: Setting<Value>,
-  options: SettingOptions<Value, Shape> &
-    (Fields<Shape> extends Value ? unknown : Conversion<Value, Fields<Shape>>),
+  options: SettingOptions<Value, Shape> & Converting<Value, Shape>,
 ) {
-  const {
-    name,
-    fields,
-    write,
-    fromJson,
-    toJson = (value) => value as object,
-  }: SettingOptions<Value, Shape> = options
-  return singletonEndpoints(path, {
-    ...options,
-    body: requestObject(`${name}Input`, { ...(fields as object), revision: revisionField.optional() }),
-    response: requestObject(name, { ...fields, revision: revisionField }),
-    read: ({ node }: AppContext) => node.settings.read(setting),
-    serialize: ({ value, revision }, shop) => ({ ...toJson(value, shop), revision }),
-    write: async ({ shop, context, staff, body: { revision: inBody, ...json } }, ifMatch) => {
-      const { settings } = shop.node
-      const value = fromJson === undefined ? (json as Value) : fromJson(json as Fields<Shape>)
-      const replace = async ({ revision }: { revision: number }) => ({
-        value,
-        revision: await (write?.(shop, value, revision, staff) ?? settings.write(setting, value, revision)),
-      })
-      const required = inBody ?? ifMatch
-      if (required !== null)
-        return await replace({ revision: (ifMatch ?? required) === required ? required : unmatchedRevision })
-      if (readHeader(context, 'if-match') === undefined)
-        throw invalidField('revision', 'required without an If-Match header')
-      return await settings.readModifyWrite(() => settings.read(setting), replace)
-    },
-  })
+  const read = ({ node }: AppContext) => node.settings.read(setting)
+  const write: Store<Value>['write'] = (shop, value, required, staff) => {
+    const { settings } = shop.node
+    const replace = ({ revision }: { revision: number }) =>
+      options.write?.(shop, value, revision, staff) ?? settings.write(setting, value, revision)
+    return required === null ? settings.readModifyWrite(() => read(shop), replace) : replace({ revision: required })
+  }
+  return revisedEndpoints<Value, Shape>(path, { read, write }, options)
 }

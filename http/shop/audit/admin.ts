@@ -2,7 +2,6 @@
 
 import { html } from 'hono/html'
 import type { AuditEntry } from '../../../node/shop/audit/entry.ts'
-import type { FieldChange } from '../../../node/shop/catalog/product.ts'
 import type { Handle, OrderId } from '../../../node/util/ids.ts'
 import type { AppContext } from '../../core/context.ts'
 import { queryTextLengthMax } from '../../core/limits.ts'
@@ -17,6 +16,7 @@ import { productLink } from '../catalog/paths.ts'
 import { orderHref } from '../orders/admin/components.ts'
 import { auditQuery, listEntries } from './api.ts'
 import { actorKinds, fieldHtml, label, nameValue, nouns, subjects, verbs } from './labels.ts'
+import type { FieldChange } from '../../../node/util/audit.ts'
 
 const path = '/admin/audit-log'
 

@@ -1,19 +1,11 @@
 import { z } from '@hono/zod-openapi'
-import {
-  bodySchemas,
-  collectionHandleSchema,
-  collectionSchema,
-  collectionSorts,
-  collectionsMax,
-  type Collection,
-} from '../../../node/shop/collections/collection.ts'
+import { bodySchemas, collectionHandleSchema, collectionSchema, collectionSorts, collectionsMax, type Collection, collectionRecords } from '../../../node/shop/collections/collection.ts'
 import { SoukError } from '../../../node/util/errors.ts'
 import { getRevision, requireRevision } from '../../../node/util/revisions.ts'
 import type { AppContext } from '../../core/context.ts'
 import { administrator, JsonResult, type AdminRequest } from '../../core/routes/endpoint.ts'
 import { check, requireSameAsPath } from '../../core/routes/input.ts'
 import { ifMatchHeader, readIfMatch, replaceSpec, toEtagHeader } from '../../core/routes/versions.ts'
-import { deleteCollection } from '../theme/draft.ts'
 
 const listPath = '/api/admin/collections'
 const bodySizeBytesMax = 512 * 1024
@@ -32,14 +24,11 @@ const collectionResponse = collectionSchema
   .extend({ position: positionField })
   .openapi('AdminCollection')
 
-function serializeCollection({ node }: AppContext, collection: Collection): object {
-  const index = node.collections.all.findIndex(({ handle }) => handle === collection.handle)
-  // The local replica may not have a new collection yet.
-  return { ...collection, position: (index < 0 ? node.collections.all.length : index) + 1 }
-}
-
 function toResult(shop: AppContext, collection: Collection): JsonResult {
-  return new JsonResult(serializeCollection(shop, collection), toEtagHeader(getRevision(collection)))
+  const { records, collections } = shop.node
+  // The local replica may not have a new collection yet.
+  const position = records.findPosition(collectionRecords, collection.handle) ?? collections.all.length + 1
+  return new JsonResult({ ...collection, position }, toEtagHeader(getRevision(collection)))
 }
 
 async function put({ shop, context, body }: AdminRequest<typeof collectionBody>) {
@@ -63,9 +52,10 @@ export const adminCollectionRoutes = [
   administrator('catalog:read').get(listPath, {
     summary: 'List all collections, in menu order',
     responses: { 200: z.object({ items: z.array(collectionResponse) }) },
-    handler: ({ shop }) => ({
-      items: shop.node.collections.all.map((one) => serializeCollection(shop, one)),
-    }),
+    handler: async ({ shop }) => {
+      const { value } = await shop.node.records.readAll(collectionRecords)
+      return { items: value.map((collection, index) => ({ ...collection, position: index + 1 })) }
+    },
   }),
   administrator('catalog:read').get(`${listPath}/{handle}`, {
     summary: 'Get a collection',
@@ -87,6 +77,6 @@ export const adminCollectionRoutes = [
     responses: { 204: 'Deleted' },
     problems: ['not-found', ...replaceSpec.problems],
     handler: ({ shop, context }) =>
-      deleteCollection(shop, context.req.param('handle') ?? '', readIfMatch(context)),
+      shop.node.collections.delete(context.req.param('handle') ?? '', readIfMatch(context)),
   }),
 ]

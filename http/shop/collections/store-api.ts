@@ -1,5 +1,5 @@
 import { z } from '@hono/zod-openapi'
-import { collectionSchema, type Collection } from '../../../node/shop/collections/collection.ts'
+import { collectionSchema, type Collection, type CollectionSummary } from '../../../node/shop/collections/collection.ts'
 import { pickFields } from '../../core/routes/response-schemas.ts'
 import { JsonText, sharedEndpoint } from '../../core/routes/shared.ts'
 import { costs } from '../../core/server/rate-limits/costs.ts'
@@ -13,7 +13,7 @@ const collectionResponse = collectionSchema
   .required()
   .openapi('Collection')
 
-const serializeCollection = (collection: Collection) => pickFields(collectionResponse, collection)
+const serializeCollection = (collection: CollectionSummary) => pickFields(collectionResponse, collection)
 
 /** The public endpoints for collections. */
 export const collectionRoutes = [

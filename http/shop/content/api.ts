@@ -1,28 +1,19 @@
 import { z } from '@hono/zod-openapi'
 import { html } from 'hono/html'
 import type { HtmlEscapedString } from 'hono/utils/html'
-import {
-  contentPagesSetting,
-  contentPagesSchema,
-  type ContentPage,
-} from '../../../node/shop/content/content-page.ts'
+import { contentPagesSchema, type ContentPage, pageRecords, contentPageSchema } from '../../../node/shop/content/content-page.ts'
 import { legalPageKinds, legalSchema, legalSetting } from '../../../node/shop/content/legal.ts'
-import type { Rename } from '../../../node/shop/settings/setting.ts'
 import { anybody } from '../../core/routes/endpoint.ts'
 import { responseObject } from '../../core/routes/response-schemas.ts'
-import { singletonEndpoints, settingEndpoints } from '../../core/routes/setting-endpoints.ts'
+import { singletonEndpoints, settingEndpoints, revisedEndpoints } from '../../core/routes/setting-endpoints.ts'
 import { costs } from '../../core/server/rate-limits/costs.ts'
 import { safeDescription } from '../../core/ui/description/sanitize.ts'
-import {
-  brandBody,
-  brandSetting,
-  brandSchema,
-  brandSizeBytesMax,
-  checkBrand,
-} from '../../../node/util/theme/brand.ts'
-import { writePages } from '../theme/draft.ts'
+import { brandBody, brandSchema, brandSizeBytesMax } from '../../../node/util/theme/brand.ts'
 import { writeBrand } from './permissions.ts'
 import { contentPageHref } from './storefront.ts'
+import { checkBrand } from '../../core/ui/theme/checks.ts'
+import { brandSetting } from '../../../node/shop/theme/settings.ts'
+import { recordEndpoints } from '../../core/routes/record-endpoints.ts'
 
 /** The endpoints that read and replace the branding. */
 export const brandRoutes = singletonEndpoints('/api/admin/shop', {
@@ -46,37 +37,36 @@ export const brandRoutes = singletonEndpoints('/api/admin/shop', {
   },
 })
 
-/** Pages have no ids, so a new one succeeds one that is gone if it has its title, or else its text. */
-function findRenames(before: readonly ContentPage[], after: readonly ContentPage[]): Rename[] {
-  const subtract = (all: readonly ContentPage[], others: readonly ContentPage[]): ContentPage[] =>
-    all.filter((page) => others.every(({ name }) => name !== page.name))
-  const added = subtract(after, before)
-  return subtract(before, after).flatMap((old) => {
-    const next =
-      added.find(({ title }) => title === old.title) ??
-      added.find(({ text }) => text !== '' && text === old.text)
-    if (next === undefined) return []
-    added.splice(added.indexOf(next), 1)
-    return [{ from: old.name, to: next.name }]
-  })
-}
-
-/** The endpoints that read and replace all content pages. */
-export const contentPageRoutes = settingEndpoints('/api/admin/pages', contentPagesSetting, {
-  get: { permission: 'settings:read', summary: 'List the content pages, such as a legal notice' },
-  put: {
-    permission: 'settings:write',
-    summary:
-      'Replace all content pages. The footer lists them in this order. A page with a new name and its old title or text leaves a redirect',
-    bodySizeBytesMax: brandSizeBytesMax,
-  },
-  name: 'OwnPages',
-  fields: { pages: contentPagesSchema },
-  write: (shop, pages, revision) =>
-    writePages(shop, pages, revision, findRenames(shop.node.content.pages, pages)),
-  fromJson: ({ pages }) => pages,
-  toJson: (pages) => ({ pages }),
-})
+/** The endpoints that read and replace all content pages, and those for one page. */
+export const contentPageRoutes = [
+  ...revisedEndpoints(
+    '/api/admin/pages',
+    {
+      read: ({ node }) => node.records.readAll(pageRecords),
+      write: ({ node }, pages, revision) => node.content.replacePages(pages, revision),
+    },
+    {
+      get: { permission: 'settings:read', summary: 'List the content pages, such as a legal notice' },
+      put: {
+        permission: 'settings:write',
+        summary:
+          'Replace all content pages. The footer lists them in this order. A page with a new name and its old title or text leaves a redirect',
+        bodySizeBytesMax: brandSizeBytesMax,
+      },
+      name: 'OwnPages',
+      fields: { pages: contentPagesSchema },
+      fromJson: ({ pages }) => pages,
+      toJson: (pages) => ({ pages }),
+    },
+  ),
+  ...recordEndpoints('/api/admin/pages', pageRecords, {
+    name: 'ContentPage',
+    read: 'settings:read',
+    write: 'settings:write',
+    fields: contentPageSchema.shape,
+    hasList: false,
+  }),
+]
 
 const legalFields = {
   ...legalSchema.shape,

@@ -5,7 +5,7 @@ import type { StorefrontParts } from '../../core/ui/layouts/parts.ts'
 /** Returns the footer's links to the content pages. */
 export function contentLinks({ node }: SharedContext): StorefrontParts {
   return {
-    footerLinks: node.content.pages.map((page) => ({ label: page.title, href: contentPageHref(page) })),
+    footerLinks: node.content.footerPages.map((page) => ({ label: page.title, href: contentPageHref(page) })),
   }
 }
 

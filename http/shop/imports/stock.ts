@@ -1,12 +1,7 @@
 /** Stock in imports. */
 
 import { z } from '@hono/zod-openapi'
-import { limitChanges } from '../../../node/shop/catalog/diff.ts'
-import type {
-  CatalogChangeResult,
-  CatalogHistoryEntry,
-  FieldChange,
-} from '../../../node/shop/catalog/product.ts'
+import type { CatalogChangeResult, CatalogHistoryEntry } from '../../../node/shop/catalog/product.ts'
 import { matchVariants } from '../../../node/shop/catalog/variant-matching.ts'
 import { describeVariant } from '../../../node/shop/catalog/variant.ts'
 import {
@@ -17,6 +12,7 @@ import {
   stockQuantitySchema,
 } from '../../../node/shop/stock/stock.ts'
 import type { AppContext } from '../../core/context.ts'
+import { type FieldChange, limitChanges } from '../../../node/util/audit.ts'
 
 /** The stock of a variant in JSON Lines. Null means that it is not tracked. */
 export const stockField = z

@@ -12,6 +12,7 @@ const codesMax = 3
 /** The codes of the recovery files that an owner has stored, oldest first. */
 export const recoveryCodesSetting: Setting<string[]> = {
   name: 'recovery-codes',
+  secretFields: 'all',
   schema: z.array(z.string()),
   initial: [],
 }

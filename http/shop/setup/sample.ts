@@ -3,7 +3,7 @@
 import { hash } from 'node:crypto'
 import { z } from 'zod'
 import { catalogChangeItemsMax, type ProductChange } from '../../../node/shop/catalog/product.ts'
-import { collectionsSetting } from '../../../node/shop/collections/collection.ts'
+import { collectionRecords, type Collection } from '../../../node/shop/collections/collection.ts'
 import { paymentSetting } from '../../../node/shop/orders/payment-methods.ts'
 import type { CheckoutSettings } from '../../../node/shop/quotes/checkout-settings.ts'
 import type { Seller } from '../../../node/shop/quotes/seller.ts'
@@ -53,12 +53,19 @@ const methods = ['bankTransfer', 'onDelivery'] as const
 
 const fingerprint = (item: unknown): string => hash('sha256', JSON.stringify(item)).slice(0, 16)
 
+/** The sample's collections are among the first. One that staff move further down becomes theirs. */
+const sampleCollectionsMax = 50
+
+function listFirstCollections({ node: { collections } }: AppContext): Collection[] {
+  return collections.all.slice(0, sampleCollectionsMax).flatMap(({ handle }) => collections.find(handle) ?? [])
+}
+
 /** Returns the items that a part has now. Texts are single items, so that editing one does not hide the others. */
 function listItems(shop: AppContext, part: ContentPart): readonly unknown[] {
   const { node } = shop
+  if (part === 'collections') return listFirstCollections(shop)
   const checkout = node.quotes.settings().value
   const items = {
-    collections: node.collections.all,
     home: homeFields.map((name) => readWelcome(shop)[name]),
     seller: sellerFields.map((name) => checkout.seller?.[name]),
     payments: methods.map((name) => node.payments.settings().value[name].instructions),
@@ -184,13 +191,15 @@ function clearSeller(seller: Seller | null, isSample: Test): Seller | null {
 }
 
 async function removeCollections(shop: AppContext, isSample: Test): Promise<void> {
-  const removed = shop.node.collections.all.filter(isSample)
+  const removed = listFirstCollections(shop).filter(isSample)
   await updateWelcome(shop, (home) => ({
     ...home,
     button: removed.some((one) => collectionPath(one) === home.button?.href) ? null : home.button,
     collections: home.collections.filter((featured) => !removed.some(({ handle }) => handle === featured)),
   }))
-  await shop.node.settings.update(collectionsSetting, (all) => all.filter((one) => !isSample(one)))
+  await shop.node.records.write((batch) => {
+    for (const { handle } of listFirstCollections(shop).filter(isSample)) batch.delete(collectionRecords, handle)
+  })
 }
 
 async function removeWelcome(shop: AppContext, isSample: Test): Promise<void> {

@@ -5,7 +5,7 @@ import type { AppContext, SharedContext } from '../../core/context.ts'
 import { check } from '../../core/routes/input.ts'
 import { t } from '../../core/ui/i18n/admin.ts'
 import { createPolicy, policyLengthMax } from './policy.ts'
-import { type Snippet, snippetsSchema, snippetsSetting, type Snippets } from './schemas.ts'
+import { type Snippet, snippetsSchema, type Snippets, snippetRecords } from './schemas.ts'
 
 /** The length limit of the HTML of all snippets, in characters. Every visitor downloads it with every page. */
 const totalLengthMax = 50_000
@@ -15,7 +15,12 @@ const totalLengthMax = 50_000
  */
 export function listEnabled({ node }: SharedContext): Snippet[] {
   if (node.isCopy()) return []
-  return node.settings.read(snippetsSetting).value.snippets.filter(({ isEnabled }) => isEnabled)
+  return node.records.list(snippetRecords).filter(({ isEnabled }) => isEnabled)
+}
+
+/** Returns all snippets, with the revision of their list. */
+export function readSnippets({ node: { records } }: SharedContext): { value: Snippets; revision: number } {
+  return { value: { snippets: [...records.list(snippetRecords)] }, revision: records.revision(snippetRecords) }
 }
 
 /** Validates snippets, including the rules between them. @throws `invalid-request` */
@@ -37,15 +42,16 @@ export function checkSnippets(value: unknown, source: string): Snippets {
 }
 
 /**
- * Replaces all snippets, and returns their revision.
+ * Replaces all snippets, and returns their revision. A null `revision` replaces any.
  *
- * @throws `forbidden` unless `staff` is an owner, `invalid-request`, and like `SettingsService.write`
+ * @throws `forbidden` unless `staff` is an owner, `invalid-request`, and like `RecordService.write`
  */
 export async function writeSnippets(
   { shop, staff }: { readonly shop: AppContext; readonly staff: Staff },
   value: Snippets,
-  revision: number,
+  revision: number | null,
 ): Promise<number> {
   requireRole(staff, rolesByPermission.system)
-  return await shop.node.settings.write(snippetsSetting, checkSnippets(value, 'body'), revision)
+  const { snippets } = checkSnippets(value, 'body')
+  return (await shop.node.records.write((batch) => batch.replaceAll(snippetRecords, snippets, revision))).revision
 }

@@ -13,18 +13,9 @@ import { doneNotice } from '../../core/ui/forms/form-page.ts'
 import { Invalid } from '../../core/ui/forms/input.ts'
 import { linkTo, msg, t, tHtml } from '../../core/ui/i18n/admin.ts'
 import type { Html, View } from '../../core/ui/layouts/layout.ts'
-import { writeSnippets } from './actions.ts'
+import { writeSnippets, readSnippets } from './actions.ts'
 import { listWarnings } from './inspect.ts'
-import {
-  countMax,
-  htmlLengthMax,
-  isOrigin,
-  nameLengthMax,
-  placements,
-  purposes,
-  type Snippet,
-  snippetsSetting,
-} from './schemas.ts'
+import { countMax, htmlLengthMax, isOrigin, nameLengthMax, placements, purposes, type Snippet } from './schemas.ts'
 import { listConsentPurposes } from './storefront.ts'
 
 const path = '/admin/snippets'
@@ -47,7 +38,7 @@ function toKey({ name }: Snippet): string {
 
 /** Reads all snippets, and the index of the one in the path, or -1. */
 function read({ shop, context }: AdminVisit) {
-  const { value, revision } = shop.node.settings.read(snippetsSetting)
+  const { value, revision } = readSnippets(shop)
   const index = value.snippets.findIndex((snippet) => toKey(snippet) === context.req.param('key'))
   return { ...value, revision, index }
 }

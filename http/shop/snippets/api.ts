@@ -1,9 +1,9 @@
 import { z } from 'zod'
 import { largeJsonSizeBytesMax } from '../../core/limits.ts'
-import { settingEndpoints } from '../../core/routes/setting-endpoints.ts'
-import { writeSnippets } from './actions.ts'
+import { revisedEndpoints } from '../../core/routes/setting-endpoints.ts'
+import { writeSnippets, readSnippets } from './actions.ts'
 import { listWarnings } from './inspect.ts'
-import { snippetsSchema, snippetsSetting } from './schemas.ts'
+import { snippetsSchema } from './schemas.ts'
 
 const warningsField = z
   .array(z.strictObject({ name: z.string(), message: z.string() }))
@@ -11,7 +11,7 @@ const warningsField = z
   .describe('What won’t work, by the name of the snippet. It is ignored in a request')
 
 /** The endpoints that read and replace the snippets. */
-export const snippetRoutes = settingEndpoints('/api/admin/snippets', snippetsSetting, {
+export const snippetRoutes = revisedEndpoints('/api/admin/snippets', { read: readSnippets, write: (shop, value, revision, staff) => writeSnippets({ shop, staff }, value, revision) }, {
   get: { permission: 'system', summary: 'Get the snippets' },
   put: { permission: 'system', summary: 'Replace the snippets', bodySizeBytesMax: largeJsonSizeBytesMax },
   name: 'Snippets',
@@ -23,5 +23,4 @@ export const snippetRoutes = settingEndpoints('/api/admin/snippets', snippetsSet
       listWarnings(snippet).map((message) => ({ name: snippet.name, message })),
     ),
   }),
-  write: (shop, value, revision, staff) => writeSnippets({ shop, staff }, value, revision),
 })

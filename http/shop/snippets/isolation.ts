@@ -12,7 +12,7 @@ import { toProblem } from '../../core/routes/problems.ts'
 import { defineAsset } from '../../core/ui/assets/sources.ts'
 import { t } from '../../core/ui/i18n/admin.ts'
 import { listEnabled } from './actions.ts'
-import { snippetsSetting } from './schemas.ts'
+import { snippetRecords } from './schemas.ts'
 
 /** The script that adds the page token to the requests of the admin's other scripts. */
 export const tokenScript = defineAsset('page-token.js', new URL('./browser/page-token.js', import.meta.url))
@@ -98,7 +98,7 @@ function hideUrl(shop: AppContext, response: Response): Response {
 export function isolate({ path, permission, respond }: Page): Page['respond'] {
   const usesLogin = permission !== undefined || path === '/admin/logout'
   return (shop, context) => {
-    if (shop.node.settings.read(snippetsSetting).revision === 0) return respond(shop, context)
+    if (shop.node.records.revision(snippetRecords) === 0) return respond(shop, context)
     const result = usesLogin ? guardAdmin(shop, context, respond) : respond(shop, context)
     return result instanceof Promise ? result.then((done) => hideUrl(shop, done)) : hideUrl(shop, result)
   }

@@ -1,6 +1,6 @@
 import { z } from 'zod'
-import type { Setting } from '../../../node/shop/settings/setting.ts'
 import { text } from '../../../node/util/id-schemas.ts'
+import { defineRecords } from '../../../node/shop/records/kind.ts'
 
 /** Where a snippet appears. */
 export const placements = ['head', 'product', 'footer', 'confirmation'] as const
@@ -45,10 +45,12 @@ export const snippetsSchema = z.object({ snippets: z.array(snippetSchema).max(co
 /** A shop's snippets. */
 export type Snippets = z.output<typeof snippetsSchema>
 
-/** The snippets. The name is stored, so it never changes. */
-export const snippetsSetting: Setting<Snippets> = {
+/** The snippets, in the order in which they run. */
+export const snippetRecords = defineRecords({
   name: 'snippets',
-  schema: snippetsSchema,
-  initial: { snippets: [] },
-  isDivisible: true,
-}
+  noun: 'snippet',
+  schema: z.object(snippetSchema.shape),
+  idField: 'name',
+  countMax,
+  secretFields: [],
+})

@@ -1,8 +1,9 @@
 import { invalidField } from '../../../node/util/field-errors.ts'
-import type { ApiKey } from '../../../node/shop/staff/api-keys.ts'
-import { parseStaffName } from '../../core/auth/roles.ts'
+import { parseStaffName, type Staff } from '../../core/auth/roles.ts'
 import type { AppContext } from '../../core/context.ts'
 import { t } from '../../core/ui/i18n/admin.ts'
+import type { ApiKey, PutKeyResult } from '../../../node/shop/staff/api-key.ts'
+import { randomUUID } from 'node:crypto'
 
 /** Names that people and API keys may not have, because order and catalog histories use them for other actors. */
 const reservedNames = ['admin', 'system', 'user']
@@ -19,4 +20,18 @@ export function parseNewName(raw: string | undefined): string {
 /** Returns whether the person who created a key was removed or is no longer an owner. They may know its secret. */
 export function isOrphaned({ people, apiKeys }: AppContext, key: ApiKey): boolean {
   return key.byPerson !== undefined && people.find(key.byPerson)?.role !== 'owner' && !apiKeys.isExpired(key)
+}
+
+/**
+ * Creates or updates an API key. A new key's secret is derived from the idempotency key `requestKey`, so a
+ * retry returns the same secret. @throws like `ApiKeys.put`
+ */
+export async function putKey(
+  { shop, staff }: { readonly shop: AppContext; readonly staff: Staff },
+  fields: Pick<ApiKey, 'name' | 'role' | 'ends'>,
+  { requestKey = randomUUID(), isNew = false }: { requestKey?: string | undefined; isNew?: boolean } = {},
+): Promise<PutKeyResult> {
+  const deriveSecrets = (id: string): string[] =>
+    shop.signer.sign('key', JSON.stringify([id, requestKey])).map((signature) => `souk_${signature}`)
+  return await shop.apiKeys.put(fields, staff, { deriveSecrets, isNew })
 }

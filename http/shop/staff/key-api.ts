@@ -1,7 +1,6 @@
 import { z } from '@hono/zod-openapi'
 import type { Context } from 'hono'
 import { SoukError } from '../../../node/util/errors.ts'
-import type { ApiKey } from '../../../node/shop/staff/api-keys.ts'
 import { roles, parseStaffName } from '../../core/auth/roles.ts'
 import type { AppContext } from '../../core/context.ts'
 import { administrator } from '../../core/routes/endpoint.ts'
@@ -9,7 +8,8 @@ import { idempotencyKey, requireSameAsPath } from '../../core/routes/input.ts'
 import { writeProblems } from '../../core/routes/problems.ts'
 import { keyHeader, pathField, readOnlyField, requestObject } from '../../core/routes/request-schemas.ts'
 import { createListSchema, responseObject } from '../../core/routes/response-schemas.ts'
-import { isOrphaned, parseNewName } from './actions.ts'
+import { isOrphaned, parseNewName, putKey } from './actions.ts'
+import type { ApiKey } from '../../../node/shop/staff/api-key.ts'
 
 const role = z
   .enum(roles)
@@ -90,7 +90,7 @@ export const keyRoutes = [
       requireSameAsPath('name', name, body.name)
       const until = body.ends === null ? null : new Date(body.ends).toISOString()
       const input = { name, role: body.role, ends: until }
-      const { key, secret, isNew } = await shop.apiKeys.put(input, staff, {
+      const { key, secret, isNew } = await putKey({ shop, staff }, input, {
         requestKey: idempotencyKey(context),
       })
       const shown = secret === null ? {} : { key: secret }

@@ -1,6 +1,5 @@
 import { html } from 'hono/html'
 import { dayMs } from '../../../node/util/durations.ts'
-import type { ApiKey, PutKeyResult } from '../../../node/shop/staff/api-keys.ts'
 import { roles } from '../../core/auth/roles.ts'
 import type { AppContext } from '../../core/context.ts'
 import { adminPage } from '../../core/routes/admin-page.ts'
@@ -13,8 +12,9 @@ import type { Content } from '../../core/ui/forms/fields.ts'
 import { confirmButton } from '../../core/ui/forms/form-page.ts'
 import { getAdminLanguage, msg, t, tHtml } from '../../core/ui/i18n/admin.ts'
 import type { Html, View } from '../../core/ui/layouts/layout.ts'
-import { isOrphaned, parseNewName } from './actions.ts'
+import { isOrphaned, parseNewName, putKey } from './actions.ts'
 import { nameRole, toRoleChoices } from './role-texts.ts'
+import type { ApiKey, PutKeyResult } from '../../../node/shop/staff/api-key.ts'
 
 const path = '/admin/keys'
 
@@ -129,9 +129,9 @@ const editor = new Editor({
       .optional(),
   }),
   save: ({ key, ...fields }, { shop, staff, stored }) => {
-    if (stored) return shop.apiKeys.put(fields, staff)
+    if (stored) return putKey({ shop, staff }, fields)
     const name = parseNewName(fields.name)
-    return shop.apiKeys.put({ ...fields, name }, staff, {
+    return putKey({ shop, staff }, { ...fields, name }, {
       requestKey: check(keyField, key, 'key'),
       isNew: true,
     })

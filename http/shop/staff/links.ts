@@ -2,13 +2,13 @@
 
 import { z } from 'zod'
 import { hourMs } from '../../../node/util/durations.ts'
-import type { Person } from '../../../node/shop/staff/people.ts'
 import { defineService, type AppContext, type AppRequest } from '../../core/context.ts'
 import { WindowCounter } from '../../core/server/rate-limits/window-counter.ts'
 import { t } from '../../core/ui/i18n/admin.ts'
 import type { Block, Content } from '../../core/ui/mail/content.ts'
 import { renderHtml } from '../../core/ui/mail/html.ts'
 import { renderText } from '../../core/ui/mail/text.ts'
+import type { Person } from '../../../node/shop/staff/person.ts'
 
 /** The page that a link opens. */
 export const linkPath = '/admin/new-password'

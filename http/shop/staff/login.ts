@@ -4,7 +4,6 @@ import { z } from 'zod'
 import { minuteMs } from '../../../node/util/durations.ts'
 import { ignoreExpected, SoukError } from '../../../node/util/errors.ts'
 import { adminCookie } from '../../core/auth/auth.ts'
-import type { Person } from '../../../node/shop/staff/people.ts'
 import { parseStaffName } from '../../core/auth/roles.ts'
 import { requireCurrent } from '../../core/auth/staff-sessions.ts'
 import type { AppRequest } from '../../core/context.ts'
@@ -26,6 +25,7 @@ import {
   toRequestOptions,
   verifyPasskey,
 } from './passkeys.ts'
+import type { Person } from '../../../node/shop/staff/person.ts'
 
 const path = '/admin/login'
 /** How long a person has for their passkey, after they gave their password. */

@@ -3,7 +3,6 @@
 import { setImmediate } from 'node:timers/promises'
 import { html } from 'hono/html'
 import { actingAs } from '../../core/auth/actor.ts'
-import type { Person } from '../../../node/shop/staff/people.ts'
 import type { AppRequest } from '../../core/context.ts'
 import { readForm } from '../../core/routes/page.ts'
 import { costs } from '../../core/server/rate-limits/costs.ts'
@@ -17,6 +16,7 @@ import { actionForm, entryPage, newPassword, usernameField } from './forms.ts'
 import { findLinkedPerson, linkPath, sendResetLink } from './links.ts'
 import { continueLogin, credentialCost, loginView } from './login.ts'
 import { nameRole } from './role-texts.ts'
+import type { Person } from '../../../node/shop/staff/person.ts'
 
 const forgotPath = '/admin/forgot'
 

@@ -5,7 +5,6 @@ import { html } from 'hono/html'
 import { minuteMs } from '../../../node/util/durations.ts'
 import { SoukError } from '../../../node/util/errors.ts'
 import { adminCookie } from '../../core/auth/auth.ts'
-import type { Person } from '../../../node/shop/staff/people.ts'
 import { adminPage, profilePath as path, type AdminVisit } from '../../core/routes/admin-page.ts'
 import { readForm, seeOther, type Page } from '../../core/routes/page.ts'
 import { relativeTime } from '../../core/ui/admin-components.ts'
@@ -30,6 +29,7 @@ import { newPassword, personName, usernameField } from './forms.ts'
 import { enter } from './login.ts'
 import { addPasskey, passkeyForm, passkeyScript, toCreationOptions } from './passkeys.ts'
 import { nameRole } from './role-texts.ts'
+import type { Person } from '../../../node/shop/staff/person.ts'
 
 /** How long after logging in a person may change how they log in. An unattended browser or a stolen cookie is usually older. */
 export const recentLoginMs = 15 * minuteMs

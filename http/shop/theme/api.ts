@@ -24,7 +24,7 @@ const zipType = 'application/zip'
 const binary = z.string().openapi({ format: 'binary' })
 
 const homeResponse = welcomeSchema.required().openapi('HomePage')
-const themeResponse = themeBody.openapi('Theme')
+const themeResponse = z.strictObject(themeBody.shape).openapi('Theme')
 const report = {
   changes: z.array(z.string()).describe('The names of the fields that differ'),
   warnings: z

@@ -17,13 +17,14 @@ import { decodeText, parseJson } from '../../core/routes/input.ts'
 import { t } from '../../core/ui/i18n/admin.ts'
 import { logoExtensions, logoFiles, type LogoField } from '../../../node/util/theme/brand.ts'
 import { parseThemeFiles, themeFilePattern, type ThemeFiles } from '../../core/ui/theme/files.ts'
-import { applyFields, checkChanges, type ThemeFields } from '../../../node/util/theme/theme.ts'
+import { applyFields, type ThemeFields } from '../../../node/util/theme/theme.ts'
 import { getUploader } from '../images/uploads.ts'
 import { streamZip, type ZipEntry } from '../month-end/zip.ts'
 import { checkSnippets, writeSnippets } from '../snippets/actions.ts'
-import { snippetsSetting } from '../snippets/schemas.ts'
+import { snippetRecords } from '../snippets/schemas.ts'
 import { editDraft, readDraft } from './draft.ts'
 import { listThemeProblems } from './problems.ts'
+import { checkChanges } from '../../core/ui/theme/checks.ts'
 
 /** The size limit of an archive, and of its files together. They are held in memory. */
 export const archiveSizeBytesMax = 64 * 1024 * 1024
@@ -40,7 +41,7 @@ async function* listEntries({ shop: { node, branding }, staff }: AdminVisit): As
   yield { name: 'theme.json', input: toJson(fields) }
   yield { name: 'theme.css', input: css }
   if (Object.keys(texts).length > 0) yield { name: 'texts.json', input: toJson(texts) }
-  const { value } = node.settings.read(snippetsSetting)
+  const value = { snippets: node.records.list(snippetRecords) }
   if (value.snippets.length > 0 && hasPermission(staff, 'system'))
     yield { name: snippetsPath, input: toJson(value) }
   for (const { name, base64 } of fonts) yield { name: `fonts/${name}`, input: Buffer.from(base64, 'base64') }
@@ -99,7 +100,7 @@ function readSnippets({ node }: AppContext, files: ThemeFiles) {
   const bytes = files.get(snippetsPath)
   if (bytes === undefined) return null
   const snippets = checkSnippets(parseJson(decodeText(bytes, snippetsPath), snippetsPath), snippetsPath)
-  return isDeepStrictEqual(snippets, node.settings.read(snippetsSetting).value) ? null : snippets
+  return isDeepStrictEqual(snippets.snippets, node.records.list(snippetRecords)) ? null : snippets
 }
 
 /** Stores the images that the shop lacks, and returns the fields with their new names. */
@@ -144,7 +145,7 @@ export async function importTheme(
   )
   if (!dryRun) await editDraft(shop, staff, () => changes)
   if (snippets !== null && withSnippets) {
-    if (!dryRun) await writeSnippets(visit, snippets, shop.node.settings.read(snippetsSetting).revision)
+    if (!dryRun) await writeSnippets(visit, snippets, null)
     changed.push('snippets')
   }
   const known = new Set([snippetsPath, ...[...listImages(fields)].map(toImagePath)])

@@ -2,18 +2,11 @@
 
 import { isDeepStrictEqual } from 'node:util'
 import { z } from '@hono/zod-openapi'
-import { lengthsMax } from '../../../node/shop/collections/collection.ts'
 import type { AppContext, SharedContext } from '../../core/context.ts'
-import {
-  createSection,
-  imageSchema,
-  isHero,
-  linkSchema,
-  listSectionCollections,
-  type Section,
-  trimmed,
-} from '../../../node/util/theme/sections.ts'
-import { checkChanges, themeSetting } from '../../../node/util/theme/theme.ts'
+import { createSection, imageSchema, isHero, linkSchema, listSectionCollections, type Section } from '../../../node/util/theme/sections.ts'
+import { lengthsMax, trimmed } from '../../../node/util/theme/fields.ts'
+import { checkChanges } from '../../core/ui/theme/checks.ts'
+import { themeSetting } from '../../../node/shop/theme/settings.ts'
 
 /** Validates a welcome. */
 export const welcomeSchema = z.strictObject({

@@ -8,6 +8,7 @@ import { findLevelRefusal } from '../log/feature-level.ts'
 import { succeeded, failed, effect, type ApplyOutcome } from '../log/outcome.ts'
 import { memberJoinSchema, memberRecordSchema, type MemberJoin, type MemberRecord } from './member.ts'
 import type { ClusterRows } from './members-table.ts'
+import { watch, type Describe } from '../../util/audit.ts'
 
 /** Reports that the member list has changed. */
 export const membersChanged = effect()
@@ -104,6 +105,11 @@ function isLastEligible(members: readonly MemberRecord[], id: MemberId): boolean
   return members.every((member) => !member.eligible || member.id === id)
 }
 
+function watchMember({ members }: ClusterRows, { id }: { readonly id: MemberId }): Describe {
+  const read = () => members.all().find((member) => member.id === id) ?? null
+  return watch('cluster', read()?.node ?? id, read)
+}
+
 /** Changes the given fields of a member. Refuses to make the last eligible member ineligible. */
 export const updateMember = command('member.update', {
   level: 1,
@@ -141,6 +147,7 @@ export const updateMember = command('member.update', {
     if (isSameMember(before, member)) return succeeded({ member: before })
     return saveMember(tables, member, index)
   },
+  audit: watchMember,
 })
 
 /**
@@ -159,6 +166,7 @@ export const retireMember = command('member.retire', {
       })
     return updateMember.apply(tables, { id: retire.id, eligible: false }, position)
   },
+  audit: watchMember,
 })
 
 /** Sets a member's weight. The primary proposes it according to load. */
@@ -205,6 +213,7 @@ export const removeMember = command('member.remove', {
     tables.members.setVersion(index)
     return succeeded({ id }, membersChanged())
   },
+  audit: watchMember,
 })
 
 /**
@@ -228,6 +237,11 @@ export const finalizeUpgrade = command('upgrade.finalize', {
     tables.members.setVersion(index)
     return succeeded(null, membersChanged())
   },
+  audit: (rows) =>
+    watch('cluster', 'upgrade', () => {
+      const { level, release } = rows.clusterLevel() ?? {}
+      return { featureLevel: level, release }
+    }),
 })
 
 /** All commands that change the member list, which carries the feature level too. */

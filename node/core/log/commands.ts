@@ -6,6 +6,7 @@ import type { CommandId, LogIndex, Term } from '../../util/ids.ts'
 import { calendarSchema, type Calendar } from './calendar.ts'
 import type { ApplyOutcome, CommandResult } from './outcome.ts'
 import type { AppliedState } from './rows.ts'
+import type { Describe } from '../../util/audit.ts'
 
 /** The body of a command in a log entry: its kind, and the fields that the kind defines. */
 export type CommandBody = { readonly kind: string }
@@ -65,6 +66,13 @@ type Definition<Rows, Body, Value, Stored> = {
    * nodes, for a minute.
    */
   readonly isRepeatableForDay?: true
+  /**
+   * Declares the command's entries in the audit log. It runs before `apply` if the command has an actor, and
+   * returns the function that describes the change afterwards. Both must be deterministic.
+   */
+  audit?(rows: NoInfer<Rows>, body: NoInfer<Body>): Describe
+  /** Returns who has asked for the command, if it belongs to a job that outlasts their request. */
+  author?(body: NoInfer<Body>): string
   /** Returns true if an idle shop runs this command too, and a backup may lack it. It then is no `lastChange`. */
   isHousekeeping?(body: Body): boolean
   /**

@@ -10,6 +10,7 @@ const alertSettingsSchema = z.object({ addresses: z.array(text().max(254)).max(e
 /** Who gets alerts besides the owners, such as whoever runs the hosts. */
 export const alertSetting: Setting<z.infer<typeof alertSettingsSchema>> = {
   name: 'alerts',
+  secretFields: ['addresses'],
   schema: alertSettingsSchema,
   initial: { addresses: [] },
 }
@@ -19,6 +20,7 @@ const alertTestSchema = z.object({ at: text(), cluster: text() }).nullable()
 /** The last test alert that went out. It names its cluster, because a restored shop runs on other hosts. */
 export const alertTestSetting: Setting<z.infer<typeof alertTestSchema>> = {
   name: 'alert-test',
+  isAudited: false,
   schema: alertTestSchema,
   initial: null,
 }

@@ -65,6 +65,7 @@ export type AcmeState = z.infer<typeof stateSchema>
 /** The replicated ACME state. Its private keys are encrypted. */
 export const acmeSetting: Setting<AcmeState> = {
   name: 'acme',
+  isAudited: false,
   schema: stateSchema,
   initial: { account: null, entries: [] },
 }

@@ -1,9 +1,9 @@
 import { z } from 'zod'
 import type { Core } from '../../core/wiring.ts'
-import type { Setting } from '../../shop/settings/setting.ts'
-import type { SettingsService } from '../../shop/settings/settings.ts'
 import { SoukError } from '../../util/errors.ts'
 import { text } from '../../util/id-schemas.ts'
+import { defineRecords } from '../../shop/records/kind.ts'
+import type { RecordService } from '../../shop/records/records.ts'
 
 const tokensMax = 100
 const addressesMax = 50
@@ -21,25 +21,30 @@ const recordSchema = z.object({
 export type JoinTokenRecord = Readonly<z.infer<typeof recordSchema>>
 
 /** The join tokens that were created. */
-export const joinTokensSetting: Setting<readonly JoinTokenRecord[]> = {
+export const joinTokenRecords = defineRecords({
   name: 'join-tokens',
-  schema: z.array(recordSchema).readonly(),
-  initial: [],
-}
+  noun: 'join-token',
+  schema: recordSchema,
+  idField: 'id',
+  countMax: tokensMax,
+  secretFields: 'all',
+  // A token's secret is derived from its id.
+  toAudited: (token) => ({ subject: '', fields: token }),
+})
 
 /** Records which join tokens are valid. Each change throws the errors of a log proposal. */
 export class JoinTokenService {
   readonly #core: Core
-  readonly #settings: SettingsService
+  readonly #records: RecordService
 
-  constructor(core: Core, settings: SettingsService) {
+  constructor(core: Core, records: RecordService) {
     this.#core = core
-    this.#settings = settings
+    this.#records = records
   }
 
   /** Returns the tokens that are valid according to the local replica. */
   list(): JoinTokenRecord[] {
-    return this.#filterValid(this.#settings.read(joinTokensSetting).value)
+    return this.#filterValid(this.#records.list(joinTokenRecords))
   }
 
   /** Creates a token, and forgets the expired ones. @throws `conflict` if 100 are valid. */
@@ -51,16 +56,18 @@ export class JoinTokenService {
       expiresAtMs: Math.round(clusterTime.calendarMs() + ttlMs),
       usedBy: [],
     }
-    await this.#update((tokens) => {
-      if (tokens.length < tokensMax) return [...tokens, token]
-      throw new SoukError('conflict', `there are ${tokensMax} join tokens already; revoke some`)
+    await this.#records.write((batch) => {
+      const valid = new Set(this.list())
+      for (const old of this.#records.list(joinTokenRecords))
+        if (!valid.has(old)) batch.delete(joinTokenRecords, old.id)
+      batch.put(joinTokenRecords, token)
     })
     return token
   }
 
   /** Revokes a token. Succeeds for an unknown id, so that a retry is idempotent. */
   async revoke(id: string): Promise<void> {
-    await this.#update((tokens) => tokens.filter((token) => token.id !== id))
+    await this.#records.write((batch) => batch.delete(joinTokenRecords, id))
   }
 
   /**
@@ -68,20 +75,16 @@ export class JoinTokenService {
    * @throws `forbidden` if the token is not valid.
    */
   async redeem(id: string, address: string): Promise<void> {
-    await this.#update((tokens) => {
-      const used = findToken(tokens, id)
+    await this.#records.write((batch) => {
+      const used = findToken(this.list(), id)
       const usedBy = [...new Set([...used.usedBy, address])].slice(0, addressesMax)
-      return tokens.map((token) => (token === used ? { ...token, usedBy } : token))
+      batch.put(joinTokenRecords, { ...used, usedBy })
     })
   }
 
   /** Checks a token against the local replica. @throws `forbidden` if it is not valid. */
   check(id: string): void {
     findToken(this.list(), id)
-  }
-
-  async #update(change: (valid: JoinTokenRecord[]) => JoinTokenRecord[]): Promise<void> {
-    await this.#settings.update(joinTokensSetting, (tokens) => change(this.#filterValid(tokens)))
   }
 
   #filterValid(tokens: readonly JoinTokenRecord[]): JoinTokenRecord[] {

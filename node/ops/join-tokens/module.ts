@@ -1,11 +1,11 @@
 import { defineModule } from '../../core/module.ts'
-import { settingsModule } from '../../shop/settings/module.ts'
+import { recordsModule } from '../../shop/records/module.ts'
 import { JoinTokenService } from './join-tokens.ts'
 
 /** The tokens with which new hosts get the cluster's secrets and settings. */
 export const joinTokensModule = defineModule({
   name: 'join-tokens',
-  needs: [settingsModule],
+  needs: [recordsModule],
   digest: null,
-  create: (core, { settings }) => ({ joinTokens: new JoinTokenService(core, settings) }),
+  create: (core, { records }) => ({ joinTokens: new JoinTokenService(core, records) }),
 })

@@ -1,25 +1,12 @@
 import { z } from 'zod'
 import { actorSchema } from '../../util/actor.ts'
 import { text } from '../../util/id-schemas.ts'
-import { fieldChangeSchema } from '../catalog/product.ts'
+import { auditedSchema } from '../../util/audit.ts'
 
 /** Schema of an entry of the audit log. It never holds a secret, or the personal data of a customer. */
-const auditEntrySchema = z.object({
-  at: text(),
-  actor: actorSchema,
-  /** `NOUN.VERB`, such as `order.refunded`. */
-  action: text(),
-  /** What staff call it: an order's number, a handle, a code, or the name of a setting. It may be empty. */
-  subject: text(),
-  /** The id of the subject, if its page needs one. */
-  subjectId: text().optional(),
-  /** Both values are null for a field whose values are withheld. */
-  changes: z.array(fieldChangeSchema),
-})
+const auditEntrySchema = z.object({ at: text(), actor: actorSchema, ...auditedSchema.shape })
 /** Who did what, and when. */
 export type AuditEntry = z.infer<typeof auditEntrySchema>
-/** The part of an entry that follows from the command. */
-export type Audited = Omit<AuditEntry, 'at' | 'actor'>
 
 /** Schema of a query. Filters are combined with AND. */
 export const auditQuerySchema = z.object({

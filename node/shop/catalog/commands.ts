@@ -9,6 +9,7 @@ import {
   type ProductOutcome,
 } from './product.ts'
 import type { CatalogRows } from './rows.ts'
+import { watchProducts } from './audit.ts'
 
 /** A run of equal product outcomes. Run-length encoding shrinks the command result that is stored for retries. */
 type Run = [count: number, outcome: Omit<ProductOutcome, 'handle'>]
@@ -64,4 +65,6 @@ export const writeCatalog = command('catalog.write', {
   apply: (rows: CatalogRows, body, { atMs }) => applyCatalogChange(rows, body, atMs),
   shrink: shrinkResult,
   restore: (_rows, stored, { changes }) => restoreResult(stored, changes),
+  author: ({ by }) => by,
+  audit: watchProducts,
 })

@@ -1,12 +1,10 @@
 import type { VariantId } from '../../util/ids.ts'
 import type { Metadata } from '../../util/metadata.ts'
 import type { Money } from '../../util/money.ts'
-import { fieldChangesMax, type FieldChange, type ProductFields } from './product.ts'
+import type { ProductFields } from './product.ts'
 import type { Measurement } from './unit-price.ts'
 import { variantAttributes, type Variant, describeVariant } from './variant.ts'
-
-/** Maximum length of a field value in the catalog history. Longer ones are truncated, as they are only displayed. */
-const textLengthMax = 200
+import { fieldChange, limitChanges, fieldChangesMax, type FieldChange } from '../../util/audit.ts'
 
 const textFields = [
   'title',
@@ -18,19 +16,6 @@ const textFields = [
   'seoDescription',
 ] as const
 const listFields = ['tags', 'images', 'options'] as const
-
-function truncate(text: string): string {
-  return text.length <= textLengthMax ? text : `${text.slice(0, textLengthMax - 1).toWellFormed()}…`
-}
-
-/** Returns a changed field, with texts that are short enough to keep. */
-export function fieldChange(field: string, before: string | null, after: string | null): FieldChange {
-  return {
-    field: truncate(field),
-    before: before === null ? null : truncate(before),
-    after: after === null ? null : truncate(after),
-  }
-}
 
 function formatValue(value: Money | Measurement | string | number | boolean | null): string | null {
   if (value === null) return null
@@ -114,12 +99,6 @@ function* changes(before: ProductFields, after: ProductFields): Generator<FieldC
   }
   yield* metadataChanges('', before.metadata, after.metadata)
   yield* variantChanges(before, after)
-}
-
-/** Cuts a list of changes to `fieldChangesMax`. A final field `…` marks truncation. */
-export function limitChanges(all: FieldChange[]): FieldChange[] {
-  if (all.length <= fieldChangesMax) return all
-  return [...all.slice(0, fieldChangesMax - 1), { field: '…', before: null, after: null }]
 }
 
 /** Lists the first changed fields of two canonical products. */

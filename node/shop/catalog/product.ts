@@ -10,6 +10,7 @@ import {
   variantsMax,
   singleVariantTitle,
 } from './variant.ts'
+import { fieldChangeSchema, fieldChangesMax } from '../../util/audit.ts'
 
 /** Maximum JSON size of one catalog change. It fits a product with 2,048 variants and all their attributes. */
 export const catalogChangeSizeBytesMax = 2 * 1024 * 1024
@@ -142,17 +143,6 @@ export type ProductOutcome = {
 /** The result of `catalog.write`: the resulting catalog version, and one outcome per change in request order. */
 export type CatalogChangeResult = { version: number; outcomes: ProductOutcome[] }
 
-/** Maximum number of changed fields listed in one history entry. */
-export const fieldChangesMax = 20
-/** `field` is a path such as `variants.SKU.price`. Values are truncated for display, and null if absent. */
-/** Schema of a changed field. */
-export const fieldChangeSchema = z.object({
-  field: text(),
-  before: text().nullable(),
-  after: text().nullable(),
-})
-/** The old and new value of one product field. */
-export type FieldChange = z.infer<typeof fieldChangeSchema>
 /** A history entry: one change to one product. */
 export const catalogHistoryEntrySchema = z.object({
   version: z.int().min(1),

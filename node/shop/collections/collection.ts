@@ -7,20 +7,18 @@ import { text } from '../../util/id-schemas.ts'
 import { priceAmountMax } from '../../util/money.ts'
 import { getRevision } from '../../util/revisions.ts'
 import type { Product } from '../catalog/product.ts'
-import type { ProductQuery } from '../search/product-query.ts'
+import type { ProductQuery, ScopeFilter } from '../search/product-query.ts'
 import { normalize } from '../search/text/characters.ts'
-import type { Setting } from '../settings/setting.ts'
+import { lengthsMax, defineImageSchema, trimmed } from '../../util/theme/fields.ts'
+import { defineRecords } from '../records/kind.ts'
 
 /** The maximum number of collections. */
-export const collectionsMax = 250
+export const collectionsMax = 1_000
 /** The maximum number of chosen products in a collection. A filter may match any number. */
 export const chosenProductsMax = 1_000
 /** The maximum number of categories, of tags and of vendors in a filter. */
 export const filterValuesMax = 20
-/** The maximum length of each text. */
-export const lengthsMax = { handle: 100, title: 100, html: 10_000, name: 255, alt: 500, label: 60, href: 500 }
 
-const trimmed = (lengthMax: number) => text('contains invalid characters').trim().max(lengthMax)
 
 /** Validates the handle of a new collection. */
 export const collectionHandleSchema = trimmed(lengthsMax.handle).regex(
@@ -30,17 +28,6 @@ export const collectionHandleSchema = trimmed(lengthsMax.handle).regex(
 
 /** The sort orders of a collection. `manual` is the order of its chosen products. */
 export const collectionSorts = ['manual', 'title', 'price', '-price', 'newest'] as const
-
-/** Returns the schema of an image that the merchant chooses. `object` decides what happens to unknown fields. */
-export function defineImageSchema(object: typeof z.object) {
-  return object({
-    src: trimmed(2_000).regex(
-      /^([Hh][Tt][Tt][Pp][Ss]?:\/\/\S+|\/drawings\/[^/]+|\/pictures\/[0-9a-f]{32}\/\d{1,5}x\d{1,5}\.webp)$/,
-      'expected the `src` of an uploaded image, or an absolute URL',
-    ),
-    alt: trimmed(lengthsMax.alt).default(''),
-  })
-}
 
 function defineSchemas(object: typeof z.object) {
   const image = defineImageSchema(object)
@@ -78,12 +65,20 @@ export type Collection = z.output<typeof collectionSchema>
 /** The image of a collection or of a section. */
 export type Cover = z.output<typeof stored.image>
 
-/** All collections, in menu order. */
-export const collectionsSetting: Setting<Collection[]> = {
+/** A collection without its chosen products. */
+export type CollectionSummary = Omit<Collection, 'products'>
+
+/** The collections, in menu order. */
+export const collectionRecords = defineRecords({
   name: 'collections',
-  schema: z.array(collectionSchema),
-  initial: [],
-}
+  noun: 'collection',
+  schema: collectionSchema,
+  idField: 'handle',
+  countMax: collectionsMax,
+  productsField: 'products',
+  urlPrefix: '/collections',
+  secretFields: [],
+})
 
 /** Returns the product query for a collection's active products, in its own sort order. */
 export function toCollectionQuery(collection: Collection, limit: number): ProductQuery {
@@ -97,19 +92,24 @@ export function toCollectionQuery(collection: Collection, limit: number): Produc
   }
 }
 
-/** Returns whether the query of a collection finds an active product. */
-export function includesProduct({ filter, products }: Collection, product: Product): boolean {
-  if (filter === null) return products.includes(product.handle)
-  const allows = (wanted: readonly string[], names: readonly string[]): boolean =>
-    wanted.length === 0 || !new Set(wanted.map(normalize)).isDisjointFrom(new Set(names.map(normalize)))
-  return (
-    allows(filter.categories, [product.category]) &&
-    allows(filter.vendors, [product.vendor]) &&
-    allows(filter.tags, product.tags) &&
-    product.variants.some(
-      ({ price }) => price.amount >= (filter.minPrice ?? 0) && price.amount <= (filter.maxPrice ?? Infinity),
-    )
-  )
+/** A list of a filter, normalized. */
+const normalizedLists = new WeakMap<readonly string[], readonly string[]>()
+
+function allows(wanted: readonly string[], names: ReadonlySet<string>): boolean {
+  if (wanted.length === 0) return true
+  return normalizedLists.getOrInsertComputed(wanted, () => wanted.map(normalize)).some((one) => names.has(one))
+}
+
+/** Returns a function that says whether the query of a filter finds an active product. */
+export function createFilterTest(product: Product): (filter: ScopeFilter) => boolean {
+  const toSet = (...names: string[]) => new Set(names.map(normalize))
+  const [categories, vendors, tags] = [toSet(product.category), toSet(product.vendor), toSet(...product.tags)]
+  const amounts = [...new Set(product.variants.map(({ price }) => price.amount))]
+  return (filter) =>
+    allows(filter.categories, categories) &&
+    allows(filter.vendors, vendors) &&
+    allows(filter.tags, tags) &&
+    amounts.some((amount) => amount >= (filter.minPrice ?? 0) && amount <= (filter.maxPrice ?? Infinity))
 }
 
 /** Returns the collection. @throws `not-found` if it is null */

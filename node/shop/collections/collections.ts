@@ -1,41 +1,42 @@
-import { SoukError } from '../../util/errors.ts'
 import { invalidField, requireValid } from '../../util/field-errors.ts'
 import type { Handle } from '../../util/ids.ts'
 import { requireRevision } from '../../util/revisions.ts'
 import type { CatalogService } from '../catalog/catalog.ts'
-import type { SettingsService } from '../settings/settings.ts'
-import {
-  checkHandles,
-  chosenProductsMax,
-  collectionSchema,
-  collectionsMax,
-  collectionsSetting,
-  type Collection,
-  requireFound,
-} from './collection.ts'
+import { checkHandles, chosenProductsMax, type Collection, requireFound, collectionRecords, createFilterTest, type CollectionSummary } from './collection.ts'
+import type { RecordService } from '../records/records.ts'
+import type { Product } from '../catalog/product.ts'
 
-/** Reads the collections from the local replica of the settings, and changes them. */
+/** Reads the collections from the local replica, and changes them. */
 export class CollectionService {
-  readonly #settings: SettingsService
+  readonly #records: RecordService
   readonly #catalog: CatalogService
+  readonly #published = new WeakMap<object, readonly CollectionSummary[]>()
 
-  constructor(settings: SettingsService, catalog: CatalogService) {
-    this.#settings = settings
+  constructor(records: RecordService, catalog: CatalogService) {
+    this.#records = records
     this.#catalog = catalog
   }
 
   /** All collections, in menu order. */
-  get all(): readonly Collection[] {
-    return this.#settings.read(collectionsSetting).value
+  get all(): readonly CollectionSummary[] {
+    return this.#records.list(collectionRecords)
   }
 
   /** The collections that shoppers see, in menu order. */
-  get published(): readonly Collection[] {
-    return this.all.filter(({ published }) => published)
+  get published(): readonly CollectionSummary[] {
+    const { all } = this
+    return this.#published.getOrInsertComputed(all, () => all.filter(({ published }) => published))
+  }
+
+  /** Returns the published collections that show an active product, in menu order. */
+  listShowing(product: Product): CollectionSummary[] {
+    const chosen = new Set(this.#records.listIdsWithProduct(collectionRecords, product.handle))
+    const matches = createFilterTest(product)
+    return this.published.filter(({ handle, filter }) => (filter ? matches(filter) : chosen.has(handle)))
   }
 
   find(handle: string | undefined): Collection | null {
-    return this.all.find((collection) => collection.handle === handle) ?? null
+    return this.#records.find(collectionRecords, handle)?.value ?? null
   }
 
   /** @throws `not-found` */
@@ -51,36 +52,32 @@ export class CollectionService {
 
   /**
    * Stores what `change` makes of the current collection, which is null if there is none. It may change the handle. `position` counts from 1.
-   * @throws `invalid-request`, `conflict`, and the errors of `change` and of a setting's write
+   * @throws `invalid-request`, `conflict`, and the errors of `change` and of `RecordService.write`
    */
   async put(
     handle: string,
     change: (current: Collection | null) => Collection,
     position?: number,
   ): Promise<Collection> {
-    const read = () => this.#settings.read(collectionsSetting)
-    return await this.#settings.readModifyWrite(read, async ({ value: collections, revision }) => {
-      const index = collections.findIndex((collection) => collection.handle === handle)
-      const current = collections[index] ?? null
-      const next = collectionSchema.parse(this.#validate(change(current), current))
-      const others = collections.filter((collection) => collection !== current)
-      if (others.some((other) => other.handle === next.handle))
+    const { value } = await this.#records.write((batch) => {
+      const current = this.find(handle)
+      const next = this.#validate(change(current), current)
+      if (next.handle !== handle && this.find(next.handle) !== null)
         throw invalidField('handle', `another collection has the handle “${next.handle}”`)
-      if (others.length >= collectionsMax)
-        throw new SoukError('conflict', `a shop can have at most ${collectionsMax} collections`)
-      const at = position === undefined ? (index < 0 ? others.length : index) : position - 1
-      const renames = current === null || next.handle === handle ? [] : [{ from: handle, to: next.handle }]
-      await this.#settings.write(collectionsSetting, others.toSpliced(at, 0, next), revision, renames)
-      return next
+      const isMoved = position !== this.#records.findPosition(collectionRecords, handle)
+      return batch.put(collectionRecords, next, { previousId: handle, position: isMoved ? position : undefined })
     })
+    return value
   }
 
-  /** Deletes a collection. Its products stay. @throws `not-found`, `precondition-failed` */
+  /**
+   * Deletes a collection, and takes it out of the theme in the same log entry. Its products stay.
+   * @throws `not-found`, `precondition-failed`
+   */
   async delete(handle: string, revision: number | null = null): Promise<void> {
-    await this.#settings.update(collectionsSetting, (collections) => {
-      const current = requireFound(collections.find((collection) => collection.handle === handle) ?? null)
-      requireRevision(current, null, revision)
-      return collections.filter((collection) => collection !== current)
+    await this.#records.write((batch) => {
+      requireRevision(this.require(handle), null, revision)
+      batch.delete(collectionRecords, handle)
     })
   }
 

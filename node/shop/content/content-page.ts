@@ -2,16 +2,17 @@
 
 import { z } from 'zod'
 import { text } from '../../util/id-schemas.ts'
-import type { Setting } from '../settings/setting.ts'
+import { defineRecords } from '../records/kind.ts'
 
 /** The maximum number of content pages. */
-export const contentPagesMax = 20
+export const contentPagesMax = 1_000
 /** The maximum length of a content page's title. */
 export const titleLengthMax = 100
-/** The maximum length of a page's HTML, enough for a privacy policy. All pages together must fit into one setting. */
+/** The maximum length of a page's HTML, enough for a privacy policy. */
 const contentLengthMax = 60_000
 
-const contentPageSchema = z.strictObject({
+/** Validates a new content page. */
+export const contentPageSchema = z.strictObject({
   name: text()
     // Not a pattern, because the regular expressions of many clients lack Unicode properties.
     .refine((name) => /^[\p{L}\p{N}][\p{L}\p{N}-]{0,99}$/u.test(name), 'expected letters, digits and hyphens')
@@ -34,15 +35,18 @@ export const contentPagesSchema = z
     'two pages have the same URL',
   )
 
-/**
- * The schema of stored content pages. It does not validate page names again, because a node with an older Unicode version
- * would reject the whole list over one unknown letter.
- */
-const storedPagesSchema = z.array(z.object({ ...contentPageSchema.shape, name: text() }))
+/** A content page without its text. */
+export type ContentPageSummary = Omit<ContentPage, 'text'>
 
-/** The setting that holds all content pages. */
-export const contentPagesSetting: Setting<ContentPage[]> = {
+/** The content pages, in footer order. */
+export const pageRecords = defineRecords({
   name: 'pages',
-  schema: storedPagesSchema,
-  initial: [],
-}
+  noun: 'page',
+  // A stored name is not validated again, because an older Unicode version may lack its letters.
+  schema: z.object({ ...contentPageSchema.shape, name: text() }),
+  idField: 'name',
+  countMax: contentPagesMax,
+  detailFields: ['text'],
+  urlPrefix: '/pages',
+  secretFields: [],
+})

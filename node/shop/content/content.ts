@@ -2,8 +2,10 @@ import { invalidField } from '../../util/field-errors.ts'
 import { type CheckoutSettings, listShippingCountries } from '../quotes/checkout-settings.ts'
 import type { QuoteService } from '../quotes/quotes.ts'
 import type { SettingsService } from '../settings/settings.ts'
-import { type ContentPage, contentPagesSetting } from './content-page.ts'
+import { type ContentPage, pageRecords, type ContentPageSummary } from './content-page.ts'
 import { legalSetting, type LegalPageKind, legalPageKinds, type Legal } from './legal.ts'
+import type { RecordService } from '../records/records.ts'
+import type { PutOptions } from '../records/batch.ts'
 
 /** The European Economic Area, with the parts of Finland and France that have their own country codes. */
 const eeaCountries: ReadonlySet<string> = new Set(
@@ -14,22 +16,39 @@ const eeaCountries: ReadonlySet<string> = new Set(
   ].flatMap((codes) => codes.split(' ')),
 )
 
+const footerPagesMax = 20
+
 /** Every page asks, and the rates can name thousands of countries. */
 const eeaSellers = new WeakMap<CheckoutSettings, boolean>()
 
 /** Says which legal texts the shop needs and has, and whether it offers the withdrawal function. */
 export class ContentService {
+  readonly #records: RecordService
   readonly #settings: SettingsService
   readonly #quotes: QuoteService
 
-  constructor(settings: SettingsService, quotes: QuoteService) {
+  constructor(records: RecordService, settings: SettingsService, quotes: QuoteService) {
+    this.#records = records
     this.#settings = settings
     this.#quotes = quotes
+    records.follow(pageRecords, (batch, from, to) => {
+      if (to === null) return
+      settings.edit(batch, legalSetting, (legal) => {
+        const pages = Object.entries(legal.pages).map(([kind, name]) => [kind, name === from ? to : name] as const)
+        return { ...legal, pages: Object.fromEntries(pages) }
+      })
+    })
   }
 
   /** The content pages, in footer order. */
-  get pages(): readonly ContentPage[] {
-    return this.#settings.read(contentPagesSetting).value
+  get pages(): readonly ContentPageSummary[] {
+    return this.#records.list(pageRecords)
+  }
+
+  /** The pages that the footer links to: the first 20, and the legal texts. */
+  get footerPages(): ContentPageSummary[] {
+    const legal = new Set(Object.values(this.#settings.read(legalSetting).value.pages))
+    return this.pages.filter(({ name }, index) => index < footerPagesMax || legal.has(name))
   }
 
   /** Returns whether the shop is in the European Economic Area or ships there. A shop without rates ships everywhere. */
@@ -47,7 +66,41 @@ export class ContentService {
   }
 
   findPage(name: string | undefined): ContentPage | null {
-    return this.pages.find((page) => page.name === name) ?? null
+    return this.#records.find(pageRecords, name)?.value ?? null
+  }
+
+  /**
+   * Stores a page. With `legalKind`, the same log entry makes it that legal text.
+   * @throws `invalid-request`, and like `RecordService.write`
+   */
+  async putPage(page: ContentPage, options: PutOptions, legalKind?: LegalPageKind): Promise<void> {
+    await this.#records.write((batch) => {
+      const { name } = batch.put(pageRecords, page, options)
+      if (legalKind === undefined) return
+      this.#settings.edit(batch, legalSetting, (old) => ({ ...old, pages: { ...old.pages, [legalKind]: name } }))
+    })
+  }
+
+  /**
+   * Replaces all pages, and returns their revision. A new page succeeds one that is gone if it has its title,
+   * or else its text. @throws like `RecordService.write`
+   */
+  async replacePages(pages: readonly ContentPage[], revision: number | null): Promise<number> {
+    const written = await this.#records.write((batch) => {
+      const [before, after] = [this.pages, pages].map((all) => new Set(all.map(({ name }) => name)))
+      const added = pages.filter(({ name }) => !before!.has(name))
+      const previousNames = new Map<string, string>()
+      for (const { name, title } of this.pages.filter((page) => !after!.has(page.name))) {
+        const { text: oldText } = this.findPage(name) ?? {}
+        const next =
+          added.find((page) => page.title === title) ?? added.find(({ text }) => text !== '' && text === oldText)
+        if (next === undefined) continue
+        added.splice(added.indexOf(next), 1)
+        previousNames.set(next.name, name)
+      }
+      batch.replaceAll(pageRecords, pages, revision, previousNames)
+    })
+    return written.revision
   }
 
   /** Returns the content page that holds a legal text, or null if none is chosen or it was deleted. */

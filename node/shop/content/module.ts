@@ -2,11 +2,12 @@ import { defineModule } from '../../core/module.ts'
 import { quotesModule } from '../quotes/module.ts'
 import { settingsModule } from '../settings/module.ts'
 import { ContentService } from './content.ts'
+import { recordsModule } from '../records/module.ts'
 
 /** The merchant's own pages, and the legal texts among them. */
 export const contentModule = defineModule({
   name: 'content',
-  needs: [settingsModule, quotesModule],
+  needs: [recordsModule, settingsModule, quotesModule],
   digest: null,
-  create: (_core, { settings, quotes }) => ({ content: new ContentService(settings, quotes) }),
+  create: (_core, { records, settings, quotes }) => ({ content: new ContentService(records, settings, quotes) }),
 })

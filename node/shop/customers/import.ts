@@ -7,6 +7,7 @@ import { omitUndefined, text } from '../../util/id-schemas.ts'
 import { createAccount, saveAddress } from '../accounts/commands.ts'
 import { customersPerCommandMax, importedCustomerSchema } from './customer.ts'
 import type { NoteRows } from './notes.ts'
+import { describeBatch } from '../../util/audit.ts'
 
 /**
  * Creates an account for each address that has none, and returns for each customer whether it did. It adds nothing to an
@@ -40,4 +41,6 @@ export const importCustomers = command('customers.import', {
     })
     return succeeded(outcomes)
   },
+  author: ({ by }) => by,
+  audit: () => (result) => describeBatch('customer.imported', 'customers', (result as boolean[]).filter(Boolean).length),
 })

@@ -5,6 +5,7 @@ import type { Connection } from '../../core/sqlite/connection.ts'
 import type { OrderId, UserId } from '../../util/ids.ts'
 import type { OrderRows } from '../orders/orders-table.ts'
 import { noteSchema, type Note } from './customer.ts'
+import type { Describe } from '../../util/audit.ts'
 
 /** The most notes of one order or account. */
 const notesMax = 100
@@ -54,6 +55,13 @@ export class NoteTable {
   }
 }
 
+/** A note's text is personal data. A customer is named by the order or the account that has the note. */
+function describeNote(rows: NoteRows, id: string, isAboutCustomer: boolean, verb: string): Describe {
+  const subject = rows.orders.getHead(id as OrderId)?.number ?? ''
+  const action = `${isAboutCustomer ? 'customer' : 'order'}.${verb}`
+  return () => [{ action, subject, subjectId: id, changes: [] }]
+}
+
 /** Adds a note. The result is its id. */
 export const addNote = command('note.add', {
   level: 1,
@@ -69,6 +77,7 @@ export const addNote = command('note.add', {
     notes.insert({ id: index, subject, isAboutCustomer, text, by, at: formatInstant(atMs) })
     return succeeded(index)
   },
+  audit: (rows, { subject, isAboutCustomer }) => describeNote(rows, subject, isAboutCustomer, 'note-added'),
 })
 
 /** Deletes a note. It succeeds for one that is gone. */
@@ -80,5 +89,9 @@ export const deleteNote = command('note.delete', {
       return failed('not-found', 'there is no such note')
     notes.delete(id)
     return succeeded(null)
+  },
+  audit(rows, { id }) {
+    const note = rows.notes.get(id)
+    return note === null ? () => [] : describeNote(rows, note.subject, note.isAboutCustomer, 'note-deleted')
   },
 })

@@ -3,6 +3,7 @@ import type { ApplyOutcome } from '../../core/log/outcome.ts'
 import { command, failed, staleRevision, succeeded } from '../../core/module.ts'
 import { discountCodeSchema, discountFieldsSchema, discountSchema, type Discount } from './discount.ts'
 import type { DiscountRows } from './discounts-table.ts'
+import { watch, type Describe } from '../../util/audit.ts'
 
 /** Precondition: the discount's current revision, or 0 if the code must be new. */
 const revisionSchema = z.int().min(0).optional()
@@ -13,6 +14,13 @@ function checkRevision(before: Discount | null, revision: number | undefined): A
   const message = 'this discount code exists already'
   if (revision === 0) return failed('conflict', message, { errors: [{ path: 'code', message }] })
   return staleRevision(before.revision)
+}
+
+function watchDiscount({ discounts }: DiscountRows, code: string): Describe {
+  return watch('discount', code, () => {
+    const discount = discounts.get(code)
+    return discount && { ...discount, id: null, revision: null, uses: null }
+  })
 }
 
 /** Creates or replaces a discount. */
@@ -26,6 +34,7 @@ export const putDiscount = command('discount.put', {
     discounts.put(fields, index)
     return succeeded(discounts.get(fields.code)!)
   },
+  audit: (rows, { fields }) => watchDiscount(rows, fields.code),
 })
 
 /** Deletes a discount. The orders that used it keep their totals. */
@@ -40,4 +49,5 @@ export const deleteDiscount = command('discount.delete', {
     discounts.delete(code, index)
     return succeeded(null)
   },
+  audit: (rows, { code }) => watchDiscount(rows, code),
 })

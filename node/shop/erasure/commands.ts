@@ -12,6 +12,7 @@ import type { OrderRows, OrderHead } from '../orders/orders-table.ts'
 import { withdrawalsPerPageMax } from '../withdrawals/withdrawal.ts'
 import type { WithdrawalRows } from '../withdrawals/withdrawals-table.ts'
 import { buyersPerCommandMax, emailChangesSchema, ordersPerCommandMax } from './erasure.ts'
+import { named } from '../../util/audit.ts'
 
 function eraseOrder(tables: OrderRows, order: OrderHead): void {
   if (!isErasable(order)) return tables.orders.markErasurePending(order.id)
@@ -67,6 +68,7 @@ export const eraseAccount = command('account.erase', {
     tables.erasures.append({ index, guests, orders: [] })
     return succeeded({ user, sessionsSince: index })
   },
+  audit: () => named('customer.erased', 'account'),
 })
 
 /** Erases the next batch of orders of an unfinished account erasure, if there is any. */
@@ -92,6 +94,7 @@ export const eraseOrders = command('orders.erase', {
     tables.erasures.append({ index, guests, orders: orders.map(({ id }) => id) })
     return succeeded(null)
   },
+  audit: () => named('customer.erased', 'orders'),
 })
 
 /** Erases the addresses that accounts had before these changes. */
@@ -103,6 +106,7 @@ export const erasePreviousEmails = command('previous-emails.erase', {
     erasures.append({ index, guests: [], orders: [] })
     return succeeded(null)
   },
+  audit: () => named('customer.erased', 'previous-emails'),
 })
 
 /** Erases the statements of withdrawals. Their ids are recorded with those of orders, so that a restore erases them again. */
@@ -114,6 +118,7 @@ export const eraseWithdrawals = command('withdrawals.erase', {
     erasures.append({ index, guests: [], orders: ids })
     return succeeded(null)
   },
+  audit: () => named('customer.erased', 'withdrawals'),
 })
 
 /**

@@ -3,6 +3,7 @@ import { command, failed, staleRevision, succeeded } from '../../core/module.ts'
 import type { FieldError } from '../../util/field-errors.ts'
 import type { InvoiceRows, InvoiceTable } from './invoices-table.ts'
 import { formatNumber, numberingSchema, type Numbering } from './numbering.ts'
+import { watch } from '../../util/audit.ts'
 
 /** Finds a first number that would not be used, because its series has begun or has another one. */
 function findError(invoices: InvoiceTable, before: Numbering, after: Numbering): FieldError | null {
@@ -39,4 +40,5 @@ export const setNumbering = command('invoices.set-numbering', {
     invoices.putNumbering(numbering, index)
     return succeeded(invoices.numberingState())
   },
+  audit: ({ invoices }) => watch('setting', 'invoice-numbers', () => invoices.numbering().value),
 })

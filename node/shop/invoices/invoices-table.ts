@@ -14,7 +14,7 @@ import { endOfTime } from './retention.ts'
 /** The events about an invoice or credit note. Their subject is its number. */
 export const invoiceEventTypes = ['invoice.issued'] as const
 
-/** The dot keeps `setting.set`, which stores any JSON, from writing a row that the state machine trusts. */
+/** The dot keeps `records.write`, which stores any JSON, from writing a row that the state machine trusts. */
 const numberingName = 'invoices.numbering'
 /** Hex digits of a timeline's id in a series. Two restores of one backup get the same series once in four billion times. */
 const seriesDigits = 8

@@ -22,7 +22,7 @@ const brandSchema = z
   })
   .partial()
 
-/** `setting.set` stores any text, which must not stop the state machine. */
+/** `records.write` stores any text, which must not stop the state machine. */
 function readBrand(settings: SettingsTable, name: string): z.infer<typeof brandSchema> {
   return brandSchema.safeParse(tryParseJson(settings.get(name)?.json ?? '{}')).data ?? {}
 }

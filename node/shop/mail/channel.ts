@@ -25,10 +25,12 @@ import { mailSenderRpcs } from './messages.ts'
 import { sendTimeoutMs, smtpConnections, type MailPorts } from './port.ts'
 import { mailReaders, toAudience, toReader } from './readers.ts'
 import { failedMailsMax, type MailDelivery, type MailResult } from './status.ts'
+import type { RecordService } from '../records/records.ts'
 
 /** The run of both audiences, or null while e-mail is off. As a setting it is known to every node. */
 export const mailRunSetting: Setting<Run | null> = {
   name: 'mail-run',
+  isAudited: false,
   schema: runSchema.nullable(),
   initial: null,
 }
@@ -47,7 +49,7 @@ export const mailPolicy: QueuePolicy = {
 export type MailContext = Core<
   FeedRows & Pick<OrderRows, 'orders' | 'unpaid' | 'accounts'> & { readonly mail: ProgressTable }
 > &
-  MailPorts & { readonly feed: EventFeed; readonly settings: SettingsService }
+  MailPorts & { readonly feed: EventFeed; readonly settings: SettingsService; readonly records: RecordService }
 
 /** Connects the audiences to a dispatcher: renders each e-mail, and hands it to the SMTP server. */
 export class MailChannel implements Channel<MailResult> {

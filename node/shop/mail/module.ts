@@ -7,11 +7,12 @@ import { saveMailProgress } from './commands.ts'
 import { MailService } from './mailer.ts'
 import { mailReportRpc, mailSenderRpcs, resendMailRpc, retryMailRpc } from './messages.ts'
 import type { MailPorts } from './port.ts'
+import { recordsModule } from '../records/module.ts'
 
 /** At-least-once delivery of e-mails about the event feed. */
 export const mailModule = defineModule({
   name: 'mail',
-  needs: [settingsModule, eventsModule, ordersModule],
+  needs: [recordsModule, settingsModule, eventsModule, ordersModule],
   meta: { mail_progress: 'voters' },
   rows: ({ connection, meta }) => ({ mail: new ProgressTable(connection, meta, 'mail_progress') }),
   rpcs: [mailReportRpc, resendMailRpc, retryMailRpc, mailSenderRpcs.assign, mailSenderRpcs.permit],
@@ -23,8 +24,8 @@ export const mailModule = defineModule({
     mail_attempts_limited_total: 'E-mail deliveries that a limit on unverified addresses prevented.',
     mails_undeliverable_total: 'E-mails that the SMTP server refused for good.',
   },
-  create: (core, { settings, feed }, { smtp, mailedEvents, composeMail }: MailPorts) => {
-    const mail = new MailService({ ...core, settings, feed, smtp, mailedEvents, composeMail })
+  create: (core, { records, settings, feed }, { smtp, mailedEvents, composeMail }: MailPorts) => {
+    const mail = new MailService({ ...core, records, settings, feed, smtp, mailedEvents, composeMail })
     core.metrics.collect(({ gauge }) => {
       const { waiting, failingMs } = mail.counts()
       gauge('mails_waiting', 'E-mails that are queued for delivery, on the primary.', waiting)

@@ -32,6 +32,8 @@ import type { OrderRows } from './orders-table.ts'
 import { applyLateRefusal, applyOrderPlace, applyOrderRefuse, findPlaceResult } from './placing/apply.ts'
 import { orderIntentSchema } from './placing/intent.ts'
 import { applyRelease, applyReviewEnd } from './review/apply-review.ts'
+import { watchOrder } from './audit.ts'
+import { named } from '../../util/audit.ts'
 
 const placeBody = z.object({ intent: orderIntentSchema as z.ZodType<OrderIntent> })
 const placeResult = orderRecordSchema.extend({ tags: z.array(tagSchema) })
@@ -94,6 +96,7 @@ export const transitionOrder = command('order.transition', {
   body: transitionBody,
   apply: applyTransition,
   ...resultByReference,
+  audit: (rows, { order }) => watchOrder(rows, order),
 })
 
 /** Replaces the contact of an order. */
@@ -102,6 +105,7 @@ export const correctOrder = command('order.correct', {
   body: correctionBody,
   apply: applyCorrection,
   ...resultByReference,
+  audit: (rows, { order }) => watchOrder(rows, order),
 })
 
 /** Updates an order's metadata, without a history entry or an event. */
@@ -109,10 +113,12 @@ export const updateOrderMetadata = command('order.update-metadata', {
   level: 1,
   body: metadataBody,
   apply: applyMetadata,
+  audit: (rows, { order }) => watchOrder(rows, order),
 })
 
 /** Deletes an order as spam. It is idempotent per order id, forever. */
-export const deleteOrder = command('order.delete', { level: 1, body: deletionBody, apply: applyDeletion })
+export const deleteOrder = command('order.delete', { level: 1, body: deletionBody, apply: applyDeletion,
+  audit: (rows, { order }) => watchOrder(rows, order, 'deleted'), })
 
 /** Marks orders as being packed. A shopper can then only ask to cancel them. */
 export const packOrders = command('order.pack', { level: 1, body: packingBody, apply: applyPacking })
@@ -122,6 +128,7 @@ export const confirmOrder = command('order.confirm', {
   level: 1,
   body: z.object({ order: orderIdSchema }),
   apply: applyConfirmation,
+  audit: (rows, { order }) => watchOrder(rows, order, 'confirmed'),
 })
 
 /** Ends a hold of an order. */
@@ -129,6 +136,7 @@ export const releaseHold = command('order.release-hold', {
   level: 1,
   body: holdBody,
   apply: applyHoldRelease,
+  audit: (rows, { order }) => watchOrder(rows, order, 'released'),
 })
 
 /** Cancels an order if it is still unpaid after its deadline. */
@@ -143,6 +151,7 @@ export const invoiceOrder = command('order.invoice', {
   level: 1,
   body: z.object({ order: orderIdSchema, shopName: text().min(1).max(200) }),
   apply: (rows: OrderRows, { order, shopName }, position) => applyInvoice(rows, order, shopName, position),
+  audit: (rows, { order }) => watchOrder(rows, order, 'invoiced'),
 })
 
 /** Withdraws an order's invoice, and issues it anew. It is idempotent per withdrawn invoice, forever. */
@@ -150,6 +159,7 @@ export const reissueOrderInvoice = command('order.reissue-invoice', {
   level: 1,
   body: z.object({ order: orderIdSchema, invoice: text().max(invoiceNumberLengthMax) }),
   apply: applyReissue,
+  audit: (rows, { order }) => watchOrder(rows, order, 'invoiced'),
 })
 
 /** Ends the review of an order from before a restore or recovery. */
@@ -158,10 +168,12 @@ export const releaseOrder = command('order.release', {
   body: releaseBody,
   apply: applyRelease,
   ...resultByReference,
+  audit: (rows, { order }) => watchOrder(rows, order, 'released'),
 })
 
 /** Ends the review after a restore or recovery, if no order is listed any more. */
-export const endReview = command('review.end', { level: 1, body: z.object({}), apply: applyReviewEnd })
+export const endReview = command('review.end', { level: 1, body: z.object({}), apply: applyReviewEnd,
+  audit: () => named('review.ended'), })
 
 /** Issues the documents of an order that were held while the calendar was doubted. */
 export const issueHeldInvoice = command('order.issue-held-invoice', {

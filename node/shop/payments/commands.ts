@@ -21,6 +21,8 @@ import {
   unmatchedPaymentSchema,
 } from './payment.ts'
 import type { PaymentRows } from './stripe-table.ts'
+import { watchOrder } from '../orders/audit.ts'
+import { named } from '../../util/audit.ts'
 
 /** The most refunds of one payment that are read from Stripe. */
 export const refundsMax = 500
@@ -59,6 +61,7 @@ export const requestRefund = command('stripe.refund', {
     .extend({ reference: text().min(1).max(referenceLengthMax) }),
   apply: applyRefundRequest,
   ...resultByReference,
+  audit: (rows, { order }) => watchOrder(rows, order),
 })
 
 /** Precedes the first attempt to create a refund at Stripe. Returns whether the refund is still requested. */
@@ -73,6 +76,7 @@ export const withdrawRefunds = command('stripe.refund-withdraw', {
   level: 1,
   body: z.object({ order: orderIdSchema, by: transitionBody.shape.by.unwrap() }),
   apply: applyRefundWithdrawal,
+  audit: (rows, { order }) => watchOrder(rows, order, 'refund-withdrawn'),
 })
 
 /** Records the states of an order's disputes. */
@@ -97,6 +101,7 @@ export const settleUnmatched = command('stripe.unmatched-settle', {
     unmatched.settle(payment, by)
       ? succeeded(null)
       : failed('not-found', 'there is no such payment without an order'),
+  audit: (_rows, { payment }) => named('payment.settled', payment),
 })
 
 /** Records that the primary has read all of Stripe's events since a restore or recovery. */

@@ -23,7 +23,7 @@ import type { TaxRules } from './tax.ts'
 /** The events about the checkout settings. */
 export const pricingEventTypes = ['checkout-settings.updated'] as const
 
-/** The dot keeps `setting.set`, which stores any JSON, from writing a row that the state machine trusts. */
+/** The dot keeps `records.write`, which stores any JSON, from writing a row that the state machine trusts. */
 const settingName = 'checkout.settings'
 const postalRatesName = 'checkout.postal-rates'
 /** Capacity of the attribute cache (a few megabytes). */

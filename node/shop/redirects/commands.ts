@@ -14,6 +14,7 @@ import {
   toRedirectId,
 } from './redirect.ts'
 import type { RedirectRows, RedirectTable } from './redirects-table.ts'
+import { watch, describeBatch, type Describe } from '../../util/audit.ts'
 
 /** Schema of a stored redirect that a command changes. Without `revision`, any will do. */
 const storedSchema = z.object({ id: text().max(100), revision: z.int().min(0).optional() })
@@ -26,6 +27,18 @@ function findStored(redirects: RedirectTable, { id, revision }: z.infer<typeof s
   const stored = redirects.get(id)
   if (stored === null) return failed('not-found', 'there is no such redirect')
   return (revision ?? stored.revision) === stored.revision ? stored : staleRevision(stored.revision)
+}
+
+function watchRedirects({ redirects }: RedirectRows, ...paths: (string | null)[]): Describe {
+  const watched = [...new Set(paths)]
+    .filter((path) => path !== null)
+    .map((path) =>
+      watch('redirect', path, () => {
+        const target = redirects.findTarget(path)
+        return target && { target }
+      }),
+    )
+  return () => watched.flatMap((describe) => describe())
 }
 
 /** Adds a redirect, or puts it in the place of `replaces`. Adding an identical one succeeds, so a retry does. */
@@ -47,6 +60,7 @@ export const putRedirect = command('redirect.put', {
     redirects.set(path, target, index)
     return succeeded(redirects.get(toRedirectId(path))!)
   },
+  audit: (rows, { fields, replaces }) => watchRedirects(rows, rows.redirects.findPath(replaces?.id ?? ''), fields.path),
 })
 
 /** Deletes a redirect. The result is the revision of its tombstone. */
@@ -60,6 +74,7 @@ export const deleteRedirect = command('redirect.delete', {
     redirects.set(stored.path, null, index)
     return succeeded(index)
   },
+  audit: (rows, { id }) => watchRedirects(rows, rows.redirects.findPath(id)),
 })
 
 /** Adds or changes redirects. A rejected one does not affect the others. With `keepsExisting`, it only adds. */
@@ -81,5 +96,11 @@ export const importRedirects = command('redirects.import', {
       return outcome
     })
     return succeeded({ outcomes, revision: redirects.newestIndex() })
+  },
+  author: ({ by }) => by,
+  audit: () => (result) => {
+    const { outcomes } = result as { outcomes: unknown[] }
+    const changed = outcomes.filter((outcome) => outcome === 'created' || outcome === 'updated')
+    return describeBatch('redirect.imported', 'redirects', changed.length)
   },
 })

@@ -1,5 +1,5 @@
 import type { z } from 'zod'
-import { SoukError } from '../../util/errors.ts'
+import type { SecretFields } from '../../util/audit.ts'
 
 /** The definition of a shop-wide setting: a named JSON document. The module that uses it supplies the schema. */
 export type Setting<Value> = {
@@ -10,28 +10,17 @@ export type Setting<Value> = {
   readonly initial: Value
   /** A stored value that fails validation loses only the invalid parts. Not for a setting that a missing part makes unsafe. */
   readonly isDivisible?: boolean
-  /** Raises its limit to `largeSettingSizeBytesMax`. Only a few may be large, because four settings must fit in a frame. */
+  /** Raises its limit to `largeSettingSizeBytesMax`. The settings of one write must fit in a log entry. */
   readonly isLarge?: boolean
+  /** The fields of which the audit log says only that they have changed. */
+  readonly secretFields?: SecretFields
+  /** Returns the fields that the audit log compares. By default it compares all. */
+  toAudited?(this: void, value: Value): object
+  /** False if a node changes it by itself, even in the course of a request. */
+  readonly isAudited?: false
+  /** Set if it names products, which are then stored by id. Returns `value` with `map` applied to each handle. */
+  mapProducts?(this: void, value: Value, map: (handle: string) => string): Value
 }
 
 /** A setting's value and revision. The revision increases with each change, and is 0 if it was never set. */
 export type SettingValue<Value> = { readonly value: Value; readonly revision: number }
-
-/** A changed handle of an item in a setting that is a list. */
-export type Rename = { readonly from: string; readonly to: string }
-
-/** Maximum length of a setting's JSON, in characters: enough for a logo and a few hundred texts. */
-export const settingLengthMax = 400_000
-/** Maximum size of a large setting's JSON: enough for a theme with its fonts. */
-export const largeSettingSizeBytesMax = 1_000_000
-
-/** @throws `too-large` if `json` exceeds the limit of the setting */
-export function requireFits({ isLarge = false }: Setting<unknown>, json: string): void {
-  const [size, max] = isLarge
-    ? [Buffer.byteLength(json), largeSettingSizeBytesMax]
-    : [json.length, settingLengthMax]
-  if (size > max) throw new SoukError('too-large', `the setting is larger than ${max / 1_000} kB`)
-}
-
-/** The setting with the day of each API key's last use. It changes daily, even if the keys only read. */
-export const apiKeyUsesName = 'api-key-uses'

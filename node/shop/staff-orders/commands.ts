@@ -24,6 +24,7 @@ import { spreadOverLines } from './moves.ts'
 import { planDraft, type DraftPlan } from './plan.ts'
 import { toStoredItems, type Subject } from './pricing.ts'
 import { findRequestProblem } from './problems.ts'
+import { watchOrder } from '../orders/audit.ts'
 
 /** `hash` identifies the request, so that a retry finds what its first attempt has done. */
 const editBody = z.object({ draft: draftSchema, hash: text().max(64), by: transitionBody.shape.by })
@@ -188,6 +189,10 @@ export const createOrder = command('order.create', {
     })
   },
   ...resultByReference,
+  audit(rows, { id, draft: { exchange } }) {
+    const watched = [watchOrder(rows, id, 'created'), exchange && watchOrder(rows, exchange.order, 'exchanged')]
+    return () => watched.flatMap((describe) => describe?.() ?? [])
+  },
 })
 
 function pickItems({ lines, requiresShipping, total, quote }: OrderRecord): OrderItems {
@@ -269,6 +274,7 @@ export const editOrder = command('order.edit', {
     )
   },
   ...resultByReference,
+  audit: (rows, { draft: { edit } }) => (edit === undefined ? () => [] : watchOrder(rows, edit.order)),
 })
 
 /** Publishes `order.payment-requested`, whose e-mail has the link to pay. */
@@ -283,4 +289,5 @@ export const requestPayment = command('order.request-payment', {
     orders.appendEvent(order, 'payment-requested')
     return succeeded(null)
   },
+  audit: (rows, { order }) => watchOrder(rows, order, 'payment-requested'),
 })

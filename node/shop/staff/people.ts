@@ -1,67 +1,20 @@
-import { randomUUID } from 'node:crypto'
-import { z } from 'zod'
-import type { NodeApi } from '../../api.ts'
-import type { Setting } from '../settings/setting.ts'
 import { dayMs } from '../../util/durations.ts'
 import { normalizeEmail } from '../../util/email.ts'
 import { SoukError } from '../../util/errors.ts'
 import { invalidField } from '../../util/field-errors.ts'
 import { t } from '../../../http/core/ui/i18n/admin.ts'
-import { jobRoles, type Staff } from '../../../http/core/auth/roles.ts'
+import type { Staff } from '../../util/staff.ts'
+import { personRecords, staffSetting, type Person, type PersonFields, type StaffSettings } from './person.ts'
+import type { RecordService } from '../records/records.ts'
+import type { SettingsService } from '../settings/settings.ts'
+import type { Core } from '../../core/wiring.ts'
+import { formatInstant } from '../../core/log/outcome.ts'
+import { createUuid } from './ids.ts'
 
-/** The limit of people. They are stored in one setting, at about 400 bytes each, and as much again for a passkey. */
-const peopleMax = 100
 const invitationLifetimeMs = 7 * dayMs
 
-const passkeySchema = z.object({
-  /** The credential id and the COSE key, in base64url. */
-  id: z.string(),
-  publicKey: z.string(),
-  counter: z.number(),
-  name: z.string(),
-  createdAt: z.string(),
-})
-/** A WebAuthn credential. */
-export type Passkey = z.infer<typeof passkeySchema>
-
-const personSchema = z.object({
-  id: z.string(),
-  name: z.string(),
-  email: z.string(),
-  role: z.enum(jobRoles),
-  /** Sessions and links name the version at which they began, so a new version ends them all. */
-  version: z.int(),
-  /** Null until the invitation is accepted, and again after an owner's reset. */
-  passwordHash: z.string().nullable(),
-  passkeys: z.array(passkeySchema),
-  /** The cluster time of the last WebAuthn challenge that the person used. Only later ones are accepted. */
-  challengeAtMs: z.number(),
-  /** A random id of the login that used it. */
-  loginId: z.string().optional(),
-  /** The link with which to choose a password. `by` is the id of the staff member who has seen it. */
-  invitation: z.object({ by: z.string(), expiresAt: z.string() }).nullable(),
-  /** When the person first chose a password. */
-  joinedAt: z.string().nullable(),
-})
-/** A staff member as stored, with the password hash. */
-export type Person = Readonly<z.infer<typeof personSchema>>
-/** What an owner says about a person. */
-export type PersonFields = Pick<Person, 'name' | 'email' | 'role'>
-
-const directorySchema = z.object({
-  people: z.array(personSchema),
-  requiresPasskeys: z.boolean(),
-  /** The cluster for which the list is known to be right. A restore or recovery starts another. */
-  cluster: z.string(),
-})
-type Directory = z.infer<typeof directorySchema>
-
-/** The people on the staff, and how they log in. */
-export const staffSetting: Setting<Directory> = {
-  name: 'staff',
-  schema: directorySchema,
-  initial: { people: [], requiresPasskeys: false, cluster: '' },
-}
+/** The people, and how they log in. */
+type Directory = StaffSettings & { readonly people: readonly Person[] }
 
 function isJoinedOwner({ role, joinedAt }: Person): boolean {
   return role === 'owner' && joinedAt !== null
@@ -69,13 +22,13 @@ function isJoinedOwner({ role, joinedAt }: Person): boolean {
 
 function requirePerson({ people }: Directory, id: string): Person {
   const person = people.find((one) => one.id === id)
-  if (person === undefined) throw new SoukError('not-found', t('there is no such staff member'))
+  if (person === undefined) throw new SoukError('not-found', 'there is no such staff member')
   return person
 }
 
 /** @throws `forbidden` for a key that expires, because the access that it gives would outlast it */
 function requireLasting({ ends }: Staff): void {
-  if (ends !== null) throw new SoukError('forbidden', t('an API key that expires can’t give people access'))
+  if (ends !== null) throw new SoukError('forbidden', 'an API key that expires can’t give people access')
 }
 
 /** Checks the rules that hold for every change of the list, and cancels the invitations of those who no longer may invite. */
@@ -84,31 +37,37 @@ function applyRules(before: readonly Person[], after: readonly Person[]): Person
     people.some((one) => one.id === id && one.role === 'owner')
   const isOwnerLeaving = before.some((one) => isJoinedOwner(one) && !hasOwner(after, one.id))
   if (isOwnerLeaving && !after.some(({ role, passwordHash }) => role === 'owner' && passwordHash !== null))
-    throw new SoukError('conflict', t('the shop needs an owner; make somebody else an owner first'))
+    throw new SoukError('conflict', 'the shop needs an owner; make somebody else an owner first')
   if (new Set(after.map(({ email }) => normalizeEmail(email))).size < after.length)
-    throw invalidField('email', t('a staff member already has this email address'))
+    throw invalidField('email', 'a staff member already has this email address')
   if (new Set(after.map(({ name }) => name.toLowerCase())).size < after.length)
-    throw invalidField('name', t('a staff member already has this name'))
-  if (after.length > peopleMax)
-    throw new SoukError('conflict', t('a shop can have at most {count} staff members', { count: peopleMax }))
+    throw invalidField('name', 'a staff member already has this name')
   const isCanceled = ({ invitation }: Person): boolean =>
     hasOwner(before, invitation?.by) && !hasOwner(after, invitation?.by)
   return after.map((person) => (isCanceled(person) ? { ...person, invitation: null } : person))
 }
 
+type Needs = {
+  readonly records: RecordService
+  readonly settings: SettingsService
+  readonly users: { cluster(): string }
+}
+
 /**
- * The people who work in the admin. The list is one setting, so every node checks sessions locally, and each rule is checked
- * against the revision that a change replaces. All changes also throw the errors of a log proposal.
+ * The people who work in the admin. They are records, so every node checks sessions locally, and each rule is
+ * checked against the revision of the whole list. All changes also throw the errors of a log proposal.
  */
 export class People {
-  readonly #node: NodeApi
+  readonly #core: Core
+  readonly #needs: Needs
 
-  constructor(node: NodeApi) {
-    this.#node = node
+  constructor(core: Core, needs: Needs) {
+    this.#core = core
+    this.#needs = needs
   }
 
   list(): readonly Person[] {
-    return this.#read().people
+    return this.#needs.records.list(personRecords)
   }
 
   find(id: string): Person | null {
@@ -140,12 +99,13 @@ export class People {
 
   /** Returns whether the list comes from a restore or recovery, and so may have people who were removed since. */
   needsReview(): boolean {
-    return this.list().length > 0 && this.#read().cluster !== this.#node.users.cluster()
+    return this.list().length > 0 && this.#read().cluster !== this.#needs.users.cluster()
   }
 
   /** Returns the revision of this node's list. */
   revision(): number {
-    return this.#node.settings.read(staffSetting).revision
+    const { records, settings } = this.#needs
+    return Math.max(records.revision(personRecords), settings.read(staffSetting).revision)
   }
 
   /** Adds a person with an invitation. @throws `invalid-request`, `conflict` or `forbidden` */
@@ -161,7 +121,7 @@ export class People {
     requireLasting(by)
     const person = { ...this.#create({ ...fields, role: 'owner' }), passwordHash, joinedAt: this.now() }
     await this.#change(({ people }) => {
-      if (people.some(isJoinedOwner)) throw new SoukError('conflict', t('the shop already has an owner'))
+      if (people.some(isJoinedOwner)) throw new SoukError('conflict', 'the shop already has an owner')
       return { people: [...people, person] }
     })
     return person
@@ -176,7 +136,7 @@ export class People {
   /** Ends a person's password, passkeys, sessions and links, and invites them again. @throws `not-found`, `conflict` or `forbidden` */
   async reset(id: string, by: Staff): Promise<Person> {
     requireLasting(by)
-    if (id === by.id) throw new SoukError('conflict', t('change your own login in your profile'))
+    if (id === by.id) throw new SoukError('conflict', 'change your own login in your profile')
     const cleared = { passwordHash: null, passkeys: [], invitation: this.#createInvitation(by) }
     return await this.#changePerson(id, ({ version }) => ({ ...cleared, version: version + 1 }))
   }
@@ -190,10 +150,10 @@ export class People {
   async changeOwn(seen: Person, change: (person: Person) => Partial<Person>): Promise<Person> {
     return await this.#changePerson(seen.id, (person, { requiresPasskeys }) => {
       if (person.version !== seen.version || (person.passwordHash ?? person.invitation) === null)
-        throw new SoukError('unauthorized', t('your login has changed in the meantime; log in again'))
+        throw new SoukError('unauthorized', 'your login has changed in the meantime; log in again')
       const changed = change(person)
       if (requiresPasskeys && changed.passkeys?.length === 0)
-        throw new SoukError('conflict', t('this shop requires a passkey; add another one first'))
+        throw new SoukError('conflict', 'this shop requires a passkey; add another one first')
       return changed
     })
   }
@@ -203,28 +163,28 @@ export class People {
     await this.#change(({ people }) => {
       const owners = people.filter(({ id, role }) => (by.kind === 'person' ? id === by.id : role === 'owner'))
       if (requiresPasskeys && owners.every(({ passkeys }) => passkeys.length === 0))
-        throw new SoukError('conflict', t('as an owner, add a passkey to your own profile first'))
+        throw new SoukError('conflict', 'as an owner, add a passkey to your own profile first')
       return { requiresPasskeys }
     })
   }
 
   /** Confirms the list after a restore or recovery. */
   async finishReview(): Promise<void> {
-    await this.#change(() => ({ cluster: this.#node.users.cluster() }))
+    await this.#change(() => ({ cluster: this.#needs.users.cluster() }))
   }
 
   /** Returns the calendar's time, plus `laterMs`, in RFC 3339. */
   now(laterMs = 0): string {
-    return new Date(this.#node.clusterTime.calendarMs() + laterMs).toISOString()
+    return formatInstant(this.#core.clusterTime.calendarMs() + laterMs)
   }
 
   #read(): Directory {
-    return this.#node.settings.read(staffSetting).value
+    return { ...this.#needs.settings.read(staffSetting).value, people: this.list() }
   }
 
   #create(fields: PersonFields): Person {
     const credentials = { version: 0, passwordHash: null, passkeys: [], challengeAtMs: 0 }
-    return { id: randomUUID(), ...fields, ...credentials, invitation: null, joinedAt: null }
+    return { id: createUuid(this.#core), ...fields, ...credentials, invitation: null, joinedAt: null }
   }
 
   #createInvitation(by: Staff): Person['invitation'] {
@@ -240,10 +200,18 @@ export class People {
   }
 
   async #change(change: (current: Directory) => Partial<Directory>): Promise<Directory> {
-    return await this.#node.settings.update(staffSetting, (before) => {
-      const cluster = before.people.length === 0 ? this.#node.users.cluster() : before.cluster
-      const after = { ...before, cluster, ...change(before) }
-      return { ...after, people: applyRules(before.people, after.people) }
+    const { records, settings, users } = this.#needs
+    const { value } = await records.write((batch) => {
+      const before = this.#read()
+      const cluster = before.people.length === 0 ? users.cluster() : before.cluster
+      const { people: changed, ...own } = { ...before, cluster, ...change(before) }
+      const people = applyRules(before.people, changed)
+      for (const { id } of before.people)
+        if (people.every((person) => person.id !== id)) batch.delete(personRecords, id)
+      for (const person of people) if (!before.people.includes(person)) batch.put(personRecords, person)
+      settings.edit(batch, staffSetting, () => own)
+      return { ...own, people }
     })
+    return value
   }
 }

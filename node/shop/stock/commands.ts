@@ -2,7 +2,7 @@ import { z } from 'zod'
 import { command, failed, succeeded } from '../../core/module.ts'
 import { applyCatalogChange } from '../catalog/apply.ts'
 import { catalogOptionsShape, restoreResult, shrinkResult } from '../catalog/commands.ts'
-import { catalogChangeItemsMax } from '../catalog/product.ts'
+import { catalogChangeItemsMax, fullTitle, type CatalogChangeResult } from '../catalog/product.ts'
 import { variantsMax } from '../catalog/variant.ts'
 import type { StockRows } from './stock-table.ts'
 import {
@@ -13,6 +13,8 @@ import {
   type StockChange,
   type StockLevel,
 } from './stock.ts'
+import { diffValues, limitChanges, describeBatch } from '../../util/audit.ts'
+import { watchProducts } from '../catalog/audit.ts'
 
 function applyChange(before: StockLevel | null, change: StockChange): StockLevel | null {
   if (change.isTracked === false) return null
@@ -64,6 +66,18 @@ export const updateStock = command('stock.update', {
   }),
   restore: (_rows, { levels }) =>
     levels.map((level) => level && { quantity: level[0], allowsOversell: level[1] === 1 }),
+  audit({ stock, variants }, { changes }) {
+    const before = changes.map(({ variant }) => stock.get(variant))
+    return () => {
+      const fields = changes.flatMap(({ variant }, index) => {
+        const info = variants.get(variant)!
+        const name = info.sku ?? fullTitle(info)
+        return diffValues({ [name]: before[index] }, { [name]: stock.get(variant) })
+      })
+      if (fields.length === 0) return []
+      return [{ action: 'stock.updated', subject: '', changes: limitChanges(fields) }]
+    }
+  },
 })
 
 /**
@@ -106,4 +120,14 @@ export const importProducts = command('stock.import', {
       stored,
       products.map(({ change }) => change),
     ),
+  author: ({ by }) => by,
+  // The stock of a batch is one entry, because a file may have all of it.
+  audit(rows) {
+    const describeProducts = watchProducts(rows)
+    return (result) => {
+      const { outcomes } = result as CatalogChangeResult
+      const count = outcomes.reduce((sum, { stockUpdated = 0 }) => sum + stockUpdated, 0)
+      return [...describeProducts(), ...describeBatch('stock.imported', 'variants', count)]
+    }
+  },
 })

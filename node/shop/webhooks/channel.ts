@@ -9,12 +9,12 @@ import type { Prepared } from '../events/delivery/senders.ts'
 import type { FeedEvent } from '../events/event.ts'
 import type { FeedRows } from '../events/events-table.ts'
 import type { EventFeed } from '../events/feed.ts'
-import type { SettingsService } from '../settings/settings.ts'
 import { saveProgress } from './commands.ts'
 import { webhookSenderRpcs } from './messages.ts'
 import { postTimeoutMs, type WebhookPorts } from './port.ts'
 import { classifyDelivery, postEvent } from './sender.ts'
-import { droppedEventsMax, findWebhook, webhookSetting } from './webhook.ts'
+import { droppedEventsMax, webhookRecords } from './webhook.ts'
+import type { RecordService } from '../records/records.ts'
 
 /** How webhook deliveries are scheduled. The low cap on the backoff lets them resume soon after an outage. */
 export const webhookPolicy: QueuePolicy = {
@@ -27,7 +27,7 @@ export const webhookPolicy: QueuePolicy = {
 
 /** The dependencies of the webhook services. */
 export type WebhookContext = Core<FeedRows & { readonly webhooks: ProgressTable }> &
-  WebhookPorts & { readonly feed: EventFeed; readonly settings: SettingsService }
+  WebhookPorts & { readonly feed: EventFeed; readonly records: RecordService }
 
 type ChannelContext = WebhookContext & { readonly disable: (name: string, why: string) => Promise<void> }
 
@@ -49,7 +49,8 @@ export class WebhookChannel implements Channel<ReceiverResponse> {
   }
 
   readers(): Reader[] {
-    return Object.entries(this.#context.settings.read(webhookSetting).value).map(([name, webhook]) => {
+    return this.#context.records.list(webhookRecords).map((webhook) => {
+      const { name } = webhook
       const mode = webhook.disabled === null ? 'on' : 'off'
       return {
         name,
@@ -78,8 +79,8 @@ export class WebhookChannel implements Channel<ReceiverResponse> {
   }
 
   async prepare(name: string, event: FeedEvent): Promise<Prepared<ReceiverResponse> | 'skipped'> {
-    const webhook = findWebhook(this.#context.settings.read(webhookSetting).value, name)
-    if (webhook === null) return 'skipped'
+    const webhook = this.#context.records.find(webhookRecords, name)?.value
+    if (webhook === undefined) return 'skipped'
     return { recipient: '', transmit: () => postEvent(this.#context, webhook, event) }
   }
 

@@ -1,7 +1,7 @@
 import { defineModule } from '../../core/module.ts'
 import { ProgressTable } from '../events/delivery/progress-table.ts'
 import { eventsModule } from '../events/module.ts'
-import { settingsModule } from '../settings/module.ts'
+import { recordsModule } from '../records/module.ts'
 import { saveProgress } from './commands.ts'
 import { webhookReportRpc, webhookSenderRpcs } from './messages.ts'
 import type { WebhookPorts } from './port.ts'
@@ -10,7 +10,7 @@ import { WebhookService } from './webhooks.ts'
 /** At-least-once delivery of the event feed to webhooks. */
 export const webhooksModule = defineModule({
   name: 'webhooks',
-  needs: [settingsModule, eventsModule],
+  needs: [recordsModule, eventsModule],
   meta: { webhook_progress: 'voters' },
   rows: ({ connection, meta }) => ({ webhooks: new ProgressTable(connection, meta, 'webhook_progress') }),
   rpcs: [webhookReportRpc, webhookSenderRpcs.assign, webhookSenderRpcs.permit],
@@ -21,8 +21,8 @@ export const webhooksModule = defineModule({
     webhook_attempts_failed_total: 'Webhook deliveries that failed.',
     webhook_events_given_up_total: 'Events that a webhook rejected for three days.',
   },
-  create: (core, { settings, feed }, { post, checkUrl, serializeEvent }: WebhookPorts) => {
-    const webhooks = new WebhookService({ ...core, settings, feed, post, checkUrl, serializeEvent })
+  create: (core, { records, feed }, { post, checkUrl, serializeEvent }: WebhookPorts) => {
+    const webhooks = new WebhookService({ ...core, records, feed, post, checkUrl, serializeEvent })
     core.metrics.collect(({ gauge }) => {
       const { waiting, failingMs } = webhooks.counts()
       gauge('webhook_events_waiting', 'Events that await delivery, on the primary.', waiting)

@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { text } from '../../util/id-schemas.ts'
 import { readerNamePattern, runSchema, type ReaderState } from '../events/delivery/delivery.ts'
-import type { Setting } from '../settings/setting.ts'
+import { defineRecords } from '../records/kind.ts'
 
 /** Maximum webhooks per shop. Each costs the primary time, and enlarges the delivery progress saved in the log. */
 export const webhooksMax = 20
@@ -16,6 +16,7 @@ export const webhookSecretsMax = 3
 export const webhookEventsMax = 100
 
 const webhookSchema = z.object({
+  name: text().regex(webhookNamePattern),
   url: text().max(webhookUrlLengthMax),
   /** The event type filter. `order` matches every `order.*` type, and an empty list matches all. */
   events: z.array(text().max(60)).max(webhookEventsMax),
@@ -39,12 +40,20 @@ const webhookSchema = z.object({
 /** The stored configuration of a webhook. */
 export type Webhook = z.infer<typeof webhookSchema>
 
-/** The setting that stores all webhooks by name. */
-export const webhookSetting: Setting<{ [name: string]: Webhook }> = {
+/** The webhooks. */
+export const webhookRecords = defineRecords({
   name: 'webhooks',
-  schema: z.record(text().regex(webhookNamePattern), webhookSchema),
-  initial: {},
-}
+  noun: 'webhook',
+  schema: webhookSchema,
+  idField: 'name',
+  countMax: webhooksMax,
+  // A URL may have a token, and the reason for disabling may quote the receiver.
+  secretFields: ['url', 'secrets', 'run'],
+  toAudited: ({ disabled, ...webhook }) => ({
+    subject: webhook.name,
+    fields: { ...webhook, disabled: disabled && { at: disabled.at } },
+  }),
+})
 
 /** How many of the events that a webhook gave up delivering are remembered, for display to administrators. */
 export const droppedEventsMax = 10
@@ -69,8 +78,3 @@ export type WebhookView = Pick<Webhook, 'url' | 'events' | 'disabled'> & {
 
 /** The editable fields of a webhook. */
 export type WebhookInput = Pick<Webhook, 'url' | 'events'> & { readonly isOn: boolean }
-
-/** Returns the named webhook, or null. It uses `hasOwn`, because `constructor` is a valid webhook name. */
-export function findWebhook(all: { readonly [name: string]: Webhook }, name: string): Webhook | null {
-  return Object.hasOwn(all, name) ? (all[name] ?? null) : null
-}

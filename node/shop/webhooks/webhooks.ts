@@ -10,15 +10,7 @@ import { WebhookChannel, type WebhookContext } from './channel.ts'
 import { webhookReportRpc } from './messages.ts'
 import { postEvent } from './sender.ts'
 import { generateSecret } from './signature.ts'
-import {
-  findWebhook,
-  webhookSetting,
-  webhookSecretsMax,
-  webhooksMax,
-  type Webhook,
-  type WebhookView,
-  type WebhookInput,
-} from './webhook.ts'
+import { webhookSecretsMax, type Webhook, type WebhookView, type WebhookInput, webhookRecords } from './webhook.ts'
 
 /** How long a rotated secret keeps signing, so that the receiver can switch over. */
 const secretGracePeriodMs = 86_400_000
@@ -39,7 +31,7 @@ export class WebhookService {
     }
     this.#channel = new WebhookChannel({ ...context, disable })
     this.#dispatcher = new Dispatcher(context, this.#channel)
-    context.settings.onChange(() => this.#channel.history.retainOnly(new Set(Object.keys(this.#all()))))
+    context.records.onChange(() => this.#channel.history.retainOnly(new Set(this.#all().map(({ name }) => name))))
     context.rpc.handle(webhookReportRpc, async (_from, { name }) => this.#report(name))
   }
 
@@ -56,12 +48,12 @@ export class WebhookService {
   }
 
   async list(): Promise<WebhookView[]> {
-    const webhooks = Object.entries(this.#all())
+    const webhooks = this.#all()
     if (webhooks.length === 0) return []
     const reports = await this.#collectReports(null)
     return webhooks
-      .toSorted(([one], [other]) => (one < other ? -1 : 1))
-      .map(([name, webhook]) => toView(name, webhook, reports))
+      .toSorted((one, other) => (one.name < other.name ? -1 : 1))
+      .map((webhook) => toView(webhook, reports))
   }
 
   /** Returns a webhook with its recent deliveries, newest first, or null if it does not exist. */
@@ -69,7 +61,7 @@ export class WebhookService {
     const webhook = this.#get(name)
     if (webhook === null) return null
     const reports = await this.#collectReports(name)
-    return { ...toView(name, webhook, reports), deliveries: mergeDeliveries(reports) }
+    return { ...toView(webhook, reports), deliveries: mergeDeliveries(reports) }
   }
 
   /**
@@ -102,9 +94,7 @@ export class WebhookService {
         throw new SoukError('conflict', `the webhook ${name} already exists`)
       shown = isOwn ? newest.secret : null
       if (before !== null) return { ...before, ...fields }
-      if (Object.keys(this.#all()).length >= webhooksMax)
-        throw new SoukError('conflict', `a shop has at most ${webhooksMax} webhooks`)
-      return { ...fields, secrets: [fresh], run: this.#newRun(after) }
+      return { name, ...fields, secrets: [fresh], run: this.#newRun(after) }
     })
     return shown
   }
@@ -156,12 +146,12 @@ export class WebhookService {
     return delivery
   }
 
-  #all(): { readonly [name: string]: Webhook } {
-    return this.#context.settings.read(webhookSetting).value
+  #all(): readonly Webhook[] {
+    return this.#context.records.list(webhookRecords)
   }
 
   #get(name: string): Webhook | null {
-    return findWebhook(this.#all(), name)
+    return this.#context.records.find(webhookRecords, name)?.value ?? null
   }
 
   #newRun(after: number): Webhook['run'] {
@@ -185,10 +175,10 @@ export class WebhookService {
 
   /** Stores the result of `edit` as the named webhook (null means none). Calls `edit` again after a write conflict. */
   async #update(name: string, edit: (webhook: Webhook | null) => Webhook | null): Promise<void> {
-    await this.#context.settings.update(webhookSetting, (all) => {
-      const { [name]: _before, ...others } = all
-      const after = edit(findWebhook(all, name))
-      return after === null ? others : { ...others, [name]: after }
+    await this.#context.records.write((batch) => {
+      const after = edit(this.#get(name))
+      if (after === null) batch.delete(webhookRecords, name)
+      else batch.put(webhookRecords, after)
     })
   }
 
@@ -205,7 +195,7 @@ export class WebhookService {
   }
 }
 
-function toView(name: string, { url, events, disabled }: Webhook, reports: readonly Report[]): WebhookView {
+function toView({ name, url, events, disabled }: Webhook, reports: readonly Report[]): WebhookView {
   const states = reports.find((report) => report.states !== null)?.states
   return { name, url, events, disabled, state: states?.find((known) => known.name === name)?.state ?? null }
 }

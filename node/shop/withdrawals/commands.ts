@@ -9,6 +9,7 @@ import { isPaidOrShipped } from '../orders/ledger/ledger.ts'
 import { findShippedAt } from '../orders/shipments/shipments.ts'
 import { statementSchema, withdrawalIdSchema, type Withdrawal } from './withdrawal.ts'
 import type { WithdrawalRow, WithdrawalRows } from './withdrawals-table.ts'
+import { named } from '../../util/audit.ts'
 
 /** The most receipts of each kind that one address gets in a day. */
 const dailyReceiptsMax = { full: 5, short: 2 } as const
@@ -121,4 +122,5 @@ export const updateWithdrawal = command('withdrawal.update', {
     for (const linked of new Set([before.order, after.order])) holdWithdrawn(rows, linked, index)
     return succeeded(null)
   },
+  audit: (_rows, { id }) => named('withdrawal.updated', id),
 })

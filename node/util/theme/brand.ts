@@ -1,12 +1,8 @@
 /** Schemas and defaults of the merchant's branding: name, logo, colors, footer, texts and locale. */
 
-import { z } from '@hono/zod-openapi'
-import type { Setting } from '../../shop/settings/setting.ts'
-import { type FieldError, invalidRequest } from '../field-errors.ts'
+import { z } from 'zod'
 import { omitUndefined } from '../id-schemas.ts'
 import { isCleanText } from '../ids.ts'
-import { check } from '../../../http/core/routes/input.ts'
-import { validateMessage } from '../../../http/core/ui/i18n/check.ts'
 import { presets } from './presets.ts'
 
 const text = (lengthMax: number): z.ZodString =>
@@ -93,16 +89,6 @@ export const brandBody = defineBrand(z.strictObject as typeof z.object)
 /** Branding overrides; every field is optional. */
 export type Brand = z.output<typeof brandSchema>
 
-/** The setting that holds the brand edited in the admin UI. */
-export const brandSetting: Setting<Brand> = {
-  name: 'brand',
-  schema: brandSchema,
-  initial: {},
-  isDivisible: true,
-}
-/** The setting that holds the brand last read from the `--theme` directory. */
-export const brandDefaultsSetting: Setting<Brand> = { ...brandSetting, name: 'brand-defaults' }
-
 const { accent, paper } = presets.modern
 const defaultBrand = { name: 'Souk', locale: 'en', accent, paper, texts: {} } as const
 /** A brand with the defaults applied. */
@@ -117,21 +103,4 @@ export function resolveBrand(theme: Brand, brand: Brand): ResolvedBrand {
   const inherited = brand.logo === undefined ? theme.darkLogo : undefined
   const darkLogo = (brand.logo ?? theme.logo) && (brand.darkLogo ?? inherited)
   return { ...defaultBrand, ...omitUndefined(theme), ...omitUndefined(brand), texts, darkLogo }
-}
-
-/** Lists the text overrides that are invalid. */
-export function listTextErrors(texts: Brand['texts'] = {}): FieldError[] {
-  return Object.entries(texts).flatMap(([name, text]) => {
-    const message = validateMessage(name, text)
-    return message === null ? [] : [{ path: `texts.${name}`, message }]
-  })
-}
-
-/** Validates a brand, including its text overrides. @throws `invalid-request`, naming the invalid field */
-export function checkBrand(value: unknown): Brand {
-  const brand = check(brandBody, value, 'shop')
-  const errors = listTextErrors(brand.texts)
-  const first = errors[0]
-  if (first !== undefined) throw invalidRequest(`shop: ${first.path}: ${first.message}`, errors)
-  return brand
 }

@@ -1,8 +1,8 @@
 /** Schemas of the sections that the home page and content pages are made of, and of links. */
 
-import { z } from '@hono/zod-openapi'
-import { defineImageSchema, lengthsMax } from '../../shop/collections/collection.ts'
+import { z } from 'zod'
 import { text } from '../id-schemas.ts'
+import { defineImageSchema, lengthsMax, trimmed } from './fields.ts'
 
 /** The most sections on a page. */
 export const sectionsMax = 20
@@ -10,9 +10,6 @@ export const sectionsMax = 20
 export const sectionItemsMax = 12
 /** The most collections on a page. Each costs a scan of the catalog. */
 export const pageCollectionsMax = 12
-
-/** Returns the schema of a text without the white space around it. */
-export const trimmed = (lengthMax: number) => text('contains invalid characters').trim().max(lengthMax)
 
 /** Validates the target of a link: a path in the shop, or an http, https, mailto or tel URL. */
 export const hrefSchema = trimmed(lengthsMax.href).regex(

@@ -1,25 +1,12 @@
 /** The theme: how the storefront looks, apart from the shop's name and language. */
 
-import { z } from '@hono/zod-openapi'
-import { lengthsMax } from '../../shop/collections/collection.ts'
-import type { Setting } from '../../shop/settings/setting.ts'
+import { z } from 'zod'
 import { type FieldError, requireValid } from '../field-errors.ts'
 import { omitUndefined, text } from '../id-schemas.ts'
-import { brandBody, hexColor, listTextErrors, type ResolvedBrand } from './brand.ts'
-import { builtInFonts } from '../../../http/core/ui/theme/fonts.ts'
+import { brandBody, hexColor, type ResolvedBrand, resolveBrand, type Brand } from './brand.ts'
 import { presets } from './presets.ts'
-import {
-  createSection,
-  hrefSchema,
-  linkSchema,
-  listSectionCollections,
-  pageCollectionsMax,
-  type Section,
-  sectionSchema,
-  sectionsMax,
-  trimmed,
-  withIds,
-} from './sections.ts'
+import { createSection, hrefSchema, linkSchema, listSectionCollections, pageCollectionsMax, type Section, sectionSchema, sectionsMax, withIds } from './sections.ts'
+import { lengthsMax, trimmed } from './fields.ts'
 
 /** The limits of a theme. Lengths are in characters. */
 export const themeLimits = {
@@ -31,6 +18,9 @@ export const themeLimits = {
   fonts: 8,
   fontsSizeBytes: 400 * 1024,
 } as const
+
+/** The names of the built-in fonts. They are stored, so they never change. */
+export const builtInFontNames = ['Figtree', 'Jost', 'Lora', 'Instrument Serif', 'Archivo Black', 'sans-serif', 'serif'] as const
 
 /** Matches the name of an uploaded font file. */
 const fontNamePattern = /^[\w-]{1,60}\.woff2$/
@@ -46,7 +36,7 @@ const brandFields = {
 } as const
 
 const links = z.array(linkSchema).max(themeLimits.sublinks).default([])
-const font = trimmed(70).describe(`${[...builtInFonts.keys()].join(', ')}, or the name of one of \`fonts\``)
+const font = trimmed(70).describe(`${builtInFontNames.join(', ')}, or the name of one of \`fonts\``)
 const sections = z.array(sectionSchema).max(sectionsMax)
 
 /** Some fields of a theme, in a request body, a file or a setting. Unknown fields are rejected. */
@@ -104,21 +94,6 @@ export type Theme = {
   readonly [Name in Exclude<ThemeField, keyof typeof brandFields>]-?: Exclude<ThemeFields[Name], undefined>
 } & Pick<ResolvedBrand, keyof typeof brandFields>
 
-const defineSetting = (name: string): Setting<ThemeFields> => ({
-  name,
-  schema: themeBody,
-  initial: {},
-  isDivisible: true,
-  isLarge: true,
-})
-
-/** The fields that the `--theme` directory has set. */
-export const themeDefaultsSetting = defineSetting('theme-defaults')
-/** The fields that staff have published, except `brandFields`. */
-export const themeSetting = defineSetting('theme')
-/** The fields that staff have changed and not yet published. */
-export const draftSetting = defineSetting('theme-draft')
-
 /** The theme of a new shop. */
 export const defaultTheme: Theme = {
   ...presets.modern,
@@ -137,6 +112,15 @@ export const defaultTheme: Theme = {
 /** Returns `theme` with the fields that `changes` sets. */
 export function applyFields(theme: Theme, changes: ThemeFields): Theme {
   return { ...theme, ...omitUndefined(changes) }
+}
+
+/** What the look of a shop is made of. The fields of staff override those of the `--theme` directory. */
+export type ThemeSources = readonly [brandDefaults: Brand, brand: Brand, defaults: ThemeFields, own: ThemeFields]
+
+/** Returns the complete brand and theme. */
+export function resolveTheme([brandDefaults, ownBrand, defaults, own]: ThemeSources) {
+  const brand = resolveBrand(brandDefaults, ownBrand)
+  return { brand, theme: [defaults, own, splitFields(brand)[0]].reduce(applyFields, defaultTheme) }
 }
 
 /** Splits fields into those that the brand stores, and the others. */
@@ -177,13 +161,12 @@ function* checkFonts({ fonts, headingFont, bodyFont }: Theme): Generator<FieldEr
       message: `all fonts together can be at most ${themeLimits.fontsSizeBytes / 1024} kB`,
     }
   for (const [path, name] of Object.entries({ headingFont, bodyFont }))
-    if (!builtInFonts.has(name) && !names.includes(name))
+    if (!builtInFontNames.some((one) => one === name) && !names.includes(name))
       yield { path, message: `the theme needs the font “${name}”, and would not have it` }
 }
 
 function* checkRules(theme: Theme, changes: ThemeFields): Generator<FieldError> {
   const { home = [], pages = [], menu, fonts, headingFont, bodyFont } = changes
-  yield* listTextErrors(changes.texts)
   yield* checkSections('home', home)
   yield* findRepeats(
     'pages',
@@ -203,12 +186,12 @@ function* checkRules(theme: Theme, changes: ThemeFields): Generator<FieldError> 
  * Checks changes that `themeBody` has parsed against the rules between fields, and returns them with an id for each section.
  * @throws `invalid-request`
  */
-export function checkChanges(theme: Theme, given: ThemeFields): ThemeFields {
+export function checkTheme(theme: Theme, given: ThemeFields, otherErrors: readonly FieldError[]): ThemeFields {
   const changes = omitUndefined({
     ...given,
     home: given.home && withIds(given.home),
     pages: given.pages?.map(({ name, sections }) => ({ name, sections: withIds(sections) })),
   })
-  requireValid([...checkRules(applyFields(theme, changes), changes)])
+  requireValid([...otherErrors, ...checkRules(applyFields(theme, changes), changes)])
   return changes
 }

@@ -34,8 +34,12 @@ function checkCoverage(file: Uint8Array): void {
     backup !== false && list(`SELECT 1 FROM ${name}`).length === 0 ? [name] : [],
   )
   assert.deepEqual(empty, transientTables, 'tables without rows')
-  const settings = readFileSync(new URL('../golden/settings.txt', import.meta.url), 'utf8').match(/^\S+/gm)
-  const unset = new Set(settings).difference(new Set(list('SELECT name FROM settings')))
+  const listGolden = (name: string): string[] =>
+    readFileSync(new URL(`../golden/${name}.txt`, import.meta.url), 'utf8').match(/^\S+/gm) ?? []
+  const empties = new Set(listGolden('records')).difference(new Set(list('SELECT kind FROM records')))
+  assert.deepEqual([...empties], [], 'kinds without a record')
+  const stored = new Set(list(`SELECT id FROM records WHERE kind = 'settings'`))
+  const unset = new Set(listGolden('settings')).difference(stored)
   assert.deepEqual([...unset], [], 'settings without a value')
 }
 

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { defineApplication } from '../../../node/core/application.ts'
 import type { AnyCommand, Command } from '../../../node/core/log/commands.ts'
 import type { LogRows } from '../../../node/core/log/rows.ts'
-import { createStateMachine, replace, type CommandBody } from '../../fixtures/stores.ts'
+import { createStateMachine, replace, type CommandBody, settingWrite } from '../../fixtures/stores.ts'
 import { root } from '../../repository/sources.ts'
 import { compareLogs, loadRules, type Rules } from './compare.ts'
 
@@ -30,7 +30,7 @@ function changeRule(isChanged: (has: boolean) => boolean): Rules {
 function compare(tree: Rules) {
   const connection = Reflect.get(createStateMachine().shop, 'connection') as InstanceType<Rules['Connection']>
   const bodies: CommandBody[] = [
-    { kind: 'setting.set', name: 'brand', revision: 0, json: '{}' },
+    { kind: 'records.write', ...settingWrite('brand', '{}') },
     { kind: 'catalog.write', changes: [replace('lamp')], by: 'test' },
   ]
   const entries = bodies.map((body, position) => ({

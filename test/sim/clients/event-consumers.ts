@@ -1,5 +1,5 @@
 import type { ShopEvent } from '../../../node/api.ts'
-import { webhookSetting } from '../../../node/shop/webhooks/webhook.ts'
+import { webhookRecords } from '../../../node/shop/webhooks/webhook.ts'
 import { voters } from '../checkers/convergence.ts'
 import type { Cluster } from '../machines/cluster.ts'
 import type { SeededRandom } from '../machines/random.ts'
@@ -98,7 +98,7 @@ export class EventConsumers {
 
   #expectedByWebhook(): { number: number; subject: string }[] {
     const incarnation = voters(this.#cluster.incarnations())[0]?.incarnation
-    const after = incarnation?.api.settings.read(webhookSetting).value[name]?.run.after ?? 0
+    const after = incarnation?.api.records.find(webhookRecords, name)?.value.run.after ?? 0
     return this.#expected().filter(({ number }) => number > after)
   }
 

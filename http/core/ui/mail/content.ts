@@ -1,7 +1,6 @@
 /** What an e-mail says, without markup. Its HTML and its text are both rendered from this, so they can't disagree. */
 
-import type { EventType, ShopEvent } from '../../../../node/api.ts'
-import type { Audience, MailDocument } from '../../../../node/shop/mail/mail.ts'
+import type { EventType, ShopEvent, Audience, MailDocument } from '../../../../node/api.ts'
 import type { VariantId } from '../../../../node/util/ids.ts'
 import type { AppContext } from '../../context.ts'
 import { type MessageKey, I18n } from '../i18n/messages.ts'

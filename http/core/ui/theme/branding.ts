@@ -1,21 +1,12 @@
 import type { NodeApi } from '../../../../node/api.ts'
-import type { Setting } from '../../../../node/shop/settings/setting.ts'
 import { isCountry } from '../../../../node/util/countries.ts'
 import { LruMap } from '../../../../node/util/lru.ts'
 import { trackValue } from '../../../../node/util/read-set.ts'
 import { getAdminLanguage } from '../i18n/admin.ts'
 import { validateMessage } from '../i18n/check.ts'
 import { I18n } from '../i18n/messages.ts'
-import { brandSetting, brandDefaultsSetting, resolveBrand, type Brand, type ResolvedBrand } from '../../../../node/util/theme/brand.ts'
-import {
-  applyFields,
-  defaultTheme,
-  splitFields,
-  themeDefaultsSetting,
-  themeSetting,
-  type Theme,
-  type ThemeFields,
-} from '../../../../node/util/theme/theme.ts'
+import type { ResolvedBrand } from '../../../../node/util/theme/brand.ts'
+import { splitFields, type Theme, type ThemeFields, resolveTheme, type ThemeSources } from '../../../../node/util/theme/theme.ts'
 
 /** What an `I18n` depends on. */
 type Language = Pick<ResolvedBrand, 'locale' | 'texts'> & { readonly timeZone: string }
@@ -26,13 +17,6 @@ const languagesMax = 20
 /** What the storefront is rendered with: the published branding, or a draft of it. */
 export type Look = Pick<Branding, 'revision' | 'brand' | 'theme' | 'i18n'>
 
-type Sources = readonly [Brand, Brand, ThemeFields, ThemeFields]
-
-function resolve([brandDefaults, ownBrand, defaults, own]: Sources): { brand: ResolvedBrand; theme: Theme } {
-  const brand = resolveBrand(brandDefaults, ownBrand)
-  return { brand, theme: [defaults, own, splitFields(brand)[0]].reduce(applyFields, defaultTheme) }
-}
-
 /** The current brand, theme and messages, updated whenever the settings change. Also sets the search's locale. */
 export class Branding {
   /** Returns a number that changes with any of them. A cached response that reads one depends on it. */
@@ -41,27 +25,28 @@ export class Branding {
   readonly #search: NodeApi['search']
   readonly #currencyDigits: () => number
   readonly #shopCountry: () => string | null
-  readonly #settings: NodeApi['settings']
+  readonly #themes: NodeApi['themes']
   readonly #quotes: NodeApi['quotes']
   readonly #languages = new LruMap<string, I18n>(languagesMax)
-  #sources: Sources
+  #sources: ThemeSources
   #brand: ResolvedBrand
   #theme: Theme
   #i18n: I18n
 
   constructor({
     settings,
+    themes,
     quotes,
     catalog,
     search,
-  }: Pick<NodeApi, 'settings' | 'quotes' | 'catalog' | 'search'>) {
+  }: Pick<NodeApi, 'settings' | 'themes' | 'quotes' | 'catalog' | 'search'>) {
     this.#shopCountry = () => quotes.settings().value.country ?? getLocaleCountry(this.#brand.locale)
     this.#currencyDigits = () => catalog.currency().digits
     this.#quotes = quotes
     this.#search = search
-    this.#settings = settings
-    this.#sources = this.#read()
-    ;({ brand: this.#brand, theme: this.#theme } = resolve(this.#sources))
+    this.#themes = themes
+    this.#sources = this.#themes.sources()
+    ;({ brand: this.#brand, theme: this.#theme } = resolveTheme(this.#sources))
     const { timeZone } = quotes.settings().value
     this.#i18n = this.getI18n({ ...this.#brand, timeZone })
     settings.onChange(() => this.#refresh())
@@ -83,7 +68,7 @@ export class Branding {
   withChanges(changes: ThemeFields): Look {
     const [defaults, own, ...themes] = this.#sources
     const [ofBrand, others] = splitFields(changes)
-    const resolved = resolve([defaults, { ...own, ...ofBrand }, themes[0], { ...themes[1], ...others }])
+    const resolved = resolveTheme([defaults, { ...own, ...ofBrand }, themes[0], { ...themes[1], ...others }])
     const i18n = this.getI18n({ ...resolved.brand, timeZone: this.#i18n.timeZone })
     return { ...resolved, i18n, revision: () => 0 }
   }
@@ -110,19 +95,14 @@ export class Branding {
     return i18n
   }
 
-  #read(): Sources {
-    const read = <Value>(setting: Setting<Value>): Value => this.#settings.read(setting).value
-    return [read(brandDefaultsSetting), read(brandSetting), read(themeDefaultsSetting), read(themeSetting)]
-  }
-
   #refresh(): void {
-    const sources = this.#read()
+    const sources = this.#themes.sources()
     const { timeZone } = this.#quotes.settings().value
     // Changes to other settings also lead here.
     const isBrandSame = sources.every((source, index) => source === this.#sources[index])
     if (isBrandSame && timeZone === this.#i18n.timeZone) return
     this.#sources = sources
-    ;({ brand: this.#brand, theme: this.#theme } = resolve(sources))
+    ;({ brand: this.#brand, theme: this.#theme } = resolveTheme(sources))
     this.#i18n = this.getI18n({ ...this.#brand, timeZone })
     this.#revision += 1
     this.#search.setLocale(this.#brand.locale)

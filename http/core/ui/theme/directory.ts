@@ -3,16 +3,16 @@
 import { readFileSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { isDeepStrictEqual } from 'node:util'
 import type { NodeApi } from '../../../../node/api.ts'
 import { findImageNames } from '../../../../node/util/image.ts'
-import { requireFits, type Setting } from '../../../../node/shop/settings/setting.ts'
 import type { Logger } from '../../../../node/util/clock.ts'
 import { SoukError, isSoukError } from '../../../../node/util/errors.ts'
 import { invalidRequest } from '../../../../node/util/field-errors.ts'
-import { brandDefaultsSetting, type Brand } from '../../../../node/util/theme/brand.ts'
+import type { Brand } from '../../../../node/util/theme/brand.ts'
 import { parseThemeFiles, themeFilePattern } from './files.ts'
-import { checkChanges, defaultTheme, splitFields, themeDefaultsSetting, type ThemeFields } from '../../../../node/util/theme/theme.ts'
+import { defaultTheme, splitFields, type ThemeFields } from '../../../../node/util/theme/theme.ts'
+import { requireFits } from '../../../../node/util/stored-size.ts'
+import { checkChanges } from './checks.ts'
 
 /**
  * The backoff range for retrying to store the theme in the replicated settings. An election can block that write for
@@ -41,8 +41,8 @@ export function readTheme(directory: string): ThemeDirectory {
   const json = JSON.stringify(theme)
   if (findImageNames(json).length > 0)
     throw invalidRequest('a theme with uploaded images can only be imported in the admin')
-  requireFits(themeDefaultsSetting, json)
-  requireFits(brandDefaultsSetting, JSON.stringify({ ...brand, ...shared }))
+  requireFits({ name: 'theme', isLarge: true }, json)
+  requireFits({ name: 'brand' }, JSON.stringify({ ...brand, ...shared }))
   return { brand: { ...brand, ...shared }, theme }
 }
 
@@ -56,12 +56,12 @@ function readOrThrow<T>(what: string, read: () => T): T {
 
 /** Writes this node's theme to the replicated settings, retrying until it succeeds or a newer theme replaces it. */
 export class ThemePublisher {
-  readonly #settings: NodeApi['settings']
+  readonly #themes: NodeApi['themes']
   readonly #logger: Logger
   #directory: ThemeDirectory | null = null
 
-  constructor(settings: NodeApi['settings'], logger: Logger) {
-    this.#settings = settings
+  constructor(themes: NodeApi['themes'], logger: Logger) {
+    this.#themes = themes
     this.#logger = logger
   }
 
@@ -82,11 +82,7 @@ export class ThemePublisher {
       delayMs = Math.min(2 * delayMs, retryMaxMs)
     ) {
       try {
-        const written = [
-          await this.#write(brandDefaultsSetting, directory.brand),
-          await this.#write(themeDefaultsSetting, directory.theme),
-        ]
-        if (!written.includes(true)) return
+        if (!(await this.#themes.setDefaults(directory.brand, directory.theme))) return
         this.#logger.info({}, 'published the theme to all nodes')
       } catch (error) {
         if (!isSoukError(error)) throw error
@@ -94,13 +90,5 @@ export class ThemePublisher {
         await sleep(delayMs, null, { ref: false })
       }
     }
-  }
-
-  /** Returns whether the setting had another value. */
-  async #write<Value>(setting: Setting<Value>, next: Value): Promise<boolean> {
-    const { value, revision } = this.#settings.read(setting)
-    if (isDeepStrictEqual(value, next)) return false
-    await this.#settings.write(setting, next, revision)
-    return true
   }
 }

@@ -1,6 +1,7 @@
 /** The fonts that Souk brings. All are under the SIL Open Font License, and served by the shop itself. */
 
 import { type AssetSource, defineAsset } from '../assets/sources.ts'
+import type { builtInFontNames } from '../../../../node/util/theme/theme.ts'
 
 const sans = "system-ui,'Segoe UI',Roboto,'Helvetica Neue',Arial,sans-serif"
 const serif = "Charter,'Iowan Old Style',Georgia,'Noto Serif',serif"
@@ -65,7 +66,7 @@ export const builtInFonts = new Map<string, Font>(
     },
     'sans-serif': { fallback: sans, headingWeight: 650 },
     serif: { fallback: serif, headingWeight: 500 },
-  }),
+  } satisfies Record<(typeof builtInFontNames)[number], Font>),
 )
 
 /** The files of all built-in fonts. */

@@ -3,7 +3,6 @@
 import { html, raw } from 'hono/html'
 import type { Product } from '../../../../node/shop/catalog/product.ts'
 import { findFormerPrice, singleVariantTitle, type Variant } from '../../../../node/shop/catalog/variant.ts'
-import { includesProduct } from '../../../../node/shop/collections/collection.ts'
 import { parseHandle, type Handle } from '../../../../node/util/ids.ts'
 import type { SharedContext } from '../../../core/context.ts'
 import type { SharedVisit } from '../../../core/routes/shared.ts'
@@ -171,7 +170,7 @@ function filterLink(name: 'category' | 'vendor' | 'tag', value: string): Html {
 
 /** Renders the way back to the category. catalog.js shows instead the collection that the shopper came from. */
 function breadcrumbs({ i18n, node }: SharedContext, product: Product): Html {
-  const collections = node.collections.published.filter((one) => includesProduct(one, product))
+  const collections = node.collections.listShowing(product)
   return html`<nav class="breadcrumbs" aria-label="${i18n.t('product.crumbs')}">
     <ul>
       <li><a href="/">${i18n.t('catalog.home')}</a></li>

@@ -1,13 +1,7 @@
 /** The form of a collection: everything but its chosen products. */
 
 import { html } from 'hono/html'
-import {
-  collectionHandleSchema,
-  collectionSchema,
-  filterValuesMax,
-  lengthsMax,
-  type Collection,
-} from '../../../../node/shop/collections/collection.ts'
+import { collectionHandleSchema, collectionSchema, filterValuesMax, type Collection } from '../../../../node/shop/collections/collection.ts'
 import type { FacetCount } from '../../../../node/shop/search/product-query.ts'
 import { invalidField } from '../../../../node/util/field-errors.ts'
 import { getRevision, requireRevision } from '../../../../node/util/revisions.ts'
@@ -29,9 +23,9 @@ import { msg, t } from '../../../core/ui/i18n/admin.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
 import { productsQuery } from '../../catalog/schemas.ts'
 import { imageFormLimits } from '../../images/uploads.ts'
-import { deleteCollection } from '../../theme/draft.ts'
 import { addPath, collectionHead, editHref, listPath } from './components.ts'
 import { coverInput } from './cover.ts'
+import { lengthsMax } from '../../../../node/util/theme/fields.ts'
 
 function listSorts(): Choice<Collection['sort']>[] {
   return [
@@ -168,7 +162,7 @@ export const collectionFormPages = editPages({
     })
   },
   next: (saved, { stored }) => `${editHref(saved)}${stored ? '' : '/products'}?done=saved`,
-  remove: ({ shop, context }) => deleteCollection(shop, context.req.param('handle') ?? '', null),
+  remove: ({ shop, context }) => shop.node.collections.delete(context.req.param('handle') ?? ''),
   layout: (fields, { stored }) => ({
     ...(stored
       ? { title: stored.value.title, head: collectionHead(stored.value, 'Details') }

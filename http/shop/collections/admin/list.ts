@@ -19,6 +19,7 @@ import type { Html, View } from '../../../core/ui/layouts/layout.ts'
 import { listSectionCollections } from '../../../../node/util/theme/sections.ts'
 import { collectionPath } from '../actions.ts'
 import { addPath, editHref, listPath } from './components.ts'
+import { paginate, listPageLength } from '../../../core/ui/forms/record-pages.ts'
 
 function listAlternatives(values: readonly string[]): string {
   return values.map((value) => t('“{value}”', { value })).join(` ${t('or')} `)
@@ -58,31 +59,36 @@ function row(shop: AppContext, collection: Collection, index: number): (Html | s
   ]
 }
 
-function listView(shop: AppContext, message: Html | ''): View {
-  const rows = shop.node.collections.all.map((collection, index) => row(shop, collection, index))
+function listView(visit: AdminVisit, message: Html | ''): View {
+  const { collections } = visit.shop.node
+  const { first, shown, links } = paginate(visit, listPath, collections.all)
+  const rows = shown.map(({ handle }, index) => row(visit.shop, collections.require(handle), first + index))
   const body = html`${pageHead(t('Collections'), addLink(addPath, t('Add collection')))} ${message}
     <p class="intro">
       ${tHtml('A collection groups products on a page of its own. The shop’s header lists collections in this order, and you can feature them on the <a>home page</a>.', { a: linkTo('/admin/home') })}
     </p>
-    ${listTable('list members', ['', t('Collection'), t('Shown in'), ''], rows, t('No collections yet.'))}`
+    ${listTable('list members', ['', t('Collection'), t('Shown in'), ''], rows, t('No collections yet.'))}
+    ${links}`
   return settingsView(t('Collections'), body)
 }
 
-async function moveCollection({ shop, context }: AdminVisit): Promise<View | Response> {
+async function moveCollection(visit: AdminVisit): Promise<View | Response> {
+  const { shop, context } = visit
   const position = Number((await readForm(context))['position'])
   const move = async (): Promise<Response> => {
     if (!Number.isInteger(position) || position < 1 || position > collectionsMax)
       throw invalidField('position', t('not a position in the list'))
     await shop.node.collections.put(context.req.param('handle') ?? '', requireFound, position)
-    return seeOther(shop, `${listPath}#collection-${position}`)
+    const page = position > listPageLength ? `?page=${Math.ceil(position / listPageLength)}` : ''
+    return seeOther(shop, `${listPath}${page}#collection-${position}`)
   }
-  return await attempt(move, (message) => listView(shop, message))
+  return await attempt(move, (message) => listView(visit, message))
 }
 
 /** The admin pages that list and reorder the collections. */
 export const collectionListPages = [
   adminPage('catalog:read').get(listPath, (visit) =>
-    listView(visit.shop, doneNotice(visit, msg('Collection'))),
+    listView(visit, doneNotice(visit, msg('Collection'))),
   ),
   adminPage('catalog:write').post(`${listPath}/:handle/move`, moveCollection),
 ]

@@ -11,20 +11,10 @@ import { InputTypes, type InputOptions } from '../../../core/ui/forms/inputs.ts'
 import { getAdminLanguage, linkTo, msg, t, tHtml } from '../../../core/ui/i18n/admin.ts'
 import { findLanguage, languageTags, readLanguage } from '../../../core/ui/i18n/languages.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
-import {
-  brandSetting,
-  brandFormSizeBytesMax,
-  resolveBrand,
-  logoExtensions,
-  logoFiles,
-  type LogoField,
-  logoTypes,
-  brandDefaultsSetting,
-  checkBrand,
-  type Brand,
-  type ResolvedBrand,
-} from '../../../../node/util/theme/brand.ts'
+import { brandFormSizeBytesMax, resolveBrand, logoExtensions, logoFiles, type LogoField, logoTypes, type Brand, type ResolvedBrand } from '../../../../node/util/theme/brand.ts'
 import { isLimited, pickRestricted, writeBrand } from '../permissions.ts'
+import { checkBrand } from '../../../core/ui/theme/checks.ts'
+import { brandSetting, brandDefaultsSetting } from '../../../../node/shop/theme/settings.ts'
 
 /** Says what shoppers get in a locale, unless it is a language that a native speaker has reviewed. */
 function languageNotice({ branding }: AppContext): Html | '' {

@@ -1,14 +1,6 @@
-import { isDeepStrictEqual } from 'node:util'
 import { html } from 'hono/html'
-import {
-  contentPagesSetting,
-  contentPagesMax,
-  contentPagesSchema,
-  titleLengthMax,
-  type ContentPage,
-} from '../../../../node/shop/content/content-page.ts'
-import { legalPageKinds, legalSetting } from '../../../../node/shop/content/legal.ts'
-import type { AppContext } from '../../../core/context.ts'
+import { titleLengthMax, type ContentPage, pageRecords, contentPageSchema } from '../../../../node/shop/content/content-page.ts'
+import { legalPageKinds } from '../../../../node/shop/content/legal.ts'
 import { largeForm } from '../../../core/limits.ts'
 import { check } from '../../../core/routes/input.ts'
 import { breadcrumb } from '../../../core/ui/admin-components.ts'
@@ -21,8 +13,9 @@ import type { Content } from '../../../core/ui/forms/fields.ts'
 import { type FormPage, settingsHead } from '../../../core/ui/forms/form-page.ts'
 import { linkTo, msg, t, tHtml } from '../../../core/ui/i18n/admin.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
-import { writePages } from '../../theme/draft.ts'
 import { contentPageHref } from '../storefront.ts'
+import { paginate } from '../../../core/ui/forms/record-pages.ts'
+import type { AdminVisit } from '../../../core/routes/admin-page.ts'
 
 const listPath = '/admin/pages'
 const path = `${listPath}/:name`
@@ -45,38 +38,39 @@ function editLayout(page: ContentPage): Omit<FormPage, 'fields'> {
   return { title: page.title, isWide: true, head, buttons }
 }
 
-function listLayout(shop: AppContext): Omit<FormPage, 'fields'> {
-  const rows = shop.node.content.pages.map((page) => [
+function listLayout(visit: AdminVisit): Omit<FormPage, 'fields'> {
+  const { shop } = visit
+  const { pages } = shop.node.content
+  const { shown, links } = paginate(visit, listPath, pages)
+  const rows = shown.map((page) => [
     html`<a href="${listPath}/${encodeURIComponent(page.name)}">${page.title}</a>`,
     html`<a href="${contentPageHref(page)}">${contentPageHref(page)}</a>`,
   ])
   const body = (form: Html, message: Content) =>
     html`${settingsHead(shop, listPath)}
       <p>
-        ${tHtml('Add pages such as a shipping and return policy, a legal notice or a privacy policy. Each is linked in the shop’s footer. Under <a>Legal</a>, choose which page holds which legal text.', { a: linkTo('/admin/legal') })}
+        ${tHtml('Add pages such as a shipping and return policy, a legal notice or a privacy policy. The shop’s footer links to the first 20, and to all legal texts. Under <a>Legal</a>, choose which page holds which legal text.', { a: linkTo('/admin/legal') })}
       </p>
-      ${message} ${rows.length === 0 ? '' : table('list', [t('Page'), 'URL'], rows)}
-      ${rows.length < contentPagesMax ? [html`<h2>${t('New page')}</h2>`, form] : ''}`
+      ${message} ${rows.length === 0 ? '' : table('list', [t('Page'), 'URL'], rows)} ${links}
+      <h2>${t('New page')}</h2>
+      ${form}`
   return { title: t('Pages'), buttons: html`<button>${t('Save')}</button>`, body }
 }
 
-/** All pages share one revision. With `?legal=`, a new page becomes that legal text. */
+/** With `?legal=`, a new page becomes that legal text. */
 const editor = new Editor({
   route: { path, addPath: listPath, listPath, donePath },
   noun: msg('page'),
   notices: { saved: msg('Pages saved.') },
-  load: ({ shop: { node }, context }) => {
-    const value = node.content.findPage(context.req.param('name'))
-    return value && { ...node.settings.read(contentPagesSetting), value }
-  },
+  load: ({ shop, context }) => shop.node.records.find(pageRecords, context.req.param('name')),
   initial: ({ shop, context }) => {
     const legal = parseLegalKind(context.req.query('legal'))
     const title = legal && shop.i18n.t(`legal.${legal}`)
-    return { ...shop.node.settings.read(contentPagesSetting), value: { title, legal } }
+    return { value: { title, legal } }
   },
   inputs: (input, { stored }) => ({
     legal: input.hidden().convert(parseLegalKind, String),
-    title: input.text(t('Title'), { lengthMax: titleLengthMax, ...(!stored && { errorPath: /\.name$/ }) }),
+    title: input.text(t('Title'), { lengthMax: titleLengthMax, ...(!stored && { errorPath: /^name$/ }) }),
     name: stored
       ? input
           .text(t('URL handle'), { hint: t('If you change it, the old URL redirects to the new one.') })
@@ -85,28 +79,18 @@ const editor = new Editor({
     text: input.richText(t('Text'), stored?.value.text, { rows: 12, marker: '' }),
   }),
   save: async ({ legal, title, text, name: typedName }, { shop, stored, revision }) => {
-    const { settings } = shop.node
     const name = typedName || (stored?.value.name ?? slugify(title, shop.branding.brand.locale))
-    const edited = { name, title, text }
-    const pages = shop.node.content.pages.map((page) => (page.name === stored?.value.name ? edited : page))
-    // An identical page is that of an earlier submission, whose response was lost.
-    if (!pages.some((page) => isDeepStrictEqual(page, edited))) pages.push(edited)
-    const renames = !stored || stored.value.name === name ? [] : [{ from: stored.value.name, to: name }]
-    await settings.write(contentPagesSetting, check(contentPagesSchema, pages, 'pages'), revision, renames)
-    if (legal)
-      await settings.update(legalSetting, (old) => ({ ...old, pages: { ...old.pages, [legal]: name } }))
+    const put = stored ? { previousId: stored.value.name, revision } : { isNew: true }
+    await shop.node.content.putPage(check(contentPageSchema, { name, title, text }, 'page'), put, legal)
     // The page's form says which parts won't be shown.
     if (findUnsupportedMarkup(text).length > 0) return `${listPath}/${encodeURIComponent(name)}?saved=true`
     return legal ? '/admin/legal?done=saved' : donePath
   },
   next: (href) => href,
-  remove: async ({ shop, context }, revision) => {
-    const { pages } = shop.node.content
-    const others = pages.filter(({ name }) => name !== context.req.param('name'))
-    if (others.length < pages.length) await writePages(shop, others, revision)
-  },
-  layout: (fields, { shop, stored }) => ({
-    ...(stored ? editLayout(stored.value) : listLayout(shop)),
+  remove: ({ shop, context }, revision) =>
+    shop.node.records.write((batch) => batch.delete(pageRecords, context.req.param('name') ?? '', revision)),
+  layout: (fields, edit) => ({
+    ...(edit.stored ? editLayout(edit.stored.value) : listLayout(edit)),
     fields: html`<div class="box">${Object.values(fields)}</div>`,
   }),
 })

@@ -10,8 +10,10 @@ import { section } from '../../../core/ui/forms/fields.ts'
 import { msg, t } from '../../../core/ui/i18n/admin.ts'
 import { getBuiltInMessages, type MessageKey } from '../../../core/ui/i18n/messages.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
-import { brandFormSizeBytesMax, brandSetting, checkBrand } from '../../../../node/util/theme/brand.ts'
+import { brandFormSizeBytesMax } from '../../../../node/util/theme/brand.ts'
 import { isCatalogText, isLimited, writeBrand } from '../permissions.ts'
+import { checkBrand } from '../../../core/ui/theme/checks.ts'
+import { brandSetting } from '../../../../node/shop/theme/settings.ts'
 
 const path = '/admin/texts'
 const foundMax = 50

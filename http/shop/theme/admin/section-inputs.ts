@@ -1,7 +1,6 @@
 /** The inputs of each type of section. */
 
 import { html } from 'hono/html'
-import { lengthsMax } from '../../../../node/shop/collections/collection.ts'
 import type { Handle } from '../../../../node/util/ids.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { select } from '../../../core/ui/components.ts'
@@ -14,6 +13,7 @@ import { type Section, sectionItemsMax } from '../../../../node/util/theme/secti
 import { coverInput } from '../../collections/admin/cover.ts'
 import { listShownProducts } from '../../search/actions.ts'
 import { hrefInput, rowButtons, rowList } from './links.ts'
+import { lengthsMax } from '../../../../node/util/theme/fields.ts'
 
 /** The name of each type of section. */
 export const sectionNames: { readonly [type in Section['type']]: string } = {

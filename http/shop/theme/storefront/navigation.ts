@@ -26,9 +26,10 @@ export function findTarget({ node }: SharedContext, href: string): 'shown' | 'un
   return collection.published ? 'shown' : 'unpublished'
 }
 
+/** Returns the links to as many collections as a menu can show. */
 function listCollectionLinks({ node }: SharedContext): Link[] {
-  const listed = node.collections.published.filter(({ inMenu }) => inMenu)
-  return listed.map((one) => ({ label: one.title, href: collectionPath(one) }))
+  const listed = node.collections.published.values().filter(({ inMenu }) => inMenu)
+  return [...listed.take(themeLimits.sublinks)].map((one) => ({ label: one.title, href: collectionPath(one) }))
 }
 
 /** Returns the menu of a theme that has none of its own. Many collections go into a submenu, so that the header keeps to one row. */
@@ -38,7 +39,7 @@ export function createMenu(shop: SharedContext): (Link & { links: Link[] })[] {
   const submenu = {
     label: i18n.t('catalog.collections'),
     href: '/collections',
-    links: links.slice(0, themeLimits.sublinks),
+    links,
   }
   const shown = links.length > collectionsMax ? [...links.slice(0, 3), submenu] : links
   return [...shown, { label: i18n.t('catalog.title'), href: '/products' }].map((item) => ({
@@ -50,9 +51,9 @@ export function createMenu(shop: SharedContext): (Link & { links: Link[] })[] {
 /** Returns the footer's columns of a theme that has none of its own. The legal pages stay in the last row. */
 export function createFooterColumns(shop: SharedContext): { label: string; links: Link[] }[] {
   const { node, i18n, branding } = shop
-  const legal = new Set(legalPageKinds.map((kind) => node.content.findLegalPage(kind)))
-  const pages = node.content.pages
-    .filter((page) => !legal.has(page))
+  const legal = new Set(legalPageKinds.map((kind) => node.content.findLegalPage(kind)?.name))
+  const pages = node.content.footerPages
+    .filter(({ name }) => !legal.has(name))
     .map((page) => ({ label: page.title, href: contentPageHref(page) }))
   const collections = listCollectionLinks(shop)
   const catalog = [

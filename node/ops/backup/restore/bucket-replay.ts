@@ -167,12 +167,11 @@ async function replayLog(stores: RestoringStores, replay: Replay): Promise<void>
   onDamage(damaged.find(({ through }) => through >= from)?.damage ?? cause, atMs)
 }
 
-/** Returns the images that products and settings refer to. */
+/** Returns the images that products, records and settings refer to. */
 export function listUsedImages({ shop }: RestoringStores): Set<ImageName> {
   const names = new Set<ImageName>()
-  const settings = shop.settings.since(0, Number.MAX_SAFE_INTEGER).map(({ json }) => json)
-  for (const texts of [settings, shop.products.texts()])
-    for (const text of texts) for (const name of findImageNames(text)) names.add(name)
+  for (const { text } of shop.records.texts()) for (const name of findImageNames(text)) names.add(name)
+  for (const text of shop.products.texts()) for (const name of findImageNames(text)) names.add(name)
   return names
 }
 

@@ -61,7 +61,7 @@ export type SendingChannel<Result extends object> = {
 /** The dependencies of `Senders`. */
 export type SenderContext = Core & {
   readonly feed: EventFeed
-  readonly settings: { newestRevision(): LogIndex; waitForRevision(revision: LogIndex): Promise<void> }
+  readonly records: { newestRevision(): LogIndex; waitForRevision(revision: LogIndex): Promise<void> }
 }
 
 /**
@@ -121,14 +121,14 @@ export class Senders<Result extends object> {
 
   /** Has a member make one attempt. Load the event in the same turn. `recipient` is null without a permit. */
   async run(sender: MemberId, reader: string, event: FeedEvent) {
-    const { rpc: router, settings, incarnationId } = this.#context
+    const { rpc: router, records, incarnationId } = this.#context
     const { rpcs, transmitTimeoutMs } = this.#channel
     const id = `${incarnationId} ${(this.#assignedCount += 1)}`
     const { promise, resolve, reject } = Promise.withResolvers<Ending<Result>>()
     const version = this.#readVersion()
     const assignment: Assignment<Result> = { sender, reader, event, version, permit: null, resolve }
     this.#assignments.set(id, assignment)
-    const request = { id, reader, event, settingsRevision: settings.newestRevision() }
+    const request = { id, reader, event, settingsRevision: records.newestRevision() }
     const options = { timeoutMs: prepareTimeoutMs + transmitTimeoutMs, lane: 'bulk' } as const
     router.request(sender, rpcs.assign, request, options).then(
       ({ result }) => this.#end(id, result === 'declined' ? 'lost' : result),
@@ -173,8 +173,8 @@ export class Senders<Result extends object> {
 
   /** Returns a value that changes when what a sender has rendered may no longer be sent. */
   #readVersion(): string {
-    const { log, stores, settings } = this.#context
-    return `${log.primaryTerm()} ${stores.shop.erasedIndex()} ${settings.newestRevision()}`
+    const { log, stores, records } = this.#context
+    return `${log.primaryTerm()} ${stores.shop.erasedIndex()} ${records.newestRevision()}`
   }
 
   #decide(from: MemberId, id: string, recipient: string): boolean {
@@ -192,10 +192,10 @@ export class Senders<Result extends object> {
 
   /** Returns whether this node can render as the primary would. It waits briefly for newer settings. */
   async #prepareToSend(settingsRevision: LogIndex): Promise<boolean> {
-    const { readiness, settings } = this.#context
+    const { readiness, records } = this.#context
     if (readiness.reason() !== null || !this.#channel.canSend()) return false
-    if (settings.newestRevision() < settingsRevision) await settings.waitForRevision(settingsRevision)
-    return settings.newestRevision() >= settingsRevision
+    if (records.newestRevision() < settingsRevision) await records.waitForRevision(settingsRevision)
+    return records.newestRevision() >= settingsRevision
   }
 
   async #attempt(

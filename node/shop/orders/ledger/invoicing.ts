@@ -57,7 +57,7 @@ function toPayment({ settings }: OrderRows, order: OrderRecord): Pick<InvoiceDra
   const { paymentMethod: method } = order
   if (method === undefined) return {}
   const { name, schema, initial } = paymentSetting
-  // `setting.set` stores any text, which must not stop the state machine.
+  // `records.write` stores any text, which must not stop the state machine.
   const current = schema.safeParse(tryParseJson(settings.get(name)?.json ?? '{}')).data ?? initial
   return {
     payment: { method, ...(isUnpaid(order) ? getInstructions(current, method) : { instructions: '' }) },

@@ -8,7 +8,6 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { definedAssets } from '../../../../http/core/ui/assets/sources.ts'
 import { presets } from '../../../../node/util/theme/presets.ts'
 import { legalPageLabels } from '../../../../http/shop/content/legal.ts'
-import { contentPagesSetting } from '../../../../node/shop/content/content-page.ts'
 import { legalPageKinds, legalSetting } from '../../../../node/shop/content/legal.ts'
 import { sampleCollections, sampleHome } from '../../../../scripts/cluster/sample-collections.ts'
 import { configure } from '../../../fixtures/invoices.ts'
@@ -114,7 +113,7 @@ describe('with a menu, a welcome, price notes and legal pages', () => {
       await put(app, `collections/${handle}`, json)
     await put(app, 'home', sampleHome)
     const written = legalPageKinds.map((name) => ({ name, title: legalPageLabels[name], text: name }))
-    await app.node.settings.write(contentPagesSetting, written, 0)
+    await app.node.content.replacePages(written, 0)
     const pages = Object.fromEntries(legalPageKinds.map((kind) => [kind, kind]))
     await app.node.settings.write(legalSetting, { ...legalSetting.initial, pages }, 0)
   })

@@ -1,10 +1,10 @@
 /** The recipients of alerts, the test alert, and the probe for uptime monitors. */
 
 import { expect, test } from 'vitest'
-import { staffSetting, type Person } from '../../../../node/shop/staff/people.ts'
 import { mailSetting } from '../../../../node/shop/mail/mail.ts'
 import { asAdmin, fetchFrom, startShop } from '../../../fixtures/shop.ts'
 import { AdminClient } from '../../admin-client.ts'
+import { type Person, personRecords } from '../../../../node/shop/staff/person.ts'
 
 function person(name: string, role: Person['role'], joinedAt: string | null): Person {
   const rest = { version: 1, passwordHash: null, passkeys: [], challengeAtMs: 0, invitation: null }
@@ -35,7 +35,7 @@ test('the test alert goes to the owners and the added addresses, and only then i
     person('invited', 'owner', null),
     person('max', 'manager', joinedAt),
   ]
-  await app.node.settings.update(staffSetting, (staff) => ({ ...staff, people }))
+  await app.node.records.write((batch) => batch.replaceAll(personRecords, people, null))
   expect((await clerk.post('/admin/alerts', { addresses: 'ops', revision: '0' })).status).toBe(400)
   await clerk.post('/admin/alerts', { addresses: 'ops@shop.test\r\nADA@shop.test', revision: '0' })
   network.hasSmtp = () => true

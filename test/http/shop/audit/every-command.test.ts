@@ -3,7 +3,6 @@
 import { expect, onTestFinished, test } from 'vitest'
 import { actingAs } from '../../../../http/core/auth/actor.ts'
 import { application } from '../../../../node/modules.ts'
-import { descriptions } from '../../../../node/shop/audit/describe.ts'
 import type { AuditEntry } from '../../../../node/shop/audit/entry.ts'
 import { beginReview } from '../../../../node/shop/orders/review/apply-review.ts'
 import { toRedirectId } from '../../../../node/shop/redirects/redirect.ts'
@@ -45,7 +44,7 @@ test('the log opens after every kind of command that it records, and names who s
   // A step without a function sends its body.
   const steps: Record<string, object | (() => Promise<unknown>)> = {
     'audit.record': { action: 'export.downloaded', subject: 'orders' },
-    'setting.set': { name: 'other', revision: 0, json: '{"a":1}' },
+    'records.write': () => node.content.putPage({ name: 'about', title: 'About', text: '' }, {}),
     'checkout.configure': () => configure(node, { invoiceRetentionYears: 3 }),
     'invoices.set-numbering': {
       numbering: {
@@ -135,7 +134,8 @@ test('the log opens after every kind of command that it records, and names who s
     'orders.erase': { orders: [id] },
     'account.erase': { user },
   }
-  expect(Object.keys(steps).sort()).toEqual(['audit.record', ...descriptions.keys()].sort())
+  const audited = [...application.commands.byKind.values()].filter((command) => 'audit' in command)
+  expect(Object.keys(steps).sort()).toEqual(audited.map(({ kind }) => kind).sort())
 
   let count = (await openLog(app, clerk)).length
   for (const [kind, step] of Object.entries(steps)) {

@@ -1,7 +1,7 @@
 /** Content pages: edited in the admin UI and linked from the storefront footer. */
 
 import { expect, test, vi } from 'vitest'
-import { contentPagesSetting, contentPagesSchema } from '../../../../node/shop/content/content-page.ts'
+import { contentPagesSchema, pageRecords } from '../../../../node/shop/content/content-page.ts'
 import { asAdmin, fetchFrom, startShop, type TestNode } from '../../../fixtures/shop.ts'
 import { AdminClient } from '../../admin-client.ts'
 
@@ -42,7 +42,7 @@ test('the URL survives a title change, and a conflict loses neither the saved ch
   const revision = /name="revision" value="(\d+)"/.exec(late.text)?.[1] ?? ''
   await clerk.post('/admin/pages/imprint', { title: 'Legal', text: 'Also typed', revision })
   expect((await fetchFrom(app, '/pages/imprint', { headers: browser })).text).toContain('<h1>Legal</h1>')
-  const next = /name="revision" value="(\d+)"/.exec((await clerk.get('/admin/pages')).text)?.[1] ?? ''
+  const next = /name="revision" value="(\d+)"/.exec((await clerk.get('/admin/pages/imprint')).text)?.[1] ?? ''
   await clerk.post('/admin/pages/imprint', { remove: 'true', revision: next })
   expect((await fetchFrom(app, '/pages/imprint', { headers: browser })).status).toBe(404)
 })
@@ -71,8 +71,7 @@ test('resubmitting a new page after a lost response creates it once', async () =
   const page = { title: ' Shipping', text: 'Send it **back**.\r\n\r\nIn its box.', revision: '0' }
   await clerk.post('/admin/pages', page)
   // Another page is added before the retry.
-  const revision = /name="revision" value="(\d+)"/.exec((await clerk.get('/admin/pages')).text)?.[1] ?? ''
-  await clerk.post('/admin/pages', { title: 'Imprint', text: 'Here', revision })
+  await clerk.post('/admin/pages', { title: 'Imprint', text: 'Here' })
   const again = await clerk.post('/admin/pages', page)
   expect([again.status, again.headers.get('location')]).toEqual([303, '/admin/pages?saved=true'])
   const { json } = await fetchFrom(app, '/api/admin/pages', { headers: asAdmin })
@@ -83,7 +82,7 @@ test('saving a concurrently deleted page recreates it, and deleting twice succee
   const { app } = await startShop()
   const clerk = await AdminClient.at(app)
   await clerk.post('/admin/pages', { title: 'Imprint', text: 'Here', revision: '0' })
-  const seen = /name="revision" value="(\d+)"/.exec((await clerk.get('/admin/pages')).text)?.[1] ?? ''
+  const seen = /name="revision" value="(\d+)"/.exec((await clerk.get('/admin/pages/imprint')).text)?.[1] ?? ''
   for (let times = 0; times < 2; times += 1) {
     const deleted = await clerk.post('/admin/pages/imprint', { remove: 'true', revision: seen })
     expect(deleted.headers.get('location')).toBe('/admin/pages?saved=true')
@@ -100,6 +99,6 @@ test('a stored name is accepted even if this runtime’s Unicode version lacks i
   const unassignedCharacter = '\u{50000}'
   const pages = [{ name: unassignedCharacter, title: 'Imprint', text: '' }]
   expect(
-    [contentPagesSchema, contentPagesSetting.schema].map((schema) => schema.safeParse(pages).success),
+    [contentPagesSchema, pageRecords.schema.array()].map((schema) => schema.safeParse(pages).success),
   ).toEqual([false, true])
 })

@@ -1,13 +1,13 @@
 import { randomUUID } from 'node:crypto'
 import sharp from 'sharp'
 import { expect, test } from 'vitest'
-import { brandSetting, type Brand } from '../../../../node/util/theme/brand.ts'
-import { contentPagesSetting } from '../../../../node/shop/content/content-page.ts'
+import type { Brand } from '../../../../node/util/theme/brand.ts'
 import { legalSetting } from '../../../../node/shop/content/legal.ts'
 import { configure, shippingRate } from '../../../fixtures/checkout.ts'
 import { fetchFrom, type TestNode } from '../../../fixtures/shop.ts'
 import { publishTheme } from '../theme/client.ts'
 import { contact, mailingShop, order, readMails } from './mailbox.ts'
+import { brandSetting } from '../../../../node/shop/theme/settings.ts'
 
 async function setBrand({ node: { settings } }: TestNode, brand: Brand): Promise<void> {
   await settings.write(brandSetting, brand, settings.read(brandSetting).revision)
@@ -84,7 +84,7 @@ test('a confirmation has the legal texts in full only if the shop sells in the E
   const { settings } = app.node
   const text =
     '<h2>Period</h2><p>14&nbsp;days,<br>\n see <a href="/pages/form">the form</a>.</p><ol><li><p>One</p><li>Two</ol>'
-  await settings.write(contentPagesSetting, [{ name: 'returns', title: 'Returns', text }], 0)
+  await app.node.content.replacePages([{ name: 'returns', title: 'Returns', text }], 0)
   await settings.write(legalSetting, { ...legalSetting.initial, pages: { withdrawal: 'returns' } }, 0)
   await order(app)
 

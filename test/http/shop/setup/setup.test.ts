@@ -2,7 +2,6 @@
 
 import { expect, test } from 'vitest'
 import type { Checklist } from '../../../../http/shop/setup/checklist.ts'
-import { contentPagesSetting } from '../../../../node/shop/content/content-page.ts'
 import { legalPageKinds, legalSetting } from '../../../../node/shop/content/legal.ts'
 import { sampleCollections, sampleHome } from '../../../../scripts/cluster/sample-collections.ts'
 import { createSampleSettings, samplePaymentMethods } from '../../../../scripts/cluster/sample-shop.ts'
@@ -153,7 +152,7 @@ test('the dashboard shows the checklist until every step is done or skipped', as
   await send('PUT', 'payment-methods', { onDelivery: { enabled: true } })
   expect(await listOpen()).toContain('tax')
   await app.node.quotes.update((now) => ({ ...now, taxRates: [...now.taxRates.slice(1), untaxedElsewhere] }))
-  await app.node.settings.update(contentPagesSetting, () => [{ name: 'law', title: 'Law', text: 'Text' }])
+  await app.node.content.putPage({ name: 'law', title: 'Law', text: 'Text' }, {})
   cluster.network.hasSmtp = () => true
   await send('PUT', 'mail/settings', {
     senderAddress: 'a@shop.test',

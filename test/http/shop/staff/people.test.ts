@@ -127,7 +127,7 @@ test('a session is no key, expires, and ends with the admin token, which alone w
 test('the admin token logs in and out without a primary', async () => {
   const { app, cluster } = await startShop({ nodes: 3 })
   for (const name of ['n2', 'n3']) cluster.host(name).kill()
-  await vi.waitFor(() => expect(app.node.settings.isCurrent()).toBe(false), waitMs)
+  await vi.waitFor(() => expect(app.node.records.isCurrent()).toBe(false), waitMs)
   const operator = await AdminClient.at(app)
   const headers = operator.headers()
   expect(await isLoggedIn(operator)).toBe(true)

@@ -126,7 +126,7 @@ test('a partitioned minority stays in service, but does not treat its settings a
   const cluster = await startFive()
   cutLinks(cluster, 'n3-n1 n3-n2 n3-n4 n5-n1 n5-n2 n5-n4')
   await cluster.runFor(11_000)
-  expect(cluster.up.map(({ api }) => api.settings.isCurrent())).toEqual([true, true, false, true, false])
+  expect(cluster.up.map(({ api }) => api.records.isCurrent())).toEqual([true, true, false, true, false])
   expect(cluster.up.filter(({ api }) => !api.cluster.ready().ready)).toEqual([])
 })
 

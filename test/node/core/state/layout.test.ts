@@ -78,7 +78,7 @@ test.for<[string, (each: Declaration) => boolean, string]>([
   [
     'sends to non-voters',
     ({ scope }) => scope === 'every-node',
-    `availability catalog_versions former_variants members settings products redirects removed_members variants
+    `availability catalog_versions former_variants members records record_products products redirects removed_members variants
      catalog cluster_id cluster_level currency former_members cluster_time_ms members_version placements timelines`,
   ],
   [

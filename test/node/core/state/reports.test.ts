@@ -28,10 +28,10 @@ function setUp() {
   const fire = (delayMs: number): void =>
     timers.forEach((timer) => timer.delayMs === delayMs && timer.callback())
   const runner = new ReportRunner({ clock, shop: stores.shop })
-  const run = (sql = 'SELECT name FROM settings', steps = 1) => runner.run(testReport, { sql, steps })
+  const run = (sql = 'SELECT id AS name FROM records', steps = 1) => runner.run(testReport, { sql, steps })
   const endless = (sql?: string) => run(sql, Infinity).catch((error: unknown) => error)
   const connection = stores.connections.shop
-  const put = (name: string) => connection.run("INSERT INTO settings VALUES (?, 1, '{}')", name)
+  const put = (name: string) => connection.run("INSERT INTO records SELECT 'a', count(*), ?, 1, '', '{}', '' FROM records", name)
   return { stores, connection, failures, time, fire, run, endless, put }
 }
 
@@ -41,7 +41,7 @@ test('a report sees every earlier commit, cannot write, and its thread ends when
   expect(threadId).not.toBe(0)
   put('a')
   expect(await run()).toEqual({ rows: [{ name: 'a' }], threadId })
-  await expect(run('DELETE FROM settings RETURNING name')).rejects.toThrow('READONLY')
+  await expect(run('DELETE FROM records RETURNING id')).rejects.toThrow('READONLY')
   fire(idleMs)
   expect((await run()).threadId).toBeGreaterThan(threadId)
   expect(failures).toEqual([])
@@ -76,7 +76,7 @@ test('a wipe takes one step per pause while reports run, and closing ends them',
     'WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n LIMIT 50000) SELECT count(*) FROM n, meta'
   const running = [endless(slow), endless(slow)]
   await run()
-  connection.run('DELETE FROM settings')
+  connection.run('DELETE FROM records')
   let pauses = 0
   await stores.shop.wipe(async () => void (pauses += 1))
   expect(pauses).toBe(1)
@@ -123,7 +123,7 @@ test('a deleted file is a storage failure', async () => {
 test('corruption that the thread finds is a storage failure', async () => {
   const { connection, run, failures } = setUp()
   connection.database.unsafeMode().exec(`PRAGMA writable_schema = ON;
-    UPDATE sqlite_schema SET sql = 'CREATE garbage' WHERE name = 'settings'`)
+    UPDATE sqlite_schema SET sql = 'CREATE garbage' WHERE name = 'records'`)
   await expect(run()).rejects.toThrow('SQLITE_CORRUPT')
   expect(failures.map(({ constructor }) => constructor.name)).toEqual(['CorruptShopError'])
 })

@@ -1,7 +1,6 @@
 import { expect, test } from 'vitest'
 import { actingAs } from '../../../../http/core/auth/actor.ts'
 import { application } from '../../../../node/modules.ts'
-import { descriptions } from '../../../../node/shop/audit/describe.ts'
 import { diffValues } from '../../../../node/util/audit.ts'
 import { putCode } from '../../../fixtures/checkout.ts'
 import { stockedCluster } from '../../../fixtures/simulated-cluster.ts'
@@ -9,12 +8,11 @@ import { stockedCluster } from '../../../fixtures/simulated-cluster.ts'
 const zoe = { kind: 'person', name: 'Zoë' }
 
 test('each kind of command is audited, or is known not to come from staff', () => {
-  const others = [...application.commands.byKind.keys()].filter((kind) => !descriptions.has(kind))
+  const others = [...application.commands.byKind].flatMap(([kind, command]) => ('audit' in command ? [] : kind))
   const byNodes =
     /^(cluster\.create|member\.(declare|weigh|complete-hand-off)|state\.check|restart\.|remote-images\.|\w+\.checkpoint)/
   const byShoppers = /^(account\.|tokens\.|address\.|guest\.|order\.(place|refuse)|withdrawal\.receive)/
   expect(others.filter((kind) => !byNodes.test(kind) && !byShoppers.test(kind)).sort()).toEqual([
-    'audit.record',
     'erasure.continue',
     'invoice-buyers.expire',
     'order.expire',
@@ -72,15 +70,18 @@ test('a search finds an entry behind many others, and pages end', async () => {
   expect([first.items.length, second.items.length, second.next]).toEqual([2, 1, null])
 })
 
-test('the objects of a list are compared by name', () => {
+test('the objects of a list are compared by name, and a secret field has no values', () => {
   const [first, second] = [
     { name: 'DHL', price: 490, countries: ['DE'] },
     { name: 'UPS', price: 900 },
   ]
-  expect(diffValues({ rates: [first, second] }, { rates: [{ ...second, price: 950 }] }, /price/)).toEqual([
-    { field: 'rates.DHL.name', before: null, after: null },
+  const before = { rates: [first, second], key: { secret: 'a' } }
+  const after = { rates: [{ ...second, price: 950 }], key: { secret: 'b' } }
+  expect(diffValues(before, after, ['key'])).toEqual([
+    { field: 'rates.DHL.name', before: 'DHL', after: null },
     { field: 'rates.DHL.price', before: '490', after: null },
-    { field: 'rates.DHL.countries', before: null, after: null },
+    { field: 'rates.DHL.countries', before: '["DE"]', after: null },
     { field: 'rates.UPS.price', before: '900', after: '950' },
+    { field: 'key.secret', before: null, after: null },
   ])
 })

@@ -4,12 +4,7 @@ import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { diffProducts } from '../../../../node/shop/catalog/diff.ts'
 import { HistoryTable, historyEntriesMax } from '../../../../node/shop/catalog/history-table.ts'
-import {
-  fieldChangesMax,
-  type CatalogHistoryEntry,
-  type FieldChange,
-  type ProductChange,
-} from '../../../../node/shop/catalog/product.ts'
+import type { CatalogHistoryEntry, ProductChange } from '../../../../node/shop/catalog/product.ts'
 import type { Handle } from '../../../../node/util/ids.ts'
 import { asAdmin, fetchFrom, stockedShop } from '../../../fixtures/shop.ts'
 import {
@@ -20,6 +15,7 @@ import {
   product,
   variant,
 } from '../../../fixtures/stores.ts'
+import { fieldChangesMax, type FieldChange } from '../../../../node/util/audit.ts'
 
 const lampFields = { title: 'Lamp', vendor: 'Brass & Co', variants: [variant('LAMP', 100)] }
 

@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest'
-import { type ContentPage, contentPagesSetting } from '../../../../node/shop/content/content-page.ts'
+import type { ContentPage } from '../../../../node/shop/content/content-page.ts'
 import { legalSetting } from '../../../../node/shop/content/legal.ts'
 import { startCluster } from '../../../fixtures/simulated-cluster.ts'
 
 test('a legal text needs a page that exists and is not empty', async () => {
   const cluster = await startCluster({ nodes: 1 })
-  const { content, settings } = cluster.hosts[0]!.api
-  const setPages = (...pages: ContentPage[]) => cluster.run(settings.update(contentPagesSetting, () => pages))
+  const { content } = cluster.hosts[0]!.api
+  const setPages = (...pages: ContentPage[]) => cluster.run(content.replacePages(pages, null))
   const choose = () => cluster.run(content.saveLegal({ ...legalSetting.initial, pages: { terms: 'law' } }, 0))
   await expect(choose()).rejects.toMatchObject({ data: { errors: [{ path: 'pages.terms' }] } })
   const page = { name: 'law', title: 'Law', text: 'Text' }

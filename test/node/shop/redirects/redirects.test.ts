@@ -5,8 +5,6 @@ import {
   redirectsPerCommandMax,
   toCanonicalPath,
 } from '../../../../node/shop/redirects/redirect.ts'
-import { setSetting } from '../../../../node/shop/settings/commands.ts'
-import { largeSettingSizeBytesMax } from '../../../../node/shop/settings/setting.ts'
 import type { Handle } from '../../../../node/util/ids.ts'
 import { startCluster } from '../../../fixtures/simulated-cluster.ts'
 import type { Host } from '../../../sim/machines/host.ts'
@@ -51,28 +49,6 @@ test('redirects, deletions and the most changed handles of a command reach a non
   expect([away.api.redirects.get(id), away.api.redirects.findTarget('/products/a0')]).toEqual([null, null])
   expect(await cluster.run(away.api.redirects.count())).toBe(redirectsPerCommandMax)
 })
-
-test.for([
-  { spareBytes: 1, handle: 'ab' },
-  { spareBytes: 0, handle: 'a' },
-])(
-  'a theme with $spareBytes spare bytes names $handle after a rename to ab',
-  async ({ spareBytes, handle }) => {
-    const cluster = await startCluster({ nodes: 1 })
-    const [{ api, parts, stores }] = cluster.hosts as [Host]
-    const toJson = (product: string, font: string): string => JSON.stringify({ product, font })
-    const font = 'x'.repeat(largeSettingSizeBytesMax - toJson('a', '').length - spareBytes)
-    await cluster.run(parts.log.submit(setSetting, { name: 'theme', revision: 0, json: toJson('a', font) }))
-    const price = { amount: 1, currency: api.catalog.currency().code }
-    const fields = { title: 'P', variants: [{ title: '', price }] }
-    for (const to of ['a', 'ab'] as Handle[])
-      await cluster.run(
-        api.catalog.change([{ op: 'merge', handle: to, previousHandle: 'a' as Handle, fields }], 'Ada'),
-      )
-    expect(JSON.parse(stores.shop.settings.get('theme')!.json).product).toBe(handle)
-    expect(api.redirects.findTarget('/products/a')).toBe('/products/ab')
-  },
-)
 
 test('a full table takes no new redirect, and a chain has an end', () => {
   const next = (path: string): string | null =>

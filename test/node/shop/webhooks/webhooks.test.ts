@@ -4,7 +4,7 @@
 
 import { Webhook } from 'standardwebhooks'
 import { expect, onTestFinished, test, vi } from 'vitest'
-import { webhookSetting } from '../../../../node/shop/webhooks/webhook.ts'
+import { webhookRecords } from '../../../../node/shop/webhooks/webhook.ts'
 import { dayMs } from '../../../../node/util/durations.ts'
 import type { OrderId, UserId } from '../../../../node/util/ids.ts'
 import { stockedCluster, type SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
@@ -171,7 +171,7 @@ test('a webhook that fails for three days is disabled, and resumes from its curs
   cluster.setClusterTime(3 * dayMs + 60_000)
   await cluster.waitFor(
     'it is off',
-    () => (cluster.up[0] as Host).api.settings.read(webhookSetting).value['books']?.disabled !== null,
+    () => (cluster.up[0] as Host).api.records.find(webhookRecords, 'books')?.value.disabled !== null,
   )
   expect((await find(shop))?.disabled?.why).toContain('three days')
   receiver.isDead = false

@@ -4,9 +4,9 @@
  */
 
 import { expect, test } from 'vitest'
-import { brandSetting } from '../../../../../node/util/theme/brand.ts'
 import en from '../../../../../http/i18n/en.json' with { type: 'json' }
 import { asAdmin, fetchFrom, startShop } from '../../../../fixtures/shop.ts'
+import { brandSetting } from '../../../../../node/shop/theme/settings.ts'
 
 const anonymousPages = [
   '/',

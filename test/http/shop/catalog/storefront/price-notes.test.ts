@@ -1,7 +1,6 @@
 /** Unit prices and the notes on tax and shipping: how they are entered, and where they are shown. */
 
 import { expect, test } from 'vitest'
-import { contentPagesSetting } from '../../../../../node/shop/content/content-page.ts'
 import { legalSetting } from '../../../../../node/shop/content/legal.ts'
 import { parseHandle } from '../../../../../node/util/ids.ts'
 import { configure, shippingRate, taxRate } from '../../../../fixtures/checkout.ts'
@@ -129,7 +128,7 @@ test('the notes follow the rates and the variant, and link to the shipping polic
   await configure(app.node)
   expect(await read(list)).toContain('plus tax, plus shipping')
   await configure(app.node, german)
-  await settings.write(contentPagesSetting, [{ name: 'delivery', title: 'Delivery', text: 'By post' }], 0)
+  await app.node.content.replacePages([{ name: 'delivery', title: 'Delivery', text: 'By post' }], 0)
   await settings.write(legalSetting, { ...legalSetting.initial, pages: { shipping: 'delivery' } }, 0)
   for (const path of [list, '/suggestions?q=tea'])
     expect(await read(path)).toContain('incl. tax, plus shipping')

@@ -1,0 +1,100 @@
+/** The admin API of a kind of records. A record's revision is its ETag. */
+
+import { z } from '@hono/zod-openapi'
+import type { RecordKind, Stored } from '../../../node/api.ts'
+import { SoukError } from '../../../node/util/errors.ts'
+import { invalidField } from '../../../node/util/field-errors.ts'
+import type { Permission } from '../auth/roles.ts'
+import { largeJsonSizeBytesMax } from '../limits.ts'
+import { administrator, JsonResult } from './endpoint.ts'
+import { check, readHeader, requireSameAsPath } from './input.ts'
+import { pageQuery, requestObject } from './request-schemas.ts'
+import { createListSchema, responseObject } from './response-schemas.ts'
+import { ifMatchHeader, readIfMatch, replaceSpec, toEtagHeader } from './versions.ts'
+
+type Options = {
+  /** The name of a record's schema in the OpenAPI document, such as `SizeGuide`. */
+  readonly name: string
+  readonly read: Permission
+  readonly write: Permission
+  /** The schemas of a request's fields, if they are stricter than those of the stored record. */
+  readonly fields?: z.ZodRawShape
+  /** False if the feature has its own `GET` for the list. */
+  readonly hasList?: false
+}
+
+function toResult({ value, revision }: Stored<unknown>): JsonResult {
+  return new JsonResult(value, toEtagHeader(revision))
+}
+
+/** Returns `GET PATH`, which lists a page of records, and `GET`, `PUT` and `DELETE` for `PATH/{ID}`. */
+export function recordEndpoints<Value>(path: string, kind: RecordKind<Value>, options: Options) {
+  const { name, read, write, fields = kind.shape, hasList = true } = options
+  const { idField } = kind
+  const noun = kind.noun.replaceAll('-', ' ')
+  const itemPath = `${path}/{${idField}}`
+  const idSchema = fields[idField] as z.ZodType<string>
+  const response = responseObject(name, kind.shape)
+  const getId = (summary: unknown): string => (summary as Record<string, string>)[idField]!
+  const notFound = () => new SoukError('not-found', `there is no such ${noun}`)
+  const list = administrator(read).get(path, {
+    summary: `List the ${kind.plural}, in order`,
+    query: pageQuery,
+    responses: { 200: createListSchema(response) },
+    handler: ({ shop: { node }, query: { cursor, limit } }) => {
+      const all = node.records.list(kind)
+      const first = cursor === undefined ? 0 : all.findIndex((one) => getId(one) === cursor) + 1
+      if (cursor !== undefined && first === 0)
+        throw invalidField('cursor', 'the cursor does not belong to this list; start again without it')
+      const ids = all.slice(first, first + limit).map(getId)
+      const items = ids.flatMap((id) => node.records.find(kind, id) ?? []).map(({ value }) => value)
+      return { items, next: first + limit < all.length ? ids.at(-1) : null }
+    },
+  })
+  return [
+    ...(hasList ? [list] : []),
+    administrator(read).get(itemPath, {
+      summary: `Get one ${noun}`,
+      responses: { 200: response },
+      handler: ({ shop, context }) => {
+        const found = shop.node.records.find(kind, context.req.param(idField))
+        if (found === null) throw notFound()
+        return toResult(found)
+      },
+    }),
+    administrator(write).put(itemPath, {
+      ...replaceSpec,
+      summary: `Create or replace one ${noun}. Another \`${idField}\` in the body renames it`,
+      body: requestObject(`${name}Input`, { ...fields, [idField]: idSchema.optional() }),
+      bodySizeBytesMax: largeJsonSizeBytesMax,
+      responses: { 200: response },
+      handler: async ({ shop: { node }, context, body }) => {
+        const inPath = check(z.object({ [idField]: idSchema }), context.req.param(), 'path')
+        const previousId = getId(inPath)
+        const value = { ...inPath, ...body } as Value
+        const written = await node.records.write((batch) => {
+          const isAbsent = batch.get(kind, previousId) === undefined
+          // The retry of a rename finds only the new id.
+          if (isAbsent && batch.get(kind, getId(value)) === undefined) {
+            requireSameAsPath(idField, previousId, getId(value))
+            if (readHeader(context, 'if-match') !== undefined)
+              throw new SoukError('precondition-failed', `there is no such ${noun}`)
+          }
+          return batch.put(kind, value, { previousId, revision: readIfMatch(context) })
+        })
+        return toResult(written)
+      },
+    }),
+    administrator(write).delete(itemPath, {
+      summary: `Delete one ${noun}`,
+      headers: ifMatchHeader,
+      responses: { 204: 'Deleted' },
+      problems: ['not-found', ...replaceSpec.problems],
+      handler: async ({ shop, context }) => {
+        await shop.node.records.write((batch) => {
+          if (!batch.delete(kind, context.req.param(idField) ?? '', readIfMatch(context))) throw notFound()
+        })
+      },
+    }),
+  ]
+}

@@ -1,0 +1,29 @@
+/** The checks of a brand and a theme that need the storefront's texts. */
+
+import { invalidRequest, type FieldError } from '../../../../node/util/field-errors.ts'
+import { brandBody, type Brand } from '../../../../node/util/theme/brand.ts'
+import { checkTheme, type Theme, type ThemeFields } from '../../../../node/util/theme/theme.ts'
+import { check } from '../../routes/input.ts'
+import { validateMessage } from '../i18n/check.ts'
+
+/** Lists the text overrides that are invalid. */
+export function listTextErrors(texts: Brand['texts'] = {}): FieldError[] {
+  return Object.entries(texts).flatMap(([name, text]) => {
+    const message = validateMessage(name, text)
+    return message === null ? [] : [{ path: `texts.${name}`, message }]
+  })
+}
+
+/** Validates a brand, including its text overrides. @throws `invalid-request`, naming the invalid field */
+export function checkBrand(value: unknown): Brand {
+  const brand = check(brandBody, value, 'shop')
+  const errors = listTextErrors(brand.texts)
+  const first = errors[0]
+  if (first !== undefined) throw invalidRequest(`shop: ${first.path}: ${first.message}`, errors)
+  return brand
+}
+
+/** Like `checkTheme`, and also checks the text overrides. @throws `invalid-request` */
+export function checkChanges(theme: Theme, given: ThemeFields): ThemeFields {
+  return checkTheme(theme, given, listTextErrors(given.texts))
+}

@@ -1,0 +1,40 @@
+import { diffValues, limitChanges, type Audited } from '../../util/audit.ts'
+import type { OrderId } from '../../util/ids.ts'
+import { listDocuments } from './ledger/invoicing.ts'
+import { getLedger } from './ledger/ledger.ts'
+import { pickPersonalData } from './order.ts'
+import type { OrderRows } from './orders-table.ts'
+
+/**
+ * Returns the function that describes the changes of an order from now on, for the audit log. Without `verb`,
+ * the action is named after the first entry that the command adds to the order's history.
+ */
+export function watchOrder(rows: OrderRows, id: OrderId, verb?: string): () => Audited[] {
+  const read = () => {
+    const order = rows.orders.get(id)
+    if (order === null) return null
+    const { number, status, total, holds, confirmBy, history, lines } = order
+    const { paid, refunded, credited } = getLedger(order)
+    const money = { total, paid: paid || null, refunded: refunded || null, credited: credited || null }
+    const items = lines.map(({ title, quantity, unitPrice }) => ({ name: title, quantity, unitPrice }))
+    const facts = { status, ...money, holds, confirmBy, invoice: listDocuments(rows, order)[0], items }
+    const { contact, tracking, ...rest } = pickPersonalData(order)
+    // These are compared as a whole, because the path of a field would have what the shopper wrote.
+    const written = Object.entries(rest).map(([field, value]) => [field, JSON.stringify(value)] as const)
+    const personal = { contact, tracking, ...Object.fromEntries(written), staffMetadata: order.staffMetadata }
+    return { number, history, facts, personal }
+  }
+  const before = read()
+  return () => {
+    const after = read()
+    if (after === null) return []
+    const step = after.history[before?.history.length ?? 0]
+    const changes = [
+      ...diffValues(before?.facts, after.facts).filter(({ field }) => !field.endsWith('.name')),
+      ...(before === null ? [] : diffValues(before.personal, after.personal, 'all')),
+    ]
+    if (step === undefined && changes.length === 0 && verb !== 'payment-requested') return []
+    const action = `order.${verb ?? (step?.status === 'changed' ? 'updated' : step?.status) ?? 'updated'}`
+    return [{ action, subject: after.number ?? '', subjectId: id, changes: limitChanges(changes) }]
+  }
+}

@@ -1,0 +1,200 @@
+import { assert, SoukError, staleRevisionMessage } from '../../util/errors.ts'
+import { invalidField, requireValid, toFieldErrors } from '../../util/field-errors.ts'
+import { requireFits } from '../../util/stored-size.ts'
+import { renamesMax, type Change, type Condition, type RecordsWrite } from './commands.ts'
+import { getId, type Codec, type RecordKind } from './kind.ts'
+import { productIdsKind, toProductId } from './product-ids.ts'
+import type { RecordsTable } from './records-table.ts'
+import type { Replica } from './replica.ts'
+
+/** Is told that a record gets another id, or is deleted if `to` is null. It may add changes to the batch. */
+export type Follower = (batch: Batch, from: string, to: string | null) => void
+
+/** How a put relates to what is stored. */
+export type PutOptions = {
+  /** The record's id until now, if the put may change it. */
+  readonly previousId?: string | undefined
+  /** The revision that the record must have, or null for any. A put that is already in effect succeeds. */
+  readonly revision?: number | null | undefined
+  /** Refuses to replace a different record with this id. */
+  readonly isNew?: boolean | undefined
+  /** Moves the record to this place, from 1. Without it, the record stays in its place, or goes last. */
+  readonly position?: number | undefined
+}
+
+/** What a batch needs. */
+export type BatchContext = {
+  readonly table: RecordsTable
+  readonly getReplica: <Value>(codec: Codec<Value>) => Replica<Value>
+  readonly followers: ReadonlyMap<string, readonly Follower[]>
+}
+
+/** A change that is not committed yet. `before` or `after` is undefined for a record that does not exist. */
+type Pending<Value = unknown> = Pick<Change, 'id' | 'previousId' | 'position'> & {
+  readonly codec: Codec<Value>
+  readonly before: Value | undefined
+  readonly after: Value | undefined
+}
+
+const isEqual = (one: unknown, other: unknown): boolean => JSON.stringify(one) === JSON.stringify(other)
+
+function stale(revision: number): SoukError {
+  return new SoukError('precondition-failed', staleRevisionMessage, { revision })
+}
+
+function validate<Value>({ schema }: Codec<Value>, value: Value): Value {
+  const { data, error } = schema.safeParse(value)
+  requireValid(toFieldErrors(error))
+  return data as Value
+}
+
+/**
+ * The changes of one log entry, and the revisions on which they depend. Its methods change nothing yet.
+ * They throw `invalid-request` for a value that its schema rejects, and `precondition-failed`.
+ */
+export class Batch {
+  readonly #context: BatchContext
+  readonly #conditions = new Map<string, Condition>()
+  readonly #pending = new Map<string, Pending>()
+
+  constructor(context: BatchContext) {
+    this.#context = context
+  }
+
+  /** Returns a value with the changes of this batch, or undefined. */
+  get<Value>(codec: Codec<Value>, id: string): Value | undefined {
+    const pending = this.#pending.get(`${codec.kind}/${id}`) as Pending<Value> | undefined
+    return pending === undefined ? this.#context.getReplica(codec).read(id).value : pending.after
+  }
+
+  /** Creates or replaces a record. Returns it as it will be stored. */
+  put<Value>(kind: RecordKind<Value>, given: NoInfer<Value>, options: PutOptions = {}): Value {
+    const value = validate(kind, given)
+    const id = getId(kind, value)
+    const { previousId = id, revision = null, isNew = false, position } = options
+    const replica = this.#context.getReplica(kind)
+    const [current, previous] = [replica.read(id), replica.read(previousId)]
+    const isRenamed = previousId !== id && previous.revision > 0
+    const isInEffect = !isRenamed && isEqual(current.value, value)
+    if (!isInEffect && current.revision > 0 && (isNew || previousId !== id))
+      throw invalidField(kind.idField, `“${id}” is already in use`)
+    if (!isInEffect && revision !== null && revision !== previous.revision) throw stale(previous.revision)
+    const renamed = isRenamed && { previousId, before: previous.value }
+    this.#add({ codec: kind, id, before: current.value, after: value, position, ...renamed })
+    if (isRenamed) this.#notify(kind, previousId, id)
+    return value
+  }
+
+  /** Stores a value that does not hold its id, such as a setting. `revision` is as in `PutOptions`. */
+  set<Value>(codec: Codec<Value>, id: string, given: Value, revision: number | null = null): void {
+    const [after, current] = [validate(codec, given), this.#context.getReplica(codec).read(id)]
+    if (revision !== null && revision !== current.revision && !isEqual(current.value, after))
+      throw stale(current.revision)
+    this.#add({ codec, id, before: current.value, after })
+  }
+
+  /** Deletes a record if it has `revision`, or whatever its revision if that is null. Returns if it exists. */
+  delete<Value>(kind: RecordKind<Value>, id: string, revision: number | null = null): boolean {
+    const current = this.#context.getReplica(kind).read(id)
+    if (current.revision === 0) return false
+    if (revision !== null && revision !== current.revision) throw stale(current.revision)
+    this.#add({ codec: kind, id, before: current.value, after: undefined })
+    this.#notify(kind, id, null)
+    return true
+  }
+
+  /**
+   * Makes `values` the records of a kind, in this order. Only those that differ are written. `revision` is
+   * that of the kind, as in `PutOptions`. `previousIds` has the former id of each record that gets a new one.
+   */
+  replaceAll<Value>(
+    kind: RecordKind<Value>,
+    values: readonly NoInfer<Value>[],
+    revision: number | null,
+    previousIds: ReadonlyMap<string, string> = new Map(),
+  ): void {
+    const current = this.#context.getReplica(kind).revision()
+    const wanted = values.map((value) => previousIds.get(getId(kind, value)) ?? getId(kind, value))
+    const stored = new Set(this.#context.table.list(kind.kind).map(({ id }) => id))
+    for (const id of stored.difference(new Set(wanted))) this.delete(kind, id)
+    // The stored records that have no place yet. They follow those that have, in their old order.
+    const unplaced = new Set([...stored].filter((id) => this.#pending.get(`${kind.kind}/${id}`) === undefined))
+    for (const [index, previousId] of wanted.entries()) {
+      const [next = previousId] = unplaced
+      unplaced.delete(previousId)
+      this.put(kind, values[index]!, { previousId, position: next === previousId ? undefined : index + 1 })
+    }
+    const isChanged = this.#pending.values().some(({ codec }) => codec === kind)
+    if (isChanged && revision !== null && revision !== current) throw stale(current)
+  }
+
+  /** Makes the batch depend on a revision. Every read while the batch is being built calls it. */
+  require(condition: Condition): void {
+    const { kind, id } = condition
+    this.#conditions.set(id === undefined ? kind : `${kind}/${id}`, condition)
+  }
+
+  /** Returns the body of the batch's command. @throws `too-large` */
+  toCommand(): RecordsWrite {
+    const pending = [...this.#pending.values()]
+    const changes = pending.map((one) => this.#encode(one))
+    const renames = pending.flatMap(({ codec: { urlPrefix: prefix }, previousId: from, id: to }) =>
+      prefix === undefined || from === undefined ? [] : [{ prefix, from, to }],
+    )
+    if (renames.length > renamesMax)
+      throw new SoukError('too-large', `one request can change at most ${renamesMax} URLs`)
+    // The revision of a kind covers its records.
+    const isNeeded = ({ kind, id }: Condition): boolean => id === undefined || !this.#conditions.has(kind)
+    return {
+      conditions: [...this.#conditions.values().filter(isNeeded)],
+      changes,
+      renames,
+      audit: pending.flatMap(({ codec, before, after, position }) => codec.describe(before, after, position)),
+      isHousekeeping: pending.every(({ codec }) => codec.isHousekeeping === true),
+    }
+  }
+
+  #add<Value>(change: Pending<Value>): void {
+    const { codec, id, before, after, previousId, position } = change
+    const key = `${codec.kind}/${id}`
+    assert(this.#pending.get(key)?.previousId === undefined, 'a batch changes a renamed record only once')
+    if (after !== undefined && position === undefined && previousId === undefined && isEqual(before, after))
+      this.#pending.delete(key)
+    else this.#pending.set(key, change)
+  }
+
+  #notify({ kind }: { readonly kind: string }, from: string, to: string | null): void {
+    for (const follow of this.#context.followers.get(kind) ?? []) follow(this, from, to)
+  }
+
+  #encode({ codec, id, previousId, position, before, after }: Pending): Change {
+    const { kind, countMax, plural = kind, detailFields = [], mapProducts } = codec
+    if (after === undefined) return { kind, id, json: null }
+    const { table } = this.#context
+    const products = new Set<string>()
+    const toId = (handle: string): string => {
+      const product = toProductId(table, handle)
+      products.add(product)
+      return product
+    }
+    const stored = mapProducts === undefined ? after : mapProducts(after, toId)
+    if (products.size > 0) this.require({ kind: productIdsKind, revision: table.kindRevision(productIdsKind) })
+    const whole = JSON.stringify(stored)
+    // A value that shrinks is never refused, so that a deletion can always take its references along.
+    if (before === undefined || JSON.stringify(after).length > JSON.stringify(before).length)
+      requireFits({ name: countMax === undefined ? id : `${plural}/${id}`, isLarge: codec.isLarge }, whole)
+    const pick = (isDetail: boolean): string => {
+      const fields = Object.entries(stored as object)
+      return JSON.stringify(Object.fromEntries(fields.filter(([name]) => detailFields.includes(name) === isDetail)))
+    }
+    return {
+      kind,
+      id,
+      ...(previousId !== undefined && { previousId }),
+      ...(detailFields.length === 0 ? { json: whole } : { json: pick(false), details: pick(true) }),
+      ...(products.size > 0 && { products: [...products] }),
+      ...(position !== undefined && { position }),
+      ...(countMax !== undefined && { limit: { countMax, plural } }),
+    }
+  }
+}

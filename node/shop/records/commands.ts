@@ -1,0 +1,101 @@
+import { z } from 'zod'
+import type { ApplyOutcome } from '../../core/log/outcome.ts'
+import { command, failed, staleRevision, succeeded } from '../../core/module.ts'
+import { auditedSchema } from '../../util/audit.ts'
+import { text } from '../../util/id-schemas.ts'
+import { largeSettingSizeBytesMax } from '../../util/stored-size.ts'
+import { changesMax } from './messages.ts'
+import type { RecordRows, RecordsTable } from './records-table.ts'
+
+/** The kind of the rows that hold settings. */
+export const settingsKind = 'settings'
+/** The most changed ids of one command that leave redirects. They must fit one page of that change stream. */
+export const renamesMax = 100
+
+const namePattern = /^[a-z][a-z-]{0,39}$/
+const idSchema = text().min(1).max(255)
+const jsonSchema = text().max(largeSettingSizeBytesMax)
+
+const conditionSchema = z.object({
+  kind: text().max(40),
+  /** Without it, `revision` is that of the kind. */
+  id: text().optional(),
+  /** 0 for a record that must not exist. */
+  revision: z.int().min(0),
+})
+/** A revision that the proposer has read, and that must still be current. */
+export type Condition = z.infer<typeof conditionSchema>
+
+const changeSchema = z
+  .object({
+    kind: text().regex(namePattern),
+    id: idSchema,
+    /** The record's id until now, if that was another. */
+    previousId: idSchema.optional(),
+    /** Null deletes the record. */
+    json: jsonSchema.nullable(),
+    details: jsonSchema.optional(),
+    products: z.array(text()).optional(),
+    /** The record's new place, from 1, after the earlier changes of the command. */
+    position: z.int().min(1).optional(),
+    /** The most records of the kind, and what the error calls them. */
+    limit: z.object({ countMax: z.int().min(1), plural: text().max(60) }).optional(),
+  })
+  // The state machine trusts the settings that have a dot in their names. Each has a command of its own.
+  .refine(
+    ({ kind, id, previousId = id }) => kind !== settingsKind || (namePattern.test(id) && previousId === id),
+    'not the name of a setting',
+  )
+/** A put or a deletion of one record. */
+export type Change = z.infer<typeof changeSchema>
+
+const bodySchema = z.object({
+  conditions: z.array(conditionSchema).max(2 * changesMax),
+  changes: z.array(changeSchema).max(changesMax),
+  /** The pages that have moved, for the module `redirects`. */
+  renames: z.array(z.object({ prefix: text().max(100), from: idSchema, to: idSchema })).max(renamesMax),
+  audit: z.array(auditedSchema).max(changesMax),
+  isHousekeeping: z.boolean(),
+})
+/** The body of `records.write`. */
+export type RecordsWrite = z.infer<typeof bodySchema>
+
+function isMet(records: RecordsTable, { kind, id, revision }: Condition): boolean {
+  return revision === (id === undefined ? records.kindRevision(kind) : (records.getHead(kind, id)?.revision ?? 0))
+}
+
+/** Returns why the changes of one kind can't be applied, or null. Changes that add no record meet any limit. */
+function checkKind(records: RecordsTable, kind: string, changes: Change[]): ApplyOutcome<never> | null {
+  const has = (id: string): boolean => records.getHead(kind, id) !== null
+  const ids = changes.flatMap(({ id, previousId }) => (previousId === undefined ? [id] : [id, previousId]))
+  if (new Set(ids).size < ids.length || changes.some(({ id, previousId }) => previousId && has(id)))
+    return failed('invalid-request', 'two records would have the same id')
+  const added = changes.filter(({ id, previousId = id, json }) => json !== null && !has(previousId))
+  const growth = added.length - changes.filter(({ id, json }) => json === null && has(id)).length
+  const limit = added[0]?.limit
+  if (limit === undefined || growth <= 0 || records.count(kind) + growth <= limit.countMax) return null
+  return failed('conflict', `a shop can have at most ${limit.countMax} ${limit.plural}`)
+}
+
+/**
+ * Applies all changes if all conditions hold, and otherwise none. The JSON is opaque, so voters on releases
+ * with different schemas reach the same result. The result is the log index of the entry.
+ */
+export const writeRecords = command('records.write', {
+  level: 1,
+  body: bodySchema,
+  result: z.int(),
+  isHousekeeping: ({ isHousekeeping }) => isHousekeeping,
+  apply({ records }: RecordRows, { conditions, changes }, { index }) {
+    if (!conditions.every((one) => isMet(records, one))) return staleRevision(records.newestIndex())
+    for (const [kind, ofKind] of Map.groupBy(changes, (change) => change.kind)) {
+      const refusal = checkKind(records, kind, ofKind)
+      if (refusal !== null) return refusal
+    }
+    for (const { json, ...change } of changes)
+      if (json === null) records.delete(change.kind, change.id, index)
+      else records.set({ ...change, json }, index)
+    return succeeded(index)
+  },
+  audit: (_rows, body) => () => body.audit,
+})

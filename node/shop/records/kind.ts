@@ -1,0 +1,114 @@
+/** The declaration of a kind of records. */
+
+import type { z } from 'zod'
+import { describeChange, type Audited, type SecretFields } from '../../util/audit.ts'
+
+/** How values are stored, read and audited. Records and settings both have one. */
+export type Codec<Value> = {
+  /** The `kind` of its rows. */
+  readonly kind: string
+  readonly schema: z.ZodType<Value>
+  /** A stored value that fails validation loses only the invalid parts, instead of being skipped. */
+  readonly isDivisible?: boolean | undefined
+  /** Raises the size limit to `largeSettingSizeBytesMax`. */
+  readonly isLarge?: boolean | undefined
+  /** Set if an idle shop changes it too. Such a change does not make a backup outdated. */
+  readonly isHousekeeping?: boolean | undefined
+  readonly detailFields?: readonly string[]
+  readonly countMax?: number
+  readonly plural?: string
+  readonly urlPrefix?: string | undefined
+  /** Returns `value` with `map` applied to each product handle in it. It must change nothing else. */
+  mapProducts?(this: void, value: Value, map: (handle: string) => string): Value
+  /** Returns the audit entries of a change. A value is undefined while it does not exist. */
+  describe(before: Value | undefined, after: Value | undefined, position?: number): Audited[]
+}
+
+/** A kind of records, as `defineRecords` returns it. `Summary` is a record without its `detailFields`. */
+export type RecordKind<Value, Summary = unknown> = Codec<Value> & {
+  readonly shape: z.ZodRawShape
+  readonly summarySchema: z.ZodType<Summary>
+  readonly noun: string
+  readonly plural: string
+  readonly idField: string
+  readonly countMax: number
+}
+
+/** A value and its revision, which is the log index of its last change. */
+export type Stored<Value> = { readonly value: Value; readonly revision: number }
+
+type Field<Value> = keyof Value & string
+type TextField<Value> = { [Name in Field<Value>]: Value[Name] extends string ? Name : never }[Field<Value>]
+
+type Definition<Value, Detail, Fields> = {
+  /** Plural, in lowercase with hyphens, such as `size-guides`. It is stored, so it never changes. */
+  readonly name: string
+  /** Singular, such as `size-guide`. The actions in the audit log are `NOUN.created` and so on. */
+  readonly noun: string
+  /** What errors call the records. By default it is `name` with spaces. */
+  readonly plural?: string
+  /** The field that identifies a record. A write may change it. */
+  readonly idField: TextField<Value>
+  readonly countMax: number
+  /** The fields of which the audit log says only that they have changed. */
+  readonly secretFields: SecretFields<Field<NoInfer<Fields>>>
+  /** The large fields. They are stored apart, and `list` does not read them. */
+  readonly detailFields?: readonly Detail[]
+  /**
+   * The field with the handle or the handles of products. They are stored by id, so they follow a changed
+   * handle. Like the `detailFields`, it is not part of a summary.
+   */
+  readonly productsField?: Detail
+  /** Set if each record has a page at `PREFIX/ID`. A changed id then leaves a redirect. */
+  readonly urlPrefix?: string
+  /** Set if an idle shop changes the records too. They are not audited, and make no backup outdated. */
+  readonly isHousekeeping?: boolean
+  /** Returns what the audit log calls a record, and the fields that it compares. By default, its id and all. */
+  readonly toAudited?: (value: Value) => { readonly subject: string; readonly fields: Fields }
+}
+
+/** Returns the id of a record or of its summary. */
+export function getId({ idField }: { readonly idField: string }, value: unknown): string {
+  return (value as Record<string, string>)[idField]!
+}
+
+function mapHandles(handles: unknown, map: (handle: string) => string): unknown {
+  if (Array.isArray(handles)) return handles.map((handle: string) => map(handle))
+  return typeof handles === 'string' ? map(handles) : handles
+}
+
+/**
+ * Declares an ordered list of records that every node stores. It needs no registration: pass it to the methods
+ * of `node.records`. Records must hold no personal data of shoppers. See README.md.
+ */
+export function defineRecords<
+  Schema extends z.ZodObject,
+  const Detail extends Field<z.output<Schema>> = never,
+  Fields extends object = z.output<Schema>,
+>(
+  definition: { readonly schema: Schema } & Definition<z.output<Schema>, Detail, Fields>,
+): RecordKind<z.output<Schema>, Omit<z.output<Schema>, Detail>> {
+  type Value = z.output<Schema>
+  const { name, schema, noun, secretFields, productsField, isHousekeeping = false } = definition
+  const detailFields = [...(definition.detailFields ?? []), ...(productsField ? [productsField] : [])]
+  const { toAudited = (value: Value) => ({ subject: getId(definition, value), fields: value }) } = definition
+  const details = Object.fromEntries(detailFields.map((field) => [field, true]))
+  return {
+    ...definition,
+    kind: name,
+    plural: definition.plural ?? name.replaceAll('-', ' '),
+    schema: schema as z.ZodType as z.ZodType<Value>,
+    shape: schema.shape,
+    detailFields,
+    ...(productsField && {
+      mapProducts: (value, map) => ({ ...value, [productsField]: mapHandles(value[productsField], map) }),
+    }),
+    summarySchema: (detailFields.length === 0 ? schema : schema.omit(details as never)) as z.ZodType<never>,
+    describe(before, after, position) {
+      if (isHousekeeping) return []
+      const [was, is] = [before, after].map((value) => (value === undefined ? null : toAudited(value)))
+      const values = [was?.fields ?? null, is ? { ...is.fields, position } : null] as const
+      return describeChange(noun, (is ?? was)?.subject ?? '', values, secretFields)
+    },
+  }
+}

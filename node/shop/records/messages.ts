@@ -1,0 +1,32 @@
+import { z } from 'zod'
+import { tableChanges } from '../../core/cluster/changes.ts'
+import { text } from '../../util/id-schemas.ts'
+
+/** The most records that one log entry changes: enough to replace 1,000 pages with others. */
+export const changesMax = 2_000
+
+const rowSchema = z.object({
+  kind: text(),
+  slot: z.int().min(0),
+  /** Null in a tombstone, whose texts are empty. */
+  id: text().nullable(),
+  revision: z.int().min(0),
+  position: text(),
+  json: text(),
+  /** The JSON of the `detailFields`, or empty. */
+  details: text(),
+  /** The ids of the products that the record names. */
+  products: z.array(text()),
+})
+/** A row of the table `records`, with its references. */
+export type RecordRow = z.infer<typeof rowSchema>
+
+/** Replicates records and settings to non-voters. Operators know them all as settings. */
+export const recordChanges = tableChanges({
+  kind: 'settings',
+  label: 'settings and API keys',
+  field: 'settingsIndex',
+  rpc: 'record-changes',
+  row: rowSchema,
+  pageSize: changesMax,
+})

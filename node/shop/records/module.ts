@@ -1,0 +1,44 @@
+import { defineModule } from '../../core/module.ts'
+import { writeRecords } from './commands.ts'
+import { recordChanges } from './messages.ts'
+import { RecordsTable } from './records-table.ts'
+import { RecordService } from './records.ts'
+
+/** The merchant's lists, such as collections and pages, replicated to every node. */
+export const recordsModule = defineModule({
+  name: 'records',
+  tables: { records: 'every-node', record_products: 'every-node' },
+  migrations: {
+    shop: [
+      // Without rowids, SQLite would read a large row whole whenever it compares that row's key.
+      `CREATE TABLE records (
+        kind TEXT NOT NULL,
+        slot INTEGER NOT NULL,
+        id TEXT,
+        revision INTEGER NOT NULL,
+        position TEXT NOT NULL,
+        json TEXT NOT NULL,
+        details TEXT NOT NULL,
+        PRIMARY KEY (kind, slot),
+        UNIQUE (kind, id)
+      );
+      CREATE INDEX records_by_revision ON records (revision, kind, slot);
+      CREATE INDEX records_by_kind_revision ON records (kind, revision);
+      CREATE INDEX records_by_position ON records (kind, position, id, revision, slot) WHERE id IS NOT NULL;
+      CREATE INDEX record_tombstones ON records (kind, slot) WHERE id IS NULL;
+      CREATE TABLE record_products (
+        kind TEXT NOT NULL,
+        slot INTEGER NOT NULL,
+        product TEXT NOT NULL,
+        PRIMARY KEY (kind, slot, product)
+      ) WITHOUT ROWID;
+      CREATE INDEX record_products_by_product ON record_products (product, kind);`,
+    ],
+  },
+  rows: ({ connection }) => ({ records: new RecordsTable(connection) }),
+  changes: [recordChanges],
+  commands: [writeRecords],
+  // The scrubber compares the rows.
+  digest: ({ records }) => records.newestIndex() || undefined,
+  create: (core) => ({ records: new RecordService(core) }),
+})

@@ -1,0 +1,173 @@
+import type { ClusterRows } from '../../core/cluster/members-table.ts'
+import { CachedMax } from '../../core/sqlite/cached-max.ts'
+import type { Connection } from '../../core/sqlite/connection.ts'
+import type { LogIndex } from '../../util/ids.ts'
+import type { RecordRow } from './messages.ts'
+import { findPositionBetween } from './positions.ts'
+
+/** A page of the change stream ends with the log entry that reaches one of these limits. */
+const pageLimits = { rows: 100, sizeBytes: 256 * 1024 }
+/** The rows that `texts` reads at a time. */
+const textsPageSize = 10
+
+/** The tables that commands on records need. */
+export type RecordRows = ClusterRows & { readonly records: RecordsTable }
+
+/** Where a record is stored, and when it last changed. */
+type Head = Pick<RecordRow, 'slot' | 'revision' | 'position'>
+/** What a command stores. `previousId` is the id until now. `position` counts from 1. */
+type Write = Pick<RecordRow, 'kind' | 'json'> & {
+  readonly id: string
+  readonly previousId?: string | undefined
+  readonly details?: string | undefined
+  readonly products?: string[] | undefined
+  readonly position?: number | undefined
+}
+
+/**
+ * The tables `records` and `record_products`. Non-voters copy rows by kind and slot. A deletion leaves a
+ * tombstone in its slot, and the kind's next new record takes that slot. So tombstones need no expiry.
+ */
+export class RecordsTable {
+  readonly #connection: Connection
+  readonly #newest: CachedMax
+  readonly #kindRevisions = new Map<string, LogIndex>()
+
+  constructor(connection: Connection) {
+    this.#connection = connection
+    this.#newest = new CachedMax(connection, 'SELECT max(revision) AS max FROM records')
+    connection.onReset(() => this.#kindRevisions.clear())
+  }
+
+  getHead(kind: string, id: string): Head | null {
+    const sql = 'SELECT slot, revision, position FROM records WHERE kind = ? AND id = ?'
+    return this.#connection.one<Head>(sql, kind, id) ?? null
+  }
+
+  get(kind: string, id: string): Pick<RecordRow, 'revision' | 'json' | 'details'> | null {
+    const sql = 'SELECT revision, json, details FROM records WHERE kind = ? AND id = ?'
+    return this.#connection.one<RecordRow>(sql, kind, id) ?? null
+  }
+
+  /** Returns a record's JSON without its details. */
+  getJson(kind: string, id: string): string | null {
+    const sql = 'SELECT json FROM records WHERE kind = ? AND id = ?'
+    return this.#connection.one<{ json: string }>(sql, kind, id)?.json ?? null
+  }
+
+  /** Returns the ids and revisions of a kind, in order. It reads only an index. */
+  list(kind: string): { id: string; revision: LogIndex }[] {
+    const sql = 'SELECT id, revision FROM records WHERE kind = ? AND id IS NOT NULL ORDER BY position'
+    return this.#connection.all(sql, kind)
+  }
+
+  count(kind: string): number {
+    const sql = 'SELECT count(*) FROM records WHERE kind = ? AND id IS NOT NULL'
+    return this.#connection.numbers(sql, kind)[0]!
+  }
+
+  /** Returns the place of a record in its list, from 1, or null. */
+  findPosition(kind: string, id: string): number | null {
+    const head = this.getHead(kind, id)
+    const sql = 'SELECT count(*) FROM records WHERE kind = ? AND id IS NOT NULL AND position <= ?'
+    return head && this.#connection.numbers(sql, kind, head.position)[0]!
+  }
+
+  /** Returns the ids of the records that name a product, in order. */
+  listNaming(kind: string, productId: string): string[] {
+    const sql = `SELECT id FROM record_products CROSS JOIN records USING (kind, slot)
+      WHERE product = ? AND kind = ? AND id IS NOT NULL ORDER BY position`
+    return this.#connection.all<{ id: string }>(sql, productId, kind).map(({ id }) => id)
+  }
+
+  /** Returns the log index of a kind's last change, which may be a deletion, or 0. */
+  kindRevision(kind: string): LogIndex {
+    const sql = 'SELECT coalesce(max(revision), 0) FROM records WHERE kind = ?'
+    return this.#kindRevisions.getOrInsertComputed(kind, () => this.#connection.numbers(sql, kind)[0]!)
+  }
+
+  /** Creates or replaces a record, in a command. Without a `position`, it stays in its place, or goes last. */
+  set({ kind, id, previousId = id, json, details = '', products = [], position }: Write, revision: LogIndex) {
+    const head = this.getHead(kind, previousId)
+    const slot = head?.slot ?? this.#findFreeSlot(kind)
+    const placed = head !== null && position === undefined ? head.position : this.#place(kind, slot, position)
+    this.put({ kind, slot, id, revision, position: placed, json, details, products })
+  }
+
+  /** Deletes a record, in a command. */
+  delete(kind: string, id: string, revision: LogIndex): void {
+    const slot = this.getHead(kind, id)?.slot
+    if (slot === undefined) return
+    this.put({ kind, slot, id: null, revision, position: '', json: '', details: '', products: [] })
+  }
+
+  #findFreeSlot(kind: string): number {
+    const sql = `SELECT coalesce(
+      (SELECT slot FROM records INDEXED BY record_tombstones WHERE kind = ? AND id IS NULL ORDER BY slot LIMIT 1),
+      (SELECT max(slot) + 1 FROM records WHERE kind = ?), 0)`
+    return this.#connection.numbers(sql, kind, kind)[0]!
+  }
+
+  #place(kind: string, slot: number, position: number | undefined): string {
+    const read = (clause: string, ...values: number[]): string[] => {
+      const sql = `SELECT position FROM records WHERE kind = ? AND id IS NOT NULL AND slot != ? ${clause}`
+      return this.#connection.all<Head>(sql, kind, slot, ...values).map((row) => row.position)
+    }
+    if (position === 1) return findPositionBetween(undefined, read('ORDER BY position LIMIT 1')[0])
+    const [before, after] = position ? read('ORDER BY position LIMIT 2 OFFSET ?', position - 2) : []
+    return findPositionBetween(before ?? read('ORDER BY position DESC LIMIT 1')[0], after)
+  }
+
+  /** Stores a row as it is. On a non-voter, it also replaces an outdated row with its id in another slot. */
+  put({ kind, slot, id, revision, position, json, details, products }: RecordRow): void {
+    const sql = `INSERT OR REPLACE INTO records (kind, slot, id, revision, position, json, details)
+      VALUES (?, ?, ?, ?, ?, ?, ?)`
+    this.#connection.run(sql, kind, slot, id, revision, position, json, details)
+    for (const statement of [
+      `DELETE FROM record_products
+        WHERE kind = ? AND slot = ? AND product NOT IN (SELECT value FROM json_each(?))`,
+      'INSERT OR IGNORE INTO record_products (kind, slot, product) SELECT ?, ?, value FROM json_each(?)',
+    ])
+      this.#connection.run(statement, kind, slot, JSON.stringify(products))
+    this.#newest.invalidate()
+    this.#kindRevisions.delete(kind)
+  }
+
+  newestIndex(): LogIndex {
+    return this.#newest.get()
+  }
+
+  /** Returns the rows that the next log entries have changed, in log order. */
+  since(afterIndex: LogIndex, limit: number): RecordRow[] {
+    const sizes = this.#connection.all<{ revision: LogIndex; sizeBytes: number }>(
+      `SELECT revision, octet_length(json) + octet_length(details) AS sizeBytes FROM records
+        WHERE revision > ? ORDER BY revision LIMIT ?`,
+      afterIndex,
+      pageLimits.rows,
+    )
+    let sumBytes = 0
+    const last = sizes.find(({ sizeBytes }) => (sumBytes += sizeBytes) >= pageLimits.sizeBytes) ?? sizes.at(-1)
+    const rows = this.#connection.all<Omit<RecordRow, 'products'> & { products: string }>(
+      `SELECT *, (SELECT json_group_array(product) FROM record_products AS named
+          WHERE named.kind = records.kind AND named.slot = records.slot) AS products
+        FROM records WHERE revision > ? AND revision <= ? ORDER BY revision, kind, slot LIMIT ?`,
+      afterIndex,
+      last?.revision ?? 0,
+      limit,
+    )
+    return rows.map((row) => ({ ...row, products: JSON.parse(row.products) as string[] }))
+  }
+
+  /** Iterates over the JSON of all records. It reads in pages, because an open cursor would block writes. */
+  *texts(): Iterable<{ readonly kind: string; readonly id: string; readonly text: string }> {
+    const sql = `SELECT kind, slot, id, json || details AS text FROM records
+      WHERE (kind, slot) > (?, ?) AND id IS NOT NULL ORDER BY kind, slot LIMIT ?`
+    type Row = { kind: string; slot: number; id: string; text: string }
+    for (let last = { kind: '', slot: 0 }; ; ) {
+      const page: Row[] = this.#connection.all<Row>(sql, last.kind, last.slot, textsPageSize)
+      yield* page
+      if (page.length < textsPageSize) return
+      last = page.at(-1)!
+    }
+  }
+}

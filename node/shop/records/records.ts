@@ -1,0 +1,213 @@
+import { z } from 'zod'
+import type { ChangePuller } from '../../core/log/change-puller.ts'
+import { query } from '../../core/module.ts'
+import type { Core } from '../../core/wiring.ts'
+import { Emitter } from '../../util/emitter.ts'
+import { isSoukError } from '../../util/errors.ts'
+import type { LogIndex } from '../../util/ids.ts'
+import { TimeSlice, Watermark } from '../../util/timing.ts'
+import { Batch, type Follower } from './batch.ts'
+import { writeRecords, type RecordsWrite } from './commands.ts'
+import { getId, type Codec, type RecordKind, type Stored } from './kind.ts'
+import { recordChanges } from './messages.ts'
+import type { RecordRows } from './records-table.ts'
+import { Replica } from './replica.ts'
+
+/** How long to wait for a committed change to reach the local replica. */
+const localWaitMs = 2_000
+/** The most attempts at a write. An attempt is repeated if another writer came first. */
+export const attemptsMax = 8
+/** The records that `readAll` parses in one turn of the event loop. */
+const recordsPerTick = 20
+/**
+ * How long this node trusts its records after they last matched the primary's. After that, it rejects all API
+ * keys. The period outlasts an election, and rerouting around a failed link.
+ */
+const confirmationTtlMs = 10_000
+
+const revisionQuery = query('records-revision', { level: 1, request: z.object({}), response: z.int() })
+
+/** Reads records from the local replica, which normally lags by under a second, and changes them by the log. */
+export class RecordService {
+  readonly #core: Core<RecordRows>
+  readonly #changed = new Emitter()
+  readonly #replicas = new WeakMap<object, Replica<unknown>>()
+  readonly #followers = new Map<string, Follower[]>()
+  /** The batch that is being built. It depends on every read. */
+  #batch: Batch | null = null
+  /** How often the local replica has changed. */
+  #version = 0
+  readonly #newest: Watermark
+  readonly #puller: ChangePuller
+  /** The newest revision that the primary has announced, and when that arrived (monotonic time). */
+  #announced: { readonly index: LogIndex; readonly atMs: number }
+  /** When the primary last announced a revision that this node now has. Initially the node's start time. */
+  #confirmedAtMs: number
+
+  constructor(core: Core<RecordRows>) {
+    this.#core = core
+    const { stores, announcer, changes, clock, log } = core
+    this.#confirmedAtMs = clock.monotonicMs()
+    this.#announced = { index: 0, atMs: this.#confirmedAtMs }
+    this.#newest = new Watermark(clock, () => this.newestRevision())
+    this.#puller = changes.replicate(recordChanges, stores.shop.records, () => this.#refresh())
+    log.handleQuery(revisionQuery, () => this.newestRevision())
+    for (const emitter of [announcer.received, announcer.announced])
+      emitter.on((message) => {
+        const index = recordChanges.announcement.read(message)[recordChanges.field] ?? 0
+        this.#announced = { index, atMs: clock.monotonicMs() }
+        this.#confirm()
+      })
+  }
+
+  /** Returns a record with its revision, or null. Don't modify it. */
+  find<Value>(codec: Codec<Value>, id: string | undefined): Stored<Value> | null {
+    const { value, revision } = this.read(codec, id ?? '')
+    return value === undefined ? null : { value, revision }
+  }
+
+  /** Like `find`, but also has the revision of a row that this release can't parse. That is 0 without a row. */
+  read<Value>(codec: Codec<Value>, id: string): Stored<Value | undefined> {
+    return this.#getReplica(codec).read(id)
+  }
+
+  /** Returns the summaries of a kind, in order. It is the same array until the kind changes. */
+  list<Summary>(kind: RecordKind<unknown, Summary>): readonly Summary[] {
+    return this.#getReplica(kind).list() as readonly Summary[]
+  }
+
+  /** Returns the ids of the records whose `productsField` has a handle, in order. It reads an index. */
+  listIdsWithProduct(kind: RecordKind<unknown>, handle: string): readonly string[] {
+    return this.#getReplica(kind).listNaming(handle)
+  }
+
+  /**
+   * Returns all records with their details, over several turns of the event loop. The revision is the kind's
+   * at the start, so a write that names it fails if anything has changed since.
+   */
+  async readAll<Value>(kind: RecordKind<Value>): Promise<Stored<Value[]>> {
+    const [revision, summaries] = [this.revision(kind), this.list(kind)]
+    const slice = new TimeSlice(this.#core.clock, recordsPerTick)
+    const value: Value[] = []
+    for (const summary of summaries) {
+      await slice.step()
+      const found = this.find(kind, getId(kind, summary))
+      if (found !== null) value.push(found.value)
+    }
+    return { value, revision }
+  }
+
+  /** Returns the log index of the kind's last change, or 0 if it never had a record. */
+  revision(kind: RecordKind<unknown>): LogIndex {
+    return this.#getReplica(kind).revision()
+  }
+
+  /** Returns the place of a record in its list, from 1, or null. The response cache does not track it. */
+  findPosition({ kind }: RecordKind<unknown>, id: string): number | null {
+    return this.#core.stores.shop.records.findPosition(kind, id)
+  }
+
+  /**
+   * Commits the changes that `build` adds to a batch as one log entry, and waits briefly for the local replica.
+   * The entry takes effect only if every record, list and setting that `build` has read is still current.
+   * Otherwise `build` runs again, so it must be synchronous and have no other effects.
+   *
+   * @returns What `build` returns, with the new revision. Without changes, that is the newest one it has read.
+   * @throws The errors of `build`; `conflict` at a kind's `countMax`; `too-large`; `precondition-failed` after
+   * eight conflicts; `no-primary`; `outcome-unknown`.
+   */
+  async write<Result>(build: (batch: Batch) => Result): Promise<Stored<Result>> {
+    const { log } = this.#core
+    const { value: first, body: firstBody } = await this.#buildCurrent(build)
+    for (let attempt = 1, value = first, body = firstBody; ; attempt += 1) {
+      try {
+        const index = await log.submit(writeRecords, body)
+        if (body.changes.length === 0)
+          return { value, revision: Math.max(0, ...body.conditions.map(({ revision }) => revision)) }
+        await this.waitForRevision(index)
+        return { value, revision: index }
+      } catch (error) {
+        const revision = isSoukError(error) && error.code === 'precondition-failed' && error.data['revision']
+        if (typeof revision !== 'number' || attempt === attemptsMax) throw error
+        await this.waitForRevision(revision)
+        ;({ value, body } = this.#build(build))
+      }
+    }
+  }
+
+  /** A client may have seen a record or a revision at another node. So this one catches up before it refuses. */
+  async #buildCurrent<Result>(build: (batch: Batch) => Result) {
+    try {
+      return this.#build(build)
+    } catch (error) {
+      if (!isSoukError(error) || !['precondition-failed', 'not-found'].includes(error.code)) throw error
+      await this.waitForRevision(await this.#core.log.query(revisionQuery, {}))
+      return this.#build(build)
+    }
+  }
+
+  #build<Result>(build: (batch: Batch) => Result): { value: Result; body: RecordsWrite } {
+    const batch = new Batch({
+      table: this.#core.stores.shop.records,
+      getReplica: (codec) => this.#getReplica(codec),
+      followers: this.#followers,
+    })
+    const outer = this.#batch
+    this.#batch = batch
+    try {
+      return { value: build(batch), body: batch.toCommand() }
+    } finally {
+      this.#batch = outer
+    }
+  }
+
+  /** Lets `follower` update its references in each batch that renames or deletes a record of the kind. */
+  follow({ kind }: RecordKind<unknown>, follower: Follower): void {
+    this.#followers.getOrInsert(kind, []).push(follower)
+  }
+
+  /** Returns the revision of the latest change of any record or setting that the local replica has. */
+  newestRevision(): LogIndex {
+    return this.#core.stores.shop.records.newestIndex()
+  }
+
+  /** Waits up to two seconds for the local replica to have a committed revision. */
+  async waitForRevision(revision: LogIndex): Promise<void> {
+    this.#puller.pullThrough(revision)
+    await this.#newest.reached(revision, localWaitMs)
+  }
+
+  /** Returns whether the local replica matched the primary's in the last 10 seconds, or the node is that new. */
+  isCurrent(): boolean {
+    return this.#core.clock.monotonicMs() - this.#confirmedAtMs <= confirmationTtlMs
+  }
+
+  /** Calls `listener` after each change to the local replica. */
+  onChange(listener: () => void): void {
+    this.#changed.on(listener)
+  }
+
+  #getReplica<Value>(codec: Codec<Value>): Replica<Value> {
+    const known = this.#replicas.get(codec)
+    if (known !== undefined) return known as Replica<Value>
+    const replica = new Replica(codec, {
+      table: this.#core.stores.shop.records,
+      logger: this.#core.logger,
+      version: () => this.#version,
+      onRead: (condition) => this.#batch?.require(condition),
+    })
+    this.#replicas.set(codec, replica as Replica<unknown>)
+    return replica
+  }
+
+  #confirm(): void {
+    if (this.newestRevision() >= this.#announced.index) this.#confirmedAtMs = this.#announced.atMs
+  }
+
+  #refresh(): void {
+    this.#version += 1
+    this.#confirm()
+    this.#newest.notify()
+    this.#changed.emit()
+  }
+}

@@ -1,0 +1,139 @@
+import type { z } from 'zod'
+import type { Logger } from '../../util/clock.ts'
+import { LruMap } from '../../util/lru.ts'
+import { trackReads } from '../../util/read-set.ts'
+import type { Condition } from './commands.ts'
+import type { Codec, Stored } from './kind.ts'
+import { productIdsKind, toProductHandle, toProductId } from './product-ids.ts'
+import { parseReadable } from './readable.ts'
+import type { RecordsTable } from './records-table.ts'
+
+/** How many characters of JSON a node keeps parsed, per kind. Summaries do not count. */
+const cacheLengthMax = 8_000_000
+
+/** A row as this release reads it. `value` is undefined if the row is absent or invalid. */
+export type Entry<Value> = Stored<Value | undefined> & {
+  /** The revision of the product ids with which its handles were resolved. */
+  readonly idsRevision: number
+}
+const absent: Entry<never> = { value: undefined, revision: 0, idsRevision: 0 }
+
+/** What a replica needs. */
+export type ReplicaContext = {
+  readonly table: RecordsTable
+  readonly logger: Logger
+  /** Returns a number that changes whenever the table may have. */
+  readonly version: () => number
+  /** Is told of each revision that is read. */
+  readonly onRead: (condition: Condition) => void
+}
+
+/** Reads one kind from this node's table. It parses a row once per revision, and tracks reads for caches. */
+export class Replica<Value> {
+  readonly #codec: Codec<Value> & { readonly summarySchema?: z.ZodType }
+  readonly #context: ReplicaContext
+  readonly #entries = new LruMap<string, { entry: Entry<Value>; version: number }>(cacheLengthMax)
+  #summaries = new Map<string, Stored<unknown>>()
+  #list: Stored<readonly unknown[]> = { value: [], revision: 0 }
+  readonly #readEntry: (id: string) => Entry<Value>
+  readonly #readRevision: () => number
+  readonly #readNaming: (handle: string) => string[]
+
+  constructor(codec: Codec<Value>, context: ReplicaContext) {
+    this.#codec = codec
+    this.#context = context
+    const { table, version } = context
+    this.#readEntry = trackReads({
+      version,
+      read: (id: string) => this.#find(id),
+      fingerprint: ({ revision, idsRevision }) => `${revision} ${idsRevision}`,
+    })
+    this.#readRevision = trackReads({ version, read: () => table.kindRevision(codec.kind) })
+    this.#readNaming = trackReads({
+      version,
+      read: (handle: string) => table.listNaming(codec.kind, toProductId(table, handle)),
+      fingerprint: (ids) => JSON.stringify(ids),
+    })
+  }
+
+  read(id: string): Entry<Value> {
+    const entry = this.#readEntry(id)
+    this.#context.onRead({ kind: this.#codec.kind, id, revision: entry.revision })
+    return entry
+  }
+
+  revision(): number {
+    const revision = this.#readRevision()
+    this.#context.onRead({ kind: this.#codec.kind, revision })
+    return revision
+  }
+
+  /** Returns the summaries in order. It is the same array until the kind changes. */
+  list(): readonly unknown[] {
+    const revision = this.revision()
+    if (revision === this.#list.revision) return this.#list.value
+    const summaries = new Map<string, Stored<unknown>>()
+    for (const { id, revision: own } of this.#context.table.list(this.#codec.kind)) {
+      const known = this.#summaries.get(id)
+      summaries.set(id, known?.revision === own ? known : { value: this.#loadSummary(id), revision: own })
+    }
+    this.#summaries = summaries
+    const value = [...summaries.values()].map((one) => one.value).filter((one) => one !== undefined)
+    this.#list = { value, revision }
+    return value
+  }
+
+  /** Returns the ids of the records that name a product, in order. */
+  listNaming(handle: string): string[] {
+    return this.#readNaming(handle)
+  }
+
+  #loadSummary(id: string): unknown {
+    const { kind, schema, summarySchema = schema } = this.#codec
+    return this.#parse<unknown>(id, summarySchema, JSON.parse(this.#context.table.getJson(kind, id)!))
+  }
+
+  #find(id: string): Entry<Value> {
+    const { table } = this.#context
+    const version = this.#context.version()
+    const known = this.#entries.get(id)
+    if (known?.version === version) return known.entry
+    const { kind, mapProducts } = this.#codec
+    const revision = table.getHead(kind, id)?.revision ?? 0
+    const idsRevision = mapProducts === undefined ? 0 : table.kindRevision(productIdsKind)
+    if (known?.entry.revision === revision && known.entry.idsRevision === idsRevision) {
+      known.version = version
+      return known.entry
+    }
+    const row = table.get(kind, id)
+    if (row === null) {
+      // Anybody can request any id, so an absent one counts as much as a small record.
+      this.#entries.set(id, { entry: absent, version }, 1_000 + id.length)
+      return absent
+    }
+    const value = this.#decode(id, row)
+    // What is derived from a value stays valid when a product that it does not name is renamed.
+    const isSame = known !== undefined && JSON.stringify(known.entry.value) === JSON.stringify(value)
+    const entry = { value: isSame ? known.entry.value : value, revision, idsRevision }
+    this.#entries.set(id, { entry, version }, 1_000 + row.json.length + row.details.length)
+    return entry
+  }
+
+  #decode(id: string, { json, details }: { json: string; details: string }): Value | undefined {
+    const { schema, mapProducts } = this.#codec
+    const stored: unknown = details === '' ? JSON.parse(json) : { ...JSON.parse(json), ...JSON.parse(details) }
+    const value = this.#parse(id, schema, stored)
+    if (value === undefined || mapProducts === undefined) return value
+    return mapProducts(value, (product) => toProductHandle(this.#context.table, product))
+  }
+
+  #parse<Parsed>(id: string, schema: z.ZodType<Parsed>, stored: unknown): Parsed | undefined {
+    const parsed = schema.safeParse(stored)
+    if (parsed.success) return parsed.data
+    const { kind, isDivisible = false } = this.#codec
+    const readable = isDivisible ? parseReadable(schema, stored) : undefined
+    const remedy = readable === undefined ? 'ignoring it' : 'using its valid parts'
+    this.#context.logger.warn({ kind, id }, `a value written by another release is invalid here; ${remedy}`)
+    return readable
+  }
+}

@@ -1,0 +1,52 @@
+/** API keys, as they are stored. */
+
+import { z } from 'zod'
+import { text } from '../../util/id-schemas.ts'
+import { roles } from '../../util/staff.ts'
+import { defineRecords } from '../records/kind.ts'
+
+const keysMax = 500
+
+const keySchema = z.object({
+  /** The API key's id. It changes when a key is recreated under the same name. */
+  id: text(),
+  name: text(),
+  role: z.enum(roles),
+  /** SHA-256 of the key. */
+  hash: text(),
+  /** The name of the staff member who created the key. */
+  by: text(),
+  /** Their id, if that was a person. */
+  byPerson: text().optional(),
+  createdAt: text(),
+  ends: text().nullable(),
+})
+/** An API key as it is stored. `ends` is its expiry (RFC 3339), or null if it never expires. */
+export type ApiKey = Readonly<z.infer<typeof keySchema>>
+
+/** The API keys. */
+export const apiKeyRecords = defineRecords({
+  name: 'api-keys',
+  noun: 'api-key',
+  plural: 'API keys',
+  schema: keySchema,
+  idField: 'name',
+  countMax: keysMax,
+  secretFields: [],
+  toAudited: ({ name, role, ends }) => ({ subject: name, fields: { role, ends } }),
+})
+
+/** The day of each API key's last use. It is stored apart from the keys, so their updates never conflict. */
+export const apiKeyUseRecords = defineRecords({
+  name: 'api-key-uses',
+  noun: 'api-key-use',
+  schema: z.object({ id: text(), day: text() }),
+  idField: 'id',
+  // A backup of 1.0.0-rc.1 may also have the days of revoked keys.
+  countMax: 2 * keysMax,
+  secretFields: [],
+  isHousekeeping: true,
+})
+
+/** The result of `ApiKeys.put`. `secret` is the key in plain text, or null if an earlier request created it. */
+export type PutKeyResult = { readonly key: ApiKey; readonly secret: string | null; readonly isNew: boolean }

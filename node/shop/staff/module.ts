@@ -1,0 +1,17 @@
+import { defineModule } from '../../core/module.ts'
+import { accountsModule } from '../accounts/module.ts'
+import { recordsModule } from '../records/module.ts'
+import { settingsModule } from '../settings/module.ts'
+import { ApiKeys } from './api-keys.ts'
+import { People } from './people.ts'
+
+/** The people who work in the admin, and the API keys of integrations. */
+export const staffModule = defineModule({
+  name: 'staff',
+  needs: [recordsModule, settingsModule, accountsModule],
+  digest: null,
+  create: (core, { records, settings, users }) => ({
+    people: new People(core, { records, settings, users }),
+    apiKeys: new ApiKeys(core, records),
+  }),
+})

@@ -1,0 +1,84 @@
+/** The places where a theme names products, collections and pages. */
+
+import { omitUndefined } from '../../util/id-schemas.ts'
+import { lengthsMax } from '../../util/theme/fields.ts'
+import { listSectionCollections, type Section } from '../../util/theme/sections.ts'
+import type { ThemeFields } from '../../util/theme/theme.ts'
+
+/** The first segment of the URLs of what a theme can name. */
+type Kind = 'products' | 'collections' | 'pages'
+type MapHandle = (handle: string) => string
+
+/** Returns the handle in a URL that is exactly `/KIND/HANDLE`, or null. */
+function parseHandle(href: string, kind: Kind): string | null {
+  const [, first, segment = ''] = /^\/(\w+)\/([^/?#]+)$/.exec(href) ?? []
+  if (first !== kind) return null
+  const handle = segment.replace(/(?:%[\dA-F]{2})+/g, (run) =>
+    Buffer.from(run.replaceAll('%', ''), 'hex').toString(),
+  )
+  return encodeURIComponent(handle.toWellFormed()) === segment ? handle : null
+}
+
+function mapLink<Link extends { href: string | null }>(link: Link, kind: Kind, map: MapHandle): Link {
+  const handle = parseHandle(link.href ?? '', kind)
+  if (handle === null) return link
+  const href = `/${kind}/${encodeURIComponent(map(handle))}`
+  // A link that would become too long keeps the old URL, which redirects.
+  return href.length > lengthsMax.href ? link : { ...link, href }
+}
+
+function mapSection(section: Section, kind: Kind, map: MapHandle): Section {
+  if ('button' in section) return { ...section, button: section.button && mapLink(section.button, kind, map) }
+  if (section.type === 'products')
+    return kind === 'products' ? { ...section, products: section.products.map((one) => map(one)) } : section
+  if (kind !== 'collections') return section
+  if (section.type === 'collection') return { ...section, collection: section.collection && map(section.collection) }
+  return { ...section, collections: [...new Set(section.collections.map((one) => map(one)))] }
+}
+
+function editSections(fields: ThemeFields, edit: (section: Section) => Section | []): ThemeFields {
+  return omitUndefined({
+    ...fields,
+    home: fields.home?.flatMap(edit),
+    pages: fields.pages?.map(({ name, sections }) => ({ name, sections: sections.flatMap(edit) })),
+  })
+}
+
+/** Applies `map` to the handles of one kind in the sections and links of a theme. */
+export function mapHandles(fields: ThemeFields, kind: Kind, map: MapHandle): ThemeFields {
+  const { announcement, menu, footerColumns } = fields
+  const mapLinks = <Item extends { links: { href: string }[] }>(item: Item): Item => ({
+    ...item,
+    links: item.links.map((link) => mapLink(link, kind, map)),
+  })
+  return omitUndefined({
+    ...editSections(fields, (section) => mapSection(section, kind, map)),
+    announcement: announcement && mapLink(announcement, kind, map),
+    menu: menu && menu.map((item) => mapLinks(mapLink(item, kind, map))),
+    footerColumns: footerColumns && footerColumns.map(mapLinks),
+  })
+}
+
+/**
+ * Gives a collection its new handle. A deleted one, for which `to` is null, leaves the sections, so that a
+ * later one with its handle does not appear there.
+ */
+export function followCollection(fields: ThemeFields, from: string, to: string | null): ThemeFields {
+  if (to !== null) return mapHandles(fields, 'collections', (handle) => (handle === from ? to : handle))
+  return editSections(fields, (section) => {
+    if (!listSectionCollections(section).includes(from)) return section
+    if (section.type !== 'collection-list') return []
+    return { ...section, collections: section.collections.filter((one) => one !== from) }
+  })
+}
+
+/** Like `followCollection`, for a content page. Its sections replace any that wait for its new name. */
+export function followPage(fields: ThemeFields, from: string, to: string | null): ThemeFields {
+  const own = fields.pages?.find(({ name }) => name === from)
+  const pages = fields.pages?.flatMap((page) => {
+    if (page === own) return to === null ? [] : { ...page, name: to }
+    return own !== undefined && page.name === to ? [] : page
+  })
+  const moved = omitUndefined({ ...fields, pages })
+  return to === null ? moved : mapHandles(moved, 'pages', (name) => (name === from ? to : name))
+}

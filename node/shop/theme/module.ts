@@ -1,0 +1,14 @@
+import { defineModule } from '../../core/module.ts'
+import { collectionsModule } from '../collections/module.ts'
+import { contentModule } from '../content/module.ts'
+import { recordsModule } from '../records/module.ts'
+import { settingsModule } from '../settings/module.ts'
+import { ThemeService } from './themes.ts'
+
+/** The shop's brand, its published theme, and the theme's draft. */
+export const themeModule = defineModule({
+  name: 'theme',
+  needs: [recordsModule, settingsModule, collectionsModule, contentModule],
+  digest: null,
+  create: (_core, { records, settings }) => ({ themes: new ThemeService(records, settings) }),
+})

@@ -99,6 +99,7 @@ export type AppContext = Services & {
 export type SharedContext = Pick<AppContext, 'assets' | 'i18n' | 'publicUrl' | 'listStorefrontParts'> & {
   readonly branding: Look
   readonly node: {
+    readonly records: Pick<NodeApi['records'], 'find' | 'list' | 'listIdsWithProduct' | 'revision'>
     readonly catalog: Pick<NodeApi['catalog'], 'product' | 'currency' | 'version' | 'generation'>
     readonly search: Pick<
       NodeApi['search'],

@@ -11,6 +11,7 @@ import { z } from 'zod'
 import { skippedSetting } from '../../http/shop/setup/checklist.ts'
 import { recoveryCodesSetting } from '../../http/shop/setup/recovery.ts'
 import { sampleSetting } from '../../http/shop/setup/sample.ts'
+import { snippetRecords } from '../../http/shop/snippets/schemas.ts'
 import { envelopeSchema } from '../../node/core/log/commands.ts'
 import { commandResultSchema } from '../../node/core/log/outcome.ts'
 import { logSchema } from '../../node/core/log/schema.ts'
@@ -21,14 +22,13 @@ import { application } from '../../node/modules.ts'
 import { beaconSchema } from '../../node/ops/backup/beacons.ts'
 import { summarySchema } from '../../node/ops/backup/file.ts'
 import { joinTokenRecords } from '../../node/ops/join-tokens/join-tokens.ts'
-import type { Setting } from '../../node/shop/settings/setting.ts'
-import { repositoryFiles, root } from '../repository/sources.ts'
-import { staffSetting, personRecords } from '../../node/shop/staff/person.ts'
-import { apiKeyRecords, apiKeyUseRecords } from '../../node/shop/staff/api-key.ts'
 import { collectionRecords } from '../../node/shop/collections/collection.ts'
 import { pageRecords } from '../../node/shop/content/content-page.ts'
-import { snippetRecords } from '../../http/shop/snippets/schemas.ts'
+import type { Setting } from '../../node/shop/settings/setting.ts'
+import { apiKeyRecords, apiKeyUseRecords } from '../../node/shop/staff/api-key.ts'
+import { staffSetting, personRecords } from '../../node/shop/staff/person.ts'
 import { webhookRecords } from '../../node/shop/webhooks/webhook.ts'
+import { repositoryFiles, root } from '../repository/sources.ts'
 
 /** Returns the JSON Schema of the accepted input, without the descriptions. */
 function toJsonSchema(schema: z.ZodType): unknown {
@@ -120,8 +120,20 @@ describe('formats', () => {
       JSON.stringify(toJsonSchema(schema)).includes('"additionalProperties":false'),
     )
     expect(strict.filter(({ isDivisible }) => !isDivisible).map(({ name }) => name)).toEqual([])
-    const kinds = [apiKeyRecords, apiKeyUseRecords, collectionRecords, joinTokenRecords, pageRecords, personRecords, snippetRecords, webhookRecords]
-    await expectGolden('records', kinds.map(({ kind, schema }) => [kind, toJsonSchema(schema)]))
+    const kinds = [
+      apiKeyRecords,
+      apiKeyUseRecords,
+      collectionRecords,
+      joinTokenRecords,
+      pageRecords,
+      personRecords,
+      snippetRecords,
+      webhookRecords,
+    ]
+    await expectGolden(
+      'records',
+      kinds.map(({ kind, schema }) => [kind, toJsonSchema(schema)]),
+    )
     await expectGolden(
       'settings',
       settings.map(({ name, schema, isDivisible }) => [

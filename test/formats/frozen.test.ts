@@ -75,7 +75,18 @@ test.for([
 })
 
 /** The lists among the settings of 1.0.0-rc.1. A migration makes them records, as `backups.test.ts` shows. */
-const migratedLists = ['api-key-uses', 'api-keys', 'collections', 'join-tokens', 'pages', 'snippets (divisible)', 'staff.properties.people', 'staff.required.1', 'staff.required.2', 'webhooks']
+const migratedLists = [
+  'api-key-uses',
+  'api-keys',
+  'collections',
+  'join-tokens',
+  'pages',
+  'snippets (divisible)',
+  'staff.properties.people',
+  'staff.required.1',
+  'staff.required.2',
+  'webhooks',
+]
 
 describe.for(releases)('for the backup files of $version', (release) => {
   test('no migration has changed', needs(history), () => {
@@ -86,7 +97,9 @@ describe.for(releases)('for the backup files of $version', (release) => {
   const names = ['settings', 'backup', ...(hasRecords ? ['records'] : [])]
 
   test.for(names)('the formats in %s.txt have only grown', needs(history), (name) => {
-    const changes = compare(release, name, (key) => (key.endsWith('(divisible)') ? growth.choices : growth.fields))
+    const changes = compare(release, name, (key) =>
+      key.endsWith('(divisible)') ? growth.choices : growth.fields,
+    )
     expect(changes.sort()).toEqual(name === 'settings' && !hasRecords ? migratedLists : [])
   })
 })

@@ -3,7 +3,19 @@
 import { expect, test } from 'vitest'
 import { computeStateDigest } from '../../node/core/state/state-digest.ts'
 import { application } from '../../node/modules.ts'
-import { TestStateMachine, intent, memberJoin, memoryStores, orderId, otherUser, replace, tag, user, type CommandBody, settingWrite } from '../fixtures/stores.ts'
+import {
+  TestStateMachine,
+  intent,
+  memberJoin,
+  memoryStores,
+  orderId,
+  otherUser,
+  replace,
+  tag,
+  user,
+  type CommandBody,
+  settingWrite,
+} from '../fixtures/stores.ts'
 
 const address = {
   name: 'Ada',

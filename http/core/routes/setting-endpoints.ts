@@ -1,6 +1,7 @@
 /** GET and PUT for what the merchant sets, with its revision as the ETag (RFC 9110, section 13.1.1). */
 
 import { z } from '@hono/zod-openapi'
+import type { SettingValue, Setting } from '../../../node/api.ts'
 import { invalidField } from '../../../node/util/field-errors.ts'
 import type { Permission, Staff } from '../auth/roles.ts'
 import type { AppContext } from '../context.ts'
@@ -9,7 +10,6 @@ import type { RouteFacts } from './facts.ts'
 import { readHeader } from './input.ts'
 import { requestObject } from './request-schemas.ts'
 import { toEtagHeader, replaceSpec, readIfMatch, unmatchedRevision } from './versions.ts'
-import type { SettingValue, Setting } from '../../../node/api.ts'
 
 type Operation = Pick<EndpointSpec, 'summary' | 'problems'> & RouteFacts & { readonly permission: Permission }
 type Operations = { readonly get: Operation; readonly put: Operation }
@@ -118,7 +118,9 @@ export function settingEndpoints<Value, Shape extends z.ZodRawShape>(
     const { settings } = shop.node
     const replace = ({ revision }: { revision: number }) =>
       options.write?.(shop, value, revision, staff) ?? settings.write(setting, value, revision)
-    return required === null ? settings.readModifyWrite(() => read(shop), replace) : replace({ revision: required })
+    return required === null
+      ? settings.readModifyWrite(() => read(shop), replace)
+      : replace({ revision: required })
   }
   return revisedEndpoints<Value, Shape>(path, { read, write }, options)
 }

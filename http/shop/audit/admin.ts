@@ -2,6 +2,7 @@
 
 import { html } from 'hono/html'
 import type { AuditEntry } from '../../../node/shop/audit/entry.ts'
+import type { FieldChange } from '../../../node/util/audit.ts'
 import type { Handle, OrderId } from '../../../node/util/ids.ts'
 import type { AppContext } from '../../core/context.ts'
 import { queryTextLengthMax } from '../../core/limits.ts'
@@ -16,7 +17,6 @@ import { productLink } from '../catalog/paths.ts'
 import { orderHref } from '../orders/admin/components.ts'
 import { auditQuery, listEntries } from './api.ts'
 import { actorKinds, fieldHtml, label, nameValue, nouns, subjects, verbs } from './labels.ts'
-import type { FieldChange } from '../../../node/util/audit.ts'
 
 const path = '/admin/audit-log'
 

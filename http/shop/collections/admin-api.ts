@@ -1,5 +1,13 @@
 import { z } from '@hono/zod-openapi'
-import { bodySchemas, collectionHandleSchema, collectionSchema, collectionSorts, collectionsMax, type Collection, collectionRecords } from '../../../node/shop/collections/collection.ts'
+import {
+  bodySchemas,
+  collectionHandleSchema,
+  collectionSchema,
+  collectionSorts,
+  collectionsMax,
+  type Collection,
+  collectionRecords,
+} from '../../../node/shop/collections/collection.ts'
 import { SoukError } from '../../../node/util/errors.ts'
 import { getRevision, requireRevision } from '../../../node/util/revisions.ts'
 import type { AppContext } from '../../core/context.ts'

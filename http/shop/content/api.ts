@@ -1,19 +1,27 @@
 import { z } from '@hono/zod-openapi'
 import { html } from 'hono/html'
 import type { HtmlEscapedString } from 'hono/utils/html'
-import { contentPagesSchema, type ContentPage, pageRecords, contentPageSchema } from '../../../node/shop/content/content-page.ts'
+import {
+  contentPagesSchema,
+  pageRecords,
+  contentPageSchema,
+} from '../../../node/shop/content/content-page.ts'
 import { legalPageKinds, legalSchema, legalSetting } from '../../../node/shop/content/legal.ts'
+import { brandSetting } from '../../../node/shop/theme/settings.ts'
+import { brandBody, brandSchema, brandSizeBytesMax } from '../../../node/util/theme/brand.ts'
 import { anybody } from '../../core/routes/endpoint.ts'
+import { recordEndpoints } from '../../core/routes/record-endpoints.ts'
 import { responseObject } from '../../core/routes/response-schemas.ts'
-import { singletonEndpoints, settingEndpoints, revisedEndpoints } from '../../core/routes/setting-endpoints.ts'
+import {
+  singletonEndpoints,
+  settingEndpoints,
+  revisedEndpoints,
+} from '../../core/routes/setting-endpoints.ts'
 import { costs } from '../../core/server/rate-limits/costs.ts'
 import { safeDescription } from '../../core/ui/description/sanitize.ts'
-import { brandBody, brandSchema, brandSizeBytesMax } from '../../../node/util/theme/brand.ts'
+import { checkBrand } from '../../core/ui/theme/checks.ts'
 import { writeBrand } from './permissions.ts'
 import { contentPageHref } from './storefront.ts'
-import { checkBrand } from '../../core/ui/theme/checks.ts'
-import { brandSetting } from '../../../node/shop/theme/settings.ts'
-import { recordEndpoints } from '../../core/routes/record-endpoints.ts'
 
 /** The endpoints that read and replace the branding. */
 export const brandRoutes = singletonEndpoints('/api/admin/shop', {

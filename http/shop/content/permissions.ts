@@ -2,11 +2,11 @@
 
 import { isDeepStrictEqual } from 'node:util'
 import type { NodeApi } from '../../../node/api.ts'
+import { brandSetting, brandDefaultsSetting } from '../../../node/shop/theme/settings.ts'
 import { SoukError } from '../../../node/util/errors.ts'
 import { invalidRequest } from '../../../node/util/field-errors.ts'
-import { hasPermission, type Staff } from '../../core/auth/roles.ts'
 import type { Brand } from '../../../node/util/theme/brand.ts'
-import { brandSetting, brandDefaultsSetting } from '../../../node/shop/theme/settings.ts'
+import { hasPermission, type Staff } from '../../core/auth/roles.ts'
 
 const catalogFields: ReadonlySet<string> = new Set(['description', 'accent', 'paper'])
 /** These texts of the catalog are also in the menu of every page, or in the list of orders. */

@@ -1,5 +1,5 @@
-import { imageWidths, type ImageSize } from '../../../node/util/image.ts'
 import { SoukError } from '../../../node/util/errors.ts'
+import { imageWidths, type ImageSize } from '../../../node/util/image.ts'
 import { Semaphore } from '../../../node/util/semaphore.ts'
 
 /** The pixel limit of an image: enough for 8,064 × 6,048. Decoding takes up to four bytes of memory per pixel. */

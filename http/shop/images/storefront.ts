@@ -1,7 +1,7 @@
 import { readdirSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
-import { imageNameSchema } from '../../../node/util/image.ts'
 import { SoukError } from '../../../node/util/errors.ts'
+import { imageNameSchema } from '../../../node/util/image.ts'
 import type { AppContext } from '../../core/context.ts'
 import { sharedFile, type SharedVisit } from '../../core/routes/shared.ts'
 import { costs } from '../../core/server/rate-limits/costs.ts'

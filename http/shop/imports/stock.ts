@@ -11,8 +11,8 @@ import {
   type StockLevel,
   stockQuantitySchema,
 } from '../../../node/shop/stock/stock.ts'
-import type { AppContext } from '../../core/context.ts'
 import { type FieldChange, limitChanges } from '../../../node/util/audit.ts'
+import type { AppContext } from '../../core/context.ts'
 
 /** The stock of a variant in JSON Lines. Null means that it is not tracked. */
 export const stockField = z

@@ -1,8 +1,8 @@
 /** The product photos of an e-mail. They are attached, so they show without a request that would tell when it is read. */
 
-import { imageWidths, parseImageUrl, type ImageUrlParts } from '../../../node/util/image.ts'
 import type { Attachment } from '../../../node/shop/mail/mail.ts'
 import { isSoukError } from '../../../node/util/errors.ts'
+import { imageWidths, parseImageUrl, type ImageUrlParts } from '../../../node/util/image.ts'
 import { LruMap } from '../../../node/util/lru.ts'
 import type { AppContext } from '../../core/context.ts'
 import type { Block, Row } from '../../core/ui/mail/content.ts'

@@ -57,7 +57,9 @@ const fingerprint = (item: unknown): string => hash('sha256', JSON.stringify(ite
 const sampleCollectionsMax = 50
 
 function listFirstCollections({ node: { collections } }: AppContext): Collection[] {
-  return collections.all.slice(0, sampleCollectionsMax).flatMap(({ handle }) => collections.find(handle) ?? [])
+  return collections.all
+    .slice(0, sampleCollectionsMax)
+    .flatMap(({ handle }) => collections.find(handle) ?? [])
 }
 
 /** Returns the items that a part has now. Texts are single items, so that editing one does not hide the others. */
@@ -198,7 +200,8 @@ async function removeCollections(shop: AppContext, isSample: Test): Promise<void
     collections: home.collections.filter((featured) => !removed.some(({ handle }) => handle === featured)),
   }))
   await shop.node.records.write((batch) => {
-    for (const { handle } of listFirstCollections(shop).filter(isSample)) batch.delete(collectionRecords, handle)
+    for (const { handle } of listFirstCollections(shop).filter(isSample))
+      batch.delete(collectionRecords, handle)
   })
 }
 

@@ -20,7 +20,10 @@ export function listEnabled({ node }: SharedContext): Snippet[] {
 
 /** Returns all snippets, with the revision of their list. */
 export function readSnippets({ node: { records } }: SharedContext): { value: Snippets; revision: number } {
-  return { value: { snippets: [...records.list(snippetRecords)] }, revision: records.revision(snippetRecords) }
+  return {
+    value: { snippets: [...records.list(snippetRecords)] },
+    revision: records.revision(snippetRecords),
+  }
 }
 
 /** Validates snippets, including the rules between them. @throws `invalid-request` */
@@ -53,5 +56,6 @@ export async function writeSnippets(
 ): Promise<number> {
   requireRole(staff, rolesByPermission.system)
   const { snippets } = checkSnippets(value, 'body')
-  return (await shop.node.records.write((batch) => batch.replaceAll(snippetRecords, snippets, revision))).revision
+  return (await shop.node.records.write((batch) => batch.replaceAll(snippetRecords, snippets, revision)))
+    .revision
 }

@@ -15,7 +15,15 @@ import { linkTo, msg, t, tHtml } from '../../core/ui/i18n/admin.ts'
 import type { Html, View } from '../../core/ui/layouts/layout.ts'
 import { writeSnippets, readSnippets } from './actions.ts'
 import { listWarnings } from './inspect.ts'
-import { countMax, htmlLengthMax, isOrigin, nameLengthMax, placements, purposes, type Snippet } from './schemas.ts'
+import {
+  countMax,
+  htmlLengthMax,
+  isOrigin,
+  nameLengthMax,
+  placements,
+  purposes,
+  type Snippet,
+} from './schemas.ts'
 import { listConsentPurposes } from './storefront.ts'
 
 const path = '/admin/snippets'

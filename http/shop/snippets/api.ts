@@ -11,16 +11,23 @@ const warningsField = z
   .describe('What won’t work, by the name of the snippet. It is ignored in a request')
 
 /** The endpoints that read and replace the snippets. */
-export const snippetRoutes = revisedEndpoints('/api/admin/snippets', { read: readSnippets, write: (shop, value, revision, staff) => writeSnippets({ shop, staff }, value, revision) }, {
-  get: { permission: 'system', summary: 'Get the snippets' },
-  put: { permission: 'system', summary: 'Replace the snippets', bodySizeBytesMax: largeJsonSizeBytesMax },
-  name: 'Snippets',
-  fields: { ...snippetsSchema.shape, warnings: warningsField },
-  fromJson: ({ snippets }) => ({ snippets }),
-  toJson: ({ snippets }) => ({
-    snippets,
-    warnings: snippets.flatMap((snippet) =>
-      listWarnings(snippet).map((message) => ({ name: snippet.name, message })),
-    ),
-  }),
-})
+export const snippetRoutes = revisedEndpoints(
+  '/api/admin/snippets',
+  {
+    read: readSnippets,
+    write: (shop, value, revision, staff) => writeSnippets({ shop, staff }, value, revision),
+  },
+  {
+    get: { permission: 'system', summary: 'Get the snippets' },
+    put: { permission: 'system', summary: 'Replace the snippets', bodySizeBytesMax: largeJsonSizeBytesMax },
+    name: 'Snippets',
+    fields: { ...snippetsSchema.shape, warnings: warningsField },
+    fromJson: ({ snippets }) => ({ snippets }),
+    toJson: ({ snippets }) => ({
+      snippets,
+      warnings: snippets.flatMap((snippet) =>
+        listWarnings(snippet).map((message) => ({ name: snippet.name, message })),
+      ),
+    }),
+  },
+)

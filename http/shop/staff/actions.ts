@@ -1,9 +1,9 @@
+import { randomUUID } from 'node:crypto'
+import type { ApiKey, PutKeyResult } from '../../../node/shop/staff/api-key.ts'
 import { invalidField } from '../../../node/util/field-errors.ts'
 import { parseStaffName, type Staff } from '../../core/auth/roles.ts'
 import type { AppContext } from '../../core/context.ts'
 import { t } from '../../core/ui/i18n/admin.ts'
-import type { ApiKey, PutKeyResult } from '../../../node/shop/staff/api-key.ts'
-import { randomUUID } from 'node:crypto'
 
 /** Names that people and API keys may not have, because order and catalog histories use them for other actors. */
 const reservedNames = ['admin', 'system', 'user']

@@ -1,5 +1,6 @@
 import { z } from '@hono/zod-openapi'
 import type { Context } from 'hono'
+import type { ApiKey } from '../../../node/shop/staff/api-key.ts'
 import { SoukError } from '../../../node/util/errors.ts'
 import { roles, parseStaffName } from '../../core/auth/roles.ts'
 import type { AppContext } from '../../core/context.ts'
@@ -9,7 +10,6 @@ import { writeProblems } from '../../core/routes/problems.ts'
 import { keyHeader, pathField, readOnlyField, requestObject } from '../../core/routes/request-schemas.ts'
 import { createListSchema, responseObject } from '../../core/routes/response-schemas.ts'
 import { isOrphaned, parseNewName, putKey } from './actions.ts'
-import type { ApiKey } from '../../../node/shop/staff/api-key.ts'
 
 const role = z
   .enum(roles)

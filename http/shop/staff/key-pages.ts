@@ -1,4 +1,5 @@
 import { html } from 'hono/html'
+import type { ApiKey, PutKeyResult } from '../../../node/shop/staff/api-key.ts'
 import { dayMs } from '../../../node/util/durations.ts'
 import { roles } from '../../core/auth/roles.ts'
 import type { AppContext } from '../../core/context.ts'
@@ -14,7 +15,6 @@ import { getAdminLanguage, msg, t, tHtml } from '../../core/ui/i18n/admin.ts'
 import type { Html, View } from '../../core/ui/layouts/layout.ts'
 import { isOrphaned, parseNewName, putKey } from './actions.ts'
 import { nameRole, toRoleChoices } from './role-texts.ts'
-import type { ApiKey, PutKeyResult } from '../../../node/shop/staff/api-key.ts'
 
 const path = '/admin/keys'
 
@@ -131,10 +131,14 @@ const editor = new Editor({
   save: ({ key, ...fields }, { shop, staff, stored }) => {
     if (stored) return putKey({ shop, staff }, fields)
     const name = parseNewName(fields.name)
-    return putKey({ shop, staff }, { ...fields, name }, {
-      requestKey: check(keyField, key, 'key'),
-      isNew: true,
-    })
+    return putKey(
+      { shop, staff },
+      { ...fields, name },
+      {
+        requestKey: check(keyField, key, 'key'),
+        isNew: true,
+      },
+    )
   },
   next: (result, submit): string | Promise<View> =>
     submit.stored ? path : editor.show(submit, newKeyNotice(result)),

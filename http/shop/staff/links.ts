@@ -1,6 +1,7 @@
 /** The links with which staff choose a password. They are signed and never stored, and no event, preview or log has them. */
 
 import { z } from 'zod'
+import type { Person } from '../../../node/shop/staff/person.ts'
 import { hourMs } from '../../../node/util/durations.ts'
 import { defineService, type AppContext, type AppRequest } from '../../core/context.ts'
 import { WindowCounter } from '../../core/server/rate-limits/window-counter.ts'
@@ -8,7 +9,6 @@ import { t } from '../../core/ui/i18n/admin.ts'
 import type { Block, Content } from '../../core/ui/mail/content.ts'
 import { renderHtml } from '../../core/ui/mail/html.ts'
 import { renderText } from '../../core/ui/mail/text.ts'
-import type { Person } from '../../../node/shop/staff/person.ts'
 
 /** The page that a link opens. */
 export const linkPath = '/admin/new-password'

@@ -1,6 +1,7 @@
 import { getCookie } from 'hono/cookie'
 import { html } from 'hono/html'
 import { z } from 'zod'
+import type { Person } from '../../../node/shop/staff/person.ts'
 import { minuteMs } from '../../../node/util/durations.ts'
 import { ignoreExpected, SoukError } from '../../../node/util/errors.ts'
 import { adminCookie } from '../../core/auth/auth.ts'
@@ -25,7 +26,6 @@ import {
   toRequestOptions,
   verifyPasskey,
 } from './passkeys.ts'
-import type { Person } from '../../../node/shop/staff/person.ts'
 
 const path = '/admin/login'
 /** How long a person has for their passkey, after they gave their password. */

@@ -4,6 +4,7 @@ import { randomUUID } from 'node:crypto'
 import { isIP } from 'node:net'
 import { html } from 'hono/html'
 import { z } from 'zod'
+import type { Passkey, Person } from '../../../node/shop/staff/person.ts'
 import { minuteMs } from '../../../node/util/durations.ts'
 import { SoukError } from '../../../node/util/errors.ts'
 import type { AppContext, AppRequest } from '../../core/context.ts'
@@ -11,7 +12,6 @@ import { defineAsset } from '../../core/ui/assets/sources.ts'
 import type { Content } from '../../core/ui/forms/fields.ts'
 import { t } from '../../core/ui/i18n/admin.ts'
 import type { Html } from '../../core/ui/layouts/layout.ts'
-import type { Passkey, Person } from '../../../node/shop/staff/person.ts'
 
 /** The script of `passkeyForm`. */
 export const passkeyScript = defineAsset('passkeys.js', new URL('./passkeys.js', import.meta.url))

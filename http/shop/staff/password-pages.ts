@@ -2,6 +2,7 @@
 
 import { setImmediate } from 'node:timers/promises'
 import { html } from 'hono/html'
+import type { Person } from '../../../node/shop/staff/person.ts'
 import { actingAs } from '../../core/auth/actor.ts'
 import type { AppRequest } from '../../core/context.ts'
 import { readForm } from '../../core/routes/page.ts'
@@ -16,7 +17,6 @@ import { actionForm, entryPage, newPassword, usernameField } from './forms.ts'
 import { findLinkedPerson, linkPath, sendResetLink } from './links.ts'
 import { continueLogin, credentialCost, loginView } from './login.ts'
 import { nameRole } from './role-texts.ts'
-import type { Person } from '../../../node/shop/staff/person.ts'
 
 const forgotPath = '/admin/forgot'
 

@@ -1,4 +1,5 @@
 import { z } from '@hono/zod-openapi'
+import type { Person } from '../../../node/shop/staff/person.ts'
 import { jobRoles } from '../../core/auth/roles.ts'
 import type { AppContext } from '../../core/context.ts'
 import { administrator } from '../../core/routes/endpoint.ts'
@@ -7,7 +8,6 @@ import { emailField, readOnlyField, requestObject } from '../../core/routes/requ
 import { createListSchema, responseObject } from '../../core/routes/response-schemas.ts'
 import { parseNewName } from './actions.ts'
 import { deliverInvitation } from './links.ts'
-import type { Person } from '../../../node/shop/staff/person.ts'
 
 const path = '/api/admin/staff'
 const owners = administrator('system')

@@ -1,6 +1,7 @@
 /** The pages on which owners invite, change and remove staff. */
 
 import { html } from 'hono/html'
+import type { Person } from '../../../node/shop/staff/person.ts'
 import { jobRoles } from '../../core/auth/roles.ts'
 import type { AppContext } from '../../core/context.ts'
 import { adminPage, type AdminVisit } from '../../core/routes/admin-page.ts'
@@ -20,7 +21,6 @@ import { deliverInvitation } from './links.ts'
 import { enter } from './login.ts'
 import { staffNotices } from './notices.ts'
 import { nameRole, toRoleChoices } from './role-texts.ts'
-import type { Person } from '../../../node/shop/staff/person.ts'
 
 const path = '/admin/staff'
 const owners = adminPage('system')

@@ -2,6 +2,7 @@
 
 import { getCookie } from 'hono/cookie'
 import { html } from 'hono/html'
+import type { Person } from '../../../node/shop/staff/person.ts'
 import { minuteMs } from '../../../node/util/durations.ts'
 import { SoukError } from '../../../node/util/errors.ts'
 import { adminCookie } from '../../core/auth/auth.ts'
@@ -29,7 +30,6 @@ import { newPassword, personName, usernameField } from './forms.ts'
 import { enter } from './login.ts'
 import { addPasskey, passkeyForm, passkeyScript, toCreationOptions } from './passkeys.ts'
 import { nameRole } from './role-texts.ts'
-import type { Person } from '../../../node/shop/staff/person.ts'
 
 /** How long after logging in a person may change how they log in. An unattended browser or a stolen cookie is usually older. */
 export const recentLoginMs = 15 * minuteMs

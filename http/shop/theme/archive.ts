@@ -2,29 +2,24 @@
 
 import { buffer } from 'node:stream/consumers'
 import { isDeepStrictEqual } from 'node:util'
-import {
-  findImageNames,
-  imageSizeBytesMax,
-  imageWidths,
-  parseImageUrl,
-} from '../../../node/util/image.ts'
 import { SoukError, isSoukError } from '../../../node/util/errors.ts'
 import { invalidRequest } from '../../../node/util/field-errors.ts'
+import { findImageNames, imageSizeBytesMax, imageWidths, parseImageUrl } from '../../../node/util/image.ts'
+import { logoExtensions, logoFiles, type LogoField } from '../../../node/util/theme/brand.ts'
+import { applyFields, type ThemeFields } from '../../../node/util/theme/theme.ts'
 import { hasPermission } from '../../core/auth/roles.ts'
 import type { AppContext } from '../../core/context.ts'
 import type { AdminVisit } from '../../core/routes/admin-page.ts'
 import { decodeText, parseJson } from '../../core/routes/input.ts'
 import { t } from '../../core/ui/i18n/admin.ts'
-import { logoExtensions, logoFiles, type LogoField } from '../../../node/util/theme/brand.ts'
+import { checkChanges } from '../../core/ui/theme/checks.ts'
 import { parseThemeFiles, themeFilePattern, type ThemeFiles } from '../../core/ui/theme/files.ts'
-import { applyFields, type ThemeFields } from '../../../node/util/theme/theme.ts'
 import { getUploader } from '../images/uploads.ts'
 import { streamZip, type ZipEntry } from '../month-end/zip.ts'
 import { checkSnippets, writeSnippets } from '../snippets/actions.ts'
 import { snippetRecords } from '../snippets/schemas.ts'
 import { editDraft, readDraft } from './draft.ts'
 import { listThemeProblems } from './problems.ts'
-import { checkChanges } from '../../core/ui/theme/checks.ts'
 
 /** The size limit of an archive, and of its files together. They are held in memory. */
 export const archiveSizeBytesMax = 64 * 1024 * 1024

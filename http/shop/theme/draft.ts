@@ -1,10 +1,10 @@
 /** Changes the draft of the theme in the name of a staff member, and publishes it. */
 
 import { getRevision, requireRevision } from '../../../node/util/revisions.ts'
-import { hasPermission, type Staff } from '../../core/auth/roles.ts'
-import type { AppContext } from '../../core/context.ts'
 import { presets } from '../../../node/util/theme/presets.ts'
 import { applyFields, type Theme, type ThemeField, type ThemeFields } from '../../../node/util/theme/theme.ts'
+import { hasPermission, type Staff } from '../../core/auth/roles.ts'
+import type { AppContext } from '../../core/context.ts'
 import { listTextErrors } from '../../core/ui/theme/checks.ts'
 
 /** The fields that the role `catalog` may change: those that put no words on the checkout or an order. */

@@ -1,13 +1,13 @@
 /** Points out what shoppers won't see of a theme as the merchant has set it. */
 
 import type { Handle } from '../../../node/util/ids.ts'
+import { type Link, listSectionCollections, type Section } from '../../../node/util/theme/sections.ts'
+import type { Theme } from '../../../node/util/theme/theme.ts'
 import type { SharedContext } from '../../core/context.ts'
 import { formatDecimal } from '../../core/ui/forms/numbers.ts'
 import { getAdminLanguage, msg, t } from '../../core/ui/i18n/admin.ts'
 import { listAdjustments } from '../../core/ui/theme/colors.ts'
-import { type Link, listSectionCollections, type Section } from '../../../node/util/theme/sections.ts'
 import { listBrokenUrls } from '../../core/ui/theme/styles.ts'
-import type { Theme } from '../../../node/util/theme/theme.ts'
 import { findTarget } from './storefront/navigation.ts'
 
 const adjustmentTexts = {

@@ -2,11 +2,18 @@
 
 import { isDeepStrictEqual } from 'node:util'
 import { z } from '@hono/zod-openapi'
-import type { AppContext, SharedContext } from '../../core/context.ts'
-import { createSection, imageSchema, isHero, linkSchema, listSectionCollections, type Section } from '../../../node/util/theme/sections.ts'
-import { lengthsMax, trimmed } from '../../../node/util/theme/fields.ts'
-import { checkChanges } from '../../core/ui/theme/checks.ts'
 import { themeSetting } from '../../../node/shop/theme/settings.ts'
+import { lengthsMax, trimmed } from '../../../node/util/theme/fields.ts'
+import {
+  createSection,
+  imageSchema,
+  isHero,
+  linkSchema,
+  listSectionCollections,
+  type Section,
+} from '../../../node/util/theme/sections.ts'
+import type { AppContext, SharedContext } from '../../core/context.ts'
+import { checkChanges } from '../../core/ui/theme/checks.ts'
 
 /** Validates a welcome. */
 export const welcomeSchema = z.strictObject({

@@ -1,6 +1,7 @@
 /** The commands that create a cluster and change its members. */
 
 import { z } from 'zod'
+import { watch, type Describe } from '../../util/audit.ts'
 import { memberIdSchema } from '../../util/id-schemas.ts'
 import type { LogIndex, MemberId } from '../../util/ids.ts'
 import { command } from '../log/commands.ts'
@@ -8,7 +9,6 @@ import { findLevelRefusal } from '../log/feature-level.ts'
 import { succeeded, failed, effect, type ApplyOutcome } from '../log/outcome.ts'
 import { memberJoinSchema, memberRecordSchema, type MemberJoin, type MemberRecord } from './member.ts'
 import type { ClusterRows } from './members-table.ts'
-import { watch, type Describe } from '../../util/audit.ts'
 
 /** Reports that the member list has changed. */
 export const membersChanged = effect()

@@ -1,12 +1,12 @@
 import { z } from 'zod'
 import { actorSchema, type Actor } from '../../util/actor.ts'
+import type { Describe } from '../../util/audit.ts'
 import { SoukError } from '../../util/errors.ts'
 import { commandIdSchema } from '../../util/id-schemas.ts'
 import type { CommandId, LogIndex, Term } from '../../util/ids.ts'
 import { calendarSchema, type Calendar } from './calendar.ts'
 import type { ApplyOutcome, CommandResult } from './outcome.ts'
 import type { AppliedState } from './rows.ts'
-import type { Describe } from '../../util/audit.ts'
 
 /** The body of a command in a log entry: its kind, and the fields that the kind defines. */
 export type CommandBody = { readonly kind: string }

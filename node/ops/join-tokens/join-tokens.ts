@@ -1,9 +1,9 @@
 import { z } from 'zod'
 import type { Core } from '../../core/wiring.ts'
-import { SoukError } from '../../util/errors.ts'
-import { text } from '../../util/id-schemas.ts'
 import { defineRecords } from '../../shop/records/kind.ts'
 import type { RecordService } from '../../shop/records/records.ts'
+import { SoukError } from '../../util/errors.ts'
+import { text } from '../../util/id-schemas.ts'
 
 const tokensMax = 100
 const addressesMax = 50

@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { actorSchema } from '../../util/actor.ts'
-import { text } from '../../util/id-schemas.ts'
 import { auditedSchema } from '../../util/audit.ts'
+import { text } from '../../util/id-schemas.ts'
 
 /** Schema of an entry of the audit log. It never holds a secret, or the personal data of a customer. */
 const auditEntrySchema = z.object({ at: text(), actor: actorSchema, ...auditedSchema.shape })

@@ -4,10 +4,10 @@ import { formatInstant } from '../../core/log/outcome.ts'
 import { command, defineModule, query, succeeded } from '../../core/module.ts'
 import type { Core } from '../../core/wiring.ts'
 import type { Actor } from '../../util/actor.ts'
+import { named } from '../../util/audit.ts'
 import { text } from '../../util/id-schemas.ts'
 import { AuditTable } from './audit-table.ts'
 import { auditPageSchema, auditQuerySchema, type AuditPage, type AuditQuery } from './entry.ts'
-import { named } from '../../util/audit.ts'
 
 /** A search ends after this many slices, so that a request takes at most a few seconds. */
 const slicesMax = 200

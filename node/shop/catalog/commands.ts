@@ -2,6 +2,7 @@ import { z } from 'zod'
 import { command } from '../../core/log/commands.ts'
 import { nodeNameSchema, text } from '../../util/id-schemas.ts'
 import { applyCatalogChange } from './apply.ts'
+import { watchProducts } from './audit.ts'
 import {
   catalogChangeItemsMax,
   productChangeSchema,
@@ -9,7 +10,6 @@ import {
   type ProductOutcome,
 } from './product.ts'
 import type { CatalogRows } from './rows.ts'
-import { watchProducts } from './audit.ts'
 
 /** A run of equal product outcomes. Run-length encoding shrinks the command result that is stored for retries. */
 type Run = [count: number, outcome: Omit<ProductOutcome, 'handle'>]

@@ -1,10 +1,10 @@
+import { fieldChange, limitChanges, fieldChangesMax, type FieldChange } from '../../util/audit.ts'
 import type { VariantId } from '../../util/ids.ts'
 import type { Metadata } from '../../util/metadata.ts'
 import type { Money } from '../../util/money.ts'
 import type { ProductFields } from './product.ts'
 import type { Measurement } from './unit-price.ts'
 import { variantAttributes, type Variant, describeVariant } from './variant.ts'
-import { fieldChange, limitChanges, fieldChangesMax, type FieldChange } from '../../util/audit.ts'
 
 const textFields = [
   'title',

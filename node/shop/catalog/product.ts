@@ -1,4 +1,5 @@
 import { z } from 'zod'
+import { fieldChangeSchema, fieldChangesMax } from '../../util/audit.ts'
 import type { ErrorCode } from '../../util/errors.ts'
 import { digestSchema, handleSchema, text } from '../../util/id-schemas.ts'
 import type { Handle } from '../../util/ids.ts'
@@ -10,7 +11,6 @@ import {
   variantsMax,
   singleVariantTitle,
 } from './variant.ts'
-import { fieldChangeSchema, fieldChangesMax } from '../../util/audit.ts'
 
 /** Maximum JSON size of one catalog change. It fits a product with 2,048 variants and all their attributes. */
 export const catalogChangeSizeBytesMax = 2 * 1024 * 1024

@@ -6,11 +6,11 @@ import type { FieldError } from '../../util/field-errors.ts'
 import { text } from '../../util/id-schemas.ts'
 import { priceAmountMax } from '../../util/money.ts'
 import { getRevision } from '../../util/revisions.ts'
+import { lengthsMax, defineImageSchema, trimmed } from '../../util/theme/fields.ts'
 import type { Product } from '../catalog/product.ts'
+import { defineRecords } from '../records/kind.ts'
 import type { ProductQuery, ScopeFilter } from '../search/product-query.ts'
 import { normalize } from '../search/text/characters.ts'
-import { lengthsMax, defineImageSchema, trimmed } from '../../util/theme/fields.ts'
-import { defineRecords } from '../records/kind.ts'
 
 /** The maximum number of collections. */
 export const collectionsMax = 1_000
@@ -18,7 +18,6 @@ export const collectionsMax = 1_000
 export const chosenProductsMax = 1_000
 /** The maximum number of categories, of tags and of vendors in a filter. */
 export const filterValuesMax = 20
-
 
 /** Validates the handle of a new collection. */
 export const collectionHandleSchema = trimmed(lengthsMax.handle).regex(
@@ -97,7 +96,9 @@ const normalizedLists = new WeakMap<readonly string[], readonly string[]>()
 
 function allows(wanted: readonly string[], names: ReadonlySet<string>): boolean {
   if (wanted.length === 0) return true
-  return normalizedLists.getOrInsertComputed(wanted, () => wanted.map(normalize)).some((one) => names.has(one))
+  return normalizedLists
+    .getOrInsertComputed(wanted, () => wanted.map(normalize))
+    .some((one) => names.has(one))
 }
 
 /** Returns a function that says whether the query of a filter finds an active product. */

@@ -2,9 +2,17 @@ import { invalidField, requireValid } from '../../util/field-errors.ts'
 import type { Handle } from '../../util/ids.ts'
 import { requireRevision } from '../../util/revisions.ts'
 import type { CatalogService } from '../catalog/catalog.ts'
-import { checkHandles, chosenProductsMax, type Collection, requireFound, collectionRecords, createFilterTest, type CollectionSummary } from './collection.ts'
-import type { RecordService } from '../records/records.ts'
 import type { Product } from '../catalog/product.ts'
+import type { RecordService } from '../records/records.ts'
+import {
+  checkHandles,
+  chosenProductsMax,
+  type Collection,
+  requireFound,
+  collectionRecords,
+  createFilterTest,
+  type CollectionSummary,
+} from './collection.ts'
 
 /** Reads the collections from the local replica, and changes them. */
 export class CollectionService {
@@ -65,7 +73,10 @@ export class CollectionService {
       if (next.handle !== handle && this.find(next.handle) !== null)
         throw invalidField('handle', `another collection has the handle “${next.handle}”`)
       const isMoved = position !== this.#records.findPosition(collectionRecords, handle)
-      return batch.put(collectionRecords, next, { previousId: handle, position: isMoved ? position : undefined })
+      return batch.put(collectionRecords, next, {
+        previousId: handle,
+        position: isMoved ? position : undefined,
+      })
     })
     return value
   }

@@ -1,11 +1,11 @@
 import { invalidField } from '../../util/field-errors.ts'
 import { type CheckoutSettings, listShippingCountries } from '../quotes/checkout-settings.ts'
 import type { QuoteService } from '../quotes/quotes.ts'
+import type { PutOptions } from '../records/batch.ts'
+import type { RecordService } from '../records/records.ts'
 import type { SettingsService } from '../settings/settings.ts'
 import { type ContentPage, pageRecords, type ContentPageSummary } from './content-page.ts'
 import { legalSetting, type LegalPageKind, legalPageKinds, type Legal } from './legal.ts'
-import type { RecordService } from '../records/records.ts'
-import type { PutOptions } from '../records/batch.ts'
 
 /** The European Economic Area, with the parts of Finland and France that have their own country codes. */
 const eeaCountries: ReadonlySet<string> = new Set(
@@ -34,7 +34,9 @@ export class ContentService {
     records.follow(pageRecords, (batch, from, to) => {
       if (to === null) return
       settings.edit(batch, legalSetting, (legal) => {
-        const pages = Object.entries(legal.pages).map(([kind, name]) => [kind, name === from ? to : name] as const)
+        const pages = Object.entries(legal.pages).map(
+          ([kind, name]) => [kind, name === from ? to : name] as const,
+        )
         return { ...legal, pages: Object.fromEntries(pages) }
       })
     })
@@ -77,7 +79,10 @@ export class ContentService {
     await this.#records.write((batch) => {
       const { name } = batch.put(pageRecords, page, options)
       if (legalKind === undefined) return
-      this.#settings.edit(batch, legalSetting, (old) => ({ ...old, pages: { ...old.pages, [legalKind]: name } }))
+      this.#settings.edit(batch, legalSetting, (old) => ({
+        ...old,
+        pages: { ...old.pages, [legalKind]: name },
+      }))
     })
   }
 
@@ -93,7 +98,8 @@ export class ContentService {
       for (const { name, title } of this.pages.filter((page) => !after!.has(page.name))) {
         const { text: oldText } = this.findPage(name) ?? {}
         const next =
-          added.find((page) => page.title === title) ?? added.find(({ text }) => text !== '' && text === oldText)
+          added.find((page) => page.title === title) ??
+          added.find(({ text }) => text !== '' && text === oldText)
         if (next === undefined) continue
         added.splice(added.indexOf(next), 1)
         previousNames.set(next.name, name)

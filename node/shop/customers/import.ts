@@ -3,11 +3,11 @@
 import { z } from 'zod'
 import { formatInstant } from '../../core/log/outcome.ts'
 import { command, succeeded } from '../../core/module.ts'
+import { describeBatch } from '../../util/audit.ts'
 import { omitUndefined, text } from '../../util/id-schemas.ts'
 import { createAccount, saveAddress } from '../accounts/commands.ts'
 import { customersPerCommandMax, importedCustomerSchema } from './customer.ts'
 import type { NoteRows } from './notes.ts'
-import { describeBatch } from '../../util/audit.ts'
 
 /**
  * Creates an account for each address that has none, and returns for each customer whether it did. It adds nothing to an
@@ -42,5 +42,6 @@ export const importCustomers = command('customers.import', {
     return succeeded(outcomes)
   },
   author: ({ by }) => by,
-  audit: () => (result) => describeBatch('customer.imported', 'customers', (result as boolean[]).filter(Boolean).length),
+  audit: () => (result) =>
+    describeBatch('customer.imported', 'customers', (result as boolean[]).filter(Boolean).length),
 })

@@ -2,10 +2,10 @@ import { z } from 'zod'
 import { formatInstant } from '../../core/log/outcome.ts'
 import { command, failed, succeeded } from '../../core/module.ts'
 import type { Connection } from '../../core/sqlite/connection.ts'
+import type { Describe } from '../../util/audit.ts'
 import type { OrderId, UserId } from '../../util/ids.ts'
 import type { OrderRows } from '../orders/orders-table.ts'
 import { noteSchema, type Note } from './customer.ts'
-import type { Describe } from '../../util/audit.ts'
 
 /** The most notes of one order or account. */
 const notesMax = 100

@@ -1,9 +1,9 @@
 import { z } from 'zod'
 import type { ApplyOutcome } from '../../core/log/outcome.ts'
 import { command, failed, staleRevision, succeeded } from '../../core/module.ts'
+import { watch, type Describe } from '../../util/audit.ts'
 import { discountCodeSchema, discountFieldsSchema, discountSchema, type Discount } from './discount.ts'
 import type { DiscountRows } from './discounts-table.ts'
-import { watch, type Describe } from '../../util/audit.ts'
 
 /** Precondition: the discount's current revision, or 0 if the code must be new. */
 const revisionSchema = z.int().min(0).optional()

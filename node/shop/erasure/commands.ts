@@ -3,6 +3,7 @@
 import { z } from 'zod'
 import { command } from '../../core/log/commands.ts'
 import { succeeded } from '../../core/log/outcome.ts'
+import { named } from '../../util/audit.ts'
 import { orderIdSchema, text, userIdSchema } from '../../util/id-schemas.ts'
 import { isGuest, type LogIndex, type OrderId, type UserId } from '../../util/ids.ts'
 import { checkAccount, deleteAccount, revocationResultSchema } from '../accounts/commands.ts'
@@ -12,7 +13,6 @@ import type { OrderRows, OrderHead } from '../orders/orders-table.ts'
 import { withdrawalsPerPageMax } from '../withdrawals/withdrawal.ts'
 import type { WithdrawalRows } from '../withdrawals/withdrawals-table.ts'
 import { buyersPerCommandMax, emailChangesSchema, ordersPerCommandMax } from './erasure.ts'
-import { named } from '../../util/audit.ts'
 
 function eraseOrder(tables: OrderRows, order: OrderHead): void {
   if (!isErasable(order)) return tables.orders.markErasurePending(order.id)

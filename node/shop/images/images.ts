@@ -1,8 +1,8 @@
 import { SoukError, isSoukError } from '../../util/errors.ts'
 import type { MemberId } from '../../util/ids.ts'
+import { imageSizeBytesMax, type ImageName, type ImageSize } from '../../util/image.ts'
 import { noPrimary, overloaded } from '../../util/timing.ts'
 import { isValidImageFile, encodeImageFile, readSize } from './file.ts'
-import { imageSizeBytesMax, type ImageName, type ImageSize } from '../../util/image.ts'
 import type { ImageContext, ImageInventory } from './inventory.ts'
 import { imageGetRpc, imageStoreRpc } from './messages.ts'
 

@@ -1,9 +1,9 @@
 import type { Core } from '../../core/wiring.ts'
 import { Emitter } from '../../util/emitter.ts'
+import type { ImageName } from '../../util/image.ts'
 import { yieldToEventLoop } from '../../util/timing.ts'
 import type { CatalogReplicator } from '../catalog/replicator.ts'
 import type { CatalogRows } from '../catalog/rows.ts'
-import type { ImageName } from '../../util/image.ts'
 import { imagesPerPageMax } from './messages.ts'
 import type { StoredImage, ImageStorage } from './storage.ts'
 

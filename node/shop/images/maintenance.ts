@@ -1,6 +1,6 @@
 import { dayMs } from '../../util/durations.ts'
-import { repeatingTask, pause } from '../../util/timing.ts'
 import type { ImageName } from '../../util/image.ts'
+import { repeatingTask, pause } from '../../util/timing.ts'
 import type { ImageService } from './images.ts'
 import type { ImageContext, ImageInventory } from './inventory.ts'
 import { findReferences } from './references.ts'

@@ -1,7 +1,7 @@
-import { TimeSlice } from '../../util/timing.ts'
 import { findImageNames, type ImageName } from '../../util/image.ts'
-import type { ImageContext } from './inventory.ts'
+import { TimeSlice } from '../../util/timing.ts'
 import { settingsKind } from '../records/commands.ts'
+import type { ImageContext } from './inventory.ts'
 
 /** Most products searched for image references before yielding to the event loop. */
 const productsPerTick = 200

@@ -1,9 +1,9 @@
 import { z } from 'zod'
 import { command, failed, staleRevision, succeeded } from '../../core/module.ts'
+import { watch } from '../../util/audit.ts'
 import type { FieldError } from '../../util/field-errors.ts'
 import type { InvoiceRows, InvoiceTable } from './invoices-table.ts'
 import { formatNumber, numberingSchema, type Numbering } from './numbering.ts'
-import { watch } from '../../util/audit.ts'
 
 /** Finds a first number that would not be used, because its series has begun or has another one. */
 function findError(invoices: InvoiceTable, before: Numbering, after: Numbering): FieldError | null {

@@ -15,6 +15,7 @@ import type { EventFeed } from '../events/feed.ts'
 import { isByStaff, isPaidOrShipped, isSale } from '../orders/ledger/ledger.ts'
 import type { OrderRecord } from '../orders/order.ts'
 import type { OrderRows } from '../orders/orders-table.ts'
+import type { RecordService } from '../records/records.ts'
 import type { Setting } from '../settings/setting.ts'
 import type { SettingsService } from '../settings/settings.ts'
 import { classifyResponse, findEnhancedCode, outcomes, redactAddresses } from './classify.ts'
@@ -25,7 +26,6 @@ import { mailSenderRpcs } from './messages.ts'
 import { sendTimeoutMs, smtpConnections, type MailPorts } from './port.ts'
 import { mailReaders, toAudience, toReader } from './readers.ts'
 import { failedMailsMax, type MailDelivery, type MailResult } from './status.ts'
-import type { RecordService } from '../records/records.ts'
 
 /** The run of both audiences, or null while e-mail is off. As a setting it is known to every node. */
 export const mailRunSetting: Setting<Run | null> = {
@@ -49,7 +49,11 @@ export const mailPolicy: QueuePolicy = {
 export type MailContext = Core<
   FeedRows & Pick<OrderRows, 'orders' | 'unpaid' | 'accounts'> & { readonly mail: ProgressTable }
 > &
-  MailPorts & { readonly feed: EventFeed; readonly settings: SettingsService; readonly records: RecordService }
+  MailPorts & {
+    readonly feed: EventFeed
+    readonly settings: SettingsService
+    readonly records: RecordService
+  }
 
 /** Connects the audiences to a dispatcher: renders each e-mail, and hands it to the SMTP server. */
 export class MailChannel implements Channel<MailResult> {

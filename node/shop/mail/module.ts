@@ -2,12 +2,12 @@ import { defineModule } from '../../core/module.ts'
 import { ProgressTable } from '../events/delivery/progress-table.ts'
 import { eventsModule } from '../events/module.ts'
 import { ordersModule } from '../orders/module.ts'
+import { recordsModule } from '../records/module.ts'
 import { settingsModule } from '../settings/module.ts'
 import { saveMailProgress } from './commands.ts'
 import { MailService } from './mailer.ts'
 import { mailReportRpc, mailSenderRpcs, resendMailRpc, retryMailRpc } from './messages.ts'
 import type { MailPorts } from './port.ts'
-import { recordsModule } from '../records/module.ts'
 
 /** At-least-once delivery of e-mails about the event feed. */
 export const mailModule = defineModule({

@@ -2,9 +2,11 @@ import { z } from 'zod'
 import { contactSchema } from '../../../crdt/order-details.ts'
 import type { OrderIntent } from '../../../crdt/types.ts'
 import { command } from '../../core/log/commands.ts'
+import { named } from '../../util/audit.ts'
 import { orderIdSchema, tagSchema, text } from '../../util/id-schemas.ts'
 import type { OrderId } from '../../util/ids.ts'
 import { invoiceNumberLengthMax } from '../invoices/invoice.ts'
+import { watchOrder } from './audit.ts'
 import {
   completeIfReady,
   applyExpiry,
@@ -32,8 +34,6 @@ import type { OrderRows } from './orders-table.ts'
 import { applyLateRefusal, applyOrderPlace, applyOrderRefuse, findPlaceResult } from './placing/apply.ts'
 import { orderIntentSchema } from './placing/intent.ts'
 import { applyRelease, applyReviewEnd } from './review/apply-review.ts'
-import { watchOrder } from './audit.ts'
-import { named } from '../../util/audit.ts'
 
 const placeBody = z.object({ intent: orderIntentSchema as z.ZodType<OrderIntent> })
 const placeResult = orderRecordSchema.extend({ tags: z.array(tagSchema) })
@@ -117,8 +117,12 @@ export const updateOrderMetadata = command('order.update-metadata', {
 })
 
 /** Deletes an order as spam. It is idempotent per order id, forever. */
-export const deleteOrder = command('order.delete', { level: 1, body: deletionBody, apply: applyDeletion,
-  audit: (rows, { order }) => watchOrder(rows, order, 'deleted'), })
+export const deleteOrder = command('order.delete', {
+  level: 1,
+  body: deletionBody,
+  apply: applyDeletion,
+  audit: (rows, { order }) => watchOrder(rows, order, 'deleted'),
+})
 
 /** Marks orders as being packed. A shopper can then only ask to cancel them. */
 export const packOrders = command('order.pack', { level: 1, body: packingBody, apply: applyPacking })
@@ -172,8 +176,12 @@ export const releaseOrder = command('order.release', {
 })
 
 /** Ends the review after a restore or recovery, if no order is listed any more. */
-export const endReview = command('review.end', { level: 1, body: z.object({}), apply: applyReviewEnd,
-  audit: () => named('review.ended'), })
+export const endReview = command('review.end', {
+  level: 1,
+  body: z.object({}),
+  apply: applyReviewEnd,
+  audit: () => named('review.ended'),
+})
 
 /** Issues the documents of an order that were held while the calendar was doubted. */
 export const issueHeldInvoice = command('order.issue-held-invoice', {

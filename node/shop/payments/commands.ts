@@ -1,7 +1,9 @@
 import { z } from 'zod'
 import { command } from '../../core/log/commands.ts'
 import { failed, succeeded } from '../../core/module.ts'
+import { named } from '../../util/audit.ts'
 import { orderIdSchema, text } from '../../util/id-schemas.ts'
+import { watchOrder } from '../orders/audit.ts'
 import { transitionBody } from '../orders/changes/order-change.ts'
 import { resultByReference } from '../orders/commands.ts'
 import { referenceLengthMax } from '../orders/order.ts'
@@ -21,8 +23,6 @@ import {
   unmatchedPaymentSchema,
 } from './payment.ts'
 import type { PaymentRows } from './stripe-table.ts'
-import { watchOrder } from '../orders/audit.ts'
-import { named } from '../../util/audit.ts'
 
 /** The most refunds of one payment that are read from Stripe. */
 export const refundsMax = 500

@@ -2,13 +2,13 @@ import { z } from 'zod'
 import { getTrustedMs } from '../../core/log/calendar.ts'
 import { formatInstant } from '../../core/log/outcome.ts'
 import { command, failed, staleRevision, succeeded } from '../../core/module.ts'
+import { watch } from '../../util/audit.ts'
 import { text } from '../../util/id-schemas.ts'
+import { settingLengthMax } from '../../util/stored-size.ts'
 import { checkoutSettingsSchema } from './checkout-settings.ts'
 import { postalRatesSizeBytesMax } from './postal-rates.ts'
 import type { QuoteRows } from './pricing-table.ts'
 import { startDueRates } from './tax-rate.ts'
-import { watch } from '../../util/audit.ts'
-import { settingLengthMax } from '../../util/stored-size.ts'
 
 /**
  * Replaces the checkout settings, with `revision` by compare-and-set. Without `postalRates`, the imported tax rates and their

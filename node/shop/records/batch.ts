@@ -118,7 +118,9 @@ export class Batch {
     const stored = new Set(this.#context.table.list(kind.kind).map(({ id }) => id))
     for (const id of stored.difference(new Set(wanted))) this.delete(kind, id)
     // The stored records that have no place yet. They follow those that have, in their old order.
-    const unplaced = new Set([...stored].filter((id) => this.#pending.get(`${kind.kind}/${id}`) === undefined))
+    const unplaced = new Set(
+      [...stored].filter((id) => this.#pending.get(`${kind.kind}/${id}`) === undefined),
+    )
     for (const [index, previousId] of wanted.entries()) {
       const [next = previousId] = unplaced
       unplaced.delete(previousId)
@@ -178,14 +180,17 @@ export class Batch {
       return product
     }
     const stored = mapProducts === undefined ? after : mapProducts(after, toId)
-    if (products.size > 0) this.require({ kind: productIdsKind, revision: table.kindRevision(productIdsKind) })
+    if (products.size > 0)
+      this.require({ kind: productIdsKind, revision: table.kindRevision(productIdsKind) })
     const whole = JSON.stringify(stored)
     // A value that shrinks is never refused, so that a deletion can always take its references along.
     if (before === undefined || JSON.stringify(after).length > JSON.stringify(before).length)
       requireFits({ name: countMax === undefined ? id : `${plural}/${id}`, isLarge: codec.isLarge }, whole)
     const pick = (isDetail: boolean): string => {
       const fields = Object.entries(stored as object)
-      return JSON.stringify(Object.fromEntries(fields.filter(([name]) => detailFields.includes(name) === isDetail)))
+      return JSON.stringify(
+        Object.fromEntries(fields.filter(([name]) => detailFields.includes(name) === isDetail)),
+      )
     }
     return {
       kind,

@@ -61,7 +61,9 @@ const bodySchema = z.object({
 export type RecordsWrite = z.infer<typeof bodySchema>
 
 function isMet(records: RecordsTable, { kind, id, revision }: Condition): boolean {
-  return revision === (id === undefined ? records.kindRevision(kind) : (records.getHead(kind, id)?.revision ?? 0))
+  return (
+    revision === (id === undefined ? records.kindRevision(kind) : (records.getHead(kind, id)?.revision ?? 0))
+  )
 }
 
 /** Returns why the changes of one kind can't be applied, or null. Changes that add no record meet any limit. */

@@ -146,7 +146,8 @@ export class RecordsTable {
       pageLimits.rows,
     )
     let sumBytes = 0
-    const last = sizes.find(({ sizeBytes }) => (sumBytes += sizeBytes) >= pageLimits.sizeBytes) ?? sizes.at(-1)
+    const last =
+      sizes.find(({ sizeBytes }) => (sumBytes += sizeBytes) >= pageLimits.sizeBytes) ?? sizes.at(-1)
     const rows = this.#connection.all<Omit<RecordRow, 'products'> & { products: string }>(
       `SELECT *, (SELECT json_group_array(product) FROM record_products AS named
           WHERE named.kind = records.kind AND named.slot = records.slot) AS products
@@ -163,7 +164,7 @@ export class RecordsTable {
     const sql = `SELECT kind, slot, id, json || details AS text FROM records
       WHERE (kind, slot) > (?, ?) AND id IS NOT NULL ORDER BY kind, slot LIMIT ?`
     type Row = { kind: string; slot: number; id: string; text: string }
-    for (let last = { kind: '', slot: 0 }; ; ) {
+    for (let last = { kind: '', slot: 0 }; ;) {
       const page: Row[] = this.#connection.all<Row>(sql, last.kind, last.slot, textsPageSize)
       yield* page
       if (page.length < textsPageSize) return

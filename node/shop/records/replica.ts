@@ -121,7 +121,8 @@ export class Replica<Value> {
 
   #decode(id: string, { json, details }: { json: string; details: string }): Value | undefined {
     const { schema, mapProducts } = this.#codec
-    const stored: unknown = details === '' ? JSON.parse(json) : { ...JSON.parse(json), ...JSON.parse(details) }
+    const stored: unknown =
+      details === '' ? JSON.parse(json) : { ...JSON.parse(json), ...JSON.parse(details) }
     const value = this.#parse(id, schema, stored)
     if (value === undefined || mapProducts === undefined) return value
     return mapProducts(value, (product) => toProductHandle(this.#context.table, product))

@@ -1,6 +1,7 @@
 import { z } from 'zod'
 import type { ApplyOutcome } from '../../core/log/outcome.ts'
 import { command, failed, staleRevision, succeeded } from '../../core/module.ts'
+import { watch, describeBatch, type Describe } from '../../util/audit.ts'
 import { text } from '../../util/id-schemas.ts'
 import {
   checkChain,
@@ -14,7 +15,6 @@ import {
   toRedirectId,
 } from './redirect.ts'
 import type { RedirectRows, RedirectTable } from './redirects-table.ts'
-import { watch, describeBatch, type Describe } from '../../util/audit.ts'
 
 /** Schema of a stored redirect that a command changes. Without `revision`, any will do. */
 const storedSchema = z.object({ id: text().max(100), revision: z.int().min(0).optional() })
@@ -60,7 +60,8 @@ export const putRedirect = command('redirect.put', {
     redirects.set(path, target, index)
     return succeeded(redirects.get(toRedirectId(path))!)
   },
-  audit: (rows, { fields, replaces }) => watchRedirects(rows, rows.redirects.findPath(replaces?.id ?? ''), fields.path),
+  audit: (rows, { fields, replaces }) =>
+    watchRedirects(rows, rows.redirects.findPath(replaces?.id ?? ''), fields.path),
 })
 
 /** Deletes a redirect. The result is the revision of its tombstone. */

@@ -45,7 +45,7 @@ export const settingMigrations = [
   // No product has been renamed as far as records know, so each handle is its product's id.
   `${lists.map(moveList).join('\n')}
     INSERT OR IGNORE INTO record_products (kind, slot, product) SELECT kind, slot, item.value
-      FROM records, json_each(records.details, '$.products') AS item
+      FROM records, json_each(nullif(records.details, ''), '$.products') AS item
       WHERE kind = 'collections' AND records.id IS NOT NULL;
     UPDATE settings SET json = json_remove(json, '$.people') WHERE name = 'staff';
     DELETE FROM settings WHERE name != 'staff' AND name IN (SELECT kind FROM records);

@@ -6,6 +6,7 @@ import { formatInstant, type ApplyOutcome } from '../../core/log/outcome.ts'
 import { command, failed, succeeded } from '../../core/module.ts'
 import { omitUndefined, orderIdSchema, text } from '../../util/id-schemas.ts'
 import { createGuestId, type LogIndex, type OrderId } from '../../util/ids.ts'
+import { watchOrder } from '../orders/audit.ts'
 import { completeIfReady, settleExchanges, storeChange, update } from '../orders/changes/apply-change.ts'
 import { transitionBody } from '../orders/changes/order-change.ts'
 import { reissueInvoice } from '../orders/changes/reissue.ts'
@@ -24,7 +25,6 @@ import { spreadOverLines } from './moves.ts'
 import { planDraft, type DraftPlan } from './plan.ts'
 import { toStoredItems, type Subject } from './pricing.ts'
 import { findRequestProblem } from './problems.ts'
-import { watchOrder } from '../orders/audit.ts'
 
 /** `hash` identifies the request, so that a retry finds what its first attempt has done. */
 const editBody = z.object({ draft: draftSchema, hash: text().max(64), by: transitionBody.shape.by })
@@ -190,7 +190,10 @@ export const createOrder = command('order.create', {
   },
   ...resultByReference,
   audit(rows, { id, draft: { exchange } }) {
-    const watched = [watchOrder(rows, id, 'created'), exchange && watchOrder(rows, exchange.order, 'exchanged')]
+    const watched = [
+      watchOrder(rows, id, 'created'),
+      exchange && watchOrder(rows, exchange.order, 'exchanged'),
+    ]
     return () => watched.flatMap((describe) => describe?.() ?? [])
   },
 })

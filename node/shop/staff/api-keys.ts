@@ -90,7 +90,10 @@ export class ApiKeys {
     } catch (error) {
       // Failing to record an API key's use is harmless, because the key's next use records it again.
       if (isSoukError(error))
-        logger.debug({ reason: error.message }, 'failed to record the use of an API key; retrying at its next use')
+        logger.debug(
+          { reason: error.message },
+          'failed to record the use of an API key; retrying at its next use',
+        )
       else logger.error({ err: error }, 'failed to record the use of an API key')
     } finally {
       this.#isWriting = false

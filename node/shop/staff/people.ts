@@ -1,15 +1,14 @@
+import { formatInstant } from '../../core/log/outcome.ts'
+import type { Core } from '../../core/wiring.ts'
 import { dayMs } from '../../util/durations.ts'
 import { normalizeEmail } from '../../util/email.ts'
 import { SoukError } from '../../util/errors.ts'
 import { invalidField } from '../../util/field-errors.ts'
-import { t } from '../../../http/core/ui/i18n/admin.ts'
 import type { Staff } from '../../util/staff.ts'
-import { personRecords, staffSetting, type Person, type PersonFields, type StaffSettings } from './person.ts'
 import type { RecordService } from '../records/records.ts'
 import type { SettingsService } from '../settings/settings.ts'
-import type { Core } from '../../core/wiring.ts'
-import { formatInstant } from '../../core/log/outcome.ts'
 import { createUuid } from './ids.ts'
+import { personRecords, staffSetting, type Person, type PersonFields, type StaffSettings } from './person.ts'
 
 const invitationLifetimeMs = 7 * dayMs
 

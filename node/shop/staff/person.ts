@@ -51,7 +51,7 @@ export const personRecords = defineRecords({
   countMax: 100,
   secretFields: ['password'],
   // What a login changes is left out.
-  toAudited: ({ name, role, passwordHash, passkeys }) => ({
+  toAudited: ({ name, role, passwordHash, passkeys }: Person) => ({
     subject: name,
     fields: { name, role, password: passwordHash, passkeys: passkeys.length || null },
   }),

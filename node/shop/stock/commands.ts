@@ -1,6 +1,8 @@
 import { z } from 'zod'
 import { command, failed, succeeded } from '../../core/module.ts'
+import { diffValues, limitChanges, describeBatch } from '../../util/audit.ts'
 import { applyCatalogChange } from '../catalog/apply.ts'
+import { watchProducts } from '../catalog/audit.ts'
 import { catalogOptionsShape, restoreResult, shrinkResult } from '../catalog/commands.ts'
 import { catalogChangeItemsMax, fullTitle, type CatalogChangeResult } from '../catalog/product.ts'
 import { variantsMax } from '../catalog/variant.ts'
@@ -13,8 +15,6 @@ import {
   type StockChange,
   type StockLevel,
 } from './stock.ts'
-import { diffValues, limitChanges, describeBatch } from '../../util/audit.ts'
-import { watchProducts } from '../catalog/audit.ts'
 
 function applyChange(before: StockLevel | null, change: StockChange): StockLevel | null {
   if (change.isTracked === false) return null

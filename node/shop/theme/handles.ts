@@ -32,7 +32,8 @@ function mapSection(section: Section, kind: Kind, map: MapHandle): Section {
   if (section.type === 'products')
     return kind === 'products' ? { ...section, products: section.products.map((one) => map(one)) } : section
   if (kind !== 'collections') return section
-  if (section.type === 'collection') return { ...section, collection: section.collection && map(section.collection) }
+  if (section.type === 'collection')
+    return { ...section, collection: section.collection && map(section.collection) }
   return { ...section, collections: [...new Set(section.collections.map((one) => map(one)))] }
 }
 

@@ -6,7 +6,12 @@ import type { Setting } from '../settings/setting.ts'
 import { mapHandles } from './handles.ts'
 
 /** The brand that staff have set. */
-export const brandSetting: Setting<Brand> = { name: 'brand', schema: brandSchema, initial: {}, isDivisible: true }
+export const brandSetting: Setting<Brand> = {
+  name: 'brand',
+  schema: brandSchema,
+  initial: {},
+  isDivisible: true,
+}
 /** The brand that was last read from the `--theme` directory. */
 export const brandDefaultsSetting: Setting<Brand> = { ...brandSetting, name: 'brand-defaults' }
 
@@ -28,4 +33,8 @@ export const themeSetting: Setting<ThemeFields> = {
   mapProducts: (fields, map) => mapHandles(fields, 'products', map),
 }
 /** The fields that staff have changed and not yet published. Publishing records their values. */
-export const draftSetting: Setting<ThemeFields> = { ...themeSetting, name: 'theme-draft', secretFields: 'all' }
+export const draftSetting: Setting<ThemeFields> = {
+  ...themeSetting,
+  name: 'theme-draft',
+  secretFields: 'all',
+}

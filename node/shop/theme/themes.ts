@@ -20,7 +20,13 @@ import type { RecordService } from '../records/records.ts'
 import type { Setting } from '../settings/setting.ts'
 import type { SettingsService } from '../settings/settings.ts'
 import { followCollection, followPage } from './handles.ts'
-import { brandDefaultsSetting, brandSetting, draftSetting, themeDefaultsSetting, themeSetting } from './settings.ts'
+import {
+  brandDefaultsSetting,
+  brandSetting,
+  draftSetting,
+  themeDefaultsSetting,
+  themeSetting,
+} from './settings.ts'
 
 /** What the caller knows about a change: who makes it, and which texts the storefront has. */
 export type ThemeEditor = {
@@ -28,7 +34,10 @@ export type ThemeEditor = {
   readonly listTextErrors: (texts: Brand['texts']) => FieldError[]
 }
 
-function filterFields(fields: ThemeFields, keeps: (name: ThemeField, value: unknown) => boolean): ThemeFields {
+function filterFields(
+  fields: ThemeFields,
+  keeps: (name: ThemeField, value: unknown) => boolean,
+): ThemeFields {
   const entries = Object.entries(omitUndefined(fields))
   return Object.fromEntries(entries.filter(([name, value]) => keeps(name as ThemeField, value)))
 }
@@ -81,7 +90,9 @@ export class ThemeService {
       const published = this.#published()
       const theme = applyFields(published, draft)
       const changes = change(theme)
-      const forbidden = Object.keys(filterFields(dropUnchanged(theme, changes), (name) => !editor.mayChange(name)))
+      const forbidden = Object.keys(
+        filterFields(dropUnchanged(theme, changes), (name) => !editor.mayChange(name)),
+      )
       if (forbidden.length > 0)
         throw new SoukError('forbidden', `only an owner or a manager may change ${forbidden.join(', ')}`)
       const checked = checkTheme(theme, changes, editor.listTextErrors(changes.texts))

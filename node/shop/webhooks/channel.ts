@@ -9,12 +9,12 @@ import type { Prepared } from '../events/delivery/senders.ts'
 import type { FeedEvent } from '../events/event.ts'
 import type { FeedRows } from '../events/events-table.ts'
 import type { EventFeed } from '../events/feed.ts'
+import type { RecordService } from '../records/records.ts'
 import { saveProgress } from './commands.ts'
 import { webhookSenderRpcs } from './messages.ts'
 import { postTimeoutMs, type WebhookPorts } from './port.ts'
 import { classifyDelivery, postEvent } from './sender.ts'
 import { droppedEventsMax, webhookRecords } from './webhook.ts'
-import type { RecordService } from '../records/records.ts'
 
 /** How webhook deliveries are scheduled. The low cap on the backoff lets them resume soon after an outage. */
 export const webhookPolicy: QueuePolicy = {

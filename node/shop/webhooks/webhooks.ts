@@ -10,7 +10,13 @@ import { WebhookChannel, type WebhookContext } from './channel.ts'
 import { webhookReportRpc } from './messages.ts'
 import { postEvent } from './sender.ts'
 import { generateSecret } from './signature.ts'
-import { webhookSecretsMax, type Webhook, type WebhookView, type WebhookInput, webhookRecords } from './webhook.ts'
+import {
+  webhookSecretsMax,
+  type Webhook,
+  type WebhookView,
+  type WebhookInput,
+  webhookRecords,
+} from './webhook.ts'
 
 /** How long a rotated secret keeps signing, so that the receiver can switch over. */
 const secretGracePeriodMs = 86_400_000
@@ -31,7 +37,9 @@ export class WebhookService {
     }
     this.#channel = new WebhookChannel({ ...context, disable })
     this.#dispatcher = new Dispatcher(context, this.#channel)
-    context.records.onChange(() => this.#channel.history.retainOnly(new Set(this.#all().map(({ name }) => name))))
+    context.records.onChange(() =>
+      this.#channel.history.retainOnly(new Set(this.#all().map(({ name }) => name))),
+    )
     context.rpc.handle(webhookReportRpc, async (_from, { name }) => this.#report(name))
   }
 

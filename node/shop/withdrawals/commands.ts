@@ -1,6 +1,7 @@
 import { z } from 'zod'
 import { command } from '../../core/log/commands.ts'
 import { failed, formatInstant, succeeded } from '../../core/log/outcome.ts'
+import { named } from '../../util/audit.ts'
 import { dayMs, hourMs } from '../../util/durations.ts'
 import { orderIdSchema, text, userIdSchema } from '../../util/id-schemas.ts'
 import type { LogIndex, OrderId } from '../../util/ids.ts'
@@ -9,7 +10,6 @@ import { isPaidOrShipped } from '../orders/ledger/ledger.ts'
 import { findShippedAt } from '../orders/shipments/shipments.ts'
 import { statementSchema, withdrawalIdSchema, type Withdrawal } from './withdrawal.ts'
 import type { WithdrawalRow, WithdrawalRows } from './withdrawals-table.ts'
-import { named } from '../../util/audit.ts'
 
 /** The most receipts of each kind that one address gets in a day. */
 const dailyReceiptsMax = { full: 5, short: 2 } as const

@@ -4,9 +4,19 @@ import { z } from 'zod'
 import { type FieldError, requireValid } from '../field-errors.ts'
 import { omitUndefined, text } from '../id-schemas.ts'
 import { brandBody, hexColor, type ResolvedBrand, resolveBrand, type Brand } from './brand.ts'
-import { presets } from './presets.ts'
-import { createSection, hrefSchema, linkSchema, listSectionCollections, pageCollectionsMax, type Section, sectionSchema, sectionsMax, withIds } from './sections.ts'
 import { lengthsMax, trimmed } from './fields.ts'
+import { presets } from './presets.ts'
+import {
+  createSection,
+  hrefSchema,
+  linkSchema,
+  listSectionCollections,
+  pageCollectionsMax,
+  type Section,
+  sectionSchema,
+  sectionsMax,
+  withIds,
+} from './sections.ts'
 
 /** The limits of a theme. Lengths are in characters. */
 export const themeLimits = {
@@ -20,7 +30,15 @@ export const themeLimits = {
 } as const
 
 /** The names of the built-in fonts. They are stored, so they never change. */
-export const builtInFontNames = ['Figtree', 'Jost', 'Lora', 'Instrument Serif', 'Archivo Black', 'sans-serif', 'serif'] as const
+export const builtInFontNames = [
+  'Figtree',
+  'Jost',
+  'Lora',
+  'Instrument Serif',
+  'Archivo Black',
+  'sans-serif',
+  'serif',
+] as const
 
 /** Matches the name of an uploaded font file. */
 const fontNamePattern = /^[\w-]{1,60}\.woff2$/
@@ -115,7 +133,12 @@ export function applyFields(theme: Theme, changes: ThemeFields): Theme {
 }
 
 /** What the look of a shop is made of. The fields of staff override those of the `--theme` directory. */
-export type ThemeSources = readonly [brandDefaults: Brand, brand: Brand, defaults: ThemeFields, own: ThemeFields]
+export type ThemeSources = readonly [
+  brandDefaults: Brand,
+  brand: Brand,
+  defaults: ThemeFields,
+  own: ThemeFields,
+]
 
 /** Returns the complete brand and theme. */
 export function resolveTheme([brandDefaults, ownBrand, defaults, own]: ThemeSources) {
@@ -186,7 +209,11 @@ function* checkRules(theme: Theme, changes: ThemeFields): Generator<FieldError> 
  * Checks changes that `themeBody` has parsed against the rules between fields, and returns them with an id for each section.
  * @throws `invalid-request`
  */
-export function checkTheme(theme: Theme, given: ThemeFields, otherErrors: readonly FieldError[]): ThemeFields {
+export function checkTheme(
+  theme: Theme,
+  given: ThemeFields,
+  otherErrors: readonly FieldError[],
+): ThemeFields {
   const changes = omitUndefined({
     ...given,
     home: given.home && withIds(given.home),

@@ -3,6 +3,7 @@
 import { randomUUID } from 'node:crypto'
 import sharp from 'sharp'
 import { acmeSetting } from '../../../node/ops/certificates/state.ts'
+import { themeDefaultsSetting, brandDefaultsSetting } from '../../../node/shop/theme/settings.ts'
 import { dayMs, minuteMs } from '../../../node/util/durations.ts'
 import { takeBackup } from '../../fixtures/backups.ts'
 import { buyerContact } from '../../fixtures/invoices.ts'
@@ -12,7 +13,6 @@ import { signEvent } from '../../fixtures/stripe/connection.ts'
 import { company, seller, transfer } from '../../http/shop/invoices/documents.ts'
 import { SoftwarePasskey, hire, password, readToken } from '../../http/staff.ts'
 import { call, importCsv, open, privateReads, shop, stripe, type Shop } from './client.ts'
-import { themeDefaultsSetting, brandDefaultsSetting } from '../../../node/shop/theme/settings.ts'
 
 const usd = (amount: number) => ({ amount, currency: 'USD' })
 const erika = { email: 'erika.m@example.org', password }

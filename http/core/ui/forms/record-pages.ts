@@ -66,7 +66,10 @@ export function recordPages<
     const headings = columns.map(([heading]) => heading)
     const head = pageHead(t(title), addLink(addPath, t('Add {noun}', { noun: t(noun) })))
     const table = listTable('list', headings, rows, t('Nothing here yet.'))
-    return { title: t(title), body: html`${head} ${doneNotice(visit, capitalize(t(noun)))} ${table} ${links}` }
+    return {
+      title: t(title),
+      body: html`${head} ${doneNotice(visit, capitalize(t(noun)))} ${table} ${links}`,
+    }
   }
   const form = editPages({
     route: { ...route, path: `${listPath}/:id/edit`, addPath, listPath, limits: largeForm },
@@ -75,7 +78,9 @@ export function recordPages<
     inputs: options.inputs,
     save: (values, { shop, stored, revision }) => {
       const put = stored ? { previousId: getId(stored.value), revision } : { isNew: true }
-      return shop.node.records.write((batch) => batch.put(kind, { ...stored?.value, ...values } as Value, put))
+      return shop.node.records.write((batch) =>
+        batch.put(kind, { ...stored?.value, ...values } as Value, put),
+      )
     },
     remove: ({ shop, context }, revision) =>
       shop.node.records.write((batch) => batch.delete(kind, context.req.param('id') ?? '', revision || null)),

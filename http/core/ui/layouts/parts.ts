@@ -2,10 +2,10 @@
 
 import type { html } from 'hono/html'
 import type { NodeApi } from '../../../../node/api.ts'
+import type { Link } from '../../../../node/util/theme/sections.ts'
 import type { Permission } from '../../auth/roles.ts'
 import type { HeaderList } from '../../routes/responses.ts'
 import type { AssetSource } from '../assets/sources.ts'
-import type { Link } from '../../../../node/util/theme/sections.ts'
 
 /** A link in the admin's menu. */
 export type MenuItem = {

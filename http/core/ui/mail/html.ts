@@ -1,9 +1,9 @@
 /** Renders e-mails with tables and inline styles, because many mail clients drop other layouts and stylesheets. */
 
+import type { Theme } from '../../../../node/util/theme/theme.ts'
 import { escapeHtml } from '../format.ts'
 import { type Colors, computePalette, computePalettes } from '../theme/colors.ts'
 import { getColorScheme } from '../theme/styles.ts'
-import type { Theme } from '../../../../node/util/theme/theme.ts'
 import type { Block, Content, Frame, Link, Row } from './content.ts'
 
 /** An attached logo, with its size in CSS pixels. */

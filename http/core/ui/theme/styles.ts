@@ -1,10 +1,10 @@
 /** Turns a theme into CSS. docs/themes.md lists the custom properties, and they never change. */
 
-import { escapeHtml } from '../format.ts'
 import type { ResolvedBrand } from '../../../../node/util/theme/brand.ts'
+import type { Theme } from '../../../../node/util/theme/theme.ts'
+import { escapeHtml } from '../format.ts'
 import { computePalette, computePalettes, darkPaper, formatPalette, isDark } from './colors.ts'
 import { builtInFonts, unicodeRanges, uploadedFont } from './fonts.ts'
-import type { Theme } from '../../../../node/util/theme/theme.ts'
 
 /** The radii of photos and cards, of fields, and of buttons. */
 const radii = {

@@ -2,8 +2,13 @@
 
 import { html } from 'hono/html'
 import sanitizeHtml from 'sanitize-html'
-import { productStatusSchema, type CatalogHistoryEntry, type Product } from '../../../../node/shop/catalog/product.ts'
+import {
+  productStatusSchema,
+  type CatalogHistoryEntry,
+  type Product,
+} from '../../../../node/shop/catalog/product.ts'
 import { singleVariantTitle } from '../../../../node/shop/catalog/variant.ts'
+import type { FieldChange } from '../../../../node/util/audit.ts'
 import { tryParseJson } from '../../../../node/util/json.ts'
 import { capitalize } from '../../../core/ui/admin-components.ts'
 import { itemList } from '../../../core/ui/components.ts'
@@ -11,7 +16,6 @@ import { getAdminLanguage, msg, t } from '../../../core/ui/i18n/admin.ts'
 import type { I18n } from '../../../core/ui/i18n/messages.ts'
 import { formatSaleEnd } from './sale-end.ts'
 import { formatProductStatus } from './status.ts'
-import type { FieldChange } from '../../../../node/util/audit.ts'
 
 const none = msg('(none)')
 const changeLabels = {

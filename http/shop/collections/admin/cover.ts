@@ -1,5 +1,6 @@
 import { html } from 'hono/html'
 import type { Cover } from '../../../../node/shop/collections/collection.ts'
+import { lengthsMax } from '../../../../node/util/theme/fields.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { hidden } from '../../../core/ui/components.ts'
 import { field, type FormState, checkbox } from '../../../core/ui/forms/fields.ts'
@@ -9,7 +10,6 @@ import { t } from '../../../core/ui/i18n/admin.ts'
 import { productImage } from '../../../core/ui/image.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
 import { imageTypes, getUploader } from '../../images/uploads.ts'
-import { lengthsMax } from '../../../../node/util/theme/fields.ts'
 
 function fileField(form: FormState): Html {
   const { imageSrc = '' } = form.typed

@@ -1,10 +1,16 @@
 /** The form of a collection: everything but its chosen products. */
 
 import { html } from 'hono/html'
-import { collectionHandleSchema, collectionSchema, filterValuesMax, type Collection } from '../../../../node/shop/collections/collection.ts'
+import {
+  collectionHandleSchema,
+  collectionSchema,
+  filterValuesMax,
+  type Collection,
+} from '../../../../node/shop/collections/collection.ts'
 import type { FacetCount } from '../../../../node/shop/search/product-query.ts'
 import { invalidField } from '../../../../node/util/field-errors.ts'
 import { getRevision, requireRevision } from '../../../../node/util/revisions.ts'
+import { lengthsMax } from '../../../../node/util/theme/fields.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { check, checkQuery } from '../../../core/routes/input.ts'
 import { slugify } from '../../../core/ui/format.ts'
@@ -25,7 +31,6 @@ import { productsQuery } from '../../catalog/schemas.ts'
 import { imageFormLimits } from '../../images/uploads.ts'
 import { addPath, collectionHead, editHref, listPath } from './components.ts'
 import { coverInput } from './cover.ts'
-import { lengthsMax } from '../../../../node/util/theme/fields.ts'
 
 function listSorts(): Choice<Collection['sort']>[] {
   return [

@@ -5,6 +5,7 @@ import {
   requireFound,
 } from '../../../../node/shop/collections/collection.ts'
 import { invalidField } from '../../../../node/util/field-errors.ts'
+import { listSectionCollections } from '../../../../node/util/theme/sections.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { adminPage, type AdminVisit } from '../../../core/routes/admin-page.ts'
 import { readForm, seeOther } from '../../../core/routes/page.ts'
@@ -12,14 +13,13 @@ import { capitalize } from '../../../core/ui/admin-components.ts'
 import { pageHead, addLink, listTable, moveButtons } from '../../../core/ui/admin-lists.ts'
 import { doneNotice, settingsView } from '../../../core/ui/forms/form-page.ts'
 import { formatMoney } from '../../../core/ui/forms/numbers.ts'
+import { paginate, listPageLength } from '../../../core/ui/forms/record-pages.ts'
 import { attempt } from '../../../core/ui/forms/submission.ts'
 import { linkTo, msg, t, tHtml } from '../../../core/ui/i18n/admin.ts'
 import { productImage } from '../../../core/ui/image.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
-import { listSectionCollections } from '../../../../node/util/theme/sections.ts'
 import { collectionPath } from '../actions.ts'
 import { addPath, editHref, listPath } from './components.ts'
-import { paginate, listPageLength } from '../../../core/ui/forms/record-pages.ts'
 
 function listAlternatives(values: readonly string[]): string {
   return values.map((value) => t('“{value}”', { value })).join(` ${t('or')} `)
@@ -87,8 +87,6 @@ async function moveCollection(visit: AdminVisit): Promise<View | Response> {
 
 /** The admin pages that list and reorder the collections. */
 export const collectionListPages = [
-  adminPage('catalog:read').get(listPath, (visit) =>
-    listView(visit, doneNotice(visit, msg('Collection'))),
-  ),
+  adminPage('catalog:read').get(listPath, (visit) => listView(visit, doneNotice(visit, msg('Collection')))),
   adminPage('catalog:write').post(`${listPath}/:handle/move`, moveCollection),
 ]

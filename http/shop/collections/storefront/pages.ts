@@ -7,6 +7,7 @@ import { type Collection, toCollectionQuery } from '../../../../node/shop/collec
 import type { ProductPage } from '../../../../node/shop/search/product-query.ts'
 import { SoukError } from '../../../../node/util/errors.ts'
 import { trackReads } from '../../../../node/util/read-set.ts'
+import { lengthsMax } from '../../../../node/util/theme/fields.ts'
 import type { SharedContext } from '../../../core/context.ts'
 import { listLimitDefault } from '../../../core/limits.ts'
 import { sharedPage, type SharedVisit } from '../../../core/routes/shared.ts'
@@ -19,7 +20,6 @@ import type { Html, View } from '../../../core/ui/layouts/layout.ts'
 import { browse, productList } from '../../catalog/storefront/pages.ts'
 import { toCollectionData } from '../../catalog/storefront/structured-data.ts'
 import { collectionPath } from '../actions.ts'
-import { lengthsMax } from '../../../../node/util/theme/fields.ts'
 
 type Tile = { readonly collection: Collection; readonly src: string | undefined }
 
@@ -59,7 +59,9 @@ function getTile(node: SharedContext['node'], collection: Collection): Tile {
 function listCollections({ shop, query }: SharedVisit) {
   const { published } = shop.node.collections
   const page = Number(query['page'] ?? 1)
-  const shown = published.slice((page - 1) * listLimitDefault, page * listLimitDefault).flatMap(({ handle }) => shop.node.collections.find(handle) ?? [])
+  const shown = published
+    .slice((page - 1) * listLimitDefault, page * listLimitDefault)
+    .flatMap(({ handle }) => shop.node.collections.find(handle) ?? [])
   if (!Number.isInteger(page) || page < 1 || (page > 1 && shown.length === 0))
     throw new SoukError('not-found', 'there is no such page')
   return { page, shown, hasMore: page * listLimitDefault < published.length }

@@ -1,7 +1,18 @@
 import { isDeepStrictEqual } from 'node:util'
 import { html } from 'hono/html'
+import { brandSetting, brandDefaultsSetting } from '../../../../node/shop/theme/settings.ts'
 import { SoukError } from '../../../../node/util/errors.ts'
 import { invalidRequest } from '../../../../node/util/field-errors.ts'
+import {
+  brandFormSizeBytesMax,
+  resolveBrand,
+  logoExtensions,
+  logoFiles,
+  type LogoField,
+  logoTypes,
+  type Brand,
+  type ResolvedBrand,
+} from '../../../../node/util/theme/brand.ts'
 import type { AppContext } from '../../../core/context.ts'
 import type { AdminVisit } from '../../../core/routes/admin-page.ts'
 import { editPages } from '../../../core/ui/forms/editor.ts'
@@ -11,10 +22,8 @@ import { InputTypes, type InputOptions } from '../../../core/ui/forms/inputs.ts'
 import { getAdminLanguage, linkTo, msg, t, tHtml } from '../../../core/ui/i18n/admin.ts'
 import { findLanguage, languageTags, readLanguage } from '../../../core/ui/i18n/languages.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
-import { brandFormSizeBytesMax, resolveBrand, logoExtensions, logoFiles, type LogoField, logoTypes, type Brand, type ResolvedBrand } from '../../../../node/util/theme/brand.ts'
-import { isLimited, pickRestricted, writeBrand } from '../permissions.ts'
 import { checkBrand } from '../../../core/ui/theme/checks.ts'
-import { brandSetting, brandDefaultsSetting } from '../../../../node/shop/theme/settings.ts'
+import { isLimited, pickRestricted, writeBrand } from '../permissions.ts'
 
 /** Says what shoppers get in a locale, unless it is a language that a native speaker has reviewed. */
 function languageNotice({ branding }: AppContext): Html | '' {

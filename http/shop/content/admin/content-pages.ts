@@ -1,7 +1,13 @@
 import { html } from 'hono/html'
-import { titleLengthMax, type ContentPage, pageRecords, contentPageSchema } from '../../../../node/shop/content/content-page.ts'
+import {
+  titleLengthMax,
+  type ContentPage,
+  pageRecords,
+  contentPageSchema,
+} from '../../../../node/shop/content/content-page.ts'
 import { legalPageKinds } from '../../../../node/shop/content/legal.ts'
 import { largeForm } from '../../../core/limits.ts'
+import type { AdminVisit } from '../../../core/routes/admin-page.ts'
 import { check } from '../../../core/routes/input.ts'
 import { breadcrumb } from '../../../core/ui/admin-components.ts'
 import { pageHead } from '../../../core/ui/admin-lists.ts'
@@ -11,11 +17,10 @@ import { slugify } from '../../../core/ui/format.ts'
 import { Editor } from '../../../core/ui/forms/editor.ts'
 import type { Content } from '../../../core/ui/forms/fields.ts'
 import { type FormPage, settingsHead } from '../../../core/ui/forms/form-page.ts'
+import { paginate } from '../../../core/ui/forms/record-pages.ts'
 import { linkTo, msg, t, tHtml } from '../../../core/ui/i18n/admin.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
 import { contentPageHref } from '../storefront.ts'
-import { paginate } from '../../../core/ui/forms/record-pages.ts'
-import type { AdminVisit } from '../../../core/routes/admin-page.ts'
 
 const listPath = '/admin/pages'
 const path = `${listPath}/:name`

@@ -1,6 +1,8 @@
 /** The admin page that overrides the storefront's texts: one group at a time, or those that a search finds. */
 
 import { html } from 'hono/html'
+import { brandSetting } from '../../../../node/shop/theme/settings.ts'
+import { brandFormSizeBytesMax } from '../../../../node/util/theme/brand.ts'
 import { queryTextLengthMax } from '../../../core/limits.ts'
 import type { AdminVisit } from '../../../core/routes/admin-page.ts'
 import { emptyState, pageHead, searchForm, searchInput } from '../../../core/ui/admin-lists.ts'
@@ -10,10 +12,8 @@ import { section } from '../../../core/ui/forms/fields.ts'
 import { msg, t } from '../../../core/ui/i18n/admin.ts'
 import { getBuiltInMessages, type MessageKey } from '../../../core/ui/i18n/messages.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
-import { brandFormSizeBytesMax } from '../../../../node/util/theme/brand.ts'
-import { isCatalogText, isLimited, writeBrand } from '../permissions.ts'
 import { checkBrand } from '../../../core/ui/theme/checks.ts'
-import { brandSetting } from '../../../../node/shop/theme/settings.ts'
+import { isCatalogText, isLimited, writeBrand } from '../permissions.ts'
 
 const path = '/admin/texts'
 const foundMax = 50

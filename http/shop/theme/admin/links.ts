@@ -1,17 +1,17 @@
 /** The inputs for links: a single one, and a list with two levels. */
 
 import { html } from 'hono/html'
+import { lengthsMax } from '../../../../node/util/theme/fields.ts'
+import { hrefSchema, type Link } from '../../../../node/util/theme/sections.ts'
+import { themeLimits } from '../../../../node/util/theme/theme.ts'
 import type { SharedContext } from '../../../core/context.ts'
 import { fieldError, type FormState, type FormValues } from '../../../core/ui/forms/fields.ts'
 import { Input, Invalid } from '../../../core/ui/forms/input.ts'
 import type { InputTypes } from '../../../core/ui/forms/inputs.ts'
 import { t } from '../../../core/ui/i18n/admin.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
-import { hrefSchema, type Link } from '../../../../node/util/theme/sections.ts'
-import { themeLimits } from '../../../../node/util/theme/theme.ts'
 import { collectionPath } from '../../collections/actions.ts'
 import { contentPageHref } from '../../content/storefront.ts'
-import { lengthsMax } from '../../../../node/util/theme/fields.ts'
 
 const targetsId = 'link-targets'
 /** The empty rows of a list. A script adds more. */

@@ -1,6 +1,7 @@
 /** The form for the announcement bar, the header's menu and the footer's columns. */
 
 import { html } from 'hono/html'
+import { themeBody, themeLimits } from '../../../../node/util/theme/theme.ts'
 import { largeForm } from '../../../core/limits.ts'
 import { check } from '../../../core/routes/input.ts'
 import { editPages } from '../../../core/ui/forms/editor.ts'
@@ -8,7 +9,6 @@ import { section } from '../../../core/ui/forms/fields.ts'
 import type { Input } from '../../../core/ui/forms/input.ts'
 import type { InputTypes } from '../../../core/ui/forms/inputs.ts'
 import { msg, t } from '../../../core/ui/i18n/admin.ts'
-import { themeBody, themeLimits } from '../../../../node/util/theme/theme.ts'
 import { pickFields, readDraft, replaceInDraft, withRevision } from '../draft.ts'
 import { listMenuProblems } from '../problems.ts'
 import { createFooterColumns, createMenu } from '../storefront/navigation.ts'

@@ -2,6 +2,8 @@
 
 import { html } from 'hono/html'
 import type { Handle } from '../../../../node/util/ids.ts'
+import { lengthsMax } from '../../../../node/util/theme/fields.ts'
+import { type Section, sectionItemsMax } from '../../../../node/util/theme/sections.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { select } from '../../../core/ui/components.ts'
 import { asPair, type Choice, fieldError, fieldGroup, type FormState } from '../../../core/ui/forms/fields.ts'
@@ -9,11 +11,9 @@ import { Input, type Inputs, Invalid } from '../../../core/ui/forms/input.ts'
 import type { InputTypes } from '../../../core/ui/forms/inputs.ts'
 import { msg, t } from '../../../core/ui/i18n/admin.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
-import { type Section, sectionItemsMax } from '../../../../node/util/theme/sections.ts'
 import { coverInput } from '../../collections/admin/cover.ts'
 import { listShownProducts } from '../../search/actions.ts'
 import { hrefInput, rowButtons, rowList } from './links.ts'
-import { lengthsMax } from '../../../../node/util/theme/fields.ts'
 
 /** The name of each type of section. */
 export const sectionNames: { readonly [type in Section['type']]: string } = {

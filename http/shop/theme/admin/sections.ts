@@ -4,6 +4,14 @@ import { html } from 'hono/html'
 import { SoukError } from '../../../../node/util/errors.ts'
 import { invalidRequest } from '../../../../node/util/field-errors.ts'
 import { requireRevision } from '../../../../node/util/revisions.ts'
+import {
+  createSection,
+  isHero,
+  type Section,
+  sectionSchema,
+  sectionsMax,
+  withIds,
+} from '../../../../node/util/theme/sections.ts'
 import type { Permission } from '../../../core/auth/roles.ts'
 import { adminPage, type AdminVisit } from '../../../core/routes/admin-page.ts'
 import { check } from '../../../core/routes/input.ts'
@@ -18,14 +26,6 @@ import { doneNotice } from '../../../core/ui/forms/form-page.ts'
 import { attempt } from '../../../core/ui/forms/submission.ts'
 import { msg, t } from '../../../core/ui/i18n/admin.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
-import {
-  createSection,
-  isHero,
-  type Section,
-  sectionSchema,
-  sectionsMax,
-  withIds,
-} from '../../../../node/util/theme/sections.ts'
 import { contentPageHref } from '../../content/storefront.ts'
 import { imageFormLimits } from '../../images/uploads.ts'
 import { editDraft, readDraft, withRevision } from '../draft.ts'

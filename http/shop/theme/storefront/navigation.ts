@@ -1,10 +1,10 @@
 /** The header's menu and the footer's columns: the merchant's own, or else made of the collections and pages. */
 
 import { legalPageKinds } from '../../../../node/shop/content/legal.ts'
-import type { SharedContext } from '../../../core/context.ts'
-import type { NavigationItem, StorefrontParts } from '../../../core/ui/layouts/parts.ts'
 import type { Link } from '../../../../node/util/theme/sections.ts'
 import { themeLimits } from '../../../../node/util/theme/theme.ts'
+import type { SharedContext } from '../../../core/context.ts'
+import type { NavigationItem, StorefrontParts } from '../../../core/ui/layouts/parts.ts'
 import { collectionPath } from '../../collections/actions.ts'
 import { contentPageHref } from '../../content/storefront.ts'
 
@@ -29,7 +29,10 @@ export function findTarget({ node }: SharedContext, href: string): 'shown' | 'un
 /** Returns the links to as many collections as a menu can show. */
 function listCollectionLinks({ node }: SharedContext): Link[] {
   const listed = node.collections.published.values().filter(({ inMenu }) => inMenu)
-  return [...listed.take(themeLimits.sublinks)].map((one) => ({ label: one.title, href: collectionPath(one) }))
+  return [...listed.take(themeLimits.sublinks)].map((one) => ({
+    label: one.title,
+    href: collectionPath(one),
+  }))
 }
 
 /** Returns the menu of a theme that has none of its own. Many collections go into a submenu, so that the header keeps to one row. */

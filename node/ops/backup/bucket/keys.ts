@@ -8,10 +8,10 @@
  */
 
 import { createHash } from 'node:crypto'
-import type { ImageName } from '../../../util/image.ts'
 import type { Random } from '../../../util/clock.ts'
 import { SoukError } from '../../../util/errors.ts'
 import type { ClusterId } from '../../../util/ids.ts'
+import type { ImageName } from '../../../util/image.ts'
 import type { Bucket } from './port.ts'
 
 /** The numbers in the key of each kind of object. The first is always a log index. */

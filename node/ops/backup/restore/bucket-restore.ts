@@ -3,10 +3,10 @@
 import { mergeIndexes } from '../../../core/cluster/timelines/timeline.ts'
 import { formatInstant } from '../../../core/log/outcome.ts'
 import type { EmailChangeId } from '../../../shop/accounts/email-changes-table.ts'
-import type { ImageName } from '../../../util/image.ts'
 import { placeOrder } from '../../../shop/orders/commands.ts'
 import { SoukError, isSoukError } from '../../../util/errors.ts'
 import type { ClusterId, LogIndex, OrderId } from '../../../util/ids.ts'
+import type { ImageName } from '../../../util/image.ts'
 import { tryParseJson } from '../../../util/json.ts'
 import { listRecords, readFencingRecords } from '../bucket/fencing.ts'
 import {

@@ -2,13 +2,13 @@
 
 import { expect, test } from 'vitest'
 import { getBuiltInMessages } from '../../../../http/core/ui/i18n/messages.ts'
-import type { Brand } from '../../../../node/util/theme/brand.ts'
 import { isCatalogText } from '../../../../http/shop/content/permissions.ts'
+import { brandSetting } from '../../../../node/shop/theme/settings.ts'
+import type { Brand } from '../../../../node/util/theme/brand.ts'
 import { buyLamps, configure } from '../../../fixtures/invoices.ts'
 import { asAdmin, fetchFrom, stockedShop } from '../../../fixtures/shop.ts'
 import { AdminClient, readFormFields } from '../../admin-client.ts'
 import { readMails } from '../../shop/mail/mailbox.ts'
-import { brandSetting } from '../../../../node/shop/theme/settings.ts'
 
 const marker = 'IBAN XX00'
 const stored = { name: 'Basar', footer: { links: [] }, texts: { 'pay.transferText': 'Please\npay.' } }

@@ -2,11 +2,11 @@
 
 import { describe, expect, test } from 'vitest'
 import { initialCheckoutSettings } from '../../../../node/shop/quotes/checkout-settings.ts'
+import { brandSetting } from '../../../../node/shop/theme/settings.ts'
 import { parseUserId } from '../../../../node/util/ids.ts'
 import { fetchFrom, stockedShop, type TestResponse } from '../../../fixtures/shop.ts'
 import { Shopper, ada } from '../../../fixtures/shopper.ts'
 import { AdminClient } from '../../admin-client.ts'
-import { brandSetting } from '../../../../node/shop/theme/settings.ts'
 
 const account = { email: ada.email, password: 'correct horse' }
 const london = { country: 'GB', city: 'London', postalCode: 'sw1a1aa' }

@@ -1,13 +1,13 @@
 import { randomUUID } from 'node:crypto'
 import sharp from 'sharp'
 import { expect, test } from 'vitest'
-import type { Brand } from '../../../../node/util/theme/brand.ts'
 import { legalSetting } from '../../../../node/shop/content/legal.ts'
+import { brandSetting } from '../../../../node/shop/theme/settings.ts'
+import type { Brand } from '../../../../node/util/theme/brand.ts'
 import { configure, shippingRate } from '../../../fixtures/checkout.ts'
 import { fetchFrom, type TestNode } from '../../../fixtures/shop.ts'
 import { publishTheme } from '../theme/client.ts'
 import { contact, mailingShop, order, readMails } from './mailbox.ts'
-import { brandSetting } from '../../../../node/shop/theme/settings.ts'
 
 async function setBrand({ node: { settings } }: TestNode, brand: Brand): Promise<void> {
   await settings.write(brandSetting, brand, settings.read(brandSetting).revision)

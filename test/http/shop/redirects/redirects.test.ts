@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest'
 import { legalSetting } from '../../../../node/shop/content/legal.ts'
 import { pathsPerVisitorMax } from '../../../../node/shop/redirects/broken-links.ts'
+import { draftSetting, themeSetting } from '../../../../node/shop/theme/settings.ts'
 import type { Handle } from '../../../../node/util/ids.ts'
 import { asAdmin, fetchFrom, lamp, stockedShop } from '../../../fixtures/shop.ts'
 import { AdminClient, readFormFields } from '../../admin-client.ts'
@@ -8,7 +9,6 @@ import { hire } from '../../staff.ts'
 import { listWarnings, startImportingShop } from '../imports/importing-shop.ts'
 import { createFullTheme, patchDraft, publishTheme } from '../theme/client.ts'
 import { createMover } from './moved-shop.ts'
-import { draftSetting, themeSetting } from '../../../../node/shop/theme/settings.ts'
 
 test('a redirect matches all spellings of its path, passes the query on, and is never cached', async () => {
   const { app } = await stockedShop({ http: { publicUrl: 'https://shop.example' } })

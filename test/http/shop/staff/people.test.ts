@@ -112,7 +112,7 @@ test('a session is no key, expires, and ends with the admin token, which alone w
       (await fetchFrom(app, '/admin/stock', { headers: { cookie: `${adminCookie}=${value}` } })).status,
     ).toBe(303)
 
-  const stale = vi.spyOn(app.node.settings, 'isCurrent').mockReturnValue(false)
+  const stale = vi.spyOn(app.node.records, 'isCurrent').mockReturnValue(false)
   expect([(await client.get('/admin/stock')).status, (await logIn(app, 'Ada')).response.status]).toEqual([
     503, 503,
   ])
@@ -197,7 +197,7 @@ test('after a restore, sessions and links have ended, and only owners log in unt
 test('guessing reveals no address, writes nothing, and does not lock the owner out', async () => {
   const { app } = await startShop()
   await hire(app, 'Ada', 'owner')
-  const write = vi.spyOn(app.node.settings, 'write')
+  const write = vi.spyOn(app.node.records, 'write')
   const guess = async (name: string, given: string, from: string) => {
     const body = new URLSearchParams({ email: toEmail(name), password: given }).toString()
     const { status, text } = await fetchFrom(app, '/admin/login/password', {

@@ -227,7 +227,7 @@ test('a node that lags publishes the newest draft', async () => {
   const other = apps[2]!
   cluster.isolate(other.host)
   await patchDraft(app, { corners: 'pill' })
-  const write = vi.spyOn(other.node.settings, 'write')
+  const write = vi.spyOn(other.node.records, 'write')
   const published = publish(other, asAdmin)
   await vi.waitFor(() => expect(write).toHaveBeenCalled(), 20_000)
   cluster.heal()

@@ -31,7 +31,8 @@ function setUp() {
   const run = (sql = 'SELECT id AS name FROM records', steps = 1) => runner.run(testReport, { sql, steps })
   const endless = (sql?: string) => run(sql, Infinity).catch((error: unknown) => error)
   const connection = stores.connections.shop
-  const put = (name: string) => connection.run("INSERT INTO records SELECT 'a', count(*), ?, 1, '', '{}', '' FROM records", name)
+  const put = (name: string) =>
+    connection.run("INSERT INTO records SELECT 'a', count(*), ?, 1, '', '{}', '' FROM records", name)
   return { stores, connection, failures, time, fire, run, endless, put }
 }
 

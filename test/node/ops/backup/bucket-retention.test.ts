@@ -3,8 +3,8 @@
 import { expect, test, vi } from 'vitest'
 import { createEmptyTimeline, type StoredTimeline } from '../../../../node/ops/backup/bucket/keys.ts'
 import { findExpired, findExpiredImages, segmentsMax } from '../../../../node/ops/backup/bucket/retention.ts'
-import type { ImageName } from '../../../../node/util/image.ts'
 import { dayMs, hourMs } from '../../../../node/util/durations.ts'
+import type { ImageName } from '../../../../node/util/image.ts'
 import { clusterId } from '../../../fixtures/stores.ts'
 
 /** Returns a timeline with a full backup at each of these log indexes, which are also their times. */

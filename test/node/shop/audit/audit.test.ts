@@ -8,7 +8,9 @@ import { stockedCluster } from '../../../fixtures/simulated-cluster.ts'
 const zoe = { kind: 'person', name: 'Zoë' }
 
 test('each kind of command is audited, or is known not to come from staff', () => {
-  const others = [...application.commands.byKind].flatMap(([kind, command]) => ('audit' in command ? [] : kind))
+  const others = [...application.commands.byKind].flatMap(([kind, command]) =>
+    'audit' in command ? [] : kind,
+  )
   const byNodes =
     /^(cluster\.create|member\.(declare|weigh|complete-hand-off)|state\.check|restart\.|remote-images\.|\w+\.checkpoint)/
   const byShoppers = /^(account\.|tokens\.|address\.|guest\.|order\.(place|refuse)|withdrawal\.receive)/

@@ -5,6 +5,7 @@ import { describe, expect, test } from 'vitest'
 import { diffProducts } from '../../../../node/shop/catalog/diff.ts'
 import { HistoryTable, historyEntriesMax } from '../../../../node/shop/catalog/history-table.ts'
 import type { CatalogHistoryEntry, ProductChange } from '../../../../node/shop/catalog/product.ts'
+import { fieldChangesMax, type FieldChange } from '../../../../node/util/audit.ts'
 import type { Handle } from '../../../../node/util/ids.ts'
 import { asAdmin, fetchFrom, stockedShop } from '../../../fixtures/shop.ts'
 import {
@@ -15,7 +16,6 @@ import {
   product,
   variant,
 } from '../../../fixtures/stores.ts'
-import { fieldChangesMax, type FieldChange } from '../../../../node/util/audit.ts'
 
 const lampFields = { title: 'Lamp', vendor: 'Brass & Co', variants: [variant('LAMP', 100)] }
 

@@ -1,9 +1,9 @@
 /** Image storage and replication in simulated clusters. */
 
 import { expect, test } from 'vitest'
-import { formatImageUrl, type ImageName, type ImageSize } from '../../../../node/util/image.ts'
 import { imageStoreRpc } from '../../../../node/shop/images/messages.ts'
 import { dayMs } from '../../../../node/util/durations.ts'
+import { formatImageUrl, type ImageName, type ImageSize } from '../../../../node/util/image.ts'
 import { restoredCluster, takeBackup } from '../../../fixtures/backups.ts'
 import { stockedCluster, type SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
 import { replace, variant } from '../../../fixtures/stores.ts'

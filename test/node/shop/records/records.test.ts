@@ -15,7 +15,12 @@ import type { Host } from '../../../sim/machines/host.ts'
 const definition = {
   name: 'size-guides',
   noun: 'size-guide',
-  schema: z.object({ handle: z.string(), text: z.string(), token: z.string(), products: z.array(z.string()) }),
+  schema: z.object({
+    handle: z.string(),
+    text: z.string(),
+    token: z.string(),
+    products: z.array(z.string()),
+  }),
   idField: 'handle',
   countMax: 3,
   productsField: 'products',
@@ -25,7 +30,11 @@ const guides = defineRecords(definition)
 const manyGuides = defineRecords({ ...definition, name: 'many-guides', countMax: 1_000 })
 
 const guide = (handle: string, text = '', products: string[] = []) => ({ handle, text, token: '', products })
-const listHandles = ({ api }: Host): string => api.records.list(guides).map(({ handle }) => handle).join()
+const listHandles = ({ api }: Host): string =>
+  api.records
+    .list(guides)
+    .map(({ handle }) => handle)
+    .join()
 
 async function start(spec: Parameters<typeof startCluster>[0] = { nodes: 1 }) {
   const cluster = await startCluster(spec)
@@ -33,7 +42,13 @@ async function start(spec: Parameters<typeof startCluster>[0] = { nodes: 1 }) {
   const { records } = host.api
   const write = (build: Parameters<typeof records.write>[0]) => cluster.run(records.write(build))
   const replace = (...handles: string[]) =>
-    write((batch) => batch.replaceAll(guides, handles.map((handle) => guide(handle)), null))
+    write((batch) =>
+      batch.replaceAll(
+        guides,
+        handles.map((handle) => guide(handle)),
+        null,
+      ),
+    )
   return { cluster, host, records, write, replace }
 }
 
@@ -94,7 +109,9 @@ test('a record follows renamed products without being written, also when they sw
   const fields = { title: 'P', variants: [{ title: '', price }] }
   const rename = (...pairs: string[]) => {
     const changes = pairs.map((pair) => pair.split('>') as [Handle, Handle])
-    const merges = changes.map(([previousHandle, handle]) => ({ op: 'merge', handle, previousHandle, fields }) as const)
+    const merges = changes.map(
+      ([previousHandle, handle]) => ({ op: 'merge', handle, previousHandle, fields }) as const,
+    )
     return cluster.run(host.api.catalog.change(merges, 'Ada'))
   }
   await rename('a>a', 'b>b')
@@ -102,7 +119,9 @@ test('a record follows renamed products without being written, also when they sw
   await rename('a>spare', 'b>a', 'spare>c', 'b>b')
   expect(records.find(guides, 'g')).toEqual({ value: guide('g', '', ['c', 'a']), revision })
   await write((batch) => batch.put(guides, guide('h', '', ['b', 'c'])))
-  const naming = Object.fromEntries(['a', 'b', 'c'].map((one) => [one, records.listIdsWithProduct(guides, one)]))
+  const naming = Object.fromEntries(
+    ['a', 'b', 'c'].map((one) => [one, records.listIdsWithProduct(guides, one)]),
+  )
   expect(naming).toEqual({ a: ['g'], b: ['h'], c: ['g', 'h'] })
 })
 
@@ -118,8 +137,13 @@ test('an edit does the same work with 1 record and with 1,000', async () => {
       mock.calls.flatMap(([sql], at) => (sql.includes('record') ? [mock.results[at]!.value as unknown] : [])),
     )
     // Log indexes get more digits.
-    const measureLength = (value: unknown): number => JSON.stringify(value).replace(/"revision":\d+/g, '').length
-    const work = { statements: results.length, rows: results.flat().length, entryLength: measureLength(submit.mock.calls[0]![1]) }
+    const measureLength = (value: unknown): number =>
+      JSON.stringify(value).replace(/"revision":\d+/g, '').length
+    const work = {
+      statements: results.length,
+      rows: results.flat().length,
+      entryLength: measureLength(submit.mock.calls[0]![1]),
+    }
     vi.restoreAllMocks()
     return work
   }
@@ -148,7 +172,9 @@ test('a cached result that has read one record outlives a change of another', as
 test('the audit log has each change of a record, without the values of its secret fields', async () => {
   const { cluster, host, records } = await start()
   const put = (value: ReturnType<typeof guide>) =>
-    cluster.run(actingAs({ kind: 'person', name: 'Zoë' }, () => records.write((batch) => batch.put(guides, value))))
+    cluster.run(
+      actingAs({ kind: 'person', name: 'Zoë' }, () => records.write((batch) => batch.put(guides, value))),
+    )
   await put(guide('a', 'old'))
   for (let times = 0; times < 2; times += 1) await put({ ...guide('a', 'new'), token: 'secret' })
   const changes = [

@@ -2,13 +2,13 @@
 
 import { expect, onTestFinished, test } from 'vitest'
 import { descriptionLengthMax, type ProductChange } from '../../../../node/shop/catalog/product.ts'
-import { parseImageUrl } from '../../../../node/util/image.ts'
 import { attemptsMax, downloadsMax } from '../../../../node/shop/remote-images/copier.ts'
 import { downloadsPerHostMax, hostFailuresMax } from '../../../../node/shop/remote-images/host.ts'
 import type { DownloadResult } from '../../../../node/shop/remote-images/port.ts'
 import type { CopyStatus } from '../../../../node/shop/remote-images/status.ts'
 import { dayMs } from '../../../../node/util/durations.ts'
 import { SoukError } from '../../../../node/util/errors.ts'
+import { parseImageUrl } from '../../../../node/util/image.ts'
 import { restoredCluster, takeBackup } from '../../../fixtures/backups.ts'
 import {
   stockedCluster,

@@ -16,11 +16,17 @@ test('publishing a theme is one log entry, and so is deleting a collection or a 
     await cluster.run(change())
     return stores.shop.applied().index - before
   }
-  await cluster.run(collections.put('sale', () => collectionSchema.parse({ handle: 'sale', title: 'S', sort: 'manual' })))
+  await cluster.run(
+    collections.put('sale', () => collectionSchema.parse({ handle: 'sale', title: 'S', sort: 'manual' })),
+  )
   await cluster.run(content.putPage({ name: 'about', title: 'About', text: '' }, {}))
   const showSale = (heading: string) => {
     const sections = [createSection({ type: 'collection', collection: 'sale', heading })]
-    return themes.editDraft(editor, () => ({ accent: '#112233', home: sections, pages: [{ name: 'about', sections }] }))
+    return themes.editDraft(editor, () => ({
+      accent: '#112233',
+      home: sections,
+      pages: [{ name: 'about', sections }],
+    }))
   }
   await cluster.run(showSale('Published'))
   expect(await countEntries(() => themes.publishDraft(editor, null))).toBe(1)

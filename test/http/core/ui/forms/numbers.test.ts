@@ -10,9 +10,9 @@ import {
 } from '../../../../../http/core/ui/forms/numbers.ts'
 import { formatPrice } from '../../../../../http/core/ui/i18n/price.ts'
 import { splitValues } from '../../../../../http/shop/catalog/admin/editor/option-edits.ts'
+import { brandSetting } from '../../../../../node/shop/theme/settings.ts'
 import { asAdmin, fetchFrom, stockedShop } from '../../../../fixtures/shop.ts'
 import { AdminClient, readFormFields } from '../../../admin-client.ts'
-import { brandSetting } from '../../../../../node/shop/theme/settings.ts'
 
 test.each([
   [

@@ -5,8 +5,8 @@
 
 import { expect, test } from 'vitest'
 import en from '../../../../../http/i18n/en.json' with { type: 'json' }
-import { asAdmin, fetchFrom, startShop } from '../../../../fixtures/shop.ts'
 import { brandSetting } from '../../../../../node/shop/theme/settings.ts'
+import { asAdmin, fetchFrom, startShop } from '../../../../fixtures/shop.ts'
 
 const anonymousPages = [
   '/',

@@ -1,0 +1,102 @@
+// @module-tag isolated
+
+/** A feature that only declares a kind of records gets an API and admin pages. */
+
+import { expect, test, vi } from 'vitest'
+import { asAdmin, fetchFrom, startShop } from '../../../../fixtures/shop.ts'
+import { AdminClient, readFormFields } from '../../../admin-client.ts'
+
+vi.mock(import('../../../../../http/features.ts'), async (importOriginal) => {
+  const { z } = await import('zod')
+  const { combineFeatures, defineFeature } = await import('../../../../../http/core/feature.ts')
+  const { recordEndpoints } = await import('../../../../../http/core/routes/record-endpoints.ts')
+  const { recordPages } = await import('../../../../../http/core/ui/forms/record-pages.ts')
+  const { defineRecords } = await import('../../../../../node/shop/records/kind.ts')
+  const guides = defineRecords({
+    name: 'test-guides',
+    noun: 'guide',
+    schema: z.object({
+      title: z.string().min(1),
+      text: z.string(),
+      products: z.array(z.string()).default([]),
+    }),
+    idField: 'title',
+    countMax: 60,
+    productsField: 'products',
+    secretFields: [],
+  })
+  const access = { read: 'catalog:read', write: 'catalog:write' } as const
+  const pages = recordPages(guides, {
+    route: { path: '/admin/guides', ...access },
+    title: 'Guides',
+    noun: 'guide',
+    columns: () => [['Title', ({ title }) => title]],
+    inputs: (input) => ({ title: input.text('Title'), text: input.text('Text') }),
+  })
+  const routes = [recordEndpoints('/api/admin/guides', guides, { name: 'Guide', ...access }), pages]
+  const original = await importOriginal()
+  return { ...original, featureParts: combineFeatures([...original.features, defineFeature({ routes })]) }
+})
+
+async function start() {
+  const { app } = await startShop()
+  const send = (method: string, path: string, json?: object, headers = {}) =>
+    fetchFrom(app, `/api/admin/guides${path}`, {
+      method,
+      headers: { ...asAdmin, ...headers },
+      ...(json && { json }),
+    })
+  return { send, clerk: await AdminClient.at(app) }
+}
+
+test('the API creates, renames and deletes a record, and honors If-Match', async () => {
+  const { send } = await start()
+  const first = { 'if-match': (await send('PUT', '/Shoes', { text: 'EU' })).headers.get('etag')! }
+  const rename = () => send('PUT', '/Shoes', { title: 'Boots', text: 'UK' }, first)
+  expect((await rename()).json).toEqual({ title: 'Boots', text: 'UK', products: [] })
+  const statuses = {
+    retry: (await rename()).status,
+    oldId: (await send('GET', '/Shoes')).status,
+    stalePut: (await send('PUT', '/Boots', { text: 'US' }, first)).status,
+    staleDelete: (await send('DELETE', '/Boots', undefined, first)).status,
+    delete: (await send('DELETE', '/Boots')).status,
+    deleteAgain: (await send('DELETE', '/Boots')).status,
+  }
+  expect(statuses).toEqual({
+    retry: 200,
+    oldId: 404,
+    stalePut: 412,
+    staleDelete: 412,
+    delete: 204,
+    deleteAgain: 404,
+  })
+})
+
+test('the form adds, edits and deletes a record, and keeps the fields that it has no input for', async () => {
+  const { send, clerk } = await start()
+  await send('PUT', '/Hats', { text: 'cm', products: ['cap'] })
+  expect((await clerk.post('/admin/guides/new', { title: 'Shoes', text: 'EU' })).status).toBe(303)
+  expect((await clerk.post('/admin/guides/new', { title: 'Hats', text: 'in' })).text).toContain(
+    'already in use',
+  )
+  const form = readFormFields((await clerk.get('/admin/guides/Hats/edit')).text, 'settings-form')
+  await clerk.post('/admin/guides/Hats/edit', { ...form, title: 'Caps' })
+  await clerk.post('/admin/guides/Shoes/edit/delete', {})
+  expect((await send('GET', '')).json).toEqual({
+    items: [{ title: 'Caps', text: 'cm', products: ['cap'] }],
+    next: null,
+  })
+})
+
+test('both lists have pages, and the limit is named', async () => {
+  const { send, clerk } = await start()
+  for (let at = 0; at < 60; at += 1) await send('PUT', `/g${at}`, { text: '' })
+  expect((await clerk.post('/admin/guides/new', { title: 'More', text: 'x' })).text).toContain(
+    'at most 60 test guides',
+  )
+  expect((await clerk.get('/admin/guides?page=2')).text.match(/\/edit"/g)).toHaveLength(10)
+  expect((await send('GET', '?limit=1&cursor=g57')).json).toMatchObject({
+    items: [{ title: 'g58' }],
+    next: 'g58',
+  })
+})

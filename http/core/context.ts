@@ -112,7 +112,7 @@ export type SharedContext = Pick<AppContext, 'assets' | 'i18n' | 'publicUrl' | '
     readonly isCopy: NodeApi['isCopy']
     readonly settings: Pick<NodeApi['settings'], 'read'>
     readonly quotes: Pick<NodeApi['quotes'], 'settings' | 'homeTaxRate'>
-    /** These two read only settings. */
+    /** These two read only records and settings. */
     readonly collections: NodeApi['collections']
     readonly content: NodeApi['content']
   }

@@ -27,6 +27,27 @@ function toResult({ value, revision }: Stored<unknown>): JsonResult {
   return new JsonResult(value, toEtagHeader(revision))
 }
 
+function getId({ idField }: { readonly idField: string }, record: unknown): string {
+  return (record as Record<string, string>)[idField]!
+}
+
+function listEndpoint<Value>(path: string, kind: RecordKind<Value>, read: Permission, response: z.ZodType) {
+  return administrator(read).get(path, {
+    summary: `List the ${kind.plural}, in order`,
+    query: pageQuery,
+    responses: { 200: createListSchema(response) },
+    handler: ({ shop: { node }, query: { cursor, limit } }) => {
+      const all = node.records.list(kind)
+      const first = cursor === undefined ? 0 : all.findIndex((one) => getId(kind, one) === cursor) + 1
+      if (cursor !== undefined && first === 0)
+        throw invalidField('cursor', 'the cursor does not belong to this list; start again without it')
+      const ids = all.slice(first, first + limit).map((one) => getId(kind, one))
+      const items = ids.flatMap((id) => node.records.find(kind, id) ?? []).map(({ value }) => value)
+      return { items, next: first + limit < all.length ? ids.at(-1) : null }
+    },
+  })
+}
+
 /** Returns `GET PATH`, which lists a page of records, and `GET`, `PUT` and `DELETE` for `PATH/{ID}`. */
 export function recordEndpoints<Value>(path: string, kind: RecordKind<Value>, options: Options) {
   const { name, read, write, fields = kind.shape, hasList = true } = options
@@ -35,24 +56,9 @@ export function recordEndpoints<Value>(path: string, kind: RecordKind<Value>, op
   const itemPath = `${path}/{${idField}}`
   const idSchema = fields[idField] as z.ZodType<string>
   const response = responseObject(name, kind.shape)
-  const getId = (summary: unknown): string => (summary as Record<string, string>)[idField]!
   const notFound = () => new SoukError('not-found', `there is no such ${noun}`)
-  const list = administrator(read).get(path, {
-    summary: `List the ${kind.plural}, in order`,
-    query: pageQuery,
-    responses: { 200: createListSchema(response) },
-    handler: ({ shop: { node }, query: { cursor, limit } }) => {
-      const all = node.records.list(kind)
-      const first = cursor === undefined ? 0 : all.findIndex((one) => getId(one) === cursor) + 1
-      if (cursor !== undefined && first === 0)
-        throw invalidField('cursor', 'the cursor does not belong to this list; start again without it')
-      const ids = all.slice(first, first + limit).map(getId)
-      const items = ids.flatMap((id) => node.records.find(kind, id) ?? []).map(({ value }) => value)
-      return { items, next: first + limit < all.length ? ids.at(-1) : null }
-    },
-  })
   return [
-    ...(hasList ? [list] : []),
+    ...(hasList ? [listEndpoint(path, kind, read, response)] : []),
     administrator(read).get(itemPath, {
       summary: `Get one ${noun}`,
       responses: { 200: response },
@@ -70,13 +76,13 @@ export function recordEndpoints<Value>(path: string, kind: RecordKind<Value>, op
       responses: { 200: response },
       handler: async ({ shop: { node }, context, body }) => {
         const inPath = check(z.object({ [idField]: idSchema }), context.req.param(), 'path')
-        const previousId = getId(inPath)
+        const previousId = getId(kind, inPath)
         const value = { ...inPath, ...body } as Value
         const written = await node.records.write((batch) => {
           const isAbsent = batch.get(kind, previousId) === undefined
           // The retry of a rename finds only the new id.
-          if (isAbsent && batch.get(kind, getId(value)) === undefined) {
-            requireSameAsPath(idField, previousId, getId(value))
+          if (isAbsent && batch.get(kind, getId(kind, value)) === undefined) {
+            requireSameAsPath(idField, previousId, getId(kind, value))
             if (readHeader(context, 'if-match') !== undefined)
               throw new SoukError('precondition-failed', `there is no such ${noun}`)
           }

@@ -1,8 +1,5 @@
 import { z } from '@hono/zod-openapi'
-import {
-  collectionSchema,
-  type CollectionSummary,
-} from '../../../node/shop/collections/collection.ts'
+import { collectionSchema, type CollectionSummary } from '../../../node/shop/collections/collection.ts'
 import { pickFields } from '../../core/routes/response-schemas.ts'
 import { JsonText, sharedEndpoint } from '../../core/routes/shared.ts'
 import { costs } from '../../core/server/rate-limits/costs.ts'

@@ -148,7 +148,7 @@ export class Batch {
     // The revision of a kind covers its records.
     const isNeeded = ({ kind, id }: Condition): boolean => id === undefined || !this.#conditions.has(kind)
     return {
-      conditions: [...this.#conditions.values().filter(isNeeded)],
+      conditions: [...this.#conditions.values()].filter(isNeeded),
       changes,
       renames,
       audit: pending.flatMap(({ codec, before, after, position }) => codec.describe(before, after, position)),

@@ -103,7 +103,9 @@ export function defineRecords<
     ...(productsField && {
       mapProducts: (value, map) => ({ ...value, [productsField]: mapHandles(value[productsField], map) }),
     }),
-    summarySchema: (detailFields.length === 0 ? schema : schema.omit(details as never)) as z.ZodType as z.ZodType<never>,
+    summarySchema: (detailFields.length === 0
+      ? schema
+      : schema.omit(details as never)) as z.ZodType as z.ZodType<never>,
     describe(before, after, position) {
       if (isHousekeeping) return []
       const [was, is] = [before, after].map((value) => (value === undefined ? null : toAudited(value)))

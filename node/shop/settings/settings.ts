@@ -43,7 +43,9 @@ export class SettingsService {
   /** Returns the local value, which normally lags by under a second. It is the same object until it changes. */
   read<Value>(setting: Setting<Value>): SettingValue<Value> {
     const known = this.#get(setting)
-    const { value = known.initial, revision } = this.#records.read(known.codec, setting.name)
+    const { value: stored, revision } = this.#records.read(known.codec, setting.name)
+    const fallback = revision === 0 ? known.initial : setting.initial
+    const value = stored === undefined ? fallback : stored
     if (value !== known.last.value || revision !== known.last.revision) known.last = { value, revision }
     return known.last
   }

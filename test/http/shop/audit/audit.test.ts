@@ -37,7 +37,8 @@ test('it has the key that changed the bank details, and no secret', async () => 
     },
   ])
   const { text } = await call(app, 'audit-log')
-  for (const shown of ['"erp.role"', '"erp.url"', '"5 USD"']) expect(text).toContain(shown)
+  for (const shown of ['"api-key.created"', '"role"', '"webhook.created"', '"url"', '"5 USD"'])
+    expect(text).toContain(shown)
   for (const secret of ['s3cret', String(webhook['secret']), hash('sha256', String(key['key']), 'base64url')])
     expect(text).not.toContain(secret)
 })

@@ -158,7 +158,7 @@ test('an owner adds, edits and deletes a snippet, and the audit log has each cha
   await clerk.post(`${path}/delete`, await read())
   expect((await clerk.get(path)).status).toBe(404)
   const { json } = await fetchFrom(app, '/api/admin/audit-log', { headers: asAdmin })
-  expect(json['items']!.filter((entry) => entry['subject'] === 'snippets')).toHaveLength(3)
+  expect(json['items']!.filter((entry) => String(entry['action']).startsWith('snippet.'))).toHaveLength(3)
   expect(JSON.stringify(json)).toContain(`${origin}/t.js`)
 })
 

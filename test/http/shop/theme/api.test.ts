@@ -2,6 +2,8 @@
 
 import { expect, test, vi } from 'vitest'
 import { z } from 'zod'
+import { snippetRecords } from '../../../../http/shop/snippets/schemas.ts'
+import { pageRecords } from '../../../../node/shop/content/content-page.ts'
 import { asAdmin, fetchFrom, startShop, type TestNode } from '../../../fixtures/shop.ts'
 import { AdminClient } from '../../admin-client.ts'
 import { put } from '../collections/client.ts'
@@ -211,7 +213,11 @@ test('what only a later release can read is skipped, and the rest survives a cha
   await store('theme', { home, corners: 'notched', headingFont: 'Inter', darkMode: true })
   await store('brand', { name: 'Kiln', logo: { type: 'image/avif', base64: '' } })
   const snippet = { name: 'Chat', placement: 'head', html: '<p>Chat</p>', regions: ['EU'] }
-  await store('snippets', { snippets: [{ ...snippet, name: 'Cart', placement: 'cart' }, snippet] })
+  const later = { ...snippetRecords, schema: z.unknown() }
+  await app.node.records.write((batch) => {
+    for (const one of [{ ...snippet, name: 'Cart', placement: 'cart' }, snippet])
+      batch.put<unknown>(later, one)
+  })
   await publishTheme(app, { logoPosition: 'center' })
   expect(await read(app, 'theme')).toMatchObject({
     home: [{ id: 'story' }],
@@ -262,7 +268,7 @@ test('a deleted page loses its sections, and a renamed one keeps them', async ()
   await publishTheme(app, { pages })
   await patchDraft(app, { pages: pages.toReversed() })
   await putPages(['people', 'Team'], ['jobs', 'Jobs'])
-  const revision = String((await read(app, 'pages'))['revision'])
+  const revision = String(app.node.records.find(pageRecords, 'jobs')?.revision)
   await (await AdminClient.at(app)).post('/admin/pages/jobs', { remove: 'true', revision })
   expect((await read(app, 'theme'))['pages']).toMatchObject([{ name: 'people' }, { name: 'soon' }])
   expect((await read(app, 'theme/draft'))['theme']?.['pages']).toMatchObject([

@@ -134,7 +134,9 @@ test('an edit does the same work with 1 record and with 1,000', async () => {
     const submit = vi.spyOn(host.parts.log, 'submit')
     await write((batch) => batch.put(manyGuides, guide('g0', text, products)))
     const results = spies.flatMap(({ mock }) =>
-      mock.calls.flatMap(([sql], at) => (sql.includes('record') ? [mock.results[at]!.value as unknown] : [])),
+      mock.calls.flatMap(([sql, kind = 'many-guides'], at) =>
+        sql.includes('record') && kind === 'many-guides' ? [mock.results[at]!.value as unknown] : [],
+      ),
     )
     // Log indexes get more digits.
     const measureLength = (value: unknown): number =>

@@ -22,7 +22,14 @@ test('only a webhook subscribed to the exact event type receives a password rese
   const run = { id: '1', after: 0 }
   const secrets = [{ secret: 'whsec_c2VjcmV0', endsAtMs: null }]
   for (const events of [[], ['account'], [type]]) {
-    const webhook: Webhook = { name: 'books', url: 'https://mail.example/', events, secrets, run, disabled: null }
+    const webhook: Webhook = {
+      name: 'books',
+      url: 'https://mail.example/',
+      events,
+      secrets,
+      run,
+      disabled: null,
+    }
     await postEvent(context, webhook, event)
   }
   expect(bodies.map((body) => JSON.parse(body) as object)).toEqual([

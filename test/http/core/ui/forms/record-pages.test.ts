@@ -35,7 +35,13 @@ vi.mock(import('../../../../../http/features.ts'), async (importOriginal) => {
   })
   const routes = [recordEndpoints('/api/admin/guides', guides, { name: 'Guide', ...access }), pages]
   const original = await importOriginal()
-  return { ...original, featureParts: combineFeatures([...original.features, defineFeature({ routes })]) }
+  return {
+    ...original,
+    featureParts: combineFeatures([
+      ...original.features,
+      defineFeature({ routes, menu: [{ section: 'products', href: '/admin/guides', label: 'Guides' }] }),
+    ]),
+  }
 })
 
 async function start() {

@@ -65,7 +65,10 @@ function isNested(value: unknown): value is object {
   return typeof value === 'object' && value !== null
 }
 
-/** Returns the fields of an object, or the objects of a list by their names, so that removing one does not change the others. */
+/**
+ * Returns the fields of an object, or the objects of a list by their names, so that removing one does not
+ * change the others.
+ */
 function listFields(value: unknown): Map<string, unknown> {
   if (!isNested(value)) return new Map()
   if (!Array.isArray(value)) return new Map(Object.entries(value))

@@ -7,7 +7,9 @@ export function tryParseJson(text: string): unknown {
   }
 }
 
-/** Returns whether two JSON values are equal, whatever the order of their keys. Undefined fields don't count. */
+/**
+ * Returns whether two JSON values are equal, whatever the order of their keys. Undefined fields don't count.
+ */
 export function isSameJson(one: unknown, other: unknown): boolean {
   if (one === other) return true
   if (typeof one !== 'object' || typeof other !== 'object' || one === null || other === null) return false

@@ -5,7 +5,7 @@ import { text } from '../../util/id-schemas.ts'
 import { defineRecords } from '../records/kind.ts'
 
 /** The maximum number of content pages. */
-export const contentPagesMax = 1_000
+const contentPagesMax = 1_000
 /** The maximum length of a content page's title. */
 export const titleLengthMax = 100
 /** The maximum length of a page's HTML, enough for a privacy policy. */

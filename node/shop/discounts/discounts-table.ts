@@ -22,7 +22,10 @@ export type DiscountRows = AccountRows & { readonly discounts: DiscountTable }
 /** Who uses a code. `user` is the account, if the guest has logged in to one. */
 export type Customer = { readonly user: UserId; readonly email?: string | undefined }
 
-/** The row of `settings` that tells every node whether a code exists. The dot keeps `records.write` from writing it. */
+/**
+ * The row of `settings` that tells every node whether a code exists. The dot keeps `records.write` from
+ * writing it.
+ */
 const hasAnySetting = 'discounts.exist'
 
 type Row = { id: number; revision: LogIndex; uses: number; json: string }

@@ -93,7 +93,9 @@ export class Batch {
     this.#add({ codec, id, before: current.value, after })
   }
 
-  /** Deletes a record if it has `revision`, or whatever its revision if that is null. Returns if it exists. */
+  /**
+   * Deletes a record if it has `revision`, or whatever its revision if that is null. Returns if it exists.
+   */
   delete<Value>(kind: RecordKind<Value>, id: string, revision: number | null = null): boolean {
     const current = this.#context.getReplica(kind).read(id)
     if (current.revision === 0) return false

@@ -66,7 +66,9 @@ function isMet(records: RecordsTable, { kind, id, revision }: Condition): boolea
   )
 }
 
-/** Returns why the changes of one kind can't be applied, or null. Changes that add no record meet any limit. */
+/**
+ * Returns why the changes of one kind can't be applied, or null. Changes that add no record meet any limit.
+ */
 function checkKind(records: RecordsTable, kind: string, changes: Change[]): ApplyOutcome<never> | null {
   const has = (id: string): boolean => records.getHead(kind, id) !== null
   const ids = changes.flatMap(({ id, previousId }) => (previousId === undefined ? [id] : [id, previousId]))

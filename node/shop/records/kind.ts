@@ -63,7 +63,9 @@ type Definition<Value, Detail, Fields> = {
   readonly urlPrefix?: string
   /** Set if an idle shop changes the records too. They are not audited, and make no backup outdated. */
   readonly isHousekeeping?: boolean
-  /** Returns what the audit log calls a record, and the fields that it compares. By default, its id and all. */
+  /**
+   * Returns what the audit log calls a record, and the fields that it compares. By default, its id and all.
+   */
   readonly toAudited?: (value: Value) => { readonly subject: string; readonly fields: Fields }
 }
 
@@ -78,8 +80,8 @@ function mapHandles(handles: unknown, map: (handle: string) => string): unknown 
 }
 
 /**
- * Declares an ordered list of records that every node stores. It needs no registration: pass it to the methods
- * of `node.records`. Records must hold no personal data of shoppers. See README.md.
+ * Declares an ordered list of records that every node stores. It needs no registration: pass it to the
+ * methods of `node.records`. Records must hold no personal data of shoppers. See README.md.
  */
 export function defineRecords<
   Schema extends z.ZodObject,

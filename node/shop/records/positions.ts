@@ -1,6 +1,6 @@
 /**
- * Fractional indexing. A position is a hexadecimal number with 12 digits before its point, and as many after it
- * as it needs. Positions sort as texts, and there is one between any two, so a move changes a single row.
+ * Fractional indexing. A position is a hexadecimal number with 12 digits before its point, and as many after
+ * it as it needs. Positions sort as texts, and there is one between any two, so a move changes a single row.
  */
 
 const wholeLength = 12
@@ -15,7 +15,9 @@ function toPosition(number: bigint, length: number): string {
   return digits.slice(0, wholeLength) + digits.slice(wholeLength).replace(/0+$/, '')
 }
 
-/** Returns a position between two others. `before` is undefined at the start of a list, `after` at its end. */
+/**
+ * Returns a position between two others. `before` is undefined at the start of a list, `after` at its end.
+ */
 export function findPositionBetween(before: string | undefined, after: string | undefined): string {
   if (after === undefined)
     return before === undefined ? firstPosition : toPosition(toNumber(before, wholeLength) + 1n, wholeLength)

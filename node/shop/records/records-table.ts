@@ -86,7 +86,9 @@ export class RecordsTable {
     return this.#kindRevisions.getOrInsertComputed(kind, () => this.#connection.numbers(sql, kind)[0]!)
   }
 
-  /** Creates or replaces a record, in a command. Without a `position`, it stays in its place, or goes last. */
+  /**
+   * Creates or replaces a record, in a command. Without a `position`, it stays in its place, or goes last.
+   */
   set({ kind, id, previousId = id, json, details = '', products = [], position }: Write, revision: LogIndex) {
     const head = this.getHead(kind, previousId)
     const slot = head?.slot ?? this.#findFreeSlot(kind)
@@ -103,7 +105,8 @@ export class RecordsTable {
 
   #findFreeSlot(kind: string): number {
     const sql = `SELECT coalesce(
-      (SELECT slot FROM records INDEXED BY record_tombstones WHERE kind = ? AND id IS NULL ORDER BY slot LIMIT 1),
+      (SELECT slot FROM records INDEXED BY record_tombstones
+        WHERE kind = ? AND id IS NULL ORDER BY slot LIMIT 1),
       (SELECT max(slot) + 1 FROM records WHERE kind = ?), 0)`
     return this.#connection.numbers(sql, kind, kind)[0]!
   }

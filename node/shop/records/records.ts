@@ -27,7 +27,9 @@ const confirmationTtlMs = 10_000
 
 const revisionQuery = query('records-revision', { level: 1, request: z.object({}), response: z.int() })
 
-/** Reads records from the local replica, which normally lags by under a second, and changes them by the log. */
+/**
+ * Reads records from the local replica, which normally lags by under a second, and changes them by the log.
+ */
 export class RecordService {
   readonly #core: Core<RecordRows>
   readonly #changed = new Emitter()
@@ -66,7 +68,9 @@ export class RecordService {
     return value === undefined ? null : { value, revision }
   }
 
-  /** Like `find`, but also has the revision of a row that this release can't parse. That is 0 without a row. */
+  /**
+   * Like `find`, but also has the revision of a row that this release can't parse. That is 0 without a row.
+   */
   read<Value>(codec: Codec<Value>, id: string): Stored<Value | undefined> {
     return this.#getReplica(codec).read(id)
   }
@@ -108,13 +112,14 @@ export class RecordService {
   }
 
   /**
-   * Commits the changes that `build` adds to a batch as one log entry, and waits briefly for the local replica.
-   * The entry takes effect only if every record, list and setting that `build` has read is still current.
-   * Otherwise `build` runs again, so it must be synchronous and have no other effects.
+   * Commits the changes that `build` adds to a batch as one log entry, and waits briefly for the local
+   * replica. The entry takes effect only if every record, list and setting that `build` has read is still
+   * current. Otherwise `build` runs again, so it must be synchronous and have no other effects.
    *
-   * @returns What `build` returns, with the new revision. Without changes, that is the newest one it has read.
-   * @throws The errors of `build`; `conflict` at a kind's `countMax`; `too-large`; `precondition-failed` after
-   * eight conflicts; `no-primary`; `outcome-unknown`.
+   * @returns What `build` returns, with the new revision. Without changes, that is the newest one it has
+   * read.
+   * @throws The errors of `build`; `conflict` at a kind's `countMax`; `too-large`; `precondition-failed`
+   * after eight conflicts; `no-primary`; `outcome-unknown`.
    */
   async write<Result>(build: (batch: Batch) => Result): Promise<Stored<Result>> {
     const { log } = this.#core
@@ -135,7 +140,9 @@ export class RecordService {
     }
   }
 
-  /** A client may have seen a record or a revision at another node. So this one catches up before it refuses. */
+  /**
+   * A client may have seen a record or a revision at another node. So this one catches up before it refuses.
+   */
   async #buildCurrent<Result>(build: (batch: Batch) => Result) {
     try {
       return this.#build(build)
@@ -177,7 +184,9 @@ export class RecordService {
     await this.#newest.reached(revision, localWaitMs)
   }
 
-  /** Returns whether the local replica matched the primary's in the last 10 seconds, or the node is that new. */
+  /**
+   * Returns whether the local replica matched the primary's in the last 10 seconds, or the node is that new.
+   */
   isCurrent(): boolean {
     return this.#core.clock.monotonicMs() - this.#confirmedAtMs <= confirmationTtlMs
   }

@@ -1,4 +1,6 @@
-/** The migrations of the settings. Release 1.0.0-rc.1 had a table for them, and kept each list in a setting. */
+/**
+ * The migrations of the settings. Release 1.0.0-rc.1 had a table for them, and kept each list in a setting.
+ */
 
 /** The SQL of a list's rows, in terms of `item`, which is an element of the setting's JSON at `path`. */
 type List = { name: string; id: string; path?: string; json?: string; details?: string }

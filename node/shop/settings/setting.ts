@@ -18,7 +18,9 @@ export type Setting<Value> = {
   toAudited?(this: void, value: Value): object
   /** False if a node changes it by itself, even in the course of a request. */
   readonly isAudited?: false
-  /** Set if it names products, which are then stored by id. Returns `value` with `map` applied to each handle. */
+  /**
+   * Set if it names products, which are then stored by id. Returns `value` with `map` applied to each handle.
+   */
   mapProducts?(this: void, value: Value, map: (handle: string) => string): Value
 }
 

@@ -40,7 +40,9 @@ export class SettingsService {
     return known
   }
 
-  /** Returns the local value, which normally lags by under a second. It is the same object until it changes. */
+  /**
+   * Returns the local value, which normally lags by under a second. It is the same object until it changes.
+   */
   read<Value>(setting: Setting<Value>): SettingValue<Value> {
     const known = this.#get(setting)
     const { value: stored, revision } = this.#records.read(known.codec, setting.name)

@@ -48,5 +48,7 @@ export const apiKeyUseRecords = defineRecords({
   isHousekeeping: true,
 })
 
-/** The result of `ApiKeys.put`. `secret` is the key in plain text, or null if an earlier request created it. */
+/**
+ * The result of `ApiKeys.put`. `secret` is the key in plain text, or null if an earlier request created it.
+ */
 export type PutKeyResult = { readonly key: ApiKey; readonly secret: string | null; readonly isNew: boolean }

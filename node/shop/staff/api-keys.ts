@@ -12,8 +12,8 @@ const keyShownAgainMs = 86_400_000
 
 type PutOptions = {
   /**
-   * Returns the secrets that this request gives the key with an id: one for each of the cluster's signing keys.
-   * A new key gets the first. A retry of the request must derive the same.
+   * Returns the secrets that this request gives the key with an id: one for each of the cluster's signing
+   * keys. A new key gets the first. A retry of the request must derive the same.
    */
   readonly deriveSecrets: (id: string) => string[]
   readonly isNew?: boolean | undefined
@@ -102,8 +102,9 @@ export class ApiKeys {
 
   /**
    * Creates a key, or updates the role and expiry of the key with this name.
-   * @throws `conflict` if `isNew` is set and the name is taken, or at 500 keys. `invalid-request` for an expiry
-   * in the past. `forbidden` if the key would outlive its creator's key. Also the errors of a log proposal.
+   * @throws `conflict` if `isNew` is set and the name is taken, or at 500 keys. `invalid-request` for an
+   * expiry in the past. `forbidden` if the key would outlive its creator's key. Also the errors of a log
+   * proposal.
    */
   async put(
     { name, role, ends }: Pick<ApiKey, 'name' | 'role' | 'ends'>,

@@ -82,7 +82,8 @@ export class ThemeService {
   }
 
   /**
-   * Adds to the draft what `change` returns for the current draft theme. It may be called again after a conflict.
+   * Adds to the draft what `change` returns for the current draft theme. It may be called again after a
+   * conflict.
    * @throws `forbidden`, `invalid-request`, and the errors of `change`
    */
   async editDraft(editor: ThemeEditor, change: (theme: Theme) => ThemeFields): Promise<void> {
@@ -119,7 +120,9 @@ export class ThemeService {
     await this.#records.write((batch) => this.#takeChanges(batch, editor, revision))
   }
 
-  /** Stores what the `--theme` directory sets. Returns false, without a log entry, if this node has just that. */
+  /**
+   * Stores what the `--theme` directory sets. Returns false, without a log entry, if this node has just that.
+   */
   async setDefaults(brand: Brand, theme: ThemeFields): Promise<boolean> {
     const [oldBrand, , oldTheme] = this.sources()
     if (isSameJson([oldBrand, oldTheme], [brand, theme])) return false

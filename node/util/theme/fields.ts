@@ -9,7 +9,9 @@ export const lengthsMax = { handle: 100, title: 100, html: 10_000, name: 255, al
 /** Returns the schema of a text without the white space around it. */
 export const trimmed = (lengthMax: number) => text('contains invalid characters').trim().max(lengthMax)
 
-/** Returns the schema of an image that the merchant chooses. `object` decides what happens to unknown fields. */
+/**
+ * Returns the schema of an image that the merchant chooses. `object` decides what happens to unknown fields.
+ */
 export function defineImageSchema(object: typeof z.object) {
   return object({
     src: trimmed(2_000).regex(

@@ -19,7 +19,9 @@ import type { InputTypes } from './inputs.ts'
 /** The rows on a page of a list of records. */
 export const listPageLength = 50
 
-/** Returns the items on the page that `?page=` names, the index of its first, and the links to its neighbors. */
+/**
+ * Returns the items on the page that `?page=` names, the index of its first, and the links to its neighbors.
+ */
 export function paginate<Item>({ context }: AdminVisit, path: string, items: readonly Item[]) {
   const pages = Math.max(1, Math.ceil(items.length / listPageLength))
   const page = Math.min(Number(/^[1-9]\d{0,5}$/.exec(context.req.query('page') ?? '')?.[0] ?? 1), pages)

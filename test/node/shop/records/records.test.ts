@@ -52,7 +52,7 @@ async function start(spec: Parameters<typeof startCluster>[0] = { nodes: 1 }) {
   return { cluster, host, records, write, replace }
 }
 
-test('a non-voter that was away learns of deletions, although new records have taken their rows', async () => {
+test('a non-voter that was away learns of deletions, although their rows were reused', async () => {
   const { cluster, host, write, replace } = await start({ nodes: 2, eligible: 1 })
   const away = cluster.hosts[1]!
   await replace('a', 'b', 'c')
@@ -92,7 +92,7 @@ test('a write depends on the list that it has read, on whichever node it runs', 
   expect(host.api.records.list(guides)).toHaveLength(1)
 })
 
-test('a stale revision is refused, a retry succeeds, and a node that lags accepts a newer revision', async () => {
+test('a stale revision is refused, a retry succeeds, and a lagging node accepts a newer one', async () => {
   const { cluster, write } = await start({ nodes: 2, eligible: 1 })
   const { revision: first } = await write((batch) => batch.put(guides, guide('a', 'one')))
   const { records: lagging } = cluster.hosts[1]!.api

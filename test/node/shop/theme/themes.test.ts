@@ -7,7 +7,7 @@ import { startCluster } from '../../../fixtures/simulated-cluster.ts'
 
 const editor = { mayChange: () => true, listTextErrors: () => [] }
 
-test('publishing a theme is one log entry, and so is deleting a collection or a page that it shows', async () => {
+test('publishing a theme, and deleting a collection or a page in it, is one log entry each', async () => {
   const cluster = await startCluster({ nodes: 1 })
   const { api, stores } = cluster.hosts[0]!
   const { themes, collections, content, records, settings } = api

@@ -19,10 +19,10 @@ import { findStatements, unknownPart } from './statements.ts'
 
 /** Files that run in a snapshot, integrity or report thread, or while the node serves no requests. */
 const offTheEventLoop =
-  /schema\.ts$|\/snapshots\/(copy|jobs|public-rows)\.ts$|\/(recover|recovery|(bucket-)?restore|open|integrity-thread|free-pages|(month|balance)-report)\.ts$/
+  /(schema|settings\/migrations)\.ts$|\/snapshots\/(copy|jobs|public-rows)\.ts$|\/(recover|recovery|(bucket-)?restore|open|integrity-thread|free-pages|(month|balance)-report)\.ts$/
 /** Tables with a small fixed bound on their rows. */
 const smallTables =
-  /^SCAN (sqlite_schema|migrations|node|incarnations|peer_incarnations|members|removed_members|settings|outbox|catalog_versions)\b/
+  /^SCAN (sqlite_schema|migrations|node|incarnations|peer_incarnations|members|removed_members|outbox|catalog_versions)\b/
 /** The statements that may have one step that looks like a scan or a sort, each with its reason. */
 const exceptions = [
   // Reads one end of the primary key, and stops at its limit.

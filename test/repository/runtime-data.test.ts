@@ -30,7 +30,8 @@ test('nothing formats or sorts by the locale of the host', () => {
 
 test('the replicated modules use neither Intl nor the local time zone', () => {
   const local = /\bIntl\b|\btoLocale|Temporal\.Now|\.get(FullYear|Month|Date|Day|Hours|TimezoneOffset)\(/
-  expect(findFiles(replicated, local)).toEqual([])
+  // The schema of a setting checks a locale. No command runs it.
+  expect(findFiles(replicated, local)).toEqual(['node/util/theme/brand.ts'])
 })
 
 test('Temporal comes from one file, because the other entry points of its package prefer the global', () => {
@@ -89,6 +90,7 @@ test('the replicated modules use Unicode tables only where another version of th
       'node/shop/collections/collection.ts',
       'node/shop/content/content-page.ts',
     ],
+    'the names of staff are compared before a change is proposed': ['node/shop/staff/people.ts'],
     'the result is compared only with the ASCII names of HTML': ['node/shop/catalog/image-urls.ts'],
     'the text of an alert goes into an e-mail, and never into the log': ['node/ops/alerts/text.ts'],
     'the names of nodes and flags are ASCII': [

@@ -73,10 +73,10 @@ export class RecordsTable {
     return head && this.#connection.numbers(sql, kind, head.position)[0]!
   }
 
-  /** Returns the ids of the records that name a product, in order. */
+  /** Returns the ids of the records that name a product, in the order of their slots. */
   listNaming(kind: string, productId: string): string[] {
     const sql = `SELECT id FROM record_products CROSS JOIN records USING (kind, slot)
-      WHERE product = ? AND kind = ? AND id IS NOT NULL ORDER BY position`
+      WHERE product = ? AND kind = ? AND id IS NOT NULL ORDER BY record_products.slot`
     return this.#connection.all<{ id: string }>(sql, productId, kind).map(({ id }) => id)
   }
 
@@ -112,13 +112,13 @@ export class RecordsTable {
   }
 
   #place(kind: string, slot: number, position: number | undefined): string {
-    const read = (clause: string, ...values: number[]): string[] => {
-      const sql = `SELECT position FROM records WHERE kind = ? AND id IS NOT NULL AND slot != ? ${clause}`
-      return this.#connection.all<Head>(sql, kind, slot, ...values).map((row) => row.position)
-    }
-    if (position === 1) return findPositionBetween(undefined, read('ORDER BY position LIMIT 1')[0])
-    const [before, after] = position ? read('ORDER BY position LIMIT 2 OFFSET ?', position - 2) : []
-    return findPositionBetween(before ?? read('ORDER BY position DESC LIMIT 1')[0], after)
+    const others = 'SELECT position FROM records WHERE kind = ? AND id IS NOT NULL AND slot != ?'
+    const read = (sql: string, ...values: number[]): string[] =>
+      this.#connection.all<Head>(sql, kind, slot, ...values).map((row) => row.position)
+    const readTwo = (offset: number) => read(`${others} ORDER BY position LIMIT 2 OFFSET ?`, offset)
+    if (position === 1) return findPositionBetween(undefined, readTwo(0)[0])
+    const [before, after] = position === undefined ? [] : readTwo(position - 2)
+    return findPositionBetween(before ?? read(`${others} ORDER BY position DESC LIMIT 1`)[0], after)
   }
 
   /** Stores a row as it is. On a non-voter, it also replaces an outdated row with its id in another slot. */

@@ -83,7 +83,7 @@ export class Replica<Value> {
     return value
   }
 
-  /** Returns the ids of the records that name a product, in order. */
+  /** Returns the ids of the records that name a product. */
   listNaming(handle: string): string[] {
     return this.#readNaming(handle)
   }

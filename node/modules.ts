@@ -24,12 +24,15 @@ import { mailModule } from './shop/mail/module.ts'
 import { ordersModule } from './shop/orders/module.ts'
 import { paymentsModule } from './shop/payments/module.ts'
 import { quotesModule } from './shop/quotes/module.ts'
+import { recordsModule } from './shop/records/module.ts'
 import { redirectsModule } from './shop/redirects/module.ts'
 import { remoteImagesModule } from './shop/remote-images/module.ts'
 import { searchModule } from './shop/search/module.ts'
 import { settingsModule } from './shop/settings/module.ts'
 import { staffOrdersModule } from './shop/staff-orders/module.ts'
+import { staffModule } from './shop/staff/module.ts'
 import { stockModule } from './shop/stock/module.ts'
+import { themeModule } from './shop/theme/module.ts'
 import { webhooksModule } from './shop/webhooks/module.ts'
 import { withdrawalsModule } from './shop/withdrawals/module.ts'
 import { featureLevel } from './util/feature-level.ts'
@@ -39,6 +42,7 @@ export const application = defineApplication({
   featureLevel,
   modules: [
     currencyModule,
+    recordsModule,
     settingsModule,
     certificatesModule,
     joinTokensModule,
@@ -51,9 +55,11 @@ export const application = defineApplication({
     remoteImagesModule,
     cartsModule,
     accountsModule,
+    staffModule,
     discountsModule,
     quotesModule,
     contentModule,
+    themeModule,
     redirectsModule,
     invoicesModule,
     ordersModule,

@@ -3,10 +3,8 @@ import type { OpenAPIHono } from '@hono/zod-openapi'
 import type { Context } from 'hono'
 import type { NodeApi } from '../../node/api.ts'
 import type { ProcessLog } from '../../node/util/log-level.ts'
-import { ApiKeys } from './auth/api-keys.ts'
 import { Authenticator } from './auth/auth.ts'
 import type { PasswordLinks } from './auth/password-links.ts'
-import { People } from './auth/people.ts'
 import { StaffTokens } from './auth/staff-tokens.ts'
 import { SessionTokens, type TokenSigner } from './auth/tokens.ts'
 import { combineEventFormats } from './events.ts'
@@ -100,6 +98,7 @@ export type AppContext = Services & {
 export type SharedContext = Pick<AppContext, 'assets' | 'i18n' | 'publicUrl' | 'fills'> & {
   readonly branding: Look
   readonly node: {
+    readonly records: Pick<NodeApi['records'], 'find' | 'list' | 'listIdsWithProduct' | 'revision'>
     readonly catalog: Pick<NodeApi['catalog'], 'product' | 'currency' | 'version' | 'generation'>
     readonly search: Pick<
       NodeApi['search'],
@@ -112,7 +111,7 @@ export type SharedContext = Pick<AppContext, 'assets' | 'i18n' | 'publicUrl' | '
     readonly isCopy: NodeApi['isCopy']
     readonly settings: Pick<NodeApi['settings'], 'read'>
     readonly quotes: Pick<NodeApi['quotes'], 'settings' | 'homeTaxRate'>
-    /** These two read only settings. */
+    /** These two read only records and settings. */
     readonly collections: NodeApi['collections']
     readonly content: NodeApi['content']
   }
@@ -146,8 +145,7 @@ function createAuthServices(
     () => node.users.cluster(),
     (user) => node.getHomeAddress(user)?.node ?? null,
   )
-  const apiKeys = new ApiKeys(node.settings, { signer, now: () => node.clusterTime.calendarMs(), logger })
-  const people = new People(node)
+  const { apiKeys, people } = node
   const credentials = { tokens, apiKeys, people, staffTokens: new StaffTokens(node, signer, people) }
   const auth = new Authenticator({ node, signer, clientIps, publicUrl, logger, ...credentials }, adminToken)
   return { ...credentials, auth }

@@ -5,7 +5,6 @@
 
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import type Database from 'better-sqlite3'
 import { expect, test, vi } from 'vitest'
 import { systemClock } from '../../node/process/system.ts'
 import { customerReport } from '../../node/shop/customers/customer-report.ts'
@@ -16,17 +15,18 @@ import { runReport, summarize } from '../fixtures/reports.ts'
 import { createStateMachine, memoryStores, orderId, user, type ShopDatabase } from '../fixtures/stores.ts'
 import { repositoryFiles, root } from './sources.ts'
 import { findStatements, unknownPart } from './statements.ts'
+import type Database from 'better-sqlite3'
 
 /** Files that run in a snapshot, integrity or report thread, or while the node serves no requests. */
 const offTheEventLoop = new RegExp(
-  String.raw`schema\.ts$|/snapshots/(copy|jobs|public-rows)\.ts$|` +
+  String.raw`(schema|settings/migrations)\.ts$|/snapshots/(copy|jobs|public-rows)\.ts$|` +
     '/(recover|recovery|(bucket-)?restore|open|' +
     String.raw`integrity-thread|free-pages|(month|balance)-report)\.ts$`,
 )
 /** Tables with a small fixed bound on their rows. */
 const smallTables = new RegExp(
   '^SCAN (sqlite_schema|migrations|node|incarnations|peer_incarnations|members|' +
-    String.raw`removed_members|settings|outbox|catalog_versions)\b`,
+    String.raw`removed_members|outbox|catalog_versions)\b`,
 )
 /** The statements that may have one step that looks like a scan or a sort, each with its reason. */
 const exceptions = [

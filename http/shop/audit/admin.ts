@@ -2,7 +2,7 @@
 
 import { html } from 'hono/html'
 import type { AuditEntry } from '../../../node/shop/audit/entry.ts'
-import type { FieldChange } from '../../../node/shop/catalog/product.ts'
+import type { FieldChange } from '../../../node/util/audit.ts'
 import type { Handle, OrderId } from '../../../node/util/ids.ts'
 import type { AppContext } from '../../core/context.ts'
 import { queryTextLengthMax } from '../../core/limits.ts'

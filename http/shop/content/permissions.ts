@@ -2,11 +2,12 @@
 
 import { isDeepStrictEqual } from 'node:util'
 import type { NodeApi } from '../../../node/api.ts'
+import { brandSetting, brandDefaultsSetting } from '../../../node/shop/theme/settings.ts'
 import { SoukError } from '../../../node/util/errors.ts'
 import { invalidRequest } from '../../../node/util/field-errors.ts'
+import type { Brand } from '../../../node/util/theme/brand.ts'
 import { withValues } from '../../../node/util/message.ts'
 import { hasPermission, type Staff } from '../../core/auth/roles.ts'
-import { brandSetting, brandDefaultsSetting, type Brand } from '../../core/ui/theme/brand.ts'
 
 const catalogFields: ReadonlySet<string> = new Set(['description', 'accent', 'paper'])
 /** These texts of the catalog are also in the menu of every page, or in the list of orders. */

@@ -13,7 +13,7 @@ import { doneNotice } from '../../core/ui/forms/form-page.ts'
 import { Invalid } from '../../core/ui/forms/input.ts'
 import { linkTo, msg, t, tHtml } from '../../core/ui/i18n/admin.ts'
 import type { Html, View } from '../../core/ui/layouts/layout.ts'
-import { writeSnippets } from './actions.ts'
+import { writeSnippets, readSnippets } from './actions.ts'
 import { listWarnings } from './inspect.ts'
 import {
   countMax,
@@ -23,7 +23,6 @@ import {
   placements,
   purposes,
   type Snippet,
-  snippetsSetting,
 } from './schemas.ts'
 import { listConsentPurposes } from './storefront.ts'
 
@@ -47,7 +46,7 @@ function toKey({ name }: Snippet): string {
 
 /** Reads all snippets, and the index of the one in the path, or -1. */
 function read({ shop, context }: AdminVisit) {
-  const { value, revision } = shop.node.settings.read(snippetsSetting)
+  const { value, revision } = readSnippets(shop)
   const index = value.snippets.findIndex((snippet) => toKey(snippet) === context.req.param('key'))
   return { ...value, revision, index }
 }

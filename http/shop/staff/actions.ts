@@ -1,6 +1,7 @@
+import { randomUUID } from 'node:crypto'
+import type { ApiKey, PutKeyResult } from '../../../node/shop/staff/api-key.ts'
 import { invalidField } from '../../../node/util/field-errors.ts'
-import type { ApiKey } from '../../core/auth/api-keys.ts'
-import { parseStaffName } from '../../core/auth/roles.ts'
+import { parseStaffName, type Staff } from '../../core/auth/roles.ts'
 import type { AppContext } from '../../core/context.ts'
 import { t } from '../../core/ui/i18n/admin.ts'
 
@@ -19,4 +20,18 @@ export function parseNewName(raw: string | undefined): string {
 /** Returns whether the person who created a key was removed or is no longer an owner. They may know its secret. */
 export function isOrphaned({ people, apiKeys }: AppContext, key: ApiKey): boolean {
   return key.byPerson !== undefined && people.find(key.byPerson)?.role !== 'owner' && !apiKeys.isExpired(key)
+}
+
+/**
+ * Creates or updates an API key. A new key's secret is derived from the idempotency key `requestKey`, so a
+ * retry returns the same secret. @throws like `ApiKeys.put`
+ */
+export async function putKey(
+  { shop, staff }: { readonly shop: AppContext; readonly staff: Staff },
+  fields: Pick<ApiKey, 'name' | 'role' | 'ends'>,
+  { requestKey = randomUUID(), isNew = false }: { requestKey?: string | undefined; isNew?: boolean } = {},
+): Promise<PutKeyResult> {
+  const deriveSecrets = (id: string): string[] =>
+    shop.signer.sign('key', JSON.stringify([id, requestKey])).map((signature) => `souk_${signature}`)
+  return await shop.apiKeys.put(fields, staff, { deriveSecrets, isNew })
 }

@@ -1,6 +1,6 @@
 import { html } from 'hono/html'
+import type { ApiKey, PutKeyResult } from '../../../node/shop/staff/api-key.ts'
 import { dayMs } from '../../../node/util/durations.ts'
-import type { ApiKey, PutKeyResult } from '../../core/auth/api-keys.ts'
 import { roles } from '../../core/auth/roles.ts'
 import type { AppContext } from '../../core/context.ts'
 import { adminPage } from '../../core/routes/admin-page.ts'
@@ -13,7 +13,7 @@ import type { Content } from '../../core/ui/forms/fields.ts'
 import { confirmButton } from '../../core/ui/forms/form-page.ts'
 import { getAdminLanguage, msg, t, tHtml } from '../../core/ui/i18n/admin.ts'
 import type { Html, View } from '../../core/ui/layouts/layout.ts'
-import { isOrphaned, parseNewName } from './actions.ts'
+import { isOrphaned, parseNewName, putKey } from './actions.ts'
 import { nameRole, toRoleChoices } from './role-texts.ts'
 
 const path = '/admin/keys'
@@ -129,12 +129,16 @@ const editor = new Editor({
       .optional(),
   }),
   save: ({ key, ...fields }, { shop, staff, stored }) => {
-    if (stored) return shop.apiKeys.put(fields, staff)
+    if (stored) return putKey({ shop, staff }, fields)
     const name = parseNewName(fields.name)
-    return shop.apiKeys.put({ ...fields, name }, staff, {
-      requestKey: check(keyField, key, 'key'),
-      isNew: true,
-    })
+    return putKey(
+      { shop, staff },
+      { ...fields, name },
+      {
+        requestKey: check(keyField, key, 'key'),
+        isNew: true,
+      },
+    )
   },
   next: (result, submit): string | Promise<View> =>
     submit.stored ? path : editor.show(submit, newKeyNotice(result)),

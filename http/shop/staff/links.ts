@@ -1,8 +1,8 @@
 /** The links with which staff choose a password. They are signed and never stored, and no event, preview or log has them. */
 
 import { z } from 'zod'
+import type { Person } from '../../../node/shop/staff/person.ts'
 import { hourMs } from '../../../node/util/durations.ts'
-import type { Person } from '../../core/auth/people.ts'
 import { defineService, type AppContext, type AppRequest } from '../../core/context.ts'
 import { WindowCounter } from '../../core/server/rate-limits/window-counter.ts'
 import { t } from '../../core/ui/i18n/admin.ts'

@@ -2,10 +2,10 @@
 
 import { getCookie } from 'hono/cookie'
 import { html } from 'hono/html'
+import type { Person } from '../../../node/shop/staff/person.ts'
 import { minuteMs } from '../../../node/util/durations.ts'
 import { SoukError } from '../../../node/util/errors.ts'
 import { adminCookie } from '../../core/auth/auth.ts'
-import type { Person } from '../../core/auth/people.ts'
 import { adminPage, profilePath as path, type AdminVisit } from '../../core/routes/admin-page.ts'
 import { readForm, seeOther, type Page } from '../../core/routes/page.ts'
 import { relativeTime } from '../../core/ui/admin-components.ts'

@@ -3,6 +3,7 @@ import { checkHandles } from '../../../node/shop/collections/collection.ts'
 import { SoukError, staleRevisionMessage } from '../../../node/util/errors.ts'
 import { requireValid } from '../../../node/util/field-errors.ts'
 import { requireRevision } from '../../../node/util/revisions.ts'
+import { themeBody } from '../../../node/util/theme/theme.ts'
 import type { AppContext } from '../../core/context.ts'
 import { largeJsonSizeBytesMax } from '../../core/limits.ts'
 import { administrator, JsonResult } from '../../core/routes/endpoint.ts'
@@ -13,7 +14,6 @@ import { singletonEndpoints } from '../../core/routes/setting-endpoints.ts'
 import { sharedEndpoint } from '../../core/routes/shared.ts'
 import { readIfMatch, replaceSpec, toEtagHeader } from '../../core/routes/versions.ts'
 import { costs } from '../../core/server/rate-limits/costs.ts'
-import { themeBody } from '../../core/ui/theme/theme.ts'
 import { archiveSizeBytesMax, exportTheme, importTheme } from './archive.ts'
 import { discardDraft, editDraft, publishDraft, readDraft, withRevision } from './draft.ts'
 import { listThemeProblems } from './problems.ts'
@@ -24,7 +24,7 @@ const zipType = 'application/zip'
 const binary = z.string().openapi({ format: 'binary' })
 
 const homeResponse = welcomeSchema.required().openapi('HomePage')
-const themeResponse = themeBody.openapi('Theme')
+const themeResponse = z.strictObject(themeBody.shape).openapi('Theme')
 const report = {
   changes: z.array(z.string()).describe('The names of the fields that differ'),
   warnings: z

@@ -2,27 +2,23 @@
 
 import { buffer } from 'node:stream/consumers'
 import { isDeepStrictEqual } from 'node:util'
-import {
-  findImageNames,
-  imageSizeBytesMax,
-  imageWidths,
-  parseImageUrl,
-} from '../../../node/shop/images/image.ts'
 import { SoukError, isSoukError } from '../../../node/util/errors.ts'
 import { invalidRequest } from '../../../node/util/field-errors.ts'
+import { findImageNames, imageSizeBytesMax, imageWidths, parseImageUrl } from '../../../node/util/image.ts'
+import { logoExtensions, logoFiles, type LogoField } from '../../../node/util/theme/brand.ts'
+import { applyFields, type ThemeFields } from '../../../node/util/theme/theme.ts'
 import { withValues } from '../../../node/util/message.ts'
 import { hasPermission } from '../../core/auth/roles.ts'
 import type { AppContext } from '../../core/context.ts'
 import type { AdminVisit } from '../../core/routes/admin-page.ts'
 import { decodeText, parseJson } from '../../core/routes/input.ts'
 import { t } from '../../core/ui/i18n/admin.ts'
-import { logoExtensions, logoFiles, type LogoField } from '../../core/ui/theme/brand.ts'
+import { checkChanges } from '../../core/ui/theme/checks.ts'
 import { parseThemeFiles, themeFilePattern, type ThemeFiles } from '../../core/ui/theme/files.ts'
-import { applyFields, checkChanges, type ThemeFields } from '../../core/ui/theme/theme.ts'
 import { streamZip, type ZipEntry } from '../../core/zip.ts'
 import { getUploader } from '../images/uploads.ts'
 import { checkSnippets, writeSnippets } from '../snippets/actions.ts'
-import { snippetsSetting } from '../snippets/schemas.ts'
+import { snippetRecords } from '../snippets/schemas.ts'
 import { editDraft, readDraft } from './draft.ts'
 import { listThemeProblems } from './problems.ts'
 
@@ -41,7 +37,7 @@ async function* listEntries({ shop: { node, branding }, staff }: AdminVisit): As
   yield { name: 'theme.json', input: toJson(fields) }
   yield { name: 'theme.css', input: css }
   if (Object.keys(texts).length > 0) yield { name: 'texts.json', input: toJson(texts) }
-  const { value } = node.settings.read(snippetsSetting)
+  const value = { snippets: node.records.list(snippetRecords) }
   if (value.snippets.length > 0 && hasPermission(staff, 'system'))
     yield { name: snippetsPath, input: toJson(value) }
   for (const { name, base64 } of fonts) yield { name: `fonts/${name}`, input: Buffer.from(base64, 'base64') }
@@ -103,7 +99,7 @@ function readSnippets({ node }: AppContext, files: ThemeFiles) {
   const bytes = files.get(snippetsPath)
   if (bytes === undefined) return null
   const snippets = checkSnippets(parseJson(decodeText(bytes, snippetsPath), snippetsPath), snippetsPath)
-  return isDeepStrictEqual(snippets, node.settings.read(snippetsSetting).value) ? null : snippets
+  return isDeepStrictEqual(snippets.snippets, node.records.list(snippetRecords)) ? null : snippets
 }
 
 /** Stores the images that the shop lacks, and returns the fields with their new names. */
@@ -148,7 +144,7 @@ export async function importTheme(
   )
   if (!dryRun) await editDraft(shop, staff, () => changes)
   if (snippets !== null && withSnippets) {
-    if (!dryRun) await writeSnippets(visit, snippets, shop.node.settings.read(snippetsSetting).revision)
+    if (!dryRun) await writeSnippets(visit, snippets, null)
     changed.push('snippets')
   }
   const known = new Set([snippetsPath, ...[...listImages(fields)].map(toImagePath)])

@@ -2,8 +2,8 @@
 
 import { isDeepStrictEqual } from 'node:util'
 import { z } from '@hono/zod-openapi'
-import { lengthsMax } from '../../../node/shop/collections/collection.ts'
-import type { AppContext, SharedContext } from '../../core/context.ts'
+import { themeSetting } from '../../../node/shop/theme/settings.ts'
+import { lengthsMax, trimmed } from '../../../node/util/theme/fields.ts'
 import {
   createSection,
   imageSchema,
@@ -11,9 +11,9 @@ import {
   linkSchema,
   listSectionCollections,
   type Section,
-  trimmed,
-} from '../../core/ui/theme/sections.ts'
-import { checkChanges, themeSetting } from '../../core/ui/theme/theme.ts'
+} from '../../../node/util/theme/sections.ts'
+import type { AppContext, SharedContext } from '../../core/context.ts'
+import { checkChanges } from '../../core/ui/theme/checks.ts'
 
 /** Validates a welcome. */
 export const welcomeSchema = z.strictObject({

@@ -1,5 +1,6 @@
 import { z } from 'zod'
 import { actorSchema, type Actor } from '../../util/actor.ts'
+import type { Describe } from '../../util/audit.ts'
 import { SoukError } from '../../util/errors.ts'
 import { commandIdSchema } from '../../util/id-schemas.ts'
 import type { CommandId, LogIndex, Term } from '../../util/ids.ts'
@@ -65,6 +66,13 @@ type Definition<Rows, Body, Value, Stored> = {
    * nodes, for a minute.
    */
   readonly isRepeatableForDay?: true
+  /**
+   * Declares the command's entries in the audit log. It runs before `apply` if the command has an actor, and
+   * returns the function that describes the change afterwards. Both must be deterministic.
+   */
+  audit?(rows: NoInfer<Rows>, body: NoInfer<Body>): Describe
+  /** Returns who has asked for the command, if it belongs to a job that outlasts their request. */
+  author?(body: NoInfer<Body>): string
   /** Returns true if an idle shop runs this command too, and a backup may lack it. It then is no `lastChange`. */
   isHousekeeping?(body: Body): boolean
   /**

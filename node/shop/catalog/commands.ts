@@ -2,6 +2,7 @@ import { z } from 'zod'
 import { command } from '../../core/log/commands.ts'
 import { nodeNameSchema, text } from '../../util/id-schemas.ts'
 import { applyCatalogChange } from './apply.ts'
+import { watchProducts } from './audit.ts'
 import {
   catalogChangeItemsMax,
   productChangeSchema,
@@ -64,4 +65,6 @@ export const writeCatalog = command('catalog.write', {
   apply: (rows: CatalogRows, body, { atMs }) => applyCatalogChange(rows, body, atMs),
   shrink: shrinkResult,
   restore: (_rows, stored, { changes }) => restoreResult(stored, changes),
+  author: ({ by }) => by,
+  audit: watchProducts,
 })

@@ -1,4 +1,5 @@
 import { z } from 'zod'
+import { fieldChangeSchema, fieldChangesMax } from '../../util/audit.ts'
 import type { ErrorCode } from '../../util/errors.ts'
 import { digestSchema, handleSchema, text } from '../../util/id-schemas.ts'
 import type { Handle } from '../../util/ids.ts'
@@ -143,17 +144,6 @@ export type ProductOutcome = {
 /** The result of `catalog.write`: the resulting catalog version, and one outcome per change in request order. */
 export type CatalogChangeResult = { version: number; outcomes: ProductOutcome[] }
 
-/** Maximum number of changed fields listed in one history entry. */
-export const fieldChangesMax = 20
-/** `field` is a path such as `variants.SKU.price`. Values are truncated for display, and null if absent. */
-/** Schema of a changed field. */
-export const fieldChangeSchema = z.object({
-  field: text(),
-  before: text().nullable(),
-  after: text().nullable(),
-})
-/** The old and new value of one product field. */
-export type FieldChange = z.infer<typeof fieldChangeSchema>
 /** A history entry: one change to one product. */
 export const catalogHistoryEntrySchema = z.object({
   version: z.int().min(1),

@@ -3,6 +3,7 @@
 import { z } from 'zod'
 import { formatInstant } from '../../core/log/outcome.ts'
 import { command, succeeded } from '../../core/module.ts'
+import { describeBatch } from '../../util/audit.ts'
 import { omitUndefined, text } from '../../util/id-schemas.ts'
 import { createAccount, saveAddress } from '../accounts/commands.ts'
 import { customersPerCommandMax, importedCustomerSchema } from './customer.ts'
@@ -40,4 +41,7 @@ export const importCustomers = command('customers.import', {
     })
     return succeeded(outcomes)
   },
+  author: ({ by }) => by,
+  audit: () => (result) =>
+    describeBatch('customer.imported', 'customers', (result as boolean[]).filter(Boolean).length),
 })

@@ -1,6 +1,7 @@
 import { z } from 'zod'
 import type { ApplyOutcome } from '../../core/log/outcome.ts'
 import { command, failed, staleRevision, succeeded } from '../../core/module.ts'
+import { watch, type Describe } from '../../util/audit.ts'
 import { discountCodeSchema, discountFieldsSchema, discountSchema, type Discount } from './discount.ts'
 import type { DiscountRows } from './discounts-table.ts'
 
@@ -15,6 +16,13 @@ function checkRevision(before: Discount | null, revision: number | undefined): A
   return staleRevision(before.revision)
 }
 
+function watchDiscount({ discounts }: DiscountRows, code: string): Describe {
+  return watch('discount', code, () => {
+    const discount = discounts.get(code)
+    return discount && { ...discount, id: null, revision: null, uses: null }
+  })
+}
+
 /** Creates or replaces a discount. */
 export const putDiscount = command('discount.put', {
   level: 1,
@@ -26,6 +34,7 @@ export const putDiscount = command('discount.put', {
     discounts.put(fields, index)
     return succeeded(discounts.get(fields.code)!)
   },
+  audit: (rows, { fields }) => watchDiscount(rows, fields.code),
 })
 
 /** Deletes a discount. The orders that used it keep their totals. */
@@ -40,4 +49,5 @@ export const deleteDiscount = command('discount.delete', {
     discounts.delete(code, index)
     return succeeded(null)
   },
+  audit: (rows, { code }) => watchDiscount(rows, code),
 })

@@ -1,5 +1,6 @@
 import { z } from 'zod'
 import { command, failed, staleRevision, succeeded } from '../../core/module.ts'
+import { watch } from '../../util/audit.ts'
 import type { FieldError } from '../../util/field-errors.ts'
 import { withValues } from '../../util/message.ts'
 import type { InvoiceRows, InvoiceTable } from './invoices-table.ts'
@@ -43,4 +44,5 @@ export const setNumbering = command('invoices.set-numbering', {
     invoices.putNumbering(numbering, index)
     return succeeded(invoices.numberingState())
   },
+  audit: ({ invoices }) => watch('setting', 'invoice-numbers', () => invoices.numbering().value),
 })

@@ -1,7 +1,9 @@
 import { z } from 'zod'
 import { command } from '../../core/log/commands.ts'
 import { failed, succeeded } from '../../core/module.ts'
+import { named } from '../../util/audit.ts'
 import { orderIdSchema, text } from '../../util/id-schemas.ts'
+import { watchOrder } from '../orders/audit.ts'
 import { transitionBody } from '../orders/changes/order-change.ts'
 import { resultByReference } from '../orders/commands.ts'
 import { referenceLengthMax } from '../orders/order.ts'
@@ -59,6 +61,7 @@ export const requestRefund = command('stripe.refund', {
     .extend({ reference: text().min(1).max(referenceLengthMax) }),
   apply: applyRefundRequest,
   ...resultByReference,
+  audit: (rows, { order }) => watchOrder(rows, order),
 })
 
 /** Precedes the first attempt to create a refund at Stripe. Returns whether the refund is still requested. */
@@ -73,6 +76,7 @@ export const withdrawRefunds = command('stripe.refund-withdraw', {
   level: 1,
   body: z.object({ order: orderIdSchema, by: transitionBody.shape.by.unwrap() }),
   apply: applyRefundWithdrawal,
+  audit: (rows, { order }) => watchOrder(rows, order, 'refund-withdrawn'),
 })
 
 /** Records the states of an order's disputes. */
@@ -97,6 +101,7 @@ export const settleUnmatched = command('stripe.unmatched-settle', {
     unmatched.settle(payment, by)
       ? succeeded(null)
       : failed('not-found', 'there is no such payment without an order'),
+  audit: (_rows, { payment }) => named('payment.settled', payment),
 })
 
 /** Records that the primary has read all of Stripe's events since a restore or recovery. */

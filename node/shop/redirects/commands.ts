@@ -1,6 +1,7 @@
 import { z } from 'zod'
 import type { ApplyOutcome } from '../../core/log/outcome.ts'
 import { command, failed, staleRevision, succeeded } from '../../core/module.ts'
+import { watch, describeBatch, type Describe } from '../../util/audit.ts'
 import { text } from '../../util/id-schemas.ts'
 import type { Message } from '../../util/message.ts'
 import {
@@ -29,6 +30,18 @@ function findStored(redirects: RedirectTable, { id, revision }: z.infer<typeof s
   return (revision ?? stored.revision) === stored.revision ? stored : staleRevision(stored.revision)
 }
 
+function watchRedirects({ redirects }: RedirectRows, ...paths: (string | null)[]): Describe {
+  const watched = [...new Set(paths)]
+    .filter((path) => path !== null)
+    .map((path) =>
+      watch('redirect', path, () => {
+        const target = redirects.findTarget(path)
+        return target && { target }
+      }),
+    )
+  return () => watched.flatMap((describe) => describe())
+}
+
 /** Adds a redirect, or puts it in the place of `replaces`. Adding an identical one succeeds, so a retry does. */
 export const putRedirect = command('redirect.put', {
   level: 1,
@@ -48,6 +61,8 @@ export const putRedirect = command('redirect.put', {
     redirects.set(path, target, index)
     return succeeded(redirects.get(toRedirectId(path))!)
   },
+  audit: (rows, { fields, replaces }) =>
+    watchRedirects(rows, rows.redirects.findPath(replaces?.id ?? ''), fields.path),
 })
 
 /** Deletes a redirect. The result is the revision of its tombstone. */
@@ -61,6 +76,7 @@ export const deleteRedirect = command('redirect.delete', {
     redirects.set(stored.path, null, index)
     return succeeded(index)
   },
+  audit: (rows, { id }) => watchRedirects(rows, rows.redirects.findPath(id)),
 })
 
 /** Adds or changes redirects. A rejected one does not affect the others. With `keepsExisting`, it only adds. */
@@ -82,5 +98,11 @@ export const importRedirects = command('redirects.import', {
       return outcome
     })
     return succeeded({ outcomes, revision: redirects.newestIndex() })
+  },
+  author: ({ by }) => by,
+  audit: () => (result) => {
+    const { outcomes } = result as { outcomes: unknown[] }
+    const changed = outcomes.filter((outcome) => outcome === 'created' || outcome === 'updated')
+    return describeBatch('redirect.imported', 'redirects', changed.length)
   },
 })

@@ -1,7 +1,7 @@
 import type { Core } from '../../core/wiring.ts'
 import { isSoukError } from '../../util/errors.ts'
+import { formatImageUrl, type ImageSize } from '../../util/image.ts'
 import { formatMessage, nested, withValues, type Message, type MessageValue } from '../../util/message.ts'
-import { formatImageUrl, type ImageSize } from '../images/image.ts'
 import { replicasMin, type ImageService } from '../images/images.ts'
 import type { DownloadResult, RemoteImagePorts } from './port.ts'
 import type { RemoteImageRows } from './table.ts'

@@ -6,6 +6,7 @@ import { formatInstant, type ApplyOutcome } from '../../core/log/outcome.ts'
 import { command, failed, succeeded } from '../../core/module.ts'
 import { omitUndefined, orderIdSchema, text } from '../../util/id-schemas.ts'
 import { createGuestId, type LogIndex, type OrderId } from '../../util/ids.ts'
+import { watchOrder } from '../orders/audit.ts'
 import { completeIfReady, settleExchanges, storeChange, update } from '../orders/changes/apply-change.ts'
 import { transitionBody } from '../orders/changes/order-change.ts'
 import { reissueInvoice } from '../orders/changes/reissue.ts'
@@ -188,6 +189,13 @@ export const createOrder = command('order.create', {
     })
   },
   ...resultByReference,
+  audit(rows, { id, draft: { exchange } }) {
+    const watched = [
+      watchOrder(rows, id, 'created'),
+      exchange && watchOrder(rows, exchange.order, 'exchanged'),
+    ]
+    return () => watched.flatMap((describe) => describe?.() ?? [])
+  },
 })
 
 function pickItems({ lines, requiresShipping, total, quote }: OrderRecord): OrderItems {
@@ -269,6 +277,7 @@ export const editOrder = command('order.edit', {
     )
   },
   ...resultByReference,
+  audit: (rows, { draft: { edit } }) => (edit === undefined ? () => [] : watchOrder(rows, edit.order)),
 })
 
 /** Publishes `order.payment-requested`, whose e-mail has the link to pay. */
@@ -283,4 +292,5 @@ export const requestPayment = command('order.request-payment', {
     orders.appendEvent(order, 'payment-requested')
     return succeeded(null)
   },
+  audit: (rows, { order }) => watchOrder(rows, order, 'payment-requested'),
 })

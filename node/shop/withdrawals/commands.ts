@@ -1,6 +1,7 @@
 import { z } from 'zod'
 import { command } from '../../core/log/commands.ts'
 import { failed, formatInstant, succeeded } from '../../core/log/outcome.ts'
+import { named } from '../../util/audit.ts'
 import { dayMs, hourMs } from '../../util/durations.ts'
 import { orderIdSchema, text, userIdSchema } from '../../util/id-schemas.ts'
 import type { LogIndex, OrderId } from '../../util/ids.ts'
@@ -121,4 +122,5 @@ export const updateWithdrawal = command('withdrawal.update', {
     for (const linked of new Set([before.order, after.order])) holdWithdrawn(rows, linked, index)
     return succeeded(null)
   },
+  audit: (_rows, { id }) => named('withdrawal.updated', id),
 })

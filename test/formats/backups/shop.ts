@@ -2,9 +2,8 @@
 
 import { randomUUID } from 'node:crypto'
 import sharp from 'sharp'
-import { brandDefaultsSetting } from '../../../http/core/ui/theme/brand.ts'
-import { themeDefaultsSetting } from '../../../http/core/ui/theme/theme.ts'
 import { acmeSetting } from '../../../node/ops/certificates/state.ts'
+import { themeDefaultsSetting, brandDefaultsSetting } from '../../../node/shop/theme/settings.ts'
 import { dayMs, minuteMs } from '../../../node/util/durations.ts'
 import { takeBackup } from '../../fixtures/backups.ts'
 import { buyerContact } from '../../fixtures/invoices.ts'

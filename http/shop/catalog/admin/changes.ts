@@ -5,10 +5,10 @@ import sanitizeHtml from 'sanitize-html'
 import {
   productStatusSchema,
   type CatalogHistoryEntry,
-  type FieldChange,
   type Product,
 } from '../../../../node/shop/catalog/product.ts'
 import { singleVariantTitle } from '../../../../node/shop/catalog/variant.ts'
+import type { FieldChange } from '../../../../node/util/audit.ts'
 import { tryParseJson } from '../../../../node/util/json.ts'
 import { capitalize } from '../../../core/ui/admin-components.ts'
 import { itemList } from '../../../core/ui/components.ts'

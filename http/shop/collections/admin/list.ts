@@ -1,10 +1,7 @@
 import { html } from 'hono/html'
-import {
-  collectionsMax,
-  type Collection,
-  requireFound,
-} from '../../../../node/shop/collections/collection.ts'
+import { collectionsMax, type Collection, requireFound } from '../../../../node/shop/collections/collection.ts'
 import { invalidField } from '../../../../node/util/field-errors.ts'
+import { listSectionCollections } from '../../../../node/util/theme/sections.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { collectionPath } from '../../../core/paths.ts'
 import { adminPage, type AdminVisit } from '../../../core/routes/admin-page.ts'
@@ -13,11 +10,11 @@ import { capitalize } from '../../../core/ui/admin-components.ts'
 import { pageHead, addLink, listTable, moveButtons } from '../../../core/ui/admin-lists.ts'
 import { doneNotice, settingsView } from '../../../core/ui/forms/form-page.ts'
 import { formatMoney } from '../../../core/ui/forms/numbers.ts'
+import { paginate, listPageLength } from '../../../core/ui/forms/record-pages.ts'
 import { attempt } from '../../../core/ui/forms/submission.ts'
 import { linkTo, msg, t, tHtml } from '../../../core/ui/i18n/admin.ts'
 import { productImage } from '../../../core/ui/image.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
-import { listSectionCollections } from '../../../core/ui/theme/sections.ts'
 import { addPath, editHref, listPath } from './components.ts'
 
 function listAlternatives(values: readonly string[]): string {
@@ -58,31 +55,34 @@ function row(shop: AppContext, collection: Collection, index: number): (Html | s
   ]
 }
 
-function listView(shop: AppContext, message: Html | ''): View {
-  const rows = shop.node.collections.all.map((collection, index) => row(shop, collection, index))
+function listView(visit: AdminVisit, message: Html | ''): View {
+  const { collections } = visit.shop.node
+  const { first, shown, links } = paginate(visit, listPath, collections.all)
+  const rows = shown.map(({ handle }, index) => row(visit.shop, collections.require(handle), first + index))
   const body = html`${pageHead(t('Collections'), addLink(addPath, t('Add collection')))} ${message}
     <p class="intro">
       ${tHtml('A collection groups products on a page of its own. The shop’s header lists collections in this order, and you can feature them on the <a>home page</a>.', { a: linkTo('/admin/home') })}
     </p>
-    ${listTable('list members', ['', t('Collection'), t('Shown in'), ''], rows, t('No collections yet.'))}`
+    ${listTable('list members', ['', t('Collection'), t('Shown in'), ''], rows, t('No collections yet.'))}
+    ${links}`
   return settingsView(t('Collections'), body)
 }
 
-async function moveCollection({ shop, context }: AdminVisit): Promise<View | Response> {
+async function moveCollection(visit: AdminVisit): Promise<View | Response> {
+  const { shop, context } = visit
   const position = Number((await readForm(context))['position'])
   const move = async (): Promise<Response> => {
     if (!Number.isInteger(position) || position < 1 || position > collectionsMax)
       throw invalidField('position', t('not a position in the list'))
     await shop.node.collections.put(context.req.param('handle') ?? '', requireFound, position)
-    return seeOther(shop, `${listPath}#collection-${position}`)
+    const page = position > listPageLength ? `?page=${Math.ceil(position / listPageLength)}` : ''
+    return seeOther(shop, `${listPath}${page}#collection-${position}`)
   }
-  return await attempt(move, (message) => listView(shop, message))
+  return await attempt(move, (message) => listView(visit, message))
 }
 
 /** The admin pages that list and reorder the collections. */
 export const collectionListPages = [
-  adminPage('catalog:read').get(listPath, (visit) =>
-    listView(visit.shop, doneNotice(visit, msg('Collection'))),
-  ),
+  adminPage('catalog:read').get(listPath, (visit) => listView(visit, doneNotice(visit, msg('Collection')))),
   adminPage('catalog:write').post(`${listPath}/:handle/move`, moveCollection),
 ]

@@ -3,14 +3,11 @@
 import { setImmediate } from 'node:timers/promises'
 import { html } from 'hono/html'
 import type { Product } from '../../../../node/shop/catalog/product.ts'
-import {
-  type Collection,
-  lengthsMax,
-  toCollectionQuery,
-} from '../../../../node/shop/collections/collection.ts'
+import { type Collection, toCollectionQuery } from '../../../../node/shop/collections/collection.ts'
 import type { ProductPage } from '../../../../node/shop/search/product-query.ts'
 import { SoukError } from '../../../../node/util/errors.ts'
 import { trackReads } from '../../../../node/util/read-set.ts'
+import { lengthsMax } from '../../../../node/util/theme/fields.ts'
 import type { SharedContext } from '../../../core/context.ts'
 import { listLimitDefault } from '../../../core/limits.ts'
 import { collectionPath } from '../../../core/paths.ts'
@@ -62,7 +59,9 @@ function getTile(node: SharedContext['node'], collection: Collection): Tile {
 function listCollections({ shop, query }: SharedVisit) {
   const { published } = shop.node.collections
   const page = Number(query['page'] ?? 1)
-  const shown = published.slice((page - 1) * listLimitDefault, page * listLimitDefault)
+  const shown = published
+    .slice((page - 1) * listLimitDefault, page * listLimitDefault)
+    .flatMap(({ handle }) => shop.node.collections.find(handle) ?? [])
   if (!Number.isInteger(page) || page < 1 || (page > 1 && shown.length === 0))
     throw new SoukError('not-found', 'there is no such page')
   return { page, shown, hasMore: page * listLimitDefault < published.length }

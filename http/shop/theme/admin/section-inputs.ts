@@ -1,8 +1,9 @@
 /** The inputs of each type of section. */
 
 import { html } from 'hono/html'
-import { lengthsMax } from '../../../../node/shop/collections/collection.ts'
 import type { Handle } from '../../../../node/util/ids.ts'
+import { lengthsMax } from '../../../../node/util/theme/fields.ts'
+import { type Section, sectionItemsMax } from '../../../../node/util/theme/sections.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { select } from '../../../core/ui/components.ts'
 import { asPair, type Choice, fieldError, fieldGroup, type FormState } from '../../../core/ui/forms/fields.ts'
@@ -10,7 +11,6 @@ import { Input, type Inputs, Invalid } from '../../../core/ui/forms/input.ts'
 import type { InputTypes } from '../../../core/ui/forms/inputs.ts'
 import { msg, t } from '../../../core/ui/i18n/admin.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
-import { type Section, sectionItemsMax } from '../../../core/ui/theme/sections.ts'
 import { listShownProducts } from '../../catalog/actions.ts'
 import { coverInput } from '../../collections/admin/cover.ts'
 import { hrefInput, rowButtons, rowList } from './links.ts'

@@ -1,8 +1,8 @@
 /** The recipients of alerts, the test alert, and the probe for uptime monitors. */
 
 import { expect, test } from 'vitest'
-import { staffSetting, type Person } from '../../../../http/core/auth/people.ts'
 import { mailSetting } from '../../../../node/shop/mail/mail.ts'
+import { type Person, personRecords } from '../../../../node/shop/staff/person.ts'
 import { asAdmin, fetchFrom, startShop } from '../../../fixtures/shop.ts'
 import { AdminClient } from '../../admin-client.ts'
 
@@ -35,7 +35,7 @@ test('the test alert goes to the owners and added addresses, and only then is it
     person('invited', 'owner', null),
     person('max', 'manager', joinedAt),
   ]
-  await app.node.settings.update(staffSetting, (staff) => ({ ...staff, people }))
+  await app.node.records.write((batch) => batch.replaceAll(personRecords, people, null))
   expect((await clerk.post('/admin/alerts', { addresses: 'ops', revision: '0' })).status).toBe(400)
   await clerk.post('/admin/alerts', { addresses: 'ops@shop.test\r\nADA@shop.test', revision: '0' })
   network.hasSmtp = () => true

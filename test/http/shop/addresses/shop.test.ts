@@ -1,8 +1,8 @@
 /** Addresses in the checkout, the address book and the API. */
 
 import { describe, expect, test } from 'vitest'
-import { brandSetting } from '../../../../http/core/ui/theme/brand.ts'
 import { initialCheckoutSettings } from '../../../../node/shop/quotes/checkout-settings.ts'
+import { brandSetting } from '../../../../node/shop/theme/settings.ts'
 import { parseUserId } from '../../../../node/util/ids.ts'
 import { fetchFrom, stockedShop, type TestResponse } from '../../../fixtures/shop.ts'
 import { Shopper, ada } from '../../../fixtures/shopper.ts'

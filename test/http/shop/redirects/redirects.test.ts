@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
-import { draftSetting, themeSetting } from '../../../../http/core/ui/theme/theme.ts'
 import { legalSetting } from '../../../../node/shop/content/legal.ts'
 import { pathsPerVisitorMax } from '../../../../node/shop/redirects/broken-links.ts'
+import { draftSetting, themeSetting } from '../../../../node/shop/theme/settings.ts'
 import type { Handle } from '../../../../node/util/ids.ts'
 import { asAdmin, fetchFrom, lamp, stockedShop } from '../../../fixtures/shop.ts'
 import { AdminClient, readFormFields } from '../../admin-client.ts'

@@ -113,7 +113,7 @@ test('a session is no key, expires, and ends with the admin token, which a stale
       (await fetchFrom(app, '/admin/stock', { headers: { cookie: `${adminCookie}=${value}` } })).status,
     ).toBe(303)
 
-  const stale = vi.spyOn(app.node.settings, 'isCurrent').mockReturnValue(false)
+  const stale = vi.spyOn(app.node.records, 'isCurrent').mockReturnValue(false)
   expect([(await client.get('/admin/stock')).status, (await logIn(app, 'Ada')).response.status]).toEqual([
     503, 503,
   ])
@@ -129,7 +129,7 @@ test('a session is no key, expires, and ends with the admin token, which a stale
 test('the admin token logs in and out without a primary', async () => {
   const { app, cluster } = await startShop({ nodes: 3 })
   for (const name of ['n2', 'n3']) cluster.host(name).kill()
-  await vi.waitFor(() => expect(app.node.settings.isCurrent()).toBe(false), waitMs)
+  await vi.waitFor(() => expect(app.node.records.isCurrent()).toBe(false), waitMs)
   const operator = await AdminClient.at(app)
   const headers = operator.headers()
   expect(await isLoggedIn(operator)).toBe(true)
@@ -197,7 +197,7 @@ test('a restore ends sessions and links, and only owners log in until one confir
 test('guessing reveals no address, writes nothing, and does not lock the owner out', async () => {
   const { app } = await startShop()
   await hire(app, 'Ada', 'owner')
-  const write = vi.spyOn(app.node.settings, 'write')
+  const write = vi.spyOn(app.node.records, 'write')
   const guess = async (name: string, given: string, from: string) => {
     const body = new URLSearchParams({ email: toEmail(name), password: given }).toString()
     const { status, text } = await fetchFrom(app, '/admin/login/password', {

@@ -127,7 +127,7 @@ test('a partitioned minority stays in service, but does not treat its settings a
   cutLinks(cluster, 'n3-n1 n3-n2 n3-n4 n5-n1 n5-n2 n5-n4')
   await cluster.runFor(11_000)
   expect(cluster.up).toHaveLength(5)
-  const outdated = cluster.up.filter(({ api }) => !api.settings.isCurrent())
+  const outdated = cluster.up.filter(({ api }) => !api.records.isCurrent())
   expect(outdated.map(({ name }) => name)).toEqual(['n3', 'n5'])
   expect(cluster.up.filter(({ api }) => !api.cluster.ready().ready)).toEqual([])
 })

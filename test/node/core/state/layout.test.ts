@@ -4,12 +4,7 @@ import { expect, test } from 'vitest'
 import { defineApplication } from '../../../../node/core/application.ts'
 import { defineModule } from '../../../../node/core/module.ts'
 import { openStores } from '../../../../node/core/state/databases.ts'
-import {
-  createLayout,
-  select,
-  type Declaration,
-  type StorageDefinition,
-} from '../../../../node/core/state/layout.ts'
+import { createLayout, select, type Declaration, type StorageDefinition } from '../../../../node/core/state/layout.ts'
 import { computeStateDigest } from '../../../../node/core/state/state-digest.ts'
 import { application } from '../../../../node/modules.ts'
 import { memoryStores, options } from '../../../fixtures/stores.ts'
@@ -35,10 +30,11 @@ test('two modules can’t share a name, because it numbers their migrations', ()
 })
 
 test.for(application.modules)('module $name creates exactly the tables that it declares', (module) => {
-  const listCreated = (database: 'shop' | 'local'): string[] =>
-    [...JSON.stringify(module.migrations?.[database] ?? []).matchAll(/CREATE TABLE (\w+)/g)].map(
-      ([, name]) => name!,
-    )
+  const listCreated = (database: 'shop' | 'local'): string[] => {
+    const sql = JSON.stringify(module.migrations?.[database] ?? [])
+    const find = (pattern: RegExp) => new Set(Array.from(sql.matchAll(pattern), ([, name]) => name!))
+    return [...find(/CREATE TABLE (\w+)/g).difference(find(/DROP TABLE (\w+)/g))]
+  }
   expect(listCreated('shop').sort()).toEqual(Object.keys(module.tables).sort())
   expect(listCreated('local').sort()).toEqual((module.local?.tables ?? []).toSorted())
 })
@@ -78,7 +74,7 @@ test.for<[string, (each: Declaration) => boolean, string]>([
   [
     'sends to non-voters',
     ({ scope }) => scope === 'every-node',
-    `availability catalog_versions former_variants members settings products redirects
+    `availability catalog_versions former_variants members records record_products products redirects
      removed_members variants
      catalog cluster_id cluster_level currency former_members cluster_time_ms
      members_version placements timelines`,

@@ -4,8 +4,8 @@
  */
 
 import { expect, test } from 'vitest'
-import { brandSetting } from '../../../../../http/core/ui/theme/brand.ts'
 import en from '../../../../../http/i18n/en.json' with { type: 'json' }
+import { brandSetting } from '../../../../../node/shop/theme/settings.ts'
 import { asAdmin, fetchFrom, startShop } from '../../../../fixtures/shop.ts'
 
 const anonymousPages = [

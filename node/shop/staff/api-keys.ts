@@ -1,0 +1,154 @@
+import { hash } from 'node:crypto'
+import { formatInstant, parseInstant } from '../../core/log/outcome.ts'
+import type { Core } from '../../core/wiring.ts'
+import { SoukError, isSoukError } from '../../util/errors.ts'
+import type { Staff } from '../../util/staff.ts'
+import type { RecordService } from '../records/records.ts'
+import { apiKeyRecords, apiKeyUseRecords, type ApiKey, type PutKeyResult } from './api-key.ts'
+import { createUuid } from './ids.ts'
+
+/** How long after an API key's creation a retry of that request still returns the key's secret. */
+const keyShownAgainMs = 86_400_000
+
+type PutOptions = {
+  /**
+   * Returns the secrets that this request gives the key with an id: one for each of the cluster's signing
+   * keys. A new key gets the first. A retry of the request must derive the same.
+   */
+  readonly deriveSecrets: (id: string) => string[]
+  readonly isNew?: boolean | undefined
+}
+
+function hashSecret(secret: string): string {
+  return hash('sha256', secret, 'base64url')
+}
+
+/** Manages the API keys of integrations. They are replicated to every node, and hold only hashes. */
+export class ApiKeys {
+  readonly #core: Core
+  readonly #records: RecordService
+  readonly #byHash = new WeakMap<object, ReadonlyMap<string, ApiKey>>()
+  /** The ids of API keys that were used today, but whose day of last use is not yet written to the log. */
+  readonly #used = new Set<string>()
+  #isWriting = false
+
+  constructor(core: Core, records: RecordService) {
+    this.#core = core
+    this.#records = records
+  }
+
+  /** Returns the calendar's time, so that a key expires on all nodes at once. */
+  #now(): number {
+    return this.#core.clusterTime.calendarMs()
+  }
+
+  list(): readonly ApiKey[] {
+    return this.#records.list(apiKeyRecords)
+  }
+
+  isExpired({ ends }: Pick<ApiKey, 'ends'>): boolean {
+    return ends !== null && parseInstant(ends) <= this.#now()
+  }
+
+  /** Returns the key with this secret, or null if it is unknown, revoked or expired. */
+  find(secret: string): ApiKey | null {
+    const keys = this.list()
+    const byHash = this.#byHash.getOrInsertComputed(keys, () => new Map(keys.map((key) => [key.hash, key])))
+    const key = byHash.get(hashSecret(secret))
+    return key === undefined || this.isExpired(key) ? null : key
+  }
+
+  /** Returns the UTC day of the key's last use, such as `2026-12-24`, or null if it was never used. */
+  lastUsed({ id }: ApiKey): string | null {
+    return this.#records.find(apiKeyUseRecords, id)?.value.day ?? null
+  }
+
+  /** Records in the background that the key was used today. Costs one log entry per key and day. */
+  recordUse(key: ApiKey): void {
+    if (this.lastUsed(key) === this.today()) return
+    this.#used.add(key.id)
+    if (!this.#isWriting) void this.#writeUses()
+  }
+
+  /** Returns the current UTC day in the format of `lastUsed`. */
+  today(): string {
+    return formatInstant(this.#now()).slice(0, 10)
+  }
+
+  async #writeUses(): Promise<void> {
+    const { logger } = this.#core
+    this.#isWriting = true
+    try {
+      while (this.#used.size > 0) {
+        const used = new Set(this.#used)
+        this.#used.clear()
+        await this.#records.write((batch) => {
+          for (const { id } of this.list())
+            if (used.has(id)) batch.put(apiKeyUseRecords, { id, day: this.today() })
+        })
+      }
+    } catch (error) {
+      // Failing to record an API key's use is harmless, because the key's next use records it again.
+      if (isSoukError(error))
+        logger.debug(
+          { reason: error.message },
+          'failed to record the use of an API key; retrying at its next use',
+        )
+      else logger.error({ err: error }, 'failed to record the use of an API key')
+    } finally {
+      this.#isWriting = false
+    }
+  }
+
+  /**
+   * Creates a key, or updates the role and expiry of the key with this name.
+   * @throws `conflict` if `isNew` is set and the name is taken, or at 500 keys. `invalid-request` for an
+   * expiry in the past. `forbidden` if the key would outlive its creator's key. Also the errors of a log
+   * proposal.
+   */
+  async put(
+    { name, role, ends }: Pick<ApiKey, 'name' | 'role' | 'ends'>,
+    creator: Staff,
+    { deriveSecrets, isNew = false }: PutOptions,
+  ): Promise<PutKeyResult> {
+    requireExpiryWithin(creator, ends)
+    if (this.isExpired({ ends })) throw new SoukError('invalid-request', 'the expiry is in the past')
+    const id = createUuid(this.#core)
+    const fresh = {
+      id,
+      name,
+      hash: hashSecret(deriveSecrets(id)[0] ?? ''),
+      by: creator.name,
+      byPerson: creator.kind === 'person' ? creator.id : undefined,
+      createdAt: formatInstant(this.#now()),
+    }
+    const { value: key } = await this.#records.write((batch) => {
+      const former = batch.get(apiKeyRecords, name)
+      if (former !== undefined && isNew && this.#recoverSecret(former, deriveSecrets) === null)
+        throw new SoukError('conflict', `${name} has a key already`)
+      return batch.put(apiKeyRecords, { ...(former ?? fresh), role, ends })
+    })
+    return { key, secret: this.#recoverSecret(key, deriveSecrets), isNew: key.id === id }
+  }
+
+  /** Returns the key's secret if this request created it within `keyShownAgainMs`, otherwise null. */
+  #recoverSecret(key: ApiKey, deriveSecrets: PutOptions['deriveSecrets']): string | null {
+    if (this.#now() - parseInstant(key.createdAt) > keyShownAgainMs) return null
+    return deriveSecrets(key.id).find((secret) => hashSecret(secret) === key.hash) ?? null
+  }
+
+  /** Revokes a key. Succeeds for an unknown name, so that a retry is idempotent. */
+  async revoke(name: string): Promise<void> {
+    await this.#records.write((batch) => {
+      const key = batch.get(apiKeyRecords, name)
+      if (key !== undefined) batch.delete(apiKeyUseRecords, key.id)
+      batch.delete(apiKeyRecords, name)
+    })
+  }
+}
+
+/** Throws `forbidden` if a new API key would expire later than the key of the staff member who creates it. */
+function requireExpiryWithin({ ends: last }: Staff, ends: string | null): void {
+  if (last === null || (ends !== null && parseInstant(ends) <= parseInstant(last))) return
+  throw new SoukError('forbidden', `your own key expires at ${last}, and this key must not outlive it`)
+}

@@ -1,6 +1,7 @@
 /** The size limits of a setting and of a record. */
 
 import { SoukError } from './errors.ts'
+import { withValues } from './message.ts'
 
 /** The length limit of the JSON, in characters: enough for a logo and a few hundred texts. */
 export const settingLengthMax = 400_000
@@ -15,5 +16,5 @@ export function requireFits(
   const [size, max] = isLarge
     ? [Buffer.byteLength(json), largeSettingSizeBytesMax]
     : [json.length, settingLengthMax]
-  if (size > max) throw new SoukError('too-large', `“${name}” can hold at most ${max / 1_000} kB`)
+  if (size > max) throw new SoukError('too-large', withValues('“{name}” can hold at most {size} kB', { name, size: max / 1_000 }))
 }

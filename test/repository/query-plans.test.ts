@@ -5,6 +5,7 @@
 
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
+import type Database from 'better-sqlite3'
 import { expect, test, vi } from 'vitest'
 import { systemClock } from '../../node/process/system.ts'
 import { customerReport } from '../../node/shop/customers/customer-report.ts'
@@ -15,7 +16,6 @@ import { runReport, summarize } from '../fixtures/reports.ts'
 import { createStateMachine, memoryStores, orderId, user, type ShopDatabase } from '../fixtures/stores.ts'
 import { repositoryFiles, root } from './sources.ts'
 import { findStatements, unknownPart } from './statements.ts'
-import type Database from 'better-sqlite3'
 
 /** Files that run in a snapshot, integrity or report thread, or while the node serves no requests. */
 const offTheEventLoop = new RegExp(

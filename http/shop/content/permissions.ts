@@ -5,8 +5,8 @@ import type { NodeApi } from '../../../node/api.ts'
 import { brandSetting, brandDefaultsSetting } from '../../../node/shop/theme/settings.ts'
 import { SoukError } from '../../../node/util/errors.ts'
 import { invalidRequest } from '../../../node/util/field-errors.ts'
-import type { Brand } from '../../../node/util/theme/brand.ts'
 import { withValues } from '../../../node/util/message.ts'
+import type { Brand } from '../../../node/util/theme/brand.ts'
 import { hasPermission, type Staff } from '../../core/auth/roles.ts'
 
 const catalogFields: ReadonlySet<string> = new Set(['description', 'accent', 'paper'])

@@ -5,7 +5,15 @@ import { requireRevision } from '../../util/revisions.ts'
 import type { CatalogService } from '../catalog/catalog.ts'
 import type { Product } from '../catalog/product.ts'
 import type { RecordService } from '../records/records.ts'
-import { checkHandles, chosenProductsMax, type Collection, requireFound, collectionRecords, createFilterTest, type CollectionSummary } from './collection.ts'
+import {
+  checkHandles,
+  chosenProductsMax,
+  type Collection,
+  requireFound,
+  collectionRecords,
+  createFilterTest,
+  type CollectionSummary,
+} from './collection.ts'
 
 /** Reads the collections from the local replica, and changes them. */
 export class CollectionService {
@@ -64,7 +72,10 @@ export class CollectionService {
       const current = this.find(handle)
       const next = this.#validate(change(current), current)
       if (next.handle !== handle && this.find(next.handle) !== null)
-        throw invalidField('handle', withValues('another collection has the handle “{handle}”', { handle: next.handle }))
+        throw invalidField(
+          'handle',
+          withValues('another collection has the handle “{handle}”', { handle: next.handle }),
+        )
       const isMoved = position !== this.#records.findPosition(collectionRecords, handle)
       return batch.put(collectionRecords, next, {
         previousId: handle,

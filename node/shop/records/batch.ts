@@ -6,6 +6,7 @@ import { getId, type Codec, type RecordKind } from './kind.ts'
 import { productIdsKind, toProductId } from './product-ids.ts'
 import type { RecordsTable } from './records-table.ts'
 import type { Replica } from './replica.ts'
+import { withValues } from '../../util/message.ts'
 
 /** Is told that a record gets another id, or is deleted if `to` is null. It may add changes to the batch. */
 export type Follower = (batch: Batch, from: string, to: string | null) => void
@@ -77,7 +78,7 @@ export class Batch {
     const isRenamed = previousId !== id && previous.revision > 0
     const isInEffect = !isRenamed && isEqual(current.value, value)
     if (!isInEffect && current.revision > 0 && (isNew || previousId !== id))
-      throw invalidField(kind.idField, `“${id}” is already in use`)
+      throw invalidField(kind.idField, withValues('“{id}” is already in use', { id }))
     if (!isInEffect && revision !== null && revision !== previous.revision) throw stale(previous.revision)
     const renamed = isRenamed && { previousId, before: previous.value }
     this.#add({ codec: kind, id, before: current.value, after: value, position, ...renamed })
@@ -146,7 +147,7 @@ export class Batch {
       prefix === undefined || from === undefined ? [] : [{ prefix, from, to }],
     )
     if (renames.length > renamesMax)
-      throw new SoukError('too-large', `one request can change at most ${renamesMax} URLs`)
+      throw new SoukError('too-large', withValues('one request can change at most {count} URLs', { count: renamesMax }))
     // The revision of a kind covers its records.
     const isNeeded = ({ kind, id }: Condition): boolean => id === undefined || !this.#conditions.has(kind)
     return {

@@ -6,6 +6,7 @@ import { text } from '../../util/id-schemas.ts'
 import { largeSettingSizeBytesMax } from '../../util/stored-size.ts'
 import { changesMax } from './messages.ts'
 import type { RecordRows, RecordsTable } from './records-table.ts'
+import { withValues, nested } from '../../util/message.ts'
 
 /** The kind of the rows that hold settings. */
 export const settingsKind = 'settings'
@@ -78,7 +79,8 @@ function checkKind(records: RecordsTable, kind: string, changes: Change[]): Appl
   const growth = added.length - changes.filter(({ id, json }) => json === null && has(id)).length
   const limit = added[0]?.limit
   if (limit === undefined || growth <= 0 || records.count(kind) + growth <= limit.countMax) return null
-  return failed('conflict', `a shop can have at most ${limit.countMax} ${limit.plural}`)
+  const values = { count: limit.countMax, records: nested(limit.plural) }
+  return failed('conflict', withValues('a shop can have at most {count} {records}', values))
 }
 
 /**

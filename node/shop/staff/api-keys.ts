@@ -6,6 +6,7 @@ import type { Staff } from '../../util/staff.ts'
 import type { RecordService } from '../records/records.ts'
 import { apiKeyRecords, apiKeyUseRecords, type ApiKey, type PutKeyResult } from './api-key.ts'
 import { createUuid } from './ids.ts'
+import { withValues } from '../../util/message.ts'
 
 /** How long after an API key's creation a retry of that request still returns the key's secret. */
 const keyShownAgainMs = 86_400_000
@@ -125,7 +126,7 @@ export class ApiKeys {
     const { value: key } = await this.#records.write((batch) => {
       const former = batch.get(apiKeyRecords, name)
       if (former !== undefined && isNew && this.#recoverSecret(former, deriveSecrets) === null)
-        throw new SoukError('conflict', `${name} has a key already`)
+        throw new SoukError('conflict', withValues('{name} has a key already', { name }))
       return batch.put(apiKeyRecords, { ...(former ?? fresh), role, ends })
     })
     return { key, secret: this.#recoverSecret(key, deriveSecrets), isNew: key.id === id }
@@ -150,5 +151,5 @@ export class ApiKeys {
 /** Throws `forbidden` if a new API key would expire later than the key of the staff member who creates it. */
 function requireExpiryWithin({ ends: last }: Staff, ends: string | null): void {
   if (last === null || (ends !== null && parseInstant(ends) <= parseInstant(last))) return
-  throw new SoukError('forbidden', `your own key expires at ${last}, and this key must not outlive it`)
+  throw new SoukError('forbidden', withValues('your own key expires at {time}, and this key must not outlive it', { time: last }))
 }

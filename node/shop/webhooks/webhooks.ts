@@ -11,7 +11,13 @@ import { WebhookChannel, type WebhookContext } from './channel.ts'
 import { webhookReportRpc } from './messages.ts'
 import { postEvent } from './sender.ts'
 import { generateSecret } from './signature.ts'
-import { webhookSecretsMax, type Webhook, type WebhookView, type WebhookInput, webhookRecords } from './webhook.ts'
+import {
+  webhookSecretsMax,
+  type Webhook,
+  type WebhookView,
+  type WebhookInput,
+  webhookRecords,
+} from './webhook.ts'
 
 /** How long a rotated secret keeps signing, so that the receiver can switch over. */
 const secretGracePeriodMs = 86_400_000

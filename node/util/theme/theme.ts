@@ -3,11 +3,21 @@
 import { z } from '@hono/zod-openapi'
 import { type FieldError, requireValid } from '../field-errors.ts'
 import { omitUndefined, text } from '../id-schemas.ts'
+import { withValues } from '../message.ts'
 import { brandBody, hexColor, type ResolvedBrand, resolveBrand, type Brand } from './brand.ts'
 import { lengthsMax, trimmed } from './fields.ts'
-import { withValues } from '../message.ts'
 import { presets } from './presets.ts'
-import { createSection, hrefSchema, linkSchema, listSectionCollections, pageCollectionsMax, type Section, sectionSchema, sectionsMax, withIds } from './sections.ts'
+import {
+  createSection,
+  hrefSchema,
+  linkSchema,
+  listSectionCollections,
+  pageCollectionsMax,
+  type Section,
+  sectionSchema,
+  sectionsMax,
+  withIds,
+} from './sections.ts'
 
 /** The limits of a theme. Lengths are in characters. */
 export const themeLimits = {
@@ -181,7 +191,10 @@ function* checkFonts({ fonts, headingFont, bodyFont }: Theme): Generator<FieldEr
     }
   for (const [path, name] of Object.entries({ headingFont, bodyFont }))
     if (!builtInFontNames.some((one) => one === name) && !names.includes(name))
-      yield { path, message: withValues('the theme needs the font “{name}”, and would not have it', { name }) }
+      yield {
+        path,
+        message: withValues('the theme needs the font “{name}”, and would not have it', { name }),
+      }
 }
 
 function* checkRules(theme: Theme, changes: ThemeFields): Generator<FieldError> {

@@ -5,6 +5,7 @@ import { brandBody, type Brand } from '../../../../node/util/theme/brand.ts'
 import { checkTheme, type Theme, type ThemeFields } from '../../../../node/util/theme/theme.ts'
 import { check } from '../../routes/input.ts'
 import { validateMessage } from '../i18n/check.ts'
+import { atField } from '../../../../node/util/message.ts'
 
 /** Lists the text overrides that are invalid. */
 export function listTextErrors(texts: Brand['texts'] = {}): FieldError[] {
@@ -19,7 +20,7 @@ export function checkBrand(value: unknown): Brand {
   const brand = check(brandBody, value, 'shop')
   const errors = listTextErrors(brand.texts)
   const first = errors[0]
-  if (first !== undefined) throw invalidRequest(`shop: ${first.path}: ${first.message}`, errors)
+  if (first !== undefined) throw invalidRequest(atField(`shop: ${first.path}`, first.message), errors)
   return brand
 }
 

@@ -11,8 +11,8 @@ import { findImageNames } from '../../../../node/util/image.ts'
 import { requireFits } from '../../../../node/util/stored-size.ts'
 import type { Brand } from '../../../../node/util/theme/brand.ts'
 import { defaultTheme, splitFields, type ThemeFields } from '../../../../node/util/theme/theme.ts'
-import { checkChanges } from './checks.ts'
 import { exponentialDelayMs } from '../../../../node/util/timing.ts'
+import { checkChanges } from './checks.ts'
 import { parseThemeFiles, themeFilePattern } from './files.ts'
 
 /**

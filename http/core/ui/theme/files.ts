@@ -2,9 +2,9 @@
 
 import { invalidRequest } from '../../../../node/util/field-errors.ts'
 import { omitUndefined } from '../../../../node/util/id-schemas.ts'
+import { withValues } from '../../../../node/util/message.ts'
 import { type Brand, brandBody, logoExtensions, logoFiles } from '../../../../node/util/theme/brand.ts'
 import { splitFields, themeBody, type ThemeFields } from '../../../../node/util/theme/theme.ts'
-import { withValues } from '../../../../node/util/message.ts'
 import { check, decodeText, parseJson } from '../../routes/input.ts'
 import { checkBrand } from './checks.ts'
 

@@ -23,7 +23,13 @@ import { card } from './card.ts'
 import { isColorOption, swatch } from './colors.ts'
 import { deliveryNotes, stockNote } from './delivery.ts'
 import { gallery, listPhotos, zoomDialog, galleryScript } from './gallery.ts'
-import { selectVariant, formatSelection, type OptionValue, type VariantSelection, type OptionChoice } from './options.ts'
+import {
+  selectVariant,
+  formatSelection,
+  type OptionValue,
+  type VariantSelection,
+  type OptionChoice,
+} from './options.ts'
 import { productNotes, saleNotes } from './price-notes.ts'
 import { toStructuredData } from './structured-data.ts'
 

@@ -1,5 +1,9 @@
 import { html } from 'hono/html'
-import { collectionsMax, type Collection, requireFound } from '../../../../node/shop/collections/collection.ts'
+import {
+  collectionsMax,
+  type Collection,
+  requireFound,
+} from '../../../../node/shop/collections/collection.ts'
 import { invalidField } from '../../../../node/util/field-errors.ts'
 import { listSectionCollections } from '../../../../node/util/theme/sections.ts'
 import type { AppContext } from '../../../core/context.ts'

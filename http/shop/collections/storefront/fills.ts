@@ -5,7 +5,8 @@ import { productBreadcrumbs, sitemapPaths } from '../../catalog/slots.ts'
 /** A hidden link to each collection of a product. `catalog.js` shows the one that the shopper came from. */
 export const collectionBreadcrumbs = productBreadcrumbs.fill({
   render: ({ node }, product) =>
-    node.collections.listShowing(product)
+    node.collections
+      .listShowing(product)
       .map((one) => html`<li hidden><a href="${collectionPath(one)}">${one.title}</a></li>`),
 })
 

@@ -1,5 +1,5 @@
-import { imageNameSchema, type ImageName } from '../../../util/image.ts'
 import { mapConcurrently } from '../../../util/concurrency.ts'
+import { imageNameSchema, type ImageName } from '../../../util/image.ts'
 import { TimeSlice, yieldToEventLoop } from '../../../util/timing.ts'
 import { getTimelineId, upload, type BucketContext } from './context.ts'
 import { formatImageStem, matchesKey, type StoredImage, type StoredObject } from './keys.ts'

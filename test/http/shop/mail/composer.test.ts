@@ -1,4 +1,5 @@
 import { randomUUID } from 'node:crypto'
+import sharp from 'sharp'
 import { expect, test } from 'vitest'
 import { legalSetting } from '../../../../node/shop/content/legal.ts'
 import { brandSetting } from '../../../../node/shop/theme/settings.ts'
@@ -7,7 +8,6 @@ import { configure, shippingRate } from '../../../fixtures/checkout.ts'
 import { fetchFrom, type TestNode } from '../../../fixtures/shop.ts'
 import { publishTheme } from '../theme/client.ts'
 import { contact, mailingShop, order, readMails } from './mailbox.ts'
-import sharp from 'sharp'
 
 async function setBrand({ node: { settings } }: TestNode, brand: Brand): Promise<void> {
   await settings.write(brandSetting, brand, settings.read(brandSetting).revision)

@@ -4,7 +4,12 @@ import { expect, test } from 'vitest'
 import { defineApplication } from '../../../../node/core/application.ts'
 import { defineModule } from '../../../../node/core/module.ts'
 import { openStores } from '../../../../node/core/state/databases.ts'
-import { createLayout, select, type Declaration, type StorageDefinition } from '../../../../node/core/state/layout.ts'
+import {
+  createLayout,
+  select,
+  type Declaration,
+  type StorageDefinition,
+} from '../../../../node/core/state/layout.ts'
 import { computeStateDigest } from '../../../../node/core/state/state-digest.ts'
 import { application } from '../../../../node/modules.ts'
 import { memoryStores, options } from '../../../fixtures/stores.ts'

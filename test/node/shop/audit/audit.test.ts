@@ -8,7 +8,9 @@ import { stockedCluster } from '../../../fixtures/simulated-cluster.ts'
 const zoe = { kind: 'person', name: 'Zoë' }
 
 test('each kind of command is audited, or is known not to come from staff', () => {
-  const others = [...application.commands.byKind].flatMap(([kind, command]) => ('audit' in command ? [] : kind))
+  const others = [...application.commands.byKind].flatMap(([kind, command]) =>
+    'audit' in command ? [] : kind,
+  )
   const byNodes = new RegExp(
     String.raw`^(cluster\.create|member\.(declare|weigh|complete-hand-off)|state\.check|` +
       String.raw`restart\.|remote-images\.|\w+\.checkpoint)`,

@@ -16,5 +16,9 @@ export function requireFits(
   const [size, max] = isLarge
     ? [Buffer.byteLength(json), largeSettingSizeBytesMax]
     : [json.length, settingLengthMax]
-  if (size > max) throw new SoukError('too-large', withValues('“{name}” can hold at most {size} kB', { name, size: max / 1_000 }))
+  if (size > max)
+    throw new SoukError(
+      'too-large',
+      withValues('“{name}” can hold at most {size} kB', { name, size: max / 1_000 }),
+    )
 }

@@ -19,7 +19,7 @@ const translated = new Set(
 
 /** Returns whether a line is mostly a URL, or is one text for translators, which must stay one literal. */
 function isExempt(line: string): boolean {
-  const url = /https?:\/\/[^\s'"`]+/.exec(line)?.[0] ?? ''
+  const url = /https?:\/\/[^\s'"`]+|(?<=url\(")data:[^"]+/.exec(line)?.[0] ?? ''
   const text = /^\s*(?:[\w'-]+: )?(['"`])(.*)\1,?$/.exec(line)?.[2] ?? ''
   return line.length - url.length <= 40 || translated.has(text.replaceAll(/\\(['"`])/g, '$1'))
 }

@@ -1,12 +1,12 @@
 import { assert, SoukError, staleRevisionMessage } from '../../util/errors.ts'
 import { invalidField, requireValid, toFieldErrors } from '../../util/field-errors.ts'
+import { withValues } from '../../util/message.ts'
 import { requireFits } from '../../util/stored-size.ts'
 import { renamesMax, type Change, type Condition, type RecordsWrite } from './commands.ts'
 import { getId, type Codec, type RecordKind } from './kind.ts'
 import { productIdsKind, toProductId } from './product-ids.ts'
 import type { RecordsTable } from './records-table.ts'
 import type { Replica } from './replica.ts'
-import { withValues } from '../../util/message.ts'
 
 /** Is told that a record gets another id, or is deleted if `to` is null. It may add changes to the batch. */
 export type Follower = (batch: Batch, from: string, to: string | null) => void
@@ -147,7 +147,10 @@ export class Batch {
       prefix === undefined || from === undefined ? [] : [{ prefix, from, to }],
     )
     if (renames.length > renamesMax)
-      throw new SoukError('too-large', withValues('one request can change at most {count} URLs', { count: renamesMax }))
+      throw new SoukError(
+        'too-large',
+        withValues('one request can change at most {count} URLs', { count: renamesMax }),
+      )
     // The revision of a kind covers its records.
     const isNeeded = ({ kind, id }: Condition): boolean => id === undefined || !this.#conditions.has(kind)
     return {

@@ -3,10 +3,10 @@ import type { ApplyOutcome } from '../../core/log/outcome.ts'
 import { command, failed, staleRevision, succeeded } from '../../core/module.ts'
 import { auditedSchema } from '../../util/audit.ts'
 import { text } from '../../util/id-schemas.ts'
+import { withValues, nested } from '../../util/message.ts'
 import { largeSettingSizeBytesMax } from '../../util/stored-size.ts'
 import { changesMax } from './messages.ts'
 import type { RecordRows, RecordsTable } from './records-table.ts'
-import { withValues, nested } from '../../util/message.ts'
 
 /** The kind of the rows that hold settings. */
 export const settingsKind = 'settings'

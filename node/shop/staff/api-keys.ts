@@ -2,11 +2,11 @@ import { hash } from 'node:crypto'
 import { formatInstant, parseInstant } from '../../core/log/outcome.ts'
 import type { Core } from '../../core/wiring.ts'
 import { SoukError, isSoukError } from '../../util/errors.ts'
+import { withValues } from '../../util/message.ts'
 import type { Staff } from '../../util/staff.ts'
 import type { RecordService } from '../records/records.ts'
 import { apiKeyRecords, apiKeyUseRecords, type ApiKey, type PutKeyResult } from './api-key.ts'
 import { createUuid } from './ids.ts'
-import { withValues } from '../../util/message.ts'
 
 /** How long after an API key's creation a retry of that request still returns the key's secret. */
 const keyShownAgainMs = 86_400_000
@@ -151,5 +151,8 @@ export class ApiKeys {
 /** Throws `forbidden` if a new API key would expire later than the key of the staff member who creates it. */
 function requireExpiryWithin({ ends: last }: Staff, ends: string | null): void {
   if (last === null || (ends !== null && parseInstant(ends) <= parseInstant(last))) return
-  throw new SoukError('forbidden', withValues('your own key expires at {time}, and this key must not outlive it', { time: last }))
+  throw new SoukError(
+    'forbidden',
+    withValues('your own key expires at {time}, and this key must not outlive it', { time: last }),
+  )
 }

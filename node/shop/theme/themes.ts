@@ -2,8 +2,18 @@ import { SoukError } from '../../util/errors.ts'
 import type { FieldError } from '../../util/field-errors.ts'
 import { omitUndefined } from '../../util/id-schemas.ts'
 import { isSameJson } from '../../util/json.ts'
+import { withValues } from '../../util/message.ts'
 import type { Brand } from '../../util/theme/brand.ts'
-import { applyFields, checkTheme, resolveTheme, splitFields, type Theme, type ThemeField, type ThemeFields, type ThemeSources } from '../../util/theme/theme.ts'
+import {
+  applyFields,
+  checkTheme,
+  resolveTheme,
+  splitFields,
+  type Theme,
+  type ThemeField,
+  type ThemeFields,
+  type ThemeSources,
+} from '../../util/theme/theme.ts'
 import { collectionRecords } from '../collections/collection.ts'
 import { pageRecords } from '../content/content-page.ts'
 import type { Batch } from '../records/batch.ts'
@@ -11,8 +21,13 @@ import type { RecordService } from '../records/records.ts'
 import type { Setting } from '../settings/setting.ts'
 import type { SettingsService } from '../settings/settings.ts'
 import { followCollection, followPage } from './handles.ts'
-import { brandDefaultsSetting, brandSetting, draftSetting, themeDefaultsSetting, themeSetting } from './settings.ts'
-import { withValues } from '../../util/message.ts'
+import {
+  brandDefaultsSetting,
+  brandSetting,
+  draftSetting,
+  themeDefaultsSetting,
+  themeSetting,
+} from './settings.ts'
 
 /** What the caller knows about a change: who makes it, and which texts the storefront has. */
 export type ThemeEditor = {
@@ -81,7 +96,10 @@ export class ThemeService {
         filterFields(dropUnchanged(theme, changes), (name) => !editor.mayChange(name)),
       )
       if (forbidden.length > 0)
-        throw new SoukError('forbidden', withValues('only an owner or a manager may change {fields}', { fields: forbidden }))
+        throw new SoukError(
+          'forbidden',
+          withValues('only an owner or a manager may change {fields}', { fields: forbidden }),
+        )
       const checked = checkTheme(theme, changes, editor.listTextErrors(changes.texts))
       return dropUnchanged(published, { ...draft, ...checked })
     })

@@ -230,7 +230,8 @@ export class ClusterClient {
       await response?.body?.cancel()
       if (response?.status === 403)
         throw new CliError(
-          `a proxy at ${this.url} denied access to ${path}; allow this machine in the proxy, or pass a node's own --url`,
+          `a proxy at ${this.url} denied access to ${path}; ` +
+            "allow this machine in the proxy, or pass a node's own --url",
         )
       this.failOver()
     }

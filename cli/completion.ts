@@ -33,10 +33,12 @@ function listFlags(flags: FlagTable, hasValue: boolean): string {
 export function bashScript(commands: ReadonlyMap<string, CliCommand>): string {
   const flags = [...commands].map(
     ([name, command]) =>
-      `    ${name}) valued='${listFlags(command.flags, true)}' switches='${listFlags(command.flags, false)}' ;;`,
+      `    ${name}) valued='${listFlags(command.flags, true)}' ` +
+      `switches='${listFlags(command.flags, false)}' ;;`,
   )
   return `_souk() {
-  local word="\${COMP_WORDS[COMP_CWORD]}" name="\${COMP_WORDS[1]}" words= kind= valued= switches= position=0 index
+  local word="\${COMP_WORDS[COMP_CWORD]}" name="\${COMP_WORDS[1]}"
+  local words= kind= valued= switches= position=0 index
   COMPREPLY=()
   if [ "$COMP_CWORD" = 1 ]; then
     COMPREPLY=($(compgen -W '${[...commands.keys(), 'help'].join(' ')}' -- "$word"))

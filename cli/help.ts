@@ -10,7 +10,8 @@ export async function formatOverview(): Promise<string> {
   const commands = await loadCommands()
   const formatLine = (name: string): string => {
     const command = commands.get(name)
-    return `  ${['souk', name, ...(command?.operands ?? [])].join(' ').padEnd(usageWidth)}  ${command?.summary}`
+    const usageColumn = ['souk', name, ...(command?.operands ?? [])].join(' ').padEnd(usageWidth)
+    return `  ${usageColumn}  ${command?.summary}`
   }
   const groups = Object.entries(commandGroups).flatMap(([group, files]) => [
     `${group}:`,

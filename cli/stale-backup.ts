@@ -24,7 +24,10 @@ export function findStaleness(date: BackupDate, expected: Expectation): string |
   if (ageMsMax !== null && ageMs > ageMsMax) return `${age}, which is more than --max-age`
   if (date.kind === 'bucket' && status?.location === date.location) {
     if (status.isBehind)
-      return `${age}, and the shop’s uploads are ${status.error === null ? 'behind' : `failing: ${status.error}`}`
+      return (
+        `${age}, ` +
+        `and the shop’s uploads are ${status.error === null ? 'behind' : `failing: ${status.error}`}`
+      )
     const isLost = status.copiedAt !== null && Date.parse(status.copiedAt) > date.atMs
     return isLost ? `${age}, but the shop has uploaded one of ${status.copiedAt}` : null
   }

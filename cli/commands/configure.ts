@@ -27,7 +27,8 @@ export const command = defineCommand({
     'Flags that you leave out keep their values. An empty value removes a setting.',
   examples: [
     'sudo souk configure --smtp-url-file smtp-url --stripe-key-file stripe-key',
-    'sudo souk configure --backup-to s3://bucket/shop --s3-endpoint https://s3.example --s3-credentials-file s3-credentials',
+    'sudo souk configure --backup-to s3://bucket/shop --s3-endpoint https://s3.example ' +
+      '--s3-credentials-file s3-credentials',
     'sudo souk configure --sync',
   ],
   operands: [],

@@ -32,7 +32,10 @@ function formatWarning({ message, count, products }: ImportWarningResponse): str
   const isOfLines = products[0]?.handle === ''
   const handles = products.slice(0, productsShownMax).map(({ handle, line }) => (isOfLines ? line : handle))
   const rest = count > handles.length ? ', …' : ''
-  return `warning: ${message}\n  ${formatCount(count, isOfLines ? 'line' : 'product')}: ${handles.join(', ')}${rest}`
+  return (
+    `warning: ${message}\n` +
+    `  ${formatCount(count, isOfLines ? 'line' : 'product')}: ${handles.join(', ')}${rest}`
+  )
 }
 
 /** Lists what the catalog does not get from the file, and the variants that the file does not name. */
@@ -52,7 +55,8 @@ function formatNotes(report: ImportResponse, isDryRun: boolean): string[] {
     )
   if (report.variantsUntaxed !== undefined)
     notes.push(
-      `${formatCount(report.variantsUntaxed, 'variant')}: ${isDryRun ? 'to be ' : ''}made untaxed; see /admin/products?untaxed=true`,
+      `${formatCount(report.variantsUntaxed, 'variant')}: ${isDryRun ? 'to be ' : ''}made untaxed; ` +
+        'see /admin/products?untaxed=true',
     )
   if (variantsKept !== undefined)
     notes.push(
@@ -72,7 +76,9 @@ function formatReport(report: ImportResponse, isDryRun: boolean): string {
     return `line ${line}: ${handle} ${change}${change === 'updated' ? `: ${changes.join(', ')}` : ''}`
   })
   const rejections = rejected.map(({ line, reason }) => `line ${line} rejected: ${reason}`)
-  const summary = `${report.kind ? `${report.kind}: ` : ''}${created} created, ${updated} updated, ${unchanged} unchanged, ${formatCount(rejected.length, 'line')} rejected`
+  const summary =
+    `${report.kind ? `${report.kind}: ` : ''}${created} created, ${updated} updated, ` +
+    `${unchanged} unchanged, ${formatCount(rejected.length, 'line')} rejected`
   return [
     ...abbreviate(differences),
     ...abbreviate(rejections),
@@ -96,7 +102,8 @@ export const command = defineCommand({
   summary: 'import products, stock, customers or redirects from a file',
   details:
     'FILE is a CSV export of Shopify or WooCommerce, or JSON Lines with one product per line.\n' +
-    'Products and variants that are not in it are unchanged. The report names everything that was not kept.\n' +
+    'Products and variants that are not in it are unchanged. ' +
+    'The report names everything that was not kept.\n' +
     'The exit code is 1 if a line was rejected; the other lines are still imported.',
   examples: ['souk import catalog.csv --dry-run', 'souk import catalog.csv'],
   operands: ['FILE'],

@@ -8,8 +8,10 @@ import { openMachine } from '../host/machine.ts'
 export const command = defineCommand({
   summary: 'set up the first host of a new or restored shop',
   details:
-    'It checks this host, creates the secrets and settings, starts the service, and prints the command for the other hosts.\n' +
-    'Getting a certificate accepts the terms of the certificate authority. Repeating the command keeps the shop.',
+    'It checks this host, creates the secrets and settings, starts the service, ' +
+    'and prints the command for the other hosts.\n' +
+    'Getting a certificate accepts the terms of the certificate authority. ' +
+    'Repeating the command keeps the shop.',
   examples: [
     'sudo souk init --domain shop.example --currency EUR',
     'sudo souk init --domain shop.example --restore recovery-file --take-over',

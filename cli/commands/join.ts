@@ -7,7 +7,8 @@ import { openMachine } from '../host/machine.ts'
 export const command = defineCommand({
   summary: 'add this host to a shop',
   details:
-    'It gets the secrets and settings from a member, checks this host, starts the service, and waits until it has all data.\n' +
+    'It gets the secrets and settings from a member, checks this host, starts the service, ' +
+    'and waits until it has all data.\n' +
     '`souk init` and `souk token create` print the TOKEN. With -, it is read from standard input.',
   examples: ['sudo souk join TOKEN', 'sudo souk join TOKEN --zone north'],
   operands: ['TOKEN'],

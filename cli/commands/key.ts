@@ -36,7 +36,8 @@ async function listKeys(client: ClusterClient): Promise<CommandResult> {
 export const command = defineCommand({
   summary: 'list, create or revoke API keys',
   details:
-    'Prints only the new key, which can’t be retrieved later. An existing key keeps its secret and gets the new role and expiry. Without NAME, lists all keys.',
+    'Prints only the new key, which can’t be retrieved later. ' +
+    'An existing key keeps its secret and gets the new role and expiry. Without NAME, lists all keys.',
   examples: ['souk key', 'souk key books --role orders > books.key', 'souk key books --revoke'],
   operands: ['[NAME]'],
   flags: {

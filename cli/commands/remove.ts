@@ -8,14 +8,17 @@ import { Progress } from '../terminal.ts'
 export const command = defineCommand({
   summary: 'remove a node from the cluster permanently',
   details:
-    'A live node stays a member until its images are replicated, and then hands off its carts. Stop it when the command has finished.',
+    'A live node stays a member until its images are replicated, and then hands off its carts. ' +
+    'Stop it when the command has finished.',
   examples: ['souk remove n3'],
   operands: ['NODE'],
   flags: {
     ...clusterFlags,
     wait: replicationWaitFlag('wait up to TIME for its images to be replicated, and again for its carts'),
     yes: {
-      help: 'proceed even if orders will have only one replica, or the node is down and may have the only copies of images',
+      help:
+        'proceed even if orders will have only one replica, ' +
+        'or the node is down and may have the only copies of images',
       typed: true,
     },
   },
@@ -35,7 +38,8 @@ export const command = defineCommand({
       throw new CliError(`${node} left the cluster, but still has carts to hand off; keep it running`)
     const next = canVerifyHandOff
       ? 'Stop it now.'
-      : `It is unreachable from here at ${member.url}, so its cart hand-off can't be verified. Wait a minute, then stop it.`
+      : `It is unreachable from here at ${member.url}, so its cart hand-off can't be verified. ` +
+        'Wait a minute, then stop it.'
     return { json: { removed: node }, text: `${node} left the cluster. ${next}` }
   },
 })

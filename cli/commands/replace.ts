@@ -21,7 +21,9 @@ export const command = defineCommand({
     )
     return {
       json: member,
-      text: `Start ${node} with an empty data directory now, or run \`sudo souk join TOKEN --name ${node}\` on an empty host. It rejoins under the same name.`,
+      text:
+        `Start ${node} with an empty data directory now, ` +
+        `or run \`sudo souk join TOKEN --name ${node}\` on an empty host. It rejoins under the same name.`,
     }
   },
 })

@@ -10,7 +10,8 @@ export const command = defineCommand({
   summary: 'restart this host’s node when the others can spare it',
   details:
     'Hosts that run it at the same time take turns. It ends when the node is ready again.\n' +
-    'Installing another Debian package runs it for you. If the node does not start, the previous release runs again.',
+    'Installing another Debian package runs it for you. ' +
+    'If the node does not start, the previous release runs again.',
   examples: ['souk restart', 'souk restart --yes'],
   operands: [],
   flags: {

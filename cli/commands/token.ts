@@ -11,7 +11,8 @@ import { formatTable } from '../terminal.ts'
 export const command = defineCommand({
   summary: 'create, list or revoke join tokens',
   details:
-    'A token gives any number of hosts the shop’s secrets until it expires. Its ID is the part before the first dot.',
+    'A token gives any number of hosts the shop’s secrets until it expires. ' +
+    'Its ID is the part before the first dot.',
   examples: [
     'sudo souk token create --for 1d',
     'sudo souk token list',

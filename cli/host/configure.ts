@@ -55,7 +55,8 @@ async function planOthers(host: Host, changes: Changes, isConfirmed: boolean): P
   const view = await fetchView()
   if (view === null)
     throw new CliError(
-      "this host's node does not respond, so the other hosts are unknown. To change only this one, add --local",
+      "this host's node does not respond, so the other hosts are unknown. " +
+        'To change only this one, add --local',
     )
   const members = view.members.filter(({ node }) => node !== view.node)
   if (members.length === 0) return null
@@ -71,7 +72,8 @@ async function planOthers(host: Host, changes: Changes, isConfirmed: boolean): P
   )
   if (skipped.length > 0 && !isConfirmed)
     throw new ConfirmationRequiredError(
-      `nothing was changed.\n${skipped.join('\n')}\nTo change the other hosts, add --yes. That also permits ` +
+      `nothing was changed.\n${skipped.join('\n')}\nTo change the other hosts, add --yes. ` +
+        'That also permits ' +
         `restarts that interrupt the shop. Later, ${syncCommand} brings a host that is back in line.`,
     )
   return { others, reachable: members.filter((_, index) => obstacles[index] === null), skipped }

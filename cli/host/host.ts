@@ -89,7 +89,8 @@ export class Host {
 
   /** The shell command that sets the data aside, in backticks. */
   get moveDataCommand(): string {
-    return `\`sudo systemctl stop souk && sudo mv ${this.dataDirectory} ${this.dataDirectory}.old-$(date +%s)\``
+    const move = `sudo mv ${this.dataDirectory} ${this.dataDirectory}.old-$(date +%s)`
+    return `\`sudo systemctl stop souk && ${move}\``
   }
 
   /** Returns the cluster of the data directory, or null if it has none. @throws StorageError */

@@ -187,14 +187,16 @@ async function setUp(host: Host, call: InitCall): Promise<Outcome> {
   const { stored } = host
   if (flags.restore !== null && host.readFile(restoreRecordName) !== describeRestore(host, flags))
     throw new CliError(
-      `this host has a shop, which --restore does not replace. First run ${host.moveDataCommand} on every host`,
+      'this host has a shop, which --restore does not replace. ' +
+        `First run ${host.moveDataCommand} on every host`,
     )
   host.machine.report('This host has a shop already, and keeps its data.')
   const publicUrl = stored['SOUK_PUBLIC_URL']
   if (publicUrl === undefined) return await createShop(host, call, true)
   if (new URL(publicUrl).hostname !== flags.domain)
     throw new CliError(
-      `its address is ${publicUrl}. To change that, run \`sudo souk configure --public-url https://${flags.domain}\``,
+      `its address is ${publicUrl}. ` +
+        `To change that, run \`sudo souk configure --public-url https://${flags.domain}\``,
     )
   return await reconfigure(host, call)
 }

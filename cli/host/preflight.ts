@@ -101,12 +101,14 @@ export class Preflight {
     if (all.length === 0)
       this.fail(
         'dns',
-        `${domain} has no public address. Add an A record for each host, and remove the name from /etc/hosts if it is there.`,
+        `${domain} has no public address. ` +
+          'Add an A record for each host, and remove the name from /etc/hosts if it is there.',
       )
     else if (own.length === 0)
       this.fail(
         'dns',
-        `${domain} points at ${all.join(', ')}, and not at this host. Add an A record for it; behind NAT, also forward ports 80 and 443.`,
+        `${domain} points at ${all.join(', ')}, and not at this host. Add an A record for it; ` +
+          'behind NAT, also forward ports 80 and 443.',
       )
     return { own, others: all.filter((address) => !own.includes(address)) }
   }
@@ -129,7 +131,8 @@ export class Preflight {
     const difference = `${formatDuration(Math.abs(aheadMs))} ${aheadMs > 0 ? 'ahead of' : 'behind'}`
     this.fail(
       'clock',
-      `this host's clock is ${difference} that of ${source}. Run \`sudo timedatectl set-ntp true\` where it is wrong.`,
+      `this host's clock is ${difference} that of ${source}. ` +
+        'Run `sudo timedatectl set-ntp true` where it is wrong.',
     )
   }
 
@@ -147,7 +150,8 @@ export class Preflight {
       const reason = getErrorMessage((error instanceof Error && error.cause) || error)
       this.fail(
         'acme',
-        `${url} can't be used (${reason}). Allow outgoing HTTPS, and check the date (${new Date().toISOString()}) and --acme-url.`,
+        `${url} can't be used (${reason}). Allow outgoing HTTPS, and check the date ` +
+          `(${new Date().toISOString()}) and --acme-url.`,
       )
     }
   }

@@ -53,7 +53,8 @@ export async function waitUntilServing(
       const { detail = sentence, removed } = (await ready.json()) as Problem
       if (removed)
         throw new CliError(
-          `${view.node} was removed from the shop. To join again after \`souk remove\` has ended, first run ${host.moveDataCommand}`,
+          `${view.node} was removed from the shop. ` +
+            `To join again after \`souk remove\` has ended, first run ${host.moveDataCommand}`,
         )
       return detail
     }
@@ -62,7 +63,8 @@ export async function waitUntilServing(
   }, timeoutMs)
   if (blocker !== null)
     throw new CliError(
-      `the node is not healthy yet: ${blocker}\nIt keeps trying. See \`sudo journalctl -u souk\`, or repeat the command.`,
+      `the node is not healthy yet: ${blocker}\n` +
+        'It keeps trying. See `sudo journalctl -u souk`, or repeat the command.',
     )
 }
 

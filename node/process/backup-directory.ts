@@ -22,8 +22,10 @@ const writeSizeBytesMin = 1024 * 1024
 /** Hashing a piece of this size takes about 5 ms. */
 const readSizeBytes = 1024 * 1024
 
-const filePattern =
-  /^shop-(\d{6,})-(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)Z(?:-([0-9a-f]{8})(?:-([0-9a-f]{8})-(\d+))?)?\.backup(?:\.age)?$/
+const filePattern = new RegExp(
+  String.raw`^shop-(\d{6,})-(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)Z` +
+    String.raw`(?:-([0-9a-f]{8})(?:-([0-9a-f]{8})-(\d+))?)?\.backup(?:\.age)?$`,
+)
 const beaconPattern = /^beacon-[0-9a-f]{32}\.json$/
 const erasedPattern = /^erased-accounts-.+\.txt$/
 
@@ -43,7 +45,8 @@ const toTag = (cluster: string): string => cluster.slice(0, 8)
 /** Returns a name such as `shop-000042-20260131T140000Z-5f3a9c1e-5f3a9c1e-81234.backup`. */
 function toFileName(sequence: number, atMs: number, { origin, cluster, index }: BackupLabel): string {
   const time = new Date(atMs).toISOString().replaceAll(/[-:]|\.\d+/g, '')
-  return `shop-${String(sequence).padStart(6, '0')}-${time}-${toTag(origin)}-${toTag(cluster)}-${index}.backup`
+  const paddedSequence = String(sequence).padStart(6, '0')
+  return `shop-${paddedSequence}-${time}-${toTag(origin)}-${toTag(cluster)}-${index}.backup`
 }
 
 function parseFileName(name: string): BackupFile | null {

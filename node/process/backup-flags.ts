@@ -12,7 +12,9 @@ const keepDaysDefault = 30
 export const s3Flags = {
   's3-endpoint': {
     value: 'URL',
-    help: 'the S3-compatible service; the bucket’s name goes into the path, or replaces {bucket} in the host (default: Amazon S3)',
+    help:
+      'the S3-compatible service; the bucket’s name goes into the path, or replaces {bucket} in the host ' +
+      '(default: Amazon S3)',
     schema: z
       .string()
       .refine(
@@ -24,13 +26,17 @@ export const s3Flags = {
   },
   's3-region': {
     value: 'NAME',
-    help: 'region of the bucket (default: AWS_REGION, that of an Amazon or Backblaze endpoint, or else us-east-1)',
+    help:
+      'region of the bucket (default: AWS_REGION, that of an Amazon or Backblaze endpoint, ' +
+      'or else us-east-1)',
     schema: z.string().regex(/^[\w-]{1,64}$/, 'a name such as eu-central-1'),
     optional: true,
   },
   's3-credentials-file': {
     value: 'FILE',
-    help: 'file with aws_access_key_id and aws_secret_access_key; SIGHUP reloads it (default: AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY)',
+    help:
+      'file with aws_access_key_id and aws_secret_access_key; ' +
+      'SIGHUP reloads it (default: AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY)',
     optional: true,
   },
   'backup-key-file': {
@@ -46,7 +52,9 @@ export type S3Flags = FlagValues<typeof s3Flags>
 export const backupFlags = {
   'backup-to': {
     value: 'DIR_OR_URL',
-    help: 's3://BUCKET/PREFIX for continuous backup, or a directory for scheduled backups, preferably on another disk',
+    help:
+      's3://BUCKET/PREFIX for continuous backup, or a directory for scheduled backups, ' +
+      'preferably on another disk',
     optional: true,
   },
   'backup-every': {
@@ -57,7 +65,9 @@ export const backupFlags = {
   },
   'backup-keep': {
     value: 'N',
-    help: `full backups to retain; older ones are deleted once a new one is complete (default ${keepDefault})`,
+    help:
+      'full backups to retain; older ones are deleted once a new one is complete ' +
+      `(default ${keepDefault})`,
     schema: wholeNumber(1, 100_000),
     optional: true,
   },
@@ -128,7 +138,8 @@ export function parseBucketUrl(text: string): BucketAddress | null {
   const [, name, path = ''] = /^s3:\/\/(\w[\w.-]{1,254})((?:\/[\w-][\w.-]*)*)\/?$/.exec(text) ?? []
   if (name === undefined)
     throw new UsageError(
-      'a backup’s URL is s3://BUCKET/PREFIX, with letters, digits, dots, dashes and underscores; name the service with --s3-endpoint',
+      'a backup’s URL is s3://BUCKET/PREFIX, with letters, digits, dots, dashes and underscores; ' +
+        'name the service with --s3-endpoint',
     )
   return { url: `s3://${name}${path}`, name, prefix: `${path}/`.slice(1) }
 }

@@ -39,7 +39,9 @@ export const nodeFlags = {
   http: { value: 'HOST:PORT', help: 'HTTP listen address', schema: hostPort },
   'admin-http': {
     value: 'HOST:PORT',
-    help: 'separate address for metrics, the console, the admin pages and their APIs, which --http then no longer serves',
+    help:
+      'separate address for metrics, the console, the admin pages and their APIs, ' +
+      'which --http then no longer serves',
     schema: hostPort,
     optional: true,
   },
@@ -52,13 +54,17 @@ export const nodeFlags = {
   p2p: { value: 'HOST:PORT', help: 'listen address for other nodes', schema: hostPort },
   'p2p-public': {
     value: 'HOST:PORT',
-    help: 'address at which other nodes reach this one (default: --p2p; if that is a wildcard, the --join entry with this host’s name, or else the host name)',
+    help:
+      'address at which other nodes reach this one (default: --p2p; ' +
+      'if that is a wildcard, the --join entry with this host’s name, or else the host name)',
     schema: hostPort,
     optional: true,
   },
   'node-url': {
     value: 'URL',
-    help: 'URL of this node, for operators and for clients that can reach it directly (default: http://HOST:PORT of --admin-http, or else of --http)',
+    help:
+      'URL of this node, for operators and for clients that can reach it directly ' +
+      '(default: http://HOST:PORT of --admin-http, or else of --http)',
     schema: url,
     optional: true,
   },
@@ -77,7 +83,9 @@ export const nodeFlags = {
   },
   'smtp-url': {
     value: 'URL',
-    help: 'SMTP server for the shop’s e-mails: smtp://USER:PASSWORD@HOST:587, or smtps://; other users can see a command line, so prefer the variable or the file',
+    help:
+      'SMTP server for the shop’s e-mails: smtp://USER:PASSWORD@HOST:587, or smtps://; ' +
+      'other users can see a command line, so prefer the variable or the file',
     optional: true,
   },
   'smtp-url-file': {
@@ -121,7 +129,9 @@ export const nodeFlags = {
   },
   theme: {
     value: 'DIR',
-    help: 'directory with theme.json, theme.css, fonts, logos and texts.json: the default theme, which the admin overrides',
+    help:
+      'directory with theme.json, theme.css, fonts, logos and texts.json: ' +
+      'the default theme, which the admin overrides',
     optional: true,
   },
   'stop-delay': {
@@ -146,7 +156,9 @@ export const nodeFlags = {
     help: 'for load tests only: disable the rate limits on server time, orders and cart changes',
   },
   'webhooks-to-private-addresses': {
-    help: 'allow webhooks and image copies to reach loopback and private networks, also without https; disables SSRF protection',
+    help:
+      'allow webhooks and image copies to reach loopback and private networks, also without https; ' +
+      'disables SSRF protection',
   },
   'cors-origin': {
     value: 'URL[,…]',
@@ -164,8 +176,10 @@ export const nodeFlags = {
   expect: {
     value: 'N',
     help:
-      'bootstrap a cluster once N empty nodes, including all of --join, are connected; without it, only join. ' +
-      'With 1, a node that lost its disk bootstraps an empty shop, so remove the flag once the cluster exists',
+      'bootstrap a cluster once N empty nodes, including all of --join, are connected; ' +
+      'without it, only join. ' +
+      'With 1, a node that lost its disk bootstraps an empty shop, ' +
+      'so remove the flag once the cluster exists',
     schema: wholeNumber(1, 1_000),
     optional: true,
   },
@@ -186,7 +200,9 @@ export const nodeFlags = {
   },
   currency: {
     value: 'CODE',
-    help: `the shop’s currency (ISO 4217), fixed at bootstrap; a node with a different one is rejected (default: the shop’s, or ${defaultCurrencyCode} for a new shop)`,
+    help:
+      'the shop’s currency (ISO 4217), fixed at bootstrap; a node with a different one is rejected ' +
+      `(default: the shop’s, or ${defaultCurrencyCode} for a new shop)`,
     schema: currencySchema,
     optional: true,
   },

@@ -27,7 +27,9 @@ export const domainName = z
 export const httpsFlags = {
   https: {
     value: 'HOST:PORT',
-    help: 'public HTTPS address for the domain of --public-url, usually [::]:443; it is closed while this node can’t serve',
+    help:
+      'public HTTPS address for the domain of --public-url, usually [::]:443; ' +
+      'it is closed while this node can’t serve',
     schema: fixedPort,
     optional: true,
   },

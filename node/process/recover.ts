@@ -93,7 +93,8 @@ export function inspectSurvivor(stores: RecoveryStores) {
   const hasOrders = marker?.hasOrders ?? shop.replicationMode() === 'log'
   if (hasOrders && applied.index < log.snapshotIndex())
     return refuse(
-      `shop.db ends at entry ${applied.index}, and the log begins after ${log.snapshotIndex()}; the entries between were lost ` +
+      `shop.db ends at entry ${applied.index}, and the log begins after ${log.snapshotIndex()}; ` +
+        'the entries between were lost ' +
         'with an earlier shop.db; recover another survivor',
     )
   const others = members.filter(({ id }) => id !== selfId)
@@ -134,7 +135,8 @@ function describeSurvivor(survivor: Survivor, reachIndex: LogIndex): string[] {
   const lastIndex = Math.max(survivor.lastIndex, reachIndex)
   const lines = [
     `node ${member.node} (member ${member.id}) of cluster ${clusterId}`,
-    `catalog version ${survivor.catalogVersion}, ${formatCount(counts.carts, 'cart')}, ${formatCount(counts.outbox, 'pending order')}`,
+    `catalog version ${survivor.catalogVersion}, ${formatCount(counts.carts, 'cart')}, ` +
+      formatCount(counts.outbox, 'pending order'),
   ]
   if (survivor.hasOrders) {
     lines.push(
@@ -145,23 +147,28 @@ function describeSurvivor(survivor: Survivor, reachIndex: LogIndex): string[] {
       lines.push(`the bucket has more: entries ${survivor.lastIndex + 1} to ${reachIndex} are added from it`)
     if (lastIndex > committedIndex)
       lines.push(
-        `entries ${committedIndex + 1} to ${lastIndex} are not known to be committed; they are kept, because they may have been`,
+        `entries ${committedIndex + 1} to ${lastIndex} are not known to be committed; ` +
+          'they are kept, because they may have been',
         '(so a change that was reported as failed may take effect after all)',
         'orders in these entries get new numbers, because the others may have given theirs to other orders',
       )
     lines.push(
-      `may be missing: catalog changes, orders and accounts that the others accepted after entry ${lastIndex}`,
+      'may be missing: ' +
+        `catalog changes, orders and accounts that the others accepted after entry ${lastIndex}`,
     )
   } else {
     lines.push(
-      'THIS NODE WAS NOT A VOTER: it does not hold the orders and accounts. If it was a voter before, it has those of that time:',
-      `${formatCount(counts.orders, 'order')}, ${formatCount(counts.accounts, 'account')}. Recover a voter, if one is left`,
+      'THIS NODE WAS NOT A VOTER: it does not hold the orders and accounts. ' +
+        'If it was a voter before, it has those of that time:',
+      `${formatCount(counts.orders, 'order')}, ${formatCount(counts.accounts, 'account')}. ` +
+        'Recover a voter, if one is left',
       'stock, discount codes and invoices are lost in the same way; sold-out variants stay sold out',
     )
   }
   if (survivor.hasOrders && pulledIndex > lastIndex)
     lines.push(
-      `certainly missing: order outcomes or account changes between entry ${lastIndex} and ${pulledIndex}, which this node has seen`,
+      `certainly missing: order outcomes or account changes between entry ${lastIndex} and ` +
+        `${pulledIndex}, which this node has seen`,
     )
   if (survivor.staleReason !== null) lines.push(`WARNING, this node is fenced: ${survivor.staleReason}`)
   lines.push(
@@ -289,7 +296,8 @@ function listRenumbered({ shop }: RecoveryStores): string[] {
   return Array.from(
     { length: shop.orders.numberCount() - skippedTo },
     (_, index) =>
-      `Order ${formatOrderNumber(forkOrder + index + 1)} is now ${formatOrderNumber(skippedTo + index + 1)}.\n`,
+      `Order ${formatOrderNumber(forkOrder + index + 1)} is now ` +
+      `${formatOrderNumber(skippedTo + index + 1)}.\n`,
   )
 }
 
@@ -346,7 +354,8 @@ export async function runRecovery(
   if (confirm !== expected && !isWithoutBackup)
     throw new SoukError(
       'needs-confirmation',
-      `${confirm === null ? 'it needs a confirmation' : `${confirm} is not the confirmation`}; nothing was changed.\n${facts}` +
+      `${confirm === null ? 'it needs a confirmation' : `${confirm} is not the confirmation`}; ` +
+        `nothing was changed.\n${facts}` +
         (isCopy
           ? `To turn this directory into a copy, repeat with --confirm ${expected}`
           : 'Only when the others are lost permanently: stop whatever is left of ' +

@@ -27,7 +27,8 @@ export function formatRecoveryFile(settings: Variables): string {
   return [
     `${title} of ${domain}`,
     '#',
-    '# Store it away from the hosts and the bucket, as in a password manager. Without it, no backup can be read.',
+    '# Store it away from the hosts and the bucket, as in a password manager. ' +
+      'Without it, no backup can be read.',
     '# With it, anybody can read them, and take over the shop.',
     '#',
     `# To restore:         sudo souk init --domain ${domain} --restore THIS_FILE --take-over`,

@@ -51,7 +51,8 @@ export function describeBackup(summary: Summary, nowMs: number): string[] {
       : `${formatAge(nowMs - atMs)} old`
   const lines = [
     `a backup of ${formatTime(atMs)}, ${age}, of cluster ${cluster} through log entry ${index}`,
-    `orders: ${orders}, accounts: ${accounts}, carts: ${carts}, catalog version: ${catalogVersion}, images: ${images}`,
+    `orders: ${orders}, accounts: ${accounts}, carts: ${carts}, ` +
+      `catalog version: ${catalogVersion}, images: ${images}`,
     newestOrder === null
       ? 'not in it: all orders, and whatever else changed after that time'
       : `not in it: orders after ${newestOrder}, and whatever else changed after that time`,
@@ -114,8 +115,10 @@ function closeRestored(stores: RestoringStores, erasedCount: number): string[] {
       ? [`accounts, guests and orders that were noted as erased, and are erased again: ${erasedCount}`]
       : []),
     `restored as cluster ${clusterId}; new orders come after ${next}, so that no number is given twice`,
-    'compare the payments since that time with your payment provider: orders that are not in the backup may have been paid',
-    'older orders wait at /admin/orders/review until staff release them; e-mails that were waiting are not sent',
+    'compare the payments since that time with your payment provider: ' +
+      'orders that are not in the backup may have been paid',
+    'older orders wait at /admin/orders/review until staff release them; ' +
+      'e-mails that were waiting are not sent',
     'API keys that were revoked since that time work again: revoke them once more',
     'old hosts stop by themselves only if this node starts with the same cluster secret and --backup-to',
     start,
@@ -140,7 +143,9 @@ async function restoreListed(
     { ...ports, directory, headDirectory, createFile, storeImage },
   )
   const nextSteps = closeRestored(stores, erasedCount)
-  const loss = `this restore loses ${formatCount(lostOrders.length, 'order')}, and later payments, shipments and other changes`
+  const loss =
+    `this restore loses ${formatCount(lostOrders.length, 'order')}, and later payments, ` +
+    'shipments and other changes'
   const facts = [
     ...describeBackup(summary, ports.nowMs),
     ...notes,

@@ -53,6 +53,7 @@ function toCredentials(variables: Variables, path: string | null): S3Credentials
   throw new UsageError(
     path === null
       ? 'a bucket needs --s3-credentials-file FILE, or AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY'
-      : `--s3-credentials-file: ${path} needs the lines "aws_access_key_id = …" and "aws_secret_access_key = …", under [default] if it has several profiles`,
+      : `--s3-credentials-file: ${path} needs the lines "aws_access_key_id = …" and ` +
+          '"aws_secret_access_key = …", under [default] if it has several profiles',
   )
 }

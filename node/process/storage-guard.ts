@@ -124,7 +124,8 @@ export class StorageGuard {
       'the files of this node are lost or damaged; it acknowledges nothing more',
     )
     // The error is sent to unauthenticated clients, so omit the path.
-    const detail = `This node acknowledges nothing more. ${basename(failure.file)}: ${failure.reason}. ${remedy}`
+    const detail =
+      'This node acknowledges nothing more. ' + `${basename(failure.file)}: ${failure.reason}. ${remedy}`
     this.#watched.fence({
       error: new SoukError('storage-failed', detail),
       isSafeToKill: () => this.#isSafeToKill,
@@ -215,7 +216,8 @@ export class StorageGuard {
         this.#isSafeToKill = false
         this.#logger.error(
           { reason: String(error) },
-          'the lost databases can’t be rescued; make the data directory writable before you stop this process',
+          'the lost databases can’t be rescued; ' +
+            'make the data directory writable before you stop this process',
         )
         if (!this.#isStopping) await pause(this.#clock, rescueRetryDelayMs)
         if (!this.#isStopping) continue

@@ -122,7 +122,8 @@ export function guestDay(user: UserId): number {
 
 /** Creates a guest id. It takes cluster time, so that a wrong wall clock cannot create an already expired guest. */
 export function createGuestId(clusterTimeMs: number, random: Uint8Array): UserId {
-  return `g${Math.floor(clusterTimeMs / dayMs)}-${Buffer.from(random.subarray(0, 12)).toString('hex')}` as UserId
+  const suffix = Buffer.from(random.subarray(0, 12)).toString('hex')
+  return `g${Math.floor(clusterTimeMs / dayMs)}-${suffix}` as UserId
 }
 
 /** Creates an account id from 16 random bytes. */

@@ -10,8 +10,13 @@ const unsafeCode = /^(?:['=+\-@＝＋－＠]|[\d.][\d.,/:eE+ -]*$)/
 
 /** Text that is read as a percentage, as money, or as a date, such as the discount code DEC-25. */
 const formattedNumber = /^(?:[$€£(][\d.,]+\)?|[\d.,]+ ?[%€])$/
-const monthAndNumber =
-  /^(?=.*\d)\d{0,2}[ -]?(?:jan(?:uary)?|feb(?:ruary)?|mar(?:ch)?|apr(?:il)?|may|june?|july?|aug(?:ust)?|sept?|oct|nov|dec|(?:septem|octo|novem|decem)ber)[ -]?\d{0,4}$/i
+const monthAndNumber = new RegExp(
+  String.raw`^(?=.*\d)\d{0,2}[ -]?` +
+    '(?:jan(?:uary)?|feb(?:ruary)?|mar(?:ch)?|apr(?:il)?|may|june?|july?|aug(?:ust)?' +
+    '|sept?|oct|nov|dec|(?:septem|octo|novem|decem)ber)' +
+    String.raw`[ -]?\d{0,4}$`,
+  'i',
+)
 
 /** Marks text that a spreadsheet program would change. */
 export function escapeText(text: string): string {
@@ -43,8 +48,12 @@ export function parseCode(cell: string): string | null {
 }
 
 const errorValue = /^(?:#[\p{L}¿¡/ ]{2,12}[?!]|#N\/[AD]|#NV|Err:5\d\d)$/u
-const shortDate =
-  /^(?:\d\d?(?:-|\. )(?:jan|f[eé][bv]|m[aä]r|mrz|a[pbv]r|ma[iy]|jun|jul|jui|aug|ago|aoû|sep|o[ck]t|nov|d[eéi][cz])(?:r|v|s|n|l|t)?\.?|\d\d?月\d\d?日)$/iu
+const shortDate = new RegExp(
+  String.raw`^(?:\d\d?(?:-|\. )` +
+    '(?:jan|f[eé][bv]|m[aä]r|mrz|a[pbv]r|ma[iy]|jun|jul|jui|aug|ago|aoû|sep|o[ck]t|nov|d[eéi][cz])' +
+    '(?:r|v|s|n|l|t)?\\.?|\\d\\d?月\\d\\d?日)$',
+  'iu',
+)
 
 /** Returns whether a cell is what a spreadsheet program makes of text: #NAME? of "- soft", or 4-Mar of the size "3-4". */
 export function looksConverted(cell: string | null | undefined): boolean {
@@ -53,8 +62,10 @@ export function looksConverted(cell: string | null | undefined): boolean {
 
 /** TRUE and FALSE in the languages of spreadsheet programs, and what people type instead. */
 const booleanWords = [
-  'true wahr vrai verdadero vero verdadeiro waar sant sand sann tosi prawda pravda igaz adevărat doğru истина істина αληθες αληθές 1 yes y ja oui si sí sim',
-  'false falsch faux falso onwaar falskt falsk usann epätosi fałsz nepravda hamis fals yanliş yanlış ложь хибність ψευδες ψευδές 0 no n nein non não nee',
+  'true wahr vrai verdadero vero verdadeiro waar sant sand sann tosi prawda pravda igaz adevărat doğru ' +
+    'истина істина αληθες αληθές 1 yes y ja oui si sí sim',
+  'false falsch faux falso onwaar falskt falsk usann epätosi fałsz nepravda hamis fals yanliş yanlış ' +
+    'ложь хибність ψευδες ψευδές 0 no n nein non não nee',
 ]
 const booleans = new Map(
   booleanWords.flatMap((words, index) => words.split(' ').map((word) => [word, index === 0] as const)),

@@ -78,8 +78,11 @@ const listLanguages = (): (readonly [encoding: string, word: RegExp])[] => [
   ['shift_jis', /^(?:[a-zA-Z々〆\u3041-\u30ff\u4e00-\u9fff]+|[\uff65-\uff9f]+)$/],
 ]
 /** What separates words in any language, including the symbols and full-width forms of East Asian code pages. */
-const punctuation =
-  /[^a-zA-Z\u0080-\uffff]|[\s€£°®©™–—‘’“”„…•×½²«»¿¡´※℃\u2160-\u27bf\u3001-\u3004\u3008-\u301f\u3200-\u33ff\uff01-\uff5e\uffe0-\uffe6]/
+const punctuation = new RegExp(
+  String.raw`[^a-zA-Z\u0080-\uffff]|` +
+    '[\\s€£°®©™–—‘’“”„…•×½²«»¿¡´※℃' +
+    String.raw`\u2160-\u27bf\u3001-\u3004\u3008-\u301f\u3200-\u33ff\uff01-\uff5e\uffe0-\uffe6]`,
+)
 
 /** Returns the code page in which the largest share of the words looks like one language. */
 function guessCodePage(sample: Buffer): NonNullable<DecodedFile['guess']> {

@@ -23,7 +23,8 @@ function wantsAsync(context: Context): boolean {
 export const importRoutes = [
   administrator('catalog:write').post('/api/admin/import', {
     summary:
-      'Import products, stock, customers or redirects from the CSV of Shopify or WooCommerce, or products from JSON Lines. A retry with the same Idempotency-Key resumes the import',
+      'Import products, stock, customers or redirects from the CSV of Shopify or WooCommerce, ' +
+      'or products from JSON Lines. A retry with the same Idempotency-Key resumes the import',
     uploadSizeBytesMax: importSizeBytesMax,
     query: importQuery,
     headers: changeHeaders.extend({

@@ -54,7 +54,8 @@ export const createCluster = command('cluster.create', {
 export function findNameConflict({ node, replaceable }: MemberRecord): string | null {
   if (replaceable === true) return null
   return (
-    `the name ${node} belongs to another member of this cluster. If that member's disk is lost, let this node replace it: ` +
+    `the name ${node} belongs to another member of this cluster. ` +
+    "If that member's disk is lost, let this node replace it: " +
     `souk replace ${node}; otherwise give this node another --name`
   )
 }

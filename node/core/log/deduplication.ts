@@ -27,8 +27,8 @@ export class DeduplicationTable {
 
   /** Returns the stored, possibly shrunk result of a command, or null. */
   get(id: CommandId): unknown {
-    const sql =
-      'SELECT json FROM command_results WHERE id = ? UNION ALL SELECT json FROM idempotency_results WHERE id = ?'
+    const sql = `SELECT json FROM command_results WHERE id = ?
+      UNION ALL SELECT json FROM idempotency_results WHERE id = ?`
     return this.#connection.oneJson(sql, id, id)
   }
 

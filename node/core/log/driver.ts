@@ -416,7 +416,8 @@ export class RaftDriver {
     const raft = this.#raft
     if (this.#isFollower && raft.role !== 'follower') this.#options.metrics.add('elections_started_total')
     this.#isFollower = raft.role === 'follower'
-    const status = `${raft.role} ${raft.term} ${raft.primary} ${raft.config.voters.join()} ${raft.config.learners.join()}`
+    const status =
+      `${raft.role} ${raft.term} ${raft.primary} ${raft.config.voters.join()} ` + raft.config.learners.join()
     if (status === this.#lastStatus) return
     this.#lastStatus = status
     this.changed.emit()

@@ -35,7 +35,8 @@ function computeCrc(row: NodeRow): number {
 }
 
 function write(connection: Connection, row: NodeRow): void {
-  const sql = `INSERT OR REPLACE INTO node (id, crc, member_id, private_key, cluster_id, term, vote, snapshot_index,
+  const sql = `INSERT OR REPLACE INTO node (id, crc, member_id, private_key, cluster_id, term, vote,
+    snapshot_index,
     snapshot_term, snapshot_config, stale_reason) VALUES (1, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)`
   connection.run(sql, computeCrc(row), ...columns.map((column) => row[column]))
 }

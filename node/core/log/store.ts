@@ -289,8 +289,8 @@ export class LogStore implements LogReader {
   }
 
   peerIncarnation(peer: MemberId): KnownIncarnation | null {
-    const sql =
-      'SELECT starts, id, age, last_term AS lastTerm, last_index AS lastIndex FROM peer_incarnations WHERE peer = ?'
+    const sql = `SELECT starts, id, age, last_term AS lastTerm, last_index AS lastIndex FROM peer_incarnations
+      WHERE peer = ?`
     return this.#connection.one<KnownIncarnation>(sql, peer) ?? null
   }
 

@@ -106,12 +106,14 @@ export function checkProof(signer: ProofSigner, proof: Proof, from: MemberId, to
   if (newest === firstCandidateProtocol)
     throw new SoukError(
       'conflict',
-      `the peer runs 1.0.0-rc.1, which can't be in one cluster with this release. ${describeMove('run all its nodes')}`,
+      "the peer runs 1.0.0-rc.1, which can't be in one cluster with this release. " +
+        describeMove('run all its nodes'),
     )
   if (newest < peerProtocol.oldest || oldest > peerProtocol.newest)
     throw new SoukError(
       'conflict',
-      `the peer speaks ${formatVersions({ oldest, newest })} of the peer protocol and this node ${formatVersions(peerProtocol)}; see docs/upgrading.md`,
+      `the peer speaks ${formatVersions({ oldest, newest })} of the peer protocol and this node ` +
+        `${formatVersions(peerProtocol)}; see docs/upgrading.md`,
     )
   if (!signer.verify('hello', payload(from, to, { oldest, newest }), proof.signatures))
     throw new SoukError(
@@ -125,6 +127,7 @@ export function checkCluster(hello: Hello, ownCluster: ClusterId | null): void {
   if (ownCluster === null || hello.clusterId === null || hello.clusterId === ownCluster) return
   throw new SoukError(
     'forbidden',
-    `the peer belongs to cluster ${hello.clusterId} and this node to cluster ${ownCluster}; a node can't be moved between clusters, empty its data directory to let it join another`,
+    `the peer belongs to cluster ${hello.clusterId} and this node to cluster ${ownCluster}; ` +
+      "a node can't be moved between clusters, empty its data directory to let it join another",
   )
 }

@@ -55,7 +55,8 @@ export function findFormatRefusal(version: number, restart: string): string | nu
     return `it was written by 1.0.0-rc.1, and nothing was changed. ${describeMove('run it')}`
   return version > formatVersion && version <= formatVersionMax
     ? `format ${version} is newer than this release supports (${formatVersion}); start a newer Souk`
-    : `its format is older than this version of Souk reads, and nothing was changed; commit ${lastCommits[version] ?? lastCommitBefore100} reads it. To start afresh, ${restart}`
+    : 'its format is older than this version of Souk reads, and nothing was changed; ' +
+        `commit ${lastCommits[version] ?? lastCommitBefore100} reads it. To start afresh, ${restart}`
 }
 
 function isBackupVersion(version: number): boolean {

@@ -34,7 +34,10 @@ export function findNewerSchema(database: Database.Database, migrations: Migrati
   for (const { module, version, readable_since: readableSince } of readRows(database)) {
     const known = migrations[module]?.length ?? 0
     if (readableSince > known)
-      return `schema ${version} of module ${module} is newer than this release supports (${known}); start a newer Souk`
+      return (
+        `schema ${version} of module ${module} is newer than this release supports (${known}); ` +
+        'start a newer Souk'
+      )
   }
   return null
 }

@@ -14,7 +14,8 @@ import type { CommandResult } from '../log/outcome.ts'
 import type { LogRows } from '../log/rows.ts'
 
 function describeIssue({ issues: [issue] }: z.ZodError, prefix: string): string {
-  return `not a valid command: ${[prefix, ...(issue?.path ?? [])].filter((part) => part !== '').join('.')}: ${issue?.message}`
+  const path = [prefix, ...(issue?.path ?? [])].filter((part) => part !== '').join('.')
+  return `not a valid command: ${path}: ${issue?.message}`
 }
 
 /** All commands of an application, by kind. */

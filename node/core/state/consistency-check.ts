@@ -94,7 +94,8 @@ export class ConsistencyChecker {
     if (agreed === null) {
       const states = Object.fromEntries(digests)
       const message =
-        'the voters’ states differ and no majority agrees; automatic repair is impossible, an operator must intervene'
+        'the voters’ states differ and no majority agrees; ' +
+        'automatic repair is impossible, an operator must intervene'
       logger.error({ index: own.index, states }, message)
     } else if (agreed === own.digest) {
       const others = voters.filter((voter) => digests.get(voter) !== agreed && digests.get(voter) !== null)

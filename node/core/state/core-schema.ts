@@ -1,7 +1,8 @@
 import type { StorageDefinition } from './layout.ts'
 
 const createMeta = 'CREATE TABLE meta (key TEXT PRIMARY KEY, value TEXT NOT NULL) WITHOUT ROWID;'
-const countHome = `INSERT INTO counts VALUES ('home ' || NEW.home, 1) ON CONFLICT (name) DO UPDATE SET count = count + 1;`
+const countHome = `INSERT INTO counts VALUES ('home ' || NEW.home, 1) ON CONFLICT (name) DO UPDATE
+  SET count = count + 1;`
 const uncountHome = `UPDATE counts SET count = count - 1 WHERE name = 'home ' || OLD.home;`
 
 /** The core's own tables and `meta` keys. */
@@ -41,13 +42,17 @@ export const coreStorage: StorageDefinition = {
   migrations: {
     shop: [
       `${createMeta}
-      CREATE TABLE members (id TEXT PRIMARY KEY, joined_index INTEGER NOT NULL, json TEXT NOT NULL) WITHOUT ROWID;
+      CREATE TABLE members (id TEXT PRIMARY KEY, joined_index INTEGER NOT NULL,
+        json TEXT NOT NULL) WITHOUT ROWID;
       CREATE TABLE removed_members (id TEXT PRIMARY KEY, position INTEGER NOT NULL) WITHOUT ROWID;
-      CREATE TABLE catalog_versions (version INTEGER PRIMARY KEY, size_bytes INTEGER NOT NULL, json TEXT NOT NULL);
-      CREATE TABLE command_results (id TEXT PRIMARY KEY, "index" INTEGER NOT NULL, json TEXT NOT NULL) WITHOUT ROWID;
+      CREATE TABLE catalog_versions (version INTEGER PRIMARY KEY, size_bytes INTEGER NOT NULL,
+        json TEXT NOT NULL);
+      CREATE TABLE command_results (id TEXT PRIMARY KEY, "index" INTEGER NOT NULL,
+        json TEXT NOT NULL) WITHOUT ROWID;
       CREATE INDEX command_results_by_index ON command_results ("index");
       CREATE TABLE idempotency_results (
-        number INTEGER PRIMARY KEY, id TEXT NOT NULL UNIQUE, cluster_time_ms INTEGER NOT NULL, json TEXT NOT NULL
+        number INTEGER PRIMARY KEY, id TEXT NOT NULL UNIQUE, cluster_time_ms INTEGER NOT NULL,
+        json TEXT NOT NULL
       );`,
     ],
     local: [
@@ -57,8 +62,8 @@ export const coreStorage: StorageDefinition = {
       CREATE TABLE home_assignments (
         user TEXT PRIMARY KEY, epoch INTEGER NOT NULL, home TEXT NOT NULL, last_active_at_ms REAL NOT NULL
       ) WITHOUT ROWID;
-      -- Row counts, such as the users per home server. Every choice of a home server needs them, and counting 100,000 rows
-      -- takes about 10 ms.
+      -- Row counts, such as the users per home server. Every choice of a home server needs them, and counting
+      -- 100,000 rows takes about 10 ms.
       CREATE TABLE counts (name TEXT PRIMARY KEY, count INTEGER NOT NULL) WITHOUT ROWID;
       CREATE TRIGGER home_assignments_inserted AFTER INSERT ON home_assignments BEGIN ${countHome} END;
       CREATE TRIGGER home_assignments_moved AFTER UPDATE OF home ON home_assignments WHEN OLD.home <> NEW.home

@@ -109,7 +109,8 @@ function createSchema(owners: readonly Owner[], database: 'shop' | 'local'): Sch
  */
 function checkOwners(schema: Schema, declared: readonly string[]): void {
   const database = openMemory(schema.title, schema, undefined)
-  const sql = `SELECT name FROM pragma_table_list WHERE name NOT GLOB 'sqlite_*' AND name NOT IN ('meta', 'migrations')`
+  const sql = `SELECT name FROM pragma_table_list
+    WHERE name NOT GLOB 'sqlite_*' AND name NOT IN ('meta', 'migrations')`
   const tables = database.prepare<[], string>(sql).pluck().all()
   database.close()
   for (const table of tables)

@@ -134,7 +134,8 @@ export type HealthInput = {
 const underReplicatedThresholdMs = 60_000
 
 const recoveryRemedy =
-  'If their disks are lost, recover a survivor with souk recover (docs/operating.md, “A majority of the voters is lost”).'
+  'If their disks are lost, recover a survivor with souk recover ' +
+  '(docs/operating.md, “A majority of the voters is lost”).'
 
 /** Returns the cluster's health, as shown by `souk status`, the probes, the pages and the log. */
 export function computeHealth(input: HealthInput): Health {
@@ -349,7 +350,9 @@ function findBackupLag({ bucket }: HealthInput): HealthIssue | null {
     kind: 'backup-behind',
     nodes: [],
     sentence: `The backup to the bucket is ${error === null ? 'behind' : 'failing'}: ${copy}.`,
-    remedy: `${error === null ? 'An upload is slow' : `Cause: ${error}`}. The nodes keep trying, and the shop is not affected.`,
+    remedy:
+      `${error === null ? 'An upload is slow' : `Cause: ${error}`}. ` +
+      'The nodes keep trying, and the shop is not affected.',
   }
 }
 
@@ -382,7 +385,8 @@ function findOverdueBackup({ failingBackups: nodes = [] }: HealthInput): HealthI
     nodes,
     sentence: `A backup is overdue: it failed at ${formatList(nodes, 'and')}.`,
     remedy:
-      'Check that --backup-to responds and has space. The log says more, and each node retries every ten minutes.',
+      'Check that --backup-to responds and has space. ' +
+      'The log says more, and each node retries every ten minutes.',
   }
 }
 
@@ -425,7 +429,8 @@ function findSplitBrain({ siblings }: HealthInput): HealthIssue | null {
     nodes: [],
     sentence: `A second shop with the same origin is running: ${formatList(siblings, 'and')}.`,
     remedy:
-      'Each takes its own orders. Export the orders of the wrong one, and stop it (docs/operating.md, “Two shops”).',
+      'Each takes its own orders. Export the orders of the wrong one, and stop it ' +
+      '(docs/operating.md, “Two shops”).',
   }
 }
 
@@ -450,7 +455,8 @@ function describeCutLinks({ cutLinks }: HealthInput): HealthIssue[] {
     nodes: nodes.toSorted(),
     sentence: `The link between ${formatList(nodes, 'and')} is cut.`,
     remedy:
-      'Check the network and the firewalls between them. Meanwhile, a member that reaches both relays their traffic.',
+      'Check the network and the firewalls between them. ' +
+      'Meanwhile, a member that reaches both relays their traffic.',
   }))
 }
 

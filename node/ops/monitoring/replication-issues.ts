@@ -42,7 +42,8 @@ export function findReplicationIssues(reports: readonly BacklogReport[]): Replic
     nodes: [],
     sentence: `Some data is on no live member (${missing}).`,
     remedy:
-      'Start the members that are down. If none is, upload the images again or take them out of their products; the log of each node names the products.',
+      'Start the members that are down. If none is, upload the images again or take them out of their ' +
+      'products; the log of each node names the products.',
   }
   return [unavailable, ...replicating]
 }

@@ -33,15 +33,18 @@ export const accountsModule = defineModule({
   meta: { accounts_digest: { scope: 'voters', scrub: false } },
   migrations: {
     shop: [
-      `-- reset_request_times holds the times of the last hour's password reset requests, and reset_client who made the last.
+      `-- reset_request_times holds the times of the last hour's password reset requests, and reset_client who
+      -- made the last.
       CREATE TABLE accounts (
-        id TEXT PRIMARY KEY, email_key TEXT NOT NULL UNIQUE, json TEXT NOT NULL, reset_request_times TEXT, reset_client TEXT
+        id TEXT PRIMARY KEY, email_key TEXT NOT NULL UNIQUE, json TEXT NOT NULL, reset_request_times TEXT,
+        reset_client TEXT
       ) WITHOUT ROWID;
       -- The accounts that revoked all their sessions. Every node pulls these.
       CREATE INDEX accounts_by_sessions ON accounts (json_extract(json, '$.sessionsSince'))
         WHERE json_extract(json, '$.sessionsSince') IS NOT NULL;
       CREATE TABLE addresses (
-        number INTEGER PRIMARY KEY, account TEXT NOT NULL, id TEXT NOT NULL, json TEXT NOT NULL, UNIQUE (account, id)
+        number INTEGER PRIMARY KEY, account TEXT NOT NULL, id TEXT NOT NULL, json TEXT NOT NULL,
+        UNIQUE (account, id)
       );
       -- Guests that are linked to an account, which owns their orders.
       CREATE TABLE linked_guests (guest TEXT PRIMARY KEY, account TEXT NOT NULL) WITHOUT ROWID;
@@ -56,8 +59,10 @@ export const accountsModule = defineModule({
         PRIMARY KEY (account, number)
       );
       CREATE INDEX email_changes_by_previous ON email_changes (previous_key);
-      -- Individually revoked sessions, up to 100 per log entry. A row is retained until its last session would have expired.
-      CREATE TABLE revoked_tokens ("index" INTEGER PRIMARY KEY, expires_at_ms REAL NOT NULL, tokens TEXT NOT NULL);
+      -- Individually revoked sessions, up to 100 per log entry. A row is retained until its last session
+      -- would have expired.
+      CREATE TABLE revoked_tokens ("index" INTEGER PRIMARY KEY, expires_at_ms REAL NOT NULL,
+        tokens TEXT NOT NULL);
       CREATE INDEX revoked_tokens_by_expiry ON revoked_tokens (expires_at_ms);
       -- Tombstones with only the random id, so that a node that was offline still erases the account's data.
       CREATE TABLE erased_accounts (user TEXT PRIMARY KEY, erased_index INTEGER NOT NULL) WITHOUT ROWID;
@@ -65,7 +70,8 @@ export const accountsModule = defineModule({
       -- The ids of the guests and orders that a log entry erased.
       CREATE TABLE erasures ("index" INTEGER PRIMARY KEY, guests TEXT NOT NULL, orders TEXT NOT NULL);
       -- Erased accounts with more orders than one entry erases.
-      CREATE TABLE erasure_jobs (account TEXT PRIMARY KEY, user TEXT NOT NULL, after_index INTEGER NOT NULL) WITHOUT ROWID;`,
+      CREATE TABLE erasure_jobs (account TEXT PRIMARY KEY, user TEXT NOT NULL,
+        after_index INTEGER NOT NULL) WITHOUT ROWID;`,
       `-- Accounts whose e-mail address a password reset has given to a new account, the successor.
       CREATE TABLE replaced_accounts (
         user TEXT PRIMARY KEY, successor TEXT NOT NULL UNIQUE, replaced_index INTEGER NOT NULL
@@ -73,7 +79,8 @@ export const accountsModule = defineModule({
       CREATE INDEX replaced_accounts_by_index ON replaced_accounts (replaced_index);`,
     ],
     local: [
-      `-- Sessions that were revoked at this node must still be proposed to the log, which replicates them to every node.
+      `-- Sessions that were revoked at this node must still be proposed to the log, which replicates them to
+      -- every node.
       CREATE TABLE revoked_tokens (
         id TEXT PRIMARY KEY, expires_at_ms REAL NOT NULL, is_in_log INTEGER NOT NULL
       ) WITHOUT ROWID;

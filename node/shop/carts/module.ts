@@ -25,8 +25,8 @@ export const cartsModule = defineModule({
   local: { tables: ['carts', 'cart_sales'], meta: ['cart_cursors', 'sales_watermark'] },
   migrations: {
     local: [
-      `-- A change is appended to the edits column, to avoid rewriting the whole document. The small columns come first,
-      -- because SQLite reads a row from its beginning.
+      `-- A change is appended to the edits column, to avoid rewriting the whole document. The small columns
+      -- come first, because SQLite reads a row from its beginning.
       CREATE TABLE carts (
         user TEXT PRIMARY KEY,
         hash TEXT NOT NULL,

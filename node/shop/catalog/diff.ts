@@ -36,7 +36,10 @@ function formatValue(value: Money | Measurement | string | number | boolean | nu
   if (value === null) return null
   if (typeof value !== 'object') return String(value)
   if ('amount' in value) return `${value.amount} ${value.currency}`
-  return `${value.quantityValue} ${value.quantityUnit}, priced per ${value.referenceValue} ${value.referenceUnit}`
+  return (
+    `${value.quantityValue} ${value.quantityUnit}, ` +
+    `priced per ${value.referenceValue} ${value.referenceUnit}`
+  )
 }
 
 /** Yields a change for each key, with a field such as `metadata[erp_id]`. No key has brackets, so that is unambiguous. */

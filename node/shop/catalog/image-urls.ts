@@ -7,11 +7,12 @@ import { hash } from 'node:crypto'
 import { descriptionLengthMax, imageCopiesMax, type ImageCopy, type ProductFields } from './product.ts'
 
 /** The names of the character references for U+00A0 to U+00FF, in order. */
-const latin1Names = `nbsp iexcl cent pound curren yen brvbar sect uml copy ordf laquo not shy reg macr deg plusmn sup2 sup3
-  acute micro para middot cedil sup1 ordm raquo frac14 frac12 frac34 iquest Agrave Aacute Acirc Atilde Auml Aring AElig Ccedil
-  Egrave Eacute Ecirc Euml Igrave Iacute Icirc Iuml ETH Ntilde Ograve Oacute Ocirc Otilde Ouml times Oslash Ugrave Uacute
-  Ucirc Uuml Yacute THORN szlig agrave aacute acirc atilde auml aring aelig ccedil egrave eacute ecirc euml igrave iacute
-  icirc iuml eth ntilde ograve oacute ocirc otilde ouml divide oslash ugrave uacute ucirc uuml yacute thorn yuml`
+const latin1Names = `nbsp iexcl cent pound curren yen brvbar sect uml copy ordf laquo not shy reg macr deg
+  plusmn sup2 sup3 acute micro para middot cedil sup1 ordm raquo frac14 frac12 frac34 iquest Agrave Aacute
+  Acirc Atilde Auml Aring AElig Ccedil Egrave Eacute Ecirc Euml Igrave Iacute Icirc Iuml ETH Ntilde Ograve
+  Oacute Ocirc Otilde Ouml times Oslash Ugrave Uacute Ucirc Uuml Yacute THORN szlig agrave aacute acirc
+  atilde auml aring aelig ccedil egrave eacute ecirc euml igrave iacute icirc iuml eth ntilde ograve oacute
+  ocirc otilde ouml divide oslash ugrave uacute ucirc uuml yacute thorn yuml`
 const namedCharacters = new Map([
   ...Object.entries({ amp: '&', AMP: '&', quot: '"', apos: "'", lt: '<', gt: '>', ndash: '–', mdash: '—' }),
   ...latin1Names.split(/\s+/).map((name, index) => [name, String.fromCodePoint(0xa0 + index)] as const),

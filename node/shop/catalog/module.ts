@@ -68,10 +68,12 @@ export const catalogModule = defineModule({
         position INTEGER NOT NULL
       ) WITHOUT ROWID;
       CREATE INDEX variants_by_sku ON variants (sku, status) WHERE sku IS NOT NULL;
-      -- Only voters have the history of product changes: the log carries it, and the broadcast carries only products.
+      -- Only voters have the history of product changes: the log carries it, and the broadcast carries only
+      -- products.
       CREATE TABLE catalog_history (id INTEGER PRIMARY KEY, handle TEXT NOT NULL, json TEXT NOT NULL);
       CREATE INDEX catalog_history_by_handle ON catalog_history (handle, id);
-      CREATE TABLE image_copy_requests (id INTEGER PRIMARY KEY, at_ms INTEGER NOT NULL, handles TEXT NOT NULL);
+      CREATE TABLE image_copy_requests (id INTEGER PRIMARY KEY, at_ms INTEGER NOT NULL,
+        handles TEXT NOT NULL);
       CREATE TABLE former_variants (
         id INTEGER PRIMARY KEY,
         variant TEXT NOT NULL UNIQUE,

@@ -89,8 +89,8 @@ export class ProductTable {
     const price = Math.min(...product.variants.map((variant) => variant.price.amount))
     const [saleEndsAt = null] = product.variants.flatMap((variant) => variant.saleEndsAt ?? []).sort()
     this.#connection.run(
-      `INSERT INTO products (handle, title_key, category, vendor, status, price, created_version, tags, sale_ends_at,
-         row_hash, json)
+      `INSERT INTO products (handle, title_key, category, vendor, status, price, created_version, tags,
+        sale_ends_at, row_hash, json)
        VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)
        ON CONFLICT (handle) DO UPDATE SET title_key = excluded.title_key, category = excluded.category,
          vendor = excluded.vendor, status = excluded.status, price = excluded.price, tags = excluded.tags,

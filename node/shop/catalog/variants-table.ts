@@ -94,7 +94,8 @@ export class VariantTable {
     if (after === null) return
     for (const [position, variant] of after.variants.entries())
       this.#connection.run(
-        `INSERT OR REPLACE INTO variants (id, sku, handle, title, variant_title, image, price, status, position)
+        `INSERT OR REPLACE INTO variants (id, sku, handle, title, variant_title, image, price, status,
+          position)
          VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?)`,
         variant.id,
         variant.sku,

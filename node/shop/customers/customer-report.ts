@@ -52,7 +52,8 @@ function listAddresses(
 
 function listNotes(reader: Reader, email: string, account: AccountRecord | undefined): Note[] {
   const sql = `SELECT json FROM staff_notes WHERE subject IN (SELECT ? UNION ALL SELECT id FROM (
-    SELECT id FROM ${byEmail} CROSS JOIN orders USING (log_index) WHERE ${contactEmail} = lower(?) ORDER BY log_index DESC LIMIT ?))`
+    SELECT id FROM ${byEmail} CROSS JOIN orders USING (log_index) WHERE ${contactEmail} = lower(?)
+    ORDER BY log_index DESC LIMIT ?))`
   const notes = parseRows<Note>(reader.all(sql, account?.id ?? '', email, notedOrdersMax))
   return notes
     .filter(({ isAboutCustomer }) => isAboutCustomer)
@@ -141,7 +142,8 @@ type Matches = (contact: string | null) => boolean
 /** Returns SQL that is true unless one of the next contacts with an address, after a log index, matches too. */
 function hasNoLaterMatch(email: string, after: string): string {
   return `NOT EXISTS (SELECT 1 FROM (SELECT contact FROM ${byEmail} WHERE ${contactEmail} = lower(${email})
-    AND log_index > ${after} ORDER BY log_index LIMIT ${examinedOrdersMax}) later WHERE accepts(later.contact))`
+    AND log_index > ${after} ORDER BY log_index LIMIT ${examinedOrdersMax}) later
+    WHERE accepts(later.contact))`
 }
 
 /** Finds the latest matching contact of each address. So a stranger's later order hides no customer. */
@@ -149,7 +151,8 @@ function scanContacts(reader: Reader, { key }: Position, matches: Matches, limit
   const lastSql =
     'SELECT log_index FROM order_contacts WHERE log_index < ? ORDER BY log_index DESC LIMIT 1 OFFSET ?'
   const [last = 0] = reader.numbers(lastSql, key, sliceLength - 1)
-  const sql = `SELECT log_index FROM order_contacts own WHERE log_index < ? AND log_index >= ? AND accepts(contact)
+  const sql = `SELECT log_index FROM order_contacts own
+    WHERE log_index < ? AND log_index >= ? AND accepts(contact)
     AND ${contactEmail} IS NOT NULL AND ${hasNoLaterMatch(`own.contact ->> '$.email'`, 'own.log_index')}
     ORDER BY log_index DESC LIMIT ?`
   const emailSql = `SELECT contact ->> '$.email' AS email FROM order_contacts WHERE log_index = ?`
@@ -161,7 +164,8 @@ function scanContacts(reader: Reader, { key }: Position, matches: Matches, limit
 
 /** Finds the accounts whose address has no order that matches. */
 function scanAccounts(reader: Reader, { id: after }: Position, matches: Matches): Slice {
-  const sql = `SELECT id, json ->> 'email' AS email, json ->> 'name' AS name FROM accounts WHERE id > ? ORDER BY id LIMIT ?`
+  const sql = `SELECT id, json ->> 'email' AS email, json ->> 'name' AS name FROM accounts WHERE id > ?
+    ORDER BY id LIMIT ?`
   const rows = reader.all<{ id: string; email: string; name: string | null }>(sql, after, sliceLength)
   const orderSql = `SELECT 1 WHERE ${hasNoLaterMatch('?', '0')}`
   const found = rows.filter(

@@ -18,10 +18,13 @@ export const customersModule = defineModule({
       END;
       CREATE TRIGGER customer_notes_kept AFTER UPDATE OF contact ON order_contacts
       WHEN lower(old.contact ->> '$.email') IS NOT lower(new.contact ->> '$.email') BEGIN
-        UPDATE staff_notes SET subject = ifnull((SELECT id FROM order_contacts CROSS JOIN orders USING (log_index)
+        UPDATE staff_notes SET subject = ifnull((SELECT id FROM order_contacts
+          CROSS JOIN orders USING (log_index)
           WHERE is_erasure_pending IS NULL AND lower(contact ->> '$.email') > ''
-            AND lower(contact ->> '$.email') = lower(old.contact ->> '$.email') ORDER BY log_index DESC LIMIT 1), subject)
-        WHERE subject = (SELECT id FROM orders WHERE log_index = old.log_index) AND json ->> 'isAboutCustomer';
+            AND lower(contact ->> '$.email') = lower(old.contact ->> '$.email')
+            ORDER BY log_index DESC LIMIT 1), subject)
+        WHERE subject = (SELECT id FROM orders WHERE log_index = old.log_index)
+          AND json ->> 'isAboutCustomer';
       END;
       CREATE TRIGGER note_moved AFTER UPDATE OF subject ON staff_notes BEGIN
         UPDATE staff_notes SET json = json_set(json, '$.subject', new.subject) WHERE id = new.id;

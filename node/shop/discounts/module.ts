@@ -20,7 +20,8 @@ export const discountsModule = defineModule({
         uses INTEGER NOT NULL,
         json TEXT NOT NULL
       ) WITHOUT ROWID;
-      -- A customer is a user id, or the hash of an e-mail address. A use is confirmed once its order is paid or shipped.
+      -- A customer is a user id, or the hash of an e-mail address. A use is confirmed once its order is paid
+      -- or shipped.
       CREATE TABLE discount_uses (
         discount INTEGER NOT NULL,
         customer TEXT NOT NULL,

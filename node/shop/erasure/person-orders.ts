@@ -23,7 +23,8 @@ export const personOrdersReport: Report<Request, Page> = {
       AND (accepts(contact ->> '$.email') OR +log_index IN (SELECT log_index FROM orders
         WHERE user IN (SELECT ? UNION ALL SELECT guest FROM linked_guests WHERE account = ?))
         OR (EXISTS (SELECT 1 FROM invoice_buyers WHERE id > 0) AND EXISTS (SELECT 1 FROM orders
-          CROSS JOIN invoices ON invoices."order" = orders.id CROSS JOIN invoice_buyers ON invoice_buyers.id = invoices.id
+          CROSS JOIN invoices ON invoices."order" = orders.id
+          CROSS JOIN invoice_buyers ON invoice_buyers.id = invoices.id
           WHERE orders.log_index = order_contacts.log_index AND accepts(email))))
       ORDER BY log_index LIMIT ?`
     const isPerson = (other: string | null): boolean => other !== null && toComparableEmail(other) === key

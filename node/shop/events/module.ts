@@ -17,8 +17,8 @@ export const eventsModule = defineModule({
         subject TEXT NOT NULL,
         subject_version INTEGER NOT NULL
       );
-      -- The events that wait for a retry. queue names a channel, a reader and its run. due_ms is null for an event that waits
-      -- for an earlier one of its subject.
+      -- The events that wait for a retry. queue names a channel, a reader and its run. due_ms is null for an
+      -- event that waits for an earlier one of its subject.
       CREATE TABLE deferred_events (
         queue TEXT NOT NULL,
         number INTEGER NOT NULL,

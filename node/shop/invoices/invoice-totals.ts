@@ -8,10 +8,12 @@ import { toPeriod } from './periods.ts'
 
 type Document = Omit<Invoice, 'number' | 'buyer'>
 
-const upsert = `INSERT INTO invoice_totals (period, time_zone, kind, destination_country, tax_country, rate, exemption, scope, name,
-    documents, net, tax, shipping_net, shipping_gross) VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)
-  ON CONFLICT DO UPDATE SET documents = documents + excluded.documents, net = net + excluded.net, tax = tax + excluded.tax,
-    shipping_net = shipping_net + excluded.shipping_net, shipping_gross = shipping_gross + excluded.shipping_gross`
+const upsert = `INSERT INTO invoice_totals (period, time_zone, kind, destination_country, tax_country, rate,
+    exemption, scope, name, documents, net, tax, shipping_net, shipping_gross)
+  VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)
+  ON CONFLICT DO UPDATE SET documents = documents + excluded.documents, net = net + excluded.net,
+    tax = tax + excluded.tax, shipping_net = shipping_net + excluded.shipping_net,
+    shipping_gross = shipping_gross + excluded.shipping_gross`
 
 function classify({ kind, isReversal, isRepeat, replaces }: Document): string {
   if ((isReversal ?? isRepeat ?? replaces) !== undefined) return 'reissues'
@@ -28,7 +30,8 @@ function getShipping({ shipping, pricesIncludeTax, taxes }: Document, rate: stri
 /** Returns the credit notes that a reversal deducts. It prints all the shipping of its invoice, although they may have given some back. */
 function listDeducted(connection: Connection, { isReversal, order, corrects }: Document): Document[] {
   if (isReversal === undefined) return []
-  const sql = `SELECT json FROM invoices INDEXED BY invoices_by_order WHERE "order" = ? AND json ->> 'corrects' = ?`
+  const sql = `SELECT json FROM invoices INDEXED BY invoices_by_order
+    WHERE "order" = ? AND json ->> 'corrects' = ?`
   return connection
     .all<{ json: string }>(sql, order, corrects)
     .map(({ json }) => JSON.parse(json) as Document)

@@ -45,8 +45,8 @@ export const invoicesModule = defineModule({
       CREATE TABLE invoice_logos (hash TEXT PRIMARY KEY, type TEXT NOT NULL, base64 TEXT NOT NULL);
       CREATE TABLE invoice_totals (
         period TEXT NOT NULL, time_zone TEXT NOT NULL, kind TEXT NOT NULL, destination_country TEXT NOT NULL,
-        tax_country TEXT NOT NULL, rate TEXT NOT NULL, exemption TEXT NOT NULL, scope TEXT NOT NULL, name TEXT NOT NULL,
-        documents INTEGER NOT NULL, net INTEGER NOT NULL, tax INTEGER NOT NULL,
+        tax_country TEXT NOT NULL, rate TEXT NOT NULL, exemption TEXT NOT NULL, scope TEXT NOT NULL,
+        name TEXT NOT NULL, documents INTEGER NOT NULL, net INTEGER NOT NULL, tax INTEGER NOT NULL,
         shipping_net INTEGER NOT NULL, shipping_gross INTEGER NOT NULL,
         PRIMARY KEY (period, time_zone, kind, destination_country, tax_country, rate, exemption, scope, name)
       ) WITHOUT ROWID;

@@ -13,17 +13,21 @@ const byKind = (column: string): string =>
 const amounts = `${byKind('net')}, total(net) AS net, total(tax) AS tax, total(net + tax) AS gross,
   total(shipping_net) AS shippingNet, total(shipping_gross) AS shippingGross`
 const rate = `nullif(tax_country, '') AS taxCountry, rate, nullif(exemption, '') AS exemption`
-const ofMonth = `FROM invoice_totals WHERE (period, time_zone) IN (SELECT value ->> 0, value ->> 1 FROM json_each(?))`
+const ofMonth = `FROM invoice_totals
+  WHERE (period, time_zone) IN (SELECT value ->> 0, value ->> 1 FROM json_each(?))`
 /** A credit note lists every rate of its invoice, also those of which it credits nothing. */
 const isUsed = 'HAVING max(net != 0 OR tax != 0 OR shipping_gross != 0)'
 
 const totalSql = `SELECT ${amounts} ${ofMonth} AND scope != 'part'`
 const countsSql = `SELECT ${byKind('documents')} ${ofMonth}`
-const rowsSql = `SELECT nullif(destination_country, '') AS destinationCountry, ${rate}, ${amounts} ${ofMonth} AND scope != 'part'
+const rowsSql = `SELECT nullif(destination_country, '') AS destinationCountry, ${rate}, ${amounts} ${ofMonth}
+  AND scope != 'part'
   GROUP BY destination_country, tax_country, rate, exemption ${isUsed}
   ORDER BY destination_country, tax_country, CAST(rate AS REAL) DESC, exemption`
-const taxesSql = `SELECT ${rate}, nullif(name, '') AS name, total(net) AS net, total(tax) AS tax ${ofMonth} AND scope != 'sum'
-  GROUP BY tax_country, name, rate, exemption ${isUsed} ORDER BY tax_country, name, CAST(rate AS REAL) DESC, exemption`
+const taxesSql = `SELECT ${rate}, nullif(name, '') AS name, total(net) AS net, total(tax) AS tax ${ofMonth}
+  AND scope != 'sum'
+  GROUP BY tax_country, name, rate, exemption ${isUsed}
+  ORDER BY tax_country, name, CAST(rate AS REAL) DESC, exemption`
 
 /** Returns, as JSON, the pairs of a period and a time zone whose documents are dated in a month or a year. */
 function findPeriods(reader: Reader, monthOrYear: string): string {

@@ -36,8 +36,8 @@ export const ordersModule = defineModule({
   meta: { order_number: 'voters', review_index: 'voters', orders_digest: { scope: 'voters', scrub: false } },
   migrations: {
     shop: [
-      `-- Orders are keyed by log index, so that new ones fill the last page. Contacts and sold cart entries refer to that
-      -- index, and each index of orders implicitly ends with it.
+      `-- Orders are keyed by log index, so that new ones fill the last page. Contacts and sold cart entries
+      -- refer to that index, and each index of orders implicitly ends with it.
       CREATE TABLE orders (
         log_index INTEGER PRIMARY KEY,
         id TEXT NOT NULL UNIQUE,
@@ -55,14 +55,17 @@ export const ordersModule = defineModule({
       CREATE INDEX orders_by_payment ON orders (json_extract(json, '$.payment'))
         WHERE json_extract(json, '$.payment') IS NOT NULL;
       -- The orders that need action, by whether they have a hold and how they have yet to be paid.
-      CREATE INDEX open_orders ON orders (iif(json_type(json, '$.holds') IS NOT NULL, 'held', iif(status = 'placed'
-        AND json_extract(json, '$.total') > 0, iif(json_type(json, '$.requiresShipping') IS NOT NULL, 'no-parcel',
+      CREATE INDEX open_orders
+        ON orders (iif(json_type(json, '$.holds') IS NOT NULL, 'held', iif(status = 'placed'
+        AND json_extract(json, '$.total') > 0,
+        iif(json_type(json, '$.requiresShipping') IS NOT NULL, 'no-parcel',
         ifnull(json_extract(json, '$.paymentMethod'), 'none')), 'paid')))
         WHERE status IN ('placed', 'paid');
       CREATE INDEX orders_in_review ON orders (json_type(json, '$.publishedRevision'))
         WHERE json_type(json, '$.publishedRevision') IS NOT NULL;
       CREATE INDEX shipped_unpaid_orders ON orders (status)
-        WHERE status = 'shipped' AND ifnull(json_extract(json, '$.payment'), 'partially-paid') = 'partially-paid';
+        WHERE status = 'shipped'
+          AND ifnull(json_extract(json, '$.payment'), 'partially-paid') = 'partially-paid';
       CREATE TABLE restored_intents ("order" TEXT PRIMARY KEY) WITHOUT ROWID;
       CREATE TABLE order_contacts (
         log_index INTEGER PRIMARY KEY, contact TEXT, note TEXT, tracking TEXT, is_erasure_pending INTEGER,

@@ -97,8 +97,9 @@ const ofOrder = 'log_index = (SELECT log_index FROM orders WHERE id = ?)'
 
 type UpdateRow = Omit<OrderUpdate, 'tags'> & { tags: string }
 
-const selectOrder = `SELECT o.json, o.changed_index, c.contact, c.note, c.metadata, c.tracking, c.is_erasure_pending FROM orders o
-  LEFT JOIN order_contacts c USING (log_index)`
+const selectOrder = `SELECT o.json, o.changed_index, c.contact, c.note, c.metadata, c.tracking,
+  c.is_erasure_pending
+  FROM orders o LEFT JOIN order_contacts c USING (log_index)`
 
 /** Returns the column `metadata` of `order_contacts`. */
 function encodeMetadata({ metadata, lineMetadata, editedMetadata }: OrderRecord): string | null {
@@ -182,7 +183,8 @@ export class OrderTable {
   insert(order: OrderRecord, index: LogIndex, tags: readonly Tag[]): void {
     const json = JSON.stringify(omitPersonalData(order))
     this.#connection.run(
-      'INSERT INTO orders (log_index, id, user, status, changed_index, tags, json) VALUES (?, ?, ?, ?, ?, ?, ?)',
+      `INSERT INTO orders (log_index, id, user, status, changed_index, tags, json)
+        VALUES (?, ?, ?, ?, ?, ?, ?)`,
       index,
       order.id,
       order.user,
@@ -196,7 +198,8 @@ export class OrderTable {
     this.appendEvent(order, order.number === null ? order.status : 'placed')
     if (Object.keys(pickPersonalData(order)).length === 0) return
     this.#connection.run(
-      'INSERT INTO order_contacts (log_index, contact, note, metadata, is_erasure_pending) VALUES (?, ?, ?, ?, ?)',
+      `INSERT INTO order_contacts (log_index, contact, note, metadata, is_erasure_pending)
+        VALUES (?, ?, ?, ?, ?)`,
       index,
       order.contact === undefined ? null : JSON.stringify(order.contact),
       order.note ?? null,
@@ -272,7 +275,8 @@ export class OrderTable {
 
   /** Returns some of the orders with an e-mail address that belong to no account, and are not erased. */
   findGuestOrders(email: string, limit: number): OrderId[] {
-    const sql = `SELECT id FROM order_contacts INDEXED BY order_contacts_by_email CROSS JOIN orders USING (log_index)
+    const sql = `SELECT id FROM order_contacts INDEXED BY order_contacts_by_email
+      CROSS JOIN orders USING (log_index)
       WHERE ${contactEmail} = lower(?) AND ${hasNoAccount} LIMIT ?`
     return this.#connection.all<{ id: OrderId }>(sql, email, limit).map(({ id }) => id)
   }

@@ -29,9 +29,12 @@ export const paymentsModule = defineModule({
         json TEXT NOT NULL
       ) WITHOUT ROWID;
       CREATE INDEX stripe_orders_open ON stripe_orders (is_open, "order", changed_ms) WHERE is_open = 1;
-      CREATE INDEX stripe_orders_pending ON stripe_orders (has_pending_refund, changed_ms) WHERE has_pending_refund = 1;
-      CREATE INDEX stripe_orders_failed ON stripe_orders (has_failed_refund, changed_ms) WHERE has_failed_refund = 1;
-      CREATE INDEX stripe_orders_disputed ON stripe_orders (has_open_dispute, changed_ms) WHERE has_open_dispute = 1;
+      CREATE INDEX stripe_orders_pending ON stripe_orders (has_pending_refund, changed_ms)
+        WHERE has_pending_refund = 1;
+      CREATE INDEX stripe_orders_failed ON stripe_orders (has_failed_refund, changed_ms)
+        WHERE has_failed_refund = 1;
+      CREATE INDEX stripe_orders_disputed ON stripe_orders (has_open_dispute, changed_ms)
+        WHERE has_open_dispute = 1;
       CREATE TABLE stripe_payments (id TEXT PRIMARY KEY, "order" TEXT NOT NULL) WITHOUT ROWID;
       -- A settled payment stays, or the next primary would find it among Stripe's events again.
       CREATE TABLE stripe_unmatched (

@@ -44,8 +44,8 @@ export class StripeTable {
       ({ status, failure }) => status === 'failed' && failure !== withdrawnFailure,
     )
     this.#connection.run(
-      `INSERT OR REPLACE INTO stripe_orders ("order", is_open, has_pending_refund, has_failed_refund, has_open_dispute,
-        changed_ms, json) VALUES (?, ?, ?, ?, ?, ?, ?)`,
+      `INSERT OR REPLACE INTO stripe_orders ("order", is_open, has_pending_refund, has_failed_refund,
+        has_open_dispute, changed_ms, json) VALUES (?, ?, ?, ?, ?, ?, ?)`,
       order,
       Number(isOpen),
       Number(refunds.some(isPending)),

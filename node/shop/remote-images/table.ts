@@ -164,7 +164,8 @@ export class RemoteImageTable {
 
   /** Returns the images after the id `after` whose last attempt failed. */
   listFailures(after: number, limit: number): RemoteImage[] {
-    const sql = `${select} INDEXED BY remote_images_failing WHERE failure IS NOT NULL AND id > ? ORDER BY id LIMIT ?`
+    const sql = `${select} INDEXED BY remote_images_failing WHERE failure IS NOT NULL AND id > ?
+      ORDER BY id LIMIT ?`
     return this.#connection.all<Row>(sql, after, limit).map(toImage)
   }
 }

@@ -4,8 +4,8 @@ import { ensureLength } from './arrays.ts'
 
 /** What a fingerprint covers. */
 export type FingerprintedRow = ProductRow & { readonly id: number; readonly created: number }
-const rowSql = `SELECT id, status, category, vendor, price, created_version AS created, title_key AS title, handle, tags,
-  json FROM products`
+const rowSql = `SELECT id, status, category, vendor, price, created_version AS created, title_key AS title,
+  handle, tags, json FROM products`
 /** Selects the `FingerprintedRow`s after an id, up to a limit. */
 export const rowsAfterSql = `${rowSql} WHERE id > ? ORDER BY id LIMIT ?`
 /** Selects the `FingerprintedRow`s whose ids are in a JSON array. That is twice as fast as one statement per row. */

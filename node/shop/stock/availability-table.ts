@@ -105,7 +105,8 @@ export class AvailabilityTable {
   put(row: Row): void {
     const { variant, isSoldOut, soldOutIndex, backorderThreshold, revision } = row
     const hasFlipped = isSoldOut !== (this.#get(variant)?.isSoldOut ?? 0)
-    const sql = `INSERT OR REPLACE INTO availability (variant, is_sold_out, sold_out_index, backorder_threshold, is_low, revision)
+    const sql = `INSERT OR REPLACE INTO availability (variant, is_sold_out, sold_out_index,
+      backorder_threshold, is_low, revision)
       VALUES (?, ?, ?, ?, ?, ?)`
     this.#connection.run(sql, variant, isSoldOut, soldOutIndex, backorderThreshold, row.isLow, revision)
     this.#cache.delete(variant)

@@ -28,7 +28,8 @@ export type StockRows = CatalogRows & { readonly stock: StockTable; readonly ava
 
 const pageSql = {
   tracked: 'SELECT variant FROM stock WHERE variant > ? ORDER BY variant LIMIT ?',
-  low: 'SELECT variant FROM stock INDEXED BY stock_low WHERE quantity <= 5 AND variant > ? ORDER BY variant LIMIT ?',
+  low: `SELECT variant FROM stock INDEXED BY stock_low WHERE quantity <= 5 AND variant > ?
+    ORDER BY variant LIMIT ?`,
   'sold-out': `SELECT variant FROM stock INDEXED BY stock_sold_out
     WHERE quantity <= 0 AND allows_oversell = 0 AND variant > ? ORDER BY variant LIMIT ?`,
 } as const satisfies { [filter in TrackedFilter]: string }
@@ -146,7 +147,8 @@ export class StockTable {
 
   #write(variant: VariantId, before: StockLevel | null, after: StockLevel | null, index: LogIndex): void {
     const sql = `INSERT INTO stock (variant, quantity, allows_oversell) VALUES (?, ?, ?)
-      ON CONFLICT (variant) DO UPDATE SET quantity = excluded.quantity, allows_oversell = excluded.allows_oversell`
+      ON CONFLICT (variant) DO UPDATE
+        SET quantity = excluded.quantity, allows_oversell = excluded.allows_oversell`
     if (after === null) this.#connection.run('DELETE FROM stock WHERE variant = ?', variant)
     else this.#connection.run(sql, variant, after.quantity, Number(after.allowsOversell))
     const isAvailable = canSell(after)

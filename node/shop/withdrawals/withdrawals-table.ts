@@ -32,7 +32,8 @@ const select = `SELECT id, received_at_ms AS receivedAtMs, statement, email_key 
   order_number AS orderNumber, is_late AS isLate, receipt, resolved_at_ms AS resolvedAtMs FROM withdrawals`
 const pageSql = {
   any: `${select} WHERE number < ? ORDER BY number DESC LIMIT ?`,
-  open: `${select} INDEXED BY open_withdrawals WHERE resolved_at_ms IS NULL AND number < ? ORDER BY number DESC LIMIT ?`,
+  open: `${select} INDEXED BY open_withdrawals WHERE resolved_at_ms IS NULL AND number < ?
+    ORDER BY number DESC LIMIT ?`,
   resolved: `${select} INDEXED BY resolved_withdrawals WHERE resolved_at_ms IS NOT NULL AND number < ?
     ORDER BY number DESC LIMIT ?`,
 }
@@ -72,7 +73,8 @@ export class WithdrawalTable {
   /** Stores a new withdrawal, and publishes `withdrawal.received`. */
   insert(row: WithdrawalRow): void {
     this.#connection.run(
-      `INSERT INTO withdrawals (id, received_at_ms, statement, email_key, account, "order", order_number, is_late, receipt)
+      `INSERT INTO withdrawals (id, received_at_ms, statement, email_key, account, "order", order_number,
+        is_late, receipt)
         VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?)`,
       row.id,
       row.receivedAtMs,
@@ -123,8 +125,8 @@ export class WithdrawalTable {
   }
 
   countOpen(max: number): number {
-    const sql =
-      'SELECT 1 FROM withdrawals INDEXED BY open_withdrawals WHERE resolved_at_ms IS NULL AND number > 0 LIMIT ?'
+    const sql = `SELECT 1 FROM withdrawals INDEXED BY open_withdrawals
+      WHERE resolved_at_ms IS NULL AND number > 0 LIMIT ?`
     return this.#connection.numbers(sql, max).length
   }
 
@@ -146,7 +148,8 @@ export class WithdrawalTable {
 
   /** Erases a statement, unless it goes with its order's pending erasure. Skips an unknown id. */
   erase(id: string): void {
-    const sql = `${erase} WHERE id = ? AND NOT EXISTS (SELECT 1 FROM orders JOIN order_contacts USING (log_index)
+    const sql = `${erase} WHERE id = ? AND NOT EXISTS (SELECT 1
+      FROM orders JOIN order_contacts USING (log_index)
       WHERE orders.id = withdrawals."order" AND is_erasure_pending = 1)`
     this.#connection.run(sql, id)
   }

@@ -33,6 +33,9 @@ function importHref(id: string): string {
 }
 
 function fileForm(): Html {
+  const hint = t(
+    'Choose an export of products, stock, customers or redirects from Shopify, WooCommerce or Souk, or drop it on this page.',
+  )
   return html`<form
     method="post"
     action="${path}"
@@ -43,9 +46,7 @@ function fileForm(): Html {
     ${hidden({ key: randomUUID(), dryRun: 'true' })}
     <label class="drop"
       >${t('File')}
-      <small
-        >${t('Choose an export of products, stock, customers or redirects from Shopify, WooCommerce or Souk, or drop it on this page.')}</small
-      >
+      <small>${hint}</small>
       <input type="file" name="file" required
     /></label>
     <label
@@ -137,27 +138,35 @@ function nextStepHtml(job: ImportJob): Html | '' {
   const count = created + updated
   if (count === 0 && job.answer?.redirectsCreated === undefined)
     return html`<p>${t('There is nothing to import.')} <a href="${path}">${t('Choose another file')}</a></p>`
+  const label = kind
+    ? t(listTexts[kind].confirm, { count })
+    : t('Import {count, plural, one {# product} other {# products}}', { count })
+  const caution = t('Nobody gets an email. An import can’t be undone, except by erasing each customer.')
+  const customersNote = kind === 'customers' ? html`<small>${caution}</small>` : ''
   return html`<form method="post" action="${importHref(id)}" class="confirm-form row">
-    <button>
-      ${kind ? t(listTexts[kind].confirm, { count }) : t('Import {count, plural, one {# product} other {# products}}', { count })}
-    </button>
-    ${kind === 'customers' ? html`<small>${t('Nobody gets an email. An import can’t be undone, except by erasing each customer.')}</small>` : ''}
+    <button>${label}</button>
+    ${customersNote}
     ${rejectedLines === 0 ? '' : html`<small>${t('Lines with errors will be skipped.')}</small>`}
     <a href="${path}">${t('Choose another file')}</a>
   </form>`
 }
 
+function describeProgress({ kind, read, products, done }: ImportJob): string {
+  if (kind) return t('{count, plural, one {# line} other {# lines}} read', { count: read })
+  if (products === 0) return t('{count, plural, one {# product} other {# products}} read', { count: read })
+  return t('{done} of {count, plural, one {# product} other {# products}}', { done, count: products })
+}
+
 /** Renders an import's status page. While the import runs, htmx polls it; without JavaScript, a link reloads it. */
 function jobView(shop: AppContext, job: ImportJob, message: Content = ''): View {
-  const { id, state, read, products, done, answer, problem, endedAt } = job
+  const { id, state, products, done, answer, problem, endedAt } = job
   const title = t(headlines[state][job.dryRun ? 1 : 0])
   const href = importHref(id)
-  const polling = `hx-get="${href}" hx-trigger="every 1s" hx-select="#import" hx-target="#import" hx-swap="outerHTML"`
+  const polling =
+    `hx-get="${href}" hx-trigger="every 1s" ` + 'hx-select="#import" hx-target="#import" hx-swap="outerHTML"'
   const amount = products === 0 ? '' : html`value="${done}" max="${products}"`
   const progress = html`<progress aria-label="${title}" ${amount}></progress>
-    <p>
-      ${job.kind ? t('{count, plural, one {# line} other {# lines}} read', { count: read }) : products === 0 ? t('{count, plural, one {# product} other {# products}} read', { count: read }) : t('{done} of {count, plural, one {# product} other {# products}}', { done, count: products })}
-    </p>
+    <p>${describeProgress(job)}</p>
     ${refreshLink(href)}`
   const body = html`<section id="import" data-state="${state}" ${endedAt === null ? raw(polling) : ''}>
     <h1>${title}</h1>

@@ -25,8 +25,9 @@ export function differenceTable({ i18n }: AppContext, { diff = [] }: Pick<Import
       changeHtml(i18n, one),
     ]
   })
+  const limitNote = t('Showing the first {count}. Use the API to see more.', { count: previewRowsMax })
   return html`${titledTable(t('Changes'), 'list differences', [t('Product'), t('noun|Change')], rows)}
-  ${diff.length > previewRowsMax ? html`<p>${t('Showing the first {count}. Use the API to see more.', { count: previewRowsMax })}</p>` : ''}`
+  ${diff.length > previewRowsMax ? html`<p>${limitNote}</p>` : ''}`
 }
 
 function redirectTable({ diff = [] }: ImportReport): Html[] {
@@ -56,8 +57,9 @@ function warningHtml({ message, count, products }: ImportWarning, isDryRun: bool
     return html`${index === 0 ? '' : ', '}${name}`
   })
   const rest = count > names.length ? ', …' : ''
+  const total = t('{count, plural, one {# product} other {# products}}', { count })
   return html`${translateMessage(message)}
-  ${count === 0 ? '' : html`<small>${t('{count, plural, one {# product} other {# products}}', { count })}: ${names}${rest}</small>`}`
+  ${count === 0 ? '' : html`<small>${total}: ${names}${rest}</small>`}`
 }
 
 /** Renders the warnings of an import or a bulk change. A dry run of an import names lines, because its products may not exist. */

@@ -12,27 +12,39 @@ const translations = {
   name: 'Name|Nom|Nombre|Nome|Naam|Имя',
   published: 'Published|Veröffentlicht|Publié|Publicado|Pubblicato|Gepubliceerd|Опубликован|status',
   visibility:
-    'Visibility in catalog|Visibility in catalogue|Sichtbarkeit im Katalog|Visibilité dans le catalogue|Visibilidad en el catálogo|Visibilità nel catalogo|Visibilidade no catálogo|Zichtbaarheid in catalogus|Видимость в каталоге|catalog_visibility',
+    'Visibility in catalog|Visibility in catalogue|Sichtbarkeit im Katalog|Visibilité dans le catalogue|' +
+    'Visibilidad en el catálogo|Visibilità nel catalogo|Visibilidade no catálogo|' +
+    'Zichtbaarheid in catalogus|Видимость в каталоге|catalog_visibility',
   shortDescription:
-    'Short description|Kurzbeschreibung|Description courte|Descripción corta|Breve descrizione|Descrição curta|Korte beschrijving|Короткое описание|Краткое описание',
+    'Short description|Kurzbeschreibung|Description courte|Descripción corta|Breve descrizione|' +
+    'Descrição curta|Korte beschrijving|Короткое описание|Краткое описание',
   description: 'Description|Beschreibung|Descripción|Descrizione|Descrição|Beschrijving|Описание',
   saleStart:
-    'Date sale price starts|Datum, an dem Angebotspreis beginnt|Date de début de promo|Día en que empieza el precio rebajado|Data di partenza del prezzo in saldo|date_on_sale_from',
+    'Date sale price starts|Datum, an dem Angebotspreis beginnt|Date de début de promo|' +
+    'Día en que empieza el precio rebajado|Data di partenza del prezzo in saldo|date_on_sale_from',
   saleEnd:
-    'Date sale price ends|Datum, an dem Angebotspreis endet|Date de fin de promo|Día en que termina el precio rebajado|Data in cui termina l’offerta|date_on_sale_to',
+    'Date sale price ends|Datum, an dem Angebotspreis endet|Date de fin de promo|' +
+    'Día en que termina el precio rebajado|Data in cui termina l’offerta|date_on_sale_to',
   taxStatus:
-    'Tax status|Steuerstatus|État de la TVA|Estado del impuesto|Stato delle imposte|Status do imposto|Btw status',
+    'Tax status|Steuerstatus|État de la TVA|Estado del impuesto|Stato delle imposte|' +
+    'Status do imposto|Btw status',
   taxClass:
-    'Tax class|Steuerklasse|Classe de TVA|Clase de impuesto|Aliquota di imposta|Classe de imposto|Belastingklasse|Налоговый класс',
+    'Tax class|Steuerklasse|Classe de TVA|Clase de impuesto|Aliquota di imposta|Classe de imposto|' +
+    'Belastingklasse|Налоговый класс',
   inStock:
-    'In stock?|Vorrätig?|En stock ?|¿En inventario?|¿Existencias?|Em estoque?|Op voorraad?|В наличии?|stock_status',
+    'In stock?|Vorrätig?|En stock ?|¿En inventario?|¿Existencias?|Em estoque?|Op voorraad?|' +
+    'В наличии?|stock_status',
   stock: 'Stock|Lager|Lagerbestand|Bestand|Inventario|Magazzino|Estoque|Voorraad|Запасы|stock_quantity',
   backorders:
-    'Backorders allowed?|Lieferrückstände erlaubt?|Autoriser les commandes de produits en rupture ?|¿Permitir reservas de productos agotados?|Abilita gli ordini arretrati?|São permitidas encomendas?|Nabestellingen toestaan?|Возможен ли предзаказ?|backorders',
+    'Backorders allowed?|Lieferrückstände erlaubt?|Autoriser les commandes de produits en rupture ?|' +
+    '¿Permitir reservas de productos agotados?|Abilita gli ordini arretrati?|São permitidas encomendas?|' +
+    'Nabestellingen toestaan?|Возможен ли предзаказ?|backorders',
   salePrice:
-    'Sale price|Angebotspreis|Tarif promo|Precio rebajado|Prezzo in offerta|Preço promocional|Actieprijs|Акционная цена',
+    'Sale price|Angebotspreis|Tarif promo|Precio rebajado|Prezzo in offerta|Preço promocional|Actieprijs|' +
+    'Акционная цена',
   regularPrice:
-    'Regular price|Regulärer Preis|Tarif régulier|Precio normal|Prezzo di listino|Preço|Reguliere prijs|Базовая цена',
+    'Regular price|Regulärer Preis|Tarif régulier|Precio normal|Prezzo di listino|Preço|' +
+    'Reguliere prijs|Базовая цена',
   categories: 'Categories|Kategorien|Categorías|Categorie|Categorieën|Категории|category_ids',
   tags: 'Tags|Schlagwörter|Étiquettes|Etiquetas|Tag|Etichette|Метки|tag_ids',
   images: 'Images|Bilder|Imágenes|Immagini|Immagine|Imagens|Afbeeldingen|Изображения',
@@ -47,11 +59,16 @@ type Field = keyof typeof translations
 const guiding: readonly string[] = ['id', 'visibility', 'saleStart', 'saleEnd', 'position'] satisfies Field[]
 
 const attributeTranslations = {
-  name: 'Attribute # name|Attribut # Name|Nom de l’attribut #|Nombre del atributo #|Nome dell’attributo #|Attributo # nome|Nome do atributo #|Attribuut # naam|Имя атрибута #|Название атрибута #',
+  name:
+    'Attribute # name|Attribut # Name|Nom de l’attribut #|Nombre del atributo #|Nome dell’attributo #|' +
+    'Attributo # nome|Nome do atributo #|Attribuut # naam|Имя атрибута #|Название атрибута #',
   value:
-    'Attribute # value(s)|Attribut # Wert(e)|Valeur(s) de l’attribut #|Valor(es) del atributo #|Valore dell’attributo #|Attributo # valuta(e)|Valores do atributo #|Attribuut # waarde(n)|Значение(-я) аттрибута(-ов) #|Значения атрибутов #',
+    'Attribute # value(s)|Attribut # Wert(e)|Valeur(s) de l’attribut #|Valor(es) del atributo #|' +
+    'Valore dell’attributo #|Attributo # valuta(e)|Valores do atributo #|Attribuut # waarde(n)|' +
+    'Значение(-я) аттрибута(-ов) #|Значения атрибутов #',
   visible:
-    'Attribute # visible|Attribut # sichtbar|Attribut # visible|Atributo visible #|Attributo # visibile|Visibilidade do atributo #',
+    'Attribute # visible|Attribut # sichtbar|Attribut # visible|Atributo visible #|Attributo # visibile|' +
+    'Visibilidade do atributo #',
 }
 /** The most attributes that are read. The columns of further ones are reported as ignored. */
 const attributesMax = 100

@@ -13,7 +13,8 @@ const entities: { readonly [entity: string]: string } = {
   nbsp: ' ',
 }
 const blockTag =
-  '</?(?:p|div|ul|ol|li|dl|dt|dd|h[1-6]|table|thead|tbody|tfoot|tr|th|td|blockquote|pre|hr|figure|section|style|script)\\b'
+  '</?(?:p|div|ul|ol|li|dl|dt|dd|h[1-6]|table|thead|tbody|tfoot|tr|th|td|blockquote|pre|hr|figure|' +
+  'section|style|script)\\b'
 const startsWithBlock = new RegExp(`^(?:${blockTag}|<!--)`, 'i')
 const endsWithBreak = new RegExp(`(?:${blockTag}[^<>]*>|<br ?/?>|-->)$`, 'i')
 

@@ -83,7 +83,8 @@ export class IncarnationTracker {
       throw new SoukError('forbidden', `this node’s data went back in time (a restored copy?); ${remedy}`)
     const { log, shop } = this.#options.stores
     if (hello.knows === null || log.hasIncarnation(hello.knows)) return
-    const reason = `this directory is an old copy: ${hello.node} has seen this node run after the copy was made; ${remedy}`
+    const reason =
+      `this directory is an old copy: ${hello.node} has seen this node run after the copy was made; ` + remedy
     // Believe that this node's data directory is stale only if a member says so: a non-member could forge the claim.
     if (shop.members.all().some((member) => member.id === id)) {
       this.#isRolledBack = true

@@ -140,7 +140,8 @@ export class Admission {
     if ((await transport.resolve(p2p)).length > 0) return
     throw new SoukError(
       'conflict',
-      `${nodeConfig.node} finds no host for ${p2p}, this node's advertised address; give it another --p2p-public`,
+      `${nodeConfig.node} finds no host for ${p2p}, this node's advertised address; ` +
+        'give it another --p2p-public',
     )
   }
 

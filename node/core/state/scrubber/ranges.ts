@@ -100,7 +100,8 @@ export class RowRanges {
       throw new SoukError('invalid-request', 'there is no such range of rows')
     const keys = table.keys.map(quote).join(', ')
     const start = after === null ? 'true' : `(${keys}) > (${after.map(() => '?').join(', ')})`
-    const from = `FROM ${quote(name)} WHERE ${start} AND ${name === 'meta' ? this.#metaFilter : 'true'} ORDER BY ${keys} LIMIT ?`
+    const filter = name === 'meta' ? this.#metaFilter : 'true'
+    const from = `FROM ${quote(name)} WHERE ${start} AND ${filter} ORDER BY ${keys} LIMIT ?`
     // octet_length does not load the value.
     const size = table.columns.map((column) => `ifnull(octet_length(${quote(column)}), 0)`).join(' + ')
     return { table, size, keys, from }

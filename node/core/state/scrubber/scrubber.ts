@@ -194,7 +194,8 @@ export class Scrubber {
         if (result.verdict !== 'disputed') continue
         logger.error(
           { table },
-          'the voters’ rows differ and no majority agrees; automatic repair is impossible, an operator must intervene',
+          'the voters’ rows differ and no majority agrees; ' +
+            'automatic repair is impossible, an operator must intervene',
         )
         isDisputed = true
         break

@@ -279,7 +279,8 @@ export class SnapshotTransfer {
     if (request.catalogVersion < own && shop.diverged() === null)
       throw new SoukError(
         'conflict',
-        `the snapshot has catalog version ${request.catalogVersion}, older than ${own} here; waiting for a newer one`,
+        `the snapshot has catalog version ${request.catalogVersion}, older than ${own} here; ` +
+          'waiting for a newer one',
       )
     await this.#receive('full', from, request)
     this.#catalogPause = null

@@ -47,8 +47,11 @@ export type Listing = {
 
 const root = 'shops/'
 const checksumLength = 32
-const keyPattern =
-  /^shops\/([0-9a-f]{32})\/(?:images\/([0-9a-f]{32})|([0-9a-f]{32})\/(full|part|log|erased)\/(\d+(?:-\d+)*))-(\d+)-[0-9a-f]{12}-[0-9a-f]{32}(?:\.plain|\.[0-9a-f]{8}\.age)?$/
+const keyPattern = new RegExp(
+  String.raw`^shops\/([0-9a-f]{32})\/` +
+    String.raw`(?:images\/([0-9a-f]{32})|([0-9a-f]{32})\/(full|part|log|erased)\/(\d+(?:-\d+)*))` +
+    String.raw`-(\d+)-[0-9a-f]{12}-[0-9a-f]{32}(?:\.plain|\.[0-9a-f]{8}\.age)?$`,
+)
 
 /** Marks an object that is not encrypted, in the listing of a reader with a backup key. */
 export const plainSuffix = '.plain'

@@ -64,7 +64,8 @@ export function decodeSegment(object: Uint8Array): z.infer<typeof entrySchema>[]
   if (object[0] === oldestBackupVersion)
     throw new SoukError(
       'invalid-request',
-      `the log in this bucket was written by 1.0.0-rc.1, and nothing was changed. ${describeMove('restore the bucket and start the node')}`,
+      'the log in this bucket was written by 1.0.0-rc.1, and nothing was changed. ' +
+        describeMove('restore the bucket and start the node'),
     )
   return [...decodeObject(object, entrySchema)]
 }

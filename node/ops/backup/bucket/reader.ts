@@ -39,7 +39,8 @@ export class BucketReader {
       const bytes = await this.#bucket.get(key)
       this.checked.add(key)
       if (bytes !== null && matchesKey(key, bytes)) return bytes
-      damage = `${this.locate(key)} ${bytes === null ? 'is missing' : isWhole ? 'fails its checksum' : 'has the wrong size'}`
+      const defect = bytes === null ? 'is missing' : isWhole ? 'fails its checksum' : 'has the wrong size'
+      damage = `${this.locate(key)} ${defect}`
     }
     return damage
   }

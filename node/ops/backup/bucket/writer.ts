@@ -227,7 +227,8 @@ export class BucketWriter {
     if (isAhead || (entry !== undefined && !isDamaged(entry) && computeEntryCrc(entry) !== last?.lastCrc))
       throw new SoukError(
         'conflict',
-        '--backup-to has changes that this cluster lacks, so it runs from an old copy of its disks; restore from the bucket, or choose another prefix',
+        '--backup-to has changes that this cluster lacks, so it runs from an old copy of its disks; ' +
+          'restore from the bucket, or choose another prefix',
       )
     return {
       own,

@@ -116,7 +116,8 @@ function applyEntries(stores: RestoringStores, entries: readonly LogEntry[], rep
     )
   if (applier.applied.index === last) return true
   replay.onDamage(
-    `this release does not have the rules of log entry ${applier.applied.index + 1}; ${adviseRelease(stores)}`,
+    `this release does not have the rules of log entry ${applier.applied.index + 1}; ` +
+      adviseRelease(stores),
     shop.lastChange().atMs,
   )
   return false

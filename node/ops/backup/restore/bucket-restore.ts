@@ -322,12 +322,14 @@ class Restore {
           each.log[0]!.from < next.changedIndex
         )
           this.#notes.push(
-            `no time between ${formatInstant(atMs)} and ${formatInstant(next.changedAtMs)} can be restored: ${reader.locate(formatStem(each, 'log', { from: index + 1 }))}-* is missing`,
+            `no time between ${formatInstant(atMs)} and ${formatInstant(next.changedAtMs)} can be ` +
+              `restored: ${reader.locate(formatStem(each, 'log', { from: index + 1 }))}-* is missing`,
           )
       }
     }
     this.#notes.push(
-      `objects checked: ${reader.checked.size}; the backups go back to ${formatInstant(timeline.full[0]!.changedAtMs)}`,
+      `objects checked: ${reader.checked.size}; ` +
+        `the backups go back to ${formatInstant(timeline.full[0]!.changedAtMs)}`,
     )
   }
 }

@@ -9,7 +9,8 @@ const createdAt = `json_extract(json, '$.createdAt')`
 const stepEndSql = `SELECT ${createdAt} AS at FROM orders INDEXED BY orders_by_created
   WHERE ${createdAt} > ? AND ${createdAt} < ? ORDER BY ${createdAt} LIMIT 1 OFFSET ${ordersPerStep}`
 /** Most orders have an invoice as their latest document, which spares reading their JSON. */
-const uninvoicedSql = `SELECT id, json ->> 'number' AS number, json ->> 'total' AS total FROM orders INDEXED BY orders_by_created
+const uninvoicedSql = `SELECT id, json ->> 'number' AS number, json ->> 'total' AS total
+  FROM orders INDEXED BY orders_by_created
   WHERE ${createdAt} >= ? AND ${createdAt} < ? AND CASE
     WHEN (SELECT kind = 'invoice' AND total > 0 FROM invoices WHERE "order" = orders.id
       ORDER BY id DESC LIMIT 1) THEN 0

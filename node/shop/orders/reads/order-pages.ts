@@ -33,10 +33,12 @@ const dueMethod = `iif(json_type(json, '$.holds') IS NOT NULL, 'held', iif(statu
   AND json_extract(json, '$.total') > 0, iif(json_type(json, '$.requiresShipping') IS NOT NULL, 'no-parcel',
   ifnull(json_extract(json, '$.paymentMethod'), 'none')), 'paid'))`
 /** A deleted order is listed only if the shop owes something for it after all. The status spares most orders the parsing. */
-const isListed = `(status NOT IN ('cancelled', 'refused') OR json ->> 'isDeleted' IS NULL OR json ->> 'payment' IS NOT NULL)`
+const isListed = `(status NOT IN ('cancelled', 'refused') OR json ->> 'isDeleted' IS NULL
+  OR json ->> 'payment' IS NOT NULL)`
 
 /** Matches the contacts with the e-mail address that follows it, by the index `order_contacts_by_email`. */
-export const contactEmail = `is_erasure_pending IS NULL AND lower(contact ->> '$.email') > '' AND lower(contact ->> '$.email')`
+export const contactEmail = `is_erasure_pending IS NULL AND lower(contact ->> '$.email') > ''
+  AND lower(contact ->> '$.email')`
 
 /** The account to which an order's guest has logged in, or else its user. */
 export const owner = 'ifnull((SELECT account FROM linked_guests WHERE guest = user), user)'
@@ -123,7 +125,8 @@ function toOpenFilter(
   return { index: 'open_orders', expression, keys, check, values: keys }
 }
 
-const isShippedUnpaid = `status = 'shipped' AND ifnull(json_extract(json, '$.payment'), 'partially-paid') = 'partially-paid'`
+const isShippedUnpaid = `status = 'shipped'
+  AND ifnull(json_extract(json, '$.payment'), 'partially-paid') = 'partially-paid'`
 /** The index also has the unpaid orders that were free, or credited in full. */
 const shippedUnpaidFilter: Filter = {
   index: 'shipped_unpaid_orders',
@@ -150,7 +153,8 @@ const unresolvedFilter: Filter = {
 }
 
 function toEmailFilter(email: string): Filter {
-  const check = `EXISTS (SELECT 1 FROM order_contacts WHERE log_index = orders.log_index AND ${contactEmail} = ?)`
+  const check = `EXISTS (SELECT 1 FROM order_contacts
+    WHERE log_index = orders.log_index AND ${contactEmail} = ?)`
   const keys = [foldEmail(email)]
   return {
     table: 'order_contacts',
@@ -310,7 +314,8 @@ function selectMatches(
     return reader.numbers(`${select} CROSS JOIN orders USING (log_index) WHERE ${checks} LIMIT ?`, ...bound)
   // The values of the shopper's metadata are searched as part of the note.
   const details = `ifnull(contact, ''), iif(metadata IS NULL, ifnull(note, ''),
-    concat_ws(char(10), note, (SELECT group_concat(atom, char(10)) FROM json_tree(metadata)))), ifnull(tracking, '')`
+    concat_ws(char(10), note, (SELECT group_concat(atom, char(10)) FROM json_tree(metadata)))),
+    ifnull(tracking, '')`
   const sql =
     pass === 'customer'
       ? `${select} CROSS JOIN order_contacts USING (log_index) CROSS JOIN orders USING (log_index)

@@ -2,7 +2,8 @@ import type { Connection } from '../../../core/sqlite/connection.ts'
 import type { Meta } from '../../../core/sqlite/meta.ts'
 import type { LogIndex, OrderId } from '../../../util/ids.ts'
 
-const listed = `FROM orders INDEXED BY orders_in_review WHERE json_type(json, '$.publishedRevision') = 'integer' LIMIT ?`
+const listed = `FROM orders INDEXED BY orders_in_review
+  WHERE json_type(json, '$.publishedRevision') = 'integer' LIMIT ?`
 
 /** The state of the review that follows a restore or recovery. */
 export class ReviewTable {

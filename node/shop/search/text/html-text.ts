@@ -3,13 +3,15 @@ type Characters = ReadonlyMap<string, string>
 /** The accents in names such as `&uuml;`. */
 // prettier-ignore
 const accents: Characters = new Map(Object.entries({
-  grave: '\u0300', acute: '\u0301', circ: '\u0302', tilde: '\u0303', uml: '\u0308', ring: '\u030a', caron: '\u030c', cedil: '\u0327',
+  grave: '\u0300', acute: '\u0301', circ: '\u0302', tilde: '\u0303', uml: '\u0308', ring: '\u030a',
+  caron: '\u030c', cedil: '\u0327',
 }))
 /** The other entities that can be part of a term. */
 // prettier-ignore
 const named: Characters = new Map(Object.entries({
   amp: '&', quot: '"', rdquo: '"', apos: "'", rsquo: "'", shy: '', times: '×', sup2: '²', sup3: '³',
-  frac12: '½', frac14: '¼', frac34: '¾', szlig: 'ß', aelig: 'æ', oelig: 'œ', oslash: 'ø', eth: 'ð', thorn: 'þ',
+  frac12: '½', frac14: '¼', frac34: '¾',
+  szlig: 'ß', aelig: 'æ', oelig: 'œ', oslash: 'ø', eth: 'ð', thorn: 'þ',
 }))
 
 function decodeEntity(_entity: string, decimal?: string, hexadecimal?: string, name?: string): string {

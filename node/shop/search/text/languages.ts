@@ -33,7 +33,9 @@ function swapEndings(word: string, endings: Endings, rootLengthMin: number): str
 
 const englishEndings = ['', 's', 'es', 'e', 'y', 'ies', 'ing', 'ed']
 // prettier-ignore
-const englishIrregulars: Endings = [['f', 'ves'], ['fe', 'ves'], ['man', 'men'], ['foot', 'feet'], ['mouse', 'mice']]
+const englishIrregulars: Endings = [
+  ['f', 'ves'], ['fe', 'ves'], ['man', 'men'], ['foot', 'feet'], ['mouse', 'mice'],
+]
 
 /** Returns the inflections that the stemmer confirms. Equal stems alone would also make "organ" a form of "organizer". */
 function inflectEnglish(word: string): string[] {

@@ -40,7 +40,8 @@ export const unitSymbols: ReadonlyMap<string, string> = new Map(
 )
 
 /** As in ".5 oz". Without a unit, the point may be no part of the number, as in ".925 silver". */
-const withoutZero = String.raw`(?<![\p{L}\p{N}.])\.\d+(?="| ?(?:${[...unitSymbols.keys()].join('|')})(?!\p{L}))`
+const withoutZero =
+  String.raw`(?<![\p{L}\p{N}.])\.\d+` + String.raw`(?="| ?(?:${[...unitSymbols.keys()].join('|')})(?!\p{L}))`
 
 /** The source of a pattern that matches one number. */
 export const numberSource = String.raw`${fraction}|${thousands}|${decimal}|\d+|${withoutZero}`

@@ -15,7 +15,8 @@ export const auditQuery = pageQuery.extend({
     .max(queryTextLengthMax)
     .optional()
     .describe(
-      'Words that must each be part of the actor’s name, the action, the subject or a change. A short or empty page may still have a `next`',
+      'Words that must each be part of the actor’s name, the action, the subject or a change. ' +
+        'A short or empty page may still have a `next`',
     ),
   type: z.string().min(1).max(40).optional().describe('The noun of the action, such as `order`'),
   ...orderFilterQuery.pick({ from: true, to: true }).shape,

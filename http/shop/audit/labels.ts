@@ -137,10 +137,9 @@ export function label(labels: Labels, name: string): string {
 /** Renders the path of a field, such as "Items › Mug › Price" for `items.Mug.unitPrice`. Other names are data or the API's. */
 export function fieldHtml(field: string): Html {
   const names = field.replace(/^tracking\.(?=\d)/, 'shipment.').split('.')
-  return html`${names.map(
-    (name, index) =>
-      html`${index === 0 ? '' : ' › '}${Object.hasOwn(fields, name) ? html`<span>${label(fields, name)}</span>` : html`<code>${name}</code>`}`,
-  )}`
+  const nameHtml = (name: string): Html =>
+    Object.hasOwn(fields, name) ? html`<span>${label(fields, name)}</span>` : html`<code>${name}</code>`
+  return html`${names.map((name, index) => html`${index === 0 ? '' : ' › '}${nameHtml(name)}`)}`
 }
 
 /** Returns a recorded value as the admin names it elsewhere. */

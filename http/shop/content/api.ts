@@ -58,7 +58,8 @@ export const contentPageRoutes = [
       put: {
         permission: 'settings:write',
         summary:
-          'Replace all content pages. The footer lists them in this order. A page with a new name and its old title or text leaves a redirect',
+          'Replace all content pages. The footer lists them in this order. ' +
+          'A page with a new name and its old title or text leaves a redirect',
         bodySizeBytesMax: brandSizeBytesMax,
       },
       name: 'OwnPages',

@@ -38,9 +38,9 @@ async function listView(visit: AdminVisit): Promise<View> {
   const query = checkQuery(nonEmptyQuery(context), redirectsQuery)
   const { q } = query
   const { items, next } = await shop.node.redirects.list(query)
+  const shadowedNote = html`<small>${t('Not in use: the shop has a page at this URL.')}</small>`
   const rows = items.map(({ id, path, target }) => [
-    html`<a href="${listPath}/${id}">${path}</a>
-      ${isShadowed(shop, path) ? html`<small>${t('Not in use: the shop has a page at this URL.')}</small>` : ''}`,
+    html`<a href="${listPath}/${id}">${path}</a> ${isShadowed(shop, path) ? shadowedNote : ''}`,
     target,
   ])
   const search = searchInput(q, { placeholder: t('Part of a URL'), lengthMax: queryTextLengthMax })
@@ -69,10 +69,11 @@ async function brokenLinksView(visit: AdminVisit): Promise<View> {
       html`<a class="needs-write" href="${href}">${label}</a>`,
     ]
   })
+  const intro = t(
+    'The URLs that visitors most often did not find, since each server last started. Files, scanners’ probes and URLs with personal data are left out.',
+  )
   const body = html`${head(brokenPath)}
-    <p class="muted">
-      ${t('The URLs that visitors most often did not find, since each server last started. Files, scanners’ probes and URLs with personal data are left out.')}
-    </p>
+    <p class="muted">${intro}</p>
     ${listTable('list', ['URL', t('Visitors'), t('Requests'), ''], rows, t('No broken links so far.'))}`
   return { title: t('Broken links'), body }
 }

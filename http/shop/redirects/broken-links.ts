@@ -9,9 +9,10 @@ import { isLocale, isPrivatePath } from './standard-urls.ts'
 
 /** A page's path has words, and at most the extension of a document. This leaves out e-mail addresses, markup and files. */
 const pagePath = /^(?:\/(?:[\p{L}\p{M}\p{N}_,+~™®-]|%20)+)+(?:\.(?:html?|pdf))?$/u
+const probedPrefix = /\/(?:wp-|cgi-bin|phpmyadmin|phpinfo|actuator|administrator|xmlrpc|_)/
+const probedFirstSegment = /^\/(?:wp|wordpress|vendor|owa|graphql|server-status|cdn|cdn-cgi|apps)(?:\/|$)/
 /** What scanners look for. */
-const probe =
-  /\/(?:wp-|cgi-bin|phpmyadmin|phpinfo|actuator|administrator|xmlrpc|_)|^\/(?:wp|wordpress|vendor|owa|graphql|server-status|cdn|cdn-cgi|apps)(?:\/|$)/
+const probe = new RegExp(`${probedPrefix.source}|${probedFirstSegment.source}`)
 /** A long number, or a long run of letters with digits, may be a token, an order or a telephone number. */
 const identifier = /\d{9}|[\da-f]{8}-[\da-f]{4}-|(?<![a-z\d])(?=[a-z]*\d)[a-z\d]{16}|[a-z]{40}/
 /** Slugs are in lower case, or capitalized by words. */

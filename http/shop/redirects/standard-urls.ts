@@ -29,14 +29,18 @@ const carts =
 const checkouts =
   'checkout checkouts kasse commander commande finalizar-compra pagamento cassa afrekenen zamowienie kassan'
 const accounts =
-  'account my-account mein-konto mon-compte mi-cuenta mio-account il-mio-account mijn-account minha-conta moje-konto mitt-konto min-konto'
+  'account my-account mein-konto mon-compte mi-cuenta mio-account il-mio-account mijn-account ' +
+  'minha-conta moje-konto mitt-konto min-konto'
 const productUrl = under(`product produkt produit producto prodotto produto ${shopBases}`, '/.+')
 const categoryUrl = under(
-  `product-category produkt-kategorie produktkategorie categorie-produit categoria-producto categoria-prodotto product-categorie categoria-produto kategoria-produktu produkt-kategori vare-kategori ${shopBases}`,
+  'product-category produkt-kategorie produktkategorie categorie-produit categoria-producto ' +
+    'categoria-prodotto product-categorie categoria-produto kategoria-produktu produkt-kategori ' +
+    `vare-kategori ${shopBases}`,
   '/.+',
 )
 const tagUrl = under(
-  'product-tag produkt-schlagwort produkt-tag etiquette-produit etiqueta-producto tag-prodotto produto-tag tag-produktu produkt-tagg vare-tag',
+  'product-tag produkt-schlagwort produkt-tag etiquette-produit etiqueta-producto tag-prodotto ' +
+    'produto-tag tag-produktu produkt-tagg vare-tag',
   '/[^/]+',
 )
 const brandUrl = under('brand marke marque marca merk', '/[^/]+')

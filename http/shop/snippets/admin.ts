@@ -70,9 +70,11 @@ function listView(visit: AdminVisit): View {
   ])
   const lacksPolicy =
     listConsentPurposes(shop).length > 0 && shop.node.content.findLegalPage('privacy') === null
-  const policyNotice = html`<p class="notice">
-    ${tHtml('The consent banner should link to your privacy policy. Choose its page under <a>Legal</a>.', { a: linkTo('/admin/legal') })}
-  </p>`
+  const policyHint = tHtml(
+    'The consent banner should link to your privacy policy. Choose its page under <a>Legal</a>.',
+    { a: linkTo('/admin/legal') },
+  )
+  const policyNotice = html`<p class="notice">${policyHint}</p>`
   const { protocol, hostname } = new URL(shop.shopUrl)
   const isSecure = protocol === 'https:' || ['localhost', '127.0.0.1', '[::1]'].includes(hostname)
   const httpsNotice = isSecure ? '' : notice(t('Snippets run only when shoppers open your shop over HTTPS.'))

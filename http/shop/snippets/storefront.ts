@@ -63,9 +63,12 @@ function banner({ i18n, node }: SharedContext, asked: ReturnType<typeof listCons
   if (asked.length === 0) return ''
   const page = node.content.findLegalPage('privacy')
   const text = asked.length > 1 ? 'consent.text' : (`consent.${asked[0]!.name}Text` as const)
+  const checkboxes = asked.map(
+    ({ name }) => html`<label><input type="checkbox" name="${name}" /> ${i18n.t(`consent.${name}`)}</label>`,
+  )
   const choices = html`<details>
     <summary>${i18n.t('consent.customize')}</summary>
-    ${asked.map(({ name }) => html`<label><input type="checkbox" name="${name}" /> ${i18n.t(`consent.${name}`)}</label>`)}
+    ${checkboxes}
     <button type="button" class="secondary outline" value="save">${i18n.t('consent.save')}</button>
   </details>`
   return html`<section class="consent-banner no-print" aria-labelledby="consent-title" tabindex="-1" hidden>

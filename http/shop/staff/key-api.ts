@@ -14,7 +14,12 @@ import { isOrphaned, parseNewName, putKey } from './actions.ts'
 const role = z
   .enum(roles)
   .describe(
-    '`catalog`: manages products, images, imports, synonyms and branding. `orders`: manages orders and reads the catalog. `reader`: reads both. `packer`: ships orders and corrects stock. `accountant`: reads orders and invoices, and records payments and refunds. `manager`: everything except staff, keys, payment methods and the cluster. `operator` and `owner`: everything',
+    '`catalog`: manages products, images, imports, synonyms and branding. ' +
+      '`orders`: manages orders and reads the catalog. `reader`: reads both. ' +
+      '`packer`: ships orders and corrects stock. ' +
+      '`accountant`: reads orders and invoices, and records payments and refunds. ' +
+      '`manager`: everything except staff, keys, payment methods and the cluster. ' +
+      '`operator` and `owner`: everything',
   )
 const ends = z.iso.datetime({ offset: true }).nullable().describe('When the key expires; null for never')
 const keyFields = {
@@ -35,7 +40,8 @@ const createdApiKeySchema = responseObject('KeyMade', {
     .string()
     .optional()
     .describe(
-      'The secret, for the Authorization header. Returned only on creation, and for 24 hours to a retry with the same Idempotency-Key. It is never stored',
+      'The secret, for the Authorization header. Returned only on creation, and for 24 hours to a retry ' +
+        'with the same Idempotency-Key. It is never stored',
     ),
 })
 /** The request body that creates or updates an API key. */

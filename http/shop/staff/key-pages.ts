@@ -55,10 +55,12 @@ function creatorHtml(shop: AppContext, key: ApiKey): Html {
 
 /** Renders a new API key's secret. The secret is not stored, so it cannot be shown again later. */
 function newKeyNotice({ key: { name }, secret }: PutKeyResult): Html {
+  const text = tHtml(
+    'Created an API key for <strong>{name}</strong>. Copy it now; it won’t be shown again.',
+    { name },
+  )
   return html`<div class="notice done" role="status">
-    <p>
-      ${tHtml('Created an API key for <strong>{name}</strong>. Copy it now; it won’t be shown again.', { name })}
-    </p>
+    <p>${text}</p>
     <input
       type="text"
       class="secret"
@@ -93,10 +95,15 @@ function listHtml(shop: AppContext, form: Html, message: Content): Html {
 
 function keyHtml(shop: AppContext, key: ApiKey, form: Html, message: Content): Html {
   const { name } = key
+  const revokeButton = confirmButton(
+    `${keyHref(key)}/revoke`,
+    [t('Revoke key'), t('Yes, revoke key')],
+    t('The key stops working within a second. {name} will need a new one.', { name }),
+  )
   return html`${breadcrumb(path, t('API keys'))}
     <header class="page-head">
       <h1>${name} ${creatorHtml(shop, key)}</h1>
-      ${confirmButton(`${keyHref(key)}/revoke`, [t('Revoke key'), t('Yes, revoke key')], t('The key stops working within a second. {name} will need a new one.', { name }))}
+      ${revokeButton}
     </header>
     ${message}
     <section class="box">${form}</section>`

@@ -21,9 +21,10 @@ import { nameRole } from './role-texts.ts'
 const forgotPath = '/admin/forgot'
 
 function otherWaysHtml(): Html {
-  return html`<p>
-      ${t('An owner can give you a new link. If you are the only owner, log in with the admin token and reset your login under Staff.')}
-    </p>
+  const advice = t(
+    'An owner can give you a new link. If you are the only owner, log in with the admin token and reset your login under Staff.',
+  )
+  return html`<p>${advice}</p>
     <p><a href="/admin/login">${t('Back to login')}</a></p>`
 }
 

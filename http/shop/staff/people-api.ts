@@ -116,7 +116,8 @@ export const peopleRoutes = [
   }),
   owners.delete(`${path}/{id}`, {
     summary:
-      'Remove a person or revoke their invitation: at once on this node, and within a second on all connected nodes',
+      'Remove a person or revoke their invitation: ' +
+      'at once on this node, and within a second on all connected nodes',
     responses: { 204: 'Removed, or did not exist' },
     problems: writeProblems,
     handler: ({ shop, context }) => shop.people.remove(context.req.param('id') ?? ''),

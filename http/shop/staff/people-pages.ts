@@ -81,11 +81,12 @@ function subpageView(title: string, body: Content): View {
 async function linkView(visit: AdminVisit, person: Person, sendEmail: boolean): Promise<View> {
   const { url, emailed } = await deliverInvitation(visit, person, sendEmail)
   const values = { name: person.name, email: formatEmail(person.email) }
+  const instruction = emailed
+    ? t('The link was sent to {email}. You can also pass it on yourself.', values)
+    : t('Copy this link now, and give it to {name} only.', values)
   const body = html`${sendEmail && !emailed ? alert(t('The email could not be sent.')) : ''}
     <div class="notice done" role="status">
-      <p>
-        ${emailed ? t('The link was sent to {email}. You can also pass it on yourself.', values) : t('Copy this link now, and give it to {name} only.', values)}
-      </p>
+      <p>${instruction}</p>
       <input type="text" class="secret" value="${url}" readonly aria-label="${t('Invitation link')}" />
       <p>${t('The link works once, and expires in 7 days.')}</p>
     </div>`
@@ -134,10 +135,11 @@ const ownerForm = actionForm({
     return await enter(visit, auth.staffSessions.issueForPerson(owner), '/admin')
   },
   view(fields, { message }) {
+    const intro = t(
+      'From now on, you log in with this email address and password. Keep the admin token in a safe place: it lets you back in if you are locked out.',
+    )
     const body = html`${message}
-      <p>
-        ${t('From now on, you log in with this email address and password. Keep the admin token in a safe place: it lets you back in if you are locked out.')}
-      </p>
+      <p>${intro}</p>
       <section class="box">
         ${buttonForm(`${path}/owner`, t('Create account'), '', Object.values(fields))}
       </section>`

@@ -74,8 +74,10 @@ function passkeysHtml(visit: OwnVisit, nameField: Content): Html {
     isRecent(visit) ? confirmButton(`${path}/remove-passkey`, labels, warning, hidden({ id })) : '',
   ])
   const content = html`${nameField}<button class="secondary">${t('Add a passkey')}</button>`
-  return html`${rows.length === 0 ? '' : listTable('list', [], rows, '')}
-  ${isRecent(visit) ? passkeyForm(visit, `${path}/add-passkey`, toCreationOptions(shop, person), content) : loginAgainHtml()}`
+  const addForm = isRecent(visit)
+    ? passkeyForm(visit, `${path}/add-passkey`, toCreationOptions(shop, person), content)
+    : loginAgainHtml()
+  return html`${rows.length === 0 ? '' : listTable('list', [], rows, '')} ${addForm}`
 }
 
 function loginAgainHtml(): Html {
@@ -104,13 +106,23 @@ function profileView(visit: OwnVisit, message: Content, typed: FormValues = {}, 
       'A passkey logs you in with your fingerprint, face or PIN. Once you have one, your password alone is no longer enough.',
     ),
   )
-  const body = html`${pageHead(html`${t('Profile')} <small>${formatEmail(person.email)} · ${nameRole(person.role)}</small>`)}
-    ${message} ${shop.people.mustEnroll(person) ? enroll : ''}
+  const passwordSection = section(
+    t('Password'),
+    isRecent(visit) ? password : loginAgainHtml(),
+    t('Changing it ends your other sessions.'),
+  )
+  const sessionsSection = section(
+    t('Sessions'),
+    buttonForm(`${path}/log-out`, t('Log out everywhere'), 'secondary'),
+    t('A session lasts 7 days.'),
+  )
+  const identity = html`<small>${formatEmail(person.email)} · ${nameRole(person.role)}</small>`
+  const heading = html`${t('Profile')} ${identity}`
+  const body = html`${pageHead(heading)} ${message} ${shop.people.mustEnroll(person) ? enroll : ''}
     <div class="settings-form">
-      ${passkeys}
-      ${section(t('Password'), isRecent(visit) ? password : loginAgainHtml(), t('Changing it ends your other sessions.'))}
+      ${passkeys} ${passwordSection}
       ${section(t('Your name'), buttonForm(`${path}/name`, t('Save'), 'secondary', fields.name))}
-      ${section(t('Sessions'), buttonForm(`${path}/log-out`, t('Log out everywhere'), 'secondary'), t('A session lasts 7 days.'))}
+      ${sessionsSection}
     </div>`
   return { ...settingsView(t('Profile'), body), scripts: [passkeyScript] }
 }

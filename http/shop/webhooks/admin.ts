@@ -102,9 +102,12 @@ function listHtml(shop: AppContext, webhooks: readonly WebhookView[], form: Html
     html`<span class="receiver breakable">${webhook.url}</span>`,
     stateHtml(shop, webhook),
   ])
+  const intro = t(
+    'Webhooks send shop events to your integrations, such as payments, shipping, accounting and inventory.',
+  )
   return html`<h1>${t('Webhooks')}</h1>
     <p>
-      ${t('Webhooks send shop events to your integrations, such as payments, shipping, accounting and inventory.')}
+      ${intro}
       <a href="/docs">${t('API reference')}</a>
     </p>
     ${rows.length === 0 ? '' : table('list', [t('Name'), 'URL', t('Status')], rows)}
@@ -129,11 +132,12 @@ function replayForm(name: string, after: number): Html {
 
 function failedEventsHtml(shop: AppContext, name: string, { givenUp }: ReaderState): Html | '' {
   if (givenUp.length === 0) return ''
+  const intro = t(
+    'The endpoint rejected these events for three days while accepting others, so they are no longer retried.',
+  )
   return html`<section>
     <h2>${t('Failed events')}</h2>
-    <p>
-      ${t('The endpoint rejected these events for three days while accepting others, so they are no longer retried.')}
-    </p>
+    <p>${intro}</p>
     <ul>
       ${givenUp.map(
         ({ event, at }) =>
@@ -166,6 +170,8 @@ function actionsHtml({ name, disabled }: WebhookDetails, form: Html, isEditing: 
       'An event ID, “oldest” for all retained events, or “latest” to skip pending events. Receivers can detect duplicates by event ID.',
     ),
   })
+  const warning = t('No more events will be sent, and the signing secret will be permanently deleted.')
+  const deleteForm = buttonForm(`${href}/delete`, t('Delete {name}', { name }), '', html`<p>${warning}</p>`)
   return html`<div class="webhook-actions chips nowrap">
       ${button('test', t('Send test event'))}
       ${disabled === null ? button('off', t('Disable')) : button('on', t('Enable'))}
@@ -174,17 +180,21 @@ function actionsHtml({ name, disabled }: WebhookDetails, form: Html, isEditing: 
     <div class="box">
       ${disclosure(t('Edit'), form, isEditing)}
       ${disclosure(t('Replay events'), buttonForm(`${href}/replay`, t('Replay'), '', after))}
-      ${disclosure(t('Delete'), buttonForm(`${href}/delete`, t('Delete {name}', { name }), '', html`<p>${t('No more events will be sent, and the signing secret will be permanently deleted.')}</p>`))}
+      ${disclosure(t('Delete'), deleteForm)}
     </div>`
 }
 
 function detailHtml(shop: AppContext, found: WebhookDetails, actions: Html, message: Content): Html {
   const { name, url, disabled, state, deliveries } = found
+  const resumption = t('Delivery resumes where it stopped when you enable it.')
+  const disabledNote =
+    disabled === null
+      ? ''
+      : html`<p>${translateMessage(disabled.why ?? t('Disabled by an owner.'))} ${resumption}</p>`
   return html`${breadcrumb(path, t('Webhooks'))}
     ${pageHead(html`${name} <small class="receiver breakable">${url}</small>`)} ${message}
     <p>${stateHtml(shop, found)}</p>
-    ${disabled === null ? '' : html`<p>${translateMessage(disabled.why ?? t('Disabled by an owner.'))} ${t('Delivery resumes where it stopped when you enable it.')}</p>`}
-    ${actions} ${state === null ? '' : failedEventsHtml(shop, name, state)}
+    ${disabledNote} ${actions} ${state === null ? '' : failedEventsHtml(shop, name, state)}
     <h2>${t('Recent deliveries')}</h2>
     ${deliveriesHtml(shop, deliveries, (event) => replayForm(name, event - 1))}`
 }

@@ -16,7 +16,8 @@ export const redirectsModule = defineModule({
   migrations: {
     shop: [
       `-- A deleted redirect keeps its row, without a target, so that non-voters learn of the deletion.
-      CREATE TABLE redirects (id TEXT PRIMARY KEY, path TEXT NOT NULL, target TEXT, revision INTEGER NOT NULL) WITHOUT ROWID;
+      CREATE TABLE redirects
+        (id TEXT PRIMARY KEY, path TEXT NOT NULL, target TEXT, revision INTEGER NOT NULL) WITHOUT ROWID;
       CREATE INDEX redirects_by_path ON redirects (path) WHERE target IS NOT NULL;
       CREATE INDEX redirects_by_revision ON redirects (revision, id);`,
     ],

@@ -83,14 +83,20 @@ export function themeStyles(theme: Theme): string {
 export function logoPreviewStyles(theme: Theme): string {
   const light = `background:${computePalette(theme).paper}`
   const plate = `.logo-preview.dark img{${light};padding:.25rem .5rem;border-radius:.5rem}`
-  return `.logo-preview{${light}}.logo-preview.dark{background:${darkPaper}}${theme.darkLogo === undefined ? plate : ''}`
+  const backgrounds = `.logo-preview{${light}}.logo-preview.dark{background:${darkPaper}}`
+  return `${backgrounds}${theme.darkLogo === undefined ? plate : ''}`
 }
 
 /** Returns the favicon of a shop that has none: its initial on the color of its buttons. */
 export function drawFavicon({ name }: ResolvedBrand, theme: Theme): string {
   const palette = computePalette(theme)
   const initial = escapeHtml(/[\p{L}\p{N}]\p{M}*/u.exec(name)?.[0].toUpperCase() ?? '')
-  return `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 32 32"><rect width="32" height="32" rx="7" fill="${palette.fill}"/><text x="16" y="23.5" font-family="system-ui,sans-serif" font-size="21" font-weight="700" text-anchor="middle" fill="${palette['on-fill']}">${initial}</text></svg>`
+  return (
+    '<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 32 32">' +
+    `<rect width="32" height="32" rx="7" fill="${palette.fill}"/>` +
+    '<text x="16" y="23.5" font-family="system-ui,sans-serif" font-size="21" font-weight="700" ' +
+    `text-anchor="middle" fill="${palette['on-fill']}">${initial}</text></svg>`
+  )
 }
 
 const cssUrl = /\burl\(\s{0,20}["']?([^\s"'()]{1,2000})["']?\s{0,20}\)/gi

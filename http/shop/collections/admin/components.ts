@@ -27,10 +27,15 @@ export function collectionHead(collection: Collection, current: 'Details' | 'Pro
     { href: path, text: t('Details'), isCurrent: current === 'Details' },
     { href: `${path}/products`, text: t('Products'), isCurrent: current === 'Products' },
   ]
-  const heading = html`${title} ${published ? '' : html`<span class="badge draft">${t('Unpublished')}</span>`}`
+  const badge = published ? '' : html`<span class="badge draft">${t('Unpublished')}</span>`
+  const heading = html`${title} ${badge}`
+  const deleteButton = confirmButton(
+    `${path}/delete`,
+    [t('Delete'), t('Yes, delete collection')],
+    t('Its products stay. Links to it will stop working.'),
+  )
   const actions = html`<div class="toolbar">
-    ${published ? html`<a href="${collectionPath(collection)}">${t('View in shop')}</a>` : ''}
-    ${confirmButton(`${path}/delete`, [t('Delete'), t('Yes, delete collection')], t('Its products stay. Links to it will stop working.'))}
+    ${published ? html`<a href="${collectionPath(collection)}">${t('View in shop')}</a>` : ''} ${deleteButton}
   </div>`
   return html`${breadcrumb(listPath, t('Collections'))} ${pageHead(heading, actions)}
   ${tabs(t('Collection'), links)}`

@@ -16,6 +16,7 @@ import { check, checkQuery } from '../../../core/routes/input.ts'
 import { slugify } from '../../../core/ui/format.ts'
 import { editPages } from '../../../core/ui/forms/editor.ts'
 import {
+  type Content,
   type FormValues,
   fieldGroup,
   section,
@@ -78,6 +79,14 @@ function conditionInput(label: string, known: readonly FacetCount[]): Input<stri
   })
 }
 
+function imageSection(image: Content): Html {
+  return section(
+    t('Image'),
+    image,
+    t('Without an image, lists of collections show that of the first product.'),
+  )
+}
+
 function filterInput(input: InputTypes, { node }: AppContext) {
   const { category, tag, vendor } = node.search.facets({ sort: 'title', limit: 1 })
   const parts = {
@@ -87,11 +96,12 @@ function filterInput(input: InputTypes, { node }: AppContext) {
     minPrice: input.money(t('Minimum price'), { marker: t('(optional)') }).optional(),
     maxPrice: input.money(t('Maximum price'), { marker: t('(optional)') }).optional(),
   }
+  const intro = t(
+    'A product must meet every condition that you fill in, with any one of its values. Spelling and case matter. Saving adds more fields.',
+  )
   const layout = ({ categories, tags, vendors, minPrice, maxPrice }: InputFields<typeof parts>) =>
     html`<div class="rules">
-      <p class="intro">
-        ${t('A product must meet every condition that you fill in, with any one of its values. Spelling and case matter. Saving adds more fields.')}
-      </p>
+      <p class="intro">${intro}</p>
       ${categories} ${tags} ${vendors} ${pair(minPrice, maxPrice)}
     </div>`
   return input.group(parts, layout).onlyIf(({ type }) => type === 'filter')
@@ -173,8 +183,7 @@ export const collectionFormPages = editPages({
       ? { title: stored.value.title, head: collectionHead(stored.value, 'Details') }
       : { listLabel: t('Collections') }),
     fields: html`${section(t('Collection'), [fields.title, fields.handle, fields.description])}
-    ${section(t('Products'), [fields.type, fields.filter, fields.sort])}
-    ${section(t('Image'), fields.image, t('Without an image, lists of collections show that of the first product.'))}
+    ${section(t('Products'), [fields.type, fields.filter, fields.sort])} ${imageSection(fields.image)}
     ${section(t('Visibility'), [fields.published, fields.inMenu])}`,
   }),
 })

@@ -63,10 +63,12 @@ function listView(visit: AdminVisit, message: Html | ''): View {
   const { collections } = visit.shop.node
   const { first, shown, links } = paginate(visit, listPath, collections.all)
   const rows = shown.map(({ handle }, index) => row(visit.shop, collections.require(handle), first + index))
+  const intro = tHtml(
+    'A collection groups products on a page of its own. The shop’s header lists collections in this order, and you can feature them on the <a>home page</a>.',
+    { a: linkTo('/admin/home') },
+  )
   const body = html`${pageHead(t('Collections'), addLink(addPath, t('Add collection')))} ${message}
-    <p class="intro">
-      ${tHtml('A collection groups products on a page of its own. The shop’s header lists collections in this order, and you can feature them on the <a>home page</a>.', { a: linkTo('/admin/home') })}
-    </p>
+    <p class="intro">${intro}</p>
     ${listTable('list members', ['', t('Collection'), t('Shown in'), ''], rows, t('No collections yet.'))}
     ${links}`
   return settingsView(t('Collections'), body)

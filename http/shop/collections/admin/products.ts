@@ -67,8 +67,13 @@ function matchingProducts(shop: AppContext, collection: Collection, { cursor }: 
   const found = shop.node.search.products(toScopedQuery(collection, { cursor, limit: pageLength }))
   const { total, next } = found
   const rows = parseProducts(found).map((one) => productCells(one, one.handle))
-  const list = html`${listTable('list members', ['', t('Product')], rows, t('No active product matches this filter.'))}
-  ${nextPageLink(pageHref(collection), {}, next)}`
+  const matches = listTable(
+    'list members',
+    ['', t('Product')],
+    rows,
+    t('No active product matches this filter.'),
+  )
+  const list = html`${matches} ${nextPageLink(pageHref(collection), {}, next)}`
   return section(
     t('{count, plural, one {# product} other {# products}}', { count: total }),
     list,
@@ -148,9 +153,8 @@ function productPicker(shop: AppContext, collection: Collection, place: Place, t
   </form>`
   const input = searchInput(q, { placeholder: t('Search products'), lengthMax: queryTextLengthMax })
   const search = searchForm(`${pageHref(collection)}#add`, t('Find products'), [hidden({ page }), input])
-  return html`<div id="add" class="needs-write">
-    ${section(t('Add products'), html`${search} ${rows.length === 0 ? emptyState(t('No products found.')) : results}`)}
-  </div>`
+  const content = html`${search} ${rows.length === 0 ? emptyState(t('No products found.')) : results}`
+  return html`<div id="add" class="needs-write">${section(t('Add products'), content)}</div>`
 }
 
 function productsView(visit: AdminVisit, message: Html | '', typed: FormValues = {}): View {

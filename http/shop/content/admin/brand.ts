@@ -107,12 +107,15 @@ function logoInput({ node, branding, assets }: AppContext, name: LogoField) {
       if (type && base64) return { type, base64 }
       return typed[removal] ? undefined : stored
     },
-    render: (form) =>
-      html`<div>
+    render: (form) => {
+      const preview =
+        branding.brand[name === 'favicon' ? name : 'logo'] &&
+        html`<p class="logo-preview ${mode}"><img src="${url}" alt="${t(texts.preview)}" /></p>`
+      return html`<div>
         ${field(form, { name, label, hint, type: 'file', isOptional: true, marker: '', attributes })}
-        ${branding.brand[name === 'favicon' ? name : 'logo'] && html`<p class="logo-preview ${mode}"><img src="${url}" alt="${t(texts.preview)}" /></p>`}
-        ${stored && checkbox(form, removal, t(texts.remove))}
-      </div>`,
+        ${preview} ${stored && checkbox(form, removal, t(texts.remove))}
+      </div>`
+    },
   })
 }
 
@@ -198,16 +201,25 @@ export const brandPages = editPages({
     const brand = isLimited(staff) ? { ...pickRestricted(stored), ...edited } : edited
     return writeBrand(shop.node.settings, staff, brand, revision)
   },
-  layout: ({ name, description, locale, logo, darkLogo, favicon, footer }, visit) => ({
-    formClass: 'brand-form',
-    intro: html`${isLimited(visit.staff) && html`<p>${t('Only an owner or a manager can change the name, language, logo, footer and other texts, because orders, emails and invoices show them.')}</p>`}`,
-    fields: html`${section(t('General'), [name, description, locale, languageNotice(visit.shop)])}
-      ${logo && section(t('Logo'), [html`<div class="grid">${logo} ${darkLogo}</div>`, favicon])}
-      ${footer && section(t('Footer'), footer)}
-      <p>
-        ${tHtml('To change the wording of buttons, messages and emails, go to <a>Storefront text</a>.', { a: linkTo('/admin/texts') })}
-        ${tHtml('Colors, fonts and menus are part of the <a>theme</a>.', { a: linkTo('/admin/theme') })}
-      </p>`,
-    buttons: html`<button>${t('Save')}</button> <a href="/">${t('View shop')}</a>`,
-  }),
+  layout: ({ name, description, locale, logo, darkLogo, favicon, footer }, visit) => {
+    const limits = t(
+      'Only an owner or a manager can change the name, language, logo, footer and other texts, because orders, emails and invoices show them.',
+    )
+    const textsHint = tHtml(
+      'To change the wording of buttons, messages and emails, go to <a>Storefront text</a>.',
+      { a: linkTo('/admin/texts') },
+    )
+    return {
+      formClass: 'brand-form',
+      intro: html`${isLimited(visit.staff) && html`<p>${limits}</p>`}`,
+      fields: html`${section(t('General'), [name, description, locale, languageNotice(visit.shop)])}
+        ${logo && section(t('Logo'), [html`<div class="grid">${logo} ${darkLogo}</div>`, favicon])}
+        ${footer && section(t('Footer'), footer)}
+        <p>
+          ${textsHint}
+          ${tHtml('Colors, fonts and menus are part of the <a>theme</a>.', { a: linkTo('/admin/theme') })}
+        </p>`,
+      buttons: html`<button>${t('Save')}</button> <a href="/">${t('View shop')}</a>`,
+    }
+  },
 })

@@ -51,11 +51,13 @@ function listLayout(visit: AdminVisit): Omit<FormPage, 'fields'> {
     html`<a href="${listPath}/${encodeURIComponent(page.name)}">${page.title}</a>`,
     html`<a href="${contentPageHref(page)}">${contentPageHref(page)}</a>`,
   ])
+  const intro = tHtml(
+    'Add pages such as a shipping and return policy, a legal notice or a privacy policy. The shop’s footer links to the first 20, and to all legal texts. Under <a>Legal</a>, choose which page holds which legal text.',
+    { a: linkTo('/admin/legal') },
+  )
   const body = (form: Html, message: Content) =>
     html`${settingsHead(shop, listPath)}
-      <p>
-        ${tHtml('Add pages such as a shipping and return policy, a legal notice or a privacy policy. The shop’s footer links to the first 20, and to all legal texts. Under <a>Legal</a>, choose which page holds which legal text.', { a: linkTo('/admin/legal') })}
-      </p>
+      <p>${intro}</p>
       ${message} ${rows.length === 0 ? '' : table('list', [t('Page'), 'URL'], rows)} ${links}
       <h2>${t('New page')}</h2>
       ${form}`

@@ -67,12 +67,24 @@ export const legalPages = editPages({
     }),
   }),
   save: (legal, { shop, revision }) => shop.node.content.saveLegal(legal, revision),
-  layout: ({ pages, withdrawalFunction, withdrawalDays }) => ({
-    title: t('Legal'),
-    intro: html`<p class="intro">
-      ${t('Souk gives no legal advice. It provides the places for your legal texts, but not the texts. Check what the law requires of your shop.')}
-    </p>`,
-    fields: html`${section(t('Legal pages'), pages, t('They are linked in the footer and above the order button.'))}
-    ${section(t('Withdrawal function'), [withdrawalFunction, withdrawalDays], t('Consumers in the EU must be able to withdraw from an order online.'))}`,
-  }),
+  layout: ({ pages, withdrawalFunction, withdrawalDays }) => {
+    const disclaimer = t(
+      'Souk gives no legal advice. It provides the places for your legal texts, but not the texts. Check what the law requires of your shop.',
+    )
+    const pagesSection = section(
+      t('Legal pages'),
+      pages,
+      t('They are linked in the footer and above the order button.'),
+    )
+    const withdrawalSection = section(
+      t('Withdrawal function'),
+      [withdrawalFunction, withdrawalDays],
+      t('Consumers in the EU must be able to withdraw from an order online.'),
+    )
+    return {
+      title: t('Legal'),
+      intro: html`<p class="intro">${disclaimer}</p>`,
+      fields: html`${pagesSection} ${withdrawalSection}`,
+    }
+  },
 })

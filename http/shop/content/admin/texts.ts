@@ -129,6 +129,7 @@ export const textPages = editPages({
     )
     const search = searchInput(q, { placeholder: t('Search texts'), lengthMax: queryTextLengthMax })
     const title = t('Storefront text')
+    const limitNote = t('Showing the first {count}. Search for more words to see others.', { count })
     return {
       title,
       action: path + toQueryString({ q, group }),
@@ -142,7 +143,7 @@ export const textPages = editPages({
         html`<div class="settings">
           ${pageHead(title)} ${message} ${searchForm(path, title, search)}
           ${q !== undefined && count === 0 ? emptyState(t('No results.')) : ''}
-          ${q !== undefined && count === foundMax ? html`<p>${t('Showing the first {count}. Search for more words to see others.', { count })}</p>` : ''}
+          ${q !== undefined && count === foundMax ? html`<p>${limitNote}</p>` : ''}
           ${count === 0 ? groupsHtml(visit) : form}
         </div>`,
     }

@@ -49,9 +49,10 @@ export function rowButtons(): Html {
     html`<button type="button" class="link" data-row="${action}" aria-label="${label}" title="${label}">
       ${sign}
     </button>`
-  return html`<span class="row-buttons">
-    ${button('up', t('Move up'), '↑')}${button('down', t('Move down'), '↓')}${button('remove', t('Remove'), '✕')}
-  </span>`
+  const up = button('up', t('Move up'), '↑')
+  const down = button('down', t('Move down'), '↓')
+  const remove = button('remove', t('Remove'), '✕')
+  return html`<span class="row-buttons"> ${up}${down}${remove} </span>`
 }
 
 /** Renders rows that a script can add to, up to `lengthMax`. The names of their controls end in their index. */

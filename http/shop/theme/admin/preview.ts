@@ -20,7 +20,8 @@ const assetsPath = '/admin/theme/assets'
 /** The editor frames the preview. Any script of this origin could too, so the preview can neither run nor send anything. */
 const previewHeaders = {
   'Content-Security-Policy':
-    "default-src 'none'; style-src 'self'; font-src 'self'; img-src 'self' data: https: http:; form-action 'none'; base-uri 'none'; frame-ancestors 'self'",
+    "default-src 'none'; style-src 'self'; font-src 'self'; img-src 'self' data: https: http:; " +
+    "form-action 'none'; base-uri 'none'; frame-ancestors 'self'",
   'X-Frame-Options': 'SAMEORIGIN',
 }
 

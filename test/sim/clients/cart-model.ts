@@ -21,7 +21,8 @@ export type HomeEpoch = { epoch: number; node: NodeName }
 /** Where and when a change was acknowledged. */
 export type Stamp = HomeEpoch & {
   atMs: number
-  /** Whether enough replicas acknowledged the change to survive the loss of the home server. */ strong: boolean
+  /** Whether enough replicas acknowledged the change to survive the loss of the home server. */
+  strong: boolean
 }
 
 type Removal = {
